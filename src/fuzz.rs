@@ -6,7 +6,7 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, NodeId};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_client_core::device::Device;
 use rustchat_report::NodeReport;
 use rustchat_report::judge::Verdict;

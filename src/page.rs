@@ -1,8 +1,9 @@
 //! Assembles the page for browsers from `assets/web`. Its modules and styles are served below the
 //! hash of all files, so that a browser never combines two versions.
 
+use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::{limits, text};
+use rustchat_chat::text;
 use rustchat_server::web::{Page, PageFile};
 use serde_json::json;
 use std::collections::BTreeMap;

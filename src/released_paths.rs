@@ -9,10 +9,12 @@ pub use rustchat_report as report;
 pub use rustchat_server as server;
 
 pub mod chat {
-    pub use rustchat_chat::*;
+    pub use rustchat_chat::rooms::note;
+    pub use rustchat_chat::users::tokens;
+    pub use rustchat_chat::{messages as message, rows as write, *};
 
     pub mod link {
-        pub use rustchat_chat::link::{RoomUpdate as RoomNews, *};
+        pub use rustchat_chat::links::{RoomUpdate as RoomNews, *};
     }
 }
 

@@ -6,8 +6,8 @@ use super::workload::Step;
 use mongodb::bson::spec::BinarySubtype;
 use mongodb::bson::{Binary, Bson, DateTime, Document, doc};
 use rustchat_chat::ids::{LogIndex, Seq, UserId};
-use rustchat_chat::message::Run;
-use rustchat_chat::write::{Conversation, Meta, Sent, Write};
+use rustchat_chat::messages::Run;
+use rustchat_chat::rows::{Conversation, Meta, Sent, Write};
 use rustchat_store::record::{LogId, Row, Table};
 use rustchat_wire::stored;
 
@@ -68,7 +68,7 @@ fn row(row: &Row) -> Document {
 
 fn messages(run: &Run, entry: LogIndex, first: Seq) -> Vec<Document> {
     let last_number = run.first_number + run.count() - 1;
-    let message = |(body, offset): (&rustchat_chat::message::Body, u64)| {
+    let message = |(body, offset): (&rustchat_chat::messages::Body, u64)| {
         let seq = run.first() + offset;
         doc! {
             "_id": format!("{:016x}:{seq:020}", run.conversation.0),

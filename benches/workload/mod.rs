@@ -7,7 +7,7 @@ use rustchat_chat::changes::Applied;
 use rustchat_chat::command::{Command, Register, Send, Target};
 use rustchat_chat::ids::{ClusterId, DeviceId, LogIndex, LoginId, NodeId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::state::State;
 use rustchat_store::record::{Checkpoint, LogEntry, LogId, Row, Table};
 use rustchat_store::{Store, embedded};

@@ -3,7 +3,7 @@
 use super::connect_args::ConnectArgs;
 use clap::{ArgGroup, Args};
 use rustchat_chat::ids::MessageId;
-use rustchat_chat::units::duration;
+use rustchat_chat::text::units::duration;
 use std::path::PathBuf;
 use std::time::Duration;
 

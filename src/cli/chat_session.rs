@@ -7,11 +7,11 @@ use super::first_login;
 use super::outcome::{Failure, Kind};
 use super::output::{file, warn};
 use rustchat_chat::ids::{ConversationId, MessageId, UserId};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::name::{FullName, RoomName};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::Kind as ConversationKind;
 use rustchat_chat::text::{colours, printable, printable_json};
-use rustchat_chat::write::Kind as ConversationKind;
 use rustchat_client_core::{
     Client, ClientConfig, ClientError, ClientEvent, Connection, ConversationInfo, FileError,
     StartOptions,
@@ -354,7 +354,6 @@ impl ScriptClient {
     }
 
     /// The name of a run's sender; empty if an administrator changed the room.
-    #[must_use]
     pub(super) fn sender(&self, run: &Run) -> String {
         let info = self.conversations.get(&run.conversation);
         let member = info.and_then(|info| info.members.iter().find(|m| m.user == run.sender));
@@ -368,7 +367,6 @@ impl ScriptClient {
     }
 
     /// The recipient of messages from `sender`: the other user, or the room.
-    #[must_use]
     pub(super) fn addressee(&self, id: ConversationId, sender: UserId) -> String {
         let Some(info) = self.conversations.get(&id) else { return id.to_string() };
         if let Some(room) = room_name(info) {
@@ -379,13 +377,11 @@ impl ScriptClient {
     }
 
     /// The name of a room, as `#ops`; `None` for a direct conversation.
-    #[must_use]
     pub(super) fn room(&self, id: ConversationId) -> Option<String> {
         self.conversations.get(&id).and_then(room_name)
     }
 
     /// Whether this is the room of this name, or the direct conversation with the user.
-    #[must_use]
     pub(super) fn is_named(&self, info: &ConversationInfo, name: &str) -> bool {
         self.addressee(info.id, self.me) == name
     }
@@ -498,8 +494,8 @@ pub(super) fn print_line(
 mod tests {
     use super::*;
     use rustchat_chat::ids::Seq;
-    use rustchat_chat::note::Note;
-    use rustchat_chat::time::rfc3339;
+    use rustchat_chat::rooms::note::Note;
+    use rustchat_chat::text::time::rfc3339;
     use rustchat_report::message_object::note_of;
 
     fn message(text: Option<&str>) -> MessageObject<'_> {

@@ -149,7 +149,6 @@ fn check_server(server: &str) -> Result<(), String> {
 }
 
 impl TrustArgs {
-    #[must_use]
     pub const fn security(&self) -> Security {
         Security { plain: self.insecure_plain, expected: self.fingerprint, trust_new: false }
     }

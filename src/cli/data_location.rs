@@ -218,7 +218,6 @@ fn path(path: &Path) -> String {
 
 /// Converts an error of a store. A store that is in use, or belongs to another server, is not a
 /// configuration error here: the command refuses to touch it.
-#[must_use]
 pub(super) fn refused(error: StoreError) -> Failure {
     match error {
         StoreError::NotOurs(text) => Failure::text(Kind::Refused, text),

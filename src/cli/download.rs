@@ -10,7 +10,7 @@ use super::signals::Signals;
 use clap::Args;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::text::printable_json;
-use rustchat_chat::units::duration;
+use rustchat_chat::text::units::duration;
 use rustchat_client_core::{Client, Download, StartOptions};
 use rustchat_report::message_object::FileObject;
 use std::io::{self, IsTerminal, Write};

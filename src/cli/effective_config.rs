@@ -8,7 +8,7 @@ use crate::config::dirs::{keys_beside, keys_of_data};
 use crate::config::settings::{Given, Origin, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
 use crate::page;
-use rustchat_chat::units;
+use rustchat_chat::text::units;
 use rustchat_net::tls;
 use rustchat_server::ShardSettings;
 use rustchat_server::web::WebConfig;
@@ -77,7 +77,6 @@ impl Effective {
     }
 
     /// All settings, in the order of the documentation.
-    #[must_use]
     pub(super) fn rows(&self) -> Vec<Row> {
         let settings = &self.settings;
         let mut rows = Vec::new();
@@ -153,13 +152,11 @@ impl Effective {
         server.compare(&self.store)
     }
 
-    #[must_use]
     pub(super) fn irc_name(&self) -> Given<String> {
         let usual = || Given::default_of(format!("{}.rustchat", self.nodes.cluster));
         self.settings.irc_name.clone().unwrap_or_else(usual)
     }
 
-    #[must_use]
     pub(super) const fn shards(&self) -> ShardSettings {
         ShardSettings {
             capacity: self.settings.capacity.value,
@@ -170,7 +167,6 @@ impl Effective {
     }
 
     /// The certificate in `tls_cert`, not yet loaded.
-    #[must_use]
     pub(super) fn public_certificate(&self) -> Option<tls::PublicCertificate> {
         let chain = self.settings.tls_cert.clone()?;
         let key = self.settings.tls_key.clone()?;
@@ -206,14 +202,12 @@ impl Effective {
     }
 
     /// All settings on one line, for the log.
-    #[must_use]
     pub(super) fn line(&self) -> String {
         let words = self.rows().into_iter().map(|row| format!("{}={}", row.key, row.shown));
         words.collect::<Vec<_>>().join(" ")
     }
 
     /// The contents of `nodes.conf` as rows. (Its store is among the settings.)
-    #[must_use]
     pub(super) fn nodes_rows(&self) -> Vec<(String, String)> {
         let nodes = &self.nodes;
         let id = nodes.cluster_id.map(hex::encode);

@@ -14,14 +14,12 @@ pub(super) struct Output {
     unread: bool,
 }
 
-#[must_use]
 pub(super) fn output() -> Output {
     Output { out: io::stdout().lock(), unread: false }
 }
 
 impl Output {
     /// Whether output was discarded because the reader has closed the pipe.
-    #[must_use]
     pub(super) const fn is_unread(&self) -> bool {
         self.unread
     }
@@ -54,7 +52,6 @@ impl Write for Output {
 }
 
 /// The file that standard output is redirected to, if the system reports it.
-#[must_use]
 pub(super) fn file() -> Option<PathBuf> {
     // For a pipe the link reads `pipe:[…]`.
     std::fs::read_link("/proc/self/fd/1").ok().filter(|path| path.is_absolute())

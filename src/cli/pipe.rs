@@ -8,7 +8,7 @@ use super::{chat_session, send};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_client_core::{Client, ClientError, LocalId, Recipient, WaitingState};
 use rustchat_tui::chat::emoji;
 use rustchat_webhooks::split;

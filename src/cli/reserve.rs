@@ -3,7 +3,7 @@
 use super::installed::Machine;
 use super::outcome::{Failure, Kind};
 use crate::config::founded::absolute;
-use rustchat_chat::units::size_in_words;
+use rustchat_chat::text::units::size_in_words;
 use rustchat_server::mongo::{self, DatabaseLocation};
 use rustchat_store::check::DataLocation;
 use rustchat_store::disk::Disk;

@@ -10,7 +10,7 @@ use super::tail;
 use clap::Args;
 use jiff::tz::TimeZone;
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::search::Pattern;
 use rustchat_client_core::{Client, ClientError, SearchPart, SearchQuery, StartOptions};
 use rustchat_os::clock::now_ms;

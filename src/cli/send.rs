@@ -14,9 +14,9 @@ use rustchat_chat::command::Target;
 use rustchat_chat::files::FileInfo;
 use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::time::rfc3339;
+use rustchat_chat::text::time::rfc3339;
 use rustchat_client_core::{
     Client, ClientError, ClientEvent, FoundUser, Outgoing, Recipient, WaitingFile, WaitingMessage,
     WaitingState,

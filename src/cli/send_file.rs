@@ -8,7 +8,7 @@ use super::output::output;
 use super::send;
 use super::signals::Signals;
 use rustchat_chat::ids::{MessageId, Seq};
-use rustchat_chat::time::rfc3339;
+use rustchat_chat::text::time::rfc3339;
 use rustchat_client_core::{
     Client, ClientEvent, FileError, LocalId, NewFile, Recipient, WrittenFile,
 };

@@ -28,7 +28,6 @@ struct QueuedMessage {
 }
 
 impl Progress {
-    #[must_use]
     pub(super) fn new(whole: bool) -> Self {
         Self { whole, ..Self::default() }
     }
@@ -50,7 +49,6 @@ impl Progress {
 
     /// The input line of a message without an outcome; `None` if the message is not from this
     /// input.
-    #[must_use]
     pub(super) fn line_of(&self, number: u64) -> Option<u64> {
         let at = self.waiting.binary_search_by_key(&number, |waiting| waiting.number).ok()?;
         self.waiting.get(at).map(|waiting| waiting.line)
@@ -69,7 +67,6 @@ impl Progress {
     }
 
     /// The progress as a sentence.
-    #[must_use]
     pub(super) fn text(&self) -> String {
         let done = self.committed();
         let taken = self.taken;
@@ -101,7 +98,6 @@ impl Progress {
     }
 
     /// The progress for `--json`.
-    #[must_use]
     pub(super) fn json(&self) -> Value {
         let done = self.committed();
         json!({ "committed": done, "next_line": self.taken + 1, "waiting": self.taken - done })

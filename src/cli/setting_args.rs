@@ -130,7 +130,6 @@ fn checked(
 
 impl SettingArgs {
     /// These flags, the environment of this process, and the credential of the installed server.
-    #[must_use]
     pub fn sources(&self) -> Sources {
         let plain = self.insecure_plain.then(|| "true".to_owned());
         let trust_new = self.trust_new_links.then(|| "true".to_owned());

@@ -9,7 +9,7 @@ use super::targets::find_targets;
 use clap::Args;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::text::printable_json;
-use rustchat_chat::units::{duration, show_duration};
+use rustchat_chat::text::units::{duration, show_duration};
 use rustchat_net::security::Security;
 use rustchat_net::survey::ask_all;
 use rustchat_os::clock::now_ms;

@@ -9,7 +9,7 @@ use super::output::output;
 use clap::{Args, Subcommand};
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::units::size_in_words;
+use rustchat_chat::text::units::size_in_words;
 use rustchat_store::check::{self, Replay, Report};
 use rustchat_store::record::LogEntry;
 use rustchat_store::{StoreError, format};

@@ -28,7 +28,6 @@ pub(super) struct Manager {
 
 impl Manager {
     /// Reads `NOTIFY_SOCKET` and the watchdog variables from the environment.
-    #[must_use]
     pub(super) fn new() -> Self {
         let variable = |name| std::env::var(name).ok().filter(|text| !text.is_empty());
         let for_us =

@@ -139,7 +139,6 @@ impl ChatSettings {
     }
 
     /// The value of a string key.
-    #[must_use]
     pub(crate) fn text(&self, key: &str) -> Option<String> {
         self.values.get(key).map(|given| given.value.clone())
     }
@@ -154,7 +153,6 @@ impl ChatSettings {
 
     /// The path that `key` is set to. `~/` is the home directory. Other relative paths in the file
     /// are resolved against the file's directory.
-    #[must_use]
     pub(crate) fn path(&self, key: &str) -> Option<PathBuf> {
         let given = self.values.get(key)?;
         let home = || std::env::var_os("HOME").map(PathBuf::from);

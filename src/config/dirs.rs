@@ -40,7 +40,6 @@ pub(crate) fn data(cluster: &str, node_id: NodeId) -> Result<PathBuf, ConfigErro
 }
 
 /// The key directory of a cluster without `nodes.conf`: beside the data directory.
-#[must_use]
 pub(crate) fn keys_of_data(data: &Path) -> PathBuf {
     let mut name = data.file_name().unwrap_or_default().to_owned();
     name.push(".keys");
@@ -48,7 +47,6 @@ pub(crate) fn keys_of_data(data: &Path) -> PathBuf {
 }
 
 /// The key directory of a cluster with `nodes.conf`: beside that file.
-#[must_use]
 pub(crate) fn keys_beside(nodes: &Path) -> PathBuf {
     nodes.parent().unwrap_or(Path::new("")).join("keys")
 }

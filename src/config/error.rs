@@ -40,7 +40,6 @@ pub enum ConfigError {
 impl ConfigError {
     /// Whether the error may resolve itself: host names resolve once there is a network. Without
     /// one, a resolver may also report that a name does not exist.
-    #[must_use]
     pub(crate) const fn is_temporary(&self) -> bool {
         matches!(self, Self::Unresolved(_))
     }
@@ -76,7 +75,6 @@ impl fmt::Display for Origin {
 
 impl Origin {
     /// An error about the value from this origin.
-    #[must_use]
     pub fn error(&self, text: impl Into<String>) -> ConfigError {
         let text = text.into();
         match self {

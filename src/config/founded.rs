@@ -21,20 +21,17 @@ pub(crate) struct Founded {
 }
 
 /// The path of the record beside the keys in `dir`.
-#[must_use]
 pub(crate) fn beside_keys(dir: &Path, node_id: NodeId) -> PathBuf {
     dir.join(format!("node-{node_id}.founded"))
 }
 
 /// The path of the record in the data directory of a server that keeps its data in a database.
-#[must_use]
 pub(crate) fn of_database(data: &Path) -> PathBuf {
     data.join("database.founded")
 }
 
 /// The path of the record among the user's files, for the server with its data in `data`; `None` if
 /// the user has no home directory.
-#[must_use]
 pub(crate) fn of_user(data: &Path) -> Option<PathBuf> {
     let name: String = absolute(data).display().to_string();
     let name = name.trim_matches('/').replace('/', "_");
@@ -43,7 +40,6 @@ pub(crate) fn of_user(data: &Path) -> Option<PathBuf> {
 
 impl Founded {
     /// Reads a record; `None` if the file does not exist or is invalid.
-    #[must_use]
     pub(crate) fn read(file: &Path) -> Option<Self> {
         let table: toml::Table = fs::read_to_string(file).ok()?.parse().ok()?;
         let text = |key: &str| table.get(key).and_then(toml::Value::as_str).map(str::to_owned);
@@ -85,14 +81,12 @@ impl Founded {
 }
 
 /// The absolute path, with symbolic links resolved if it exists.
-#[must_use]
 pub(crate) fn absolute(path: &Path) -> PathBuf {
     path.canonicalize().or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.to_owned())
 }
 
 /// The mount point of the file system that `path` is on, or would be created on; `None` if the
 /// system does not report its mounts.
-#[must_use]
 pub(crate) fn mount_of(path: &Path) -> Option<PathBuf> {
     let path = absolute(path);
     let there = path.ancestors().find_map(|path| path.canonicalize().ok())?;

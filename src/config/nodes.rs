@@ -74,7 +74,6 @@ pub(crate) fn read_with_all_errors(file: &Path) -> Result<Nodes, Vec<ConfigError
 
 /// The line of a `nodes.conf` with `key` of the server with node ID `node_id`, or of the whole
 /// cluster; the default if there is no such line or the file cannot be read.
-#[must_use]
 pub(crate) fn nodes_origin(file: Option<&Path>, node_id: Option<NodeId>, key: &str) -> Origin {
     let find = |file: &Path| {
         let line = line(&decode("", &std::fs::read(file).ok()?).ok()?, node_id, key)?;
@@ -84,7 +83,6 @@ pub(crate) fn nodes_origin(file: Option<&Path>, node_id: Option<NodeId>, key: &s
 }
 
 /// The configuration of `serve` without `nodes.conf`: a single-server cluster on this machine.
-#[must_use]
 pub fn single() -> Nodes {
     let host = IpAddr::from([127, 0, 0, 1]).to_string();
     let node = Node {

@@ -94,7 +94,6 @@ pub(crate) fn shown(url: &str) -> String {
 
 /// A line without the secrets of the MongoDB URLs in it, for texts that may quote one by accident:
 /// it was given in the wrong place, or an earlier release logged it.
-#[must_use]
 pub fn hidden_in(line: &str) -> String {
     let Some(start) = ["mongodb://", "mongodb+srv://"].iter().filter_map(|s| line.find(s)).min()
     else {

@@ -17,7 +17,6 @@ pub(super) enum Kind {
 }
 
 /// The environment variable for a key, such as `RUSTCHAT_LOG__LEVEL` for `log.level`.
-#[must_use]
 pub fn variable(key: &str) -> String {
     format!("RUSTCHAT_{}", key.replace('.', "__").to_uppercase())
 }

@@ -3,9 +3,9 @@
 use anyhow::{Context, bail};
 use rustchat_chat::command::{RoomAction, Target};
 use rustchat_chat::ids::UserId;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::{Account, Client, ClientConfig, ClientError, ClientEvent, Connection};
 use std::time::Duration;
 use tokio::sync::mpsc::Receiver;

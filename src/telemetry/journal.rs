@@ -8,7 +8,6 @@ use tracing::{Level, Metadata};
 use tracing_subscriber::fmt::MakeWriter;
 
 /// The prefix for error messages: `<3>` if standard error leads to the journal, else empty.
-#[must_use]
 pub fn error_prefix() -> &'static str {
     if is_journal() { prefix(Level::ERROR) } else { "" }
 }

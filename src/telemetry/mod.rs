@@ -133,7 +133,6 @@ where
 /// Logs to private daily files in `dir/log`, for programs with a full-screen display.
 /// `RUSTCHAT_LOG` sets the level or filters. Dropping the guard writes buffered lines. Returns
 /// `None`, and logs nothing, if the file cannot be opened.
-#[must_use]
 pub(crate) fn to_file(dir: &Path, name: &str) -> Option<WorkerGuard> {
     let series =
         Series { dir: dir.join("log"), name: name.to_owned(), keep: DAYS_OF_FILES, mode: 0o600 };

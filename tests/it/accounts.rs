@@ -4,10 +4,10 @@ use crate::harness::{
     Cluster, Person, Raw, Stores, Terminal, ends, over_every_store, program, texts, wait_until,
 };
 use bytes::Bytes;
-use rustchat::chat::ids::DeviceId;
-use rustchat::chat::refusal::Refusal;
-use rustchat::client::key::DeviceKey;
-use rustchat::wire::message::{ClientMsg, ServerMsg};
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::refusal::Refusal;
+use rustchat_client_core::key::DeviceKey;
+use rustchat_wire::message::{ClientMsg, ServerMsg};
 use serde_json::Value;
 use std::process::Command;
 use std::time::Duration;

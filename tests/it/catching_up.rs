@@ -1,13 +1,13 @@
 //! Mentions, pins, threads, unread marks and the directory, through the library and real servers.
 
 use crate::harness::{Cluster, Stores, ends, over_every_store};
-use rustchat::chat::command::Target;
-use rustchat::chat::ids::{ConversationId, UserId};
-use rustchat::chat::message::{Body, Run};
-use rustchat::chat::refusal::Refusal;
-use rustchat::chat::write::{Pin, UnreadMark};
-use rustchat::client::security::Security;
-use rustchat::client::{
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::{Pin, UnreadMark};
+use rustchat_client_core::security::Security;
+use rustchat_client_core::{
     Account, Client, ClientConfig, ClientError, ClientEvent, Connection, Details, Finding,
     PresenceSettings, RoomInfo,
 };

@@ -6,12 +6,12 @@ use crate::retention::files_with;
 use crate::shards::backups::whole;
 use crate::shards::{SOON, Sharded};
 use bytes::Bytes;
-use rustchat::chat::command::Target;
-use rustchat::chat::ids::NodeId;
-use rustchat::chat::message::Body;
-use rustchat::chat::refusal::Refusal;
-use rustchat::store::embedded::open;
-use rustchat::store::prelude::*;
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::NodeId;
+use rustchat_chat::messages::Body;
+use rustchat_chat::refusal::Refusal;
+use rustchat_store::embedded::open;
+use rustchat_store::prelude::*;
 
 over_every_store! {
     #[ignore = "slow: tests/all"]

@@ -4,9 +4,9 @@
 use crate::harness::{
     Cluster, NodeStatus, PrintedMessage, Raw, Stores, over_every_store, texts, watch,
 };
-use rustchat::chat::command::Target;
-use rustchat::chat::ids::{ConversationId, DeviceId};
-use rustchat::wire::message::{ClientMsg, ConversationInfo, Cursor, MarkEntry, ServerMsg};
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::{ConversationId, DeviceId};
+use rustchat_wire::message::{ClientMsg, ConversationInfo, Cursor, MarkEntry, ServerMsg};
 use std::time::{Duration, Instant};
 
 over_every_store! {

@@ -3,9 +3,9 @@
 use crate::harness::{Cluster, Person, Raw, Stores, ends, over_every_store, texts, wait_until};
 use crate::links::linked;
 use crate::rooms::create;
-use rustchat::chat::ids::DeviceId;
-use rustchat::chat::message::Body;
-use rustchat::wire::message::ServerMsg;
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::messages::Body;
+use rustchat_wire::message::ServerMsg;
 use serde_json::{Value, json};
 use std::time::Duration;
 

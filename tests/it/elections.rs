@@ -3,7 +3,7 @@
 
 use crate::harness::{Cluster, Flow, LEADER, Stores, over_every_store, wait_until, watch};
 use crate::support::long::usual_or_long;
-use rustchat::wire::peer::MessageKind;
+use rustchat_wire::peer::MessageKind;
 use std::time::Duration;
 
 over_every_store! {

@@ -1,10 +1,10 @@
 //! A message is stored exactly once, whatever happens between its commit and its acknowledgement.
 
 use crate::harness::{Cluster, Raw, Stores, over_every_store};
-use rustchat::chat::command::Target;
-use rustchat::chat::event::Outcome;
-use rustchat::chat::ids::DeviceId;
-use rustchat::wire::message::{Ack, ClientMsg, Fetch, ServerMsg};
+use rustchat_chat::command::Target;
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::DeviceId;
+use rustchat_wire::message::{Ack, ClientMsg, Fetch, ServerMsg};
 use std::time::Duration;
 
 over_every_store! {
@@ -76,7 +76,7 @@ fn a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected() {
 }
 
 /// Conversation and sequence number of a message, according to its acknowledgement.
-fn committed(ack: &Ack, number: u64) -> (rustchat::chat::ids::ConversationId, u64) {
+fn committed(ack: &Ack, number: u64) -> (rustchat_chat::ids::ConversationId, u64) {
     let run = ack
         .outcomes
         .iter()
@@ -91,7 +91,7 @@ fn committed(ack: &Ack, number: u64) -> (rustchat::chat::ids::ConversationId, u6
 }
 
 /// All texts of a conversation, read through a quorum.
-fn history(raw: &mut Raw, conversation: rustchat::chat::ids::ConversationId) -> Vec<String> {
+fn history(raw: &mut Raw, conversation: rustchat_chat::ids::ConversationId) -> Vec<String> {
     let fetch = Fetch { request: 5, conversation, from: 1, to: u64::MAX, current: true };
     raw.send(&ClientMsg::Fetch(fetch));
     let runs = raw.until("history", |message| match message {

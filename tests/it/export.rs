@@ -6,7 +6,7 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_report::transcript::{Format, Transcript};
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;

@@ -5,7 +5,7 @@ use crate::edits::export;
 use crate::harness::{Cluster, Guard, Person, Raw, ends, inside, noise, texts, wait_until};
 use crate::irc::socket::Irc;
 use crate::rooms::create;
-use rustchat::limits::FILE_PART;
+use rustchat_chat::limits::FILE_PART;
 use serde_json::Value;
 use std::net::SocketAddr;
 use std::process::Stdio;

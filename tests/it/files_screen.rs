@@ -165,7 +165,7 @@ fn files_that_cannot_be_read_hold_back_nothing_and_outlast_the_chat() {
     let pipe = alice.home().join("app.log");
     assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
     let mut chat = screen(&alice, "alice", &[]);
-    chat.keys(&"/upload app.log\r".repeat(rustchat::limits::BLOCKING_THREADS));
+    chat.keys(&"/upload app.log\r".repeat(rustchat_chat::limits::BLOCKING_THREADS));
     chat.wait_for(SOON, "Reading app.log");
     upload(&mut chat, &alice, "other.log", b"12345");
     chat.keys("db1 is down\r");

@@ -5,19 +5,19 @@ use crate::retention::files_with;
 use crate::shards::backups::{create, has, merge, of_stopped, path, restore, run, whole};
 use crate::shards::{History, SOON, Sharded, caught_up, dropped};
 use bytes::Bytes;
-use rustchat::chat::command::Target;
-use rustchat::chat::files::{FileInfo, FileRefusal, UploadId};
-use rustchat::chat::ids::{ConversationId, LogIndex, MessageId, NodeId};
-use rustchat::chat::message::Body;
-use rustchat::chat::refusal::Refusal;
-use rustchat::limits::{FILE_CHUNK, FILE_PART};
-use rustchat::store::record::Table;
-use rustchat::store::samples::noise;
-use rustchat::store::{Lifecycle, SnapshotStore};
-use rustchat::wire::additions::{Notice, Request};
-use rustchat::wire::files::{FileRange, UploadPart};
-use rustchat::wire::message::{ACCOUNTS, EDITS, ROOMS};
-use rustchat::wire::stored;
+use rustchat_chat::command::Target;
+use rustchat_chat::files::{FileInfo, FileRefusal, UploadId};
+use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, NodeId};
+use rustchat_chat::limits::{FILE_CHUNK, FILE_PART};
+use rustchat_chat::messages::Body;
+use rustchat_chat::refusal::Refusal;
+use rustchat_store::record::Table;
+use rustchat_store::samples::noise;
+use rustchat_store::{Lifecycle, SnapshotStore};
+use rustchat_wire::additions::{Notice, Request};
+use rustchat_wire::files::{FileRange, UploadPart};
+use rustchat_wire::message::{ACCOUNTS, EDITS, ROOMS};
+use rustchat_wire::stored;
 use serde_json::Value;
 
 over_every_store! {
@@ -226,7 +226,7 @@ fn damage_a_chunk(cluster: &mut Cluster, node_id: u32) {
     }
     block_on(async {
         let data = &cluster.node(node_id).data;
-        let store = rustchat::store::embedded::open(data, NodeId(node_id), None).unwrap();
+        let store = rustchat_store::embedded::open(data, NodeId(node_id), None).unwrap();
         let rows = store.export(None, LogIndex::MAX, 1 << 20).await.unwrap().unwrap().rows;
         let mut rows = rows.into_iter().filter(|row| row.table == Table::History);
         let mut row = rows.rfind(|row| stored::parse_history_key(&row.key).unwrap().0 == FIRST);

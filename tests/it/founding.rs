@@ -2,7 +2,7 @@
 
 use crate::harness::{Cluster, LEADER, program, signal, texts, wait_until};
 use crate::support::subnet::Subnet;
-use rustchat::tls;
+use rustchat_net::tls;
 use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -9,9 +9,9 @@ use crate::harness::{
 };
 use bytes::Bytes;
 use rogue::Rogue;
-use rustchat::chat::ids::DeviceId;
-use rustchat::chat::refusal::Refusal;
-use rustchat::wire::message::{
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::refusal::Refusal;
+use rustchat_wire::message::{
     ClientMsg, Credentials, DeviceCertificate, Hello, Purpose, ServerMsg,
 };
 use std::time::Duration;

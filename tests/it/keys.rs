@@ -2,8 +2,8 @@
 //! and certificates are renewed in time.
 
 use crate::harness::{Cluster, program, texts, wait_until};
-use rustchat::chat::ids::NodeId;
-use rustchat::tls::{self, Authority};
+use rustchat_chat::ids::NodeId;
+use rustchat_net::tls::{self, Authority};
 use std::fs::{self, File};
 use std::path::Path;
 use std::process::{Output, Stdio};

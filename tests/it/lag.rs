@@ -5,10 +5,10 @@ use crate::hooks::create_ops;
 use crate::irc::{self, socket::Irc};
 use crate::operators::get;
 use crate::placement::placed;
-use rustchat::chat::ids::DeviceId;
-use rustchat::chat::limits::SNAPSHOT_PAGE;
-use rustchat::wire::message::ServerMsg;
-use rustchat::wire::peer::MessageKind;
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::limits::SNAPSHOT_PAGE;
+use rustchat_wire::message::ServerMsg;
+use rustchat_wire::peer::MessageKind;
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(60);

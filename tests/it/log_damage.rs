@@ -2,8 +2,8 @@
 //! everything, or not at all.
 
 use crate::harness::{Cluster, Raw, copy, wait_until};
-use rustchat::chat::command::Target;
-use rustchat::chat::ids::DeviceId;
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::DeviceId;
 use std::fs;
 use std::ops::Range;
 use std::path::{Path, PathBuf};

@@ -3,10 +3,10 @@
 
 use crate::harness::nonblocking::{NonblockingClient, allow_files, connect_from};
 use crate::harness::{Cluster, Raw, texts, wait_until};
-use rustchat::chat::command::Target;
-use rustchat::chat::ids::DeviceId;
-use rustchat::limits;
-use rustchat::wire::message::{ClientMsg, Credentials, ServerMsg};
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::limits;
+use rustchat_wire::message::{ClientMsg, Credentials, ServerMsg};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};

@@ -3,8 +3,8 @@
 
 use crate::harness::{Cluster, Documents, PrintedMessage, Raw, Stores, wait_until};
 use mongodb::bson::{Bson, DateTime, Document, doc};
-use rustchat::chat::ids::DeviceId;
-use rustchat::wire::message::{ClientMsg, MarkEntry, ServerMsg};
+use rustchat_chat::ids::DeviceId;
+use rustchat_wire::message::{ClientMsg, MarkEntry, ServerMsg};
 use std::time::Duration;
 
 /// Documents follow an acknowledgement within this time.

@@ -6,7 +6,7 @@ mod rogue;
 
 use crate::harness::{inside, wait_until};
 use rogue::Rogue;
-use rustchat::chat::ids::ClusterId;
+use rustchat_chat::ids::ClusterId;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
@@ -119,7 +119,7 @@ impl Servers {
         let mut init = Network::inside("s1", dir.path());
         let made = init.args(["keys", "init", "--nodes"]).arg(&conf).output().unwrap();
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-        let key = rustchat::tls::authority_of(&dir.path().join("keys")).unwrap().to_string();
+        let key = rustchat_net::tls::authority_of(&dir.path().join("keys")).unwrap().to_string();
         assert!(String::from_utf8_lossy(&made.stdout).contains(&key));
         let servers = ["s1", "s2", "s3"].iter().map(|host| net.serve(host, dir.path(), &conf));
         let servers = servers.collect();

@@ -2,8 +2,8 @@
 //! Uses the client library with real servers.
 
 use crate::harness::{Cluster, Person, block_on, inside};
-use rustchat::chat::message::Body;
-use rustchat::client::{
+use rustchat_chat::messages::Body;
+use rustchat_client_core::{
     Account, Client, ClientConfig, ClientEvent, Connection, Finding, LocalId, Recipient,
     StartOptions, WaitingState, Withdrawal,
 };

@@ -10,7 +10,7 @@ use crate::recover;
 use crate::released::{V0_3_0, releases};
 use crate::rooms::create;
 use crate::support::slow_fsync;
-use rustchat::client::{Body, Client, ClientEvent, Connection, Security, StartOptions};
+use rustchat_client_core::{Body, Client, ClientEvent, Connection, Security, StartOptions};
 use tempfile::NamedTempFile;
 use tokio::sync::mpsc::Receiver;
 

@@ -2,10 +2,10 @@
 
 use crate::harness::nonblocking::connect_from;
 use crate::harness::{Cluster, Raw, wait_until};
-use rustchat::chat::ids::DeviceId;
-use rustchat::client::{Security, dial};
-use rustchat::limits;
-use rustchat::wire::message::{Purpose, ServerMsg};
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::limits;
+use rustchat_client_core::{Security, dial};
+use rustchat_wire::message::{Purpose, ServerMsg};
 use std::io::Read;
 use std::iter::repeat_n;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
@@ -55,7 +55,7 @@ fn a_full_server_makes_room_and_the_cluster_keeps_its_leader() {
     let sources = (0..addresses).map(|n| cluster.elsewhere(u8::try_from(n).unwrap()));
     let sources = sources.flat_map(|source| repeat_n(source, limits::PENDING_LOGINS_PER_ADDRESS));
     let mut strangers = take_slots(sources, address);
-    let me = rustchat::chat::command::Target::User(alice.user);
+    let me = rustchat_chat::command::Target::User(alice.user);
     alice.say(me, 1, &["while it is full"]);
     alice.ack(1);
     let mut bob = Raw::connect(address, device);

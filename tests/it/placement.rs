@@ -2,8 +2,8 @@
 
 use crate::harness::{Cluster, Raw, wait_until};
 use bytes::Bytes;
-use rustchat::chat::ids::DeviceId;
-use rustchat::wire::message::{ClientMsg, ServerMsg};
+use rustchat_chat::ids::DeviceId;
+use rustchat_wire::message::{ClientMsg, ServerMsg};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 

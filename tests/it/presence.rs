@@ -2,10 +2,10 @@
 
 use crate::harness::{Cluster, Raw, Stores, wait_until};
 use crate::{links, rooms};
-use rustchat::chat::command::Target;
-use rustchat::chat::event::Outcome;
-use rustchat::chat::ids::{ConversationId, UserId};
-use rustchat::wire::message::{ClientMsg, PRESENCE, ROOMS, ServerMsg};
+use rustchat_chat::command::Target;
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_wire::message::{ClientMsg, PRESENCE, ROOMS, ServerMsg};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -95,7 +95,7 @@ fn a_client_in_python_talks_with_ours() {
     assert_eq!(std::fs::read(&device_file).unwrap(), before, "the device and its token stay");
     // The client sends nothing to a server whose certificate is from another authority.
     let other = cluster.home().join("other");
-    rustchat::tls::make_keys(&other, "test", std::time::SystemTime::now()).unwrap();
+    rustchat_net::tls::make_keys(&other, "test", std::time::SystemTime::now()).unwrap();
     let mut wrong = client(&cluster, &carol, &descriptors, &[]);
     wrong.arg("--server").arg(cluster.address(1).to_string());
     wrong.arg("--ca").arg(other.join("cluster.crt")).args(["tail", "--count", "1"]);

@@ -1,10 +1,10 @@
 //! Reads that must be current ask a majority; scrolling back does not.
 
 use crate::harness::{Cluster, Flow, Raw};
-use rustchat::chat::command::Target;
-use rustchat::chat::event::Outcome;
-use rustchat::chat::ids::DeviceId;
-use rustchat::wire::message::{ClientMsg, Fetch, ServerMsg};
+use rustchat_chat::command::Target;
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::DeviceId;
+use rustchat_wire::message::{ClientMsg, Fetch, ServerMsg};
 
 /// A server that is cut off from the others shows what it has, but never as current.
 #[test]

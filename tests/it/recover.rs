@@ -4,9 +4,9 @@
 use crate::harness::{
     Cluster, LEADER, Person, Raw, Stores, copy, ends, over_every_store, wait_until,
 };
-use rustchat::chat::command::Target;
-use rustchat::chat::ids::DeviceId;
-use rustchat::wire::message::ServerMsg;
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::DeviceId;
+use rustchat_wire::message::ServerMsg;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

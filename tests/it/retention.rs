@@ -7,9 +7,9 @@ use crate::harness::{
 use crate::released::{Release, releases};
 use crate::rooms;
 use crate::support::signal::signal;
-use rustchat::chat::command::Target;
-use rustchat::chat::event::Outcome;
-use rustchat::chat::ids::DeviceId;
+use rustchat_chat::command::Target;
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::DeviceId;
 use serde_json::Value;
 use std::fs::File;
 use std::path::{Path, PathBuf};

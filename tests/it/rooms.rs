@@ -1,13 +1,13 @@
 //! Rooms: unread counts across devices, and permissions.
 
 use crate::harness::{Cluster, Raw, Stores, over_every_store, wait_until};
-use rustchat::chat::command::{RoomAction, Target};
-use rustchat::chat::event::Outcome;
-use rustchat::chat::ids::{ConversationId, DeviceId, UserId};
-use rustchat::chat::message::{KIND_TEXT, Run};
-use rustchat::chat::refusal::Refusal;
-use rustchat::chat::write::{Kind, RoomRole};
-use rustchat::wire::message::{
+use rustchat_chat::command::{RoomAction, Target};
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
+use rustchat_chat::messages::{KIND_TEXT, Run};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::{Kind, RoomRole};
+use rustchat_wire::message::{
     ClientMsg, ConversationInfo, Fetch, Hello, MarkEntry, Purpose, ROOMS, RoomInfo, ServerMsg,
 };
 use std::collections::BTreeMap;

@@ -2,7 +2,7 @@
 
 use crate::harness::{Cluster, ends, texts, wait_until};
 use crate::rooms::{create, wait_for_members};
-use rustchat::limits;
+use rustchat_chat::limits;
 use serde_json::{Value, json};
 use std::time::Duration;
 

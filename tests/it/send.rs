@@ -1,7 +1,7 @@
 //! `chat --send` and `chat --tail` in scripts: what can go wrong, and what is kept.
 
 use crate::harness::{Cluster, PrintedMessage, ends, signal, texts, wait_until};
-use rustchat::limits;
+use rustchat_chat::limits;
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;

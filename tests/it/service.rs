@@ -3,7 +3,7 @@
 use crate::harness::{Cluster, LEADER, wait_until};
 use clap::Parser;
 use rustchat::cli::args::{Cli, Command};
-use rustchat::limits;
+use rustchat_chat::limits;
 use std::os::unix::net::UnixDatagram;
 use std::time::Duration;
 use tempfile::TempDir;

@@ -2,8 +2,8 @@
 
 use crate::harness::{Cluster, ends, texts, wait_until};
 use crate::operators::{get, probes::alerts_know};
-use rustchat::chat::ids::NodeId;
-use rustchat::tls;
+use rustchat_chat::ids::NodeId;
+use rustchat_net::tls;
 use serde_json::json;
 use std::path::Path;
 use std::time::{Duration, SystemTime};

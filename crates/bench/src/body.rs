@@ -3,7 +3,7 @@
 //! messages.
 
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use std::sync::LazyLock;
 use std::time::{SystemTime, UNIX_EPOCH};
 

@@ -9,7 +9,7 @@ use anyhow::{Context, bail};
 use hdrhistogram::Histogram;
 use parking_lot::Mutex;
 use rustchat_chat::ids::NodeId;
-use rustchat_chat::message::{KIND_NOTE, Run};
+use rustchat_chat::messages::{KIND_NOTE, Run};
 use rustchat_client_core::{ClientEvent, Connection};
 use std::sync::Arc;
 use std::time::Instant;

@@ -63,7 +63,6 @@ pub enum Job {
 
 impl Job {
     /// The job's name in reports.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Stream => "stream",

@@ -139,7 +139,6 @@ impl Report {
         }
     }
 
-    #[must_use]
     pub fn text(&self) -> String {
         let figures = &self.figures;
         let begin = if self.rate.is_some() { "the scheduled time" } else { "sending" };

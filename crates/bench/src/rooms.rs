@@ -23,7 +23,6 @@ pub struct RoomPlan {
 
 impl RoomPlan {
     /// The highest number of connected members.
-    #[must_use]
     pub fn most_connected(&self) -> u32 {
         self.rounds().first().copied().unwrap_or(1)
     }
@@ -91,7 +90,6 @@ fn all_verdicts(measurements: &[Report]) -> Option<Verdict> {
 }
 
 impl RoomsReport {
-    #[must_use]
     pub fn text(&self) -> String {
         let each: Vec<String> = self.measurements.iter().map(Report::text).collect();
         each.join("\n")

@@ -121,7 +121,6 @@ fn ms(time: Duration) -> f64 {
 }
 
 impl SearchReport {
-    #[must_use]
     pub fn text(&self) -> String {
         let alone = &self.alone.figures;
         let during = &self.during.figures;

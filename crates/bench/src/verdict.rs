@@ -22,7 +22,6 @@ pub struct Verdict {
 
 impl Bounds {
     /// Compares the results with the bounds; `None` without bounds.
-    #[must_use]
     pub fn judge(&self, deliveries_per_s: f64, p99_ms: f64) -> Option<Verdict> {
         if *self == Self::default() {
             return None;
@@ -51,7 +50,6 @@ impl From<Vec<String>> for Verdict {
 
 impl Verdict {
     /// A line for the end of a report; empty without a verdict.
-    #[must_use]
     pub fn line(verdict: Option<&Self>) -> String {
         match verdict {
             None => String::new(),

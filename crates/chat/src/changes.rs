@@ -1,34 +1,34 @@
 //! Collects the changes of one entry: rows by key, so that each is written once and in key order,
 //! and events in the order in which they happened.
 
-use super::event::Event;
-use super::ids::{ConversationId, DeviceId, Group, UserId};
-use super::link::{Export, Exported, LinkNumber};
-use super::message::Run;
+use crate::event::Event;
+use crate::ids::{ConversationId, DeviceId, Group, UserId};
+use crate::links::{Export, Exported, LinkNumber};
+use crate::messages::Run;
 
-use super::write::{SentIndex, Write};
+use crate::rows::{SentIndex, Write};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Default)]
 pub struct Changes {
-    pub(super) meta: bool,
-    pub(super) shards: bool,
-    pub(super) users: BTreeSet<UserId>,
-    pub(super) devices: BTreeSet<DeviceId>,
-    pub(super) conversations: BTreeSet<ConversationId>,
-    pub(super) marks: BTreeSet<(ConversationId, UserId)>,
-    pub(super) sent: BTreeSet<(DeviceId, Group)>,
-    pub(super) index: Vec<SentIndex>,
-    pub(super) links: BTreeSet<LinkNumber>,
-    pub(super) rooms: BTreeSet<ConversationId>,
-    pub(super) room_members: BTreeSet<(ConversationId, UserId)>,
-    pub(super) shelves: BTreeSet<ConversationId>,
+    pub(crate) meta: bool,
+    pub(crate) shards: bool,
+    pub(crate) users: BTreeSet<UserId>,
+    pub(crate) devices: BTreeSet<DeviceId>,
+    pub(crate) conversations: BTreeSet<ConversationId>,
+    pub(crate) marks: BTreeSet<(ConversationId, UserId)>,
+    pub(crate) sent: BTreeSet<(DeviceId, Group)>,
+    pub(crate) index: Vec<SentIndex>,
+    pub(crate) links: BTreeSet<LinkNumber>,
+    pub(crate) rooms: BTreeSet<ConversationId>,
+    pub(crate) room_members: BTreeSet<(ConversationId, UserId)>,
+    pub(crate) shelves: BTreeSet<ConversationId>,
     /// For each cluster: the export progress before this entry, and the new exports.
-    pub(super) exports: BTreeMap<LinkNumber, (Exported, Vec<Export>)>,
-    pub(super) runs: BTreeMap<ConversationId, Vec<Run>>,
+    pub(crate) exports: BTreeMap<LinkNumber, (Exported, Vec<Export>)>,
+    pub(crate) runs: BTreeMap<ConversationId, Vec<Run>>,
     /// See [`Event::DetailsChanged`].
-    pub(super) details: BTreeSet<(ConversationId, Option<UserId>)>,
-    pub(super) events: Vec<Event>,
+    pub(crate) details: BTreeSet<(ConversationId, Option<UserId>)>,
+    pub(crate) events: Vec<Event>,
 }
 
 /// The effects of one entry: rows for the store, events for the sessions.
@@ -41,7 +41,7 @@ pub struct Applied {
 }
 
 impl Changes {
-    pub(super) fn link(&mut self, number: LinkNumber) {
+    pub(crate) fn link(&mut self, number: LinkNumber) {
         if self.links.insert(number) {
             self.events.push(Event::Linked { number });
         }

@@ -1,17 +1,17 @@
 //! The commands that can enter the log. A command carries everything that apply needs: random
 //! values, hashes and times are determined before it is proposed.
 
-use super::files::FileCommand;
-use super::ids::{
+use crate::files::FileCommand;
+use crate::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq,
     SeqRange, UserId,
 };
-use super::irc::{IrcProfile, ReplayGap};
-use super::link::{ChainHash, Export, Stop};
-use super::message::Body;
-use super::shards::ShardCommand;
-use super::space::SpaceCommand;
-use super::write::{Invitation, Notify, Pin, Registration, RoomRole, UnreadMark};
+use crate::links::{ChainHash, Export, Stop};
+use crate::messages::Body;
+use crate::rows::{Invitation, Notify, Pin, Registration, RoomRole, UnreadMark};
+use crate::shards::ShardCommand;
+use crate::space::SpaceCommand;
+use crate::users::irc::{IrcProfile, ReplayGap};
 use bytes::Bytes;
 
 /// A proposed change. Refused commands are log entries, too: a refusal is a result like any other.
@@ -73,14 +73,14 @@ pub enum Command {
     /// Imports exports of another cluster.
     Import(Import),
     /// Records the feature bits from another cluster's hello. Proposed from
-    /// [`super::state::ROOMS_FORMAT`] on.
+    /// [`crate::state::ROOMS_FORMAT`] on.
     SetLinkFeatures {
         cluster: ClusterId,
-        /// See [`super::link::Link::features`].
+        /// See [`crate::links::Link::features`].
         features: u64,
     },
     /// Records IDs that another cluster reports to have had. Proposed from
-    /// [`super::state::SAFEGUARDS_FORMAT`] on.
+    /// [`crate::state::SAFEGUARDS_FORMAT`] on.
     AddFormerIds {
         cluster: ClusterId,
         former: Vec<ClusterId>,
@@ -89,16 +89,16 @@ pub enum Command {
     /// server that does not support it must stop at this command.
     SetFormat(u32),
     ChangeRoom(ChangeRoom),
-    /// Proposed from [`super::state::SAFEGUARDS_FORMAT`] on, like the next one.
+    /// Proposed from [`crate::state::SAFEGUARDS_FORMAT`] on, like the next one.
     SetAttribute(SetAttribute),
     ResolveDeletions(ResolveDeletions),
-    /// An administrator deletes a room. Proposed from [`super::state::SAFEGUARDS_FORMAT`] on.
+    /// An administrator deletes a room. Proposed from [`crate::state::SAFEGUARDS_FORMAT`] on.
     DeleteRoom {
         room: ConversationId,
-        /// See [`super::write::Room::created_by`]: a new room may have the ID of an ended one.
+        /// See [`crate::rows::Room::created_by`]: a new room may have the ID of an ended one.
         created_by: ChangeId,
     },
-    /// Proposed from [`super::state::SAFEGUARDS_FORMAT`] on.
+    /// Proposed from [`crate::state::SAFEGUARDS_FORMAT`] on.
     Files(FileCommand),
     /// Retention and quotas.
     Space(SpaceCommand),
@@ -234,7 +234,7 @@ pub enum RoomAction {
     },
     Set {
         setting: RoomSetting,
-        /// The room's [`super::write::Room::version`] when this was proposed. If it has changed
+        /// The room's [`crate::rows::Room::version`] when this was proposed. If it has changed
         /// since, the command is refused.
         version: u64,
     },
@@ -250,8 +250,7 @@ pub enum RoomAction {
 }
 
 impl RoomAction {
-    /// Whether the action may be proposed only from [`super::state::ADMIN_FORMAT`] on.
-    #[must_use]
+    /// Whether the action may be proposed only from [`crate::state::ADMIN_FORMAT`] on.
     pub const fn needs_admin_format(&self) -> bool {
         matches!(
             self,
@@ -290,7 +289,7 @@ pub struct SetAttribute {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Attribute {
-    /// See [`super::write::Profile`] for this and the next two.
+    /// See [`crate::rows::Profile`] for this and the next two.
     FullName(String),
     Away(String),
     UnreadMark(UnreadMark),
@@ -306,7 +305,7 @@ pub enum Attribute {
         pin: Pin,
         on: bool,
     },
-    /// See [`super::write::Room::open_mentions`]; for owners. `version` as in [`RoomAction::Set`].
+    /// See [`crate::rows::Room::open_mentions`]; for owners. `version` as in [`RoomAction::Set`].
     OpenMentions {
         room: ConversationId,
         on: bool,
@@ -320,7 +319,7 @@ pub struct ResolveDeletions {
     pub room: ConversationId,
     /// All deletions up to this seq were looked at.
     pub upto: Seq,
-    /// See [`super::write::Room::deleted`].
+    /// See [`crate::rows::Room::deleted`].
     pub deleted: Vec<SeqRange>,
 }
 
@@ -407,7 +406,7 @@ pub struct Advance {
     pub read: Seq,
 }
 
-/// Commands about users and their devices. Proposed from [`super::state::ADMIN_FORMAT`] on.
+/// Commands about users and their devices. Proposed from [`crate::state::ADMIN_FORMAT`] on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AccountCommand {
     /// Adds a user without a password, who is in no room.
@@ -417,7 +416,7 @@ pub enum AccountCommand {
         /// The highest user number when this was proposed. No effect if a user was added since.
         after: u64,
     },
-    /// Proposed from [`super::state::SAFEGUARDS_FORMAT`] on.
+    /// Proposed from [`crate::state::SAFEGUARDS_FORMAT`] on.
     AddUsers(AddUsers),
     ChangeUser(ChangeUser),
     Erase(Erase),
@@ -425,10 +424,10 @@ pub enum AccountCommand {
     RevokeInvitation([u8; 32]),
     AddToken(AddToken),
     HookPost(HookPost),
-    /// Moves [`super::write::Device::replayed`] of these devices forward.
+    /// Moves [`crate::rows::Device::replayed`] of these devices forward.
     Replayed(Vec<(DeviceId, LogIndex)>),
     /// The same for a device that lacks some of these messages. This and the next one are proposed
-    /// from [`super::state::SAFEGUARDS_FORMAT`] on.
+    /// from [`crate::state::SAFEGUARDS_FORMAT`] on.
     ReplayedExcept {
         device: DeviceId,
         index: LogIndex,
@@ -461,7 +460,7 @@ pub struct NewUser {
     pub name: String,
     /// Argon2id PHC string.
     pub password_hash: String,
-    /// See [`super::write::Profile::full_name`].
+    /// See [`crate::rows::Profile::full_name`].
     pub full_name: String,
 }
 
@@ -469,7 +468,7 @@ pub struct NewUser {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChangeUser {
     pub user: UserId,
-    /// The user's [`super::write::Account::version`] when this was proposed. No effect if it has
+    /// The user's [`crate::rows::Account::version`] when this was proposed. No effect if it has
     /// changed since.
     pub version: u64,
     pub action: UserAction,
@@ -504,7 +503,7 @@ pub struct Erase {
     /// Identifies this request in its result.
     pub change: ChangeId,
     /// The device that sends the deletions: a new ID, or the one from
-    /// [`super::state::State::eraser_of`].
+    /// [`crate::state::State::eraser_of`].
     pub device: DeviceId,
     pub conversation: ConversationId,
     pub messages: Vec<MessageId>,
@@ -522,7 +521,7 @@ pub struct AddToken {
     pub device: DeviceId,
     /// BLAKE3 hash of the token.
     pub token_hash: [u8; 32],
-    /// See [`super::write::Token`] for this field and the next two.
+    /// See [`crate::rows::Token`] for this field and the next two.
     pub label: String,
     pub no_replay: bool,
     pub hook: Option<ConversationId>,

@@ -1,8 +1,8 @@
 //! Checks a state against itself, for tests and simulations: the indexes are those of the rows, and
 //! the rows fit each other.
 
-use super::ids::{ConversationId, Seq, UserId};
-use super::state::State;
+use crate::ids::{ConversationId, Seq, UserId};
+use crate::state::State;
 use std::fmt::{self, Debug};
 
 /// A rule that a state breaks.

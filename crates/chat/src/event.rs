@@ -1,10 +1,10 @@
 //! Events tell the sessions on this server what an applied entry means for them. Apply computes
 //! them in log order, identically on every server.
 
-use super::ids::{ChangeId, ConversationId, DeviceId, Group, LoginId, Seq, UserId};
-use super::link::LinkNumber;
-use super::message::Run;
-use super::refusal::Refusal;
+use crate::ids::{ChangeId, ConversationId, DeviceId, Group, LoginId, Seq, UserId};
+use crate::links::LinkNumber;
+use crate::messages::Run;
+use crate::refusal::Refusal;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
@@ -128,13 +128,11 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    #[must_use]
     pub const fn committed(conversation: ConversationId, first: Seq, at_ms: u64) -> Self {
         Self::Committed { conversation, first_seq: first.0, at_ms }
     }
 
     /// Seq of the first message, if the messages were committed.
-    #[must_use]
     pub const fn first_seq(self) -> Option<Seq> {
         match self {
             Self::Committed { first_seq, .. } => Some(Seq(first_seq)),

@@ -42,7 +42,6 @@ pub struct ConversationId(pub u64);
 
 impl ConversationId {
     /// The `counter`-th conversation (from 1, below 2^48) of `group`.
-    #[must_use]
     pub const fn new(group: Group, counter: u64) -> Self {
         Self(((group as u64) << 48) | (counter & 0x0000_ffff_ffff_ffff))
     }
@@ -50,33 +49,28 @@ impl ConversationId {
     /// The pseudo-conversation under which exports to another cluster are indexed, because the
     /// store indexes an entry's writes by conversation. No group creates a conversation with this
     /// ID.
-    #[must_use]
     pub const fn of_link(number: u64) -> Self {
         Self::new(Group::MAX, number)
     }
 
     /// The number of the other cluster, if this ID comes from [`Self::of_link`].
-    #[must_use]
     pub const fn link(self) -> Option<u64> {
         if self.group() == Group::MAX { Some(self.0 & 0x0000_ffff_ffff_ffff) } else { None }
     }
 
     /// The history of the shelf with this number, from 1; see [`crate::files`]. No group creates a
     /// conversation with this ID.
-    #[must_use]
     #[doc(hidden)]
     pub const fn of_shelf(number: u64) -> Self {
         Self::new(SHELVES, number)
     }
 
-    #[must_use]
     #[doc(hidden)]
     pub const fn is_shelf(self) -> bool {
         self.group() == SHELVES
     }
 
     /// The group that created the conversation; its log holds the messages.
-    #[must_use]
     pub const fn group(self) -> Group {
         (self.0 >> 48) as Group
     }
@@ -104,14 +98,12 @@ pub struct Position {
 
 impl Position {
     #[inline]
-    #[must_use]
     pub const fn new(group: Group, index: LogIndex) -> Self {
         Self { group, index: index.0 }
     }
 
     /// [`Self::index`] as a [`LogIndex`].
     #[inline]
-    #[must_use]
     pub const fn log_index(self) -> LogIndex {
         LogIndex(self.index)
     }
@@ -156,7 +148,6 @@ impl fmt::Display for MessageId {
 
 impl ClusterId {
     /// Reads 32 hexadecimal digits, as `Display` writes them.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         FromHex::from_hex(text).ok().map(Self)
     }
@@ -164,7 +155,6 @@ impl ClusterId {
 
 impl DeviceId {
     /// Reads 32 hexadecimal digits, as `Display` writes them.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         FromHex::from_hex(text).ok().map(Self)
     }
@@ -172,7 +162,6 @@ impl DeviceId {
 
 impl LoginId {
     /// Reads 32 hexadecimal digits, as `Display` writes them.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         FromHex::from_hex(text).ok().map(Self)
     }
@@ -180,7 +169,6 @@ impl LoginId {
 
 impl UserId {
     /// Reads `cluster/number`, as `Display` writes it.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let (cluster, number) = text.split_once('/')?;
         Some(Self { cluster: ClusterId::parse(cluster)?, number: number.parse().ok()? })
@@ -189,7 +177,6 @@ impl UserId {
 
 impl ConversationId {
     /// Reads hexadecimal digits, as `Display` writes them.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         u64::from_str_radix(text, 16).ok().map(Self)
     }
@@ -197,7 +184,6 @@ impl ConversationId {
 
 impl MessageId {
     /// Reads `origin-device-group-number`, as `Display` writes it.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.split('-');
         let id = Self {

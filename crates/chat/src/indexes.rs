@@ -1,14 +1,14 @@
 //! Indexes and counts that are derived from the rows, so that no command has to visit all rooms or
 //! all devices of a user.
 
-use super::ids::{ConversationId, DeviceId, UserId};
-use super::link::LinkNumber;
-use super::name::RoomName;
+use crate::ids::{ConversationId, DeviceId, UserId};
+use crate::links::LinkNumber;
+use crate::name::RoomName;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The devices of one user.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct UserDevices {
+pub(crate) struct UserDevices {
     pub all: BTreeSet<DeviceId>,
     /// Those that are not revoked.
     pub valid: BTreeSet<DeviceId>,
@@ -24,14 +24,14 @@ pub(super) struct UserDevices {
 
 impl UserDevices {
     /// Follows a change of one device's bytes.
-    pub(super) fn recount(&mut self, before: u64, after: u64) {
+    pub(crate) fn recount(&mut self, before: u64, after: u64) {
         self.bytes = self.bytes.saturating_sub(before.into()).saturating_add(after.into());
     }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct RoomIndex {
-    /// See [`super::write::Room::former_names`].
+pub(crate) struct RoomIndex {
+    /// See [`crate::rows::Room::former_names`].
     pub former_names: BTreeMap<RoomName, ConversationId>,
     /// Rooms that have not ended, by their creator.
     pub created: Counts<UserId>,
@@ -44,19 +44,19 @@ pub(super) struct RoomIndex {
     pub copies: Counts<LinkNumber>,
     /// Those among them that have not ended.
     pub open_copies: Counts<LinkNumber>,
-    /// Rooms with [`super::write::Room::unresolved_deletions`].
+    /// Rooms with [`crate::rows::Room::unresolved_deletions`].
     pub unresolved: BTreeSet<ConversationId>,
     /// Rows of members in all rooms.
     pub rows: usize,
     /// Those among them that are in ended rooms.
     pub ended_rows: usize,
-    /// Rows by [`super::write::RoomMember::added_by`].
+    /// Rows by [`crate::rows::RoomMember::added_by`].
     pub added: Counts<u32>,
 }
 
 /// Has no entries for 0, so that equal counts are equal values.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Counts<K>(BTreeMap<K, usize>);
+pub(crate) struct Counts<K>(BTreeMap<K, usize>);
 
 impl<K> Default for Counts<K> {
     fn default() -> Self {
@@ -65,11 +65,11 @@ impl<K> Default for Counts<K> {
 }
 
 impl<K: Copy + Ord> Counts<K> {
-    pub(super) fn of(&self, key: K) -> usize {
+    pub(crate) fn of(&self, key: K) -> usize {
         self.0.get(&key).copied().unwrap_or(0)
     }
 
-    pub(super) fn count(&mut self, key: K, step: Step) {
+    pub(crate) fn count(&mut self, key: K, step: Step) {
         match step.count(self.of(key), 1) {
             0 => self.0.remove(&key),
             count => self.0.insert(key, count),
@@ -79,13 +79,13 @@ impl<K: Copy + Ord> Counts<K> {
 
 /// A row is taken out of the indexes before it changes, and added again afterwards.
 #[derive(Clone, Copy)]
-pub(super) enum Step {
+pub(crate) enum Step {
     Add,
     Remove,
 }
 
 impl Step {
-    pub(super) const fn count(self, before: usize, by: usize) -> usize {
+    pub(crate) const fn count(self, before: usize, by: usize) -> usize {
         match self {
             Self::Add => before.saturating_add(by),
             Self::Remove => before.saturating_sub(by),
@@ -93,21 +93,21 @@ impl Step {
     }
 
     /// Wraps, so that a removal always undoes its addition.
-    pub(super) const fn sum(self, sum: &mut u64, by: u64) {
+    pub(crate) const fn sum(self, sum: &mut u64, by: u64) {
         *sum = match self {
             Self::Add => sum.wrapping_add(by),
             Self::Remove => sum.wrapping_sub(by),
         };
     }
 
-    pub(super) fn set<T: Ord>(self, set: &mut BTreeSet<T>, item: T) {
+    pub(crate) fn set<T: Ord>(self, set: &mut BTreeSet<T>, item: T) {
         match self {
             Self::Add => set.insert(item),
             Self::Remove => set.remove(&item),
         };
     }
 
-    pub(super) fn map<K: Ord, V>(self, map: &mut BTreeMap<K, V>, key: K, value: V) {
+    pub(crate) fn map<K: Ord, V>(self, map: &mut BTreeMap<K, V>, key: K, value: V) {
         match self {
             Self::Add => map.insert(key, value),
             Self::Remove => map.remove(&key),

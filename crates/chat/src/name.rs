@@ -1,7 +1,7 @@
 //! User names: ASCII `[a-z][a-z0-9._-]{0,31}`; `#`, `@` and `:` are reserved. Names are folded to
 //! lower case before a command is proposed, never in apply.
 
-use super::user_status::UserStatus;
+use crate::users::status::UserStatus;
 use std::fmt;
 
 /// The services of IRC networks. People send them passwords out of habit.
@@ -74,25 +74,23 @@ impl UserName {
     }
 
     /// The name shown for a user without one, such as `deleted-7`.
-    pub(super) fn placeholder(status: UserStatus, number: u64) -> Self {
+    pub(crate) fn placeholder(status: UserStatus, number: u64) -> Self {
         Self(format!("{}-{number}", status.word()))
     }
 
     /// Whether no user may take this name.
-    #[must_use]
     pub fn is_reserved(&self) -> bool {
         self.is_misleading() || ALL.contains(&self.as_str())
     }
 
     /// Whether the name is a service's, or looks like a deleted user's.
-    pub(super) fn is_misleading(&self) -> bool {
+    pub(crate) fn is_misleading(&self) -> bool {
         let is_placeholder = |(word, number): (&str, &str)| {
             word == UserStatus::Deleted.word() && number.parse::<u64>().is_ok()
         };
         SERVICES.contains(&self.as_str()) || self.0.split_once('-').is_some_and(is_placeholder)
     }
 
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -130,12 +128,10 @@ impl RoomName {
     }
 
     /// Whether the name can belong to a room of this cluster.
-    #[must_use]
     pub fn is_local(&self) -> bool {
         !self.0.contains('@')
     }
 
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }

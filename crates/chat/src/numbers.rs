@@ -48,33 +48,28 @@ macro_rules! position {
         impl $name {
             /// The position after this one; stops at `MAX`.
             #[inline]
-            #[must_use]
             pub const fn next(self) -> Self {
                 self.saturating_add(1)
             }
 
             /// The position before this one; stops at `ZERO`.
             #[inline]
-            #[must_use]
             pub const fn previous(self) -> Self {
                 self.saturating_sub(1)
             }
 
             #[inline]
-            #[must_use]
             pub const fn saturating_add(self, count: u64) -> Self {
                 Self(self.0.saturating_add(count))
             }
 
             #[inline]
-            #[must_use]
             pub const fn saturating_sub(self, count: u64) -> Self {
                 Self(self.0.saturating_sub(count))
             }
 
             /// How many steps lead here from `earlier`; 0 if that is not earlier.
             #[inline]
-            #[must_use]
             pub const fn since(self, earlier: Self) -> u64 {
                 self.0.saturating_sub(earlier.0)
             }
@@ -144,25 +139,21 @@ pub struct SeqRange {
 
 impl SeqRange {
     #[inline]
-    #[must_use]
     pub const fn new(from: Seq, to: Seq) -> Self {
         Self { from, to }
     }
 
     #[inline]
-    #[must_use]
     pub const fn is_empty(self) -> bool {
         self.to.0 < self.from.0
     }
 
     #[inline]
-    #[must_use]
     pub const fn count(self) -> u64 {
         if self.is_empty() { 0 } else { self.to.since(self.from).saturating_add(1) }
     }
 
     #[inline]
-    #[must_use]
     pub const fn contains(self, seq: Seq) -> bool {
         self.from.0 <= seq.0 && seq.0 <= self.to.0
     }

@@ -7,7 +7,7 @@ use std::fmt;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Refusal {
     NameTaken,
-    /// The name breaks the rules of [`super::name::UserName`].
+    /// The name breaks the rules of [`crate::name::UserName`].
     NameInvalid,
     NoSuchUser,
     NoSuchConversation,
@@ -44,7 +44,7 @@ pub enum Refusal {
     Unreachable,
     /// Another room has this name.
     RoomNameTaken,
-    /// The name breaks the rules of [`super::name::RoomName`].
+    /// The name breaks the rules of [`crate::name::RoomName`].
     RoomNameInvalid,
     /// The user's role in the room does not allow this.
     NotAllowed,
@@ -79,7 +79,7 @@ pub enum Refusal {
     /// The target message is from a guest, and a third cluster in the room could not apply the
     /// change: that cluster or the owner is too old, or was when the message arrived.
     ThirdCluster,
-    /// The command needs [`super::state::ADMIN_FORMAT`].
+    /// The command needs [`crate::state::ADMIN_FORMAT`].
     OldServers,
     /// An administrator has disabled the account.
     Disabled,
@@ -189,12 +189,10 @@ impl Refusal {
     ];
 
     /// The stable code, from 1.
-    #[must_use]
     pub fn code(self) -> u32 {
         Self::ALL.iter().find(|row| row.0 == self).map_or(0, |row| row.1)
     }
 
-    #[must_use]
     pub fn from_code(code: u32) -> Option<Self> {
         Self::ALL.iter().find(|row| row.1 == code).map(|row| row.0)
     }

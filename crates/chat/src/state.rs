@@ -1,18 +1,18 @@
 //! The replicated state: users, devices, conversations and read markers. Message bodies are not
 //! part of it, so memory grows with users and conversations but not with messages.
 
-use super::changes::{Applied, Changes};
-use super::command::Command;
-use super::event::Event;
-use super::files::Shelves;
-use super::ids::{ClusterId, ConversationId, DeviceId, Group, Seq, UserId};
-use super::indexes::{RoomIndex, UserDevices};
-use super::link::{Link, LinkNumber};
-use super::name::{RoomName, UserName};
-use super::refusal::Refusal;
-use super::rooms::{ListedRoom, RoomState};
-use super::shards::ShardMap;
-use super::write::{self, Conversation, Mark, MarkerPair, Meta, Room, Sent, User, Write};
+use crate::changes::{Applied, Changes};
+use crate::command::Command;
+use crate::event::Event;
+use crate::files::Shelves;
+use crate::ids::{ClusterId, ConversationId, DeviceId, Group, Seq, UserId};
+use crate::indexes::{RoomIndex, UserDevices};
+use crate::links::{Link, LinkNumber};
+use crate::name::{RoomName, UserName};
+use crate::refusal::Refusal;
+use crate::rooms::{ListedRoom, RoomState};
+use crate::rows::{self, Conversation, Mark, MarkerPair, Meta, Room, Sent, User, Write};
+use crate::shards::ShardMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
@@ -40,7 +40,7 @@ pub const DELETIONS_FORMAT: u32 = 7;
 /// A device and its send progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Device {
-    pub row: write::Device,
+    pub row: rows::Device,
     /// By group.
     pub sent: BTreeMap<Group, Sent>,
 }
@@ -61,7 +61,6 @@ pub enum Listed<'a> {
 }
 
 impl Listed<'_> {
-    #[must_use]
     pub const fn id(&self) -> ConversationId {
         match self {
             Self::Direct(direct) => direct.row.id,
@@ -73,29 +72,29 @@ impl Listed<'_> {
 /// Everything that apply reads and changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct State {
-    pub(super) meta: Meta,
-    pub(super) shards: ShardMap,
-    pub(super) users: BTreeMap<UserId, User>,
-    pub(super) names: BTreeMap<UserName, UserId>,
-    pub(super) devices: BTreeMap<DeviceId, Device>,
-    pub(super) user_devices: BTreeMap<UserId, UserDevices>,
+    pub(crate) meta: Meta,
+    pub(crate) shards: ShardMap,
+    pub(crate) users: BTreeMap<UserId, User>,
+    pub(crate) names: BTreeMap<UserName, UserId>,
+    pub(crate) devices: BTreeMap<DeviceId, Device>,
+    pub(crate) user_devices: BTreeMap<UserId, UserDevices>,
     /// The hooks that are not revoked, by their room.
-    pub(super) room_hooks: BTreeSet<(ConversationId, DeviceId)>,
-    pub(super) conversations: BTreeMap<ConversationId, ConversationState>,
-    pub(super) direct: BTreeMap<(UserId, UserId), ConversationId>,
-    pub(super) rooms: BTreeMap<ConversationId, RoomState>,
-    pub(super) room_names: BTreeMap<RoomName, ConversationId>,
+    pub(crate) room_hooks: BTreeSet<(ConversationId, DeviceId)>,
+    pub(crate) conversations: BTreeMap<ConversationId, ConversationState>,
+    pub(crate) direct: BTreeMap<(UserId, UserId), ConversationId>,
+    pub(crate) rooms: BTreeMap<ConversationId, RoomState>,
+    pub(crate) room_names: BTreeMap<RoomName, ConversationId>,
     /// Copies of rooms of other clusters, by the cluster and the room's ID there.
-    pub(super) copies: BTreeMap<(LinkNumber, ConversationId), ConversationId>,
+    pub(crate) copies: BTreeMap<(LinkNumber, ConversationId), ConversationId>,
     /// Rooms that new users join automatically.
-    pub(super) default_rooms: BTreeSet<ConversationId>,
-    pub(super) room_index: RoomIndex,
+    pub(crate) default_rooms: BTreeSet<ConversationId>,
+    pub(crate) room_index: RoomIndex,
     /// The conversations of each user, and the rooms that they are in or invited to.
-    pub(super) memberships: BTreeMap<UserId, BTreeSet<ConversationId>>,
-    pub(super) links: BTreeMap<LinkNumber, Link>,
+    pub(crate) memberships: BTreeMap<UserId, BTreeSet<ConversationId>>,
+    pub(crate) links: BTreeMap<LinkNumber, Link>,
     /// Users of other clusters, by cluster and name.
-    pub(super) remote_names: BTreeMap<(ClusterId, UserName), UserId>,
-    pub(super) shelves: Shelves,
+    pub(crate) remote_names: BTreeMap<(ClusterId, UserName), UserId>,
+    pub(crate) shelves: Shelves,
 }
 
 impl State {
@@ -263,17 +262,14 @@ impl State {
         if self.meta.format < SAFEGUARDS_FORMAT { Err(Refusal::OldServers) } else { Ok(()) }
     }
 
-    #[must_use]
     pub const fn meta(&self) -> &Meta {
         &self.meta
     }
 
-    #[must_use]
     pub fn user_named(&self, name: &UserName) -> Option<&User> {
         self.users.get(self.names.get(name)?)
     }
 
-    #[must_use]
     pub fn user(&self, id: UserId) -> Option<&User> {
         self.users.get(&id)
     }
@@ -284,7 +280,6 @@ impl State {
         self.users.range(all).map(|(id, _)| *id)
     }
 
-    #[must_use]
     pub fn device(&self, id: DeviceId) -> Option<&Device> {
         self.devices.get(&id)
     }
@@ -295,7 +290,6 @@ impl State {
         ids.filter_map(|id| self.devices.get(id))
     }
 
-    #[must_use]
     pub fn conversation(&self, id: ConversationId) -> Option<&ConversationState> {
         self.conversations.get(&id)
     }
@@ -307,19 +301,16 @@ impl State {
     }
 
     /// Seq of the last message of a conversation, room or shelf; `None` if it does not exist.
-    #[must_use]
     pub fn last_seq(&self, id: ConversationId) -> Option<Seq> {
         let direct = self.conversations.get(&id).map(|direct| direct.row.last_seq);
         let room = || self.rooms.get(&id).map(|room| room.row.last_seq);
         direct.or_else(room).or_else(|| Some(self.shelf(id)?.last_seq))
     }
 
-    #[must_use]
     pub fn room(&self, id: ConversationId) -> Option<&RoomState> {
         self.rooms.get(&id)
     }
 
-    #[must_use]
     pub fn room_named(&self, name: &RoomName) -> Option<&RoomState> {
         self.rooms.get(self.room_names.get(name)?)
     }
@@ -343,7 +334,6 @@ impl State {
     }
 
     /// A conversation or room as one of its users sees it.
-    #[must_use]
     pub fn listed(&self, user: UserId, id: ConversationId) -> Option<Listed<'_>> {
         if let Some(direct) = self.conversations.get(&id) {
             return Some(Listed::Direct(direct));
@@ -353,13 +343,11 @@ impl State {
     }
 
     /// The direct conversation of two users, if there is one.
-    #[must_use]
     pub fn direct(&self, a: UserId, b: UserId) -> Option<ConversationId> {
         self.direct.get(&(a.min(b), a.max(b))).copied()
     }
 
     /// A member's markers; `None` if they were never set.
-    #[must_use]
     pub fn mark(&self, conversation: ConversationId, user: UserId) -> Option<Mark> {
         let MarkerPair { delivered, read } =
             *self.conversations.get(&conversation)?.marks.get(&user)?;
@@ -367,12 +355,11 @@ impl State {
     }
 
     /// A device's send progress in a group.
-    #[must_use]
     pub fn sent(&self, device: DeviceId, group: Group) -> Option<&Sent> {
         self.devices.get(&device)?.sent.get(&group)
     }
 
-    pub(super) fn add_conversation(&mut self, row: Conversation) {
+    pub(crate) fn add_conversation(&mut self, row: Conversation) {
         for member in &row.members {
             self.memberships.entry(*member).or_default().insert(row.id);
         }

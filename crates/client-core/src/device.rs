@@ -111,7 +111,6 @@ impl Device {
     }
 
     /// An in-memory device, which is lost when the process exits.
-    #[must_use]
     pub fn memory(id: Option<DeviceId>) -> (Self, Outbox) {
         let device = Self {
             id: id.unwrap_or_else(random),
@@ -194,7 +193,6 @@ impl Device {
     }
 
     /// The device's certificate, if it matches the current cluster, ID and key.
-    #[must_use]
     pub fn valid_certificate(&self) -> Option<&DeviceCertificate> {
         let key = self.key.as_ref().map(DeviceKey::public);
         self.certificate.as_ref().filter(|certificate| {
@@ -206,7 +204,6 @@ impl Device {
 
     /// File of the messages without a send number, which exists only while it is needed. `None` for
     /// an in-memory device.
-    #[must_use]
     pub fn unsent_file(&self) -> Option<PathBuf> {
         self.directory.as_ref().map(|directory| outbox::guarded(&directory.dir.join(OUTBOX)))
     }
@@ -254,7 +251,6 @@ impl Device {
     }
 
     /// True if the device outlives the process.
-    #[must_use]
     pub const fn is_kept(&self) -> bool {
         self.directory.is_some()
     }
@@ -332,14 +328,12 @@ impl Device {
     }
 
     /// Positions at which this device continues, regardless of what the user has read elsewhere.
-    #[must_use]
     pub fn places(&self) -> StartPositions {
         StartPositions { at: self.have.clone(), complete: self.complete }
     }
 
     /// Positions up to which messages count as read because a device on this machine has printed
     /// them. The servers may not know that yet.
-    #[must_use]
     pub fn read_here(&self) -> BTreeMap<ConversationId, u64> {
         let mut read = self.have.clone();
         merge(&mut read, &self.elsewhere);
@@ -371,7 +365,6 @@ impl Device {
     }
 
     /// Why the directory could not be deleted, if that failed.
-    #[must_use]
     pub const fn left(&self) -> Option<&io::Error> {
         self.delete_error.as_ref()
     }
@@ -379,7 +372,6 @@ impl Device {
 
 impl Known {
     /// Loads the cluster that `user` used last. A damaged file counts as missing.
-    #[must_use]
     pub fn load(state: &Path, user: &str) -> Option<Self> {
         read_json(&state.join(user).join("known.json")).ok().flatten()
     }

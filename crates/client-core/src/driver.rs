@@ -18,7 +18,7 @@ use super::{ClientConfig, ClientError, ClientEvent, Connection, Presence, StartO
 use bytes::Bytes;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::Seq;
-use rustchat_chat::write::MarkerPair;
+use rustchat_chat::rows::MarkerPair;
 use rustchat_net::connection::ConnError;
 use rustchat_net::dial::{Conn, Patience};
 use rustchat_net::security::Security;

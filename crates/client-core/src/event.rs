@@ -3,7 +3,7 @@
 use crate::error::ClientError;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId, NodeId, UserId};
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{ClusterState, ConversationInfo, MarkEntry};
 use std::collections::BTreeMap;
@@ -114,7 +114,6 @@ pub struct Via {
 
 impl Via {
     /// [`Via::seat`] with its type.
-    #[must_use]
     pub const fn node_id(&self) -> NodeId {
         NodeId(self.seat)
     }

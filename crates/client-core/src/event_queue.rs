@@ -5,7 +5,7 @@ use super::ClientEvent;
 use super::recent::Recent;
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use std::collections::VecDeque;
 use tokio::sync::mpsc;
 
@@ -38,7 +38,6 @@ pub(super) struct EventQueue {
 
 impl EventQueue {
     /// Creates the queue for `sender`. It begins with the events in `recent`.
-    #[must_use]
     pub(super) fn new(sender: mpsc::Sender<ClientEvent>, recent: Option<Recent>) -> Self {
         let waiting = recent.as_ref().map(|recent| recent.events().0).unwrap_or_default();
         Self {
@@ -62,7 +61,6 @@ impl EventQueue {
     }
 
     /// False while the program is so far behind that the client must stop reading.
-    #[must_use]
     pub(super) fn has_capacity(&self) -> bool {
         self.waiting.len() < limits::CLIENT_EVENTS
             && self.waiting_bytes < limits::CLIENT_EVENT_BYTES

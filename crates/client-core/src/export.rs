@@ -4,7 +4,7 @@ use super::shared::OwnServer;
 use super::{Client, ClientError, FileError, FoundUser, SearchError, SearchPart, SearchQuery};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_net::survey::{ask_all, read_back};
 use rustchat_os::clock::now_ms;

@@ -28,10 +28,10 @@ use super::{ClientError, DeviceInfo, FoundUser};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
-use rustchat_chat::password::prepared;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::MarkerPair;
+use rustchat_chat::rows::MarkerPair;
+use rustchat_chat::users::password::prepared;
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
@@ -199,7 +199,6 @@ impl Client {
     /// leader, which [`StartOptions::read_in_outage`](crate::StartOptions::read_in_outage) allows.
     /// Its answers may be outdated. Messages, markers and changes wait until the client has
     /// connected again, which it does by itself when there is a leader.
-    #[must_use]
     pub fn is_read_only(&self) -> bool {
         self.shared.is_read_only.load(Ordering::Relaxed)
     }
@@ -210,7 +209,6 @@ impl Client {
     }
 
     /// The ID of this device.
-    #[must_use]
     pub fn device(&self) -> DeviceId {
         self.shared.device().id
     }
@@ -244,13 +242,11 @@ impl Client {
     }
 
     /// Send number of the newest message of this device; 0 before the first.
-    #[must_use]
     pub fn last_number(&self) -> u64 {
         self.shared.queue().outbox().last()
     }
 
     /// Number of messages without an outcome, including those of earlier processes.
-    #[must_use]
     pub fn unfinished(&self) -> u64 {
         self.shared.queue().outbox().unfinished()
     }

@@ -3,7 +3,7 @@
 
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How long a message waits for earlier ones that are missing, in milliseconds: an outcome may
@@ -56,7 +56,6 @@ impl Default for StartSeqs {
 
 impl StartSeqs {
     /// The start positions of a direct conversation that the user has read up to `read`.
-    #[must_use]
     pub(super) fn after(read: Seq) -> Self {
         Self { unread: read + 1, ..Self::default() }
     }
@@ -95,33 +94,28 @@ pub(super) struct Inbox {
 
 impl Inbox {
     /// Creates an inbox for a device that already has the messages up to these positions.
-    #[must_use]
     pub(super) fn new(handled: BTreeMap<ConversationId, u64>) -> Self {
         Self { handled, ..Self::default() }
     }
 
     /// Creates an inbox that continues where the device stopped.
-    #[must_use]
     pub(super) fn resuming(start: StartPositions) -> Self {
         Self { start: Some(start), ..Self::default() }
     }
 
     /// True if messages of an earlier process were shown and the streams continue after them.
-    #[must_use]
     pub(super) fn was_shown(&self) -> bool {
         self.start.as_ref().is_some_and(|start| !start.complete && !start.at.is_empty())
     }
 
     /// True if the program shows the latest messages, and loads earlier ones on demand. Other
     /// programs get all unread messages.
-    #[must_use]
     pub(super) fn is_for_screen(&self) -> bool {
         self.start.as_ref().is_some_and(|start| !start.complete)
     }
 
     /// Returns the inbox for another generation of the cluster. A device with its own positions
     /// continues before the first message that may have been replaced.
-    #[must_use]
     pub(super) fn begin_again(&self) -> Self {
         let Some(start) = self.start.as_ref().filter(|start| start.complete) else {
             let start = self.start.as_ref().map(|_| StartPositions::default());
@@ -134,7 +128,6 @@ impl Inbox {
     }
 
     /// The last sequence number passed on, per conversation.
-    #[must_use]
     pub(super) fn positions(&self) -> BTreeMap<ConversationId, u64> {
         self.streams.iter().map(|(id, stream)| (*id, (stream.next - 1).0)).collect()
     }
@@ -170,7 +163,6 @@ impl Inbox {
 
     /// Positions to report to the server: the last sequence number passed on, per conversation.
     /// Only those that the server cannot derive from the user's read markers.
-    #[must_use]
     pub(super) fn resume_positions(&self) -> Vec<(ConversationId, u64)> {
         let rows = match &self.start {
             _ if self.live => self.positions(),
@@ -224,7 +216,6 @@ impl Inbox {
     }
 
     /// Sequence number of the next message to pass on in a conversation.
-    #[must_use]
     pub(super) fn next(&self, id: ConversationId) -> Option<Seq> {
         self.streams.get(&id).map(|s| s.next)
     }
@@ -246,7 +237,6 @@ impl Inbox {
     }
 
     /// When [`Inbox::tick`] has something to do next.
-    #[must_use]
     pub(super) fn wake(&self) -> Option<u64> {
         let open = self.gaps.iter().filter(|id| self.may_fetch(**id));
         open.filter_map(|id| self.streams.get(id)).map(|s| due(s, self.heard_at)).min()
@@ -257,7 +247,6 @@ impl Inbox {
     }
 
     /// Bytes held back because earlier messages are missing.
-    #[must_use]
     pub(super) const fn early_bytes(&self) -> usize {
         self.early_bytes
     }

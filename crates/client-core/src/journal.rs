@@ -55,7 +55,6 @@ pub(super) fn take(bytes: &mut Bytes) -> Option<Bytes> {
 }
 
 /// Returns every intact record in `bytes`.
-#[must_use]
 pub(super) fn parse(mut bytes: Bytes) -> Records {
     let mut records = Records::default();
     while !bytes.is_empty() {
@@ -142,7 +141,6 @@ impl Journal {
     }
 
     /// Bytes in the file.
-    #[must_use]
     pub(super) const fn length(&self) -> u64 {
         self.length
     }

@@ -24,7 +24,6 @@ pub(super) struct Keepalive {
 }
 
 impl Keepalive {
-    #[must_use]
     pub(super) const fn new(now: u64) -> Self {
         Self { heard_at: now, pinged_at: now, waiting_since: None }
     }
@@ -49,7 +48,6 @@ impl Keepalive {
     }
 
     /// When [`Keepalive::poll`] has something to do next.
-    #[must_use]
     pub(super) fn wake(&self, outstanding: bool) -> u64 {
         // The server drops silent clients, so a client that only receives must ping, too.
         let idle = self.pinged_at + IDLE_MS;

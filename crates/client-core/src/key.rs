@@ -35,19 +35,16 @@ impl DeviceKey {
     }
 
     /// Parses a saved key pair; `None` if it is invalid.
-    #[must_use]
     pub fn read(pkcs8: &[u8]) -> Option<Self> {
         let pair = Ed25519KeyPair::from_pkcs8(pkcs8).ok()?;
         Some(Self { pair: Arc::new(pair), pkcs8: Bytes::copy_from_slice(pkcs8) })
     }
 
     /// The key pair in PKCS#8 form, for saving.
-    #[must_use]
     pub const fn kept(&self) -> &Bytes {
         &self.pkcs8
     }
 
-    #[must_use]
     pub fn public(&self) -> PublicKey {
         let mut key = PublicKey::default();
         key.iter_mut().zip(self.pair.public_key().as_ref()).for_each(|(to, from)| *to = *from);
@@ -55,7 +52,6 @@ impl DeviceKey {
     }
 
     /// Signs the challenge of a login.
-    #[must_use]
     pub fn sign(&self, cluster: ClusterId, device: DeviceId, challenge: &Challenge) -> Bytes {
         let text = proof::login(cluster, device, challenge);
         Bytes::copy_from_slice(self.pair.sign(&text).as_ref())
@@ -63,7 +59,6 @@ impl DeviceKey {
 
     /// Signs the challenge of a server of `cluster`, to connect there as a guest from the cluster
     /// `home`.
-    #[must_use]
     pub fn sign_visit(&self, cluster: ClusterId, challenge: &Challenge, home: ClusterId) -> Bytes {
         let text = proof::visit(cluster, challenge, home);
         Bytes::copy_from_slice(self.pair.sign(&text).as_ref())

@@ -81,13 +81,13 @@ pub use rustchat_chat::files::{FileInfo, FileLine, FileRefusal, safe_name};
 pub use rustchat_chat::ids::{
     ClusterId, ConversationId, DeviceId, Group, LogIndex, MessageId, NodeId, Seq, SeqRange, UserId,
 };
-pub use rustchat_chat::message::{
+pub use rustchat_chat::messages::{
     Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run,
 };
 pub use rustchat_chat::name::{NameError, UserName};
 pub use rustchat_chat::refusal::Refusal;
+pub use rustchat_chat::rows::{Kind, Notify, Pin, RoomRole, UnreadMark};
 pub use rustchat_chat::text::printable;
-pub use rustchat_chat::write::{Kind, Notify, Pin, RoomRole, UnreadMark};
 pub use rustchat_net::security::Security;
 pub use rustchat_net::tls::Fingerprint;
 pub use rustchat_wire::additions::{Details, Person};

@@ -7,9 +7,9 @@ use super::session::{Output, Phase, Session, UnplacedMessages};
 use super::{ClientError, ClientEvent, Connection};
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{Group, LogIndex, MessageId, Seq};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::MarkerPair;
+use rustchat_chat::rows::MarkerPair;
 use rustchat_wire::message::{
     Ack, ConversationInfo, MarkEntry, OutcomeRun, Ready, RoomInfo, ServerMsg, WARNING,
 };

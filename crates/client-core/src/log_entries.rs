@@ -4,7 +4,7 @@
 use parking_lot::Mutex;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_wire::message::Ack;
 use std::collections::VecDeque;
 use std::panic::{RefUnwindSafe, UnwindSafe};
@@ -69,7 +69,6 @@ impl LogEntries {
         }
     }
 
-    #[must_use]
     pub(super) fn get(&self, conversation: ConversationId, seq: Seq) -> Option<LogEntry> {
         let all = self.0.lock();
         let mut newest = all.iter().rev().filter(|run| run.conversation == conversation);

@@ -5,8 +5,8 @@ use super::feeds::FeedTracker;
 use super::key::DeviceKey;
 use super::session::{Known, Output, Phase, Session};
 use rustchat_chat::limits;
-use rustchat_chat::password::prepared;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::users::password::prepared;
 use rustchat_wire as wire;
 use rustchat_wire::message::{
     ACCOUNTS, ClientMsg, Credentials, EDITS, Hello, IS_READ_ONLY, Purpose, READ_ONLY, ROOMS,

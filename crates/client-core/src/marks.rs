@@ -2,7 +2,7 @@
 //! once. Later changes are merged into at most one frame every 200 ms.
 
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
-use rustchat_chat::write::MarkerPair;
+use rustchat_chat::rows::MarkerPair;
 use rustchat_wire::message::MarkEntry;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -90,7 +90,6 @@ impl Marks {
     }
 
     /// When [`Marks::flush`] has a frame.
-    #[must_use]
     pub(super) fn wake(&self) -> Option<u64> {
         let waits = !self.unsent.is_empty();
         waits.then(|| self.sent_at.map_or(0, |at| at + EVERY_MS))

@@ -16,7 +16,6 @@ pub struct StartOptions {
 impl StartOptions {
     /// Same as [`Client::start`](super::Client::start): messages begin with those that the user has
     /// not read on any device.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
@@ -30,7 +29,6 @@ impl StartOptions {
     /// run then gets the same device, even if several processes of the user share a state
     /// directory. Processes that run at the same time need different names, for example their
     /// arguments and the file that they write to.
-    #[must_use]
     pub fn own_position(mut self, reader: impl Into<String>) -> Self {
         self.reader = Some(reader.into());
         self
@@ -46,7 +44,6 @@ impl StartOptions {
     /// This cache is stored beside the device, readable only by this user. `false` deletes it;
     /// without this option it stays unchanged. The option has no effect together with
     /// [`StartOptions::own_position`].
-    #[must_use]
     pub const fn recent(mut self, shown: bool) -> Self {
         self.recent = Some(shown);
         self
@@ -54,7 +51,6 @@ impl StartOptions {
 
     /// Gives the device this name at the login, unless it has one; see
     /// [`Client::device_names`](super::Client::device_names).
-    #[must_use]
     pub fn device_name(mut self, name: impl Into<String>) -> Self {
         self.device_name = Some(name.into());
         self
@@ -62,7 +58,6 @@ impl StartOptions {
 
     /// The presence settings, until [`Client::set_presence`](super::Client::set_presence) changes
     /// them. By default the client neither shares nor receives presence.
-    #[must_use]
     pub const fn presence(mut self, settings: PresenceSettings) -> Self {
         self.presence = settings;
         self
@@ -71,7 +66,6 @@ impl StartOptions {
     /// With `true`, a device that has logged in before also connects while it finds no leader, to
     /// read what one server has. [`Connection::Ready`](super::Connection::Ready) then does not mean
     /// that messages can be sent: see [`Client::is_read_only`](super::Client::is_read_only).
-    #[must_use]
     pub const fn read_in_outage(mut self, reads: bool) -> Self {
         self.reads_in_outage = reads;
         self

@@ -26,7 +26,7 @@ use record::Record;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs::File;
@@ -72,7 +72,6 @@ pub struct Outbox {
 
 impl Outbox {
     /// An in-memory outbox. `fresh` means that no other process ever used the device.
-    #[must_use]
     pub const fn memory(fresh: bool) -> Self {
         Self {
             file: None,
@@ -149,13 +148,11 @@ impl Outbox {
     }
 
     /// True if every number that was ever assigned is known.
-    #[must_use]
     pub const fn is_settled(&self) -> bool {
         self.settled
     }
 
     /// Bytes of the messages without an outcome.
-    #[must_use]
     pub const fn bytes(&self) -> usize {
         self.numbered_bytes
     }
@@ -166,25 +163,21 @@ impl Outbox {
     }
 
     /// Send number of the newest message.
-    #[must_use]
     pub fn last(&self) -> u64 {
         self.done + self.pending()
     }
 
     /// Every number up to this one has its outcome.
-    #[must_use]
     pub const fn done(&self) -> u64 {
         self.done
     }
 
     /// Number of messages without an outcome.
-    #[must_use]
     pub fn pending(&self) -> u64 {
         self.numbered.len() as u64
     }
 
     /// True if there is room for a message and its number is known.
-    #[must_use]
     pub fn has_room(&self) -> bool {
         self.settled
             && self.pending() < limits::OUTBOX_MESSAGES

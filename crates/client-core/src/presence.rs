@@ -2,7 +2,7 @@
 
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_wire::message::{ClientMsg, HAS_PRESENCE, PRESENCE, PresenceNews};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;

@@ -7,8 +7,8 @@ use super::journal::{self, Journal};
 use bytes::{Buf, BufMut, Bytes};
 use parking_lot::Mutex;
 use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, Seq, UserId};
-use rustchat_chat::message::{Body, KIND_DELETION, KIND_NOTE, Run};
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::messages::{Body, KIND_DELETION, KIND_NOTE, Run};
+use rustchat_chat::rows::RoomRole;
 use rustchat_wire::client::{decode_server, encode_server};
 use rustchat_wire::message::{ConversationInfo, MarkEntry, RoomInfo, ServerMsg};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -69,7 +69,6 @@ impl RefUnwindSafe for Recent {}
 impl Recent {
     /// Opens the cache file of a device. The contents are discarded unless they belong to the
     /// generation `of` and the cluster is searched for in the same way (`found_by`).
-    #[must_use]
     pub fn open(path: &Path, of: Option<Generation>, found_by: String) -> Self {
         let mut known = RecentState::read(path);
         if known.of != of || known.found_by != found_by {
@@ -88,7 +87,6 @@ impl Recent {
     }
 
     /// Returns the cached data as events, and the last sequence number of each conversation.
-    #[must_use]
     pub fn events(&self) -> (Vec<ClientEvent>, BTreeMap<ConversationId, u64>) {
         let known = self.0.lock();
         let mut events = Vec::new();

@@ -7,7 +7,7 @@ use rustchat_chat::command::{Attribute, RoomAction};
 use rustchat_chat::files::FileRefusal;
 use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::additions::{HAS_ADDITIONS, IrcServer, Request};
 use rustchat_wire::files::{FilePart, FileRange, HAS_FILES, UploadPart};
@@ -303,7 +303,6 @@ impl Requests {
     }
 
     /// Whether this frame also asks for later changes, for which [`ClientMsg`] has no field.
-    #[must_use]
     pub(super) fn wants_changes(&self, frame: &ClientMsg) -> bool {
         let (ClientMsg::Fetch(Fetch { request, .. }) | ClientMsg::FetchMessage { request, .. }) =
             frame
@@ -320,7 +319,6 @@ impl Requests {
     }
 
     /// True while an answer is awaited.
-    #[must_use]
     pub(super) fn is_waiting(&self) -> bool {
         !self.in_flight.is_empty()
     }
@@ -359,7 +357,6 @@ impl Requests {
     }
 
     /// When [`Requests::pump`] has something to send.
-    #[must_use]
     pub(super) fn wake(&self) -> Option<u64> {
         let can_send = self.in_flight.len() < IN_FLIGHT;
         let next = if can_send { self.waiting.iter().map(|(at, _)| *at).min() } else { None };

@@ -5,8 +5,9 @@ mod saved;
 use jiff::Timestamp;
 use jiff::civil::{DateTime, Time};
 use jiff::tz::TimeZone;
+use rustchat_chat::limits;
 use rustchat_chat::search::Pattern;
-use rustchat_chat::{limits, units};
+use rustchat_chat::text::units;
 
 /// The conditions that can be typed, without the colon.
 const KEYS: [&str; 4] = ["from", "in", "before", "after"];

@@ -48,13 +48,11 @@ impl Pins {
     }
 
     /// All remembered clusters.
-    #[must_use]
     pub fn all(&self) -> &[Pin] {
         &self.pins
     }
 
     /// The remembered key of this cluster.
-    #[must_use]
     pub fn of(&self, cluster: ClusterId) -> Option<Fingerprint> {
         let id = cluster.to_string();
         self.pins.iter().find(|pin| pin.cluster == id).map(|pin| pin.key)
@@ -62,7 +60,6 @@ impl Pins {
 
     /// Returns the remembered key of a cluster with this ID or name if `key` is a different one.
     /// `None` if `key` is right, or if no such cluster is known.
-    #[must_use]
     pub fn instead_of(
         &self,
         cluster: ClusterId,
@@ -84,7 +81,6 @@ impl Pins {
     }
 
     /// True if some cluster has this key.
-    #[must_use]
     pub fn has(&self, key: Fingerprint) -> bool {
         self.pins.iter().any(|pin| pin.key == key)
     }

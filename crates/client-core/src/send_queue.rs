@@ -7,7 +7,7 @@ use super::{ClientError, Outgoing};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;

@@ -5,7 +5,7 @@ use super::Outgoing;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{Ack, ClientMsg, OutcomeRun, SendRun};
 use std::collections::{BTreeMap, VecDeque};
@@ -80,7 +80,6 @@ pub(super) struct PendingSends {
 
 impl PendingSends {
     /// Creates the state for a device whose numbers up to `acked` have their outcome.
-    #[must_use]
     pub(super) const fn new(acked: u64) -> Self {
         Self {
             pending: VecDeque::new(),
@@ -97,19 +96,16 @@ impl PendingSends {
     }
 
     /// Every number up to this one has its outcome.
-    #[must_use]
     pub(super) const fn acked(&self) -> u64 {
         self.acked
     }
 
     /// The highest number that was queued.
-    #[must_use]
     pub(super) fn last(&self) -> u64 {
         self.acked + self.pending.len() as u64
     }
 
     /// Moves the messages without an outcome to a new state, numbered from `acked + 1` on.
-    #[must_use]
     pub(super) fn renumbered(&mut self, acked: u64) -> Self {
         let mut sends = Self::new(acked);
         for message in std::mem::take(&mut self.pending) {
@@ -119,13 +115,11 @@ impl PendingSends {
     }
 
     /// Returns the messages without an outcome, as programs see them.
-    #[must_use]
     pub(super) fn pending(&self) -> Vec<Outgoing> {
         self.pending.iter().cloned().map(as_shown).collect()
     }
 
     /// True while a message has no outcome.
-    #[must_use]
     pub(super) fn is_waiting(&self) -> bool {
         !self.pending.is_empty()
     }
@@ -333,7 +327,6 @@ impl PendingSends {
     }
 
     /// When [`PendingSends::tick`] or [`PendingSends::pump`] has something to do next.
-    #[must_use]
     pub(super) fn wake(&self) -> Option<u64> {
         self.window?;
         if !self.is_waiting() {

@@ -124,7 +124,6 @@ pub async fn stand_in(config: &ClientConfig) -> Option<StandIn> {
 }
 
 /// Address (`host:port`) of a server for clients.
-#[must_use]
 pub(super) fn address(server: &ServerAddress) -> String {
     server.for_clients()
 }

@@ -23,8 +23,8 @@ use rustchat_chat::ids::{
     ClusterId, ConversationId, DeviceId, LogIndex, NodeId, Position, Seq, UserId,
 };
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
-use rustchat_chat::write::MarkerPair;
+use rustchat_chat::messages::Run;
+use rustchat_chat::rows::MarkerPair;
 use rustchat_wire::message::{
     CERTIFIES, Challenge, ClientMsg, ClusterState, Cursor, HAS_EDITS, OutcomeRun, ServerAddress,
     ServerMsg,
@@ -126,7 +126,6 @@ pub struct Session {
 
 impl Session {
     /// Creates a session without a connection.
-    #[must_use]
     pub fn new(identity: Identity) -> Self {
         Self {
             sends: PendingSends::new(identity.done),
@@ -170,7 +169,6 @@ impl Session {
 
     /// Messages continue at these positions instead of at the user's read markers. Only valid at
     /// the start.
-    #[must_use]
     pub fn starting_at(mut self, positions: Option<StartPositions>) -> Self {
         if let Some(positions) = positions {
             self.inbox = Inbox::resuming(positions);
@@ -179,7 +177,6 @@ impl Session {
     }
 
     /// Records the log indices of messages in `entries`.
-    #[must_use]
     pub(super) fn recording_into(mut self, entries: LogEntries) -> Self {
         self.log_entries = entries;
         self
@@ -191,20 +188,17 @@ impl Session {
     }
 
     /// True while messages flow.
-    #[must_use]
     pub fn is_live(&self) -> bool {
         self.phase == Phase::Live
     }
 
     /// True while the server can commit messages. Messages written at other times stay on this
     /// device, where they can be withdrawn.
-    #[must_use]
     pub fn takes_messages(&self) -> bool {
         self.is_live() && self.has_leader && !self.is_read_only
     }
 
     /// True if the server has said that the cluster accepts edits, deletions and reactions.
-    #[must_use]
     pub const fn has_edits(&self) -> bool {
         self.features & HAS_EDITS != 0
     }
@@ -215,24 +209,20 @@ impl Session {
     }
 
     /// True if messages have flowed at any time.
-    #[must_use]
     pub const fn has_been_live(&self) -> bool {
         self.was_live
     }
 
-    #[must_use]
     pub fn user_name(&self) -> &str {
         &self.identity.account.name
     }
 
     /// Address (`host:port`) of the server.
-    #[must_use]
     pub fn server(&self) -> &str {
         &self.server
     }
 
     /// True while there is a connection.
-    #[must_use]
     pub fn is_up(&self) -> bool {
         self.phase != Phase::Down
     }
@@ -248,7 +238,6 @@ impl Session {
     }
 
     /// Bytes of messages held back because earlier ones are missing.
-    #[must_use]
     pub const fn held_bytes(&self) -> usize {
         self.inbox.early_bytes()
     }
@@ -314,13 +303,11 @@ impl Session {
         self.pump(now);
     }
 
-    #[must_use]
     pub fn device(&self) -> DeviceId {
         self.identity.device
     }
 
     /// True if this user wrote the run, so that no delivery marker is needed.
-    #[must_use]
     pub fn is_own(&self, run: &Run) -> bool {
         run.sender == self.user
     }
@@ -358,7 +345,6 @@ impl Session {
     }
 
     /// Time at which [`Session::on_tick`] has something to do.
-    #[must_use]
     pub fn wake(&self) -> Option<u64> {
         match self.phase {
             Phase::Down => None,

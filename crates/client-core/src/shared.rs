@@ -15,7 +15,7 @@ use crate::{ClientError, Outgoing};
 use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::ids::{ClusterId, ConversationId};
 use rustchat_chat::limits;
-use rustchat_chat::write::MarkerPair;
+use rustchat_chat::rows::MarkerPair;
 use rustchat_net::security::Security;
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -3,7 +3,7 @@
 use crate::FileError;
 use rustchat_chat::command::Target;
 use rustchat_chat::files::FileInfo;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 
 /// Recipient of a message.
@@ -54,7 +54,6 @@ pub struct WaitingMessage {
 #[cfg(feature = "testing")]
 #[doc(hidden)]
 impl WaitingMessage {
-    #[must_use]
     pub const fn new(
         id: LocalId,
         to: Recipient,
@@ -91,7 +90,6 @@ pub struct WaitingFile {
 #[cfg(feature = "testing")]
 #[doc(hidden)]
 impl WaitingFile {
-    #[must_use]
     pub const fn new(
         id: LocalId,
         to: Recipient,

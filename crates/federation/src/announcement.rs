@@ -7,7 +7,6 @@ use rustchat_chat::text::printable;
 use rustchat_net::tls::Fingerprint;
 
 /// The announcement of a cluster; `None` if the ID or the address is not valid.
-#[must_use]
 pub fn announcement(
     cluster: ClusterId,
     name: &str,
@@ -26,7 +25,6 @@ pub fn announcement(
 }
 
 /// Whether this is a `host:port` that may be connected to.
-#[must_use]
 pub fn is_address(text: &str) -> bool {
     let Some((host, port)) = text.rsplit_once(':') else { return false };
     let digits = port.bytes().all(|b| b.is_ascii_digit());

@@ -5,7 +5,7 @@ use super::local_cluster::{LocalCluster, LocalIdentity};
 use bytes::Bytes;
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
-use rustchat_chat::link::Link;
+use rustchat_chat::links::Link;
 use rustchat_net::connection::ConnError;
 use rustchat_net::dial::{self, Conn};
 use rustchat_net::security::Security;
@@ -170,7 +170,6 @@ pub async fn connect(
 
 impl LinkConnection {
     /// The fingerprint of the other side's certificate authority, as verified by TLS.
-    #[must_use]
     pub const fn key(&self) -> Option<Fingerprint> {
         self.conn.authority
     }
@@ -202,14 +201,12 @@ impl LinkConnection {
     }
 
     /// The underlying connection, for the use that a request has negotiated.
-    #[must_use]
     pub fn into_conn(self) -> Conn {
         self.conn
     }
 }
 
 /// The error for a refusal, or for an answer of the wrong kind.
-#[must_use]
 pub fn unexpected_answer(answer: &LinkAnswer) -> LinkConnectionError {
     match answer {
         LinkAnswer::Refused(refused) => LinkConnectionError::Refused(refused.clone()),
@@ -219,7 +216,6 @@ pub fn unexpected_answer(answer: &LinkAnswer) -> LinkConnectionError {
 
 impl LinkConnectionError {
     /// Why the other cluster refuses, if it does.
-    #[must_use]
     pub fn reason(&self) -> Option<LinkReason> {
         match self {
             Self::Refused(refused) => Some(refused.reason),

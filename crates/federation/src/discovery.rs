@@ -6,7 +6,7 @@ use super::announcement::is_address;
 use rustchat_chat::command::{Command, ObserveCluster, TrustCluster};
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
-use rustchat_chat::link::{Link, LinkNumber, Trust};
+use rustchat_chat::links::{Link, LinkNumber, Trust};
 use rustchat_net::tls::Fingerprint;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -66,7 +66,6 @@ pub struct ClusterDiscovery {
 }
 
 impl ClusterDiscovery {
-    #[must_use]
     pub fn new(configured: Vec<String>, trust_new: bool, now: Instant) -> Self {
         Self {
             configured,

@@ -9,7 +9,7 @@ use futures::stream::FuturesUnordered;
 use ring::signature::{ED25519, UnparsedPublicKey};
 use rustchat_chat::ids::{ClusterId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::link::Link;
+use rustchat_chat::links::Link;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::printable;
 use rustchat_net::connection::{ConnError, into_stream};
@@ -40,7 +40,6 @@ pub enum GuestError {
 
 impl GuestError {
     /// The answer to the guest.
-    #[must_use]
     pub fn answer(&self) -> ServerMsg {
         let (refusal, text) = match self {
             Self::NotLinked => {

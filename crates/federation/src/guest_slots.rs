@@ -4,7 +4,7 @@
 use parking_lot::Mutex;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
-use rustchat_chat::link::LinkNumber;
+use rustchat_chat::links::LinkNumber;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -26,7 +26,6 @@ pub struct GuestSlot {
 
 impl GuestSlots {
     /// Takes a slot for a device of this user; `None` if there is none.
-    #[must_use]
     pub fn acquire(&self, link: LinkNumber, user: UserId) -> Option<GuestSlot> {
         let mut taken = self.taken.lock();
         let users = taken.entry(link).or_default();

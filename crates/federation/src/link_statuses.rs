@@ -1,7 +1,7 @@
 //! This node's current view of its links, for administrators.
 
 use parking_lot::Mutex;
-use rustchat_chat::link::LinkNumber;
+use rustchat_chat::links::LinkNumber;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -57,7 +57,6 @@ impl LinkStatuses {
         change(self.inner.lock().entry(link).or_default());
     }
 
-    #[must_use]
     pub fn of(&self, link: LinkNumber) -> LinkStatus {
         self.inner.lock().get(&link).cloned().unwrap_or_default()
     }

@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{ClusterId, NodeId, UserId};
-use rustchat_chat::link::{Link, LinkNumber};
+use rustchat_chat::links::{Link, LinkNumber};
 use rustchat_chat::name::UserName;
 use rustchat_net::tls::NodeKeys;
 use rustchat_wire::files::{FilePart, FileRange, GuestFileRange};

@@ -3,7 +3,7 @@
 use super::dial::{LinkConnection, LinkConnectionError};
 use super::local_cluster::LocalCluster;
 use rustchat_chat::limits;
-use rustchat_chat::link::Link;
+use rustchat_chat::links::Link;
 use rustchat_wire::link::{LinkAnswer, LinkAsk};
 use tokio::time::Instant;
 

@@ -9,7 +9,7 @@ use super::{presence, serve};
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
-use rustchat_chat::link::Link;
+use rustchat_chat::links::Link;
 use rustchat_wire::link::LinkAnswer;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};

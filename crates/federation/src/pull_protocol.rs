@@ -5,7 +5,7 @@ use super::announcement::announcement;
 use rustchat_chat::command::{Command, Import};
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
-use rustchat_chat::link::{Link, Stop};
+use rustchat_chat::links::{Link, Stop};
 use rustchat_wire::link::{LinkAnswer, LinkAsk, LinkReason, Pull};
 use std::time::Duration;
 
@@ -25,7 +25,6 @@ pub(crate) enum PullStep {
 /// The commands to apply before anything is pulled, if the link does not know all IDs of the
 /// cluster that has answered: its users' messages would be turned down. `id` and `name` are that
 /// cluster's, and `new_former` those of its former IDs that the link may get.
-#[must_use]
 pub(crate) fn before_pull(
     link: &Link,
     id: ClusterId,
@@ -46,7 +45,6 @@ pub(crate) fn before_pull(
 }
 
 /// The next request, from the link's committed import position.
-#[must_use]
 pub(crate) fn ask(link: &Link) -> LinkAsk {
     LinkAsk::Pull(Pull {
         generation: link.imported.generation,
@@ -59,7 +57,6 @@ pub(crate) fn ask(link: &Link) -> LinkAsk {
 
 /// Decides the next step after an answer to [`ask`]. `link` is the one that the request was made
 /// with.
-#[must_use]
 pub(crate) fn on_answer(link: &Link, answer: LinkAnswer) -> PullStep {
     let cluster = link.cluster;
     let at = link.imported;
@@ -105,7 +102,6 @@ pub(crate) fn on_answer(link: &Link, answer: LinkAnswer) -> PullStep {
 }
 
 /// Whether the proposal was applied, or the link has changed in another way.
-#[must_use]
 pub(crate) fn is_settled(asked: &Link, now: Option<&Link>) -> bool {
     now.is_none_or(|now| {
         (now.cluster, now.trust, now.imported) != (asked.cluster, asked.trust, asked.imported)
@@ -117,7 +113,7 @@ pub(crate) fn is_settled(asked: &Link, now: Option<&Link>) -> bool {
 mod tests {
     use super::*;
     use rand::Rng;
-    use rustchat_chat::link::{Imported, Trust};
+    use rustchat_chat::links::{Imported, Trust};
     use rustchat_chat::scripts::seeds;
     use rustchat_wire::link::{Exports, LinkRefused};
     use rustchat_wire::random;

@@ -6,7 +6,7 @@ use super::local_cluster::{LocalCluster, LocalIdentity};
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
-use rustchat_chat::link::{ChainHash, Export, Link, chain_hash};
+use rustchat_chat::links::{ChainHash, Export, Link, chain_hash};
 use rustchat_chat::name::UserName;
 use rustchat_net::connection::{ConnError, Reader, Writer};
 use rustchat_net::tls::Hint;
@@ -357,8 +357,8 @@ fn refused(reason: LinkReason, text: impl Into<String>) -> LinkAnswer {
 mod tests {
     use super::*;
     use rustchat_chat::ids::LogIndex;
+    use rustchat_chat::rows::Write;
     use rustchat_chat::scripts::seeds;
-    use rustchat_chat::write::Write;
     use rustchat_wire::random;
     use rustchat_wire::record::Table;
     use std::cell::Cell;

@@ -2,8 +2,8 @@
 
 use super::names;
 use rustchat_chat::ids::UserId;
+use rustchat_chat::rows::User;
 use rustchat_chat::state::State;
-use rustchat_chat::write::User;
 
 pub(super) struct Identity<'a> {
     pub nick: String,

@@ -1,8 +1,8 @@
 //! The translator's queries for stored history.
 
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};
-use rustchat_chat::message::{Body, KIND_DELETED, KIND_DELETION, KIND_NOTE, KIND_REACTION, Run};
-use rustchat_chat::note::Note;
+use rustchat_chat::messages::{Body, KIND_DELETED, KIND_DELETION, KIND_NOTE, KIND_REACTION, Run};
+use rustchat_chat::rooms::note::Note;
 
 /// A history read on behalf of the logged-in user.
 #[derive(Clone, Copy, Debug)]

@@ -1,7 +1,7 @@
 //! Converts between IRC's texts and stored ones. Actions and notices are stored as ordinary texts
 //! with a prefix, so that every client shows them and searches find them.
 
-use rustchat_chat::markup::ACTION;
+use rustchat_chat::text::markup::ACTION;
 use rustchat_chat::text::printable;
 use std::borrow::Cow;
 

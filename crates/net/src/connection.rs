@@ -199,7 +199,6 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
 
     /// Queued bytes that the stream has not accepted yet; 1 if it has accepted all but needs a
     /// flush.
-    #[must_use]
     pub fn pending(&self) -> usize {
         self.out.remaining().max(usize::from(self.dirty))
     }

@@ -46,7 +46,6 @@ pub enum NoAddress {
 
 impl NoAddress {
     /// Extracts the reason from an error of [`addresses`].
-    #[must_use]
     pub fn of(error: &io::Error) -> Option<Self> {
         error.get_ref()?.downcast_ref::<Self>().copied()
     }
@@ -77,7 +76,6 @@ fn no_address(kind: LookupErrorKind) -> NoAddress {
 }
 
 /// Splits `host:port` and removes the brackets around an IPv6 address.
-#[must_use]
 pub fn split(server: &str) -> Option<(&str, u16)> {
     let (host, port) = server.rsplit_once(':')?;
     let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
@@ -141,7 +139,6 @@ pub struct Resolver {
 
 impl Resolver {
     /// Starts with the addresses in `file`. A damaged or unreadable file counts as empty.
-    #[must_use]
     pub fn new(file: Option<PathBuf>) -> Self {
         let saved = file.as_deref().map(read_file).unwrap_or_default();
         let hosts = saved.into_iter().map(|(host, addresses)| {
@@ -154,7 +151,6 @@ impl Resolver {
     /// The last known addresses of a host, sorted. Starts another lookup if it is due, but never
     /// waits for it. They outlast an answer "no such name", which resolvers also give without a
     /// network.
-    #[must_use]
     pub fn addresses(&self, host: &str) -> Vec<IpAddr> {
         self.addresses_by(host, ask_system)
     }
@@ -362,7 +358,6 @@ fn write_file(file: &Path, known: &SavedAddresses) -> io::Result<()> {
 }
 
 /// The name of this machine; empty if it has none.
-#[must_use]
 pub fn host_name() -> String {
     dns_lookup::get_hostname().unwrap_or_default()
 }

@@ -44,7 +44,6 @@ impl MinimumRate {
 
     /// The deadline of the frame if no more bytes arrive; `None` between two frames. `length` is
     /// the announced length of the frame in bytes, once it is known.
-    #[must_use]
     pub(super) fn deadline(&self, length: Option<usize>) -> Option<Instant> {
         let Arrival { first, last } = self.arrival?;
         if length.is_some_and(|length| length > limits::FRAME_LONG) {

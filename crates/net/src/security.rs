@@ -15,7 +15,6 @@ pub struct Security {
 
 impl Security {
     /// TLS with servers of this cluster only; `None` allows any cluster.
-    #[must_use]
     pub const fn of(expected: Option<Fingerprint>) -> Self {
         Self { plain: false, expected, trust_new: false }
     }
@@ -24,7 +23,6 @@ impl Security {
     pub const PLAIN: Self = Self { plain: true, expected: None, trust_new: false };
 
     /// Restricts the settings to the cluster with this key, if one is given.
-    #[must_use]
     pub fn expecting(self, expected: Option<Fingerprint>) -> Self {
         Self { expected: expected.or(self.expected), ..self }
     }

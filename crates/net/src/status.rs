@@ -27,7 +27,6 @@ pub enum StatusError {
 
 impl StatusError {
     /// The reason as a stable code, for programs.
-    #[must_use]
     pub fn cause(&self) -> FailureCause {
         let error = match self {
             Self::Unreachable(ConnError::Io(error)) => error,

@@ -67,7 +67,6 @@ pub fn note_entry() {
 
 /// Whether steps have lately had to pause. They should be short then: a message may wait for all
 /// that a step has asked of the disk, whatever its priority.
-#[must_use]
 pub fn is_scarce() -> bool {
     BUDGET.due.lock().is_some_and(|due| due.elapsed() < SCARCE_TIME)
 }

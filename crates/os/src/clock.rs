@@ -12,7 +12,6 @@ const STEADY: ClockId = ClockId::Boottime;
 const STEADY: ClockId = ClockId::Monotonic;
 
 /// The wall clock.
-#[must_use]
 #[expect(clippy::disallowed_methods, reason = "this is the seam")]
 pub fn system_time() -> SystemTime {
     #[cfg(feature = "simulation")]
@@ -23,14 +22,12 @@ pub fn system_time() -> SystemTime {
 }
 
 /// Milliseconds of UNIX time; 0 before 1970.
-#[must_use]
 pub fn now_ms() -> u64 {
     let since = system_time().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Time since the machine started, including sleep. Unlike the wall clock, it cannot be set.
-#[must_use]
 #[expect(clippy::disallowed_methods, reason = "this is the seam")]
 pub fn steady() -> Duration {
     #[cfg(feature = "simulation")]

@@ -40,7 +40,6 @@ pub fn sync_directory(directory: &Path) -> io::Result<()> {
 }
 
 /// Whether an open file is without any name.
-#[must_use]
 pub fn is_deleted(file: &File) -> bool {
     file.metadata().is_ok_and(|known| known.nlink() == 0)
 }
@@ -49,7 +48,6 @@ pub fn is_deleted(file: &File) -> bool {
 ///
 /// A file system may tell its disk at once about all that a deletion frees, and every sync on that
 /// disk waits for it.
-#[must_use]
 pub fn free_step(file: &File) -> bool {
     let length = file.metadata().map_or(0, |known| known.len());
     is_deleted(file) && length > FREED_AT_ONCE && file.set_len(length - FREED_AT_ONCE).is_ok()

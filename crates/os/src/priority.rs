@@ -22,7 +22,6 @@ pub fn lower_priority_moderately() {
 
 /// Whether the calling thread has lowered its priority. It may block then, since nothing urgent
 /// runs on it.
-#[must_use]
 pub fn is_lowered() -> bool {
     IS_LOWERED.get()
 }

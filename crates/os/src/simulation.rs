@@ -7,7 +7,6 @@ pub use enabled::*;
 
 /// Whether a simulation runs on this thread.
 #[cfg(not(feature = "simulation"))]
-#[must_use]
 pub const fn is_active() -> bool {
     false
 }
@@ -34,7 +33,6 @@ mod enabled {
     }
 
     /// Whether a simulation runs on this thread.
-    #[must_use]
     pub fn is_active() -> bool {
         CLOCKS.with(|cell| cell.get().is_some())
     }

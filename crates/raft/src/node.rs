@@ -200,20 +200,17 @@ impl Node {
 
     /// The current time by the servers' clocks, in milliseconds of UNIX time. Compare times in the
     /// log with this one.
-    #[must_use]
     pub fn now_ms(&self) -> u64 {
         self.inner.ctx.conditions.time().now_ms()
     }
 
     /// What may be written to the log: new messages only while a majority of the servers has enough
     /// disk space.
-    #[must_use]
     pub fn disk_space(&self) -> DiskSpace {
         self.inner.ctx.conditions.disk_space()
     }
 
     /// Bytes that every voter's disk has left for files.
-    #[must_use]
     pub fn file_space(&self) -> u64 {
         self.inner.ctx.conditions.file_space()
     }
@@ -228,7 +225,6 @@ impl Node {
     }
 
     /// The index of the next entry that this node applies.
-    #[must_use]
     pub fn next_index(&self) -> LogIndex {
         self.inner.ctx.consensus.applied.next_index()
     }
@@ -295,13 +291,11 @@ impl Node {
     }
 
     /// This node's Raft ID. It changes when the node is admitted with a new data directory.
-    #[must_use]
     pub fn raft_id(&self) -> u64 {
         self.inner.ctx.consensus.raft_id()
     }
 
     /// Raft IDs of this node and of the connected servers.
-    #[must_use]
     pub fn live(&self) -> BTreeSet<u64> {
         self.inner.ctx.consensus.live()
     }
@@ -317,39 +311,33 @@ impl Node {
     }
 
     /// The node's status, kept up to date.
-    #[must_use]
     pub fn status(&self) -> watch::Receiver<NodeStatus> {
         self.inner.status.clone()
     }
 
     /// How long entries recently took to become durable here. Merges ten seconds of values, so call
     /// it on demand, not with every change of the status.
-    #[must_use]
     pub fn syncs(&self) -> TimingSummary {
         self.inner.syncs.summary()
     }
 
     /// How long this leader's entries took until they were applied; see [`Node::syncs`].
-    #[must_use]
     pub fn commits(&self) -> TimingSummary {
         self.inner.commits.summary()
     }
 
     /// A number that rises about every `limits::LIVENESS_INTERVAL`, with or without a leader, for
     /// as long as the consensus loop responds.
-    #[must_use]
     pub fn beats(&self) -> watch::Receiver<u64> {
         self.inner.beats.clone()
     }
 
     /// All stored events, oldest first. Their number is bounded.
-    #[must_use]
     pub fn events(&self) -> Vec<NodeEvent> {
         self.inner.ctx.events.all()
     }
 
     /// A page of the events after the one with this ID, oldest first. 0 returns the newest page.
-    #[must_use]
     pub fn events_after(&self, id: u64) -> Vec<NodeEvent> {
         self.inner.ctx.events.after(id)
     }
@@ -368,7 +356,6 @@ impl Node {
     }
 
     /// Whether `nodes.conf` names the cluster's ID.
-    #[must_use]
     pub fn knows_cluster_id(&self) -> bool {
         self.inner.ctx.config().cluster.is_some()
     }
@@ -396,7 +383,6 @@ impl Node {
     }
 
     /// The reason, if the node stops or has stopped.
-    #[must_use]
     pub fn stop_reason(&self) -> Option<StopReason> {
         self.inner.ctx.stop.reason()
     }

@@ -5,7 +5,6 @@ use rustchat_wire::raft::Member;
 use std::collections::BTreeMap;
 
 /// The node ID that a Raft ID belongs to.
-#[must_use]
 pub fn node_id_of(raft_id: u64) -> NodeId {
     NodeId(u32::try_from(raft_id % 1000).unwrap_or_default())
 }

@@ -27,7 +27,6 @@ impl<'a> Column<'a> {
         Self { is_right_aligned: true, ..Self::left(title, width) }
     }
 
-    #[must_use]
     pub const fn gap(self, gap: usize) -> Self {
         Self { gap, ..self }
     }

@@ -20,7 +20,6 @@ const SCHEMA: u32 = 1;
 
 /// The whole document. `now_ms` is the local time in milliseconds of UNIX time; `from` is the ID of
 /// the node that created it, or `None` for a program that asked all nodes.
-#[must_use]
 pub fn document(
     rows: &[NodeReport],
     judgement: &Judgement,
@@ -81,7 +80,6 @@ pub fn document(
 }
 
 /// The links to other clusters, one object for each.
-#[must_use]
 pub fn links(rows: &[NodeReport]) -> Vec<Value> {
     super::links::links(rows).iter().map(link).collect()
 }
@@ -109,7 +107,6 @@ fn link(link: &LinkState) -> Value {
     })
 }
 
-#[must_use]
 pub fn event(event: &Event) -> Value {
     json!({
         "at": time(event.at_ms),
@@ -251,7 +248,6 @@ fn storage(status: &Status) -> Value {
 }
 
 /// The free part of the data disk, from 0 to 1; `None` if the data is not on a local disk.
-#[must_use]
 #[expect(clippy::cast_precision_loss, reason = "an approximate ratio is enough")]
 pub fn free_ratio(load: &Load) -> Option<f64> {
     (load.disk_total > 0).then(|| load.disk_free as f64 / load.disk_total as f64)

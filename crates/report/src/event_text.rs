@@ -20,7 +20,6 @@ pub enum Group {
 }
 
 impl Group {
-    #[must_use]
     pub const fn of(kind: EventKind) -> Self {
         match kind {
             EventKind::Timeout
@@ -46,7 +45,6 @@ impl Group {
 }
 
 /// The text of an event, without time, term and node.
-#[must_use]
 pub fn event_text(e: &Event) -> String {
     let peer = e.peer.map_or_else(|| "another".to_owned(), |node_id| format!("n{node_id}"));
     let cause = if e.cause.is_empty() { "refused" } else { e.cause.as_str() };
@@ -81,7 +79,6 @@ pub fn event_text(e: &Event) -> String {
 }
 
 /// Formats a duration in milliseconds: `12ms`, `1.6s`, `3m`, `2h`, `5d`.
-#[must_use]
 pub fn time(ms: u64) -> String {
     match ms {
         0..1000 => format!("{ms}ms"),
@@ -93,7 +90,6 @@ pub fn time(ms: u64) -> String {
 }
 
 /// The time of day in UTC, with milliseconds.
-#[must_use]
 pub fn clock(ms: u64) -> String {
     let day = ms % 86_400_000;
     let h = day / 3_600_000;

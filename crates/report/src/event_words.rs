@@ -68,7 +68,6 @@ impl Answer {
 }
 
 /// Describes one event.
-#[must_use]
 pub fn line(TimelineEntry { at_ms, event }: TimelineEntry<'_>) -> EventLine {
     let tone = match event.kind.known() {
         Some(EventKind::Elected) => LineTone::Good,
@@ -179,7 +178,6 @@ pub(crate) fn attempt(answers: &BTreeMap<NodeId, Answer>) -> String {
 }
 
 /// Why the latest attempts had no winner; `None` if there was one, or the events show no reason.
-#[must_use]
 pub fn why_no_leader(timeline: &Timeline) -> Option<&'static str> {
     let entries = timeline.entries();
     let newest = entries.iter().rev().take(RECENT_EVENTS).map(|entry| entry.event);

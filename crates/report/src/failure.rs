@@ -30,13 +30,11 @@ impl FailureCause {
     ];
 
     /// Parses a code; unknown ones, from newer versions, become `Other`.
-    #[must_use]
     pub fn of(code: &str) -> Self {
         Self::ALL.into_iter().find(|cause| cause.code() == code).unwrap_or(Self::Other)
     }
 
     /// The code, as displayed and in JSON.
-    #[must_use]
     pub const fn code(self) -> &'static str {
         match self {
             Self::Refused => "conn_refused",

@@ -25,7 +25,6 @@ pub enum LineKind {
 }
 
 /// Empty if they are unknown: the server does not serve, or is of a release that reports none.
-#[must_use]
 pub fn of(row: &NodeReport) -> &[GatewayStatus] {
     if row.fresh().is_some() { &row.details.gateways } else { &[] }
 }
@@ -44,7 +43,6 @@ fn state<'a>(rows: &[NodeReport], gateway: &'a GatewayStatus) -> &'a str {
 }
 
 /// The gateways of one server, compared with those in `rows`; `null` if they are unknown.
-#[must_use]
 pub fn document(rows: &[NodeReport], gateways: &[GatewayStatus]) -> Value {
     let entry = |gateway: &GatewayStatus| {
         let problems = gateway.problems.iter();
@@ -62,7 +60,6 @@ pub fn document(rows: &[NodeReport], gateways: &[GatewayStatus]) -> Value {
 }
 
 /// A line for each problem, and one for each gateway that any server has.
-#[must_use]
 pub fn lines(rows: &[NodeReport]) -> Vec<Line> {
     let mut lines = problems(rows);
     lines.extend(GatewayKind::ALL.into_iter().filter_map(|kind| summary(rows, kind)));

@@ -20,14 +20,12 @@ pub struct Check {
 }
 
 impl Check {
-    #[must_use]
     pub fn new(name: &'static str, ok: bool, text: impl Into<String>) -> Self {
         Self { name, ok, text: text.into() }
     }
 }
 
 /// The format of the probes: `[+]leader ok`, `[-]leader none for 12.4s`.
-#[must_use]
 pub fn lines(checks: &[Check]) -> String {
     let line = |check: &Check| {
         let sign = if check.ok { '+' } else { '-' };
@@ -39,7 +37,6 @@ pub fn lines(checks: &[Check]) -> String {
 /// Whether the process is alive. `silent` is the time since its Raft task last responded. A node
 /// stays alive without a leader, with a full disk, while catching up, and while its database is
 /// unavailable.
-#[must_use]
 pub fn live(silent: Duration) -> Vec<Check> {
     let ok = silent < STUCK;
     let text =
@@ -48,7 +45,6 @@ pub fn live(silent: Duration) -> Vec<Check> {
 }
 
 /// Whether clients should be directed to this node.
-#[must_use]
 pub fn ready(status: &Status) -> Vec<Check> {
     let reports = |reason: Reason| status.reasons.iter().any(|code| code == reason.code());
     let storage = !reports(Reason::StorageUnavailable) && status.role != Role::Down;
@@ -86,7 +82,6 @@ fn history(status: &Status) -> Option<Check> {
 }
 
 /// Whether the history has all its copies, so that a rolling restart may go on.
-#[must_use]
 pub fn copies(status: &Status) -> Check {
     let missing = status.shards.as_ref().map_or(0, |shards| shards.missing_copies());
     Check::new("copies", missing == 0, format!("{missing} missing"))

@@ -67,7 +67,6 @@ pub enum Verdict {
 
 impl Verdict {
     /// The word used in JSON.
-    #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
             Self::Healthy => "healthy",
@@ -81,7 +80,6 @@ impl Verdict {
     }
 
     /// The label used on the screen.
-    #[must_use]
     pub const fn label(self) -> &'static str {
         match self {
             Self::Healthy => "OK",
@@ -116,26 +114,22 @@ pub struct Judgement {
 impl Judgement {
     /// Whether a rolling restart may go on. Gateways may differ meanwhile, since such a restart is
     /// the way to turn one on.
-    #[must_use]
     pub fn allows_restart(&self) -> bool {
         let serves = matches!(self.verdict, Verdict::Healthy | Verdict::Degraded);
         serves && self.reasons.iter().all(|reason| *reason == Reason::GatewayMissing)
     }
 
     /// Number of voters in a majority.
-    #[must_use]
     pub fn needed(&self) -> Option<u32> {
         self.voters.map(|voters| voters / 2 + 1)
     }
 
     /// Number of voters that can still fail before messages wait.
-    #[must_use]
     pub fn can_lose(&self) -> Option<u32> {
         self.needed().map(|needed| self.live.saturating_sub(needed + self.lagging))
     }
 
     /// Number of entries that the node at `index` is behind the leader.
-    #[must_use]
     pub fn lag(&self, rows: &[NodeReport], index: usize) -> Option<u64> {
         let leader = rows.get(self.leader?)?.fresh()?;
         let status = rows.get(index)?.fresh()?;
@@ -144,7 +138,6 @@ impl Judgement {
 }
 
 /// Derives the verdict and the reasons from the nodes' status.
-#[must_use]
 pub fn judge(rows: &[NodeReport]) -> Judgement {
     let statuses: Vec<&Status> = rows.iter().filter_map(NodeReport::fresh).collect();
     let newest = newest(&statuses);

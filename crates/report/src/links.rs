@@ -35,7 +35,6 @@ pub enum LinkCondition {
 
 impl LinkCondition {
     /// The state as displayed and in JSON.
-    #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
             Self::Seen => "seen",
@@ -72,20 +71,17 @@ pub struct LinkState {
 
 impl LinkState {
     /// Whether the link is trusted, including stopped links.
-    #[must_use]
     pub fn is_open(&self) -> bool {
         matches!(self.view.trust.known(), Some(LinkTrust::Trusted | LinkTrust::Stopped))
     }
 
     /// Whether a trusted cluster cannot be reached.
-    #[must_use]
     pub fn is_down(&self) -> bool {
         self.view.trust == LinkTrust::Trusted
             && matches!(self.state, LinkCondition::Down | LinkCondition::Silent)
     }
 
     /// Describes the messages that the two clusters have turned down, if any.
-    #[must_use]
     pub fn turned_down(&self) -> Option<String> {
         let name = printable(self.name());
         let there = self.refused;
@@ -97,14 +93,12 @@ impl LinkState {
     }
 
     /// The cluster's local name (the one after `@`), or the name that it announces.
-    #[must_use]
     pub fn name(&self) -> &str {
         if self.view.name.is_empty() { &self.view.announced } else { &self.view.name }
     }
 }
 
 /// All links, in the order of the log.
-#[must_use]
 pub fn links(rows: &[NodeReport]) -> Vec<LinkState> {
     let fresh = || rows.iter().filter_map(NodeReport::fresh);
     let reports = rows.iter().filter_map(|row| Some((row.fresh()?, &row.details.links)));
@@ -114,7 +108,6 @@ pub fn links(rows: &[NodeReport]) -> Vec<LinkState> {
 }
 
 /// The links as seen by a single node.
-#[must_use]
 pub fn of_node(status: &Status) -> Vec<LinkState> {
     let alone = || std::iter::once(status);
     status.clusters.iter().map(|view| link(status, view, &[], alone())).collect()

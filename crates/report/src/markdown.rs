@@ -1,7 +1,7 @@
 //! Writes a message's text as Markdown that renders as it was written, by the rules of CommonMark
 //! and GitHub. Code and links stay what they are, and nothing else becomes markup.
 
-use rustchat_chat::markup;
+use rustchat_chat::text::markup;
 use rustchat_chat::text::{links, printable};
 use std::borrow::Cow;
 

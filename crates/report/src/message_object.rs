@@ -2,7 +2,7 @@
 
 use rustchat_chat::files::{FileInfo, FileLine};
 use rustchat_chat::ids::{MessageId, Seq};
-use rustchat_chat::message::{
+use rustchat_chat::messages::{
     Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run,
 };
 use serde::Serialize;
@@ -65,7 +65,6 @@ pub struct FileObject {
 }
 
 impl FileObject {
-    #[must_use]
     pub fn of(info: &FileInfo) -> Self {
         let is_image = info.width > 0 && info.height > 0;
         Self {
@@ -80,7 +79,6 @@ impl FileObject {
 }
 
 /// The messages of a run whose texts name a file. Only a server knows whether they have one.
-#[must_use]
 pub fn naming_files(run: &Run) -> Vec<MessageId> {
     let names_file =
         |body: &Body| body.kind == KIND_TEXT && text_of(body).and_then(FileLine::of).is_some();
@@ -90,7 +88,6 @@ pub fn naming_files(run: &Run) -> Vec<MessageId> {
 
 impl MessageObject<'_> {
     /// Adds the message to which the body refers.
-    #[must_use]
     pub fn referring(mut self, body: &Body) -> Self {
         let message = body.refers_to.map(|id| id.to_string());
         match body.kind {
@@ -105,13 +102,11 @@ impl MessageObject<'_> {
 }
 
 /// The change of a room that a body describes; `None` if it is a message.
-#[must_use]
 pub fn note_of(body: &Body) -> Option<&str> {
     (body.kind == KIND_NOTE).then(|| std::str::from_utf8(&body.data).unwrap_or_default())
 }
 
 /// The text of a message, an edit or a reaction; `None` for any other body.
-#[must_use]
 pub fn text_of(body: &Body) -> Option<&str> {
     let is_change = body.is_change() && matches!(body.kind, KIND_EDIT | KIND_REACTION);
     let is_text = body.kind == KIND_TEXT || is_change;

@@ -32,13 +32,11 @@ pub struct NodeReport {
 
 impl NodeReport {
     /// The current status: the last one received, if it is recent and the last request succeeded.
-    #[must_use]
     pub fn fresh(&self) -> Option<&Status> {
         if_current(self.status.as_deref(), self.error.is_some(), self.age)
     }
 
     /// `n3` for node ID 3, or the address if the ID is unknown.
-    #[must_use]
     pub fn name(&self) -> String {
         node_name(self.node_id, &self.addr)
     }

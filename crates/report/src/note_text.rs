@@ -2,8 +2,8 @@
 //! Cases: `tests/shared/notes.json`.
 
 use rustchat_chat::name::EVERYBODY;
-use rustchat_chat::note::Note;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rows::RoomRole;
 use std::collections::BTreeSet;
 use std::fmt;
 
@@ -27,7 +27,6 @@ pub struct Sentence {
 impl Sentence {
     /// `by` is empty for an administrator, and `message` describes the message that the note refers
     /// to. A note that this version does not know is `None`.
-    #[must_use]
     pub fn new(by: &str, note: Option<&Note>, reason: Option<&str>, message: &str) -> Self {
         let by = if by.is_empty() { "an administrator" } else { by };
         let did = |action: &str| Self { before: format!("{by} {action}"), ..Self::default() };
@@ -101,7 +100,6 @@ impl fmt::Display for Sentence {
 
 /// The line for consecutive notes. People who did the same share a sentence, unless that would
 /// reorder what happened to one of them.
-#[must_use]
 pub fn line(notes: impl IntoIterator<Item = Sentence>) -> String {
     let mut sentences: Vec<Sentence> = Vec::new();
     for next in notes {

@@ -128,13 +128,11 @@ impl Reason {
         Self::GatewayMissing,
     ];
 
-    #[must_use]
     pub fn is_reported_by(self, status: &Status) -> bool {
         status.reasons.iter().any(|code| code == self.code())
     }
 
     /// The code, which never changes.
-    #[must_use]
     pub const fn code(self) -> &'static str {
         match self {
             Self::SplitView => "split_view",
@@ -179,7 +177,6 @@ impl Reason {
     }
 
     /// The meaning, and what to do about it.
-    #[must_use]
     pub const fn advice(self) -> &'static str {
         match self {
             Self::SplitView => "two servers lead in one term: stop one and report this bug",

@@ -1,12 +1,12 @@
 //! Retention and quotas in words and as JSON.
 
 use rustchat_chat::space::UNLIMITED;
-use rustchat_chat::units;
+use rustchat_chat::text::units;
 use rustchat_wire::space_status::SpaceStatus;
 use serde_json::{Value, json};
 use std::time::Duration;
 
-pub use rustchat_chat::units::size_in_words as size;
+pub use rustchat_chat::text::units::size_in_words as size;
 
 /// A removal lag below this many seconds is not reported.
 const USUAL_LAG_S: u64 = 60;

@@ -14,7 +14,6 @@ pub enum Standstill {
 }
 
 impl Standstill {
-    #[must_use]
     pub fn of(rows: &[NodeReport], judgement: &Judgement) -> Option<Self> {
         if judgement.leader.is_some() {
             return None;
@@ -31,7 +30,6 @@ impl Standstill {
     }
 
     /// The reason that explains the others.
-    #[must_use]
     pub const fn reason(self) -> Reason {
         match self {
             Self::FirstStart => Reason::NotCreated,
@@ -40,7 +38,6 @@ impl Standstill {
     }
 
     /// The cause, and how to end it.
-    #[must_use]
     pub fn text(self, judgement: &Judgement) -> String {
         let voters = judgement.voters.unwrap_or(0);
         match self {

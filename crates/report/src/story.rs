@@ -95,7 +95,6 @@ impl Attempt {
 
 impl Story {
     /// The story of all events in a timeline, in a cluster that has this many voters now.
-    #[must_use]
     pub fn of(timeline: &Timeline, voters: u32) -> Self {
         let mut story = Self::default();
         story.add(timeline.by_node(), voters);

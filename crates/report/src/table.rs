@@ -9,7 +9,6 @@ use rustchat_chat::text::printable;
 use std::collections::BTreeSet;
 
 /// A summary of one or two lines, then one line for each node.
-#[must_use]
 pub fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
     let titles = ["ID", "ADDRESS", "ROLE", "TERM", "LAST", "COMMIT", "APPLIED", "SESSIONS", "NOTE"];
     let rows = (0..nodes.len()).filter_map(|index| row(nodes, index, judgement));

@@ -64,7 +64,6 @@ impl TimelineEntry<'_> {
 
 impl Timeline {
     /// A timeline that keeps all events that the servers have.
-    #[must_use]
     pub fn of_whole_past() -> Self {
         Self { whole_past: true, ..Self::default() }
     }
@@ -84,14 +83,12 @@ impl Timeline {
     }
 
     /// ID of the newest event received from a node; the next request asks for later ones.
-    #[must_use]
     pub fn last_id(&self, node_id: NodeId) -> Option<u64> {
         let all = self.events.range((node_id, 0)..=(node_id, u64::MAX));
         all.last().map(|((_, id), _)| *id)
     }
 
     /// The time of an event by the local clock.
-    #[must_use]
     pub fn at_ms(&self, event: &Event) -> u64 {
         let clock = self.clocks.get(&event.node_id());
         // A difference within the measurement error is ignored: nodes on one machine share a clock.
@@ -101,7 +98,6 @@ impl Timeline {
     }
 
     /// An event with its time by the local clock.
-    #[must_use]
     pub fn entry<'a>(&self, event: &'a Event) -> TimelineEntry<'a> {
         TimelineEntry { at_ms: self.at_ms(event), event }
     }
@@ -112,7 +108,6 @@ impl Timeline {
     }
 
     /// All events, oldest first.
-    #[must_use]
     pub fn entries(&self) -> Vec<TimelineEntry<'_>> {
         let mut all: Vec<_> = self.by_node().collect();
         all.sort_by_key(TimelineEntry::position);

@@ -7,11 +7,11 @@ use super::markdown::{self, escaped};
 use super::message_object::{FileObject, MessageObject, note_of, text_of};
 use super::note_text::Sentence;
 use rustchat_chat::ids::MessageId;
-use rustchat_chat::markup;
-use rustchat_chat::message::{
+use rustchat_chat::messages::{
     Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, Run,
 };
-use rustchat_chat::note::Note;
+use rustchat_chat::rooms::note::Note;
+use rustchat_chat::text::markup;
 use rustchat_chat::text::{colours, printable, printable_json, printable_lines};
 use serde::Serialize;
 use std::collections::{BTreeMap, VecDeque};
@@ -36,7 +36,6 @@ pub enum Format {
 
 impl Format {
     /// Chooses the format by the file's extension.
-    #[must_use]
     pub fn of_file(file: &Path) -> Self {
         match file.extension().and_then(|end| end.to_str()) {
             Some("json" | "jsonl" | "ndjson") => Self::Json,
@@ -94,7 +93,6 @@ struct PinObject<'a> {
 }
 
 impl Transcript {
-    #[must_use]
     pub fn new(format: Format, title: &str) -> Self {
         let known = BTreeMap::new();
         let order = VecDeque::new();
@@ -102,7 +100,6 @@ impl Transcript {
     }
 
     /// The heading of the transcript. The times are in milliseconds of UNIX time.
-    #[must_use]
     pub fn head(&self, from_ms: u64, to_ms: u64) -> String {
         if self.format != Format::Markdown {
             return String::new();
@@ -112,7 +109,6 @@ impl Transcript {
     }
 
     /// A paragraph below the heading that says why entries may be missing. JSON has none.
-    #[must_use]
     pub fn caveat(&self, text: &str) -> String {
         match self.format {
             Format::Markdown => format!("**{}**\n\n", escaped(text)),
@@ -123,7 +119,6 @@ impl Transcript {
 
     /// The section that precedes the timeline: each pinned message as a run of its own, with its
     /// author. Empty without any.
-    #[must_use]
     pub fn pins<'a>(&self, pins: impl IntoIterator<Item = (&'a Run, &'a str)>) -> String {
         let entry = |(run, author): (&Run, &str)| {
             let body = run.bodies.first()?;
@@ -145,7 +140,6 @@ impl Transcript {
     }
 
     /// The messages of a run, each with its line feed.
-    #[must_use]
     pub fn run(&mut self, run: &Run, author: &str) -> String {
         let mut out = String::new();
         for (offset, body) in (0..).zip(&run.bodies) {
@@ -191,7 +185,6 @@ impl Transcript {
     }
 
     /// The entry of the last notes, if it has not been returned yet.
-    #[must_use]
     pub fn finish(&mut self) -> String {
         let Some(OpenEntry { at_ms, sentence }) = self.open.take() else { return String::new() };
         self.line(at_ms, &self.plain(&sentence.to_string()), "")
@@ -281,7 +274,6 @@ impl Transcript {
     }
 
     /// An event of the cluster, with its line feed.
-    #[must_use]
     pub fn event(&mut self, event: &EventLine) -> String {
         let node = event.node_id;
         let term = Some(event.term).filter(|term| *term > 0);

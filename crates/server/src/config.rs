@@ -184,7 +184,6 @@ impl From<StoreError> for ServeError {
 
 impl ServeError {
     /// Converts the error of a node that was to listen on `address`.
-    #[must_use]
     pub(crate) fn of_start(error: StartError, address: SocketAddr) -> Self {
         match error {
             StartError::Store(error) => error.into(),
@@ -194,7 +193,6 @@ impl ServeError {
     }
 
     /// Converts a node's reason to stop; `None` for a regular shutdown.
-    #[must_use]
     pub(crate) fn of_stop(reason: StopReason) -> Option<Self> {
         match reason {
             StopReason::Shutdown => None,

@@ -2,7 +2,7 @@
 
 use parking_lot::Mutex;
 use rustchat_chat::ids::DeviceId;
-use rustchat_chat::message::{Body, KIND_DELETION};
+use rustchat_chat::messages::{Body, KIND_DELETION};
 use rustchat_wire::message::ServerMsg;
 use std::collections::BTreeMap;
 use std::time::Duration;

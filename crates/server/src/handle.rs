@@ -31,7 +31,6 @@ pub(crate) struct ServerHandle {
 
 impl ServerHandle {
     /// The members of the cluster or, before there are any, the servers from `nodes.conf`.
-    #[must_use]
     pub(crate) fn servers(&self) -> Vec<ServerAddress> {
         let status = self.node.status();
         let status = status.borrow();
@@ -39,24 +38,20 @@ impl ServerHandle {
     }
 
     /// The address of the server with this node ID.
-    #[must_use]
     pub(crate) fn address(&self, node_id: NodeId) -> Option<ServerAddress> {
         self.servers().into_iter().find(|server| server.node_id() == node_id)
     }
 
     /// The keys with the latest certificate.
-    #[must_use]
     pub(crate) fn current_keys(&self) -> Option<Arc<NodeKeys>> {
         self.keys.as_ref().map(|identity| identity.keys())
     }
 
     /// How the other servers prove their identity on their client ports.
-    #[must_use]
     pub(crate) fn security(&self) -> Security {
         self.current_keys().map_or(Security::PLAIN, |keys| Security::of(Some(keys.fingerprint)))
     }
 
-    #[must_use]
     pub(crate) fn node_status(&self) -> NodeStatus {
         self.node.status().borrow().clone()
     }
@@ -76,7 +71,6 @@ impl ServerHandle {
         }
     }
 
-    #[must_use]
     pub(crate) fn cluster_state(&self) -> ClusterState {
         cluster_state(&self.node.status().borrow())
     }
@@ -107,7 +101,6 @@ fn servers(
 }
 
 /// The part of a node's status that is sent to clients.
-#[must_use]
 pub(super) fn cluster_state(status: &NodeStatus) -> ClusterState {
     ClusterState {
         leader: status.leader.map(|leader| leader.0),

@@ -9,7 +9,7 @@ use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::event::Event;
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, Seq, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::visibility::Subject;
+use rustchat_chat::messages::visibility::Subject;
 use rustchat_wire::presence::PresenceNews;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -150,7 +150,6 @@ pub(crate) struct Mailbox {
 
 impl Hub {
     /// Adds a session, which gets no events yet.
-    #[must_use]
     pub(crate) fn attach(&self) -> Mailbox {
         let session_queue = Arc::<SessionQueue>::default();
         let mut tables = self.lock();
@@ -169,7 +168,6 @@ impl Hub {
     }
 
     /// The number of sessions that are logged in.
-    #[must_use]
     pub(crate) fn logged_in(&self) -> usize {
         self.lock().devices.len()
     }
@@ -433,7 +431,6 @@ impl Mailbox {
 
     /// Returns true, once, if deliveries were dropped and the queue is empty by now. Read the state
     /// after this call: later changes arrive as deliveries.
-    #[must_use]
     pub(crate) fn take_behind(&self) -> bool {
         self.session_queue.lock().is_empty()
             && self.session_queue.behind.swap(false, Ordering::AcqRel)
@@ -457,12 +454,10 @@ impl Mailbox {
     }
 
     /// Whether a newer connection of the device has replaced this one.
-    #[must_use]
     pub(crate) fn replaced(&self) -> bool {
         self.session_queue.replaced.load(Ordering::Acquire)
     }
 
-    #[must_use]
     pub(crate) fn revoked(&self) -> bool {
         self.session_queue.revoked.load(Ordering::Acquire)
     }

@@ -30,18 +30,15 @@ pub(crate) struct ClientListener {
 }
 
 impl ClientListener {
-    #[must_use]
     pub(crate) fn new(listener: TcpListener) -> Self {
         Self { listener: Arc::new(listener), tls: None }
     }
 
     /// Adds TLS, if configured.
-    #[must_use]
     pub(crate) fn with_tls(self, tls: Option<tls::Server>) -> Self {
         Self { tls, ..self }
     }
 
-    #[must_use]
     pub(crate) const fn tls(&self) -> Option<&tls::Server> {
         self.tls.as_ref()
     }

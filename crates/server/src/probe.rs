@@ -3,8 +3,8 @@
 
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{LogIndex, NodeId, UserId};
+use rustchat_chat::rows::Write;
 use rustchat_chat::state::State;
-use rustchat_chat::write::Write;
 use std::cell::OnceCell;
 
 pub struct AppliedEntry<'a> {

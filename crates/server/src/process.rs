@@ -11,7 +11,6 @@ const HEAD_BYTES: u64 = 4096;
 const BUILD_ID_NOTE: &[u8] = b"\x03\0\0\0GNU\0";
 
 /// Resident memory of this process, in bytes, if the system reports it.
-#[must_use]
 pub(super) fn resident_bytes() -> Option<u64> {
     let statm = read_own("statm")?;
     let pages: u64 = statm.split_whitespace().nth(1)?.parse().ok()?;
@@ -19,7 +18,6 @@ pub(super) fn resident_bytes() -> Option<u64> {
 }
 
 /// Processor time of this process, in milliseconds, if the system reports it.
-#[must_use]
 pub(super) fn cpu_ms() -> Option<u64> {
     let stat = read_own("stat")?;
     // The process name, in parentheses, may contain anything: parse from behind it.

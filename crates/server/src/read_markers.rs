@@ -86,7 +86,6 @@ impl ReadMarkers {
     }
 
     /// When [`ReadMarkers::due`] has something to do; `None` if no marker is pending.
-    #[must_use]
     pub(crate) fn next(&self, now: Instant) -> Option<Instant> {
         let fresh = self.pending.values().any(|mark| mark.submitted.is_none());
         let oldest = self.pending.values().filter_map(|mark| mark.submitted).min();
@@ -114,7 +113,7 @@ mod tests {
     use rustchat_chat::command::{Command, Register, Send, Target};
     use rustchat_chat::ids::LogIndex;
     use rustchat_chat::ids::{ClusterId, DeviceId, LoginId};
-    use rustchat_chat::message::Body;
+    use rustchat_chat::messages::Body;
     use rustchat_chat::state::State;
 
     const CLUSTER: ClusterId = ClusterId([1; 16]);

@@ -33,7 +33,6 @@ pub(super) struct Readiness {
 impl Readiness {
     /// Judges a node by its status, its reason to stop, the state of its data disk and its sync
     /// times.
-    #[must_use]
     pub(super) fn of(
         node: &NodeStatus,
         stops: Option<&StopReason>,
@@ -76,7 +75,6 @@ impl Readiness {
     }
 
     /// Adds a finding that leaves the server ready, before all other reasons.
-    #[must_use]
     pub(super) fn with(mut self, finding: Option<(Reason, String)>) -> Self {
         if let Some((reason, text)) = finding {
             self.reasons.insert(0, reason);
@@ -136,7 +134,6 @@ fn clocks(node: &NodeStatus) -> Vec<(Reason, String)> {
 }
 
 /// A duration in its largest sensible unit, such as `3 h`.
-#[must_use]
 pub(super) fn span(seconds: u64) -> String {
     match seconds {
         0..120 => format!("{seconds} s"),

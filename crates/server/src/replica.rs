@@ -15,11 +15,11 @@ use rustchat_chat::changes::Applied;
 use rustchat_chat::command::Command;
 use rustchat_chat::event::Event;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, Seq, UserId};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
+use rustchat_chat::messages::visibility::Visibility;
+use rustchat_chat::rows::Write;
 use rustchat_chat::shards::Slots;
 use rustchat_chat::state::State;
-use rustchat_chat::visibility::Visibility;
-use rustchat_chat::write::Write;
 use rustchat_net::tls::NodeKeys;
 use rustchat_os::background;
 use rustchat_raft::{Committed, Machine};
@@ -90,7 +90,6 @@ impl Replica {
 
     /// Uses the creation time of the server's keys as a lower bound for the current time: the
     /// cluster is younger than they are. It reveals a wrong clock until the log has a time.
-    #[must_use]
     pub(crate) fn with_earliest_time(self, keys: Option<Arc<NodeKeys>>) -> Self {
         let past_ms = keys.map_or(0, |keys| keys.made_ms());
         Self { past_ms, ..self }

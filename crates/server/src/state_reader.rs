@@ -30,7 +30,6 @@ pub struct StateReader {
 
 impl StateReader {
     /// A reader of a state that no longer changes.
-    #[must_use]
     pub fn fixed(state: State, applied: LogIndex) -> Self {
         let inner = Arc::new(RwLock::new(AppliedState { state, applied }));
         Self { inner, ..Self::default() }
@@ -41,7 +40,6 @@ impl StateReader {
     }
 
     /// The cluster's ID and generation, once it is founded.
-    #[must_use]
     pub fn identity(&self) -> Option<(ClusterId, u64)> {
         self.read(|r| {
             let meta = r.state.meta();
@@ -50,7 +48,6 @@ impl StateReader {
     }
 
     /// Changes after an entry that concerns another cluster is in the store.
-    #[must_use]
     pub fn linked(&self) -> watch::Receiver<u64> {
         self.linked.subscribe()
     }

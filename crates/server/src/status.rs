@@ -12,8 +12,8 @@ use super::shards::Shards;
 use super::web::WebUrls;
 use bytes::Bytes;
 use rustchat_chat::ids::NodeId;
+use rustchat_chat::rows::Registration;
 use rustchat_chat::state::FORMAT;
-use rustchat_chat::write::Registration;
 use rustchat_federation::LinkStatuses;
 use rustchat_net::tls::PublicCertificate;
 use rustchat_os::clock::now_ms;
@@ -58,7 +58,6 @@ pub(crate) struct MessageCounts {
 }
 
 /// The leader, as far as this server knows it.
-#[must_use]
 pub(super) fn leader(server: &ServerHandle) -> ServerMsg {
     let node = server.node_status();
     let (cluster, generation) = server.state.identity().unwrap_or_default();
@@ -72,7 +71,6 @@ pub(super) fn leader(server: &ServerHandle) -> ServerMsg {
     })
 }
 
-#[must_use]
 pub(super) fn current(reporter: &StatusReporter) -> Status {
     let node = reporter.server.node_status();
     let disk = reporter.server.store.disk();
@@ -154,7 +152,6 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
     }
 }
 
-#[must_use]
 pub(super) fn details(reporter: &StatusReporter) -> StatusDetails {
     let lag = reporter.server.node.status().borrow().lag;
     StatusDetails {
@@ -170,7 +167,6 @@ pub(super) fn details(reporter: &StatusReporter) -> StatusDetails {
 }
 
 /// The status with the events after this ID, as many as fit into one answer.
-#[must_use]
 pub(super) fn answer(reporter: &StatusReporter, events_after: Option<u64>) -> Status {
     let mut reported = current(reporter);
     if let Some(after) = events_after {
@@ -181,7 +177,6 @@ pub(super) fn answer(reporter: &StatusReporter, events_after: Option<u64>) -> St
 }
 
 /// The protocol form of an event.
-#[must_use]
 pub(super) fn event(node_id: NodeId, e: &NodeEvent) -> Event {
     Event {
         id: e.id,

@@ -8,7 +8,7 @@ use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, NodeId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::{Reader, Writer, frames};
 use rustchat_net::socket;

@@ -58,7 +58,6 @@ pub(super) struct Responder {
 
 impl Responder {
     /// Answers clients that connect through `listener`. `last` is the server's last status.
-    #[must_use]
     pub(super) fn open(
         listener: ClientListener,
         reason: Reason,
@@ -79,7 +78,6 @@ impl Responder {
         Self { status, known, stop, tasks }
     }
 
-    #[must_use]
     pub(super) fn last_known(&self) -> LastKnown {
         self.known.clone()
     }

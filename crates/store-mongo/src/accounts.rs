@@ -3,8 +3,8 @@
 use super::fields::{FieldReader, date, int};
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::ids::{ChangeId, ConversationId};
-use rustchat_chat::irc::{IrcDevice, IrcProfile, ReplayGap};
-use rustchat_chat::write::{Account, Profile, RecentPost, Token, UnreadMark, UserStatus};
+use rustchat_chat::rows::{Account, Profile, RecentPost, Token, UnreadMark, UserStatus};
+use rustchat_chat::users::irc::{IrcDevice, IrcProfile, ReplayGap};
 use rustchat_store::StoreError;
 
 pub(super) fn account(account: &Account) -> Document {

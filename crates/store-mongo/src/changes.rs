@@ -10,7 +10,7 @@ use super::validity::ValidRange;
 use bytes::Bytes;
 use mongodb::bson::{Document, doc};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
-use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use rustchat_chat::messages::{KIND_DELETION, KIND_EDIT, KIND_REACTION};
 use rustchat_store::{ChangePosition, HistoryPosition, Lookup, StoreError};
 use rustchat_wire::stored;
 use std::collections::BTreeMap;

@@ -5,7 +5,7 @@ use super::fields::{EXPORTS, MESSAGES};
 use super::flush::Flush;
 use super::{exports, fence, messages};
 use mongodb::bson::{Document, doc};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_store::record::Table;
 use rustchat_store::tables::unreadable;
 use rustchat_store::{Cleared, StoreError};

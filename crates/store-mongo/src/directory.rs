@@ -1,7 +1,7 @@
 //! The names that documents show beside IDs.
 
 use rustchat_chat::ids::{ClusterId, ConversationId, Seq, UserId};
-use rustchat_chat::write::{Mark, Room, Write};
+use rustchat_chat::rows::{Mark, Room, Write};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Names that documents show beside IDs. Grows with users and conversations.

@@ -9,7 +9,7 @@ use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, LoginId, UserId};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::{
+use rustchat_chat::rows::{
     Conversation, Device, Invitation, Mark, Meta, Registration, Sent, Unplaced, User, Write,
 };
 use rustchat_store::StoreError;

@@ -10,8 +10,8 @@ use super::messages::{body, put_body};
 use bytes::Bytes;
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, MessageId, UserId};
-use rustchat_chat::link::{Export, LinkNumber, MarkedMessage, Marks, Messages};
-use rustchat_chat::write::Write;
+use rustchat_chat::links::{Export, LinkNumber, MarkedMessage, Marks, Messages};
+use rustchat_chat::rows::Write;
 use rustchat_store::StoreError;
 use rustchat_store::record::{Row, Table};
 use rustchat_store::tables::unreadable;
@@ -260,7 +260,7 @@ fn read_messages(read: &FieldReader<'_>) -> Result<Messages, StoreError> {
 fn read_body(
     read: &FieldReader<'_>,
     one: &Bson,
-) -> Result<rustchat_chat::message::Body, StoreError> {
+) -> Result<rustchat_chat::messages::Body, StoreError> {
     let document = one.as_document().ok_or_else(|| read.bad("bodies"))?;
     body(&FieldReader { collection: read.collection, document }).map_err(|_| read.bad("bodies"))
 }

@@ -15,7 +15,7 @@ use futures::future::try_join_all;
 use mongodb::bson::{Document, doc};
 use rustchat_chat::ids::{ConversationId, LogIndex};
 use rustchat_chat::limits::STORE_FLUSH_PAUSE;
-use rustchat_chat::write::{Mark as Cursor, Write};
+use rustchat_chat::rows::{Mark as Cursor, Write};
 use rustchat_store::StoreError;
 use rustchat_store::record::{Checkpoint, Row, Table};
 use rustchat_store::tables::{is_small, unreadable};

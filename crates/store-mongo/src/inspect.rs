@@ -8,7 +8,7 @@ use super::{DatabaseLocation, flush, log_queue, owner, snapshots, state};
 use mongodb::bson::{Document, doc};
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits::STORE_LEASE_RENEWAL;
-use rustchat_chat::write::Write;
+use rustchat_chat::rows::Write;
 use rustchat_store::check::{StoppedStore, StoreSummary};
 use rustchat_store::record::{LogEntry, Row};
 use rustchat_store::tables::unreadable;

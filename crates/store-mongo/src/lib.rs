@@ -68,7 +68,7 @@ use lease::{BootTime, FatalError, Lease};
 use mongodb::bson::{Document, doc};
 use parking_lot::Mutex;
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::write::Write;
+use rustchat_chat::rows::Write;
 use rustchat_store::damage::{Damage, KnownDamage};
 use rustchat_store::disk::Disk;
 use rustchat_store::received::Received;

@@ -4,7 +4,7 @@
 use super::fields::{FieldReader, date, int, number};
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::ids::{ClusterId, DeviceId, Seq};
-use rustchat_chat::link::{Exported, Imported, Link, RoomExportPosition, Stop, Trust, UnseenRun};
+use rustchat_chat::links::{Exported, Imported, Link, RoomExportPosition, Stop, Trust, UnseenRun};
 use rustchat_store::StoreError;
 
 const TRUSTS: [(Trust, &str); 5] = [
@@ -124,8 +124,8 @@ mod tests {
 
     use crate::{documents, fields};
     use rustchat_chat::ids::LogIndex;
+    use rustchat_chat::rows::Write;
     use rustchat_chat::scripts;
-    use rustchat_chat::write::Write;
     use rustchat_wire::random;
 
     #[test]

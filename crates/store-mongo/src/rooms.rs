@@ -6,8 +6,8 @@ use super::fields::{FieldReader, date, flag, int, ints, seqs};
 use mongodb::bson::{Document, doc};
 use rustchat_chat::ids::{ChangeId, ConversationId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::name::RoomName;
-use rustchat_chat::note::{role_of_word, role_word};
-use rustchat_chat::write::{Notify, OriginalRoom, Pin, Room, RoomMember};
+use rustchat_chat::rooms::note::{role_of_word, role_word};
+use rustchat_chat::rows::{Notify, OriginalRoom, Pin, Room, RoomMember};
 use rustchat_store::StoreError;
 
 pub(super) fn room(room: &Room) -> Document {
@@ -187,8 +187,8 @@ mod tests {
     use crate::directory::Directory;
     use crate::{documents, fields};
     use rustchat_chat::ids::LogIndex;
+    use rustchat_chat::rows::Write;
     use rustchat_chat::scripts;
-    use rustchat_chat::write::Write;
     use rustchat_wire::random;
 
     #[test]

@@ -17,7 +17,7 @@ use super::{exports, fence, messages};
 use async_trait::async_trait;
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::write::Write;
+use rustchat_chat::rows::Write;
 use rustchat_store::changes::changes_in_rows;
 use rustchat_store::record::{Checkpoint, Row};
 use rustchat_store::tables::unreadable;

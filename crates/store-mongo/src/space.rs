@@ -4,10 +4,10 @@ use super::fields::{FieldReader, date, int};
 use mongodb::bson::{Document, doc};
 use rustchat_chat::files::FileLimits;
 use rustchat_chat::ids::ConversationId;
+use rustchat_chat::rows::Write;
 use rustchat_chat::space::{
     ClusterSpace, DeviceSpace, HistorySpace, LastRemoved, Retention, UserSpace,
 };
-use rustchat_chat::write::Write;
 use rustchat_store::StoreError;
 
 const FIELD: &str = "space";

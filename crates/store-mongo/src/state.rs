@@ -7,7 +7,7 @@ use super::validity::ValidRange;
 use async_trait::async_trait;
 use mongodb::bson::doc;
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::write::Write;
+use rustchat_chat::rows::Write;
 use rustchat_store::changes::changes_in;
 use rustchat_store::damage::unless_damaged;
 use rustchat_store::deletions::carry_out;

@@ -11,9 +11,9 @@ use super::tables::{self, Tables, unreadable};
 use super::{ChangePosition, HistoryPosition, Lookup, StoreError};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
-use rustchat_chat::link::{Export, LinkNumber};
-use rustchat_chat::message::{KIND_DELETION, KIND_REACTION, Run};
-use rustchat_chat::write::{SentIndex, Write};
+use rustchat_chat::links::{Export, LinkNumber};
+use rustchat_chat::messages::{KIND_DELETION, KIND_REACTION, Run};
+use rustchat_chat::rows::{SentIndex, Write};
 use rustchat_wire::{history_filter, stored};
 use std::ops::{Bound, ControlFlow};
 

@@ -4,8 +4,8 @@ use super::StoreError;
 use super::record::{Row, Table};
 use super::tables::unreadable;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
-use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, Run};
-use rustchat_chat::write::Write;
+use rustchat_chat::messages::{KIND_DELETION, KIND_EDIT, Run};
+use rustchat_chat::rows::Write;
 use rustchat_wire::stored;
 use std::collections::BTreeMap;
 
@@ -37,14 +37,12 @@ pub struct Change {
 
 impl Change {
     /// Whether the sender may delete a message that `author` wrote in this conversation.
-    #[must_use]
     pub(super) fn may_delete(&self, conversation: ConversationId, author: UserId) -> bool {
         self.conversation == conversation && (self.in_room || self.sender == author)
     }
 
     /// Whether this deletion removes the text of an edit. A deletion that retention removed before
     /// the edit was committed does not, since only some servers still have it.
-    #[must_use]
     pub(super) fn covers(&self, edit: &Self) -> bool {
         self.message == edit.message
             && self.seq > edit.removed_upto
@@ -57,7 +55,6 @@ pub fn of_kind(changes: &[Change], kind: ChangeKind) -> impl Iterator<Item = &Ch
 }
 
 /// The changes in these runs, in order.
-#[must_use]
 pub(super) fn changes<'a>(runs: impl IntoIterator<Item = &'a Run>) -> Vec<Change> {
     let mut all = Vec::new();
     for run in runs {
@@ -90,7 +87,6 @@ pub(super) fn changes<'a>(runs: impl IntoIterator<Item = &'a Run>) -> Vec<Change
 }
 
 /// The changes in the history of an entry, in order.
-#[must_use]
 pub fn changes_in(writes: &[Write]) -> Vec<Change> {
     let runs = writes.iter().filter_map(|write| match write {
         Write::History { runs, .. } => Some(runs),

@@ -22,7 +22,6 @@ pub enum Damage {
 
 impl Damage {
     /// The stored form.
-    #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
             Self::Unreadable => "unreadable",
@@ -31,7 +30,6 @@ impl Damage {
     }
 
     /// An unknown word counts as the worst damage.
-    #[must_use]
     pub fn of_word(word: &str) -> Self {
         if word == Self::Unreadable.word() { Self::Unreadable } else { Self::Unreliable }
     }
@@ -48,17 +46,14 @@ struct Findings {
 }
 
 impl KnownDamage {
-    #[must_use]
     pub fn new(saved: Option<Damage>) -> Self {
         Self(watch::Sender::new(Findings { worst: saved, count: 0 }))
     }
 
-    #[must_use]
     pub fn get(&self) -> Option<Damage> {
         self.0.borrow().worst
     }
 
-    #[must_use]
     pub fn is_unreliable(&self) -> bool {
         self.get() == Some(Damage::Unreliable)
     }
@@ -72,7 +67,6 @@ impl KnownDamage {
     }
 
     /// How often damage was met since the store was opened.
-    #[must_use]
     pub fn count(&self) -> u64 {
         self.0.borrow().count
     }

@@ -20,9 +20,9 @@ use bytes::Bytes;
 use draft::Draft;
 use known::KnownDeletions;
 use rustchat_chat::ids::{LogIndex, MessageId, Seq, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
+use rustchat_chat::rows::Write;
 use rustchat_chat::shards::Slots;
-use rustchat_chat::write::Write;
 use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -43,7 +43,6 @@ pub enum DiskSpace {
 
 impl DiskSpace {
     /// Decodes another server's value; unknown numbers count as `Enough`.
-    #[must_use]
     pub const fn of_number(number: u32) -> Self {
         match number {
             2 => Self::Reserve,
@@ -55,33 +54,28 @@ impl DiskSpace {
 
 impl Disk {
     /// Measures the disk that holds `path`; `None` if the system does not report it.
-    #[must_use]
     pub fn of(path: &Path) -> Option<Self> {
         let stat = rustix::fs::statvfs(path).ok()?;
         Some(Self { free: stat.f_bavail * stat.f_frsize, total: stat.f_blocks * stat.f_frsize })
     }
 
     /// Whether the disk that holds `path` has used up its reserve.
-    #[must_use]
     pub fn is_spent(path: &Path) -> bool {
         Self::of(path).is_some_and(|disk| disk.space(DiskSpace::Spent) == DiskSpace::Spent)
     }
 
     /// Bytes that new messages must leave free.
-    #[must_use]
     pub fn reserve(&self) -> u64 {
         (self.total / 20).clamp(RESERVE.0, RESERVE.1).min(self.total / SMALL)
     }
 
     /// Bytes that files may take. They leave twice the reserve free, so texts outlast them.
-    #[must_use]
     pub fn file_space(&self) -> u64 {
         self.free.saturating_sub(2 * self.reserve())
     }
 
     /// Bytes that backups, snapshots and moves leave free. More than the reserve, so that messages
     /// go on. Less than uploads leave, so that copies fit on a disk that those have filled.
-    #[must_use]
     pub fn kept_from_copies(&self) -> u64 {
         self.reserve() + self.reserve() / 2
     }
@@ -92,20 +86,17 @@ impl Disk {
     }
 
     /// Bytes that a store needs to free the space of deleted files.
-    #[must_use]
     pub fn working_space(&self) -> u64 {
         self.spare() / 4
     }
 
     /// Whether too little is free to run a store.
-    #[must_use]
     pub fn is_exhausted(&self) -> bool {
         self.free < self.working_space() / 2
     }
 
     /// The current level, given the previous one. Returning to a better level takes an eighth of
     /// the reserve more, so that the level does not flap.
-    #[must_use]
     pub fn space(&self, before: DiskSpace) -> DiskSpace {
         let reserve = self.reserve();
         let margin = |past: DiskSpace, part: u64| if before >= past { reserve / part } else { 0 };

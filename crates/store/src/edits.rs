@@ -6,7 +6,7 @@ use super::{HistoryStore, Lookup, StoreError, clear_deleted};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
-use rustchat_chat::message::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
+use rustchat_chat::messages::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
 use rustchat_chat::shards::Slots;
 use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::stored;
@@ -111,7 +111,6 @@ pub async fn last_edit(
 }
 
 /// False for deleted edits, and for edits by other users, which version 0.1.0 did not refuse.
-#[must_use]
 pub fn is_edit_of(edit: &Run, message: &Run) -> bool {
     edit.sender == message.sender && subject(edit) == message.id(0)
 }

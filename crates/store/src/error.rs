@@ -39,7 +39,6 @@ impl StoreError {
     }
 
     /// For an error that concerns only the history, which a node does not need to vote.
-    #[must_use]
     pub fn in_history(self) -> Self {
         match self {
             Self::Corrupt(text) => Self::Damaged(text.replace(REJOIN_ADVICE, "")),

@@ -6,9 +6,9 @@ use super::{StateStore, StoreError};
 use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, SeqRange};
-use rustchat_chat::link::LinkNumber;
-use rustchat_chat::message::Run;
-use rustchat_chat::write::SentIndex;
+use rustchat_chat::links::LinkNumber;
+use rustchat_chat::messages::Run;
+use rustchat_chat::rows::SentIndex;
 use rustchat_wire::history_filter::HistoryFilter;
 use tokio::time::Instant;
 
@@ -42,7 +42,6 @@ pub struct ChangePosition {
 }
 
 impl ChangePosition {
-    #[must_use]
     pub const fn position(&self) -> HistoryPosition {
         HistoryPosition { conversation: self.conversation, seq: self.seq }
     }

@@ -4,7 +4,7 @@ use super::tables::unreadable;
 use super::{HistoryPosition, StoreError};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, LogIndex, Seq, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::shards::Slots;
 use rustchat_wire::{WireError, stored};
 

@@ -18,7 +18,6 @@ pub struct Identity {
 
 impl Identity {
     /// The identity of a new store.
-    #[must_use]
     pub fn fresh(node_id: NodeId) -> Self {
         Self {
             cluster: None,

@@ -84,7 +84,6 @@ struct Faults {
 
 impl Memory {
     /// An empty store for this node ID.
-    #[must_use]
     pub fn new(node_id: NodeId) -> Self {
         Self::with(Identity::fresh(node_id), Log::default(), State::default(), Space::default())
     }

@@ -7,8 +7,8 @@ use super::tables::unreadable;
 use super::{Cleared, HistoryStore, StoreError, deletions, format};
 use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::rows::Write;
 use rustchat_chat::state::State;
-use rustchat_chat::write::Write;
 use rustchat_wire::stored;
 
 /// The deletions in a snapshot that is being received. Its own history has no deleted content.

@@ -7,7 +7,7 @@ use super::record::{Row, Table};
 use super::tables::unreadable;
 use super::{Cleared, Extent, Remains, Removal, StoreError, UpkeepStore, deletions, shards};
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};
-use rustchat_chat::message::{KIND_EDIT, Run};
+use rustchat_chat::messages::{KIND_EDIT, Run};
 use rustchat_chat::state::{SAFEGUARDS_FORMAT, State};
 use rustchat_os::background;
 use rustchat_wire::stored;

@@ -19,14 +19,14 @@ use rustchat_chat::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, LogIndex, LoginId, MessageId, Seq, SeqRange,
     UserId,
 };
-use rustchat_chat::link::{
+use rustchat_chat::links::{
     Export, KNOWS_EDITS, KNOWS_ROOMS, LinkNumber, Messages, RoomExport, RoomUpdate, SharedSettings,
 };
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::name::RoomName;
+use rustchat_chat::rows::{Meta, RoomRole, Write};
 use rustchat_chat::space::{Adjustment, HistoryAdjustment, Retention, SpaceCommand};
 use rustchat_chat::state::{EDITS_FORMAT, FORMAT, ROOMS_FORMAT, State};
-use rustchat_chat::write::{Meta, RoomRole, Write};
 use rustchat_wire::stored;
 use std::ops::Bound;
 use std::sync::mpsc;
@@ -40,7 +40,6 @@ pub fn entry(term: u64, index: u64) -> LogEntry {
 
 pub const ALL_SEQS: SeqRange = seqs(1, u64::MAX);
 
-#[must_use]
 pub const fn seqs(from: u64, to: u64) -> SeqRange {
     SeqRange::new(Seq(from), Seq(to))
 }

@@ -4,7 +4,7 @@ use super::StoreError;
 use super::record::{Checkpoint, Row};
 use async_trait::async_trait;
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::write::Write;
+use rustchat_chat::rows::Write;
 
 /// The rows of the applied entries, and the checkpoint that says how far they reach.
 #[async_trait]

@@ -8,9 +8,9 @@ use bytes::Bytes;
 use rustchat_chat::ids::{
     ClusterId, ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, SeqRange,
 };
-use rustchat_chat::link::LinkNumber;
-use rustchat_chat::message::Run;
-use rustchat_chat::write::{SentIndex, Write};
+use rustchat_chat::links::LinkNumber;
+use rustchat_chat::messages::Run;
+use rustchat_chat::rows::{SentIndex, Write};
 use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::{WireError, stored};

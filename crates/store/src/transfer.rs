@@ -40,7 +40,6 @@ pub async fn resume(
 
 /// A server clears an export when it removes the message's row, each server at a time of its own.
 /// With the export from before that and no row from after it, the receiver would keep the text.
-#[must_use]
 pub fn may_have_cut_exports(state: &State) -> bool {
     state.links().next().is_some()
         && state.message_histories().any(|(.., space)| space.removed_upto > Seq::ZERO)

@@ -27,7 +27,6 @@ pub mod terminal;
 pub mod wait;
 
 /// The root of the workspace.
-#[must_use]
 pub fn project() -> &'static std::path::Path {
     let this_crate = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
     this_crate.ancestors().nth(2).unwrap()

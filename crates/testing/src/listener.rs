@@ -43,7 +43,6 @@ impl Port {
 
     /// Leaves almost no backlog, so that connection requests that are not accepted are dropped, and
     /// small buffers, so that these do not hide a slow path.
-    #[must_use]
     pub fn with_small_queues(self) -> Self {
         let socket = socket2::SockRef::from(&self.socket);
         socket.set_recv_buffer_size(64 * 1024).unwrap();

@@ -9,7 +9,6 @@ use std::io::{self, Write};
 
 /// Terminal size as columns and rows. Serial lines and fresh containers report 0; assume 80x24
 /// there.
-#[must_use]
 pub(crate) const fn usable((columns, rows): (u16, u16)) -> (u16, u16) {
     if columns == 0 || rows == 0 { (80, 24) } else { (columns, rows) }
 }

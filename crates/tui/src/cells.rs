@@ -23,19 +23,16 @@ pub(crate) fn graphemes(text: &str) -> impl Iterator<Item = (&str, usize)> {
 }
 
 /// Width of printable text on one line, in cells.
-#[must_use]
 pub(crate) fn width(text: &str) -> usize {
     graphemes(text).map(|(_, w)| w).sum()
 }
 
 /// Width in cells on a terminal that does not join characters.
-#[must_use]
 pub(crate) fn width_apart(text: &str) -> usize {
     text.chars().filter_map(UnicodeWidthChar::width).sum()
 }
 
 /// Makes the text printable and clips it to `max` cells; `…` replaces what does not fit.
-#[must_use]
 pub(crate) fn clip(text: &str, max: usize) -> String {
     let text = printable(text);
     if width(&text) <= max {
@@ -57,7 +54,6 @@ pub(crate) fn clip(text: &str, max: usize) -> String {
 }
 
 /// Printable text without its first `columns` cells. Half of a wide character becomes a space.
-#[must_use]
 pub(crate) fn skip(text: &str, columns: usize) -> String {
     let mut rest = graphemes(text);
     let mut skipped = 0;
@@ -70,7 +66,6 @@ pub(crate) fn skip(text: &str, columns: usize) -> String {
 }
 
 /// Aligns the text to the right in `max` cells; longer text is clipped.
-#[must_use]
 pub(crate) fn right(text: &str, max: usize) -> String {
     let text = clip(text, max);
     format!("{}{text}", " ".repeat(max - width(&text).min(max)))
@@ -79,7 +74,6 @@ pub(crate) fn right(text: &str, max: usize) -> String {
 /// Wraps the text into printable lines of at most `max` cells (at least 1). Lines break at spaces.
 /// A word longer than a line, such as a URL, breaks at the edge, so that the pieces can be joined
 /// again.
-#[must_use]
 pub(crate) fn wrap(text: &str, max: usize) -> Vec<String> {
     let max = max.max(1);
     let mut out = Vec::new();
@@ -91,7 +85,6 @@ pub(crate) fn wrap(text: &str, max: usize) -> Vec<String> {
 
 /// Makes a part of a line printable, with spaces up to the next tab stop for each tab. It begins in
 /// `column`, which is advanced to its end.
-#[must_use]
 pub(crate) fn expand(text: &str, column: &mut usize) -> String {
     let mut out = String::with_capacity(text.len());
     for (at, field) in text.split('\t').enumerate() {
@@ -105,7 +98,6 @@ pub(crate) fn expand(text: &str, column: &mut usize) -> String {
 }
 
 /// Converts a number of cells to a coordinate of the screen.
-#[must_use]
 pub(crate) fn coordinate(cells: usize) -> u16 {
     u16::try_from(cells).unwrap_or(u16::MAX)
 }
@@ -115,13 +107,11 @@ fn wrap_line(out: &mut Vec<String>, line: &str, max: usize) {
 }
 
 /// Returns a row of [`rows`], or `?` if its only character is too wide for it.
-#[must_use]
 pub(crate) fn fit(row: &str, max: usize) -> &str {
     if graphemes(row).any(|(_, w)| w > max) { "?" } else { row }
 }
 
 /// The rows into which [`wrap`] breaks a printable line, as byte ranges of the line.
-#[must_use]
 pub(crate) fn rows(line: &str, max: usize) -> Vec<Range<usize>> {
     let trimmed = |row: Range<usize>| row.start..row.start + line[row].trim_end().len();
     let mut out = Vec::new();

@@ -48,19 +48,16 @@ enum Change {
 }
 
 /// Whether a typed text is a command. Two slashes begin a message.
-#[must_use]
 pub(crate) fn is_command(typed: &str) -> bool {
     typed.starts_with('/') && !typed.starts_with("//")
 }
 
 /// Reverses [`escaped`].
-#[must_use]
 pub(crate) fn unescaped(typed: &str) -> &str {
     typed.strip_prefix('/').filter(|rest| rest.starts_with('/')).unwrap_or(typed)
 }
 
 /// A text as it must be typed: a leading slash is doubled, so that it is not a command.
-#[must_use]
 pub(crate) fn escaped(text: &str) -> String {
     if text.starts_with('/') { format!("/{text}") } else { text.to_owned() }
 }
@@ -82,40 +79,33 @@ pub(crate) struct Editor {
 }
 
 impl Editor {
-    #[must_use]
     pub(crate) fn text(&self) -> &str {
         &self.text
     }
 
-    #[must_use]
     pub(crate) fn is_empty(&self) -> bool {
         self.text.is_empty()
     }
 
     /// Whether the text begins with a pasted character, which has no special meaning.
-    #[must_use]
     pub(crate) fn begins_pasted(&self) -> bool {
         self.pasted.contains(&0)
     }
 
     /// The text as it would have been typed; see [`escaped`]. Drafts and the history have this form.
-    #[must_use]
     pub(crate) fn as_typed(&self) -> String {
         if self.begins_pasted() { escaped(&self.text) } else { self.text.clone() }
     }
 
     /// Whether the text is a command: it begins with a single slash that was typed.
-    #[must_use]
     pub(crate) fn is_command(&self) -> bool {
         !self.begins_pasted() && is_command(&self.text)
     }
 
-    #[must_use]
     pub(crate) fn before_cursor(&self) -> &str {
         &self.text[..self.cursor]
     }
 
-    #[must_use]
     pub(crate) fn at_line_end(&self) -> bool {
         self.cursor == self.line_end()
     }
@@ -184,13 +174,11 @@ impl Editor {
     }
 
     /// Newest last.
-    #[must_use]
     pub(crate) fn history(&self) -> &[String] {
         &self.history
     }
 
     /// The text being written, even while a text of the history is shown instead.
-    #[must_use]
     pub(crate) fn draft(&self) -> String {
         match &self.recalled {
             Some((at, draft)) if self.history.get(*at) == Some(&self.text) => draft.clone(),
@@ -200,7 +188,6 @@ impl Editor {
 
     /// An editor with a saved draft and history. Trailing line breaks are dropped: otherwise the
     /// next line typed in plain mode would continue the draft and send it.
-    #[must_use]
     pub(crate) fn restored(draft: &str, history: Vec<String>) -> Self {
         let draft = draft.trim_end_matches('\n');
         Self { text: draft.to_owned(), cursor: draft.len(), history, ..Self::default() }
@@ -327,7 +314,6 @@ impl Editor {
 
     /// The text as rows of at most `width` cells, and the row and column of the cursor. Rows break
     /// after spaces, and within words that are longer than a row.
-    #[must_use]
     pub(crate) fn rows(&self, width: usize) -> (Vec<String>, (usize, usize)) {
         let (spans, at) = self.wrapped(width);
         let width = width.max(2);

@@ -7,7 +7,6 @@ use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 const SAMPLE: usize = 64 * 1024;
 
 /// The most likely encoding. It is UTF-8 only with its byte order mark, or if all bytes are valid.
-#[must_use]
 pub fn guess(bytes: &[u8]) -> &'static Encoding {
     match Encoding::for_bom(bytes).map(|(marked, _)| marked).or_else(|| utf_16(bytes)) {
         Some(encoding) => encoding,

@@ -261,7 +261,6 @@ impl Keymap {
     }
 
     /// The action of a key; `None` if the key types a character or does nothing.
-    #[must_use]
     pub(crate) fn action(&self, key: KeyEvent) -> Option<Action> {
         let pressed = fold(key.code, key.modifiers);
         match self.own.iter().find(|own| own.chord == pressed) {
@@ -271,14 +270,12 @@ impl Keymap {
     }
 
     /// The keys of an action, for the help.
-    #[must_use]
     pub(crate) fn keys(&self, binding: &Binding) -> String {
         let all = self.names(binding);
         if all.is_empty() { "(no key)".to_owned() } else { all.join("  ") }
     }
 
     /// A key of an action, for a hint.
-    #[must_use]
     pub(crate) fn first_key(&self, action: Action) -> Option<&str> {
         let binding = BINDINGS.iter().find(|binding| binding.action == action)?;
         self.names(binding).first().copied()
@@ -296,7 +293,6 @@ impl Keymap {
 }
 
 /// The action of a key in the table; `None` if the key types a character or does nothing.
-#[must_use]
 pub(crate) fn action(key: KeyEvent) -> Option<Action> {
     if let (KeyCode::Char(digit @ '1'..='9'), KeyModifiers::ALT) = (key.code, key.modifiers) {
         return digit.to_digit(10).and_then(|n| u8::try_from(n).ok()).map(Action::Nth);
@@ -309,7 +305,6 @@ pub(crate) fn action(key: KeyEvent) -> Option<Action> {
 }
 
 /// The character that a key types.
-#[must_use]
 pub(crate) fn typed(key: KeyEvent) -> Option<char> {
     match key.code {
         KeyCode::Char(c)
@@ -341,7 +336,6 @@ fn fold(code: KeyCode, modifiers: KeyModifiers) -> Chord {
 }
 
 /// Reads a key's name: `ctrl+`, `alt+` and `shift+`, then a character or the name of a key.
-#[must_use]
 pub(crate) fn chord(name: &str) -> Option<Chord> {
     let (prefix, key) = name.rsplit_once('+').unwrap_or(("", name));
     let mut modifiers = KeyModifiers::NONE;

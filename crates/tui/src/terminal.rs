@@ -166,13 +166,11 @@ impl Screen {
     }
 
     /// Columns and rows; 0 if unknown.
-    #[must_use]
     pub(crate) fn size(&self) -> (u16, u16) {
         self.terminal.size().map_or((0, 0), |size| (size.width, size.height))
     }
 
     /// Whether the terminal was closed.
-    #[must_use]
     pub(crate) fn is_gone(&self) -> bool {
         rustix::termios::tcgetwinsize(rustix::stdio::stdout()).is_err()
     }
@@ -196,7 +194,6 @@ impl Screen {
         self.lent = true;
     }
 
-    #[must_use]
     pub(crate) const fn is_lent(&self) -> bool {
         self.lent
     }

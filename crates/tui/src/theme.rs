@@ -166,13 +166,11 @@ impl Theme {
         Ok(Self { styles, nicks, letters: file.letters, ascii: file.ascii })
     }
 
-    #[must_use]
     pub(crate) const fn style(&self, role: Role) -> Style {
         self.styles[role as usize]
     }
 
     /// The style of a user's name, always the same for the same user.
-    #[must_use]
     pub(crate) fn nick(&self, user: UserId) -> Style {
         let cluster = user.cluster.0.iter().fold(0, |sum, byte| sum + u64::from(*byte));
         // The factor is 2^64 / golden ratio: users who registered one after another get colours

@@ -8,7 +8,7 @@
 
 use super::hashing::combine;
 use super::request::{AlertGroup, Key};
-use rustchat_chat::write::RecentPost;
+use rustchat_chat::rows::RecentPost;
 
 /// Set in the subjects of groups of alerts, and clear in those of content without an identity.
 const ALERTS: u64 = 1;
@@ -16,7 +16,6 @@ const ALERTS: u64 = 1;
 const RETURNS: u64 = 1 << 16;
 
 /// The ID under which the hook remembers a post. Its lower half says which alerts it resolves.
-#[must_use]
 pub const fn post_id(key: Key, random: u64) -> u64 {
     match key {
         Key::Alerts { group: AlertGroup { hash, resolved: Some(resolved), .. }, .. } => {
@@ -35,7 +34,6 @@ pub struct Identity {
 
 impl Identity {
     /// For a post that is always shown. `id` is random.
-    #[must_use]
     pub const fn unique(key: Key, id: u64) -> Self {
         Self { subject: if matches!(key, Key::Alerts { .. }) { subject(key) } else { id }, key: id }
     }
@@ -56,7 +54,6 @@ const fn is_alerts(post: &RecentPost) -> bool {
 
 /// `None` if the request is a copy. `posts` must include all that were acknowledged before the
 /// request arrived. Copies that are on their way at the same time get the same identity.
-#[must_use]
 pub fn identify(key: Key, posts: &[RecentPost], now_ms: u64) -> Option<Identity> {
     let subject = subject(key);
     let last = last_about(posts, subject);
@@ -118,7 +115,7 @@ mod tests {
         AccountCommand, AddToken, ChangeRoom, Command, HookPost, Requester, RoomAction,
     };
     use rustchat_chat::ids::{ChangeId, ConversationId};
-    use rustchat_chat::message::Body;
+    use rustchat_chat::messages::Body;
     use rustchat_chat::refusal::Refusal;
     use rustchat_chat::scripts::{CLUSTER, device, seeds, user};
     use rustchat_chat::state::{FORMAT, State};

@@ -10,7 +10,6 @@ const MAGIC: [u8; 3] = [0x1f, 0x8b, 8];
 
 /// Whether the body is compressed and holds more than `bytes`. It unpacks no more than those: the
 /// size in a trailer may be wrong, and is only that of the last member.
-#[must_use]
 pub fn holds_more_than(body: &[u8], bytes: usize) -> bool {
     let bytes = bytes as u64;
     let count = || io::copy(&mut MultiGzDecoder::new(body).take(bytes + 1), &mut io::sink());

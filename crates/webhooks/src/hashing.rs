@@ -1,7 +1,6 @@
 //! The hashes from which deduplication keys are made.
 
 /// A hash that is stable across servers and versions.
-#[must_use]
 pub fn hash(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> u64 {
     let mut hasher = blake3::Hasher::new();
     for part in parts {

@@ -4,7 +4,6 @@
 pub(super) const PARSED_BYTES: usize = 4 * 1024 * 1024;
 
 /// Bytes of a body that are kept; see [`Request::file_bytes`]. The rest is only hashed.
-#[must_use]
 pub fn kept_bytes(file_bytes: usize) -> usize {
     PARSED_BYTES.max(file_bytes)
 }
@@ -42,7 +41,6 @@ pub enum AsJson {
 
 impl AsJson {
     /// `None` for any other parameter of a query: senders add their own.
-    #[must_use]
     pub fn of_parameter(pair: &str) -> Option<Self> {
         match pair {
             "json=unknown" => Some(Self::Unknown),

@@ -29,13 +29,11 @@ pub struct Credential {
 
 impl Credential {
     /// The credential with this token, and its path.
-    #[must_use]
     pub fn new(device: DeviceId, token: [u8; 32]) -> (Self, String) {
         let token = URL_SAFE_NO_PAD.encode(token);
         (Self::with_token(device, &token), format!("{PREFIX}{device}/{token}"))
     }
 
-    #[must_use]
     pub fn of_path(path: &str) -> Option<Self> {
         split(path).map(|(device, token)| Self::with_token(device, token))
     }
@@ -46,7 +44,6 @@ impl Credential {
 }
 
 /// The device and the token of a path.
-#[must_use]
 pub fn split(path: &str) -> Option<(DeviceId, &str)> {
     let (device, token) = path.strip_prefix(PREFIX)?.trim_end_matches('/').split_once('/')?;
     Some((DeviceId::parse(device)?, token))

@@ -1,6 +1,8 @@
 //! Rewrites the styles of other chats as rustchat's: emoji, bold text and mentions of everybody.
 
-use rustchat_chat::{limits, markup, mentions};
+use rustchat_chat::limits;
+use rustchat_chat::text::markup;
+use rustchat_chat::text::mentions;
 
 /// Replaces names such as `:fire:`.
 pub(super) fn with_emoji(text: &str) -> String {

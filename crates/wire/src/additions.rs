@@ -7,8 +7,8 @@ use crate::web::Pairing;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::files::{FileRefusal, UploadId};
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq, UserId};
+use rustchat_chat::rows::{Pin, UnreadMark, User, UserStatus};
 use rustchat_chat::state::{Listed, State};
-use rustchat_chat::write::{Pin, UnreadMark, User, UserStatus};
 
 /// Feature bit of a hello: the client wants [`Notice::Details`].
 pub const DETAILS: u64 = 128;
@@ -141,7 +141,6 @@ pub struct Details {
 
 impl Details {
     #[doc(hidden)]
-    #[must_use]
     pub fn of(state: &State, user: UserId, conversation: ConversationId) -> Self {
         let unread_mark = state.unread_mark(user, conversation);
         let mut details = Self { conversation, unread_mark, ..Self::default() };
@@ -156,7 +155,6 @@ impl Details {
     }
 
     /// Whether nothing concerns the user.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self { conversation: self.conversation, ..Self::default() }
     }
@@ -179,7 +177,6 @@ pub struct Person {
 
 impl Person {
     #[doc(hidden)]
-    #[must_use]
     pub fn of(user: &User) -> Self {
         Self {
             user: user.id,

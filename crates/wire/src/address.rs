@@ -16,20 +16,17 @@ pub struct ServerAddress {
 }
 
 impl ServerAddress {
-    #[must_use]
     pub const fn node_id(&self) -> NodeId {
         NodeId(self.seat)
     }
 
     /// The address for clients, as `host:port`.
-    #[must_use]
     pub fn for_clients(&self) -> String {
         host_port(&self.host, self.client)
     }
 }
 
 /// Joins a host and a port as people write them: `host:port`, `[fd00::1]:port`.
-#[must_use]
 pub fn host_port(host: &str, port: u16) -> String {
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }

@@ -34,7 +34,6 @@ pub struct DeviceCertificate {
 }
 
 impl DeviceCertificate {
-    #[must_use]
     pub const fn node_id(&self) -> NodeId {
         NodeId(self.seat)
     }

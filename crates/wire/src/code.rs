@@ -21,7 +21,6 @@ pub trait KnownCode: Copy + PartialEq + 'static {
 }
 
 impl<T: KnownCode> Code<T> {
-    #[must_use]
     pub fn as_str(&self) -> &str {
         match self {
             Self::Known(known) => known.text(),
@@ -29,7 +28,6 @@ impl<T: KnownCode> Code<T> {
         }
     }
 
-    #[must_use]
     pub fn known(&self) -> Option<T> {
         match self {
             Self::Known(known) => Some(*known),
@@ -38,7 +36,6 @@ impl<T: KnownCode> Code<T> {
     }
 
     /// Whether none was sent.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.as_str().is_empty()
     }
@@ -131,7 +128,6 @@ macro_rules! codes {
         impl $name {
             pub const ALL: [Self; [$($text),*].len()] = [$(Self::$variant),*];
 
-            #[must_use]
             pub const fn code(self) -> &'static str {
                 match self {
                     $(Self::$variant => $text,)*
@@ -249,7 +245,6 @@ codes! {
 
 impl EventKind {
     /// Whether the event is a single request or answer of an election.
-    #[must_use]
     pub const fn is_detail(self) -> bool {
         matches!(
             self,

@@ -61,7 +61,6 @@ const SIGNATURE_HEAD: [u8; 3] = [0x42, 0xc8, 0x01];
 const SIGNATURE: usize = SIGNATURE_HEAD.len() + SIGNATURE_BYTES;
 
 /// Encodes a question in exactly [`limits::QUESTION_BYTES`].
-#[must_use]
 pub fn encode_question(question: &Question) -> Bytes {
     let mut message: pb::Question = question.to_pb();
     // The padding's key and length take three bytes, as it is longer than 127 and shorter than

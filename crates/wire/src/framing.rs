@@ -19,7 +19,6 @@ pub struct Decoder {
 
 impl Decoder {
     /// Accepts payloads of at most `limit` bytes.
-    #[must_use]
     pub fn new(limit: usize) -> Self {
         Self { buffer: BytesMut::new(), limit }
     }
@@ -59,19 +58,16 @@ impl Decoder {
     }
 
     /// Announced length of the incomplete payload, in bytes.
-    #[must_use]
     pub fn announced_length(&self) -> Option<usize> {
         self.buffer.first_chunk::<HEADER>().map(|prefix| u32::from_be_bytes(*prefix) as usize)
     }
 
     /// True between two frames. The stream may end only here.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.buffer.is_empty()
     }
 
     /// Bytes of memory held.
-    #[must_use]
     pub fn capacity(&self) -> usize {
         self.buffer.capacity()
     }
@@ -85,7 +81,6 @@ pub fn put_frame(out: &mut BytesMut, payload: &[u8]) {
 }
 
 /// Returns the payload as a frame.
-#[must_use]
 pub fn encode_frame(payload: &[u8]) -> Bytes {
     let mut out = BytesMut::new();
     put_frame(&mut out, payload);

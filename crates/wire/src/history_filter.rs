@@ -4,7 +4,7 @@ use super::{WireError, convert, pb, stored};
 use bytes::{Buf, Bytes};
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use rustchat_chat::ids::UserId;
-use rustchat_chat::message::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
+use rustchat_chat::messages::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
 use rustchat_chat::search::Pattern;
 
 /// Field numbers from `proto/types.proto`.
@@ -33,18 +33,15 @@ pub struct HistoryFilter {
 
 impl HistoryFilter {
     /// Looks for texts that contain all words, of this sender or of everybody.
-    #[must_use]
     pub fn new(pattern: Pattern, sender: Option<UserId>) -> Self {
         let sender = sender.map(|user| (user, convert::encode::<pb::UserId>(&user)));
         Self { pattern, sender }
     }
 
-    #[must_use]
     pub const fn pattern(&self) -> &Pattern {
         &self.pattern
     }
 
-    #[must_use]
     pub fn sender(&self) -> Option<UserId> {
         self.sender.as_ref().map(|(user, _)| *user)
     }
@@ -61,7 +58,6 @@ impl HistoryFilter {
     }
 
     /// The messages of a run that match, each as a run of its own.
-    #[must_use]
     pub fn matches(&self, mut run: Run, scratch: &mut String) -> Vec<Run> {
         if self.sender().is_some_and(|sender| sender != run.sender) {
             return Vec::new();
@@ -128,7 +124,6 @@ impl HistoryFilter {
 }
 
 /// False if an encoded `Runs` has neither an edit nor a reaction.
-#[must_use]
 pub fn may_have_subjects(runs: &[u8]) -> bool {
     let is_kind = |kind| kind == u64::from(KIND_EDIT) || kind == u64::from(KIND_REACTION);
     has_kind(runs, &[field::RUNS, field::BODIES], &is_kind) != Some(false)

@@ -2,7 +2,6 @@
 //! its hash.
 
 /// The hash that identifies a code. Case, spaces and hyphens do not matter.
-#[must_use]
 pub fn hash(code: &str) -> [u8; 32] {
     let typed = code.chars().filter(|c| c.is_alphanumeric());
     let plain: String = typed.map(|c| c.to_ascii_lowercase()).collect();
@@ -13,7 +12,6 @@ pub fn hash(code: &str) -> [u8; 32] {
 pub const ID_DIGITS: usize = 12;
 
 /// The ID by which administrators name the invitation whose code has this hash.
-#[must_use]
 pub fn id(code_hash: [u8; 32]) -> String {
     blake3::Hash::from_bytes(code_hash).to_hex().chars().take(ID_DIGITS).collect()
 }

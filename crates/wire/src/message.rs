@@ -6,9 +6,9 @@ use rustchat_chat::command::{RoomAction, Target};
 use rustchat_chat::ids::{
     ClusterId, ConversationId, DeviceId, Group, LogIndex, MessageId, NodeId, Position, Seq, UserId,
 };
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::{Kind, Notify, RoomRole};
+use rustchat_chat::rows::{Kind, Notify, RoomRole};
 
 pub use super::address::{ServerAddress, host_port};
 pub use super::certificate::{CERTIFIES, COPIES, DeviceCertificate, PublicKey, SUCCEEDS};
@@ -414,7 +414,6 @@ pub struct Welcome {
 }
 
 impl Welcome {
-    #[must_use]
     pub const fn node_id(&self) -> NodeId {
         NodeId(self.seat)
     }
@@ -432,7 +431,6 @@ pub struct ClusterState {
 }
 
 impl ClusterState {
-    #[must_use]
     pub fn leader_id(&self) -> Option<NodeId> {
         self.leader.map(NodeId)
     }
@@ -498,7 +496,6 @@ pub struct Ack {
 }
 
 impl Ack {
-    #[must_use]
     pub const fn log_index(&self) -> LogIndex {
         LogIndex(self.index)
     }
@@ -517,12 +514,10 @@ pub struct MarkEntry {
 }
 
 impl MarkEntry {
-    #[must_use]
     pub const fn delivered_seq(&self) -> Seq {
         Seq(self.delivered)
     }
 
-    #[must_use]
     pub const fn read_seq(&self) -> Seq {
         Seq(self.read)
     }
@@ -540,12 +535,10 @@ pub struct Fetch {
 }
 
 impl Fetch {
-    #[must_use]
     pub const fn first_seq(&self) -> Seq {
         Seq(self.from)
     }
 
-    #[must_use]
     pub const fn last_seq(&self) -> Seq {
         Seq(self.to)
     }
@@ -595,12 +588,10 @@ pub struct Member {
 }
 
 impl Member {
-    #[must_use]
     pub const fn delivered_seq(&self) -> Seq {
         Seq(self.delivered)
     }
 
-    #[must_use]
     pub const fn read_seq(&self) -> Seq {
         Seq(self.read)
     }
@@ -624,7 +615,6 @@ pub struct ConversationInfo {
 }
 
 impl ConversationInfo {
-    #[must_use]
     pub const fn newest_seq(&self) -> Seq {
         Seq(self.last_seq)
     }

@@ -5,7 +5,6 @@ use crate::status::Status;
 
 /// Whether the history is placed as the members and their settings require, judging by the statuses
 /// of all servers that are up.
-#[must_use]
 pub fn is_settled(statuses: &[&Status]) -> bool {
     let all = || statuses.iter().filter_map(|status| Some((*status, status.shards.as_ref()?)));
     let Some(copies) = all().map(|(_, shards)| shards.copies).max() else {

@@ -29,14 +29,12 @@ impl PresenceNews {
     }
 
     /// Removes and returns the part for one frame: at most `users` users, and everything else.
-    #[must_use]
     pub fn take(&mut self, users: usize) -> Self {
         let next = self.users.keys().nth(users).copied();
         let rest = next.map(|next| self.users.split_off(&next)).unwrap_or_default();
         std::mem::replace(self, Self { users: rest, ..Self::default() })
     }
 
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.users.is_empty() && self.rooms.is_empty() && self.writing.is_empty()
     }
@@ -65,13 +63,11 @@ pub struct LinkPresence {
 }
 
 /// A user's part of the checksum of a list.
-#[must_use]
 pub fn checksum(user: UserId) -> u64 {
     xxh3_64_with_seed(&user.cluster.0, user.number)
 }
 
 impl PeerPresence {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::encode::<pb::PeerPresence>(self)
     }

@@ -8,7 +8,6 @@ use rustchat_chat::ids::{ClusterId, DeviceId, NodeId};
 const LOGIN: &[u8] = b"rustchat device login 1";
 
 /// The bytes that `device` signs for a login at a server of `cluster` that sent this challenge.
-#[must_use]
 pub fn login(cluster: ClusterId, device: DeviceId, challenge: &Challenge) -> Vec<u8> {
     [LOGIN, &cluster.0, &device.0, challenge].concat()
 }
@@ -20,13 +19,11 @@ const CERTIFICATE: &[u8] = b"rustchat device certificate 1";
 
 /// The bytes that a device of cluster `home` signs for a visit to `cluster`, whose server sent this
 /// challenge.
-#[must_use]
 pub fn visit(cluster: ClusterId, challenge: &Challenge, home: ClusterId) -> Vec<u8> {
     [VISIT, &cluster.0, challenge, &home.0].concat()
 }
 
 /// The bytes that a server signs to certify a device.
-#[must_use]
 pub fn certificate(certificate: &DeviceCertificate) -> Vec<u8> {
     let user = certificate.user.cluster.0;
     let number = certificate.user.number.to_be_bytes();
@@ -48,7 +45,6 @@ const SERVER_LOGIN: &[u8] = b"rustchat server login 1";
 
 /// The bytes that a server signs to log in at the server `to` of its cluster, which sent this
 /// challenge.
-#[must_use]
 pub fn server_login(cluster: ClusterId, to: NodeId, challenge: &Challenge) -> Vec<u8> {
     [SERVER_LOGIN, &cluster.0, &to.0.to_be_bytes(), challenge].concat()
 }

@@ -121,7 +121,6 @@ impl Table {
         Self::Shelves,
     ];
 
-    #[must_use]
     pub fn from_number(number: u32) -> Option<Self> {
         Self::ALL.into_iter().find(|t| *t as u32 == number)
     }

@@ -52,20 +52,17 @@ pub struct HolderView {
 }
 
 impl HolderView {
-    #[must_use]
     pub const fn node_id(&self) -> NodeId {
         NodeId(self.node_id)
     }
 }
 
 impl ShardStatus {
-    #[must_use]
     pub const fn is_sharded(&self) -> bool {
         !self.servers.is_empty()
     }
 
     /// The newest data directory of a server.
-    #[must_use]
     pub fn server(&self, node_id: u32) -> Option<&HolderView> {
         self.servers.iter().rfind(|server| server.node_id == node_id)
     }
@@ -88,26 +85,22 @@ impl ShardStatus {
     }
 
     /// Copies of slots that are needed, and on no server that is up.
-    #[must_use]
     pub fn missing_copies(&self) -> u32 {
         let missing = self.live_copies().map(|(_, live)| self.needed_copies.saturating_sub(live));
         missing.fold(0, u32::saturating_add)
     }
 
     /// Copies of slots that are dropped once the planned ones are complete.
-    #[must_use]
     pub fn surplus_copies(&self) -> u32 {
         self.up().map(|server| (server.held - server.wanted).len()).sum()
     }
 
     /// Slots whose holders are all down.
-    #[must_use]
     pub fn unreachable(&self) -> Slots {
         self.live_copies().filter(|(_, live)| *live == 0).map(|(slot, _)| slot).collect()
     }
 
     /// Slots that become unreachable if this server stops.
-    #[must_use]
     pub fn last_copies(&self, node_id: u32) -> Slots {
         let mut own = Slots::NONE;
         let mut others = Slots::NONE;
@@ -117,24 +110,20 @@ impl ShardStatus {
         own - others
     }
 
-    #[must_use]
     pub fn is_moving(&self) -> bool {
         self.servers.iter().any(|server| server.held != server.wanted)
     }
 
     /// Planned copies of slots that are not made yet.
-    #[must_use]
     pub fn slots_to_copy(&self) -> u32 {
         self.servers.iter().map(|server| (server.wanted - server.held).len()).sum()
     }
 
-    #[must_use]
     pub fn bytes_to_copy(&self) -> u64 {
         self.servers.iter().map(|server| server.missing_bytes).fold(0, u64::saturating_add)
     }
 
     /// The part of the planned copies that is in place, from 0 to 1.
-    #[must_use]
     pub fn progress(&self) -> f64 {
         let planned: u32 = self.servers.iter().map(|server| server.wanted.len()).sum();
         1.0 - f64::from(self.slots_to_copy()) / f64::from(planned.max(1))

@@ -98,27 +98,22 @@ pub struct Status {
 }
 
 impl Status {
-    #[must_use]
     pub const fn node_id(&self) -> NodeId {
         NodeId(self.seat)
     }
 
-    #[must_use]
     pub fn leader_id(&self) -> Option<NodeId> {
         self.leader.map(NodeId)
     }
 
-    #[must_use]
     pub const fn last_log_index(&self) -> LogIndex {
         LogIndex(self.last_index)
     }
 
-    #[must_use]
     pub const fn commit_index(&self) -> LogIndex {
         LogIndex(self.commit)
     }
 
-    #[must_use]
     pub const fn applied_index(&self) -> LogIndex {
         LogIndex(self.applied)
     }
@@ -179,7 +174,6 @@ pub struct PeerView {
 }
 
 impl PeerView {
-    #[must_use]
     pub const fn node_id(&self) -> NodeId {
         NodeId(self.seat)
     }
@@ -228,7 +222,6 @@ pub struct LastLeader {
 }
 
 impl LastLeader {
-    #[must_use]
     pub const fn node_id(&self) -> NodeId {
         NodeId(self.seat)
     }
@@ -287,12 +280,10 @@ pub struct Event {
 }
 
 impl Event {
-    #[must_use]
     pub const fn node_id(&self) -> NodeId {
         NodeId(self.seat)
     }
 
-    #[must_use]
     pub fn peer_id(&self) -> Option<NodeId> {
         self.peer.map(NodeId)
     }

@@ -39,7 +39,6 @@ pub struct GatewayStatus {
 }
 
 impl GatewayStatus {
-    #[must_use]
     pub fn has(&self, fault: GatewayFault) -> bool {
         self.problems.iter().any(|problem| problem.cause == fault)
     }
@@ -59,7 +58,7 @@ pub struct BackupNote {
 }
 
 /// Adds to the [`LinkView`](super::status::LinkView) of a cluster. The fields are those of
-/// [`Link`](rustchat_chat::link::Link).
+/// [`Link`](rustchat_chat::links::Link).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkDetails {
     pub cluster: ClusterId,

@@ -6,16 +6,15 @@ use crate::convert::{self, Convert, decode, encode};
 use crate::{WireError, pb};
 use bytes::{BufMut, Bytes, BytesMut};
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, UserId};
-use rustchat_chat::link::{ChainHash, Export, LinkNumber};
-use rustchat_chat::message::Run;
-use rustchat_chat::write::{self, SentIndex, Write};
+use rustchat_chat::links::{ChainHash, Export, LinkNumber};
+use rustchat_chat::messages::Run;
+use rustchat_chat::rows::{self, SentIndex, Write};
 
 /// Key in the tables that have one row. Not empty, because not every store accepts empty keys.
 const META_KEY: &[u8] = &[0];
 
 /// The rows for one write of the entry at `log_index`. Messages and exports have a second row, by
 /// which the entry finds them.
-#[must_use]
 pub fn rows(log_index: LogIndex, write: &Write) -> Vec<Row> {
     let row = |table, key, value| vec![Row { table, key, value }];
     match write {
@@ -61,26 +60,26 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
         }
         Table::Shards => (Write::Shards(decode::<pb::ShardsRow, _>(value)?), META_KEY.into()),
         Table::Users => {
-            let user: write::User = decode::<pb::UserRow, _>(value)?;
+            let user: rows::User = decode::<pb::UserRow, _>(value)?;
             let key = user_key(user.id);
             (Write::User(user), key)
         }
         Table::Devices => {
-            let device: write::Device = decode::<pb::DeviceRow, _>(value)?;
+            let device: rows::Device = decode::<pb::DeviceRow, _>(value)?;
             let key = device_key(device.id);
             (Write::Device(device), key)
         }
         Table::Conversations => {
-            let c: write::Conversation = decode::<pb::ConversationRow, _>(value)?;
+            let c: rows::Conversation = decode::<pb::ConversationRow, _>(value)?;
             let key = conversation_key(c.id);
             (Write::Conversation(c), key)
         }
         Table::Marks => {
-            let mark: write::Mark = decode::<pb::MarkRow, _>(value)?;
+            let mark: rows::Mark = decode::<pb::MarkRow, _>(value)?;
             (Write::Mark(mark), mark_key(mark.conversation, mark.user))
         }
         Table::Sent => {
-            let sent: write::Sent = decode::<pb::SentRow, _>(value)?;
+            let sent: rows::Sent = decode::<pb::SentRow, _>(value)?;
             let key = sent_key(sent.device, sent.group);
             (Write::Sent(sent), key)
         }
@@ -94,7 +93,7 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
             (Write::SentIndex(decode_sent_index(&row.key, value)?), row.key.clone())
         }
         Table::Links => {
-            let link: rustchat_chat::link::Link = decode::<pb::LinkRow, _>(value)?;
+            let link: rustchat_chat::links::Link = decode::<pb::LinkRow, _>(value)?;
             let key = link_key(link.number);
             (Write::Link(link), key)
         }
@@ -104,7 +103,7 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
             (Write::Exports { link, first, before, items }, row.key.clone())
         }
         Table::Rooms => {
-            let room: write::Room = decode::<pb::RoomRow, _>(value)?;
+            let room: rows::Room = decode::<pb::RoomRow, _>(value)?;
             let key = conversation_key(room.id);
             (Write::Room(room), key)
         }
@@ -114,7 +113,7 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
             (Write::Shelf(shelf), key)
         }
         Table::RoomMembers => {
-            let member: write::RoomMember = decode::<pb::RoomMemberRow, _>(value)?;
+            let member: rows::RoomMember = decode::<pb::RoomMemberRow, _>(value)?;
             let key = mark_key(member.room, member.user);
             (Write::RoomMember(member), key)
         }
@@ -126,7 +125,6 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
 }
 
 /// The format in a value of [`Table::Meta`], even if its other fields are of a newer version.
-#[must_use]
 pub fn format_in(meta: Bytes) -> Option<u32> {
     convert::read::<pb::MetaRow>(meta).ok().map(|meta| meta.format)
 }
@@ -160,13 +158,11 @@ fn dense(conversation: ConversationId, first_seq: Seq, runs: &[Run]) -> Result<(
 }
 
 /// Encodes the messages of the entry at `index`, both for the history and as the payload of a push.
-#[must_use]
 pub fn encode_runs(runs: &[Run], index: LogIndex) -> Bytes {
     convert::write(&pb::Runs { runs: convert::each(runs), index: index.0 })
 }
 
 /// Encodes one export.
-#[must_use]
 pub fn encode_export(export: &Export) -> Bytes {
     encode::<pb::Export>(export)
 }
@@ -209,20 +205,17 @@ fn sent_key(device: DeviceId, group: Group) -> Bytes {
 }
 
 /// Key of [`Table::History`]: 8 bytes of conversation, 8 of first seq.
-#[must_use]
 pub fn history_key(conversation: ConversationId, first_seq: Seq) -> Bytes {
     key(&[&conversation.0.to_be_bytes(), &first_seq.0.to_be_bytes()])
 }
 
 /// Key of [`Table::SentIndex`]: 16 bytes of device, 2 of group, 8 of last number. The row that
 /// contains a number is the first one at or after it.
-#[must_use]
 pub fn sent_index_key(device: DeviceId, group: Group, last_number: u64) -> Bytes {
     key(&[&device.0, &group.to_be_bytes(), &last_number.to_be_bytes()])
 }
 
 /// Key of [`Table::HistoryIndex`]: 8 bytes of log index, 8 of conversation.
-#[must_use]
 pub fn history_index_key(index: LogIndex, conversation: ConversationId) -> Bytes {
     key(&[&index.0.to_be_bytes(), &conversation.0.to_be_bytes()])
 }
@@ -240,13 +233,11 @@ fn two_numbers(mut key: &[u8]) -> Result<(u64, u64), WireError> {
 }
 
 /// Key of [`Table::Links`]: 8 bytes of the other cluster's number.
-#[must_use]
 pub fn link_key(number: LinkNumber) -> Bytes {
     key(&[&number.to_be_bytes()])
 }
 
 /// Key of [`Table::Exports`]: 8 bytes of the other cluster's number, 8 of first position.
-#[must_use]
 pub fn exports_key(link: LinkNumber, first: u64) -> Bytes {
     key(&[&link.to_be_bytes(), &first.to_be_bytes()])
 }
@@ -257,7 +248,6 @@ pub fn parse_exports_key(key: &[u8]) -> Result<(LinkNumber, u64), WireError> {
 }
 
 /// Encodes a value of [`Table::Exports`]: the chain hash before the items, and the items.
-#[must_use]
 pub fn encode_exports(before: &ChainHash, items: &[Export]) -> Bytes {
     let before = fixed_or_zero::to_pb(before);
     convert::write(&pb::ExportsRow { before, items: convert::each(items) })
@@ -298,7 +288,6 @@ pub fn parse_sent_index_key(mut key: &[u8]) -> Result<(DeviceId, Group, u64), Wi
 
 /// Key of [`Table::Edits`]: 16 bytes of device, 2 of group, 8 of number of the edited message, then
 /// 8 of conversation and 8 of seq of the edit.
-#[must_use]
 pub fn edits_key(message: &MessageId, conversation: ConversationId, seq: Seq) -> Bytes {
     let edit = history_key(conversation, seq);
     key(&[&sent_index_key(message.device, message.group, message.number), &edit])
@@ -336,7 +325,6 @@ pub fn decode_sent_index(key: &[u8], value: Bytes) -> Result<SentIndex, WireErro
     })
 }
 
-#[must_use]
 pub fn encode_checkpoint(checkpoint: &Checkpoint) -> Bytes {
     encode::<pb::AppliedMark>(checkpoint)
 }
@@ -347,7 +335,6 @@ pub fn decode_checkpoint(bytes: Bytes) -> Result<Checkpoint, WireError> {
 
 /// The rolling hash after an entry that wrote `rows`. Includes counts and lengths, so that
 /// different rows never hash the same bytes.
-#[must_use]
 pub fn next_hash(prev: &[u8; 32], rows: &[Row]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_derive_key("rustchat 2026 rolling hash of rows v1");
     hasher.update(prev);

@@ -27,7 +27,7 @@ use rand::rngs::StdRng;
 use rustchat_chat::command::{Command, Send, Target};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, Seq};
 use rustchat_chat::limits;
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::scripts::{log, seeds};
 use rustchat_chat::state::State;
 use std::collections::BTreeMap;
@@ -279,7 +279,7 @@ fn an_entry_finds_what_it_wrote() {
         let index = random::log_index(rng);
         let first_seq = random::seq(rng);
         let runs = random::runs(rng, conversation, first_seq);
-        let rows = rows(index, &rustchat_chat::write::Write::History { conversation, runs });
+        let rows = rows(index, &rustchat_chat::rows::Write::History { conversation, runs });
         let [history, by_index] = &rows[..] else { panic!("{rows:?}") };
         assert_eq!(history.key, history_key(conversation, first_seq));
         assert_eq!(decode_runs(history.value.clone()).unwrap().1, index);

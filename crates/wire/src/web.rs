@@ -22,7 +22,6 @@ impl std::fmt::Debug for Pairing {
 
 /// The hash under which a link is stored as a token. No token has this hash, so the secret is of no
 /// use in a login that has no time limit.
-#[must_use]
 pub fn link_hash(secret: &LinkSecret) -> [u8; 32] {
     blake3::derive_key("rustchat device link 1", secret)
 }

@@ -6,7 +6,7 @@ use crate::cli::connect::client_config;
 use crate::cli::operate::print::print_done;
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::output::print_lines;
-use rustchat_chat::time::rfc3339;
+use rustchat_chat::text::time::rfc3339;
 use rustchat_client_core::{Client, ClientError, DeviceId, DeviceInfo, Refusal, printable};
 use rustchat_report::columns::{Column, lay_out};
 use serde_json::{Value, json};

@@ -9,7 +9,7 @@ use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::output::print_lines;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::printable_lines;
-use rustchat_chat::tokens::LABEL_BYTES;
+use rustchat_chat::users::tokens::LABEL_BYTES;
 use rustchat_client_core::{Client, ClientError};
 use rustchat_irc::token::DeviceToken;
 use rustchat_wire::additions::IrcServer;

@@ -5,7 +5,7 @@ use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::qr_code::qr_code;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use rustchat_chat::limits;
-use rustchat_chat::units::in_words;
+use rustchat_chat::text::units::in_words;
 use rustchat_client_core::{Client, DeviceId};
 use rustchat_wire::message::NewToken;
 use rustchat_wire::web::{LinkSecret, link_hash};

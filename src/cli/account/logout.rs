@@ -67,7 +67,7 @@ mod tests {
     use super::*;
     use rustchat_chat::command::Target;
     use rustchat_chat::ids::ConversationId;
-    use rustchat_chat::message::Body;
+    use rustchat_chat::messages::Body;
 
     #[test]
     fn a_device_that_is_in_use_or_has_unsent_messages_stays() {

@@ -2,10 +2,10 @@
 //! to an earlier state.
 
 use crate::cli::store::commands;
-use rustchat_chat::link::Trust;
-use rustchat_chat::note::role_word;
+use rustchat_chat::links::Trust;
+use rustchat_chat::rooms::note::role_word;
+use rustchat_chat::rows::{Device, Room, RoomMember, RoomRole, User, Write};
 use rustchat_chat::state::State;
-use rustchat_chat::write::{Device, Room, RoomMember, RoomRole, User, Write};
 use rustchat_store::check::Survey;
 
 /// Names in one line. `rustchat user list` has all of them.
@@ -129,9 +129,9 @@ fn of_member(old: &State, restored: &State, member: &RoomMember) -> Option<Strin
 mod tests {
     use super::*;
     use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
-    use rustchat_chat::link::Link;
+    use rustchat_chat::links::Link;
     use rustchat_chat::name::{RoomName, UserName};
-    use rustchat_chat::write::{Meta, Registration, UserStatus};
+    use rustchat_chat::rows::{Meta, Registration, UserStatus};
 
     const CLUSTER: ClusterId = ClusterId([1; 16]);
 

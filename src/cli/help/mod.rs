@@ -13,7 +13,6 @@ const EXAMPLES: &str = include_str!("examples.txt");
 const GROUP_EXAMPLES: usize = 3;
 
 /// The command line with its help.
-#[must_use]
 pub fn command() -> Command {
     let command = with_brief_connection(with_examples(Cli::command()), Vec::new());
     command.override_help(OVERVIEW).subcommand(connection_topic())

@@ -3,7 +3,7 @@
 use crate::cli::connect_args::{AdminArgs, CONNECTION, TargetArgs, node_id_parser};
 use clap::{Arg, Args, Subcommand};
 use rustchat_chat::ids::NodeId;
-use rustchat_chat::units::duration;
+use rustchat_chat::text::units::duration;
 use std::time::Duration;
 
 /// The connection and the output format of a command.

@@ -9,7 +9,7 @@ use crate::cli::output::warn;
 use crate::cli::qr_code::qr_code;
 use clap::{Args, Subcommand, value_parser};
 use rustchat_chat::limits;
-use rustchat_chat::units::{duration, in_words};
+use rustchat_chat::text::units::{duration, in_words};
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_server::admin::api::users::{InvitationEntry, InviteRequest, Invited, RevokeRequest};
 use rustchat_server::admin::api::{

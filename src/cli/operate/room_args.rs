@@ -3,8 +3,8 @@
 use super::args::CallArgs;
 use clap::{ArgGroup, Args, Subcommand};
 use rustchat_chat::name::{NameError, RoomName, UserName, fold_guest};
-use rustchat_chat::note::role_word;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rooms::note::role_word;
+use rustchat_chat::rows::RoomRole;
 
 #[derive(Clone, Debug, Args)]
 pub struct RoomsArgs {
@@ -175,7 +175,6 @@ pub enum RoleName {
 
 impl RoleName {
     /// The name in the admin API.
-    #[must_use]
     pub const fn word(self) -> &'static str {
         role_word(match self {
             Self::Owner => RoomRole::Owner,

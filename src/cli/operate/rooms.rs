@@ -9,8 +9,8 @@ use crate::cli::json::print_json;
 use crate::cli::outcome::{Failure, Outcome};
 use crate::cli::output::warn;
 use rustchat_chat::name::RoomName;
-use rustchat_chat::note::role_of_word;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rooms::note::role_of_word;
+use rustchat_chat::rows::RoomRole;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_server::admin::api::rooms::{
     CreateRequest, DeleteRequest, JoinRequest, MemberEntry, RoleRequest, RoomEntry, RoomQuery,

@@ -7,8 +7,9 @@ use super::room_args::user;
 use crate::cli::connect::confirm;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use clap::{ArgGroup, Args, Subcommand};
+use rustchat_chat::limits;
 use rustchat_chat::name::{RoomName, UserName};
-use rustchat_chat::{limits, units};
+use rustchat_chat::text::units;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_report::space::{age, size};
 use rustchat_server::admin::api::space::{

@@ -5,7 +5,7 @@ use super::room_args::Switch;
 use clap::{Args, Subcommand};
 use encoding_rs::Encoding;
 use rustchat_chat::name::UserName;
-use rustchat_chat::units::duration;
+use rustchat_chat::text::units::duration;
 use std::path::PathBuf;
 use std::time::Duration;
 

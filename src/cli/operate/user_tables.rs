@@ -2,7 +2,7 @@
 
 use super::print::{flags, minute, or_dash};
 use jiff::Timestamp;
-use rustchat_chat::write::UserStatus;
+use rustchat_chat::rows::UserStatus;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_server::admin::api::users::{ConversationEntry, DeviceEntry, UserEntry};
 use std::time::Duration;

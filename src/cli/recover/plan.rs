@@ -9,7 +9,7 @@ use rustchat_chat::command::Command;
 use rustchat_chat::ids::{LogIndex, NodeId, SeqRange};
 use rustchat_chat::shards::{SLOTS, Slot, Slots, ranges, slot_of};
 use rustchat_chat::text::printable_json;
-use rustchat_chat::time::rfc3339;
+use rustchat_chat::text::time::rfc3339;
 use rustchat_os::clock::now_ms;
 use rustchat_raft::recovery;
 use rustchat_store::StoreError;
@@ -223,14 +223,12 @@ impl Plan {
     }
 
     /// Number of entries that are not known to be committed.
-    #[must_use]
     pub(super) fn uncommitted(&self) -> u64 {
         let next = |at: Option<LogPosition>| at.map_or(LogIndex::ZERO, |at| at.index + 1);
         next(self.last).since(next(self.commit))
     }
 
     /// Whether both plans describe the same data, regardless of when they were made.
-    #[must_use]
     pub(super) fn is_of(&self, other: &Self) -> bool {
         *self == Self { at: self.at.clone(), options: self.options.clone(), ..other.clone() }
     }
@@ -276,7 +274,6 @@ pub(super) fn write(path: &Path, document: &impl Serialize) -> Result<(), Failur
     file.sync_all().map_err(failed)
 }
 
-#[must_use]
 pub(super) fn merged(plans: Vec<Plan>) -> Merged {
     Merged { plans, schema: SCHEMA }
 }

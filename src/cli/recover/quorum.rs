@@ -15,7 +15,7 @@ use rustchat_chat::command::Command;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::ShardCommand;
 use rustchat_chat::text::printable;
-use rustchat_chat::time::rfc3339;
+use rustchat_chat::text::time::rfc3339;
 use rustchat_os::clock::now_ms;
 use rustchat_raft::recovery::{self, Recovered};
 use rustchat_server::mongo;

@@ -2,7 +2,7 @@
 
 use crate::cli::connect_args::TrustArgs;
 use clap::{Args, Subcommand};
-use rustchat_chat::units::duration;
+use rustchat_chat::text::units::duration;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ pub enum SelftestCommand {
         /// A directory on the disk [default: where this machine's server keeps its data]
         dir: Option<PathBuf>,
         /// Minimum rate of large writes, per second
-        #[arg(long, value_name = "SIZE", default_value = "10MiB", value_parser = rustchat_chat::units::size)]
+        #[arg(long, value_name = "SIZE", default_value = "10MiB", value_parser = rustchat_chat::text::units::size)]
         min_rate: u64,
         #[command(flatten)]
         options: TestOptions,

@@ -8,7 +8,7 @@ use crate::cli::send_progress::Progress;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId};
 use rustchat_chat::limits::OWNER_ANSWER_TIME;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::{Client, ClientEvent, LocalId, WaitingState};
 use tokio::time::timeout;

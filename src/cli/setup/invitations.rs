@@ -4,7 +4,7 @@
 use crate::cli::outcome::Failure;
 use rustchat_chat::command::Command;
 use rustchat_chat::limits;
-use rustchat_chat::write::{Invitation, Registration};
+use rustchat_chat::rows::{Invitation, Registration};
 use rustchat_wire::invitation;
 use std::path::Path;
 

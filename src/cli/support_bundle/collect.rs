@@ -12,7 +12,7 @@ use crate::cli::output::output;
 use crate::config::ConfigError;
 use clap::Args;
 use rustchat_chat::text::printable_json;
-use rustchat_chat::units::duration;
+use rustchat_chat::text::units::duration;
 use rustchat_net::survey::{ask_all, read_back};
 use rustchat_os::clock::now_ms;
 use rustchat_report::timeline::Timeline;

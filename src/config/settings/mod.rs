@@ -15,7 +15,8 @@ use ipnet::IpNet;
 pub use layers::KEYS;
 use layers::Layers;
 use rustchat_chat::ids::NodeId;
-use rustchat_chat::{limits, units};
+use rustchat_chat::limits;
+use rustchat_chat::text::units;
 use rustchat_server::web;
 pub use sources::{DEFAULT_FILE, Sources};
 use std::net::{IpAddr, SocketAddr};
@@ -37,7 +38,6 @@ pub enum LogFormat {
 
 impl LogFormat {
     /// The name in the configuration file.
-    #[must_use]
     pub fn name(self) -> &'static str {
         match self {
             Self::Auto => "auto",
@@ -116,7 +116,6 @@ pub struct Settings {
 
 impl Sources {
     /// The path of `nodes.conf`, even if other settings are invalid.
-    #[must_use]
     pub fn nodes(&self) -> Option<Given<PathBuf>> {
         Layers::gather(self).path("nodes")
     }

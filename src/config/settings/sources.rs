@@ -30,7 +30,6 @@ impl Sources {
 
     /// The configuration file: from the flag, else the variable, else the default file if it
     /// exists.
-    #[must_use]
     pub fn file(&self) -> Option<PathBuf> {
         let named = self.file.clone().or_else(|| self.variable(FILE_VARIABLE).map(PathBuf::from));
         let usual = || Some(PathBuf::from(DEFAULT_FILE)).filter(|file| file.is_file());

@@ -4,17 +4,17 @@
 use crate::harness::Cluster;
 use async_trait::async_trait;
 use bytes::Bytes;
-use rustchat::chat::command::Command;
-use rustchat::chat::ids::{ClusterId, NodeId, UserId};
-use rustchat::chat::link::{Link, LinkNumber};
-use rustchat::chat::name::UserName;
-use rustchat::federation::{LocalCluster, LocalIdentity, dial};
-use rustchat::limits;
-use rustchat::tls::{self, Fingerprint, Identity, NodeKeys, Stream};
-use rustchat::wire::client::{decode_client, encode_server};
-use rustchat::wire::connection::{Reader, Writer, frames, into_stream};
-use rustchat::wire::link::{LinkAnswer, LinkAsk};
-use rustchat::wire::message::{
+use rustchat_chat::command::Command;
+use rustchat_chat::ids::{ClusterId, NodeId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::links::{Link, LinkNumber};
+use rustchat_chat::name::UserName;
+use rustchat_federation::{LocalCluster, LocalIdentity, dial};
+use rustchat_net::connection::{Reader, Writer, frames, into_stream};
+use rustchat_net::tls::{self, Fingerprint, Identity, NodeKeys, Stream};
+use rustchat_wire::client::{decode_client, encode_server};
+use rustchat_wire::link::{LinkAnswer, LinkAsk};
+use rustchat_wire::message::{
     ClientMsg, DeviceCertificate, Purpose, ServerAddress, ServerMsg, Welcome, Where,
 };
 use std::net::{Ipv4Addr, SocketAddr};
@@ -129,12 +129,12 @@ impl Rogue {
             let inner = tls::connect_within(outer, keys.east.1).await.unwrap();
             let (mut reader, mut writer) = frames(inner, limits::FRAME_SERVER).unwrap();
             for message in [hello, login] {
-                writer.push(&rustchat::wire::client::encode_client(&message));
+                writer.push(&rustchat_wire::client::encode_client(&message));
             }
             writer.flush_all().await.unwrap();
             loop {
                 let frame = reader.next().await.unwrap().expect("an answer");
-                match rustchat::wire::client::decode_server(frame).unwrap() {
+                match rustchat_wire::client::decode_server(frame).unwrap() {
                     ServerMsg::Welcome(_) | ServerMsg::Cluster(_) => {}
                     answer => return answer,
                 }

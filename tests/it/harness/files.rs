@@ -5,10 +5,10 @@ use super::raw::Raw;
 use bytes::Bytes;
 use rand::rngs::StdRng;
 use rand::{RngCore, SeedableRng};
-use rustchat::chat::ids::{DeviceId, MessageId};
-use rustchat::chat::refusal::Refusal;
-use rustchat::wire::additions::{Notice, Request};
-use rustchat::wire::files::FileRange;
+use rustchat_chat::ids::{DeviceId, MessageId};
+use rustchat_chat::refusal::Refusal;
+use rustchat_wire::additions::{Notice, Request};
+use rustchat_wire::files::FileRange;
 use std::net::SocketAddr;
 
 /// Bytes that do not compress, and that differ for each size.

@@ -6,9 +6,9 @@ use crate::support::listener::Port;
 use crate::support::subnet::Subnet;
 use crate::support::tcp_proxy::{Flow, From, Tap, TcpProxy};
 use parking_lot::Mutex;
-use rustchat::wire::framing::Decoder;
-use rustchat::wire::peer::{MessageKind, PeerFrame, PeerHello};
-use rustchat::wire::raft::VoteAnswer;
+use rustchat_wire::framing::Decoder;
+use rustchat_wire::peer::{MessageKind, PeerFrame, PeerHello};
+use rustchat_wire::raft::VoteAnswer;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 

@@ -5,17 +5,17 @@ use super::channel::Channel;
 use super::nonblocking::{NonblockingClient, connect_from};
 use crate::support::wait::wait_until;
 use bytes::Bytes;
-use rustchat::chat::command::Target;
-use rustchat::chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
-use rustchat::chat::message::Body;
-use rustchat::chat::refusal::Refusal;
-use rustchat::limits;
-use rustchat::wire::additions::{Notice, Request, ServerFrame};
-use rustchat::wire::client::{
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::messages::Body;
+use rustchat_chat::refusal::Refusal;
+use rustchat_wire::additions::{Notice, Request, ServerFrame};
+use rustchat_wire::client::{
     decode_server, decode_server_frame, encode_added_request, encode_client,
 };
-use rustchat::wire::framing::{Decoder, encode_frame};
-use rustchat::wire::message::{
+use rustchat_wire::framing::{Decoder, encode_frame};
+use rustchat_wire::message::{
     Ack, Challenge, ClientMsg, Credentials, Cursor, Hello, PublicKey, Purpose, Ready, SendRun,
     ServerMsg,
 };

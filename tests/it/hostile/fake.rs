@@ -4,18 +4,18 @@
 use crate::harness::program;
 use crate::support::hostile::{attacks, texts};
 use bytes::Bytes;
-use rustchat::chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
-use rustchat::chat::message::{Body, KIND_TEXT, Run};
-use rustchat::chat::refusal::Refusal;
-use rustchat::chat::write::{Kind, RoomRole};
-use rustchat::limits;
-use rustchat::wire::client::{decode_client, encode_server};
-use rustchat::wire::framing::{Decoder, encode_frame};
-use rustchat::wire::message::{
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::messages::{Body, KIND_TEXT, Run};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::{Kind, RoomRole};
+use rustchat_wire::client::{decode_client, encode_server};
+use rustchat_wire::framing::{Decoder, encode_frame};
+use rustchat_wire::message::{
     ChangePassword, ClientMsg, ClusterState, ConversationInfo, Cursor, HAS_SEARCH, Matches, Member,
     Purpose, Ready, RoomInfo, ServerAddress, ServerMsg, Status, Welcome, Where,
 };
-use rustchat::wire::statement::{Elections, Event, LastLeader, MemberView, PeerView};
+use rustchat_wire::status::{Elections, Event, LastLeader, MemberView, PeerView};
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::path::Path;

@@ -3,14 +3,14 @@
 use super::SOON;
 use crate::harness::{Cluster, Raw, wait_until};
 use crate::support::hostile::NAMES;
-use rustchat::chat::command::{Command, Register};
-use rustchat::chat::event::Event;
-use rustchat::chat::ids::{DeviceId, LoginId};
-use rustchat::chat::name::UserName;
-use rustchat::chat::refusal::Refusal;
-use rustchat::chat::state::State;
-use rustchat::chat::write::Write as Row;
-use rustchat::wire::message::{ClientMsg, Credentials, ServerMsg};
+use rustchat_chat::command::{Command, Register};
+use rustchat_chat::event::Event;
+use rustchat_chat::ids::{DeviceId, LoginId};
+use rustchat_chat::name::UserName;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::Write as Row;
+use rustchat_chat::state::State;
+use rustchat_wire::message::{ClientMsg, Credentials, ServerMsg};
 
 /// Case and surrounding spaces make no difference: these are all the same user.
 const SAME: [&str; 5] = ["ALICE", "Alice", "aLiCe", "alice\n", " alice\u{3000}"];

@@ -5,17 +5,17 @@ use super::{Clusters, SOON};
 use crate::harness::{Cluster, PrintedMessage, Raw, wait_until};
 use crate::rooms::create;
 use ring::digest::{SHA256, digest};
-use rustchat::chat::command::Target;
-use rustchat::chat::ids::{ClusterId, DeviceId, MessageId, NodeId, Seq, UserId};
-use rustchat::chat::link::{Export, KNOWS_ROOMS, RoomExport};
-use rustchat::tls::{Identity, connect, node_file};
-use rustchat::wire::client::{decode_server, encode_client};
-use rustchat::wire::connection::{Reader, Writer, frames};
-use rustchat::wire::files::{FilePart, FileRange, GuestFileRange};
-use rustchat::wire::link::{
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::{ClusterId, DeviceId, MessageId, NodeId, Seq, UserId};
+use rustchat_chat::links::{Export, KNOWS_ROOMS, RoomExport};
+use rustchat_net::connection::{Reader, Writer, frames};
+use rustchat_net::tls::{Identity, connect, node_file};
+use rustchat_wire::client::{decode_server, encode_client};
+use rustchat_wire::files::{FilePart, FileRange, GuestFileRange};
+use rustchat_wire::link::{
     LinkAnswer, LinkAsk, LinkHello, LinkReason, Pull, decode_answer, encode_ask, signed,
 };
-use rustchat::wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Welcome};
+use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Welcome};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};

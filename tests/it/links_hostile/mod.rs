@@ -6,10 +6,10 @@ mod peer;
 
 use crate::harness::{ChatProcess, Cluster, Person, PrintedMessage, Raw, wait_until};
 use peer::{Act, Peer, refused};
-use rustchat::chat::ids::{ClusterId, DeviceId, UserId};
-use rustchat::chat::link::{Export, MarkedMessage, Marks, Messages};
-use rustchat::chat::message::Body;
-use rustchat::wire::link::{Exports, LinkAnswer, LinkReason};
+use rustchat_chat::ids::{ClusterId, DeviceId, UserId};
+use rustchat_chat::links::{Export, MarkedMessage, Marks, Messages};
+use rustchat_chat::messages::Body;
+use rustchat_wire::link::{Exports, LinkAnswer, LinkReason};
 use serde_json::Value;
 use std::time::Duration;
 

@@ -2,16 +2,18 @@
 //! between clusters, and answers each pull as the scenario says.
 
 use parking_lot::{Mutex, MutexGuard};
-use rustchat::chat::ids::{ClusterId, DeviceId, NodeId, UserId};
-use rustchat::chat::link::{ChainHash, Export, Messages, chain_hash};
-use rustchat::chat::message::Body;
-use rustchat::tls::{Fingerprint, Identity, Server, WriteHalf, make_keys, make_node, node_file};
-use rustchat::wire::client::{decode_client, encode_server};
-use rustchat::wire::connection::{FrameReader, Reader};
-use rustchat::wire::link::{
+use rustchat_chat::ids::{ClusterId, DeviceId, NodeId, UserId};
+use rustchat_chat::links::{ChainHash, Export, Messages, chain_hash};
+use rustchat_chat::messages::Body;
+use rustchat_net::connection::{FrameReader, Reader};
+use rustchat_net::tls::{
+    Fingerprint, Identity, Server, WriteHalf, make_keys, make_node, node_file,
+};
+use rustchat_wire::client::{decode_client, encode_server};
+use rustchat_wire::link::{
     Exports, LinkAnswer, LinkAsk, LinkReason, LinkRefused, Pull, decode_ask, encode_answer,
 };
-use rustchat::wire::message::{ClientMsg, ClusterState, ServerMsg, Welcome};
+use rustchat_wire::message::{ClientMsg, ClusterState, ServerMsg, Welcome};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};

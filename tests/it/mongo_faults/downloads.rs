@@ -3,7 +3,7 @@
 use crate::harness::{Cluster, Raw, noise};
 use crate::support::late_proxy::LateProxy;
 use crate::support::mongod::{fresh_name, host_of, in_database, mongo_uri, through_proxy};
-use rustchat::limits::{FILE_CHUNK, FILE_PART};
+use rustchat_chat::limits::{FILE_CHUNK, FILE_PART};
 
 /// Bytes per second. Four parts side by side would outlast the deadline of a request.
 const SLOW: usize = 400_000;

@@ -3,7 +3,7 @@
 use crate::full_disk::mount;
 use crate::harness::{Cluster, ends, inside, noise, wait_until};
 use crate::support::mongod::Server;
-use rustchat::store::disk::Disk;
+use rustchat_store::disk::Disk;
 use std::time::Duration;
 
 const SOON: Duration = Duration::from_secs(30);

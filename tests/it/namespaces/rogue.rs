@@ -1,10 +1,10 @@
 //! A host on the network that claims to lead a cluster, and listens for clients that believe it.
 
 use crate::support::listener::{Listener, Port};
-use rustchat::chat::ids::{ClusterId, NodeId};
-use rustchat::tls::{NodeKeys, make_keys, make_node, node_file};
-use rustchat::wire::discovery::{Answer, decode_question, encode_answer};
-use rustchat::wire::message::ServerAddress;
+use rustchat_chat::ids::{ClusterId, NodeId};
+use rustchat_net::discovery::datagram::{Answer, decode_question, encode_answer};
+use rustchat_net::tls::{NodeKeys, make_keys, make_node, node_file};
+use rustchat_wire::message::ServerAddress;
 use std::io::Read;
 use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::sync::Arc;

@@ -6,10 +6,10 @@
 //! commands, in hexadecimal.
 
 use flate2::read::GzDecoder;
-use rustchat::chat::ids::LogIndex;
-use rustchat::chat::state::State;
-use rustchat::wire::log::decode_command;
-use rustchat::wire::stored::{next_hash, rows};
+use rustchat_chat::ids::LogIndex;
+use rustchat_chat::state::State;
+use rustchat_wire::log::decode_command;
+use rustchat_wire::stored::{next_hash, rows};
 
 fn bytes(hex: &str) -> Vec<u8> {
     let byte = |at: usize| u8::from_str_radix(&hex[at..at + 2], 16).unwrap();

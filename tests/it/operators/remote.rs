@@ -3,10 +3,10 @@
 use super::get;
 use crate::harness::{Cluster, PROGRAM, Person, Raw, Terminal, program, texts, wait_until};
 use bytes::Bytes;
-use rustchat::chat::ids::DeviceId;
-use rustchat::chat::refusal::Refusal;
-use rustchat::wire::VERSION;
-use rustchat::wire::message::{ClientMsg, Credentials, Hello, Purpose, ServerMsg};
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::refusal::Refusal;
+use rustchat_wire::VERSION;
+use rustchat_wire::message::{ClientMsg, Credentials, Hello, Purpose, ServerMsg};
 use serde_json::Value;
 use std::fs::{self, File, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -245,7 +245,7 @@ fn a_flood_of_false_servers_is_refused_and_counted_across_a_restart() {
             events_after: None,
         }));
         raw.until("the welcome", |message| matches!(message, ServerMsg::Welcome(_)).then_some(()));
-        let signature = vec![7; rustchat::tls::SIGNATURE_BYTES].into();
+        let signature = vec![7; rustchat_net::tls::SIGNATURE_BYTES].into();
         raw.send(&ClientMsg::Token { name: "1".to_owned(), token: Bytes::new(), signature });
         let answer = raw.receive();
         assert!(matches!(answer, ServerMsg::Refused { .. }), "{answer:?}");

@@ -3,14 +3,14 @@
 use super::get;
 use crate::harness::{Cluster, Stores, block_on, texts, wait_until};
 use bytes::Bytes;
-use rustchat::chat::command::Command;
-use rustchat::chat::ids::{LogIndex, NodeId};
-use rustchat::chat::message::Body;
-use rustchat::chat::write::{Registration, Write};
-use rustchat::store::record::{LogEntry, LogId, Table};
-use rustchat::store::{Lifecycle, LogStore, Store, embedded};
-use rustchat::wire::raft::{Batch, Payload};
-use rustchat::wire::{log, stored};
+use rustchat_chat::command::Command;
+use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::messages::Body;
+use rustchat_chat::rows::{Registration, Write};
+use rustchat_store::record::{LogEntry, LogId, Table};
+use rustchat_store::{Lifecycle, LogStore, Store, embedded};
+use rustchat_wire::raft::{Batch, Payload};
+use rustchat_wire::{log, stored};
 use serde_json::Value;
 use std::time::Duration;
 

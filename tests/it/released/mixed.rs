@@ -4,7 +4,7 @@ use super::{SOON, V0_1_0, V0_2_0, releases_since, replace};
 use crate::harness::{Cluster, PROGRAM, wait_until};
 use crate::presence::Watcher;
 use crate::rooms;
-use rustchat::wire::peer::MessageKind;
+use rustchat_wire::peer::MessageKind;
 use std::path::Path;
 
 /// A server closes a connection on which it gets an unknown kind of message.

@@ -6,7 +6,7 @@ use crate::edits::change;
 use crate::harness::{Cluster, PROGRAM, Person, Stores, block_on, ends, noise};
 use crate::offline::start;
 use crate::rooms;
-use rustchat::client::{MessageId, Pin, Seq, StartOptions};
+use rustchat_client_core::{MessageId, Pin, Seq, StartOptions};
 use serde_json::Value;
 use std::path::Path;
 

@@ -2,7 +2,7 @@
 
 use super::{SOON, all_take_part, releases, replace};
 use crate::harness::{Cluster, PROGRAM, ends, texts, wait_until};
-use rustchat::chat::state::FORMAT;
+use rustchat_chat::state::FORMAT;
 use std::path::Path;
 use std::process::Command;
 

@@ -3,12 +3,12 @@
 use super::snapshots::caught_up;
 use super::{History, SOON, Sharded};
 use crate::harness::{Stores, block_on, ends, over_every_store, texts, wait_until};
-use rustchat::chat::command::Target;
-use rustchat::chat::ids::{LogIndex, NodeId};
-use rustchat::chat::message::Body;
-use rustchat::store::record::Table;
-use rustchat::store::{Lifecycle, SnapshotStore};
-use rustchat::wire::stored;
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::messages::Body;
+use rustchat_store::record::Table;
+use rustchat_store::{Lifecycle, SnapshotStore};
+use rustchat_wire::stored;
 use serde_json::Value;
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
@@ -195,8 +195,7 @@ fn verify_finds_the_one_damaged_copy_of_three() {
     cluster.eventually(&["verify"]);
     cluster.stop_and_dump(4);
     block_on(async {
-        let store =
-            rustchat::store::embedded::open(&cluster.node(4).data, NodeId(4), None).unwrap();
+        let store = rustchat_store::embedded::open(&cluster.node(4).data, NodeId(4), None).unwrap();
         let rows = store.export(None, LogIndex::MAX, 1 << 20).await.unwrap().unwrap().rows;
         let mut row = rows.into_iter().rfind(|row| row.table == Table::History).unwrap();
         let (mut runs, index) = stored::decode_runs(row.value).unwrap();

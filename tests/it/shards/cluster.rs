@@ -2,9 +2,9 @@
 
 use super::SOON;
 use crate::harness::{Cluster, Setup, ends, wait_until};
-use rustchat::chat::ids::{ConversationId, Seq};
-use rustchat::chat::shards::{Slots, slot_of};
-use rustchat::wire::shard_status::{HolderView, ShardStatus};
+use rustchat_chat::ids::{ConversationId, Seq};
+use rustchat_chat::shards::{Slots, slot_of};
+use rustchat_wire::shard_status::{HolderView, ShardStatus};
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 

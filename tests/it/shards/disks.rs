@@ -3,11 +3,11 @@
 use super::cluster::Stored;
 use super::{History, SOON, Sharded};
 use crate::harness::wait_until;
-use rustchat::chat::ids::Seq;
-use rustchat::chat::message::KIND_DELETION;
-use rustchat::chat::shards::{Slots, slot_of};
-use rustchat::limits;
-use rustchat::wire::shard_status::ShardStatus;
+use rustchat_chat::ids::Seq;
+use rustchat_chat::limits;
+use rustchat_chat::messages::KIND_DELETION;
+use rustchat_chat::shards::{Slots, slot_of};
+use rustchat_wire::shard_status::ShardStatus;
 use serde_json::Value;
 
 /// Asserts that each store has every message of its slots, no deleted text, and no other texts.

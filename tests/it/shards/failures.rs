@@ -5,8 +5,8 @@ use super::cluster::Settings;
 use super::disks::assert_as_planned;
 use super::{History, SOON, Sharded};
 use crate::harness::{Cluster, texts, wait_until};
-use rustchat::chat::ids::Seq;
-use rustchat::chat::shards::{Slots, slot_of};
+use rustchat_chat::ids::Seq;
+use rustchat_chat::shards::{Slots, slot_of};
 
 pub const SHORT_LOG: Settings = &[("snapshot_log_bytes", "32KiB")];
 

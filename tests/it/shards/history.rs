@@ -4,12 +4,12 @@
 use super::SOON;
 use crate::harness::{Cluster, Raw, wait_until};
 use bytes::Bytes;
-use rustchat::chat::command::{RoomAction, Target};
-use rustchat::chat::event::Outcome;
-use rustchat::chat::ids::{ClusterId, ConversationId, DeviceId, MessageId};
-use rustchat::chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE};
-use rustchat::limits;
-use rustchat::wire::message::{
+use rustchat_chat::command::{RoomAction, Target};
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId};
+use rustchat_chat::limits;
+use rustchat_chat::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE};
+use rustchat_wire::message::{
     ClientMsg, Credentials, Cursor, EDITS, Fetch, ROOMS, SendRun, ServerMsg,
 };
 use std::collections::BTreeMap;

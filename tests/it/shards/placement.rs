@@ -2,7 +2,7 @@
 
 use super::disks::assert_as_planned;
 use super::{History, Sharded};
-use rustchat::chat::shards::RANGE_MESSAGES;
+use rustchat_chat::shards::RANGE_MESSAGES;
 
 #[test]
 #[ignore = "slow: tests/all"]

@@ -5,15 +5,13 @@ use super::{History, SOON, Sharded};
 use crate::edits::change;
 use crate::harness::{Raw, ends, texts, wait_until};
 use crate::irc::socket::{Irc, privmsg_texts};
-use rustchat::chat::command::Target;
-use rustchat::chat::event::Outcome;
-use rustchat::chat::ids::{ConversationId, DeviceId, MessageId};
-use rustchat::chat::message::{Body, Run};
-use rustchat::chat::refusal::Refusal;
-use rustchat::chat::shards::RANGE_MESSAGES;
-use rustchat::wire::message::{
-    ACCOUNTS, ClientMsg, Cursor, EDITS, Fetch, ROOMS, Search, ServerMsg,
-};
+use rustchat_chat::command::Target;
+use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::{ConversationId, DeviceId, MessageId};
+use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::shards::RANGE_MESSAGES;
+use rustchat_wire::message::{ACCOUNTS, ClientMsg, Cursor, EDITS, Fetch, ROOMS, Search, ServerMsg};
 use std::net::SocketAddr;
 
 /// The servers 1 and 2 share the history, and [`EMPTY`] has none of it.

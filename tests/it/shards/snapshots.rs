@@ -3,8 +3,8 @@
 
 use super::{History, SOON, Sharded};
 use crate::harness::{Stores, over_every_store, wait_until};
-use rustchat::chat::ids::Seq;
-use rustchat::chat::shards::slot_of;
+use rustchat_chat::ids::Seq;
+use rustchat_chat::shards::slot_of;
 
 over_every_store! {
     #[ignore = "slow: tests/all"]

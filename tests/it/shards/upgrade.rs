@@ -5,8 +5,8 @@ use super::{History, SOON, Sharded};
 use crate::harness::{Cluster, PROGRAM, texts};
 use crate::operators::rolling::Writer;
 use crate::released::{V0_1_0, replace};
-use rustchat::chat::command::Target;
-use rustchat::chat::message::Body;
+use rustchat_chat::command::Target;
+use rustchat_chat::messages::Body;
 use std::path::Path;
 
 #[test]

@@ -2,11 +2,11 @@
 
 use crate::harness::{LEADER, wait_until};
 use bytes::Bytes;
-use rustchat::chat::ids::DeviceId;
-use rustchat::limits;
-use rustchat::wire::client::{decode_server, encode_client};
-use rustchat::wire::framing::{Decoder, encode_frame};
-use rustchat::wire::message::{ClientMsg, Hello, Purpose, ServerMsg};
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::limits;
+use rustchat_wire::client::{decode_server, encode_client};
+use rustchat_wire::framing::{Decoder, encode_frame};
+use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg};
 use rustls::crypto::ring::default_provider;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;

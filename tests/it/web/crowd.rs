@@ -3,7 +3,7 @@
 use super::browser::get_and_stay;
 use super::{alice, assert_logged_in, forwarded, single};
 use crate::harness::nonblocking::allow_files;
-use rustchat::wire::message::{ClientMsg, Credentials};
+use rustchat_wire::message::{ClientMsg, Credentials};
 
 const VISITORS: u8 = 200;
 /// What a browser opens for the files.

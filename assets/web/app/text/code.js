@@ -1,4 +1,4 @@
-// Finds code in a text, as crates/chat/src/markup.rs does: blocks between fences, and spans between
+// Finds code in a text, as crates/chat/src/text/markup.rs does: blocks between fences, and spans between
 // backticks.
 
 /** @typedef {{start: number, end: number}} Span Offsets in a text; the end is not part of it. */

@@ -1,4 +1,4 @@
-// Finds the mentions in a text, as crates/chat/src/mentions.rs does. This is only for highlighting
+// Finds the mentions in a text, as crates/chat/src/text/mentions.rs does. This is only for highlighting
 // and advice: the servers decide who is told.
 
 import { findCode } from "./code.js";

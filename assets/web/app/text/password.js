@@ -1,4 +1,4 @@
-// The form in which a password is sent, as in crates/chat/src/password.rs.
+// The form in which a password is sent, as in crates/chat/src/users/password.rs.
 
 /** @param {string} given */
 export function preparedPassword(given) {

@@ -1,4 +1,4 @@
-// Keeps other people's text from reordering or hiding anything, as crates/chat/src/text.rs does.
+// Keeps other people's text from reordering or hiding anything, as crates/chat/src/text/mod.rs does.
 // Tabs and line breaks stay.
 
 import { LIMITS } from "../generated.js";

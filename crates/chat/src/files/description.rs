@@ -2,9 +2,9 @@
 
 use crate::ids::MessageId;
 use crate::limits;
-use crate::message::{Body, KIND_TEXT};
+use crate::messages::{Body, KIND_TEXT};
 use crate::text::printable;
-use crate::units::size_in_words;
+use crate::text::units::size_in_words;
 use std::borrow::Cow;
 
 /// Kind of the body that sends a complete upload: its [`UploadId`], then a caption. It is stored as
@@ -34,7 +34,6 @@ pub struct FileInfo {
 
 impl FileInfo {
     /// Describes a file that is not an image. The name is made safe.
-    #[must_use]
     pub fn new(name: &str, size: u64, sha256: [u8; 32]) -> Self {
         Self { name: safe_name(name), size, sha256, width: 0, height: 0 }
     }
@@ -48,7 +47,6 @@ impl FileInfo {
 
     /// The text of the file's message: the caption, and then a line that names the file, unless the
     /// caption ends with it.
-    #[must_use]
     pub fn text_with(&self, caption: &str) -> String {
         let line = format!("{LINE_START}{}, {}]", self.name, size_in_words(self.size));
         ending_with(caption, &line).into_owned()
@@ -65,7 +63,6 @@ fn ending_with<'a>(caption: &'a str, line: &'a str) -> Cow<'a, str> {
 
 /// The text of a message after an edit. An edit replaces only the caption of a file, whether or not
 /// it repeats the line that names the file.
-#[must_use]
 pub fn edited_text<'a>(original: &'a str, edit: &'a str) -> Cow<'a, str> {
     FileLine::of(original).map_or(Cow::Borrowed(edit), |file| ending_with(edit, file.line))
 }
@@ -85,14 +82,13 @@ pub struct FileLine<'a> {
 }
 
 impl<'a> FileLine<'a> {
-    #[must_use]
     pub fn of(text: &'a str) -> Option<Self> {
         let inner = text.strip_suffix(']')?;
         let start = inner.rfind('\n').map_or(0, |at| at + 1);
         let (name, size) = inner.get(start..)?.strip_prefix(LINE_START)?.rsplit_once(", ")?;
         let caption = text.get(..start.saturating_sub(1))?;
         let line = text.get(start..)?;
-        crate::units::size(size).is_ok().then_some(Self { caption, line, name, size })
+        crate::text::units::size(size).is_ok().then_some(Self { caption, line, name, size })
     }
 }
 
@@ -106,14 +102,12 @@ impl Body {
     }
 
     /// The body that sends a complete upload, with a text from [`FileInfo::text_with`].
-    #[must_use]
     #[doc(hidden)]
     pub fn of_upload(upload: UploadId, text: &str, refers_to: Option<MessageId>) -> Self {
         Self { kind: KIND_FILE, data: [&upload.0, text.as_bytes()].concat().into(), refers_to }
     }
 
     /// The upload that this body sends, and the rest as a text.
-    #[must_use]
     #[doc(hidden)]
     pub fn upload(&self) -> Option<(UploadId, Self)> {
         if self.kind != KIND_FILE {
@@ -131,7 +125,6 @@ const fn is_separator(c: char) -> bool {
 
 /// A name under which a file can be shown, and saved in a directory without leaving it, hiding in
 /// it or looking like an option. A long name keeps its extension.
-#[must_use]
 pub fn safe_name(name: &str) -> String {
     const EXTENSION_BYTES: usize = 16;
     let last = name.rsplit(is_separator).find(|part| !part.is_empty()).unwrap_or_default();

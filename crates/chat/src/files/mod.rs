@@ -20,7 +20,7 @@ use crate::command::{SessionRef, Target};
 use crate::ids::ConversationId;
 use crate::limits;
 use crate::refusal::Refusal;
-use crate::units::size_in_words;
+use crate::text::units::size_in_words;
 use bytes::Bytes;
 use std::fmt;
 
@@ -35,14 +35,12 @@ pub struct FileLimits {
 
 impl FileLimits {
     /// Bytes of one file.
-    #[must_use]
     pub fn largest(self) -> u64 {
         if self.file_bytes == 0 { limits::FILE_BYTES } else { self.file_bytes }
             .min(limits::LARGEST_FILE)
     }
 
     /// Bytes of all files.
-    #[must_use]
     pub const fn total(self) -> u64 {
         if self.total_bytes == 0 { limits::ALL_FILES_BYTES } else { self.total_bytes }
     }

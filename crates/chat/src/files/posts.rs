@@ -5,10 +5,10 @@ use crate::changes::Changes;
 use crate::command::Target;
 use crate::ids::{ConversationId, DeviceId, MessageId, Seq, UserId};
 use crate::limits;
-use crate::link::KNOWS_EDITS;
-use crate::message::{Body, KIND_DELETION, Run};
+use crate::links::KNOWS_EDITS;
+use crate::messages::{Body, KIND_DELETION, Run};
+use crate::rows::Meta;
 use crate::state::{DELETIONS_FORMAT, SAFEGUARDS_FORMAT, State};
-use crate::write::Meta;
 use std::borrow::Cow;
 
 impl Meta {
@@ -19,14 +19,12 @@ impl Meta {
 }
 
 impl State {
-    #[must_use]
     pub fn shelf(&self, id: ConversationId) -> Option<&Shelf> {
         self.shelves.rows.get(&id)
     }
 
     /// The file of a message, unless it has none or it has expired by the log's time. It says
     /// nothing about who may read the message.
-    #[must_use]
     pub fn file_of(&self, message: MessageId) -> Option<&Shelf> {
         let shelf = self.shelf(*self.shelves.by_message.get(&message)?)?;
         (!self.has_expired(shelf, self.meta.last_at_ms)).then_some(shelf)
@@ -124,7 +122,6 @@ impl State {
     /// The shelf that a user's deletion of their own message clears at once. Another cluster may
     /// delay or prevent the deletion of the text, but the file is this cluster's. Conversation 0
     /// stands for the message's own, which its author may no longer find.
-    #[must_use]
     pub fn withdrawn_file(
         &self,
         user: UserId,

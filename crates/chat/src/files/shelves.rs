@@ -36,14 +36,12 @@ pub struct StoredFile {
 
 impl Shelf {
     /// Bytes of the file that are stored.
-    #[must_use]
     pub fn stored(&self) -> u64 {
         let bytes = self.last_seq.since(self.removed_upto).saturating_mul(FILE_CHUNK);
         self.file.as_ref().map_or(0, |file| bytes.min(file.info.size))
     }
 
     /// The seqs of the stored chunks that have these bytes of the file.
-    #[must_use]
     pub fn chunks(&self, offset: u64, length: u64) -> SeqRange {
         let seq = |chunks| self.removed_upto.saturating_add(chunks);
         let end = offset.saturating_add(length).div_ceil(FILE_CHUNK);

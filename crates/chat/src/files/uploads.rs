@@ -6,11 +6,11 @@ use crate::changes::Changes;
 use crate::command::SessionRef;
 use crate::ids::{ConversationId, DeviceId, Group, Seq, UserId};
 use crate::limits;
-use crate::message::{Body, Run};
+use crate::messages::{Body, Run};
 use crate::refusal::Refusal;
+use crate::rows::{Device, SentIndex};
 use crate::space::counted_bytes;
 use crate::state::State;
-use crate::write::{Device, SentIndex};
 use bytes::Bytes;
 use std::cmp::Reverse;
 
@@ -45,14 +45,12 @@ impl State {
     }
 
     /// The stored bytes of an upload; `None` unless it is open.
-    #[must_use]
     pub fn uploaded(&self, device: DeviceId, upload: UploadId) -> Option<u64> {
         self.shelves.upload(device, upload).map(Shelf::stored)
     }
 
     /// The result of beginning an upload, derived from the state: its stored bytes. `None` while
     /// the command can still be applied.
-    #[must_use]
     pub fn upload_outcome(&self, upload: &Upload) -> Option<Result<u64, FileRefusal>> {
         let Some(shelf) = self.open_upload(upload.by, upload.id) else {
             return self.check_upload(upload, Freed::default()).err().map(Err);
@@ -62,20 +60,17 @@ impl State {
     }
 
     /// The number of files and open uploads, and their sizes.
-    #[must_use]
     pub fn file_usage(&self) -> (usize, u64) {
         (self.shelves.count(), self.shelves.bytes)
     }
 
     /// Bytes that the open uploads have yet to send.
-    #[must_use]
     pub const fn awaited_file_bytes(&self) -> u64 {
         self.shelves.awaited
     }
 
     /// The open uploads that must end before a new one fits, the idlest ones; `None` if that would
     /// not help. The disks have space for `most_awaited` further bytes of the others.
-    #[must_use]
     pub fn uploads_in_the_way(
         &self,
         upload: &Upload,

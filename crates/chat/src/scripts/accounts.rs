@@ -6,9 +6,9 @@ use crate::command::{
     AccountCommand, AddToken, AddUsers, ChangeUser, Erase, HookPost, NewUser, Requester, UserAction,
 };
 use crate::ids::{ChangeId, DeviceId, LogIndex, MessageId, Seq};
-use crate::irc::ReplayGap;
-use crate::message::Body;
+use crate::messages::Body;
 use crate::state::State;
+use crate::users::irc::ReplayGap;
 use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom as _;

@@ -1,12 +1,12 @@
 //! Random values that follow no rule of the chat, for decoders and hostile imports.
 
 use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, UserId};
-use crate::link::{
+use crate::links::{
     Export, MarkedMessage, Marks, Messages, RoomExport, RoomUpdate, SharedSettings, TurnedDown,
 };
-use crate::message::{Body, Run};
+use crate::messages::{Body, Run};
 use crate::refusal::Refusal;
-use crate::write::RoomRole;
+use crate::rows::RoomRole;
 use bytes::Bytes;
 use rand::Rng;
 use rand::rngs::StdRng;

@@ -4,9 +4,9 @@ use super::rooms::{requester, room};
 use super::values::{CLUSTER, conversation, device};
 use crate::command::{Attribute, Command, ResolveDeletions, SetAttribute};
 use crate::ids::{ChangeId, MessageId, Seq, SeqRange};
-use crate::irc::IrcProfile;
+use crate::rows::{Pin, UnreadMark};
 use crate::state::State;
-use crate::write::{Pin, UnreadMark};
+use crate::users::irc::IrcProfile;
 use rand::Rng;
 use rand::rngs::StdRng;
 

@@ -4,7 +4,7 @@ use super::{conversation, device, links};
 use crate::command::{Command, Send, SessionRef, Target};
 use crate::files::{FileCommand, FileInfo, FileLimits, Shelf, StoredFile, Upload, UploadId};
 use crate::limits::FILE_CHUNK;
-use crate::message::Body;
+use crate::messages::Body;
 use crate::space::SpaceCommand;
 use crate::state::State;
 use rand::Rng;

@@ -6,14 +6,14 @@ use crate::command::{
     AddRemoteUser, Command, Import, ObserveCluster, Register, Send, Target, TrustCluster,
 };
 use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Group, LoginId, UserId};
-use crate::link::{
+use crate::links::{
     Export, Imported, Link, MarkedMessage, Marks, Messages, RoomExport, RoomUpdate, SharedSettings,
     Stop,
 };
-use crate::message::{Body, Run};
+use crate::messages::{Body, Run};
 use crate::refusal::Refusal;
+use crate::rows::RoomRole;
 use crate::state::{ROOMS_FORMAT, SAFEGUARDS_FORMAT, State};
-use crate::write::RoomRole;
 use bytes::Bytes;
 use rand::Rng;
 use rand::rngs::StdRng;

@@ -3,7 +3,7 @@
 use crate::command::SessionRef;
 use crate::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
 use crate::limits;
-use crate::message::{Body, KIND_NOTE, KIND_TEXT};
+use crate::messages::{Body, KIND_NOTE, KIND_TEXT};
 use crate::state::State;
 use rand::Rng;
 use rand::rngs::StdRng;

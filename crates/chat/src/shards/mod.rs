@@ -1,6 +1,7 @@
 //! Which servers hold which part of the history. The leader plans, each server reports the slots
 //! that it has copied, and only then are surplus copies released.
 
+mod changes;
 mod slots;
 
 pub use slots::{RANGE_MESSAGES, Slot, Slots, slot_of};
@@ -36,7 +37,7 @@ pub struct Holder {
     pub held: Slots,
 }
 
-/// No effect before [`super::state::SHARDS_FORMAT`], or if `version` is not [`ShardMap::version`].
+/// No effect before [`crate::state::SHARDS_FORMAT`], or if `version` is not [`ShardMap::version`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShardCommand {
     /// Replaces the servers. Their `held` is used only while the history is not sharded yet.
@@ -52,30 +53,26 @@ pub enum ShardCommand {
     /// The messages that these slots had lost were put back from a backup.
     Complete { slots: Slots },
     /// No server has the messages that the holders of these slots missed while they were down. No
-    /// effect before [`super::state::SAFEGUARDS_FORMAT`].
+    /// effect before [`crate::state::SAFEGUARDS_FORMAT`].
     Lose { slots: Slots },
 }
 
 impl ShardMap {
-    #[must_use]
     pub const fn is_sharded(&self) -> bool {
         !self.servers.is_empty()
     }
 
-    #[must_use]
     pub fn server(&self, raft_id: u64) -> Option<&Holder> {
         self.servers.iter().find(|server| server.raft_id == raft_id)
     }
 
     /// The slots of which a server has every message.
-    #[must_use]
     pub fn held_by(&self, raft_id: u64) -> Slots {
         let otherwise = if self.is_sharded() { Slots::NONE } else { Slots::ALL };
         self.server(raft_id).map_or(otherwise, |server| server.held)
     }
 
     /// The slots whose new messages a server stores: those that it holds or copies.
-    #[must_use]
     pub fn stored_by(&self, raft_id: u64) -> Slots {
         self.held_by(raft_id) | self.server(raft_id).map_or(Slots::NONE, |server| server.planned)
     }
@@ -86,7 +83,6 @@ impl ShardMap {
 
     /// The configured number of copies, or fewer if fewer servers keep history. Servers that are
     /// down count.
-    #[must_use]
     pub fn needed_copies(&self) -> usize {
         let keeps = |server: &&Holder| {
             (server.capacity > 0 && server.leaving_until_ms == 0) || !server.planned.is_empty()
@@ -96,7 +92,6 @@ impl ShardMap {
 
     /// The slots whose surplus copies can be dropped: all their planned copies are complete, and on
     /// servers that are `up`.
-    #[must_use]
     pub fn releasable(&self, up: impl Fn(u64) -> bool) -> Slots {
         let mut surplus = Slots::NONE;
         let mut waiting = Slots::NONE;

@@ -16,7 +16,6 @@ pub const RANGE_MESSAGES: u64 = 16_384;
 const STRIDE: u64 = 157;
 
 /// The slot of a message. The ranges of a long conversation go through all slots in turn.
-#[must_use]
 pub const fn slot_of(conversation: ConversationId, seq: Seq) -> Slot {
     let range = seq.0.saturating_sub(1) / RANGE_MESSAGES;
     let [slot, ..] = conversation.0.wrapping_mul(STRIDE).wrapping_add(range).to_le_bytes();
@@ -24,7 +23,6 @@ pub const fn slot_of(conversation: ConversationId, seq: Seq) -> Slot {
 }
 
 /// The range that contains a seq.
-#[must_use]
 pub const fn range_of(seq: Seq) -> SeqRange {
     let before = seq.0.saturating_sub(1) / RANGE_MESSAGES * RANGE_MESSAGES;
     SeqRange::new(Seq(before + 1), Seq(before.saturating_add(RANGE_MESSAGES)))
@@ -47,7 +45,6 @@ impl Slots {
     pub const NONE: Self = Self([0; SLOTS / 8]);
     pub const ALL: Self = Self([u8::MAX; SLOTS / 8]);
 
-    #[must_use]
     pub fn contains(self, slot: Slot) -> bool {
         self.0.get(usize::from(slot / 8)).is_some_and(|byte| byte >> (slot % 8) & 1 == 1)
     }
@@ -58,12 +55,10 @@ impl Slots {
         }
     }
 
-    #[must_use]
     pub fn len(self) -> u32 {
         self.0.iter().map(|byte| byte.count_ones()).sum()
     }
 
-    #[must_use]
     pub fn is_empty(self) -> bool {
         self == Self::NONE
     }
@@ -76,13 +71,11 @@ impl Slots {
     }
 
     /// Like [`Self::overlaps`], with the first and the last seq as numbers.
-    #[must_use]
     pub fn touches(self, conversation: ConversationId, seqs: (u64, u64)) -> bool {
         self.overlaps(conversation, SeqRange::new(Seq(seqs.0), Seq(seqs.1)))
     }
 
     /// Whether any of these messages lies in one of these slots.
-    #[must_use]
     pub fn overlaps(self, conversation: ConversationId, seqs: SeqRange) -> bool {
         ranges(seqs).take(SLOTS).any(|range| self.contains(slot_of(conversation, range.from)))
     }

@@ -6,11 +6,11 @@ use crate::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting, Se
 use crate::event::{Event, Outcome};
 use crate::ids::{ChangeId, ConversationId, Group, MessageId, Seq};
 use crate::limits;
-use crate::message::Body;
+use crate::messages::Body;
 use crate::refusal::Refusal;
+use crate::rows::RoomRole;
 use crate::scripts::{CLUSTER, device, user};
 use crate::state::{FORMAT, ROOMS_FORMAT, SHARDS_FORMAT, State};
-use crate::write::RoomRole;
 
 const ALICE: u8 = 1;
 const BOB: u8 = 2;

@@ -5,9 +5,9 @@ use crate::event::Event;
 use crate::ids::LoginId;
 use crate::limits;
 use crate::refusal::Refusal;
+use crate::rows::{Invitation, Registration};
 use crate::scripts::{CLUSTER, device, user};
 use crate::state::{FORMAT, SHARDS_FORMAT, State};
-use crate::write::{Invitation, Registration};
 use bytes::Bytes;
 
 fn register(number: u8, invite: Option<u8>) -> Command {

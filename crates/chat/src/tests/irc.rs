@@ -3,9 +3,9 @@
 use super::founded;
 use crate::command::{AccountCommand, Command};
 use crate::ids::{ConversationId, LogIndex, Seq};
-use crate::irc::{REPLAY_GAPS, ReplayGap};
 use crate::scripts::device;
 use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::users::irc::{REPLAY_GAPS, ReplayGap};
 
 const GAP: ReplayGap = ReplayGap { conversation: ConversationId(1), first: Seq(7) };
 

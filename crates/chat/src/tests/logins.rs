@@ -4,7 +4,7 @@ use super::founded;
 use crate::command::{AddDevice, Attach, Command, Send, Target};
 use crate::event::{Event, Outcome};
 use crate::ids::LoginId;
-use crate::message::Body;
+use crate::messages::Body;
 use crate::refusal::Refusal;
 use crate::scripts::{device, user};
 use crate::state::State;

@@ -9,14 +9,14 @@ use crate::command::{
 };
 use crate::event::{Event, Outcome};
 use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, LoginId, Seq, UserId};
-use crate::message::Body;
+use crate::messages::Body;
 use crate::refusal::Refusal::{
     self, DeviceTaken, NoSuchDevice, NotAllowed, NotMember, Overtaken, UnknownDevice,
 };
+use crate::rows::{Invitation, Registration, RoomRole};
 use crate::scripts::{CLUSTER, device, user};
 use crate::space::SpaceCommand;
 use crate::state::{FORMAT, State};
-use crate::write::{Invitation, Registration, RoomRole};
 use bytes::Bytes;
 
 /// The conversation of Alice and Bob.

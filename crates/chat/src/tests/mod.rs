@@ -11,15 +11,15 @@ mod matrix;
 mod rooms;
 mod users;
 
-use super::command::{Command, Register, Send, Target};
-use super::event::{Event, Outcome};
-use super::ids::{ConversationId, DeviceId, LoginId, UserId};
-use super::message::Body;
-use super::refusal::Refusal;
-use super::scripts::{CLUSTER, Entry, device, log, seeds, user};
-use super::state::State;
-use super::write::{SentIndex, Write};
+use crate::command::{Command, Register, Send, Target};
+use crate::event::{Event, Outcome};
+use crate::ids::{ConversationId, DeviceId, LoginId, UserId};
 use crate::limits;
+use crate::messages::Body;
+use crate::refusal::Refusal;
+use crate::rows::{SentIndex, Write};
+use crate::scripts::{CLUSTER, Entry, device, log, seeds, user};
+use crate::state::State;
 use bytes::Bytes;
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -190,7 +190,7 @@ struct Recorded {
 }
 
 impl Recorded {
-    fn take(&mut self, applied: super::changes::Applied) {
+    fn take(&mut self, applied: crate::changes::Applied) {
         for event in applied.events {
             if let Event::Outcome { device, first_number, count, outcome, .. } = event {
                 for k in 0..count {

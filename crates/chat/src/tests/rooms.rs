@@ -13,13 +13,13 @@ use crate::command::{
 use crate::event::{Event, Outcome};
 use crate::ids::{ChangeId, ConversationId, LoginId, MessageId, Seq, UserId};
 use crate::limits;
-use crate::mentions::Mentions;
-use crate::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_TEXT, Run};
+use crate::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_TEXT, Run};
 use crate::refusal::Refusal;
 use crate::rooms::RoomState;
+use crate::rows::{RoomMember, RoomRole, Write};
 use crate::scripts::{self, CLUSTER, device, seeds, user};
 use crate::state::{FORMAT, SAFEGUARDS_FORMAT, State};
-use crate::write::{RoomMember, RoomRole, Write};
+use crate::text::mentions::Mentions;
 use bytes::Bytes;
 use rand::Rng;
 use rand::rngs::StdRng;

@@ -10,14 +10,14 @@ use crate::command::{
     RemoveDevice, Requester, RoomAction, RoomSetting, SessionRef, UserAction,
 };
 use crate::event::Event;
-use crate::hook_posts::RECENT_POSTS;
 use crate::ids::{ChangeId, ConversationId, DeviceId, LoginId};
-use crate::message::Body;
+use crate::messages::Body;
+use crate::messages::hook_posts::RECENT_POSTS;
 use crate::refusal::Refusal;
+use crate::rows::RoomRole;
 use crate::scripts::{self, device, seeds, user};
 use crate::state::{EDITS_FORMAT, FORMAT, SHARDS_FORMAT, State};
-use crate::tokens::USER_DEVICES;
-use crate::write::RoomRole;
+use crate::users::tokens::USER_DEVICES;
 use rand::Rng;
 use rand::seq::IndexedRandom;
 

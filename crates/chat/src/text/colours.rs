@@ -14,7 +14,6 @@ pub fn find(text: &str) -> impl Iterator<Item = Range<usize>> {
 }
 
 /// The text without its codes.
-#[must_use]
 pub fn strip(text: &str) -> Cow<'_, str> {
     let mut out = String::new();
     let mut copied = 0;

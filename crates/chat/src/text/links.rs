@@ -6,7 +6,6 @@ use std::ops::Range;
 const SCHEMES: [&str; 2] = ["http://", "https://"];
 
 /// The links in a text, as byte ranges in order.
-#[must_use]
 pub fn find(text: &str) -> Vec<Range<usize>> {
     if !text.contains("://") {
         return Vec::new();

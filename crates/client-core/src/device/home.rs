@@ -23,7 +23,6 @@ pub struct Used {
 impl Used {
     /// Lists the clusters of the devices of `user` below `state`, in the order of the devices.
     /// Takes no device.
-    #[must_use]
     pub fn all(state: &Path, user: &str) -> Vec<Self> {
         Self::below(&state.join(user).join("devices"))
     }
@@ -41,13 +40,11 @@ impl Used {
     }
 
     /// The user's home cluster if none is named: that of their first device.
-    #[must_use]
     pub fn home(all: &[Self]) -> Option<&Self> {
         all.iter().find(|used| !used.aside)
     }
 
     /// True if `named`, a name or an ID, means this cluster.
-    #[must_use]
     pub fn is(&self, named: &str) -> bool {
         match ClusterId::parse(named) {
             Some(id) => self.cluster == id,
@@ -144,7 +141,6 @@ impl Device {
     }
 
     /// True if the device is used only when its cluster is named by ID.
-    #[must_use]
     pub const fn is_aside(&self) -> bool {
         self.binding.aside
     }

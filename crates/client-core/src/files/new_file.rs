@@ -10,7 +10,7 @@ use imagesize::ImageType;
 use rustchat_chat::files::{FileInfo, FileRefusal};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_os::threads;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, Write};

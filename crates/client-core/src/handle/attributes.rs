@@ -6,7 +6,7 @@ use crate::{ClientError, Details, Person};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::{Pin, UnreadMark};
+use rustchat_chat::rows::{Pin, UnreadMark};
 use std::collections::BTreeMap;
 use tokio::sync::watch;
 
@@ -14,7 +14,6 @@ impl Client {
     /// The mentions, pins and unread marks of the conversations that have any. They change before
     /// the event with the message that causes it. `None` until the first login, and with a server
     /// before version 0.3.0. What is known already counts as the first change.
-    #[must_use]
     pub fn details(&self) -> watch::Receiver<Option<BTreeMap<ConversationId, Details>>> {
         let mut receiver = self.shared.feeds.details.subscribe();
         receiver.mark_changed();
@@ -24,7 +23,6 @@ impl Client {
     /// The directory: all users and bots of the cluster. The first call subscribes to it, and from
     /// then on [`Client::presence`] covers all of them. Empty until a server of version 0.3.0 or
     /// later has answered.
-    #[must_use]
     pub fn people(&self) -> watch::Receiver<BTreeMap<UserId, Person>> {
         let mut receiver = self.shared.feeds.people.subscribe();
         receiver.mark_changed();

@@ -5,7 +5,7 @@ use crate::ClientError;
 use crate::requests::Question;
 use futures::future::try_join_all;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
-use rustchat_chat::message::{KIND_EDIT, KIND_NOTE, KIND_TEXT, Run};
+use rustchat_chat::messages::{KIND_EDIT, KIND_NOTE, KIND_TEXT, Run};
 use rustchat_chat::refusal::Refusal;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -62,7 +62,6 @@ impl Client {
 }
 
 impl Download {
-    #[must_use]
     pub const fn info(&self) -> &FileInfo {
         &self.received.info
     }

@@ -6,7 +6,7 @@ use crate::ClientError;
 use crate::waiting::{LocalId, Recipient};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 
 impl Client {

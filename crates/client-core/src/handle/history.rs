@@ -4,7 +4,7 @@ use super::Client;
 use crate::ClientError;
 use crate::requests::{Answer, Question};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 
 impl Client {

@@ -8,7 +8,6 @@ use tokio::sync::watch;
 impl Client {
     /// The users who are online or writing. Changes at most about once a second. Needs
     /// [`PresenceSettings::others`]. What is known already counts as the first change.
-    #[must_use]
     pub fn presence(&self) -> watch::Receiver<Presence> {
         let mut receiver = self.shared.presence.subscribe();
         // The server reports only changes, so its first report may be its last.

@@ -7,7 +7,7 @@ use rustchat_chat::command::{RoomAction, Target};
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::name::RoomName;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 
 impl QuestionSender {
     /// Finds the recipient of a message by name: `bob`, `bob@east` or `#room`. Joins the room if

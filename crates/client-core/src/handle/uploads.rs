@@ -53,7 +53,6 @@ impl Client {
 
     /// The files among [`Client::waiting`], in the order written. [`Client::changes`] also reports
     /// their progress.
-    #[must_use]
     pub fn uploads(&self) -> Vec<WaitingFile> {
         self.shared.queue().outbox().waiting_files()
     }

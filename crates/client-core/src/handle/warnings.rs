@@ -7,7 +7,6 @@ impl Client {
     /// is here before its message's [`Committed`](crate::ClientEvent::Committed). With
     /// [`read_in_outage`](crate::StartOptions::read_in_outage), they also say why a server without
     /// a leader refuses the device. They are untrusted texts for people.
-    #[must_use]
     pub fn take_warnings(&self) -> Vec<String> {
         std::mem::take(&mut *self.shared.warnings.lock())
     }

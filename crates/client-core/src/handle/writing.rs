@@ -5,7 +5,7 @@ use crate::ClientError;
 use crate::send_queue::SendQueue;
 use crate::waiting::{LocalId, Recipient, WaitingMessage, WaitingState, Withdrawal};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::name::{FullName, RoomName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_os::clock::now_ms;
@@ -92,14 +92,12 @@ impl Client {
 
     /// Lists the messages of this device that have no outcome yet or that failed, including those
     /// of earlier processes: first the sent ones, then the others in the order written.
-    #[must_use]
     pub fn waiting(&self) -> Vec<WaitingMessage> {
         self.shared.queue().outbox().waiting()
     }
 
     /// Counts the waiting messages per recipient, for a notice when the program quits. The user's
     /// next client on this machine sends them. Failed messages do not count.
-    #[must_use]
     pub fn waiting_for(&self) -> Vec<(Recipient, u64)> {
         let mut all: Vec<(Recipient, u64)> = Vec::new();
         for message in self.waiting() {
@@ -115,7 +113,6 @@ impl Client {
     }
 
     /// A version number of [`Client::waiting`] that grows with every change.
-    #[must_use]
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.shared.queue().changes()
     }
@@ -124,7 +121,6 @@ impl Client {
     /// numbers appear in [`ClientEvent::Queued`](crate::ClientEvent::Queued),
     /// [`Committed`](crate::ClientEvent::Committed) and
     /// [`Refused`](crate::ClientEvent::Refused).
-    #[must_use]
     pub fn local_id(&self, number: u64) -> LocalId {
         self.shared.queue().outbox().by_number(number)
     }

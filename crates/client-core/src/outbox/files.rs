@@ -8,7 +8,7 @@ use super::record::{Attachment, Record};
 use crate::FileError;
 use crate::waiting::{LocalId, Recipient, WaitingFile, WaitingMessage, WaitingState};
 use rustchat_chat::files::{FileRefusal, UploadId};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use std::io;
 

@@ -6,7 +6,7 @@ use bytes::{Buf, BufMut, Bytes};
 use rustchat_chat::command::Target;
 use rustchat_chat::files::{FileInfo, FileRefusal, UploadId};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::additions::{Notice, ServerFrame};
 use rustchat_wire::client::{decode_server_frame, encode_notice};

@@ -15,7 +15,7 @@ use crate::Outgoing;
 use crate::waiting::{LocalId, Recipient, WaitingMessage, WaitingState, Withdrawal};
 use rustchat_chat::command::Target;
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use std::io;
 use std::ops::RangeBounds;

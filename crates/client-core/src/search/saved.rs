@@ -5,7 +5,7 @@ use crate::recent::Recent;
 use crate::server_finder::ServerFinder;
 use crate::{ClientConfig, ClientEvent, SearchQuery, device};
 use rustchat_chat::ids::{MessageId, UserId};
-use rustchat_chat::message::{Body, KIND_EDIT, KIND_TEXT, Run};
+use rustchat_chat::messages::{Body, KIND_EDIT, KIND_TEXT, Run};
 use rustchat_wire::client::cut;
 use rustchat_wire::message::ConversationInfo;
 use std::cmp::Reverse;
@@ -15,7 +15,6 @@ impl SearchQuery {
     /// Whether a message meets the conditions other than the words. `place` is `#room`, or the name
     /// of the other user.
     #[doc(hidden)]
-    #[must_use]
     pub fn selects(&self, author: &str, place: &str, at_ms: u64) -> bool {
         let is = |wanted: &str, name| wanted.is_empty() || wanted.eq_ignore_ascii_case(name);
         let is_in_time = at_ms >= self.after_ms && (self.before_ms == 0 || at_ms < self.before_ms);
@@ -27,7 +26,6 @@ impl ClientConfig {
     /// The conversations that the user's chat has saved on this machine, and their texts as a
     /// search returns them: each as a run of its own after its last edit, the newest first.
     #[doc(hidden)]
-    #[must_use]
     pub fn saved_texts(&self) -> Option<(Vec<ConversationInfo>, Vec<Run>)> {
         let cluster = ServerFinder::new(self, None).ok()?.home?;
         let files = device::recent_files(self.state_dir.as_ref()?, &self.account.name);

@@ -24,7 +24,6 @@ pub struct StandIn {
 
 impl StandIn {
     /// Describes the answering cluster for people.
-    #[must_use]
     pub fn describe(&self) -> String {
         let name = printable(&self.name);
         let date = self.restored_ms.map(|ms| {

@@ -10,7 +10,6 @@ use rustchat_wire::files::HAS_FILES;
 
 impl Session {
     /// Asks servers for details and the directory, and puts them into `feeds`.
-    #[must_use]
     pub(crate) fn feeding(mut self, feeds: Feeds, device_name: Option<String>) -> Self {
         self.feeds = Some(FeedTracker::new(feeds, device_name));
         self

@@ -5,7 +5,7 @@ use crate::{ClientError, WaitingState};
 use bytes::Bytes;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_wire::message::DeviceCertificate;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -10,7 +10,7 @@ use crate::{
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_net::connection::frames;
 use rustchat_net::security::Security;
 use rustchat_wire::client::{decode_client, encode_server};

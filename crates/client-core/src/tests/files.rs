@@ -6,7 +6,7 @@ use crate::{FileError, LocalId, Recipient, WaitingState};
 use rustchat_chat::command::Target;
 use rustchat_chat::files::{FileInfo, FileRefusal, UploadId};
 use rustchat_chat::ids::ConversationId;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use std::path::Path;
 

@@ -2,8 +2,8 @@
 
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
-use rustchat_chat::message::{Body, Run};
-use rustchat_chat::write::{Kind, RoomRole};
+use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::rows::{Kind, RoomRole};
 use rustchat_wire::message::{
     Ack, ConversationInfo, Member, OutcomeRun, ServerAddress, ServerMsg, Welcome,
 };

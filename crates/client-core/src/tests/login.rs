@@ -7,7 +7,7 @@ use crate::{Account, ClientError, Outgoing, Via};
 use bytes::Bytes;
 use rustchat_chat::ids::{ClusterId, DeviceId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{
     CERTIFIES, ClientMsg, DeviceCertificate, Hello, Ready, SUCCEEDS, ServerAddress, ServerMsg,

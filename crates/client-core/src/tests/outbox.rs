@@ -9,7 +9,7 @@ use rand::{Rng, SeedableRng};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use std::path::Path;
 
 fn to(n: u64) -> Target {

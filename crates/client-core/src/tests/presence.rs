@@ -5,7 +5,7 @@ use super::login::{TOKEN, identity, let_in, sent};
 use crate::session::Session;
 use crate::{Presence, PresenceSettings};
 use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_wire::message::{
     ACCOUNTS, ClientMsg, EDITS, HAS_PRESENCE, PRESENCE, PresenceNews, ROOMS, Ready, ServerMsg,
     WARNINGS, Welcome,

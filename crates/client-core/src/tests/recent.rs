@@ -7,9 +7,9 @@ use crate::{ClientEvent, Connection, journal};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
-use rustchat_chat::message::{Body, Run};
-use rustchat_chat::note::Note;
-use rustchat_chat::write::{Kind, RoomRole};
+use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rows::{Kind, RoomRole};
 use rustchat_wire::message::{ConversationInfo, MarkEntry, Member, RoomInfo};
 use std::path::Path;
 

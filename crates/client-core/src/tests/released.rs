@@ -10,7 +10,7 @@ use crate::send_queue::SendQueue;
 use crate::{Recipient, WaitingState, journal};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, DeviceId};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;

@@ -5,7 +5,7 @@ use super::login::{of_first_generation, outputs, ready, sent, waits, welcomed};
 use crate::session::{Output, Session, UnplacedMessages};
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, UserId};
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{Ack, ClientMsg, OutcomeRun, ServerMsg};
 

@@ -5,7 +5,7 @@ use crate::{ClientError, SearchQuery};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::ids::ConversationId;
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::scripts::seeds;
 use rustchat_wire::message::{ClientMsg, Matches, ServerMsg};

@@ -12,7 +12,7 @@ use rand::{Rng, SeedableRng};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use std::collections::BTreeMap;
 use std::fs;

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use rand::Rng;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{DeviceId, NodeId};
-use rustchat_chat::link::{LinkNumber, Trust};
+use rustchat_chat::links::{LinkNumber, Trust};
 use rustchat_chat::name::UserName;
 use rustchat_chat::scripts::seeds;
 use rustchat_client_core::key::DeviceKey;

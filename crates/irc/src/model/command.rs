@@ -4,7 +4,7 @@ use super::login::UserLine;
 use crate::input::Message;
 use rustchat_chat::command::RoomSetting;
 use rustchat_chat::ids::ConversationId;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use std::time::{Duration, Instant};
 
 /// The longest wait for earlier outcomes: clients need their `PONG` in an outage, too.

@@ -1,8 +1,8 @@
 //! When a client is pinged, and which log index its answer confirms.
 
 use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
-use rustchat_chat::irc::ReplayGap;
 use rustchat_chat::limits;
+use rustchat_chat::users::irc::ReplayGap;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 

@@ -2,7 +2,7 @@
 
 use crate::query::Anchor;
 use rustchat_chat::ids::Seq;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 
 /// Many messages can have the same millisecond. A client that continues at the time of a page's
 /// end would skip the rest of them, so that time stands for the message there.

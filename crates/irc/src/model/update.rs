@@ -4,7 +4,7 @@ use crate::line::Line;
 use crate::query::Selection;
 use rustchat_chat::event::ProfileText;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::name::RoomName;
 use rustchat_wire::message::ServerMsg;
 use std::collections::BTreeSet;

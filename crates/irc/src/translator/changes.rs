@@ -13,8 +13,8 @@ use rustchat_chat::limits;
 use rustchat_chat::name::RoomName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::RoomState;
+use rustchat_chat::rows::RoomRole;
 use rustchat_chat::state::State;
-use rustchat_chat::write::RoomRole;
 use rustchat_wire::message::ClientMsg;
 
 pub(super) const NO_KEYS: &str = "rooms have invitations instead of keys";

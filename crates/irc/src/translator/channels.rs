@@ -9,10 +9,10 @@ use crate::names;
 use crate::numeric::*;
 use crate::query::Query;
 use rustchat_chat::ids::{ConversationId, Seq};
-use rustchat_chat::note::Note;
 use rustchat_chat::rooms::RoomState;
+use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rows::RoomRole;
 use rustchat_chat::state::State;
-use rustchat_chat::write::RoomRole;
 use std::ops::Bound;
 
 /// Members listed per room at login. Full lists of 200 large rooms would be megabytes.

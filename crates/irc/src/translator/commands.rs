@@ -8,7 +8,7 @@ use crate::model::command::Step;
 use crate::model::update::Update;
 use crate::names;
 use crate::numeric::*;
-use rustchat_chat::time::rfc3339;
+use rustchat_chat::text::time::rfc3339;
 
 /// The syntax of each command, and what it does. `HELP` shows the syntax, and requests are checked
 /// against it: `<` marks a required parameter.

@@ -6,7 +6,7 @@ use crate::model::update::{Channel, Update};
 use crate::names;
 use crate::query::Query;
 use rustchat_chat::ids::{ConversationId, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::rooms::RoomState;
 use rustchat_chat::state::State;
 

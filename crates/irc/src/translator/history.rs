@@ -9,9 +9,9 @@ use crate::model::update::Update;
 use crate::names;
 use crate::query::{Anchor, Query, Selection, is_counted};
 use rustchat_chat::ids::MessageId;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::state::{Listed, State};
-use rustchat_chat::time::rfc3339;
+use rustchat_chat::text::time::rfc3339;
 use std::ops::Bound;
 
 /// Maximum number of messages in a page, which is held in memory until it is written.

@@ -16,11 +16,11 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use rustchat_chat::ids::{DeviceId, UserId};
+use rustchat_chat::messages::send_numbers::password_devices;
 use rustchat_chat::name::UserName;
-use rustchat_chat::password::prepared;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::send_numbers::password_devices;
 use rustchat_chat::state::State;
+use rustchat_chat::users::password::prepared;
 use rustchat_wire::VERSION;
 use rustchat_wire::message::{
     ACCOUNTS, ClientMsg, Credentials, EDITS, Hello, Purpose, ROOMS, WARNINGS,

@@ -10,7 +10,7 @@ use crate::model::update::Update;
 use crate::query::Query;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::state::State;
-use rustchat_chat::time::rfc3339;
+use rustchat_chat::text::time::rfc3339;
 use rustchat_wire::message::{ClientMsg, MarkEntry};
 
 impl Translator {

@@ -13,7 +13,7 @@ use crate::{names, text};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId};
 use rustchat_chat::limits;
-use rustchat_chat::message::{Body, KIND_DELETION, Run};
+use rustchat_chat::messages::{Body, KIND_DELETION, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::{EDITS_FORMAT, State};
 use rustchat_wire::message::ClientMsg;

@@ -10,8 +10,8 @@ use crate::numeric::*;
 use rustchat_chat::command::RoomSetting;
 use rustchat_chat::limits;
 use rustchat_chat::rooms::RoomState;
+use rustchat_chat::rows::{RoomMember, RoomRole, User};
 use rustchat_chat::state::State;
-use rustchat_chat::write::{RoomMember, RoomRole, User};
 
 /// Maximum number of mode letters processed per command: each can cause a log entry.
 const LETTERS: usize = 16;

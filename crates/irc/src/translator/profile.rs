@@ -11,11 +11,11 @@ use crate::text::one_line;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::event::ProfileText;
 use rustchat_chat::ids::UserId;
-use rustchat_chat::irc::IrcProfile;
 use rustchat_chat::limits;
+use rustchat_chat::rows::{Profile, User};
 use rustchat_chat::state::State;
-use rustchat_chat::tokens::LABEL_BYTES;
-use rustchat_chat::write::{Profile, User};
+use rustchat_chat::users::irc::IrcProfile;
+use rustchat_chat::users::tokens::LABEL_BYTES;
 use rustchat_wire::additions::Request;
 
 impl Translator {

@@ -9,14 +9,14 @@ use crate::names;
 use crate::packing::packed;
 use crate::text::{Style, pieces, relayed, relayed_lines, styled};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
-use rustchat_chat::message::{
+use rustchat_chat::messages::{
     Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run,
 };
-use rustchat_chat::note::Note;
 use rustchat_chat::rooms::RoomState;
+use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rows::RoomRole;
 use rustchat_chat::state::State;
-use rustchat_chat::time::rfc3339;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::text::time::rfc3339;
 
 /// What the messages of a run have in common, formatted once.
 pub(super) struct Envelope<'a> {

@@ -8,7 +8,7 @@ use crate::model::send_window::Unconfirmed;
 use crate::numeric::RPL_AWAY;
 use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::message::{KIND_TEXT, Run};
+use rustchat_chat::messages::{KIND_TEXT, Run};
 use rustchat_wire::message::{Ack, ClientMsg, MarkEntry};
 
 use std::time::Instant;

@@ -5,8 +5,8 @@ use crate::line::Line;
 use crate::model::update::Update;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::limits;
-use rustchat_chat::message::{Body, KIND_NOTE, Run};
-use rustchat_chat::note::Note;
+use rustchat_chat::messages::{Body, KIND_NOTE, Run};
+use rustchat_chat::rooms::note::Note;
 use rustchat_wire::message::{ClientMsg, MarkEntry, ServerMsg, WARNING};
 use std::time::Duration;
 

@@ -10,9 +10,9 @@ use crate::numeric::*;
 use crate::query::Query;
 use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
 use rustchat_chat::limits;
-use rustchat_chat::send_numbers::password_devices;
+use rustchat_chat::messages::send_numbers::password_devices;
 use rustchat_chat::state::State;
-use rustchat_chat::tokens::LABEL_BYTES;
+use rustchat_chat::users::tokens::LABEL_BYTES;
 use rustchat_wire::message::{ClientMsg, Cursor};
 use std::ops::Bound;
 

@@ -46,7 +46,6 @@ pub(super) struct Allowance {
 }
 
 impl Allowance {
-    #[must_use]
     pub(super) const fn new(now: Instant) -> Self {
         Self { all: Bucket::new(ANSWERS_PER_SECOND, now), networks: Vec::new() }
     }

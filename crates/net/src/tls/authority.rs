@@ -94,19 +94,16 @@ impl Authority {
     }
 
     /// The certificate, as PEM.
-    #[must_use]
     pub fn certificate(&self) -> String {
         pem::encode(&Pem::new(CERTIFICATE_TAG, self.certificate.clone()))
     }
 
     /// The private key, as PEM.
-    #[must_use]
     pub fn private_key(&self) -> String {
         pem::encode(&Pem::new(KEY_TAG, self.private.clone()))
     }
 
     /// The fingerprint that clients remember.
-    #[must_use]
     pub fn fingerprint(&self) -> super::Fingerprint {
         super::Fingerprint::of_key(&self.key)
     }

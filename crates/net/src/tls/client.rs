@@ -26,7 +26,6 @@ pub struct KeyChanged {
 
 impl KeyChanged {
     /// Extracts this cause from an error of [`connect`].
-    #[must_use]
     pub fn of(error: &io::Error) -> Option<Self> {
         match error.get_ref()?.downcast_ref::<rustls::Error>()? {
             rustls::Error::InvalidCertificate(CertificateError::Other(OtherError(error))) => {

@@ -4,7 +4,6 @@ use rustls::AlertDescription;
 use std::io;
 
 /// The same error, in plain words if a client has connected to the port for servers.
-#[must_use]
 pub fn explained(error: io::Error) -> io::Error {
     let cause = error.get_ref().and_then(|e| e.downcast_ref::<rustls::Error>());
     match cause {

@@ -18,7 +18,6 @@ const CERTIFICATE: &str = "cluster.crt";
 const STAGGER_DAYS: u64 = 3;
 
 /// The key file of the node with this ID.
-#[must_use]
 pub fn node_file(dir: &Path, node_id: NodeId) -> PathBuf {
     dir.join(format!("node-{node_id}.pem"))
 }
@@ -97,7 +96,6 @@ fn origin_in(file: &Path) -> Option<Origin> {
 }
 
 /// The cluster that the keys in `dir` were made for; `None` for keys of an earlier version.
-#[must_use]
 pub fn origin_of(dir: &Path) -> Option<Origin> {
     let certificate = dir.join(CERTIFICATE);
     origin_in(&if is_written(&certificate) { certificate } else { any_node(dir).ok()? })
@@ -109,7 +107,6 @@ pub(super) fn can_renew(dir: &Path) -> Option<Fingerprint> {
 }
 
 /// The name of the cluster whose keys are in `dir`, from its authority's certificate.
-#[must_use]
 pub fn cluster_of(dir: &Path) -> Option<String> {
     fingerprint::cluster_of(&authority_certificate(dir).ok()?.1)
 }

@@ -26,7 +26,6 @@ pub struct Fingerprint([u8; 32]);
 
 impl Fingerprint {
     /// The fingerprint of an Ed25519 public key.
-    #[must_use]
     pub fn of_key(key: &[u8; KEY]) -> Self {
         Self::of_spki(&[&SPKI_HEAD[..], key].concat())
     }

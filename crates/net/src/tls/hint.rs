@@ -73,7 +73,6 @@ impl Hint {
         Some(Self { pair, head })
     }
 
-    #[must_use]
     pub fn sign(&self, text: &[u8]) -> [u8; SIGNATURE_BYTES] {
         let own = self.pair.sign(&[HINT_CONTEXT, text].concat());
         let mut signature = [0; SIGNATURE_BYTES];
@@ -84,7 +83,6 @@ impl Hint {
 
     /// Verifies at the time `now` that the node with the ID `node_id` signed `text`. Returns the
     /// authority that vouches for that node; `None` if the signature is not valid.
-    #[must_use]
     pub fn verify(
         text: &[u8],
         node_id: NodeId,

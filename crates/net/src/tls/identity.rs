@@ -56,7 +56,6 @@ impl NodeKeys {
     }
 
     /// Whether the certificate is valid at this time.
-    #[must_use]
     pub fn validity(&self, now: SystemTime) -> Validity {
         match ms(now) {
             now if now < self.from_ms => Validity::NotYet,
@@ -66,17 +65,14 @@ impl NodeKeys {
     }
 
     /// When the certificate was made, in milliseconds of UNIX time.
-    #[must_use]
     pub fn made_ms(&self) -> u64 {
         self.from_ms + u64::try_from(BACKDATE.as_millis()).unwrap_or_default()
     }
 
-    #[must_use]
     pub fn first_valid_day(&self) -> String {
         date(self.from_ms / 1000)
     }
 
-    #[must_use]
     pub fn last_valid_day(&self) -> String {
         date(self.until_ms / 1000)
     }
@@ -186,7 +182,6 @@ impl Identity {
     }
 
     /// The current keys.
-    #[must_use]
     pub fn keys(&self) -> Arc<NodeKeys> {
         Arc::clone(&self.current.read())
     }

@@ -94,14 +94,12 @@ pub enum KeysError {
 }
 
 /// The name in the certificate of the node with this ID.
-#[must_use]
 pub fn node_name(node_id: NodeId) -> String {
     format!("node-{node_id}.rustchat")
 }
 
 /// Why the other side is not trusted, or does not trust this one, if a handshake failed or a
 /// connection ended with an alert. `None` if the connection was merely lost.
-#[must_use]
 pub fn distrust(error: &std::io::Error) -> Option<String> {
     let error = error.get_ref()?.downcast_ref::<rustls::Error>()?;
     Some(validity_advice(error).unwrap_or_else(|| error.to_string()))
@@ -132,7 +130,6 @@ fn validity_advice(error: &rustls::Error) -> Option<String> {
 }
 
 /// The date at this time.
-#[must_use]
 pub fn today(now: std::time::SystemTime) -> String {
     date(now.duration_since(std::time::SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs())
 }

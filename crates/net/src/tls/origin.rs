@@ -22,7 +22,6 @@ impl Origin {
     }
 
     /// Time since the authority was made; zero if that is in the future.
-    #[must_use]
     pub fn age(&self, now: SystemTime) -> Duration {
         let made = SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(self.made));
         made.and_then(|made| now.duration_since(made).ok()).unwrap_or_default()

@@ -56,7 +56,6 @@ pub struct PublicCertificate {
 
 impl PublicCertificate {
     /// The operator's own certificate.
-    #[must_use]
     pub fn new(chain_file: PathBuf, key_file: PathBuf) -> Self {
         Self {
             wording: &OF_TLS_CERT,
@@ -68,13 +67,11 @@ impl PublicCertificate {
     }
 
     /// The certificate of the cluster's authority for browsers, if `dir` has one.
-    #[must_use]
     pub fn for_browsers(dir: &Path) -> Option<Self> {
         let file = dir.join(web_authority::SERVER_FILE);
         file.exists().then(|| Self { wording: &FOR_BROWSERS, ..Self::new(file.clone(), file) })
     }
 
-    #[must_use]
     pub const fn wording(&self) -> &'static CertificateWording {
         self.wording
     }
@@ -88,13 +85,11 @@ impl PublicCertificate {
     }
 
     /// When the certificate in use expires, in seconds of UNIX time.
-    #[must_use]
     pub fn expires_at_s(&self) -> Option<u64> {
         self.times().map(|(_, until)| until)
     }
 
     /// From when the renewal of the certificate in use is overdue, in seconds of UNIX time.
-    #[must_use]
     pub fn overdue_at_s(&self) -> Option<u64> {
         let (from, until) = self.times()?;
         let notice = until.saturating_sub(from) / LIFE_PARTS;
@@ -102,7 +97,6 @@ impl PublicCertificate {
     }
 
     /// A warning if the certificate in use has expired at `now_s`, or does so soon.
-    #[must_use]
     pub fn expiry_warning(&self, now_s: u64) -> Option<String> {
         if now_s < self.overdue_at_s()? {
             return None;
@@ -113,7 +107,6 @@ impl PublicCertificate {
     }
 
     /// What was wrong with the files when they were last read, and whether clients notice it.
-    #[must_use]
     pub fn problem(&self, now_s: u64) -> Option<GatewayProblem> {
         let error = self.load_error.read().clone()?;
         let is_valid = self.times().is_some_and(|(from, until)| (from..=until).contains(&now_s));
@@ -126,7 +119,6 @@ impl PublicCertificate {
     }
 
     /// Whether a certificate is in use that is not for this host.
-    #[must_use]
     pub fn lacks(&self, host: &Host) -> bool {
         let verify = |current: &CertifiedKey| {
             let certificate = ParsedCertificate::try_from(current.end_entity_cert()?)?;
@@ -135,7 +127,6 @@ impl PublicCertificate {
         self.current().is_some_and(|current| verify(&current).is_err())
     }
 
-    #[must_use]
     pub fn file(&self) -> &Path {
         &self.chain_file
     }

@@ -29,7 +29,6 @@ impl From<TcpStream> for Stream {
 }
 
 impl Stream {
-    #[must_use]
     pub fn socket(&self) -> &TcpStream {
         match self {
             Self::Plain(stream) => stream,
@@ -49,13 +48,11 @@ impl Stream {
 
     /// The authority whose certificate the other side sent, which was checked; `None` if it sent
     /// none.
-    #[must_use]
     pub fn authority(&self) -> Option<Fingerprint> {
         Fingerprint::of_certificate(self.presented()?.last()?)
     }
 
     /// What the other side proved.
-    #[must_use]
     pub fn proof(&self) -> Proof {
         match self {
             Self::Plain(_) => Proof::NoneNeeded,
@@ -67,7 +64,6 @@ impl Stream {
     }
 
     /// Splits the connection into its two directions, for a task that uses both at once.
-    #[must_use]
     pub fn split(self) -> (ReadHalf, WriteHalf) {
         match self {
             Self::Plain(stream) => {
@@ -86,7 +82,6 @@ impl Stream {
     }
 
     /// Joins the two directions again; `None` if they are not of the same connection.
-    #[must_use]
     pub fn join(read: ReadHalf, write: WriteHalf) -> Option<Self> {
         match (read, write) {
             (ReadHalf::Plain(read), WriteHalf::Plain(write)) => {
@@ -160,7 +155,6 @@ pub enum Proof {
 impl Proof {
     /// Whether the other side is the node with this ID. Always true on a plain connection, which
     /// proves nothing.
-    #[must_use]
     pub fn is_node(&self, node_id: u32) -> bool {
         let Self::Certificate(presented) = self else { return true };
         let parsed =

@@ -45,7 +45,6 @@ pub struct Issued {
 
 impl Host {
     /// `None` if it is neither, or a name that begins with a wildcard or a dot.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         if let Ok(address) = text.trim_matches(['[', ']']).parse() {
             return Some(Self::Address(address));

@@ -13,13 +13,11 @@ use tokio::sync::mpsc;
 
 impl Node {
     /// The presence messages of the other servers from now on. Replaces an earlier receiver.
-    #[must_use]
     pub fn presence_messages(&self) -> mpsc::Receiver<PresenceMessage> {
         self.inner.presence.subscribe()
     }
 
     /// Node IDs of the connected servers that know presence messages.
-    #[must_use]
     pub fn presence_peers(&self) -> BTreeSet<NodeId> {
         let Some(mesh) = self.inner.ctx.consensus.mesh() else { return BTreeSet::new() };
         let peers = mesh.peers();
@@ -35,7 +33,6 @@ impl Node {
     }
 
     /// The other servers' requests from now on. Replaces an earlier receiver of the topic.
-    #[must_use]
     pub fn requests(&self, topic: Topic) -> mpsc::Receiver<PeerRequest> {
         self.inner.requests.subscribe(topic)
     }
@@ -57,7 +54,6 @@ impl Node {
     }
 
     /// Node IDs and Raft IDs of the connected servers that know requests.
-    #[must_use]
     pub fn request_peers(&self) -> Vec<(NodeId, u64)> {
         let Some(mesh) = self.inner.ctx.consensus.mesh() else { return Vec::new() };
         let peers = mesh.peers();
@@ -67,7 +63,6 @@ impl Node {
     }
 
     /// Node IDs of the connected servers that ask to be admitted with a new data directory.
-    #[must_use]
     pub fn awaiting_admission(&self) -> Vec<NodeId> {
         let Some(mesh) = self.inner.ctx.consensus.mesh() else { return Vec::new() };
         let peers = mesh.peers();

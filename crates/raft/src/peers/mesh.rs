@@ -150,14 +150,12 @@ impl Mesh {
     }
 
     /// The live connections, with the hello that the other side sent when each was made.
-    #[must_use]
     pub(crate) fn peers(&self) -> watch::Receiver<BTreeMap<NodeId, PeerHello>> {
         self.shared.peers.subscribe()
     }
 
     /// Servers that refuse this one or are refused by it, as long as there is no connection. Key 0
     /// is for servers that claim an unknown node ID.
-    #[must_use]
     pub(crate) fn refusals(&self) -> watch::Receiver<BTreeMap<NodeId, PeerRefusal>> {
         self.shared.refusals.subscribe()
     }
@@ -169,33 +167,28 @@ impl Mesh {
         self.shared.review.notify_one();
     }
 
-    #[must_use]
     pub(crate) fn is_connected(&self, node_id: NodeId) -> bool {
         self.shared.slot(node_id).is_some_and(|slot| slot.current().is_some())
     }
 
     /// The Raft ID in the hello of `node_id`, while it is connected.
-    #[must_use]
     pub(crate) fn raft_id(&self, node_id: NodeId) -> Option<u64> {
         Some(self.shared.connection(node_id)?.hello.raft_id)
     }
 
     /// When the port of `node_id` was last found closed after a lost connection: its process had
     /// ended then. Receivers of [`Mesh::peers`] are notified of a new time.
-    #[must_use]
     pub(crate) fn port_closed_at(&self, node_id: NodeId) -> Option<Instant> {
         *self.shared.slot(node_id)?.port_closed_at.lock()
     }
 
     /// The health of the connection with `node_id`; `None` if there is none.
-    #[must_use]
     pub(crate) fn health(&self, node_id: NodeId) -> Option<PeerHealth> {
         let (heard, round_trip) = self.shared.connection(node_id)?.health();
         Some(PeerHealth { heard, round_trip })
     }
 
     /// Whether the last round trip to `node_id` took so long that little may get through.
-    #[must_use]
     pub(crate) fn is_slow(&self, node_id: NodeId) -> bool {
         self.shared.connection(node_id).is_some_and(|connection| connection.is_slow())
     }

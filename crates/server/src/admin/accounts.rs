@@ -10,8 +10,8 @@ use super::state::AdminState;
 use axum::Json;
 use axum::extract::State;
 use rustchat_chat::command::Command;
+use rustchat_chat::rows::Registration;
 use rustchat_chat::state::State as Chat;
-use rustchat_chat::write::Registration;
 
 impl PolicyName {
     pub(super) const fn word(self) -> &'static str {

@@ -11,7 +11,7 @@ use super::api::users::{
 };
 use axum::extract::Query;
 use axum::http::{Method, Uri};
-use rustchat_chat::units::{show_duration, show_size};
+use rustchat_chat::text::units::{show_duration, show_size};
 use rustchat_report::shell;
 use serde::de::DeserializeOwned;
 use std::time::Duration;

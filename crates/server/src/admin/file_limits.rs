@@ -24,7 +24,6 @@ pub(super) fn usage(chat: &Chat) -> Option<FileUsage> {
 
 impl FileUsage {
     /// The limits in a sentence.
-    #[must_use]
     pub fn rule(&self) -> String {
         let each = size(self.file_bytes);
         let together = self.max_bytes.map_or_else(|| "any size".to_owned(), size);

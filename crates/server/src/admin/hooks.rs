@@ -18,9 +18,9 @@ use rustchat_chat::command::{AddToken, Requester, UserAction};
 use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, UserId};
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::Device;
 use rustchat_chat::state::State as Chat;
-use rustchat_chat::time::rfc3339;
-use rustchat_chat::write::Device;
+use rustchat_chat::text::time::rfc3339;
 use rustchat_wire::message::host_port;
 
 /// Maximum number of hooks in a cluster, so that their list fits into one answer.

@@ -15,7 +15,7 @@ use futures::future::join_all;
 use rustchat_chat::command::{Command, ObserveCluster, TrustCluster};
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
-use rustchat_chat::link::{Link, Trust};
+use rustchat_chat::links::{Link, Trust};
 use rustchat_chat::state::State as Chat;
 use rustchat_federation::announcement::{announcement, is_address};
 use rustchat_federation::dial::{identify, probe_address};

@@ -9,12 +9,12 @@ use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction};
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::RoomName;
-use rustchat_chat::note::role_word;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::room_limits::Obstacle;
 use rustchat_chat::rooms::RoomState;
+use rustchat_chat::rooms::checks::Obstacle;
+use rustchat_chat::rooms::note::role_word;
+use rustchat_chat::rows::RoomRole;
 use rustchat_chat::state::State as Chat;
-use rustchat_chat::write::RoomRole;
 use std::collections::BTreeSet;
 
 /// Users who are added with one round trip.

@@ -5,8 +5,8 @@ use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_chat::name::{EVERYBODY, RoomName, UserName};
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::room_limits::Obstacle;
 use rustchat_chat::rooms::RoomState;
+use rustchat_chat::rooms::checks::Obstacle;
 use rustchat_chat::state::State as Chat;
 
 pub(super) fn explain(obstacle: Obstacle) -> AdminError {

@@ -22,13 +22,13 @@ use rustchat_chat::command::{
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::RoomName;
-use rustchat_chat::note::{role_of_word, role_word};
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::room_limits::Obstacle;
 use rustchat_chat::rooms::RoomState;
+use rustchat_chat::rooms::checks::Obstacle;
+use rustchat_chat::rooms::note::{role_of_word, role_word};
+use rustchat_chat::rows::{Room, RoomRole};
 use rustchat_chat::state::{ROOMS_FORMAT, State as Chat};
-use rustchat_chat::time::rfc3339;
-use rustchat_chat::write::{Room, RoomRole};
+use rustchat_chat::text::time::rfc3339;
 use std::ops::Bound;
 
 /// Lists all rooms, or the members of one, as far as this server knows.

@@ -38,7 +38,6 @@ pub(crate) struct AdminState {
 impl AdminState {
     /// `liveness` receives the server's keepalives. `client` is `host:port` of its client port, and
     /// `security` is for connections to other servers.
-    #[must_use]
     pub(crate) fn new(
         phase: watch::Receiver<ServerPhase>,
         liveness: watch::Receiver<Liveness>,

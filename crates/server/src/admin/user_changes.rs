@@ -8,8 +8,8 @@ use rustchat_chat::command::{AccountCommand, AddToken, ChangeUser, Command, User
 use rustchat_chat::ids::UserId;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::User;
 use rustchat_chat::state::State as Chat;
-use rustchat_chat::write::User;
 use std::net::Ipv4Addr;
 
 /// Attempts to add users or a bot. One fails if another new user is applied first.

@@ -12,15 +12,15 @@ use crate::history::{History, HistoryError, is_lost};
 use rustchat_chat::command::{AccountCommand, Erase, UserAction};
 use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::limits::{FILE_PART, OWNER_ANSWER_TIME};
-use rustchat_chat::message::{
+use rustchat_chat::messages::visibility::Visibility;
+use rustchat_chat::messages::{
     Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run,
 };
-use rustchat_chat::note::Note;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::note::Note;
 use rustchat_chat::state::{DELETIONS_FORMAT, State as Chat};
 use rustchat_chat::text::printable_json;
-use rustchat_chat::time::rfc3339;
-use rustchat_chat::visibility::Visibility;
+use rustchat_chat::text::time::rfc3339;
 use rustchat_wire::files::FileRange;
 use rustchat_wire::stored;
 use serde_json::json;

@@ -14,8 +14,8 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use rustchat_chat::command::{ChangeUser, UserAction};
 use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
+use rustchat_chat::rows::{Device, RoomRole, User};
 use rustchat_chat::state::State as Chat;
-use rustchat_chat::write::{Device, RoomRole, User};
 
 /// Minimum length of the ID prefix of a device or an invitation, so that a typo selects none.
 const SHORTEST_PREFIX: usize = 4;

@@ -1,11 +1,11 @@
 //! The description of a backup: a head before the rows, and counts after them.
 
 use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::rows::Write;
 use rustchat_chat::shards::{Slot, Slots};
 use rustchat_chat::state::{
     ADMIN_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SAFEGUARDS_FORMAT, SHARDS_FORMAT,
 };
-use rustchat_chat::write::Write;
 use rustchat_store::record::{Checkpoint, LogId};
 use rustchat_wire::raft::Membership;
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize};
 pub(super) const FORMAT: u32 = 6;
 
 /// The format of a backup of a state with this format. Without rooms, version 0.1.0 can read it.
-#[must_use]
 pub(super) const fn format_for(state: u32) -> u32 {
     match state {
         SAFEGUARDS_FORMAT.. => 6,
@@ -142,7 +141,6 @@ pub(super) fn unhex(text: &str) -> Option<[u8; 32]> {
 }
 
 /// The members in a checkpoint; none if they cannot be read, since nothing depends on them.
-#[must_use]
 pub(super) fn members(checkpoint: &Checkpoint) -> Vec<Member> {
     let membership = Membership::decode(checkpoint.membership.clone()).unwrap_or_default();
     let voters = membership.configs;

@@ -10,13 +10,11 @@ use rustchat_wire::message::{COPIES, SUCCEEDS};
 const HALF: usize = 8;
 
 /// The ID of a cluster that replaces the original one.
-#[must_use]
 pub fn successor() -> ClusterId {
     ClusterId(rand::random())
 }
 
 /// The ID of a copy.
-#[must_use]
 pub fn copy() -> ClusterId {
     let mut id: [u8; 16] = rand::random();
     let (first, second) = id.split_at_mut(HALF);
@@ -25,14 +23,12 @@ pub fn copy() -> ClusterId {
 }
 
 /// Whether the cluster is a copy. A copy never offers itself to clients or other clusters.
-#[must_use]
 pub(crate) fn is_copy(cluster: ClusterId) -> bool {
     let (first, second) = cluster.0.split_at(HALF);
     second == mark(first)
 }
 
 /// The feature flags that a restored cluster sends in its welcome. `former` are its earlier IDs.
-#[must_use]
 pub(crate) fn features(cluster: ClusterId, former: &[ClusterId]) -> u64 {
     match (former, is_copy(cluster)) {
         (_, true) => COPIES,

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use rustchat_chat::command::{AddRemoteUser, Command};
 use rustchat_chat::ids::{ClusterId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::link::{
+use rustchat_chat::links::{
     KNOWS_ALL_DELETIONS, KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, KNOWS_TURNED_DOWN, Link,
     LinkNumber,
 };

@@ -7,7 +7,7 @@ use crate::login_limits::{LoginPermit, PendingLogins};
 use crate::placement::Dismissal;
 use bytes::Bytes;
 use rustchat_chat::limits;
-use rustchat_chat::link::Link;
+use rustchat_chat::links::Link;
 use rustchat_federation::copy::copy_both;
 use rustchat_federation::guest_access::{
     GuestCredentials, GuestError, connect_home, distrusted, verify_guest,

@@ -1,7 +1,7 @@
 //! The status of other clusters and of the links to them, as this server reports it.
 
 use crate::state_reader::StateReader;
-use rustchat_chat::link::{Link, Stop, Trust};
+use rustchat_chat::links::{Link, Stop, Trust};
 use rustchat_chat::state::State;
 use rustchat_federation::{ConnectionState, LinkStatus, LinkStatuses};
 use rustchat_net::tls::Fingerprint;
@@ -10,14 +10,12 @@ use rustchat_wire::status::LinkView;
 use rustchat_wire::status_details::LinkDetails;
 
 /// All known clusters, ordered by their numbers.
-#[must_use]
 pub(crate) fn link_views(state: &StateReader, link_statuses: &LinkStatuses) -> Vec<LinkView> {
     state.read(|r| {
         r.state.links().map(|l| link_view(&r.state, l, &link_statuses.of(l.number))).collect()
     })
 }
 
-#[must_use]
 pub(crate) fn link_details(state: &StateReader) -> Vec<LinkDetails> {
     let details = |&Link { cluster, refused, undelivered_ms, .. }: &Link| LinkDetails {
         cluster,

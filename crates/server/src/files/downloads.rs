@@ -11,7 +11,7 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::limits::FILE_CHUNK;
-use rustchat_chat::link::LinkNumber;
+use rustchat_chat::links::LinkNumber;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::files::FilePart;
 use rustchat_wire::link::LinkAsk;

@@ -5,7 +5,7 @@ use super::error::FileError;
 use crate::federation::links::Federation;
 use parking_lot::Mutex;
 use rustchat_chat::limits;
-use rustchat_chat::link::{Link, LinkNumber};
+use rustchat_chat::links::{Link, LinkNumber};
 use rustchat_chat::refusal::Refusal;
 use rustchat_federation::dial::{self, LinkConnection, LinkConnectionError};
 use rustchat_wire::files::FilePart;

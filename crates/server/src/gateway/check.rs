@@ -20,7 +20,6 @@ pub struct GatewayCheck {
 
 impl GatewayCheck {
     /// All gateways of the server at `host`, with the certificates as they were last loaded.
-    #[must_use]
     pub fn statuses(&self, host: Option<&str>, now_s: u64) -> Vec<GatewayStatus> {
         GatewayKind::ALL.map(|kind| self.status(kind, host, now_s)).into()
     }

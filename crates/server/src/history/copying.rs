@@ -3,7 +3,7 @@
 use super::holders::Urgency;
 use super::{History, Page};
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::shards::slot_of;
 use rustchat_store::StoreError;
 use rustchat_store::shards::Adoption;

@@ -5,9 +5,9 @@
 use super::{History, HistoryError, Locator};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
-use rustchat_chat::link::{Export, LinkNumber, RoomUpdate, chain_hash};
-use rustchat_chat::message::{Body, Run};
-use rustchat_chat::visibility::{Subject, Visibility};
+use rustchat_chat::links::{Export, LinkNumber, RoomUpdate, chain_hash};
+use rustchat_chat::messages::visibility::{Subject, Visibility};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_wire::stored;
 
 struct ExportedRun {

@@ -2,7 +2,7 @@
 
 use super::{History, HistoryError, Values, seq_in};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_store::Store;
 use rustchat_store::damage::reliable_page;
 use rustchat_wire::stored;

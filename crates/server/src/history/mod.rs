@@ -24,9 +24,9 @@ use futures::StreamExt;
 use holders::{Holders, Urgency};
 use local::read_store;
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
+use rustchat_chat::rows::SentIndex;
 use rustchat_chat::shards::{Slot, Slots, range_of, ranges, slot_of};
-use rustchat_chat::write::SentIndex;
 use rustchat_raft::Node;
 use rustchat_store::damage::{Damage, unless_damaged};
 use rustchat_store::{Matches, Store, StoreError};
@@ -95,7 +95,6 @@ impl Holding {
 }
 
 impl History {
-    #[must_use]
     pub(crate) fn new(store: Arc<dyn Store>, state: StateReader, node: Node) -> Self {
         Self { store, state, holders: Some(Arc::new(Holders::new(node))) }
     }
@@ -106,12 +105,10 @@ impl History {
         Self { store, state, holders: None }
     }
 
-    #[must_use]
     pub(crate) fn own_store(&self) -> &dyn Store {
         &*self.store
     }
 
-    #[must_use]
     pub(crate) fn is_sharded(&self) -> bool {
         self.state.read(|r| r.state.shards().is_sharded())
     }
@@ -171,7 +168,6 @@ impl History {
     }
 
     /// The newest part of these seqs that one server can search.
-    #[must_use]
     pub(crate) fn searchable(&self, id: ConversationId, seqs: SeqRange) -> SeqRange {
         if self.holding().has_all(id, seqs) {
             return seqs;
@@ -387,9 +383,9 @@ fn seq_in(sent: SentIndex, id: MessageId) -> Seq {
 mod tests {
     use super::*;
     use rustchat_chat::ids::NodeId;
+    use rustchat_chat::rows::Write;
     use rustchat_chat::shards::{Holder, ShardMap};
     use rustchat_chat::state::State;
-    use rustchat_chat::write::Write;
     use rustchat_store::memory::Memory;
     use rustchat_store::prelude::*;
     use rustchat_store::record::{Checkpoint, LogId};

@@ -5,7 +5,7 @@ use super::holders::Urgency;
 use super::{History, HistoryError, Values};
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::shards::{Slot, Slots, range_of, ranges, slot_of};
 use rustchat_chat::space::placeholders;
 use rustchat_store::clear_deleted;
@@ -17,7 +17,6 @@ const LOST_SENDER: u64 = u64::MAX;
 const LOST_NAME: &str = "(lost)";
 
 /// Whether a run is a stand-in for messages of which all copies were lost.
-#[must_use]
 pub(crate) const fn is_lost(run: &Run) -> bool {
     run.group == Group::MAX && run.sender.number == LOST_SENDER
 }

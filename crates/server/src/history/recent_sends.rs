@@ -4,7 +4,7 @@
 
 use parking_lot::Mutex;
 use rustchat_chat::ids::{DeviceId, Group};
-use rustchat_chat::write::{SentIndex, Write};
+use rustchat_chat::rows::{SentIndex, Write};
 use std::collections::VecDeque;
 
 /// Number of remembered runs: 1 MiB, or some seconds of traffic in a busy cluster.

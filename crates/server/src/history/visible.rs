@@ -4,8 +4,8 @@
 use super::locator::Locator;
 use super::{History, HistoryError, RecentSends, Values, seq_in};
 use rustchat_chat::ids::{ConversationId, MessageId, SeqRange};
-use rustchat_chat::message::{Body, Run};
-use rustchat_chat::visibility::{LONGEST_CHAIN, Subject, Subjects, Visibility};
+use rustchat_chat::messages::visibility::{LONGEST_CHAIN, Subject, Subjects, Visibility};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_store::Store;
 use rustchat_wire::{history_filter, stored};
 use std::collections::BTreeSet;

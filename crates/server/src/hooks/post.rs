@@ -5,7 +5,7 @@ use super::rejection::Rejection;
 use super::shared::Hooks;
 use crate::handle::ServerHandle;
 use rustchat_chat::command::{AccountCommand, Command, HookPost};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_store::disk::DiskSpace;
 use rustchat_webhooks::duplicates::{Identity, identify, post_id};
 use rustchat_webhooks::secret::Credential;

@@ -15,7 +15,6 @@ pub(super) struct LoginDeadline {
 
 impl LoginDeadline {
     /// Starts with a new connection, whose client has sent nothing.
-    #[must_use]
     pub(super) const fn new(now: Instant) -> Self {
         Self { left: limits::LOGIN_STEP_TIME, since: Some(now) }
     }
@@ -33,7 +32,6 @@ impl LoginDeadline {
     }
 
     /// The deadline if the client stays silent; `None` while the server works.
-    #[must_use]
     pub(super) fn deadline(&self) -> Option<Instant> {
         self.since.map(|since| since + self.left)
     }

@@ -15,7 +15,6 @@ pub(crate) struct FairQueue<T> {
 
 impl<T> FairQueue<T> {
     /// A queue for `capacity` items, at most `per_origin` from one origin.
-    #[must_use]
     pub(crate) const fn new(capacity: usize, per_origin: usize) -> Self {
         Self { capacity, per_origin, count: 0, waiting: VecDeque::new() }
     }
@@ -55,7 +54,6 @@ impl<T> FairQueue<T> {
         item
     }
 
-    #[must_use]
     #[cfg(test)]
     pub(crate) const fn len(&self) -> usize {
         self.count

@@ -60,7 +60,6 @@ impl PendingLogins {
 
     /// Reserves a slot for a connection from `address`; `None` if there is none. If another
     /// connection is evicted for it, that one learns it from [`LoginPermit::evicted`].
-    #[must_use]
     pub(crate) fn acquire(&self, address: IpAddr) -> Option<LoginPermit> {
         self.acquire_for(address, Arrival::Alone)
     }
@@ -149,7 +148,6 @@ impl LoginPermit {
 
 impl Eviction {
     /// The last message to the client.
-    #[must_use]
     pub(crate) fn message(self) -> ServerMsg {
         match self {
             Self::Displaced => ServerMsg::Busy { retry_after_ms: RETRY_AFTER_MS },

@@ -12,7 +12,6 @@ const NETWORK: u128 = !0 << 64;
 
 impl Origin {
     /// The origin of an address. An IPv4-mapped IPv6 address counts as its IPv4 address.
-    #[must_use]
     pub(crate) fn of(address: IpAddr) -> Self {
         Self(match address.to_canonical() {
             IpAddr::V6(six) => Ipv6Addr::from_bits(six.to_bits() & NETWORK).into(),

@@ -8,7 +8,7 @@ use argon2::password_hash::{Output, ParamsString, PasswordHash, Salt, SaltString
 use argon2::{Algorithm, Argon2, Block, Params, Version};
 use parking_lot::Mutex;
 use rustchat_chat::limits;
-use rustchat_chat::password::{forms, prepared};
+use rustchat_chat::users::password::{forms, prepared};
 use rustchat_os::priority::lower_priority_moderately;
 use rustchat_os::threads;
 use std::collections::BTreeMap;
@@ -345,7 +345,6 @@ struct Throttle {
 
 impl Throttle {
     /// How long this name must still wait before its next attempt from this address.
-    #[must_use]
     fn wait(&self, name: &str, address: IpAddr, now: Instant) -> Option<Duration> {
         let origin = Origin::of(address);
         let pair = self.failed.get(&(name.to_owned(), origin));

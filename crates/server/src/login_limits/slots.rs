@@ -65,12 +65,10 @@ impl<T> Default for Slots<T> {
 
 impl<T> Slots<T> {
     /// `capacity` slots, of which one origin has at most `per_origin`.
-    #[must_use]
     pub(super) const fn new(capacity: usize, per_origin: usize) -> Self {
         Self { capacity, per_origin, next: 0, by_origin: BTreeMap::new(), count: 0 }
     }
 
-    #[must_use]
     #[cfg(test)]
     pub(super) const fn taken(&self) -> usize {
         self.count

@@ -75,7 +75,6 @@ pub(super) fn publish_user(
 
 /// The users who are told that a user is writing in a conversation: nobody in larger rooms, or if
 /// the user is not a member.
-#[must_use]
 pub(crate) fn readers(state: &State, (conversation, user): Writer) -> Vec<UserId> {
     let members: &[UserId] = match state.listed(user, conversation) {
         Some(Listed::Direct(direct)) if direct.row.members.contains(&user) => &direct.row.members,

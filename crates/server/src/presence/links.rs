@@ -5,7 +5,7 @@ use super::{Presence, readers};
 use crate::state_reader::StateReader;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
-use rustchat_chat::link::Link;
+use rustchat_chat::links::Link;
 use rustchat_chat::state::State;
 use rustchat_wire::presence::{LinkPresence, Writer};
 use std::collections::BTreeSet;
@@ -34,7 +34,6 @@ fn writing_to(state: &State, link: &Link, writers: Vec<Writer>) -> BTreeSet<(Use
 
 /// The presence to report to another cluster, limited to local users who have conversations with
 /// its users.
-#[must_use]
 pub(crate) fn for_link(state: &StateReader, presence: &Presence, link: &Link) -> LinkPresence {
     let now = Instant::now();
 
@@ -82,7 +81,7 @@ mod tests {
     use super::*;
     use rustchat_chat::ids::Seq;
     use rustchat_chat::ids::{ClusterId, ConversationId};
-    use rustchat_chat::write::{Conversation, Meta, Room, RoomMember, RoomRole, Write};
+    use rustchat_chat::rows::{Conversation, Meta, Room, RoomMember, RoomRole, Write};
 
     #[test]
     fn typing_in_a_shared_room_is_not_sent_as_direct_typing() {

@@ -22,7 +22,7 @@ use rooms::RoomCounts;
 use roster::Roster;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::link::LinkNumber;
+use rustchat_chat::links::LinkNumber;
 use rustchat_wire::presence::{LinkPresence, Writer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -73,7 +73,6 @@ impl Presence {
     }
 
     /// Shows a user as online until the returned value is dropped, and for a little longer.
-    #[must_use]
     pub(crate) fn enter(&self, user: UserId) -> VisibleSession {
         self.roster().enter(user);
         self.shared.wake.notify_one();
@@ -87,21 +86,18 @@ impl Presence {
     }
 
     /// Whether these users are online.
-    #[must_use]
     pub(crate) fn look_up(&self, users: impl Iterator<Item = UserId>) -> BTreeMap<UserId, bool> {
         let roster = self.roster();
         users.map(|user| (user, roster.is_online(user))).collect()
     }
 
     /// The users who are online at this server, and those who are at any.
-    #[must_use]
     pub(crate) fn online_users(&self) -> (BTreeSet<UserId>, BTreeSet<UserId>) {
         self.roster().online_users()
     }
 
     /// How many members of a larger room are online; `None` if they are yet to be counted. The
     /// count is then sent to all members soon.
-    #[must_use]
     pub(crate) fn count(&self, room: ConversationId) -> Option<u32> {
         self.rooms().get(room)
     }
@@ -112,7 +108,6 @@ impl Presence {
     }
 
     /// Bytes sent since the node started.
-    #[must_use]
     pub(crate) fn bytes_sent(&self, to: Receiver) -> u64 {
         self.sent(to).load(Ordering::Relaxed)
     }

@@ -34,7 +34,6 @@ impl RoomCounts {
     }
 
     /// The rooms to count now.
-    #[must_use]
     pub(super) fn due(&mut self, now: Instant) -> Vec<ConversationId> {
         let is_recent = |at: Instant| now.duration_since(at) < limits::ROOM_ONLINE_INTERVAL;
         let is_recent = |room: &RoomCount| room.at.is_some_and(is_recent);

@@ -159,7 +159,6 @@ pub(super) struct Roster {
 }
 
 impl Roster {
-    #[must_use]
     pub(super) fn is_online(&self, user: UserId) -> bool {
         let mut lists = self.servers.values().map(|server| &server.list);
         self.list.users.contains(&user) || lists.any(|list| list.users.contains(&user))
@@ -330,7 +329,6 @@ impl Roster {
     }
 
     /// When there is something to do next, unless something happens before.
-    #[must_use]
     pub(super) fn next(&self, now: Instant) -> Instant {
         let due =
             self.servers.values().filter(|server| server.gone.is_none() && server.has_changes());
@@ -340,7 +338,6 @@ impl Roster {
     }
 
     /// How many of these users are online.
-    #[must_use]
     pub(super) fn count(&self, users: &[UserId]) -> u32 {
         let online = users.iter().filter(|user| self.is_online(**user)).count();
         u32::try_from(online).unwrap_or(u32::MAX)

@@ -126,9 +126,9 @@ mod tests {
     use crate::hub::Hub;
     use rustchat_chat::ids::LogIndex;
     use rustchat_chat::ids::NodeId;
+    use rustchat_chat::rows::{Meta, Registration, Write};
     use rustchat_chat::scripts::CLUSTER;
     use rustchat_chat::space::SpaceCommand;
-    use rustchat_chat::write::{Meta, Registration, Write};
     use rustchat_store::memory::Memory;
     use rustchat_store::prelude::*;
     use rustchat_store::record::{Checkpoint, LogId};

@@ -4,7 +4,7 @@ use super::ROWS_PER_COMMAND;
 use super::pages::{Pages, read};
 use crate::history::{HistoryError, is_lost};
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::shards::{Slots, range_of, slot_of};
 use rustchat_chat::space::{
     Adjustment, DeviceAdjustment, HistoryAdjustment, HistorySpace, LastRemoved, Retention,

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_os::background;
 use rustchat_store::StoreError;
 use rustchat_wire::{client, stored};

@@ -6,7 +6,7 @@ use super::pages::{Pages, visit};
 use super::sizes::Sizes;
 use crate::history::HistoryError;
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::space::{
     Adjustment, ClusterSpace, DeviceAdjustment, HistoryAdjustment, HistorySpace,
 };

@@ -5,7 +5,7 @@ use super::Limits;
 use super::pages::{Pages, visit};
 use crate::history::HistoryError;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
-use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, Run};
+use rustchat_chat::messages::{KIND_DELETION, KIND_EDIT, Run};
 use rustchat_chat::space::{Adjustment, counted_bytes};
 use std::collections::BTreeMap;
 

@@ -13,12 +13,12 @@ use rustchat_chat::command::{ChangeRoom, Command, Register, Requester, RoomActio
 use rustchat_chat::ids::{
     ChangeId, ConversationId, LogIndex, LoginId, MessageId, NodeId, Seq, SeqRange,
 };
-use rustchat_chat::message::{Body, KIND_TEXT};
+use rustchat_chat::messages::{Body, KIND_TEXT};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::RoomRole;
 use rustchat_chat::scripts::{CLUSTER, device, seeds, user};
 use rustchat_chat::space::{Retention, SpaceCommand, UNLIMITED, counted_bytes};
 use rustchat_chat::state::{ADMIN_FORMAT, EDITS_FORMAT, State};
-use rustchat_chat::write::RoomRole;
 use rustchat_store::memory::Memory;
 use rustchat_store::prelude::*;
 use rustchat_store::record::{Checkpoint, LogId};
@@ -251,7 +251,7 @@ fn bytes_and_unread_messages_are_what_the_store_has() {
             let bytes: u64 = all.iter().map(counted_bytes).sum();
             assert!(bytes <= max_bytes);
             assert_eq!(state.meta().space.bytes, bytes);
-            let is_note = |body: &&Body| body.kind == rustchat_chat::message::KIND_NOTE;
+            let is_note = |body: &&Body| body.kind == rustchat_chat::messages::KIND_NOTE;
             let notes: u64 = all.iter().filter(is_note).map(counted_bytes).sum();
             assert_eq!(state.bytes_of(user(1)), bytes - notes);
             let remaining = world.stored(ROOM, (state.removed_upto(ROOM) + 1).0);

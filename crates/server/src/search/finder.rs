@@ -8,7 +8,7 @@ use crate::history::HistoryError;
 use crate::state_reader::StateReader;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::search::Pattern;
 use rustchat_chat::state::{Listed, State};

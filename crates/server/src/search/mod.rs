@@ -13,7 +13,7 @@ use super::state_reader::StateReader;
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_os::priority::lower_priority;
 use rustchat_os::threads;

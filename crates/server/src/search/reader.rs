@@ -3,7 +3,7 @@
 use crate::history::{History, HistoryError};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
-use rustchat_chat::message::{KIND_EDIT, KIND_TEXT, Run};
+use rustchat_chat::messages::{KIND_EDIT, KIND_TEXT, Run};
 use rustchat_os::priority::lower_priority;
 use rustchat_os::{background, threads};
 use rustchat_store::{Matches, StoreError, with_last_texts};

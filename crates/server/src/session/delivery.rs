@@ -7,10 +7,10 @@ use crate::hub::Posted;
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq, UserId};
 use rustchat_chat::limits;
+use rustchat_chat::messages::visibility::Visibility;
 use rustchat_chat::rooms::ListedRoom;
+use rustchat_chat::rows::{MarkerPair, RoomRole};
 use rustchat_chat::state::{ConversationState, Listed, State};
-use rustchat_chat::visibility::Visibility;
-use rustchat_chat::write::{MarkerPair, RoomRole};
 use rustchat_wire::message::{ConversationInfo, MarkEntry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -86,7 +86,6 @@ pub(super) struct Delivery {
 impl Delivery {
     /// Starts after the messages that the client has, given by `received`, or after those its user
     /// has read.
-    #[must_use]
     pub(super) fn new(
         user: UserId,
         device: DeviceId,
@@ -118,7 +117,6 @@ impl Delivery {
     }
 
     /// Whether conversations are still being listed.
-    #[must_use]
     pub(super) fn is_scanning(&self) -> bool {
         self.scan.is_some()
     }
@@ -358,7 +356,6 @@ impl Delivery {
     }
 
     /// Whether a page was not in the store yet.
-    #[must_use]
     pub(super) fn has_unwritten(&self) -> bool {
         !self.unwritten.is_empty()
     }
@@ -380,13 +377,11 @@ impl Delivery {
     }
 
     /// Whether everything known was pushed, apart from the conversations that were set aside.
-    #[must_use]
     pub(super) fn has_pushed_reachable(&self) -> bool {
         self.scan.is_none() && self.lagging.is_subset(&self.unreachable)
     }
 
     /// Whether everything known was pushed.
-    #[must_use]
     pub(super) fn is_caught_up(&self) -> bool {
         self.scan.is_none() && self.lagging.is_empty()
     }

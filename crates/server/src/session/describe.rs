@@ -2,12 +2,11 @@
 
 use rustchat_chat::ids::{Seq, UserId};
 use rustchat_chat::rooms::RoomState;
+use rustchat_chat::rows::{Kind, RoomMember, RoomRole};
 use rustchat_chat::state::{ConversationState, State};
-use rustchat_chat::write::{Kind, RoomMember, RoomRole};
 use rustchat_wire::message::{ConversationInfo, Member, RoomInfo};
 
 /// A conversation as its members are told about it.
-#[must_use]
 pub(crate) fn info(state: &State, direct: &ConversationState) -> ConversationInfo {
     let member = |user: &UserId| {
         let marks = direct.marks.get(user).copied().unwrap_or_default();
@@ -58,7 +57,7 @@ pub(super) fn describe(
     }
     ConversationInfo {
         id: row.id,
-        kind: rustchat_chat::write::Kind::Room,
+        kind: rustchat_chat::rows::Kind::Room,
         members,
         last_seq: row.last_seq.0,
         title: row.name.as_ref().map_or_else(String::new, |name| name.as_str().to_owned()),

@@ -5,7 +5,7 @@ use crate::history::{History, HistoryError, Locator};
 use crate::state_reader::StateReader;
 use rustchat_chat::command::{Send, Target};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
-use rustchat_chat::message::{Body, KIND_DELETION};
+use rustchat_chat::messages::{Body, KIND_DELETION};
 use rustchat_chat::state::State;
 
 /// An edit, a deletion or a reaction that a client has sent.

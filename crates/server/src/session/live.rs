@@ -10,7 +10,7 @@ use super::{Failure, Output, Query, Session};
 use rustchat_chat::command::{Advance, Command};
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Position, Seq, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::name::{EVERYBODY, FullName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::EDITS_FORMAT;

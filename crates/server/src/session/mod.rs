@@ -128,7 +128,6 @@ pub(crate) struct Session {
 
 impl Session {
     /// A session for a new connection. `seed` must be random.
-    #[must_use]
     pub(crate) fn new(
         context: Arc<SessionContext>,
         cluster: ClusterState,
@@ -164,7 +163,6 @@ impl Session {
         }
     }
 
-    #[must_use]
     pub(crate) fn through(self, entrance: Entrance) -> Self {
         Self { entrance, ..self }
     }
@@ -177,14 +175,12 @@ impl Session {
     }
 
     /// Takes what the driver must do. Call it after every input.
-    #[must_use]
     pub(crate) fn outputs(&mut self) -> Vec<Output> {
         self.drop_writes();
         std::mem::take(&mut self.out)
     }
 
     /// Whether the client is logged in.
-    #[must_use]
     pub(crate) fn is_logged_in(&self) -> bool {
         self.phase.account().is_some()
     }
@@ -195,13 +191,11 @@ impl Session {
     }
 
     /// Whether everything known was pushed.
-    #[must_use]
     pub(crate) fn is_caught_up(&self) -> bool {
         matches!(&self.phase, Phase::Live(live) if live.delivery.is_caught_up())
     }
 
     /// The same, apart from messages whose holders do not answer.
-    #[must_use]
     pub(crate) fn has_pushed_reachable(&self) -> bool {
         matches!(&self.phase, Phase::Live(live) if live.delivery.has_pushed_reachable())
     }
@@ -221,7 +215,6 @@ impl Session {
     }
 
     /// Bytes of message bodies that wait to be committed.
-    #[must_use]
     pub(crate) fn pending_bytes(&self) -> usize {
         match &self.phase {
             Phase::Live(live) => live.sends.bytes(),
@@ -443,7 +436,6 @@ impl Session {
     }
 
     /// When [`Session::on_tick`] must be called next.
-    #[must_use]
     pub(crate) fn next_tick(&self) -> Option<Instant> {
         let live = match &self.phase {
             Phase::Live(live) => live.next_tick(),

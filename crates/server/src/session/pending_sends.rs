@@ -8,8 +8,8 @@ use rustchat_chat::command::Send;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{DeviceId, LogIndex};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
-use rustchat_chat::write::{Sent, Unplaced};
+use rustchat_chat::messages::Body;
+use rustchat_chat::rows::{Sent, Unplaced};
 use rustchat_wire::message::{Ack, OutcomeRun, SendRun};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -111,7 +111,6 @@ pub(super) struct PendingSends {
 impl PendingSends {
     /// Starts with nothing pending or acknowledged, for a login with this epoch. All messages up to
     /// `known` have an outcome.
-    #[must_use]
     pub(super) fn new(device: DeviceId, epoch: u64, known: u64, now: Instant) -> Self {
         Self {
             device,
@@ -134,7 +133,6 @@ impl PendingSends {
     }
 
     /// Bytes of the message bodies held.
-    #[must_use]
     pub(super) fn bytes(&self) -> usize {
         self.bytes
     }
@@ -464,7 +462,6 @@ impl PendingSends {
     }
 
     /// When [`PendingSends::submissions`] must be called next, if nothing happens before.
-    #[must_use]
     pub(super) fn next(&self) -> Option<Instant> {
         (!self.pending.is_empty()).then(|| self.moved + self.time_limit)
     }
@@ -522,7 +519,6 @@ fn joined(a: OutcomeRun, b: OutcomeRun) -> Option<OutcomeRun> {
 
 /// The outcomes of the messages in `from..=to` that were sent to a room of another cluster, and
 /// have no seq there: they are still pending, or were refused.
-#[must_use]
 pub(crate) fn unplaced(sent: &Sent, from: u64, to: u64) -> Vec<OutcomeRun> {
     let part = |u: &Unplaced| {
         let first = u.first_number.max(from);
@@ -537,7 +533,6 @@ pub(crate) fn unplaced(sent: &Sent, from: u64, to: u64) -> Vec<OutcomeRun> {
 }
 
 /// The refusals in `from..=to` that the state still remembers.
-#[must_use]
 pub(crate) fn refused(sent: &Sent, from: u64, to: u64) -> Vec<OutcomeRun> {
     let within = sent.refusals.iter().filter(|(number, _)| (from..=to).contains(number));
     within

@@ -4,7 +4,7 @@ use super::Session;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::UserStatus;
+use rustchat_chat::rows::UserStatus;
 use rustchat_wire::message::{Ack, WARNING};
 use std::collections::BTreeSet;
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use rustchat_chat::ids::NodeId;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_client_core::{Account, Client, ClientConfig, ClientEvent, Connection, Finding};
 use rustchat_net::security::Security;
 use rustchat_net::status::status;

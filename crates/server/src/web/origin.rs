@@ -64,7 +64,6 @@ impl Origin {
     }
 
     /// Whether it leads to the browser's own machine.
-    #[must_use]
     pub const fn is_local(&self) -> bool {
         self.is_local
     }

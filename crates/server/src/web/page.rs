@@ -36,7 +36,6 @@ pub struct PageFile {
 }
 
 impl PageFile {
-    #[must_use]
     pub const fn new(content_type: &'static str, content: Bytes, is_immutable: bool) -> Self {
         Self { content_type, content, is_immutable, compressed: OnceLock::new() }
     }

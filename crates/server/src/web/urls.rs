@@ -9,7 +9,7 @@ use crate::handle::ServerHandle;
 use futures::future::join_all;
 use parking_lot::Mutex;
 use rustchat_chat::ids::NodeId;
-use rustchat_chat::write::Registration;
+use rustchat_chat::rows::Registration;
 use rustchat_net::survey;
 use rustchat_os::{files, threads};
 use rustchat_wire::code::Role;

@@ -9,7 +9,7 @@ use crate::model::{Floor, History, Person, Token};
 use crate::observer;
 use crate::reader::Reader;
 use crate::world::World;
-use rustchat_chat::message::KIND_DELETION;
+use rustchat_chat::messages::KIND_DELETION;
 use rustchat_client_core::{
     Account, Client, ClientConfig, ClientError, ClientEvent, Connection, FileError, Finding,
     Outgoing, PresenceSettings, Refusal, Run, StartOptions, WaitingState,

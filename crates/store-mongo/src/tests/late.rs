@@ -6,7 +6,7 @@ use crate::testing::{Database, doc};
 use bytes::Bytes;
 use mongodb::bson::Document;
 use rustchat_chat::ids::{LogIndex, NodeId};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_store::Store;
 use rustchat_store::prelude::*;
 use rustchat_store::record::{LogEntry, LogId, Vote};

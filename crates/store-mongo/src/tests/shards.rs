@@ -6,7 +6,7 @@ use crate::fields::MESSAGES;
 use crate::testing::{Database, doc};
 use bytes::Bytes;
 use rustchat_chat::ids::{LogIndex, NodeId, Seq};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::shards::Slots;
 use rustchat_store::StoreError;
 use rustchat_store::prelude::*;

@@ -5,8 +5,8 @@ use crate::record::{Row, Table};
 use crate::tables::unreadable;
 use crate::{StoreError, deletions};
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, MessageId, UserId};
-use rustchat_chat::message::Run;
-use rustchat_chat::write::Write;
+use rustchat_chat::messages::Run;
+use rustchat_chat::rows::Write;
 use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
 

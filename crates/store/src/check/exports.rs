@@ -2,7 +2,7 @@
 //! and an end that matches the cluster's row in the state.
 
 use crate::record::Row;
-use rustchat_chat::link::{Exported, LinkNumber, chain_hash};
+use rustchat_chat::links::{Exported, LinkNumber, chain_hash};
 use rustchat_chat::state::State;
 use rustchat_wire::{WireError, stored};
 use std::collections::BTreeMap;
@@ -39,7 +39,6 @@ impl Exports {
     }
 
     /// The first inconsistency within the exports, or between them and the state.
-    #[must_use]
     pub fn end(&self, state: &State) -> Option<String> {
         let exported_to = |number| self.exported_to.get(&number).copied().unwrap_or_default();
         let short = || {

@@ -5,14 +5,14 @@ use crate::record::{LogBounds, LogEntry, LogId};
 use crate::{Identity, StoreError};
 use rustchat_chat::files::Shelf;
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::link::{Imported, Link, Stop, Trust};
-use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
-use rustchat_chat::note::{Note, role_word};
+use rustchat_chat::links::{Imported, Link, Stop, Trust};
+use rustchat_chat::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
 use rustchat_chat::rooms::RoomState;
+use rustchat_chat::rooms::note::{Note, role_word};
+use rustchat_chat::rows::{Room, RoomRole, Write};
 use rustchat_chat::shards::Slots;
 use rustchat_chat::state::State;
 use rustchat_chat::text::literal;
-use rustchat_chat::write::{Room, RoomRole, Write};
 use std::collections::BTreeMap;
 use std::io::{self, Write as Out};
 

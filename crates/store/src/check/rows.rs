@@ -1,7 +1,7 @@
 //! Checks the rows of the small state against one another. Loading them would hide some mistakes.
 
+use rustchat_chat::rows::Write;
 use rustchat_chat::state::State;
-use rustchat_chat::write::Write;
 
 /// Loads rows, in table order. Also returns the first contradiction between them.
 pub(super) fn load(rows: Vec<Write>) -> (State, Option<String>) {
@@ -16,7 +16,6 @@ pub(super) fn load(rows: Vec<Write>) -> (State, Option<String>) {
 
 /// What is wrong with a room or a member, if anything, given the rows before it: names of rooms are
 /// unique, and every member belongs to a room and is a user.
-#[must_use]
 pub fn contradiction(state: &State, row: &Write) -> Option<String> {
     match row {
         Write::Room(room) => {
@@ -44,7 +43,7 @@ mod tests {
     use super::*;
     use crate::samples::Sample;
     use rustchat_chat::ids::ConversationId;
-    use rustchat_chat::write::Room;
+    use rustchat_chat::rows::Room;
 
     fn found(rows: Vec<Write>) -> String {
         load(rows).1.unwrap_or_default()

@@ -1,7 +1,7 @@
 //! Checks that a history has every message of its slots that retention has not removed.
 
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::shards::{SLOTS, Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
 use std::collections::BTreeMap;

@@ -4,7 +4,7 @@ use crate::record::{Checkpoint, LogBounds, LogEntry, LogId, Vote};
 use crate::{Identity, SnapshotPage, StoreError};
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::write::Write;
+use rustchat_chat::rows::Write;
 use rustchat_wire::peer::export::ExportKey;
 use std::collections::BTreeMap;
 

@@ -4,8 +4,8 @@
 use super::{StoppedStore, StoreSummary, load};
 use crate::record::{Checkpoint, LogBounds, LogEntry, LogId, Vote};
 use crate::{Identity, StoreError};
+use rustchat_chat::rows::Meta;
 use rustchat_chat::state::State;
-use rustchat_chat::write::Meta;
 
 #[derive(Clone, Debug)]
 pub struct Survey {

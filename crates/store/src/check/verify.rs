@@ -10,7 +10,7 @@ use crate::shards::has_changes;
 use crate::tables::unreadable;
 use crate::{Removals, StoreError};
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::shards::Slots;
 use rustchat_chat::state::State;
 use rustchat_wire::stored;

@@ -6,8 +6,8 @@ use crate::memory::Memory;
 use crate::samples::{ALL_SEQS, EAST, SECRET, Sample, seqs, take, take_all, texts};
 use crate::{Store, keeps_deleted_text, reactions};
 use rustchat_chat::ids::NodeId;
-use rustchat_chat::link::chain_hash;
-use rustchat_chat::message::Body;
+use rustchat_chat::links::chain_hash;
+use rustchat_chat::messages::Body;
 use rustchat_chat::shards::Slots;
 use rustchat_wire::stored;
 

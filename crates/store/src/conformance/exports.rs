@@ -5,8 +5,8 @@ use crate::record::Row;
 use crate::samples::{EAST, Sample, SampleEntry, append, take};
 use crate::tables::is_small;
 use bytes::Bytes;
-use rustchat_chat::link::{ChainHash, Export, chain_hash};
-use rustchat_chat::write::Write;
+use rustchat_chat::links::{ChainHash, Export, chain_hash};
+use rustchat_chat::rows::Write;
 use rustchat_wire::stored;
 
 /// Checks a page of exports against `expected`; returns the first position and length of each

@@ -8,7 +8,7 @@ use crate::record::Table;
 use crate::samples::{ALL_SEQS, Sample, device, seqs, take, take_all, texts};
 use crate::{Removals, Store, Sweeper};
 use rustchat_chat::ids::NodeId;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::shards::Slots;
 use rustchat_wire::peer::export::ExportKey;
 

@@ -3,8 +3,8 @@
 use super::Backend;
 use crate::Store;
 use crate::samples::{ALL_SEQS, Sample, take};
-use rustchat_chat::message::Run;
-use rustchat_chat::write::Write;
+use rustchat_chat::messages::Run;
+use rustchat_chat::rows::Write;
 use rustchat_wire::stored;
 
 pub async fn rooms_survive_a_restart(backend: &dyn Backend) {

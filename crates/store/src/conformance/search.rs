@@ -4,7 +4,7 @@ use super::Backend;
 use crate::samples::{Sample, seqs, take, take_all};
 use crate::{Store, with_last_texts};
 use rustchat_chat::ids::{ClusterId, ConversationId, SeqRange, UserId};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::search::Pattern;
 use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::stored;

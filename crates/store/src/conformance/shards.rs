@@ -13,7 +13,7 @@ use crate::shards::{Adoption, Shed, filter_page, history_values, required_rows, 
 use crate::{Removals, Store, Sweeper, clear_deleted, keeps_deleted_text};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, LogIndex, NodeId, Seq};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::shards::{RANGE_MESSAGES, Slots, slot_of};
 use std::sync::Arc;
 

@@ -3,7 +3,7 @@
 use super::Backend;
 use crate::samples::{ALL_SEQS, Sample, append, take, texts};
 use rustchat_chat::ids::{LogIndex, NodeId};
-use rustchat_chat::write::Write;
+use rustchat_chat::rows::Write;
 
 pub async fn a_commit_is_idempotent(backend: &dyn Backend) {
     let store = backend.open().await;

@@ -14,7 +14,7 @@ use crate::{Removals, Store, conformance_suite, embedded, keeps_deleted_text};
 use async_trait::async_trait;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{ClusterId, MessageId, NodeId, Seq};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::scripts::seeds;
 use rustchat_chat::state::SAFEGUARDS_FORMAT;
 use rustchat_testing::long::usual_or_long;

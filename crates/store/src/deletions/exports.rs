@@ -1,8 +1,8 @@
 //! Removes deleted content from exports, and keeps their hash chain valid.
 
 use rustchat_chat::ids::{ConversationId, DeviceId, Group};
-use rustchat_chat::link::{ChainHash, Export, RoomExport, RoomUpdate, chain_hash};
-use rustchat_chat::note::Note;
+use rustchat_chat::links::{ChainHash, Export, RoomExport, RoomUpdate, chain_hash};
+use rustchat_chat::rooms::note::Note;
 use std::collections::BTreeSet;
 
 /// Replaces deleted messages in exports with placeholders; `is_deleted` gets their device, group
@@ -82,8 +82,8 @@ mod tests {
     use super::*;
     use rand::Rng;
     use rustchat_chat::ids::{ClusterId, Seq, SeqRange};
-    use rustchat_chat::link::SharedSettings;
-    use rustchat_chat::message::Run;
+    use rustchat_chat::links::SharedSettings;
+    use rustchat_chat::messages::Run;
     use rustchat_chat::scripts::seeds;
     use rustchat_chat::space::placeholders;
     use rustchat_wire::random;

@@ -5,7 +5,7 @@ use crate::history_row::HistoryRow;
 use crate::record::{Row, Table};
 use crate::{ChangePosition, Cleared, HistoryPosition, HistoryStore, Lookup, StoreError};
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, UserId};
-use rustchat_chat::message::{Body, KIND_EDIT};
+use rustchat_chat::messages::{Body, KIND_EDIT};
 use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
 

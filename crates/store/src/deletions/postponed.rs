@@ -9,7 +9,7 @@ use crate::record::{Row, Table};
 use crate::{Cleared, Extent, HistoryStore, Removal, StoreError, UpkeepStore};
 use bytes::Bytes;
 use rustchat_chat::ids::{LogIndex, Seq, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_wire::stored;
 
 /// Repeats the deletions in a page of [`HistoryStore::history`], except those that still meet

@@ -10,7 +10,7 @@ use crate::samples::{Sample, seqs, take, texts};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use rustchat_chat::ids::{LogIndex, NodeId};
-use rustchat_chat::write::Write;
+use rustchat_chat::rows::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;

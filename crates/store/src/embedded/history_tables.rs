@@ -285,7 +285,7 @@ pub(super) fn rows_in<'a>(
 mod tests {
     use super::*;
     use crate::samples::{Sample, SampleEntry};
-    use rustchat_chat::message::Body;
+    use rustchat_chat::messages::Body;
 
     /// Writes the rows of a step that belong to one of the two keyspaces.
     fn write(history: &History, db: &Database, step: &SampleEntry, messages: bool) {

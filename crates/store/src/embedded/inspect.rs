@@ -9,7 +9,7 @@ use crate::check::{StoppedStore, StoreSummary};
 use crate::record::{LogBounds, LogEntry};
 use crate::{Identity, SnapshotPage, StoreError, files, tables};
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::write::Write;
+use rustchat_chat::rows::Write;
 use rustchat_wire::peer::export::ExportKey;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -159,7 +159,7 @@ mod tests {
     use rand::rngs::StdRng;
     use rand::{Rng, SeedableRng};
     use rustchat_chat::ids::LogIndex;
-    use rustchat_chat::write::Write;
+    use rustchat_chat::rows::Write;
 
     const ENTRIES: usize = 40;
 

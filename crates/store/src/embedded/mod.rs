@@ -89,7 +89,6 @@ pub fn open_with(
 }
 
 /// The disk space that an import of this many bytes takes: the last ones are in the journal, too.
-#[must_use]
 pub fn bytes_to_import(rows: u64) -> u64 {
     rows + rows.min(state_tables::JOURNAL)
 }

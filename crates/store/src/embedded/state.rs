@@ -5,7 +5,7 @@ use crate::record::{Checkpoint, Row};
 use crate::{StateStore, StoreError, changes, deletions, tables};
 use async_trait::async_trait;
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::write::Write;
+use rustchat_chat::rows::Write;
 
 #[async_trait]
 impl StateStore for Embedded {

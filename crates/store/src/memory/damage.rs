@@ -9,7 +9,7 @@ use bytes::Bytes;
 use rand::Rng;
 use rand::seq::IteratorRandom;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
-use rustchat_chat::link::LinkNumber;
+use rustchat_chat::links::LinkNumber;
 use rustchat_wire::stored;
 
 impl Inner {

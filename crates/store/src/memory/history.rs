@@ -10,8 +10,8 @@ use crate::{
 use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, SeqRange};
-use rustchat_chat::link::LinkNumber;
-use rustchat_chat::write::SentIndex;
+use rustchat_chat::links::LinkNumber;
+use rustchat_chat::rows::SentIndex;
 use rustchat_wire::history_filter::HistoryFilter;
 
 #[async_trait]

@@ -8,7 +8,6 @@ use rand::Rng;
 impl Memory {
     /// The store after a power loss: everything that was synced, and of the log and of the state
     /// each a random prefix of what was not. Shares nothing with `self`, and has no faults.
-    #[must_use]
     pub fn crash(&self, rng: &mut impl Rng) -> Self {
         // All and nothing are the likeliest on real disks.
         self.restart(|unsynced| match rng.random_range(0..4) {
@@ -19,7 +18,6 @@ impl Memory {
     }
 
     /// Like [`Memory::crash`], but nothing is lost: the store after a clean stop, or a copy.
-    #[must_use]
     pub fn reopen(&self) -> Self {
         self.restart(|_| 0)
     }

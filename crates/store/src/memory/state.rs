@@ -7,7 +7,7 @@ use crate::{StateStore, StoreError, changes, deletions, tables};
 use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::write::Write;
+use rustchat_chat::rows::Write;
 use std::collections::VecDeque;
 
 #[derive(Default)]

@@ -6,7 +6,7 @@ use rustchat_chat::command::{Command, SessionRef, Target};
 use rustchat_chat::files::{FileCommand, FileInfo, Shelf, Upload, UploadId};
 use rustchat_chat::ids::Seq;
 use rustchat_chat::limits::FILE_CHUNK;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::state::FORMAT;
 use rustchat_wire::stored;
 

@@ -5,9 +5,9 @@ use crate::shards::{Shed, retain_slots, shed};
 use crate::{StoreError, UpkeepStore};
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{Seq, SeqRange};
+use rustchat_chat::rows::Write;
 use rustchat_chat::shards::{Holder, ShardCommand, Slots};
 use rustchat_chat::state::{SHARDS_FORMAT, State};
-use rustchat_chat::write::Write;
 
 impl Sample {
     /// An entry that plans these slots for server 1, and all for server 2. After the first one they

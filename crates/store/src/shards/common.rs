@@ -6,9 +6,9 @@ use crate::history_row::HistoryRow;
 use crate::tables::unreadable;
 use crate::{HistoryStore, Lookup, StoreError};
 use rustchat_chat::ids::{DeviceId, Group, LogIndex, MessageId};
-use rustchat_chat::link::{Export, Link};
-use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, Run};
-use rustchat_chat::write::Write;
+use rustchat_chat::links::{Export, Link};
+use rustchat_chat::messages::{KIND_DELETION, KIND_EDIT, Run};
+use rustchat_chat::rows::Write;
 use rustchat_wire::stored;
 use std::collections::BTreeSet;
 

@@ -16,8 +16,8 @@ use super::{HistoryStore, StoreError};
 use bytes::Bytes;
 use common::Exported;
 use rustchat_chat::ids::ConversationId;
+use rustchat_chat::rows::Write;
 use rustchat_chat::shards::Slots;
-use rustchat_chat::write::Write;
 use rustchat_wire::stored;
 use std::collections::BTreeSet;
 

@@ -9,7 +9,7 @@ use super::model::viewer::{Picture, Viewed};
 use super::settings::{Graphics, Settings};
 use crossterm::event::{KeyEvent, MouseEvent};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_client_core::{
     ClientError, ClientEvent, Details, FoundUser, LocalId, Person, Presence, Saved, SearchError,
     SearchPart, WaitingFile, WaitingMessage,

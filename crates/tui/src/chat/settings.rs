@@ -234,13 +234,11 @@ impl Clock {
     }
 
     /// Width of every time, in cells.
-    #[must_use]
     pub(crate) const fn width(&self) -> usize {
         self.width
     }
 
     /// The time of the day, as wide as all others.
-    #[must_use]
     pub(crate) fn text(&self, at: &Zoned) -> String {
         cells::right(&strtime::format(&self.format, at).unwrap_or_default(), self.width)
     }

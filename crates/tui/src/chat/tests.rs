@@ -45,9 +45,9 @@ use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, NodeId, Seq, UserId};
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::{Kind, RoomRole};
+use rustchat_chat::rows::{Kind, RoomRole};
 use rustchat_client_core::{
     ClientEvent, Connection, LocalId, Recipient, WaitingMessage, WaitingState,
 };

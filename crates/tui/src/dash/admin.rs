@@ -27,7 +27,6 @@ pub type ActionRunner =
     Arc<dyn Fn(Action) -> BoxFuture<'static, Result<String, String>> + Send + Sync>;
 
 impl Action {
-    #[must_use]
     pub const fn node_id(self) -> NodeId {
         match self {
             Self::Transfer(node_id)
@@ -38,7 +37,6 @@ impl Action {
         }
     }
 
-    #[must_use]
     pub(crate) fn title(self) -> String {
         let node_id = self.node_id();
         match self {
@@ -61,20 +59,17 @@ pub(crate) struct Dialog {
 }
 
 impl Dialog {
-    #[must_use]
     pub(crate) const fn new(action: Action) -> Self {
         Self { action, typed: String::new() }
     }
 
     /// Whether the node's name was typed.
-    #[must_use]
     pub(crate) fn is_confirmed(&self) -> bool {
         self.typed == format!("n{}", self.action.node_id())
     }
 }
 
 /// The quorum now and after the change, one line each, and whether the line is a warning.
-#[must_use]
 pub(crate) fn consequence(state: &ClusterView, action: Action) -> Vec<(String, bool)> {
     let judgement = &state.judgement;
     let Some(voters) = judgement.voters else {

@@ -54,13 +54,11 @@ pub(crate) struct RateBase {
 
 impl Node {
     /// Whether the first request has neither an answer nor an error yet.
-    #[must_use]
     pub(crate) const fn is_new(&self) -> bool {
         self.row.status.is_none() && self.row.error.is_none()
     }
 
     /// The role to show instead of the current one.
-    #[must_use]
     pub(crate) fn transient_role(&self, now_ms: u64) -> Option<Role> {
         self.transient_roles.iter().find(|(_, until)| *until > now_ms).map(|(role, _)| *role)
     }
@@ -148,7 +146,6 @@ pub(crate) struct ClusterView {
 }
 
 impl ClusterView {
-    #[must_use]
     pub(crate) fn new(addresses: Vec<String>, now_ms: u64) -> Self {
         let mut state = Self {
             nodes: Vec::new(),
@@ -171,7 +168,6 @@ impl ClusterView {
     }
 
     /// Whether it is too early for conclusions: a node may still answer its first request.
-    #[must_use]
     pub(crate) fn is_early(&self) -> bool {
         self.now_ms < self.began_ms + FIRST_MS && self.nodes.iter().any(Node::is_new)
     }
@@ -283,20 +279,17 @@ impl ClusterView {
     }
 
     /// The status of the leader.
-    #[must_use]
     pub(crate) fn leader(&self) -> Option<&Status> {
         self.judgement.leader.and_then(|index| self.rows.get(index)?.fresh())
     }
 
     /// Any status that is fresh.
-    #[must_use]
     pub(crate) fn any(&self) -> Option<&Status> {
         self.rows.iter().find_map(NodeReport::fresh)
     }
 
     /// How long there has been no leader, in milliseconds; `None` if there is one, or if nothing is
     /// known.
-    #[must_use]
     pub(crate) fn leaderless_ms(&self) -> Option<u64> {
         if self.judgement.leader.is_some() {
             return None;
@@ -308,13 +301,11 @@ impl ClusterView {
     }
 
     /// How long ago node `who` last heard node `whom`, in milliseconds, if reported.
-    #[must_use]
     pub(crate) fn heard_ago(&self, who: NodeId, whom: NodeId) -> Option<u64> {
         self.heard.get(&(who, whom)).map(|at| self.now_ms.saturating_sub(*at))
     }
 
     /// Which of the other answering nodes heard this one last, and how long ago, in milliseconds.
-    #[must_use]
     pub(crate) fn heard_by(&self, node_id: NodeId) -> Option<(NodeId, u64)> {
         let others = self.rows.iter().filter_map(|row| row.fresh().map(|s| s.node_id()));
         let heard = others.filter_map(|who| Some((self.heard_ago(who, node_id)?, who)));

@@ -11,7 +11,6 @@ pub(super) type StyledLine = Vec<(String, Role)>;
 pub(super) const UNKNOWN: &str = "-";
 
 /// Separates thousands: `88,412`.
-#[must_use]
 pub(super) fn count(number: u64) -> String {
     let digits = number.to_string();
     let mut out = String::new();
@@ -25,7 +24,6 @@ pub(super) fn count(number: u64) -> String {
 }
 
 /// Shortens a number: `812`, `12k`, `3M`.
-#[must_use]
 pub(super) fn short(number: u64) -> String {
     match number {
         0..10_000 => number.to_string(),
@@ -35,13 +33,11 @@ pub(super) fn short(number: u64) -> String {
 }
 
 /// Formats milliseconds; a time below one second becomes `0.1s`.
-#[must_use]
 pub(super) fn age(ms: u64) -> String {
     if ms < 1000 { format!("0.{}s", ms / 100) } else { event_text::time(ms) }
 }
 
 /// Formats microseconds.
-#[must_use]
 pub(super) fn micros(us: u64) -> String {
     if us < 10_000 {
         format!("{}.{}ms", us / 1000, us % 1000 / 100)
@@ -51,7 +47,6 @@ pub(super) fn micros(us: u64) -> String {
 }
 
 /// Formats a size: `96M`.
-#[must_use]
 pub(super) fn bytes(bytes: u64) -> String {
     match bytes {
         0..1024 => format!("{bytes}B"),
@@ -62,21 +57,18 @@ pub(super) fn bytes(bytes: u64) -> String {
 }
 
 /// Formats a difference in milliseconds.
-#[must_use]
 pub(super) fn signed(ms: i64) -> String {
     let sign = if ms < 0 { "-" } else { "" };
     format!("{sign}{}", event_text::time(ms.unsigned_abs()))
 }
 
 /// Pads or clips the text to exactly `width` cells.
-#[must_use]
 pub(super) fn pad(text: &str, width: usize) -> String {
     let text = cells::clip(text, width);
     let blank = width - cells::width(&text).min(width);
     format!("{text}{}", " ".repeat(blank))
 }
 
-#[must_use]
 pub(super) fn one(text: impl Into<String>, role: Role) -> StyledLine {
     vec![(text.into(), role)]
 }

@@ -7,7 +7,6 @@ use crate::theme::Role;
 use rustchat_report::gateways::{self, LineKind};
 
 /// At most `height` lines; none if no server has a gateway.
-#[must_use]
 pub(super) fn panel(state: &ClusterView, width: usize, height: usize) -> Vec<StyledLine> {
     let mut lines = Vec::new();
     for line in gateways::lines(&state.rows) {

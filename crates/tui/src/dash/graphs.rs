@@ -28,7 +28,6 @@ struct Graph {
 
 /// Bands of graphs that are `rows` high: the cluster's, then those of the servers' disks. Each band
 /// ends with a blank line.
-#[must_use]
 pub(super) fn bands(state: &ClusterView, width: usize, rows: usize) -> Vec<Vec<StyledLine>> {
     let columns = (width / MIN_WIDTH).clamp(1, MAX_COLUMNS);
     let each = ((width + GAP).saturating_sub(2) / columns).saturating_sub(GAP);

@@ -17,7 +17,6 @@ use rustchat_wire::code::{self, EventKind};
 /// Maximum lines for what is wrong.
 const PROBLEM: usize = 3;
 
-#[must_use]
 pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let mut lines = vec![title(model, width), verdict(state)];

@@ -119,7 +119,6 @@ impl History {
 
     /// The leader in each of the last `columns` periods of `step` seconds; the last one contains
     /// `now_ms`. Periods before this dashboard started come from the nodes' events.
-    #[must_use]
     pub(crate) fn strip(
         &self,
         timeline: &Timeline,

@@ -55,7 +55,6 @@ pub(super) const KEYS: [(&[&str], &str, When); 24] = [
 ];
 
 /// Whether a key of [`KEYS`] is active now.
-#[must_use]
 pub(super) fn is_active(model: &Model, when: When) -> bool {
     match when {
         When::Always => true,

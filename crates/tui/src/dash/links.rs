@@ -12,7 +12,6 @@ const PANEL: usize = 3;
 const NAME: usize = 14;
 
 /// The trusted links, including stopped ones. Empty if there are none.
-#[must_use]
 pub(super) fn panel(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let mut all: Vec<_> = links(&state.rows).into_iter().filter(LinkState::is_open).collect();
     if all.is_empty() {
@@ -29,7 +28,6 @@ pub(super) fn panel(state: &ClusterView, width: usize) -> Vec<StyledLine> {
 }
 
 /// All clusters discovered, with what is known of each.
-#[must_use]
 pub(super) fn all(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let all = links(&state.rows);
     if all.is_empty() {

@@ -53,7 +53,6 @@ pub async fn ask(addresses: Vec<String>, time_limit: Duration, security: Securit
 }
 
 /// The end of a recording, for a single frame.
-#[must_use]
 pub fn replayed(rounds: Vec<record::Round>) -> Model {
     let mut player = player::Player::new(rounds);
     let mut model = player.model();
@@ -61,7 +60,6 @@ pub fn replayed(rounds: Vec<record::Round>) -> Model {
     model
 }
 
-#[must_use]
 pub const fn verdict(model: &Model) -> Verdict {
     model.state.judgement.verdict
 }

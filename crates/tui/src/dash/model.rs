@@ -28,7 +28,6 @@ pub struct Model {
 }
 
 impl Model {
-    #[must_use]
     pub(crate) fn new(addresses: Vec<String>, now_ms: u64) -> Self {
         Self {
             state: ClusterView::new(addresses, now_ms),
@@ -41,7 +40,6 @@ impl Model {
     }
 
     /// The state that is shown: the frozen one, if any.
-    #[must_use]
     pub(crate) fn shown(&self) -> &ClusterView {
         self.frozen.as_deref().unwrap_or(&self.state)
     }

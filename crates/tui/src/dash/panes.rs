@@ -17,7 +17,6 @@ use std::borrow::Cow;
 const LABEL: usize = 9;
 
 /// The leader strip, with the terms below it.
-#[must_use]
 pub(super) fn strip(model: &Model, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let step = ZOOM.get(model.settings.zoom).copied().unwrap_or(2);
@@ -74,13 +73,11 @@ fn visible_events(model: &Model) -> Vec<Cow<'_, EventLine>> {
 }
 
 /// Number of entries in the timeline.
-#[must_use]
 pub(super) fn count(model: &Model) -> usize {
     visible_events(model).len()
 }
 
 /// The timeline in `height` lines, including its heading.
-#[must_use]
 pub(super) fn timeline(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
     let lines = visible_events(model);
     let first = model.settings.scrolled.min(lines.len().saturating_sub(1));
@@ -125,7 +122,6 @@ fn event(line: &EventLine, width: usize) -> Vec<StyledLine> {
 }
 
 /// The IDs of all known nodes, sorted.
-#[must_use]
 pub(super) fn node_ids(state: &ClusterView) -> Vec<NodeId> {
     let mut node_ids: Vec<NodeId> =
         state.rows.iter().filter_map(|row: &NodeReport| row.node_id).collect();

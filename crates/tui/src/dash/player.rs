@@ -24,7 +24,6 @@ pub(super) struct Player {
 }
 
 impl Player {
-    #[must_use]
     pub(super) fn new(rounds: Vec<Round>) -> Self {
         let clock_ms = rounds.first().map_or(0, |round| round.at_ms);
         Self {
@@ -38,7 +37,6 @@ impl Player {
     }
 
     /// The dashboard before the first round.
-    #[must_use]
     pub(super) fn model(&self) -> Model {
         let mut model = Model::new(Vec::new(), self.clock_ms);
         self.update_model(&mut model);

@@ -50,7 +50,6 @@ struct RecordedAnswer {
 }
 
 /// Formats a round as one line, without the line end.
-#[must_use]
 pub fn write(round: &Round, verdict: Verdict) -> String {
     let answer = |row: &NodeReport| RecordedAnswer {
         addr: row.addr.clone(),

@@ -52,7 +52,6 @@ pub(crate) enum Sort {
 }
 
 impl Sort {
-    #[must_use]
     pub(crate) const fn next(self) -> Self {
         match self {
             Self::NodeId => Self::Role,
@@ -62,7 +61,6 @@ impl Sort {
         }
     }
 
-    #[must_use]
     pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::NodeId => "ID",
@@ -132,7 +130,6 @@ impl Default for ViewSettings {
 
 impl ViewSettings {
     /// Indexes of the visible nodes, in display order.
-    #[must_use]
     pub(crate) fn visible_nodes(&self, state: &ClusterView) -> Vec<usize> {
         let mut indexes: Vec<usize> = (0..state.rows.len()).collect();
         indexes.retain(|index| self.shows(state, *index));
@@ -171,13 +168,11 @@ impl ViewSettings {
     }
 
     /// Whether the text passes the filter.
-    #[must_use]
     pub(crate) fn matches_filter(&self, text: &str) -> bool {
         self.filter.is_empty() || text.to_lowercase().contains(&self.filter.to_lowercase())
     }
 
     /// Index of the marked node. Defaults to the first one if none was marked or it is gone.
-    #[must_use]
     pub(crate) fn marked(&self, state: &ClusterView) -> Option<usize> {
         let indexes = self.visible_nodes(state);
         let addr = |index: &&usize| state.rows.get(**index).map(|row| &row.addr);

@@ -7,7 +7,6 @@ use crate::theme::Role;
 use rustchat_report::shards::{by_node_id, headline, notes, sharded, table};
 
 /// Empty if every server has the whole history and nothing needs attention.
-#[must_use]
 pub(super) fn summary(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let head = sharded(&state.rows).map(|shards| {
         (headline(shards), if shards.missing_copies() > 0 { Role::Warning } else { Role::Text })
@@ -21,7 +20,6 @@ pub(super) fn summary(state: &ClusterView, width: usize) -> Vec<StyledLine> {
 }
 
 /// Each server's part; empty unless the history is sharded.
-#[must_use]
 pub(super) fn servers(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let Some(shards) = sharded(&state.rows) else { return Vec::new() };
     let roles =
@@ -30,7 +28,6 @@ pub(super) fn servers(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     lines.map(|(text, role)| one(cells::clip(&format!(" {text}"), width), role)).collect()
 }
 
-#[must_use]
 pub(super) fn all(state: &ClusterView, width: usize) -> Vec<StyledLine> {
     let hint = match sharded(&state.rows) {
         Some(_) => " SLOTS: held/wanted. COPIED: from other servers, since the server started.",

@@ -129,7 +129,6 @@ fn columns(width: usize, wide: bool, cells: &[StyledLine]) -> Vec<(usize, usize)
 }
 
 /// The heading, and a line for each visible node.
-#[must_use]
 pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let settings = &model.settings;

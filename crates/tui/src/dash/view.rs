@@ -41,7 +41,6 @@ pub(crate) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
 }
 
 /// The dashboard as plain text of any length, for `--once` and for files.
-#[must_use]
 pub fn plain(model: &Model, width: usize) -> String {
     let mut lines = head::lines(model, width);
     lines.push(StyledLine::new());
@@ -65,7 +64,6 @@ pub fn plain(model: &Model, width: usize) -> String {
 }
 
 /// The lines of a screen of this size.
-#[must_use]
 pub(crate) fn screen(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
     if width < MIN_WIDTH || height < MIN_HEIGHT {
         let text = format!("Terminal too small: needs {MIN_WIDTH}×{MIN_HEIGHT}");

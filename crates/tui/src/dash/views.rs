@@ -16,7 +16,6 @@ const SILENT: u64 = 1500;
 const CELL: usize = 9;
 
 /// Who hears whom: each row hears its columns.
-#[must_use]
 pub(super) fn matrix(state: &ClusterView) -> Vec<StyledLine> {
     let node_ids = node_ids(state);
     let mut head = format!(" {}", pad("hears", 7));
@@ -106,7 +105,6 @@ fn one_way(state: &ClusterView, node_ids: &[NodeId]) -> Vec<StyledLine> {
 }
 
 /// Clients and messages of each node, as numbers only.
-#[must_use]
 pub(super) fn sessions(state: &ClusterView) -> Vec<StyledLine> {
     /// Cells of the longest bar.
     const BAR: u64 = 30;
@@ -152,7 +150,6 @@ fn figures(name: &str, sessions: u64, accepted: u64, delivered: u64) -> StyledLi
 }
 
 /// Everything that is known of one node.
-#[must_use]
 pub(super) fn detail(state: &ClusterView, index: usize) -> Vec<StyledLine> {
     let (Some(row), Some(node)) = (state.rows.get(index), state.nodes.get(index)) else {
         return vec![one(" no server is selected", Role::Dim)];

@@ -9,8 +9,8 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use rand::Rng;
 use rand::seq::IndexedRandom;
+use rustchat_chat::rows::RecentPost;
 use rustchat_chat::scripts::seeds;
-use rustchat_chat::write::RecentPost;
 
 use serde_json::{Value as Json, json};
 

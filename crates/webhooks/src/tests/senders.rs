@@ -4,8 +4,8 @@
 use super::{TOKEN, damage, file, post, request};
 use crate::{Request, read};
 use rand::seq::IndexedRandom;
-use rustchat_chat::mentions;
 use rustchat_chat::scripts::seeds;
+use rustchat_chat::text::mentions;
 use serde_json::{Value as Json, json};
 
 struct Sample {

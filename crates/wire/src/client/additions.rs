@@ -48,12 +48,10 @@ pub fn decode_server_frame(payload: Bytes) -> Result<ServerFrame, WireError> {
     })
 }
 
-#[must_use]
 pub fn encode_added_request(request: &Request) -> Bytes {
     convert::write(&pb::ClientFrame { frame: Some(request.to_pb()) })
 }
 
-#[must_use]
 pub fn encode_notice(notice: &Notice) -> Bytes {
     convert::write(&pb::ServerFrame { frame: Some(notice.to_pb()) })
 }

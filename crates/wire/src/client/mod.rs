@@ -22,7 +22,7 @@ use prost::encoding::{self, DecodeContext, WireType};
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::limits;
-use rustchat_chat::message::{Body, Run};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 
 /// Field numbers from `proto/client.proto` and `proto/types.proto`, for messages that contain
@@ -106,13 +106,11 @@ fn read_client_frame(payload: Bytes) -> Result<pb::ClientFrame, WireError> {
     convert::read(payload)
 }
 
-#[must_use]
 pub fn encode_client(message: &ClientMsg) -> Bytes {
     encode_request(message, false)
 }
 
 /// Like [`encode_client`]. With `with_changes`, a fetch also asks for later changes.
-#[must_use]
 pub fn encode_request(message: &ClientMsg, with_changes: bool) -> Bytes {
     let mut frame: pb::ClientFrame = message.to_pb();
     if let Some(field) = with_changes_of(&mut frame) {
@@ -150,19 +148,16 @@ fn read_server_frame(payload: Bytes) -> Result<pb::ServerFrame, WireError> {
     convert::read(payload)
 }
 
-#[must_use]
 pub fn encode_status(status: &Status, details: &StatusDetails) -> Bytes {
     let status = pb::Status { details: Some(details.to_pb()), ..status.to_pb() };
     convert::write(&pb::ServerFrame { frame: Some(Frame::Status(status)) })
 }
 
-#[must_use]
 pub fn encode_server(message: &ServerMsg) -> Bytes {
     convert::encode::<pb::ServerFrame>(message)
 }
 
 /// Encodes a push from an encoded `Runs`, as the history stores it, without decoding that.
-#[must_use]
 pub fn encode_push(stored_runs: &Bytes) -> Bytes {
     let mut out = BytesMut::with_capacity(stored_runs.len() + 12);
     put_bytes(&mut out, field::PUSH, stored_runs);
@@ -173,7 +168,6 @@ pub fn encode_push(stored_runs: &Bytes) -> Bytes {
 /// deletions and reactions as texts. Other messages stay as they are.
 ///
 /// [`EDITS`]: super::message::EDITS
-#[must_use]
 pub fn for_older_client(encoded: Bytes) -> Bytes {
     let Ok(mut message) = decode_server(encoded.clone()) else { return encoded };
     let (ServerMsg::Push { runs, .. } | ServerMsg::History { runs, .. }) = &mut message else {
@@ -193,7 +187,6 @@ pub fn for_older_client(encoded: Bytes) -> Bytes {
 /// that are also permanent.
 ///
 /// [`ACCOUNTS`]: super::message::ACCOUNTS
-#[must_use]
 pub fn with_older_refusals(mut message: ServerMsg) -> ServerMsg {
     let older = |refusal| match refusal {
         Refusal::Disabled => Refusal::BadCredentials,
@@ -292,7 +285,6 @@ fn put_stored(out: &mut BytesMut, mut value: Bytes) -> Result<(), WireError> {
 }
 
 /// The part of a run within `from..=to`.
-#[must_use]
 pub fn cut(mut run: Run, from: Seq, to: Seq) -> Option<Run> {
     let first = run.first_seq.max(from.0);
     let last = run.last_seq().min(to.0);

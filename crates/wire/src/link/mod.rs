@@ -12,7 +12,7 @@ use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::{ClusterId, NodeId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::link::{ChainHash, Export};
+use rustchat_chat::links::{ChainHash, Export};
 
 /// Version of the protocol between clusters.
 pub const VERSION: u32 = 1;
@@ -52,7 +52,7 @@ pub struct LinkHello {
     pub cluster: ClusterId,
     pub name: String,
     pub generation: u64,
-    /// The cluster's feature bits; see [`Link::features`](rustchat_chat::link::Link::features).
+    /// The cluster's feature bits; see [`Link::features`](rustchat_chat::links::Link::features).
     pub features: u64,
     /// Node ID of the signing server.
     pub node_id: NodeId,
@@ -154,7 +154,6 @@ pub enum LinkReason {
 
 /// The bytes that a server of cluster `asking` signs for its hello to cluster `asked`, whose server
 /// sent this challenge.
-#[must_use]
 pub fn signed(asked: ClusterId, challenge: &Challenge, asking: ClusterId) -> Vec<u8> {
     [HELLO, &asked.0, challenge, &asking.0].concat()
 }
@@ -172,7 +171,6 @@ const ANSWER_BOUNDS: &[Bound] = &[
     Bound::new(&[15, 2], limits::LINK_PRESENCE, "number of writers"),
 ];
 
-#[must_use]
 pub fn encode_ask(ask: &LinkAsk) -> Bytes {
     convert::encode::<pb::LinkAsk>(ask)
 }
@@ -182,7 +180,6 @@ pub fn decode_ask(payload: Bytes) -> Result<LinkAsk, WireError> {
     convert::decode::<pb::LinkAsk, _>(payload)
 }
 
-#[must_use]
 pub fn encode_answer(answer: &LinkAnswer) -> Bytes {
     convert::encode::<pb::LinkAnswer>(answer)
 }

@@ -9,7 +9,7 @@ use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::command::{AddRemoteUser, Import, ObserveCluster, TrustCluster};
 use rustchat_chat::ids::ChangeId;
-use rustchat_chat::link::{
+use rustchat_chat::links::{
     Export, Exported, Imported, Link, MarkedMessage, Marks, Messages, RoomExport,
     RoomExportPosition, RoomUpdate, SharedSettings, Stop, Trust, TurnedDown, UnseenRun,
 };

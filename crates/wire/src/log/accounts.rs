@@ -8,8 +8,8 @@ use rustchat_chat::command::{
     AccountCommand, AddToken, AddUsers, ChangeUser, Erase, HookPost, NewUser, UserAction,
 };
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex};
-use rustchat_chat::irc::{IrcDevice, ReplayGap};
-use rustchat_chat::write::{Account, RecentPost, Token, UserStatus};
+use rustchat_chat::rows::{Account, RecentPost, Token, UserStatus};
+use rustchat_chat::users::irc::{IrcDevice, ReplayGap};
 
 conversion!(struct AccountCommand = pb::AccountCommand (command: known("command")));
 conversion!(enum AccountCommand = pb::account_command::Command {

@@ -9,7 +9,7 @@ use crate::{WireError, pb};
 use rustchat_chat::command::{
     AddDevice, Advance, Attach, Command, Register, RemoveDevice, Send, SessionRef, SetPassword,
 };
-use rustchat_chat::write::{Invitation, Registration};
+use rustchat_chat::rows::{Invitation, Registration};
 
 conversion!(struct Command = pb::Command (command: known("command")));
 conversion!(enum Command = Kind {

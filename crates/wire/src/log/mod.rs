@@ -12,7 +12,6 @@ use bytes::Bytes;
 use rustchat_chat::command::Command;
 
 /// Encodes a command. Its bodies are copied only here.
-#[must_use]
 pub fn encode_command(command: &Command) -> Bytes {
     convert::encode::<pb::Command>(command)
 }

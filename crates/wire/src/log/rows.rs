@@ -6,7 +6,7 @@ use crate::convert::with::{
 use crate::convert::{Convert, conversion, range};
 use crate::{WireError, pb};
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::{Conversation, Device, Kind, Mark, Meta, Sent, Unplaced, User};
+use rustchat_chat::rows::{Conversation, Device, Kind, Mark, Meta, Sent, Unplaced, User};
 
 conversion!(struct Meta = pb::MetaRow {
     cluster: cluster_or_zero,

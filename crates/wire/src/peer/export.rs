@@ -16,7 +16,6 @@ pub struct ExportKey {
 
 impl ExportKey {
     /// The last possible key of this entry.
-    #[must_use]
     pub const fn end_of(index: LogIndex) -> Self {
         Self { index, conversation: ConversationId(u64::MAX) }
     }

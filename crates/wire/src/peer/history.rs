@@ -7,10 +7,10 @@ use crate::{WireError, pb};
 use bytes::Bytes;
 use pb::history_request::Read as PbRead;
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
+use rustchat_chat::rows::SentIndex;
 use rustchat_chat::search::Pattern;
 use rustchat_chat::shards::Slots;
-use rustchat_chat::write::SentIndex;
 
 /// The messages `from..=to` of a conversation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,7 +63,6 @@ pub struct HistoryAnswer {
 }
 
 impl HistoryRequest {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::encode::<pb::HistoryRequest>(self)
     }
@@ -74,7 +73,6 @@ impl HistoryRequest {
 }
 
 impl HistoryAnswer {
-    #[must_use]
     pub fn encode(self) -> Bytes {
         let value = |(Seq(first_seq), runs)| pb::HistoryValue { first_seq, runs };
         convert::write(&pb::HistoryAnswer {

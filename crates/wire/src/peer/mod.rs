@@ -39,7 +39,6 @@ pub struct HelloRefusal {
 
 impl HelloRefusal {
     /// A refusal that only a new data directory resolves. The text contains [`REJOIN_HINT`].
-    #[must_use]
     pub const fn stale_data(text: String) -> Self {
         Self { text, stale_data: true }
     }
@@ -143,7 +142,6 @@ impl Lane {
 
     /// Credit in each direction: bytes of requests that may be in flight or waiting, including
     /// `limits::PEER_FRAGMENT_COST` for each fragment. The longest message fits.
-    #[must_use]
     pub const fn window(self) -> usize {
         match self {
             Self::Control => limits::PEER_CONTROL_BYTES,
@@ -222,7 +220,6 @@ impl MessageKind {
     ];
 
     /// The lane in which it is sent.
-    #[must_use]
     pub const fn lane(self) -> Lane {
         match self {
             Self::Heartbeat
@@ -291,7 +288,6 @@ pub struct PeerReport {
 
 impl PeerHello {
     /// Whether the server knows this kind of message.
-    #[must_use]
     pub fn knows(&self, kind: MessageKind) -> bool {
         match (kind, kind.lane()) {
             (MessageKind::Presence, _) => self.features & PRESENCE != 0,
@@ -300,7 +296,6 @@ impl PeerHello {
         }
     }
 
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::encode::<pb::PeerHello>(self)
     }
@@ -342,7 +337,6 @@ impl Convert<(String, u32)> for Option<HelloRefusal> {
 }
 
 impl PeerFrame {
-    #[must_use]
     pub fn encode(self) -> Bytes {
         convert::write(&pb::PeerFrame {
             lane: self.lane as u32,

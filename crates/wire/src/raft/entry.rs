@@ -113,7 +113,6 @@ conversion!(enum Payload = Content {
 
 impl Membership {
     /// As stored in the checkpoint.
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::encode::<pb::Membership>(self)
     }
@@ -125,7 +124,6 @@ impl Membership {
 
 impl Payload {
     /// As stored in the log.
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::encode::<pb::LogEntry>(self)
     }
@@ -138,7 +136,6 @@ impl Payload {
 
 impl Batch {
     /// As stored in an entry.
-    #[must_use]
     pub fn encode(self) -> Bytes {
         convert::write(&pb::Batch { at_ms: self.at_ms, items: self.items })
     }

@@ -49,7 +49,6 @@ pub enum OrderAnswer {
 }
 
 impl Ordered {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         let (kind, node, node_id) = match &self.order {
             Order::Add(member) => (1, Some(member.to_pb()), 0),
@@ -80,7 +79,6 @@ impl Ordered {
 }
 
 impl OrderAnswer {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         let (result, text, leader) = match self {
             Self::Done(text) => (1, text.clone(), 0),

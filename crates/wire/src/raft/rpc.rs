@@ -112,7 +112,6 @@ conversion!(struct VoteAnswer = pb::VoteAnswer { vote: required("vote"), granted
 conversion!(struct Transfer = pb::TransferLeader { from: required("vote"), to, last: _ });
 
 impl Append {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::encode::<pb::AppendRequest>(self)
     }
@@ -123,7 +122,6 @@ impl Append {
 }
 
 impl AppendAnswer {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         let (result, vote, matching) = match self {
             Self::Success => (1, None, None),
@@ -147,7 +145,6 @@ impl AppendAnswer {
 }
 
 impl AskVote {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::encode::<pb::VoteRequest>(self)
     }
@@ -158,7 +155,6 @@ impl AskVote {
 }
 
 impl VoteAnswer {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::encode::<pb::VoteAnswer>(self)
     }
@@ -169,7 +165,6 @@ impl VoteAnswer {
 }
 
 impl Transfer {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::encode::<pb::TransferLeader>(self)
     }
@@ -180,7 +175,6 @@ impl Transfer {
 }
 
 impl TransferAnswer {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::write(&match self {
             Self::Ok => pb::TransferAnswer { ok: true, vote: None, last: None },
@@ -202,7 +196,6 @@ impl TransferAnswer {
 }
 
 impl Forward {
-    #[must_use]
     pub fn encode(self) -> Bytes {
         let (items, messages) =
             self.items.into_iter().map(|item| (item.bytes, item.messages)).unzip();
@@ -220,7 +213,6 @@ impl Forward {
 }
 
 /// Encodes whether forwarded items were queued.
-#[must_use]
 pub fn encode_forward_answer(taken: bool) -> Bytes {
     convert::write(&pb::ForwardAnswer { taken })
 }
@@ -230,13 +222,11 @@ pub fn decode_forward_answer(bytes: Bytes) -> Result<bool, WireError> {
 }
 
 /// Encodes the request for the index of a quorum read.
-#[must_use]
 pub fn encode_read_index() -> Bytes {
     convert::write(&pb::ReadIndex {})
 }
 
 /// Encodes the index of a quorum read; `None` if there was no quorum or no leader.
-#[must_use]
 pub fn encode_read_answer(read: Option<LogIndex>) -> Bytes {
     convert::write(&pb::ReadIndexAnswer {
         ok: read.is_some(),
@@ -250,7 +240,6 @@ pub fn decode_read_answer(bytes: Bytes) -> Result<Option<LogIndex>, WireError> {
 }
 
 /// Encodes a request to be admitted. The member's Raft ID does not matter.
-#[must_use]
 pub fn encode_admit(member: &Member) -> Bytes {
     convert::write(&pb::AdmitRequest { node: Some(member.to_pb()) })
 }
@@ -260,7 +249,6 @@ pub fn decode_admit(bytes: Bytes) -> Result<Member, WireError> {
 }
 
 impl AdmitAnswer {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         let (raft_id, leader, error) = match self {
             Self::Admitted(id) => (*id, 0, String::new()),

@@ -56,7 +56,6 @@ pub struct SnapshotProgress {
 
 impl SnapshotProgress {
     /// Before the first page of a snapshot at this checkpoint.
-    #[must_use]
     pub fn new(checkpoint: &Checkpoint, slots: Slots, begin: Option<ExportKey>) -> Self {
         let upto = checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index);
         Self { upto, hash: checkpoint.hash, slots, begin, messages: begin, chunks: begin }
@@ -109,7 +108,6 @@ conversion!(struct SnapshotProgress = pb::SnapshotProgress {
 });
 
 impl SnapshotOffer {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::encode::<pb::SnapshotOffer>(self)
     }
@@ -120,7 +118,6 @@ impl SnapshotOffer {
 }
 
 impl SnapshotAccept {
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         convert::write(&pb::SnapshotWanted {
             all: self.above.is_none(),
@@ -143,7 +140,6 @@ impl SnapshotAccept {
 }
 
 impl SnapshotRows {
-    #[must_use]
     pub fn encode(self) -> Bytes {
         convert::write(&pb::SnapshotRows {
             session: self.session,
@@ -171,7 +167,6 @@ impl SnapshotRows {
 }
 
 impl SnapshotDone {
-    #[must_use]
     pub fn encode(self) -> Bytes {
         convert::write(&pb::SnapshotDone {
             vote: self.vote.to_pb(),

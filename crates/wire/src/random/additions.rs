@@ -7,8 +7,8 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{Attribute, Command, ResolveDeletions, SetAttribute};
 use rustchat_chat::ids::{ChangeId, ClusterId, MessageId, SeqRange};
-use rustchat_chat::irc::{IrcDevice, IrcProfile, ReplayGap};
-use rustchat_chat::write::{Pin, Profile, UnreadMark};
+use rustchat_chat::rows::{Pin, Profile, UnreadMark};
+use rustchat_chat::users::irc::{IrcDevice, IrcProfile, ReplayGap};
 
 pub(super) fn pin(rng: &mut StdRng) -> Pin {
     let origin = ClusterId(rng.random());

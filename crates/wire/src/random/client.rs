@@ -15,7 +15,7 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::Position;
-use rustchat_chat::write::Kind;
+use rustchat_chat::rows::Kind;
 
 fn position(rng: &mut StdRng) -> Position {
     Position { group: rng.random(), index: number(rng) }

@@ -15,11 +15,11 @@ use rustchat_chat::command::{
     SetPassword, TrustCluster, UserAction,
 };
 use rustchat_chat::ids::{ChangeId, LogIndex, LoginId, Seq};
-use rustchat_chat::link::{
+use rustchat_chat::links::{
     ChainHash, Exported, Imported, Link, RoomExportPosition, Stop, Trust, UnseenRun,
 };
 use rustchat_chat::name::UserName;
-use rustchat_chat::write::{self, Invitation, Meta, Registration, SentIndex, Write};
+use rustchat_chat::rows::{self, Invitation, Meta, Registration, SentIndex, Write};
 
 fn registration(rng: &mut StdRng) -> Registration {
     [Registration::Open, Registration::Invite, Registration::Closed][rng.random_range(0..3)]
@@ -239,8 +239,8 @@ fn link(rng: &mut StdRng) -> Link {
     }
 }
 
-fn unplaced(rng: &mut StdRng) -> write::Unplaced {
-    write::Unplaced {
+fn unplaced(rng: &mut StdRng) -> rows::Unplaced {
+    rows::Unplaced {
         room: conversation(rng),
         first_number: number(rng),
         count: rng.random_range(1..99),
@@ -267,16 +267,16 @@ fn meta(rng: &mut StdRng) -> Meta {
     }
 }
 
-fn user_row(rng: &mut StdRng) -> write::User {
-    let account = |rng: &mut StdRng| write::Account {
-        status: write::UserStatus::ALL[rng.random_range(0..4)],
+fn user_row(rng: &mut StdRng) -> rows::User {
+    let account = |rng: &mut StdRng| rows::Account {
+        status: rows::UserStatus::ALL[rng.random_range(0..4)],
         bot: rng.random(),
         operator: rng.random(),
         version: rng.random(),
         read_times: list(rng, 0, |rng| (conversation(rng), rng.random())),
         invitation: text(rng),
     };
-    write::User {
+    rows::User {
         id: user(rng),
         name: UserName::exact("alice.b-2").unwrap(),
         password_hash: text(rng),
@@ -288,18 +288,18 @@ fn user_row(rng: &mut StdRng) -> write::User {
     }
 }
 
-fn device_row(rng: &mut StdRng) -> write::Device {
+fn device_row(rng: &mut StdRng) -> rows::Device {
     let post = |rng: &mut StdRng| {
         let (id, subject, key, at_ms, until_ms) = rng.random();
-        write::RecentPost { id, subject, key, at_ms, until_ms }
+        rows::RecentPost { id, subject, key, at_ms, until_ms }
     };
-    let token = |rng: &mut StdRng| write::Token {
+    let token = |rng: &mut StdRng| rows::Token {
         label: text(rng),
         no_replay: rng.random(),
         hook: some(rng, conversation),
         posts: list(rng, 0, post),
     };
-    write::Device {
+    rows::Device {
         id: device(rng),
         user: user(rng),
         token_hash: rng.random(),
@@ -324,7 +324,7 @@ pub fn write(rng: &mut StdRng) -> Write {
         0 => Write::Meta(meta(rng)),
         1 => Write::User(user_row(rng)),
         2 => Write::Device(device_row(rng)),
-        3 => Write::Conversation(write::Conversation {
+        3 => Write::Conversation(rows::Conversation {
             id: conversation,
             members: list(rng, 0, self::user),
             last_seq: Seq(rng.random()),
@@ -335,9 +335,9 @@ pub fn write(rng: &mut StdRng) -> Write {
         4 => {
             let delivered = Seq(rng.random());
             let read = Seq(rng.random());
-            Write::Mark(write::Mark { conversation, user, delivered, read })
+            Write::Mark(rows::Mark { conversation, user, delivered, read })
         }
-        5 => Write::Sent(write::Sent {
+        5 => Write::Sent(rows::Sent {
             device,
             group: rng.random(),
             last_number: rng.random(),

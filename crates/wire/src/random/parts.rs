@@ -6,7 +6,7 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, LogIndex, NodeId, Seq};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 
 pub fn node_id(rng: &mut StdRng) -> NodeId {
     NodeId(small(rng))

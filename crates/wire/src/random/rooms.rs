@@ -7,7 +7,7 @@ use rand::rngs::StdRng;
 use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting, SessionRef};
 use rustchat_chat::ids::{ChangeId, Seq, UserId};
 use rustchat_chat::name::RoomName;
-use rustchat_chat::write::{Notify, OriginalRoom, Room, RoomMember};
+use rustchat_chat::rows::{Notify, OriginalRoom, Room, RoomMember};
 
 fn notify(rng: &mut StdRng) -> Notify {
     [Notify::All, Notify::Mentions, Notify::Nothing][rng.random_range(0..3)]

@@ -7,10 +7,10 @@ use rustchat_chat::command::{
     TrustCluster,
 };
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, LoginId, Seq, UserId};
-use rustchat_chat::link::{Export, Messages};
-use rustchat_chat::message::{Body, KIND_TEXT};
+use rustchat_chat::links::{Export, Messages};
+use rustchat_chat::messages::{Body, KIND_TEXT};
+use rustchat_chat::rows::Registration;
 use rustchat_chat::state::State;
-use rustchat_chat::write::Registration;
 
 /// As this test prints it with the code from before there were rooms.
 const HASH_BEFORE_ROOMS: &str = "5f73d91ef4803cbe1024f4011c46252bfdaf2937563eb3db4376b22845c83092";

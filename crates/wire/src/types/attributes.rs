@@ -5,8 +5,8 @@ use crate::convert::with::{known, required, unless_default};
 use crate::pb;
 use rustchat_chat::command::{Attribute, ResolveDeletions, SetAttribute};
 use rustchat_chat::ids::{DeviceId, SeqRange};
-use rustchat_chat::irc::IrcProfile;
-use rustchat_chat::write::{Pin, Profile, UnreadMark};
+use rustchat_chat::rows::{Pin, Profile, UnreadMark};
+use rustchat_chat::users::irc::IrcProfile;
 
 conversion!(struct Attribute = pb::Attribute (attribute: known("attribute")));
 conversion!(enum Attribute = pb::attribute::Attribute {

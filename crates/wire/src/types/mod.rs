@@ -10,8 +10,8 @@ use crate::convert::{conversion, range};
 use crate::{WireError, pb};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::MessageId;
-use rustchat_chat::message::{Body, Run};
-use rustchat_chat::write::Kind;
+use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::rows::Kind;
 
 conversion!(struct MessageId = pb::MessageId {
     origin: _,

@@ -8,7 +8,7 @@ use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting, SessionRef};
 use rustchat_chat::ids::{ChangeId, UserId};
-use rustchat_chat::write::{Notify, OriginalRoom, Room, RoomMember, RoomRole};
+use rustchat_chat::rows::{Notify, OriginalRoom, Room, RoomMember, RoomRole};
 
 conversion!(numbers RoomRole, "role" {
     None = 0,

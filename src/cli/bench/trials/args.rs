@@ -2,7 +2,7 @@
 
 use crate::cli::bench::load_args::{LoadArgs, WindowArgs, bound};
 use clap::{Args, Subcommand, value_parser};
-use rustchat_chat::units;
+use rustchat_chat::text::units;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum TrialArgs {

@@ -12,7 +12,7 @@ use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 use placeholder::is_placeholder;
 use rustchat_chat::limits::PASSWORD_BYTES;
 use rustchat_chat::name::{NameError, UserName};
-use rustchat_chat::tokens::{LABEL_BYTES, check_label};
+use rustchat_chat::users::tokens::{LABEL_BYTES, check_label};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use text::{Record, Unreadable};

@@ -82,7 +82,6 @@ pub struct Bounds {
 
 impl Bounds {
     /// Compares the results with the bounds; `None` without bounds.
-    #[must_use]
     pub fn judge(&self, client_bytes: u64, kills: &[(&str, f64)]) -> Option<Verdict> {
         if *self == Self::default() {
             return None;
@@ -128,7 +127,6 @@ pub(super) fn per_client(before: &[u64], after: &[u64], clients: u32) -> u64 {
 }
 
 impl ConnectionsReport {
-    #[must_use]
     pub fn text(&self) -> String {
         format!(
             "connections: {} clients on {} servers ({}), logged in after {:.1} s\n\

@@ -65,7 +65,6 @@ pub struct Times {
 
 impl Times {
     /// `None` without rounds.
-    #[must_use]
     pub fn of(rounds: &[Duration]) -> Option<Self> {
         let mut sorted = rounds.to_vec();
         sorted.sort_unstable();
@@ -136,7 +135,6 @@ impl FailoverReport {
         }
     }
 
-    #[must_use]
     pub fn text(&self) -> String {
         let mut text = format!(
             "failover: {} messages of {} bytes, {} a second, through {} servers ({}, {})\n\

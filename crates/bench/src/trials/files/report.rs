@@ -4,7 +4,7 @@ use super::memory::Resident;
 use crate::figures::secured;
 use crate::trials::numbers::{Latency, MIB, mib};
 use crate::verdict::{Verdict, above};
-use rustchat_chat::units::size_in_words;
+use rustchat_chat::text::units::size_in_words;
 use serde::Serialize;
 
 /// The limits that the results must meet. With any of them, an election fails the job, too.
@@ -117,7 +117,6 @@ impl Peak {
 }
 
 impl FilesReport {
-    #[must_use]
     pub fn text(&self) -> String {
         let Self { servers, quiet, pace, slowdown, elections, .. } = self;
         let size = size_in_words(self.size);

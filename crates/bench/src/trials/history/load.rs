@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_client_core::{Client, ClientEvent, Connection};
 use std::collections::BTreeMap;
 use std::sync::Arc;

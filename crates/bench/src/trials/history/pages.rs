@@ -7,7 +7,7 @@ use anyhow::{Context, ensure};
 use hdrhistogram::Histogram;
 use rand::Rng;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use std::time::Instant;
 
 /// Messages in a page, as the chat screen requests them.

@@ -141,7 +141,6 @@ impl HistoryReport {
         report
     }
 
-    #[must_use]
     pub fn text(&self) -> String {
         let Memory { idle, loading, loaded, restarted } = &self.resident_bytes;
         let text = format!(

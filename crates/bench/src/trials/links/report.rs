@@ -21,7 +21,6 @@ pub struct LinksReport {
 }
 
 impl LinksReport {
-    #[must_use]
     pub fn text(&self) -> String {
         format!(
             "links: {} messages of {} bytes to one user in each of {} other clusters, {} servers \

@@ -54,7 +54,6 @@ pub struct Bounds {
 
 impl Bounds {
     /// Compares the result with the bound; `None` without one.
-    #[must_use]
     pub(super) fn judge(&self, client_bytes_per_s: f64) -> Option<Verdict> {
         let most = Some(self.max_client_bytes_per_s?);
         let why = above("the traffic to a client", client_bytes_per_s, most, "bytes a second");
@@ -91,7 +90,6 @@ impl Traffic {
 }
 
 impl PresenceReport {
-    #[must_use]
     pub fn text(&self) -> String {
         let clients = self.clients;
         let servers = self.servers;

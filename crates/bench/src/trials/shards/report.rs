@@ -192,7 +192,6 @@ impl ShardsReport {
         Self { verdict: (bounds != Bounds::default()).then(|| why.into()), ..self }
     }
 
-    #[must_use]
     pub fn text(&self) -> String {
         let capacities: Vec<_> = self.capacities.iter().map(u32::to_string).collect();
         let deviations = self.deviation_percent.iter().map(|percent| format!("{percent:+.1}"));

@@ -5,7 +5,7 @@ use super::{Cluster, device_of};
 use crate::command::Command;
 use crate::ids::{DeviceId, MessageId, Seq, UserId};
 use crate::limits;
-use crate::message::Body;
+use crate::messages::Body;
 use crate::scripts::{seeds, up_to};
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -96,7 +96,7 @@ impl World {
     fn inject_fault(&mut self, at: usize, other: usize, rng: &mut StdRng) {
         let cluster = self.clusters[other].id;
         let generation = self.clusters[at].link(&self.clusters[other]).imported.generation + 1;
-        let why = crate::link::Stop::RolledBack;
+        let why = crate::links::Stop::RolledBack;
         let commands = match rng.random_range(0..3) {
             0 => vec![Command::Rewind { cluster, generation }],
             1 => vec![Command::StopLink { cluster, why }, Command::Resume { cluster }],

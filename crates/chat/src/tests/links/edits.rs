@@ -3,8 +3,8 @@
 use super::{Cluster, device_of, following, hash_of, messages};
 use crate::command::{Command, Send, Target};
 use crate::ids::{MessageId, UserId};
-use crate::link::{Export, KNOWS_EDITS, KNOWS_ROOMS, Messages};
-use crate::message::{Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use crate::links::{Export, KNOWS_EDITS, KNOWS_ROOMS, Messages};
+use crate::messages::{Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_REACTION};
 use crate::refusal::Refusal;
 use crate::state::FORMAT;
 

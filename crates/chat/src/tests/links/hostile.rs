@@ -6,11 +6,11 @@ use super::{Cluster, device_of, following, hash_of, messages};
 use crate::command::{Command, Import};
 use crate::ids::{ClusterId, DeviceId, UserId};
 use crate::limits;
-use crate::link::{Export, Link, MarkedMessage, Marks, Messages, Stop, Trust};
-use crate::message::Body;
+use crate::links::{Export, Link, MarkedMessage, Marks, Messages, Stop, Trust};
+use crate::messages::Body;
+use crate::rows::Write;
 use crate::scripts::{self, arbitrary, seeds};
 use crate::state::State;
-use crate::write::Write;
 use rand::Rng;
 
 /// West imports from East, which is hostile, and from North, which is not. All have exchanged

@@ -13,10 +13,10 @@ use crate::command::{
 };
 use crate::event::Event;
 use crate::ids::{ClusterId, DeviceId, LoginId, Seq, UserId};
-use crate::link::{Export, Imported, Link, Messages, chain_hash};
-use crate::message::{Body, Run};
+use crate::links::{Export, Imported, Link, Messages, chain_hash};
+use crate::messages::{Body, Run};
+use crate::rows::Write;
 use crate::state::State;
-use crate::write::Write;
 use bytes::Bytes;
 
 /// A cluster: its state, its exports and its messages.

@@ -5,10 +5,10 @@ use super::{Cluster, device_of, following, messages};
 use crate::command::{Command, ObserveCluster, TrustCluster};
 use crate::ids::ClusterId;
 use crate::limits;
-use crate::link::{Export, Imported, Stop, Trust};
-use crate::message::Body;
+use crate::links::{Export, Imported, Stop, Trust};
+use crate::messages::Body;
+use crate::rows::Write;
 use crate::state::State;
-use crate::write::Write;
 
 fn pair() -> (Cluster, Cluster) {
     (Cluster::founded(1, 2), Cluster::founded(2, 2))

@@ -9,13 +9,13 @@ use crate::command::{
 use crate::event::Event;
 use crate::ids::{ChangeId, MessageId, Seq, SeqRange};
 use crate::limits;
-use crate::message::Body;
+use crate::messages::Body;
 use crate::refusal::Refusal;
+use crate::rows::RoomRole::{self, Invited, Member};
+use crate::rows::{Pin, Profile, UnreadMark};
 use crate::scripts::{CLUSTER, device, user};
 use crate::space::{Adjustment, HistoryAdjustment, SpaceCommand};
 use crate::state::SHARDS_FORMAT;
-use crate::write::RoomRole::{self, Invited, Member};
-use crate::write::{Pin, Profile, UnreadMark};
 
 impl World {
     fn request(&mut self, by: u64, attribute: Attribute) -> Command {

@@ -7,11 +7,11 @@ use crate::ids::ConversationId;
 use crate::limits;
 use crate::name::{RoomName, UserName};
 use crate::refusal::Refusal;
-use crate::room_limits::Obstacle;
+use crate::rooms::checks::Obstacle;
+use crate::rows::{Room, RoomMember, RoomRole, User, Write};
 use crate::scripts::user;
 use crate::state::{SAFEGUARDS_FORMAT, SHARDS_FORMAT};
 use crate::tests::loaded;
-use crate::write::{Room, RoomMember, RoomRole, User, Write};
 
 const ALICE: u64 = 1;
 const BOB: u64 = 2;

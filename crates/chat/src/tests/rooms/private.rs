@@ -5,9 +5,9 @@ use crate::command::{Command, RoomSetting};
 use crate::ids::ConversationId;
 use crate::limits;
 use crate::refusal::Refusal;
+use crate::rows::RoomRole::{self, Member};
 use crate::scripts::user;
 use crate::state::{SAFEGUARDS_FORMAT, SHARDS_FORMAT};
-use crate::write::RoomRole::{self, Member};
 
 const ALICE: u64 = 1;
 const BOB: u64 = 2;

@@ -5,14 +5,14 @@ use crate::command::{Command, RoomAction, RoomSetting};
 use crate::event::Event;
 use crate::ids::{ConversationId, MessageId, Seq};
 use crate::limits;
-use crate::message::Body;
+use crate::messages::Body;
 use crate::name::RoomName;
-use crate::note::Note;
 use crate::refusal::Refusal;
+use crate::rooms::note::Note;
+use crate::rows::RoomRole::{self, Banned, Invited, Member, Moderator, Owner};
+use crate::rows::{Notify, Write};
 use crate::scripts::{CLUSTER, device, user};
 use crate::state::State;
-use crate::write::RoomRole::{self, Banned, Invited, Member, Moderator, Owner};
-use crate::write::{Notify, Write};
 
 pub(super) const ALICE: u64 = 1;
 pub(super) const BOB: u64 = 2;

@@ -5,9 +5,9 @@ use crate::command::{
     AccountCommand, AddUsers, ChangeUser, Command, NewUser, RoomAction, RoomSetting, UserAction,
 };
 use crate::refusal::Refusal;
+use crate::rows::{Registration, RoomRole};
 use crate::scripts::user;
 use crate::state::{FORMAT, SHARDS_FORMAT, State};
-use crate::write::{Registration, RoomRole};
 
 fn request(state: &State, names: &[&str]) -> AddUsers {
     let new = |name: &&str| NewUser {

@@ -6,12 +6,12 @@ use crate::event::{Event, Outcome};
 use crate::files::{FileCommand, FileInfo, FileLimits, FileRefusal, Upload, UploadId};
 use crate::ids::{ConversationId, MessageId};
 use crate::limits::{DEVICE_UPLOADS, FILE_BYTES, FILE_CHUNK, UPLOAD_TIME};
-use crate::message::Body;
+use crate::messages::Body;
 use crate::refusal::Refusal;
+use crate::rows::Write;
 use crate::scripts::{self, device, user};
 use crate::space::{Adjustment, HistoryAdjustment, SpaceCommand};
 use crate::state::{FORMAT, SHARDS_FORMAT, State};
-use crate::write::Write;
 use std::cell::Cell;
 
 const SIZE: u64 = FILE_CHUNK + 10;

@@ -5,7 +5,7 @@ use crate::command::Command;
 use crate::ids::ChangeId;
 use crate::name::RoomName;
 use crate::refusal::Refusal;
-use crate::room_limits::Obstacle;
+use crate::rooms::checks::Obstacle;
 use crate::scripts::{device, user};
 use crate::state::{FORMAT, SHARDS_FORMAT, State};
 

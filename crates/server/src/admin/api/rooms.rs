@@ -78,7 +78,7 @@ pub struct SetRequest {
 pub struct RoleRequest {
     pub room: String,
     pub user: String,
-    /// A role as [`rustchat_chat::note::role_word`] spells it.
+    /// A role as [`rustchat_chat::rooms::note::role_word`] spells it.
     pub role: String,
 }
 

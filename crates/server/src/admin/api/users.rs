@@ -85,7 +85,6 @@ pub struct NewUserRequest {
 
 impl NewUserRequest {
     /// Hashes the password, which takes tens of milliseconds.
-    #[must_use]
     pub fn new(name: &str, full_name: &str, password: &str) -> Option<Self> {
         let password_hash = hash_now(password)?;
         Some(Self { name: name.to_owned(), full_name: full_name.to_owned(), password_hash })

@@ -14,7 +14,7 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rustchat_chat::command::{Command, Register};
 use rustchat_chat::ids::{ClusterId, LoginId, Seq, SeqRange};
-use rustchat_chat::message::KIND_TEXT;
+use rustchat_chat::messages::KIND_TEXT;
 use rustchat_chat::scripts::seeds;
 use rustchat_chat::state::FORMAT;
 use rustchat_irc::input::Message;

@@ -13,9 +13,9 @@ use rustchat_chat::ids::{
     ClusterId, ConversationId, DeviceId, LogIndex, LoginId, NodeId, Seq, UserId,
 };
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::Registration;
+use rustchat_chat::rows::Registration;
 use rustchat_client_core::key::DeviceKey;
 use rustchat_wire::client::decode_server;
 use rustchat_wire::message::{

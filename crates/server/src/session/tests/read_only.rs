@@ -11,7 +11,7 @@ use rustchat_chat::command::{
 };
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LoginId, Position, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::FORMAT;
 use rustchat_client_core::key::DeviceKey;

@@ -7,10 +7,10 @@ use rustchat_chat::command::{
     ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target,
 };
 use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, Seq, UserId};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::RoomRole;
 use rustchat_chat::state::FORMAT;
-use rustchat_chat::write::RoomRole;
 use rustchat_wire::client::decode_server;
 use rustchat_wire::message::{
     ClientMsg, Cursor, EDITS, Fetch, HAS_EDITS, Hello, MarkEntry, PRESENCE, ROOMS, SendRun,

@@ -15,12 +15,12 @@ use rustchat_chat::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, MessageId, Seq, SeqRange, UserId,
 };
 use rustchat_chat::limits;
-use rustchat_chat::message::{Body, KIND_EDIT, KIND_TEXT, Run};
+use rustchat_chat::messages::{Body, KIND_EDIT, KIND_TEXT, Run};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::RoomRole;
 use rustchat_chat::scripts::{self, seeds};
 use rustchat_chat::search::Pattern;
 use rustchat_chat::state::{FORMAT, Listed};
-use rustchat_chat::write::RoomRole;
 use rustchat_wire::client::decode_server;
 use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::message::{ClientMsg, Search, ServerMsg};

@@ -5,7 +5,7 @@ use super::reads::{Caller, session};
 use crate::session::Output;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::ConversationId;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_raft::SubmitError;
 use rustchat_wire::message::{ClientMsg, SendRun};
 use tokio::time::Instant;

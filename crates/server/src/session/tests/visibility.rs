@@ -11,11 +11,11 @@ use rustchat_chat::command::{
 };
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, Seq, UserId};
-use rustchat_chat::message::{Body, KIND_NOTE, Run};
+use rustchat_chat::messages::{Body, KIND_NOTE, Run};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::RoomRole;
 use rustchat_chat::space::{Adjustment, HistoryAdjustment, SpaceCommand};
 use rustchat_chat::state::FORMAT;
-use rustchat_chat::write::RoomRole;
 use rustchat_irc::query::{self, Anchor, Selection};
 use rustchat_wire::client::decode_server;
 use rustchat_wire::message::{ClientMsg, Cursor, EDITS, Fetch, Hello, ROOMS, SendRun, ServerMsg};

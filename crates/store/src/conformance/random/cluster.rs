@@ -11,10 +11,10 @@ use rand::seq::IndexedRandom;
 use rustchat_chat::command::Command;
 use rustchat_chat::files::FileCommand;
 use rustchat_chat::ids::NodeId;
-use rustchat_chat::message::{Body, KIND_DELETION};
+use rustchat_chat::messages::{Body, KIND_DELETION};
+use rustchat_chat::rows::Write;
 use rustchat_chat::shards::{RANGE_MESSAGES, ShardCommand, Slot, Slots};
 use rustchat_chat::state::{FORMAT, SHARDS_FORMAT, State};
-use rustchat_chat::write::Write;
 use std::rc::Rc;
 
 /// The Raft ID of the store under test. Server 2 holds all slots.

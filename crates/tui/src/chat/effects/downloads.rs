@@ -9,7 +9,7 @@ use crate::chat::msg::{FileMsg, Msg};
 use crate::terminal::contained;
 use image::RgbImage;
 use rustchat_chat::ids::MessageId;
-use rustchat_chat::units::size_in_words;
+use rustchat_chat::text::units::size_in_words;
 use rustchat_client_core::{Client, LocalId};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

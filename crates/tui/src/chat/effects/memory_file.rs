@@ -23,7 +23,6 @@ pub(crate) struct MemoryFile {
 
 impl MemoryFile {
     /// Opens the file in a user's directory and reads it. A damaged file counts as empty.
-    #[must_use]
     pub(crate) fn open(user_dir: &Path) -> (Self, Memory) {
         let path = user_dir.join("screen.json");
         let blobs = user_dir.join("attachments");

@@ -42,26 +42,22 @@ impl NotifyMethods {
     }
 
     /// Whether escape sequences may be sent.
-    #[must_use]
     pub(super) const fn is_modern(self) -> bool {
         self.is_modern
     }
 
     /// The escape sequence that copies a text; empty if the terminal does not support it.
-    #[must_use]
     pub(super) fn copy(self, text: &str) -> String {
         if self.is_modern { clipboard::command(text, self.has_tmux) } else { String::new() }
     }
 
     /// Whether `notify-send` shows the notification.
-    #[must_use]
     pub(crate) fn uses_desktop(self, via: &[NotifyMethod]) -> bool {
         let by_terminal = via.contains(&NotifyMethod::Osc) && self.shows;
         via.contains(&NotifyMethod::Desktop) && self.has_desktop && !by_terminal
     }
 
     /// The terminal output for a notification.
-    #[must_use]
     pub(crate) fn text(self, via: &[NotifyMethod], notification: &Notification) -> String {
         let mut out = String::new();
         if via.contains(&NotifyMethod::Bell) {

@@ -6,7 +6,7 @@ use crate::chat::model::ChatKey;
 use crate::chat::model::tray::Upload;
 use crate::chat::msg::{FileMsg, Msg, UploadStep};
 use rustchat_chat::limits;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_client_core::{Client, ClientError, Recipient};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;

@@ -146,7 +146,6 @@ fn png_in(printed: Vec<u8>) -> Option<Vec<u8>> {
 }
 
 /// Whether this machine has a desktop with a clipboard.
-#[must_use]
 pub(super) fn has_clipboard() -> bool {
     !copiers().is_empty()
 }

@@ -4,7 +4,7 @@ use crate::chat::effect::{MemberQuery, RoleChange, RoomOrder};
 use futures::future::try_join_all;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::name::EVERYBODY;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::{Client, ClientError};
 use rustchat_wire::message::Member;
 
@@ -86,7 +86,6 @@ pub(super) async fn find_members(
 }
 
 /// Says which kind of room was made.
-#[must_use]
 pub(super) fn created(name: &str, private: bool) -> String {
     if private {
         format!("Created the private room {name}: only those you /invite can join")

@@ -8,7 +8,7 @@ use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::Pin;
+use rustchat_chat::rows::Pin;
 use rustchat_client_core::{ClientError, Details};
 use std::collections::BTreeMap;
 

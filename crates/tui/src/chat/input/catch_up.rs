@@ -8,9 +8,9 @@ use crate::chat::model::runs::{body_text, messages_of};
 use crate::chat::model::{At, Chat, ChatKey, Content, Model, PageRequest};
 use crate::chat::text::long::one_line;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
-use rustchat_chat::message::Run;
-use rustchat_chat::note::Note;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::messages::Run;
+use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::ClientError;
 use std::cmp::Reverse;
 

@@ -8,8 +8,8 @@ use crate::chat::model::{Chat, Model};
 use crate::chat::text::names::rank;
 use crate::chat::text::{emoji, paths};
 use rustchat_chat::ids::UserId;
-use rustchat_chat::markup;
 use rustchat_chat::name::EVERYBODY;
+use rustchat_chat::text::markup;
 use std::collections::BTreeSet;
 
 /// Number of recent messages whose senders are offered first when a name is completed.

@@ -10,8 +10,8 @@ use crate::chat::text::{emoji, long};
 use crate::chat::view::hints::{self, intent_summary};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
-use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::LocalId;
 
 /// Shown after an edit, because the screen itself shows only the last version.

@@ -17,7 +17,7 @@ use crate::editor::{Edit, Editor, is_command, unescaped};
 use crate::keymap::{self, Action};
 use crossterm::event::KeyEvent;
 use rustchat_chat::ids::Seq;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 
 /// A second Ctrl+C within this time quits, in milliseconds.
 const QUIT_MS: u64 = 2_000;

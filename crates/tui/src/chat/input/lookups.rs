@@ -7,7 +7,6 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::{ClientError, FoundUser};
 
 /// Says that there is no such room, and what to do.
-#[must_use]
 pub(super) fn no_room(name: &str) -> String {
     if name.contains('@') {
         // Rooms of other clusters cannot be created from here.

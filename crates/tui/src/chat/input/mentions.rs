@@ -3,10 +3,10 @@
 use crate::chat::effect::{Effect, MemberQuery, MembersFor};
 use crate::chat::model::notices::notice;
 use crate::chat::model::{Chat, ChatKey, Content, Model, Scroll};
-use rustchat_chat::mentions::{self, Mentions};
-use rustchat_chat::message::{Body, KIND_EDIT, KIND_TEXT, Run};
+use rustchat_chat::messages::{Body, KIND_EDIT, KIND_TEXT, Run};
+use rustchat_chat::rows::RoomRole;
 use rustchat_chat::state::FORMAT;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::text::mentions::{self, Mentions};
 use rustchat_wire::message::Member;
 
 /// Checks messages that this device has sent, however they were written and however long they

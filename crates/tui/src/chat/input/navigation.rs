@@ -6,7 +6,7 @@ use crate::chat::model::{Chat, ChatKey, Model, Scroll, UnreadLine};
 use crate::chat::view::layout::Layout;
 use crate::chat::view::sidebar::Sidebar;
 use crate::chat::view::timeline::Frame;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 
 /// Rows that stay visible when scrolling by one screen.
 const OVERLAP: i64 = 2;

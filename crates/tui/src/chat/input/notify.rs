@@ -8,7 +8,7 @@ use crate::chat::model::{Chat, Model, Notified};
 use crate::chat::settings::{NotifyMethod, When};
 use crate::chat::text::long::one_line;
 use rustchat_chat::ids::UserId;
-use rustchat_chat::write::{Notify, RoomRole};
+use rustchat_chat::rows::{Notify, RoomRole};
 
 /// Messages that arrive within this time share a notification, in milliseconds.
 const GATHER_MS: u64 = 500;

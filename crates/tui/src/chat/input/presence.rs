@@ -46,7 +46,6 @@ const fn sentence(settings: PresenceSettings) -> &'static str {
 }
 
 /// Bytes of the message that is being written in the open conversation.
-#[must_use]
 pub(super) fn draft_length(model: &Model) -> usize {
     model.current().map_or(0, |chat| chat.editor.text().len())
 }

@@ -7,7 +7,7 @@ use crate::chat::model::room::Room;
 use crate::chat::model::{Chat, ChatKey, Model};
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::ClientError;
 
 /// Opens a room, and joins it if the user is not in it.
@@ -88,7 +88,6 @@ pub(super) fn on_invited(model: &mut Model, outcomes: Vec<(String, Result<(), St
 }
 
 /// Why the user cannot write here; `None` if they can.
-#[must_use]
 pub(super) fn why_closed(chat: &Chat) -> Option<String> {
     let Room { info: room, has_ended, .. } = chat.room.as_ref()?;
     let name = &chat.title;

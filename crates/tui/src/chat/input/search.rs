@@ -13,7 +13,7 @@ use crate::chat::msg::SearchMsg;
 use crate::chat::view::layout::Layout;
 use crate::chat::view::search;
 use crate::keymap::Action;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::search::Pattern;
 use rustchat_chat::text::colours;
 use rustchat_client_core::export::ExportRequest;

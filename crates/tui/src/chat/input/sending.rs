@@ -5,7 +5,7 @@ use crate::chat::model::overlay::{Confirmation, Overlay};
 use crate::chat::model::{ChatKey, Model, Scroll, SetAside};
 use crate::chat::text::long;
 use crate::editor::{is_command, unescaped};
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 
 /// Sends messages to a conversation, in order.
 pub(super) fn write(model: &mut Model, key: ChatKey, bodies: Vec<Body>, out: &mut Vec<Effect>) {
@@ -69,7 +69,6 @@ pub(super) fn parts(model: &mut Model, text: &str) -> Result<Vec<String>, String
 }
 
 /// Whether the user was already asked how to send this overlong text.
-#[must_use]
 pub(super) fn is_bundle_offered(model: &Model, text: &str) -> bool {
     matches!(model.overlays.confirmation(), Some(Confirmation::Long(asked)) if asked == text)
 }

@@ -6,7 +6,7 @@ use crate::chat::model::overlay::Overlay;
 use crate::chat::model::{Chat, ChatKey, Model};
 use crate::chat::text::names::rank;
 use rustchat_chat::ids::UserId;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 

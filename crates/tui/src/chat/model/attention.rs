@@ -6,7 +6,7 @@ use super::conversation::Chat;
 use super::parts::ChatKey;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::limits;
-use rustchat_chat::write::{Notify, RoomRole, UnreadMark};
+use rustchat_chat::rows::{Notify, RoomRole, UnreadMark};
 use rustchat_client_core::Details;
 use serde::{Deserialize, Serialize};
 
@@ -69,7 +69,6 @@ impl Chat {
     }
 
     /// Unread messages that mention the user or answer them. An invitation counts as one.
-    #[must_use]
     pub(crate) fn mentions(&self) -> u64 {
         let Some(room) = &self.room else { return 0 };
         match room.info.role {
@@ -80,7 +79,6 @@ impl Chat {
     }
 
     /// Unread mentions after this message.
-    #[must_use]
     pub(crate) fn mentions_after(&self, seq: Seq) -> u64 {
         let later = self.mentioned.range(seq.max(self.read).next()..);
         // Details arrive before their message.
@@ -88,7 +86,6 @@ impl Chat {
     }
 
     /// Unread messages that match the user's notification settings.
-    #[must_use]
     pub(crate) fn alerts(&self) -> u64 {
         match self.room.as_ref().map(|room| room.info.notify) {
             _ if self.muted_until_ms > 0 => 0,

@@ -11,7 +11,6 @@ const BETWEEN: usize = 32;
 
 /// The messages of the text to which this one belongs. If a part is missing, only the message
 /// itself.
-#[must_use]
 pub(crate) fn parts(chat: &Chat, at: At) -> Vec<At> {
     let alone = vec![at];
     let At::Committed(seq) = at else { return alone };
@@ -39,7 +38,6 @@ pub(crate) fn parts(chat: &Chat, at: At) -> Vec<At> {
 
 /// What is copied of a message: its text, or the whole text of which it is a part. Of a file it is
 /// the caption, or else the name.
-#[must_use]
 pub(crate) fn text(chat: &Chat, at: At) -> Option<String> {
     let parts = parts(chat, at);
     if parts.len() == 1 {

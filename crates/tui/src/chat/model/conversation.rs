@@ -14,7 +14,7 @@ use super::tray::Tray;
 use crate::editor::Editor;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
-use rustchat_chat::write::{Notify, Pin, RoomRole};
+use rustchat_chat::rows::{Notify, Pin, RoomRole};
 use rustchat_client_core::{LocalId, Recipient};
 use rustchat_wire::message::Member;
 use std::collections::{BTreeMap, BTreeSet};
@@ -204,19 +204,16 @@ impl Chat {
     }
 
     /// Messages from others that the user has not read.
-    #[must_use]
     pub(crate) const fn unread(&self) -> u64 {
         let above = self.last_seq.since(self.read).saturating_sub(self.quiet);
         above.saturating_add(self.unread_again.count)
     }
 
-    #[must_use]
     pub(crate) fn is_pinned(&self, seq: Seq) -> bool {
         self.pins.iter().any(|pin| pin.seq == seq)
     }
 
     /// Sequence number of the first message that the user may see.
-    #[must_use]
     pub(crate) fn first(&self) -> Seq {
         let visible = self.room.as_ref().map_or(Seq::FIRST, |room| Seq(room.info.visible_from));
         visible.max(self.removed_upto.saturating_add(1))
@@ -231,31 +228,26 @@ impl Chat {
 
     /// Whether the user may read and write here: always, except in rooms that they have left or are
     /// only invited to.
-    #[must_use]
     pub(crate) fn is_joined(&self) -> bool {
         self.role().is_none_or(RoomRole::is_present)
     }
 
     /// The user's role in a room.
-    #[must_use]
     pub(crate) fn role(&self) -> Option<RoomRole> {
         self.room.as_ref().map(|room| room.info.role)
     }
 
-    #[must_use]
     pub(crate) fn is_muted(&self) -> bool {
         let is_quiet = self.room.as_ref().is_some_and(|room| room.info.notify == Notify::Nothing);
         is_quiet || self.muted_until_ms > 0
     }
 
     /// Whether every message that the user may see is loaded.
-    #[must_use]
     pub(crate) fn is_fully_loaded(&self) -> bool {
         let visible = (self.last_seq + 1).since(self.first());
         !self.is_joined() || u64::try_from(self.messages.len()).is_ok_and(|n| n >= visible)
     }
 
-    #[must_use]
     pub(crate) fn recipient(&self) -> Option<Recipient> {
         if !self.is_joined() {
             // The client joins a room that it knows by name.
@@ -268,13 +260,11 @@ impl Chat {
     }
 
     /// Whether it has neither committed nor unsent messages.
-    #[must_use]
     pub(crate) fn is_empty(&self) -> bool {
         self.last_seq == Seq::ZERO && self.pending.is_empty()
     }
 
     /// Delivery state of own message `seq`.
-    #[must_use]
     pub(crate) fn state(&self, me: Option<UserId>, seq: Seq) -> MessageState {
         match self.reach(me, seq) {
             Some(reach) if reach.read == reach.others => MessageState::Read,
@@ -284,7 +274,6 @@ impl Chat {
     }
 
     /// How many of the others have own message `seq`; `None` if unknown, as in large rooms.
-    #[must_use]
     pub(crate) fn reach(&self, me: Option<UserId>, seq: Seq) -> Option<Reach> {
         if self.room.as_ref().is_some_and(|room| !room.shares_markers()) {
             return None;
@@ -303,7 +292,6 @@ impl Chat {
     }
 
     /// Name of a member, or `user N` if unknown.
-    #[must_use]
     pub(crate) fn name_of(&self, user: UserId) -> String {
         let member = self.members.iter().find(|m| m.user == user).map(|m| &m.name);
         let name = member.or_else(|| self.names.get(&user));
@@ -327,7 +315,6 @@ impl Chat {
     }
 
     /// When own message `seq` was written, if it was queued for at least [`WAITED_MS`].
-    #[must_use]
     pub(crate) fn waited_since(&self, seq: Seq) -> Option<u64> {
         let written_ms = *self.written.get(&seq)?;
         let message = self.messages.get(&seq)?;

@@ -5,7 +5,7 @@ use super::conversation::Chat;
 use super::message::{Change, Content, Message};
 use rustchat_chat::files::edited_text;
 use rustchat_chat::ids::{MessageId, Seq, UserId};
-use rustchat_chat::note::Note;
+use rustchat_chat::rooms::note::Note;
 use rustchat_report::note_text::Sentence;
 use std::cell::RefCell;
 use std::cmp::Reverse;
@@ -28,7 +28,6 @@ pub(crate) struct Reaction {
 
 impl Reaction {
     /// The text for `[text count]`, which must not be able to fake the end of that.
-    #[must_use]
     pub(crate) fn label(&self) -> String {
         self.text.replace(['[', ']'], "")
     }
@@ -67,7 +66,6 @@ fn name_file(original: &str, change: &mut Message) {
 
 impl Chat {
     /// The sequence number of a message, if it is loaded or detached.
-    #[must_use]
     pub(crate) fn seq_of(&self, id: MessageId) -> Option<Seq> {
         // A message precedes its changes.
         let (_, seq) = self.seqs_by_id.range((id, Seq::ZERO)..=(id, Seq::MAX)).next()?;
@@ -125,12 +123,10 @@ impl Chat {
         Changes { is_deleted: false, last_edit, reactions: reactions.into() }
     }
 
-    #[must_use]
     pub(crate) fn is_deleted(&self, message: &Message) -> bool {
         self.outcome(message).is_deleted
     }
 
-    #[must_use]
     pub(crate) fn is_edited(&self, message: &Message) -> bool {
         self.outcome(message).last_edit.is_some()
     }
@@ -161,7 +157,6 @@ impl Chat {
     }
 
     /// The text of a message as it is now; `None` if it is not a text.
-    #[must_use]
     pub(crate) fn text_of<'a>(&'a self, message: &'a Message) -> Option<&'a str> {
         match &message.content {
             Content::Text(_) if self.is_deleted(message) => Some(DELETED),
@@ -172,13 +167,11 @@ impl Chat {
     }
 
     /// The topic that a note has set, as it is now.
-    #[must_use]
     pub(super) fn topic_of<'a>(&self, message: &'a Message) -> Option<&'a str> {
         message.topic().map(|topic| if self.is_deleted(message) { DELETED } else { topic })
     }
 
     /// A note in words. Its deletion removes those that a user has chosen.
-    #[must_use]
     pub(crate) fn note_of(&self, message: &Message, by: &str) -> Option<Sentence> {
         let Content::Note { note, reason } = &message.content else { return None };
         let sentence = |note: Option<&Note>, reason| Sentence::new(by, note, reason, "a message");
@@ -191,7 +184,6 @@ impl Chat {
     }
 
     /// All known versions of a message, if the user wrote it.
-    #[must_use]
     pub(crate) fn own_texts(&self, me: Option<UserId>, id: MessageId) -> Vec<String> {
         let seqs = self.seqs_by_id.range((id, Seq::ZERO)..=(id, Seq::MAX));
         let messages = seqs.filter_map(|(_, seq)| self.known(*seq));
@@ -204,13 +196,11 @@ impl Chat {
     }
 
     /// The reactions to a message, the most frequent first.
-    #[must_use]
     pub(crate) fn reactions(&self, message: &Message) -> Arc<[Reaction]> {
         self.outcome(message).reactions
     }
 
     /// The messages that carry the user's own reaction with this text.
-    #[must_use]
     pub(crate) fn own_reactions(
         &self,
         me: Option<UserId>,
@@ -225,7 +215,6 @@ impl Chat {
     }
 
     /// The beginning of a message that another one answers, such as `bob: deploy is out`.
-    #[must_use]
     pub(crate) fn quoted(&self, me: Option<UserId>, name: &str, id: MessageId) -> String {
         let message = self.seq_of(id).and_then(|seq| self.known(seq));
         let text = message.and_then(|m| self.text_of(m).or_else(|| self.topic_of(m)));

@@ -2,7 +2,7 @@
 
 use super::{Change, Chat, Content, Message, Model};
 use rustchat_chat::ids::{MessageId, Seq};
-use rustchat_chat::message::{Body, KIND_NOTE, Run};
+use rustchat_chat::messages::{Body, KIND_NOTE, Run};
 use rustchat_report::transcript::{Format, Transcript};
 use std::collections::BTreeSet;
 

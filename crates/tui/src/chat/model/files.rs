@@ -17,7 +17,6 @@ pub(crate) struct Progress {
 
 impl Progress {
     /// The finished part of `whole`, rounded down.
-    #[must_use]
     pub(crate) fn of(self, whole: u64) -> u64 {
         self.done.saturating_mul(whole).checked_div(self.size).unwrap_or(0).min(whole)
     }
@@ -40,7 +39,6 @@ pub(crate) struct Download {
 
 impl Model {
     /// Whether a message of the open conversation names a file, or waits with one.
-    #[must_use]
     pub(crate) fn has_file(&self, at: At) -> bool {
         match at {
             At::Committed(_) => self.current().is_some_and(|chat| chat.file_at(at).is_some()),
@@ -50,21 +48,18 @@ impl Model {
 }
 
 impl Chat {
-    #[must_use]
     pub(crate) fn file_of(&self, message: &Message) -> Option<NamedFile> {
         let line = FileLine::of(self.text_of(message)?)?;
         Some(NamedFile { message: message.id, name: line.name.to_owned() })
     }
 
     /// `None` also for a file that is not sent yet.
-    #[must_use]
     pub(crate) fn file_at(&self, at: At) -> Option<NamedFile> {
         let At::Committed(seq) = at else { return None };
         self.file_of(self.messages.get(&seq)?)
     }
 
     /// The last line of a message that is being edited, if it names a file.
-    #[must_use]
     pub(crate) fn edited_file_line(&self) -> Option<&str> {
         let intent = self.intent.as_ref().filter(|intent| intent.kind == IntentKind::Edit)?;
         let seq = self.seq_of(intent.message)?;
@@ -72,7 +67,6 @@ impl Chat {
     }
 
     /// The files that Enter sends: none while the input holds an edit or a reaction.
-    #[must_use]
     pub(crate) fn attached(&self) -> Vec<LocalFile> {
         if self.is_changing() {
             return Vec::new();
@@ -80,7 +74,6 @@ impl Chat {
         self.tray.attached.iter().flat_map(|it| it.files.clone()).collect()
     }
 
-    #[must_use]
     pub(crate) fn has_draft(&self) -> bool {
         !self.editor.is_empty() || !self.tray.is_empty()
     }
@@ -105,7 +98,6 @@ impl Chat {
 }
 
 /// A text without the line that names its file.
-#[must_use]
 pub(crate) fn caption(text: &str) -> &str {
     FileLine::of(text).map_or(text, |file| file.caption)
 }

@@ -28,7 +28,6 @@ impl Chat {
     }
 
     /// Whether the input holds an edit or a reaction.
-    #[must_use]
     pub(crate) fn is_changing(&self) -> bool {
         self.intent.as_ref().is_some_and(|intent| intent.kind != IntentKind::Reply)
     }
@@ -52,7 +51,6 @@ impl Chat {
     }
 
     /// The draft, ignoring any edit or reaction in progress, and the message that it replies to.
-    #[must_use]
     pub(super) fn draft(&self) -> (String, Option<MessageId>) {
         match &self.intent {
             Some(Intent { kind: IntentKind::Reply, message, .. }) => {

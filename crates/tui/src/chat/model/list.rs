@@ -6,8 +6,8 @@ use super::filter::Filter;
 use super::parts::ChatKey;
 use crate::chat::text::names::rank;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
-use rustchat_chat::note::role_word;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rooms::note::role_word;
+use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::LocalId;
 use rustchat_wire::message::{ConversationInfo, Member};
 use std::cmp::Reverse;
@@ -21,7 +21,6 @@ pub(crate) enum Section {
 }
 
 impl Chat {
-    #[must_use]
     pub(crate) fn section(&self) -> Section {
         match (self.is_starred, self.title.starts_with('#')) {
             (true, _) => Section::Starred,
@@ -145,7 +144,6 @@ impl Entry {
 }
 
 /// The number of members in words.
-#[must_use]
 pub(crate) fn members_text(count: u32) -> String {
     if count == 1 { "1 member".to_owned() } else { format!("{count} members") }
 }

@@ -14,7 +14,6 @@ const LOADED_WITH_CHANGES: usize = 10 * LOADED;
 
 impl Chat {
     /// A loaded or detached message.
-    #[must_use]
     pub(crate) fn known(&self, seq: Seq) -> Option<&Message> {
         self.messages.get(&seq).or_else(|| self.detached.get(&seq))
     }
@@ -74,7 +73,6 @@ impl Chat {
     }
 
     /// Whether the message counts as unread for nobody.
-    #[must_use]
     pub(crate) fn is_never_unread(&self, message: &Message) -> bool {
         message.is_quiet() || self.is_gone(message)
     }

@@ -41,7 +41,6 @@ pub(crate) struct SavedChat {
 }
 
 impl SavedChat {
-    #[must_use]
     pub(crate) const fn has_draft(&self) -> bool {
         !self.draft.is_empty() || !self.tray.is_empty()
     }
@@ -111,7 +110,6 @@ impl PresenceChoice {
 }
 
 /// The presence settings saved on this machine.
-#[must_use]
 pub(crate) const fn presence_settings(memory: &Memory) -> PresenceSettings {
     PresenceSettings { visible: !memory.hides_presence, others: !memory.ignores_presence }
 }

@@ -1,8 +1,8 @@
 //! One message of a conversation, committed or unsent.
 
 use rustchat_chat::ids::{MessageId, Seq, UserId};
-use rustchat_chat::message::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
-use rustchat_chat::note::Note;
+use rustchat_chat::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use rustchat_chat::rooms::note::Note;
 use rustchat_chat::text::colours;
 use rustchat_client_core::LocalId;
 
@@ -34,24 +34,20 @@ pub(crate) enum Content {
 }
 
 impl Message {
-    #[must_use]
     pub(crate) const fn is_note(&self) -> bool {
         matches!(self.content, Content::Note { .. })
     }
 
-    #[must_use]
     pub(crate) const fn is_change(&self) -> bool {
         matches!(self.content, Content::Change(_))
     }
 
     /// Whether a server has removed its content.
-    #[must_use]
     pub(super) const fn is_tombstone(&self) -> bool {
         matches!(self.content, Content::Deleted | Content::Change(Change::Nothing))
     }
 
     /// The topic that this note has set, unless it is empty.
-    #[must_use]
     pub(crate) fn topic(&self) -> Option<&str> {
         match &self.content {
             Content::Note { note: Some(Note::Topic(topic)), .. } if !topic.is_empty() => {
@@ -62,7 +58,6 @@ impl Message {
     }
 
     /// Whether the message never counts as unread, regardless of its sender.
-    #[must_use]
     pub(crate) const fn is_quiet(&self) -> bool {
         self.is_note() || self.is_change()
     }
@@ -119,7 +114,6 @@ pub(crate) struct Reach {
 
 impl Reach {
     /// The counts as text; `None` if only the servers have the message.
-    #[must_use]
     pub(crate) fn words(self) -> Option<String> {
         let Self { delivered, read, others } = self;
         match (read, delivered) {
@@ -144,7 +138,6 @@ pub(crate) enum Change {
 
 impl Change {
     /// `None` if the body is a message.
-    #[must_use]
     pub(crate) fn of(body: &Body) -> Option<Self> {
         let text = || String::from_utf8_lossy(&body.data);
         body.is_change().then(|| match body.kind {

@@ -167,7 +167,6 @@ pub(crate) struct Model {
 }
 
 impl Model {
-    #[must_use]
     pub(super) fn new(name: String, zone: TimeZone, size: (u16, u16), now_ms: u64) -> Self {
         Self {
             name,
@@ -225,7 +224,6 @@ impl Model {
         rooms.collect::<Vec<_>>().into_iter().for_each(|key| self.recall(key));
     }
 
-    #[must_use]
     pub(super) fn current(&self) -> Option<&Chat> {
         self.open.and_then(|key| self.chats.iter().find(|c| c.key == key))
     }
@@ -362,19 +360,16 @@ impl Model {
     }
 
     /// The conversations of the list.
-    #[must_use]
     pub(super) fn listed(&self) -> &[Chat] {
         &self.chats[..self.chats.iter().rposition(|chat| !chat.is_closed).map_or(0, |at| at + 1)]
     }
 
     /// The conversation at this position of the list, from 1.
-    #[must_use]
     pub(super) fn nth(&self, number: usize) -> Option<&Chat> {
         self.listed().get(number.checked_sub(1)?)
     }
 
     /// The input of the open conversation, or of the search.
-    #[must_use]
     pub(super) fn editor(&self) -> &Editor {
         if self.overlays.has(Layer::Search) {
             return &self.search.query;
@@ -392,7 +387,6 @@ impl Model {
     }
 
     /// Unread messages that match the user's notification settings, in all conversations.
-    #[must_use]
     pub(super) fn unread(&self) -> u64 {
         self.chats.iter().map(Chat::alerts).sum()
     }
@@ -407,7 +401,6 @@ impl Model {
     }
 
     /// Whether the client is logged in.
-    #[must_use]
     pub(super) const fn ready(&self) -> bool {
         matches!(self.network.connection, Connection::Ready { .. })
     }
@@ -444,7 +437,6 @@ impl Model {
     }
 
     /// Converts milliseconds of Unix time to the user's time zone.
-    #[must_use]
     pub(super) fn local(&self, ms: u64) -> Zoned {
         let at = i64::try_from(ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         at.unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(self.zone.clone())

@@ -51,7 +51,6 @@ impl Network {
     }
 
     /// Whether the leader is so new that the status line still names it.
-    #[must_use]
     pub(crate) fn recent_takeover(&self, now_ms: u64) -> bool {
         self.takeover_ms.is_some_and(|since| now_ms.saturating_sub(since) < TAKEOVER_MS)
     }
@@ -78,7 +77,6 @@ pub(crate) enum Outage {
 }
 
 /// Whether a majority of the servers is up, as far as known.
-#[must_use]
 pub(crate) const fn quorum(state: ClusterState) -> bool {
     state.voters == 0 || state.live * 2 > state.voters
 }

@@ -23,13 +23,11 @@ impl Model {
     }
 
     /// Why the user is away, if they are.
-    #[must_use]
     pub(crate) fn away(&self) -> Option<&str> {
         Some(self.people.get(&self.me?)?.away.as_str()).filter(|text| !text.is_empty())
     }
 
     /// What the directory says about a user, besides the name. All of it is untrusted.
-    #[must_use]
     pub(crate) fn about(&self, user: Option<UserId>) -> Vec<String> {
         let Some(person) = user.and_then(|user| self.people.get(&user)) else { return Vec::new() };
         let away =

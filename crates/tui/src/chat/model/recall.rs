@@ -146,7 +146,6 @@ impl Model {
     }
 
     /// The conversation that an earlier process had open last, once it is known.
-    #[must_use]
     pub(crate) fn last_open(&self) -> Option<&Chat> {
         self.chats
             .iter()
@@ -154,7 +153,6 @@ impl Model {
     }
 
     /// Everything to be saved.
-    #[must_use]
     pub(crate) fn memory(&self) -> Memory {
         let mut memory = self.memory.clone();
         let is_missing = |chat: &Chat| chat.unresolved.as_ref().is_some_and(|name| name.missing);
@@ -230,7 +228,6 @@ fn parse_user(text: &str) -> Option<UserId> {
 
 impl Chat {
     /// The state to save for the next start.
-    #[must_use]
     fn saved(&self) -> SavedChat {
         let (draft, answers) = self.draft();
         SavedChat {

@@ -30,7 +30,6 @@ impl Room {
     }
 
     /// Whether the room is small enough for members to see each other's read markers.
-    #[must_use]
     pub(crate) fn shares_markers(&self) -> bool {
         usize::try_from(self.info.members).is_ok_and(|n| n <= limits::ROOM_SHARED_MARKERS)
     }

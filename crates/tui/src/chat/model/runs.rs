@@ -6,12 +6,12 @@ use super::message::{Change, Content, Message};
 use super::parts::ChatKey;
 use super::room::Room;
 use rustchat_chat::ids::{Seq, UserId};
-use rustchat_chat::mentions::Mentions;
-use rustchat_chat::message::{Body, KIND_DELETION, KIND_NOTE, KIND_TEXT, Run};
+use rustchat_chat::messages::{Body, KIND_DELETION, KIND_NOTE, KIND_TEXT, Run};
 use rustchat_chat::name::UserName;
-use rustchat_chat::note::Note;
+use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rows::RoomRole;
 use rustchat_chat::text::colours;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::text::mentions::Mentions;
 
 /// Adds a run of messages to its conversation.
 pub(crate) fn put_run(model: &mut Model, key: ChatKey, run: &Run) {

@@ -68,7 +68,6 @@ impl Search {
 
 impl Model {
     /// Searches the loaded messages. Returns the newest first.
-    #[must_use]
     pub(crate) fn loaded_hits(&self, query: &SearchQuery) -> Vec<Hit> {
         let pattern = Pattern::new(&query.words).unwrap_or_default();
         let most = if query.limit == 0 { limits::SEARCH_RESULTS } else { query.limit as usize };

@@ -13,7 +13,6 @@ pub(crate) const END: At = At::Unsent(LocalId(u64::MAX));
 impl Chat {
     /// The text of a message as it was written or edited; for a note, the topic that it has set.
     /// `None` for other changes of the room, and for changes of messages.
-    #[must_use]
     pub(crate) fn text_at(&self, at: At) -> Option<&str> {
         match at {
             At::Committed(seq) => {
@@ -25,7 +24,6 @@ impl Chat {
     }
 
     /// The selected message, if it is still there.
-    #[must_use]
     pub(crate) fn selected(&self) -> Option<&Selection> {
         self.selection.as_ref().filter(|selection| self.text_at(selection.at).is_some())
     }

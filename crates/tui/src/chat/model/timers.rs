@@ -10,7 +10,6 @@ pub(crate) const TICK_MS: u64 = 250;
 impl Model {
     /// Milliseconds until the time alone may change something; `None` if it never does. What only
     /// matters once something happens, such as whether the user is still there, needs no update.
-    #[must_use]
     pub(crate) fn next_update_in(&self) -> Option<u64> {
         if let Some(until_ms) = self.letters.held_until_ms() {
             return Some(until_ms.saturating_sub(self.now_ms));

@@ -2,7 +2,7 @@
 //! saved with the draft.
 
 use bytes::Bytes;
-use rustchat_chat::units::size_in_words;
+use rustchat_chat::text::units::size_in_words;
 use serde::{Deserialize, Serialize};
 use std::hash::{DefaultHasher, Hasher};
 
@@ -74,7 +74,6 @@ pub(crate) struct Upload {
 }
 
 impl Tray {
-    #[must_use]
     pub(crate) const fn is_empty(&self) -> bool {
         self.attached.is_empty() && self.uploads.is_empty()
     }
@@ -118,7 +117,6 @@ impl Blob {
 }
 
 impl LocalFile {
-    #[must_use]
     pub(crate) fn name(&self) -> &str {
         match self {
             Self::Path { path, .. } => path.rsplit('/').next().unwrap_or(path),
@@ -126,7 +124,6 @@ impl LocalFile {
         }
     }
 
-    #[must_use]
     pub(crate) const fn size(&self) -> u64 {
         match self {
             Self::Path { size, .. } => *size,
@@ -135,7 +132,6 @@ impl LocalFile {
     }
 
     /// The words after "from".
-    #[must_use]
     pub(crate) fn origin(&self) -> &str {
         match self {
             Self::Path { path, .. } => &path[..path.len() - self.name().len()],
@@ -146,7 +142,6 @@ impl LocalFile {
 }
 
 impl Upload {
-    #[must_use]
     pub(crate) fn names(&self) -> String {
         match self.files.as_slice() {
             [] => self.command.clone().unwrap_or_default(),
@@ -157,7 +152,6 @@ impl Upload {
 }
 
 /// Such as `a.log (3 B)`, or `2 files (1 KiB)`.
-#[must_use]
 pub(crate) fn label(files: &[LocalFile]) -> String {
     let size = size_in_words(files.iter().map(LocalFile::size).fold(0, u64::saturating_add));
     match files {

@@ -96,7 +96,6 @@ pub(crate) struct Picture {
 }
 
 impl Viewer {
-    #[must_use]
     pub(crate) const fn picture(&self) -> Option<&Arc<Picture>> {
         let Viewed::Image(image) = &self.content else { return None };
         image.picture.as_ref()

@@ -20,8 +20,8 @@ use crate::chat::view::row::Row;
 use crate::chat::view::timeline::Frame;
 use crate::chat::view::{help, presence, status, tray};
 use rustchat_chat::ids::Seq;
-use rustchat_chat::markup;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
+use rustchat_chat::text::markup;
 use std::ops::Range;
 
 /// Messages shown when a conversation is opened, if fewer are unread.

@@ -3,7 +3,7 @@
 use super::*;
 use crate::chat::effect::{DisplayChange, Notification};
 use crate::chat::settings::When;
-use rustchat_chat::write::Notify;
+use rustchat_chat::rows::Notify;
 
 /// Time after which the end of a conversation counts as read, in milliseconds.
 const READ_AFTER_MS: u64 = 1_500;

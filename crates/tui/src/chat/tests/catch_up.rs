@@ -6,7 +6,7 @@ use crate::chat::model::Chat;
 use crate::chat::model::list::Collection;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::MessageId;
-use rustchat_chat::write::{Pin, UnreadMark};
+use rustchat_chat::rows::{Pin, UnreadMark};
 use rustchat_client_core::{ClientError, Details};
 
 const OPS: u64 = 2;

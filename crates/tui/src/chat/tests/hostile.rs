@@ -7,7 +7,7 @@ use crate::chat::msg::SearchMsg;
 use crate::chat::view::layout::Layout;
 use crate::theme::Role;
 use ratatui::style::Modifier;
-use rustchat_chat::note::Note;
+use rustchat_chat::rooms::note::Note;
 use rustchat_client_core::{ClientError, FoundUser, SearchPart, Via};
 use rustchat_testing::hostile::{NAMES, acts, texts};
 

@@ -2,7 +2,7 @@
 
 use super::*;
 use rustchat_chat::ids::MessageId;
-use rustchat_chat::note::Note;
+use rustchat_chat::rooms::note::Note;
 use rustchat_client_core::ClientError;
 
 /// ID of a message of the conversation with bob.

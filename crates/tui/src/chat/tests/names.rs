@@ -3,7 +3,7 @@
 use super::{ALICE, BOB, Bench, conversation, member, user};
 use crate::chat::effect::Effect;
 use crate::chat::msg::Msg;
-use rustchat_chat::write::{Kind, RoomRole};
+use rustchat_chat::rows::{Kind, RoomRole};
 use rustchat_client_core::{ClientEvent, FoundUser, Recipient};
 use rustchat_wire::message::{ConversationInfo, Member};
 

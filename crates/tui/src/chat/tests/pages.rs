@@ -4,7 +4,7 @@ use super::*;
 use crate::chat::plain::lines::Typed;
 use crate::chat::plain::printer::Printer;
 use rustchat_chat::ids::MessageId;
-use rustchat_chat::message::{KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use rustchat_chat::messages::{KIND_DELETION, KIND_EDIT, KIND_REACTION};
 use rustchat_client_core::ClientError;
 
 fn id(seq: u64) -> MessageId {

@@ -5,8 +5,8 @@ use crate::chat::effect::{DisplayChange, RoleChange, RoomOrder, RoomsFor};
 use crate::chat::model::Chat;
 use crate::theme::Role;
 use rustchat_chat::command::{RoomAction, RoomSetting};
-use rustchat_chat::note::Note;
-use rustchat_chat::write::Notify;
+use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rows::Notify;
 use rustchat_client_core::ClientError;
 
 /// Time after which the end of a conversation counts as read, in milliseconds.

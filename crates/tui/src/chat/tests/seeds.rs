@@ -9,8 +9,8 @@ use crate::chat::msg::SearchMsg;
 use crate::chat::view::layout::Layout;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
-use rustchat_chat::note::Note;
-use rustchat_chat::write::Notify;
+use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rows::Notify;
 use rustchat_client_core::{ClientError, FoundUser, Presence, SearchError, SearchPart};
 
 const HOSTILE: [&str; 12] = [

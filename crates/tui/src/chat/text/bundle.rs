@@ -14,7 +14,6 @@ const PARTS: u64 = 16;
 
 /// Splits a text into messages. Concatenated without their header lines, they give the original
 /// text.
-#[must_use]
 pub(crate) fn split(text: &str) -> Vec<String> {
     let mut rest = text;
     let mut parts = Vec::new();
@@ -43,7 +42,6 @@ fn cut(text: &str) -> usize {
 }
 
 /// The number of this part and of all parts; `None` if the text is not a part.
-#[must_use]
 pub(crate) fn part(text: &str) -> Option<(u64, u64)> {
     let (numbers, _) = text.lines().next()?.strip_prefix('[')?.split_once(']')?;
     let (number, all) = numbers.split_once('/')?;
@@ -53,7 +51,6 @@ pub(crate) fn part(text: &str) -> Option<(u64, u64)> {
 }
 
 /// Says that the text is too long, and how it can be sent.
-#[must_use]
 pub(crate) fn offer(text: &str) -> String {
     let size = long::size(text.len());
     let most = long::size(limits::BODY_BYTES);

@@ -7,7 +7,6 @@ use rustchat_chat::text::colours;
 
 /// Removes control characters, which could take effect where the text is pasted. Tabs and line
 /// breaks stay, except trailing line breaks, which would make a shell run the line.
-#[must_use]
 pub(crate) fn clean(text: &str) -> String {
     let text = colours::strip(text).replace("\r\n", "\n").replace('\r', "\n");
     let visible = text.trim_end_matches('\n').chars();
@@ -16,7 +15,6 @@ pub(crate) fn clean(text: &str) -> String {
 
 /// The escape sequence that copies the text (OSC 52). tmux accepts the plain sequence if its
 /// `set-clipboard` is `on`, and passes on the wrapped one if `allow-passthrough` is `on`.
-#[must_use]
 pub(crate) fn command(text: &str, in_tmux: bool) -> String {
     let copy = format!("\x1b]52;c;{}\x07", STANDARD.encode(text));
     let wrapped = through_tmux(&copy);

@@ -1,6 +1,6 @@
 //! Emoji by their names, such as `:rocket:`.
 
-use rustchat_chat::markup;
+use rustchat_chat::text::markup;
 use std::borrow::Cow;
 use unicode_segmentation::UnicodeSegmentation;
 
@@ -10,7 +10,6 @@ const NAMES: usize = 50;
 /// If `before` ends with the name of an emoji between colons, returns the length of that end and
 /// the emoji. Names count only at the start of a word, so that `10:30:15` and `std::io::` stay, and
 /// not in code.
-#[must_use]
 pub(crate) fn ending(before: &str) -> Option<(usize, &'static str)> {
     let name = before.strip_suffix(':')?;
     let (left, name) = name.rsplit_once(':')?;
@@ -39,7 +38,6 @@ pub fn reaction(text: &str) -> Result<&str, String> {
 }
 
 /// Emoji whose names begin with `start`, with their names: the shortest first.
-#[must_use]
 pub(crate) fn beginning(start: &str) -> Vec<(&'static str, &'static str)> {
     let named =
         emojis::iter().flat_map(|emoji| emoji.shortcodes().map(move |name| (name, emoji.as_str())));
@@ -50,7 +48,6 @@ pub(crate) fn beginning(start: &str) -> Vec<(&'static str, &'static str)> {
 }
 
 /// Replaces emoji by their names, for terminals that cannot draw them.
-#[must_use]
 pub(crate) fn spelled(text: &str) -> Cow<'_, str> {
     if text.is_ascii() {
         return Cow::Borrowed(text);

@@ -58,7 +58,6 @@ impl MarkedLine {
     }
 
     /// A line that quotes something, clipped to `width` cells.
-    #[must_use]
     pub(crate) fn quote(text: &str, width: usize) -> Self {
         let span = Span { text: cells::clip(text, width), mark: Mark::QUOTE, link: None };
         Self::new(LineKind::Prose, vec![span])
@@ -69,13 +68,11 @@ impl MarkedLine {
     }
 
     /// Width in cells.
-    #[must_use]
     pub(crate) const fn width(&self) -> usize {
         self.width
     }
 
     /// The part of the line in these columns. Half of a wide character becomes a space.
-    #[must_use]
     pub(crate) fn slice(&self, columns: Range<usize>) -> Self {
         let mut spans = Vec::new();
         let mut column = 0;
@@ -101,7 +98,6 @@ impl MarkedLine {
     }
 
     /// The address to which the text in this column leads.
-    #[must_use]
     pub(crate) fn link_at(&self, column: usize) -> Option<Arc<str>> {
         self.slice(column..column + 1).spans.first()?.link.clone()
     }
@@ -118,7 +114,6 @@ pub(crate) struct Format {
 }
 
 /// How many of its lines a folded message shows.
-#[must_use]
 pub(crate) fn folded(text: &str, lines: usize) -> usize {
     match lines {
         // The text begins in an earlier message.
@@ -143,7 +138,6 @@ pub(crate) struct LineCache(RefCell<CachedLines>);
 
 impl LineCache {
     /// The lines of a text. `reader` is the user's name, which never changes.
-    #[must_use]
     pub(crate) fn lines(&self, text: &str, format: Format, reader: &str) -> Arc<[MarkedLine]> {
         let mut cached = self.0.borrow_mut();
         let by = Some(format);

@@ -7,14 +7,12 @@ use unicode_segmentation::GraphemeCursor;
 pub(crate) const WARNING: usize = limits::BODY_BYTES / 4 * 3;
 
 /// Whether the text fits into one message.
-#[must_use]
 pub(crate) const fn fits(text: &str) -> bool {
     text.len() <= limits::BODY_BYTES
 }
 
 /// Splits the text into messages: at line ends, else after spaces, else between characters. Only
 /// the line ends at the cuts and blank parts are dropped.
-#[must_use]
 pub(crate) fn split(text: &str) -> Vec<String> {
     let mut parts = Vec::new();
     let mut rest = text;
@@ -53,7 +51,6 @@ pub(super) fn boundary(text: &str, most: usize) -> usize {
 }
 
 /// Formats a size in bytes, such as `1.5 KB`.
-#[must_use]
 pub(crate) fn size(bytes: usize) -> String {
     match bytes {
         0..1024 => format!("{bytes} bytes"),
@@ -67,13 +64,11 @@ pub(crate) fn size(bytes: usize) -> String {
 }
 
 /// Formats a text's size next to the limit of a message.
-#[must_use]
 pub(crate) fn counter(bytes: usize) -> String {
     format!("{} / {}", size(bytes), size(limits::BODY_BYTES))
 }
 
 /// Says that the text is too long, and how to send it anyway.
-#[must_use]
 pub(crate) fn too_long(text: &str) -> String {
     let most = size(limits::BODY_BYTES);
     let size = size(text.len());
@@ -82,7 +77,6 @@ pub(crate) fn too_long(text: &str) -> String {
 }
 
 /// The beginning of a text in one line, more than any row has room for.
-#[must_use]
 pub(crate) fn one_line(text: &str) -> String {
     const WORDS: usize = 160;
     text.split_whitespace().take(WORDS).collect::<Vec<_>>().join(" ")

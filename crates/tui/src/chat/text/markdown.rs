@@ -4,7 +4,8 @@
 //! stop the screens of all its readers.
 
 use super::links;
-use rustchat_chat::{markup, mentions};
+use rustchat_chat::text::markup;
+use rustchat_chat::text::mentions;
 use std::ops::Range;
 
 /// How a part of a message is shown.
@@ -28,7 +29,6 @@ impl Mark {
     /// The reader's name, or a word for everybody.
     pub(crate) const MENTION: Self = Self(64);
 
-    #[must_use]
     pub(crate) const fn has(self, other: Self) -> bool {
         self.0 & other.0 != 0
     }
@@ -80,7 +80,6 @@ fn lines(text: &str) -> impl Iterator<Item = Range<usize>> {
 }
 
 /// The lines of a text as it was written, in which only links and mentions of `reader` are marked.
-#[must_use]
 pub(super) fn plain<'a>(text: &'a str, reader: &str) -> Vec<Line<'a>> {
     let mut marks = mention_marks(text, reader);
     let line = |range: Range<usize>| Line::Prose(unstyled(&text[range.clone()], &mut marks[range]));
@@ -88,7 +87,6 @@ pub(super) fn plain<'a>(text: &'a str, reader: &str) -> Vec<Line<'a>> {
 }
 
 /// The lines of a text with their marks applied.
-#[must_use]
 pub(super) fn parse<'a>(text: &'a str, reader: &str) -> Vec<Line<'a>> {
     let mut marks = mention_marks(text, reader);
     let (blocks, spans): (Vec<_>, Vec<_>) =

@@ -15,7 +15,7 @@ use crate::keymap::Action;
 use crate::theme::Role;
 use rustchat_chat::files::FileLine;
 use rustchat_chat::ids::{MessageId, Seq};
-use rustchat_chat::markup;
+use rustchat_chat::text::markup;
 use rustchat_client_core::{LocalId, WaitingFile};
 use rustchat_report::note_text;
 use std::ops::Range;
@@ -68,7 +68,6 @@ struct MessageView<'a> {
 
 impl Frame<'_> {
     /// The block of a loaded message, or the tail.
-    #[must_use]
     pub(super) fn block(&self, chat: &Chat, seq: Seq) -> Block {
         let Some(message) = chat.messages.get(&seq) else { return self.tail(chat) };
         let before = chat.in_view(..seq).next_back();

@@ -33,7 +33,6 @@ pub(super) struct Line {
 }
 
 /// The first line of the last page of the help.
-#[must_use]
 pub(crate) fn last_page(model: &Model) -> u16 {
     cells::coordinate(lines(model).len()).saturating_sub(model.size.1.saturating_sub(4).max(1))
 }
@@ -44,7 +43,6 @@ pub(super) fn key_width(width: u16) -> usize {
 }
 
 /// The lines of the help, wrapped for the terminal.
-#[must_use]
 pub(super) fn lines(model: &Model) -> Vec<Line> {
     let binding = |binding: &Binding| (model.settings.keymap.keys(binding), binding.help);
     let main = MAIN_KEYS.iter().filter_map(|main| BINDINGS.iter().find(|it| it.action == *main));
@@ -99,7 +97,6 @@ fn push_entry(out: &mut Vec<Line>, keys: &str, text: &str, width: u16) {
 }
 
 /// The usage of each command, and what it does.
-#[must_use]
 pub(crate) fn commands() -> Vec<(String, &'static str)> {
     let command = |c: &Command| (c.usage(), c.help);
     let slash = ("//text".to_owned(), "send a text that begins with a slash");
@@ -107,7 +104,6 @@ pub(crate) fn commands() -> Vec<(String, &'static str)> {
 }
 
 /// Index of the help line at which the keys for a selected message begin.
-#[must_use]
 pub(crate) fn of_selection(model: &Model) -> u16 {
     let heading = lines(model).iter().position(|line| line.keys == SELECTION);
     heading.and_then(|at| u16::try_from(at).ok()).unwrap_or(0)

@@ -22,7 +22,6 @@ pub(crate) fn fitted(model: &Model, quoted: &str, rest: &str) -> String {
 }
 
 /// Describes the reply, edit or reaction in progress.
-#[must_use]
 pub(crate) fn intent_summary(model: &Model) -> Option<String> {
     let chat = model.current()?;
     let intent = chat.intent.as_ref()?;
@@ -37,7 +36,6 @@ pub(crate) fn intent_summary(model: &Model) -> Option<String> {
 }
 
 /// Says what Enter does with the attachment.
-#[must_use]
 pub(super) fn attachment_summary(model: &Model) -> Option<String> {
     let files = Some(model.current()?.attached()).filter(|files| !files.is_empty())?;
     let label = &tray::label(&files);
@@ -46,7 +44,6 @@ pub(super) fn attachment_summary(model: &Model) -> Option<String> {
 }
 
 /// The selected message in words, for the line below the messages.
-#[must_use]
 pub(super) fn selection_summary(model: &Model) -> Option<String> {
     let chat = model.current()?;
     let selection = chat.selected()?;
@@ -72,7 +69,6 @@ pub(super) fn selection_summary(model: &Model) -> Option<String> {
 }
 
 /// Who has reacted to the selected message, such as `[👍] bob, you · [👀] carol`.
-#[must_use]
 pub(crate) fn reactions(chat: &Chat, me: Option<UserId>) -> Option<String> {
     let At::Committed(seq) = chat.selected()?.at else { return None };
     let all = chat.reactions(chat.messages.get(&seq)?);
@@ -88,14 +84,12 @@ pub(crate) fn reactions(chat: &Chat, me: Option<UserId>) -> Option<String> {
 }
 
 /// Says what Enter and Esc do in a thread.
-#[must_use]
 pub(super) fn thread_summary(model: &Model) -> Option<String> {
     model.current()?.thread.as_ref()?;
     Some("What you write answers this thread · Esc goes back".to_owned())
 }
 
 /// The state of a message in words.
-#[must_use]
 pub(crate) fn message_state(model: &Model, chat: &Chat, at: At) -> String {
     let seq = match at {
         At::Committed(seq) => seq,
@@ -128,7 +122,6 @@ pub(crate) fn message_state(model: &Model, chat: &Chat, at: At) -> String {
 
 /// What a typed command would do, such as `Reacts to bob: shall I restart?`. `None` if it has no
 /// target.
-#[must_use]
 pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
     let with_file =
         |verb, file: NamedFile| Some(format!("{verb} {}", short_name(&file.name, QUOTE)));

@@ -50,14 +50,12 @@ pub(crate) struct Layout {
 }
 
 /// Width of the input's text, in cells.
-#[must_use]
 pub(crate) fn input_width(model: &Model) -> usize {
     usize::from(model.size.0.saturating_sub(PROMPT + 1))
 }
 
 /// The area of a shown file: between its title, and its keys and the status line. Empty if the
 /// terminal is too small.
-#[must_use]
 pub(crate) fn viewer_area(model: &Model) -> Rect {
     let (w, h) = model.size;
     if is_too_small(model) { Rect::ZERO } else { Rect::new(0, 1, w, h - 3) }
@@ -77,7 +75,6 @@ pub(super) fn long_hint(model: &Model) -> Vec<String> {
 
 impl Layout {
     /// The layout for the model's terminal size; `None` if that is too small.
-    #[must_use]
     pub(crate) fn of(model: &Model) -> Option<Self> {
         let (w, h) = model.size;
         if is_too_small(model) {

@@ -8,7 +8,7 @@ use crate::paint;
 use crate::theme::Role;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 use rustchat_wire::message::Member;
 
 /// A row of the members' column.

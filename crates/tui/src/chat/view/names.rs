@@ -22,7 +22,6 @@ impl Names<'_> {
     /// One of the names in at most `max` cells. It keeps the part in which it differs from the most
     /// similar one, as in `#team-pay…eu`. Where that is not enough, it ends in its rank:
     /// `#team…~7`.
-    #[must_use]
     pub(crate) fn shorten(&self, name: &str, max: usize) -> String {
         let Ok(at) = self.0.binary_search(&name) else { return cells::clip(name, max) };
         let short = self.keeping_difference(at, max);

@@ -6,7 +6,6 @@ use rustchat_chat::ids::UserId;
 
 /// The presence mark after a user's name; `None` if the screen does not know whether they are
 /// online.
-#[must_use]
 pub(super) fn mark(model: &Model, user: UserId) -> Option<(&'static str, Role)> {
     if !model.presence.known || model.me == Some(user) {
         return None;
@@ -21,14 +20,12 @@ pub(super) fn mark(model: &Model, user: UserId) -> Option<(&'static str, Role)> 
 }
 
 /// The user's presence as a word, for plain mode.
-#[must_use]
 pub(crate) fn word(model: &Model, user: UserId) -> Option<&'static str> {
     let (_, role) = mark(model, user)?;
     Some(if role == Role::Dim { "offline" } else { "online" })
 }
 
 /// Counts the members of a room who are online, the user among them. `None` if that is not known.
-#[must_use]
 pub(crate) fn online(model: &Model, chat: &Chat) -> Option<usize> {
     let room = chat.room.as_ref().filter(|room| room.info.role.is_present())?;
     // For a room of another cluster, only the local members are known.
@@ -47,7 +44,6 @@ pub(crate) fn online(model: &Model, chat: &Chat) -> Option<usize> {
 }
 
 /// Who is writing in the open conversation.
-#[must_use]
 pub(super) fn writing(model: &Model) -> Option<String> {
     let chat = model.current()?;
     let id = chat.id?;

@@ -152,7 +152,6 @@ fn excerpt(text: &str, pattern: &Pattern, available: usize) -> [String; 3] {
 
 impl Hit {
     /// The name of its conversation, and that of its author.
-    #[must_use]
     pub(crate) fn origin(&self, model: &Model) -> (Option<String>, String) {
         let chat = model.chats.iter().find(|chat| chat.id == Some(self.conversation));
         let author = match chat {
@@ -170,7 +169,6 @@ fn hit_height(model: &Model, timeline: Rect) -> u16 {
 }
 
 /// Number of results in view: the last row shows the progress.
-#[must_use]
 pub(crate) fn page(model: &Model, timeline: Rect) -> usize {
     usize::from(timeline.height.saturating_sub(1) / hit_height(model, timeline)).max(1)
 }

@@ -9,7 +9,7 @@ use crate::paint;
 use crate::theme::Role;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 
 /// Cells that a name keeps, however many marks follow it.
 const SHORTEST_NAME: usize = 6;

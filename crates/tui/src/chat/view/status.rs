@@ -18,7 +18,6 @@ const NAMES: usize = 40;
 const ELECTING: &str = "The servers are electing a leader. New messages wait here";
 
 /// The state of the connection in words, and the role that sets its colour.
-#[must_use]
 pub(crate) fn connection(model: &Model) -> (String, Role) {
     match (&model.network.connection, model.network.outage) {
         (Connection::Failed(error), _) => (format!("stopped: {error}"), Role::Error),
@@ -84,7 +83,6 @@ fn served(model: &Model) -> (String, Role) {
 /// Fits the connection and the other items into `width` cells. A narrow screen drops the last items
 /// first, but clips a long reason before it drops the queued count. The connection and the unread
 /// count always stay.
-#[must_use]
 pub(super) fn fit(model: &Model, width: usize) -> (String, Vec<(String, Role)>) {
     let text = connection(model).0;
     let mut items = items(model);

@@ -113,7 +113,6 @@ impl Window {
 }
 
 impl<'a> Frame<'a> {
-    #[must_use]
     pub(crate) fn new(model: &'a Model, area: Rect) -> Self {
         let bare = model.settings.panes.bare;
         let reading = model.settings.reading;
@@ -135,7 +134,6 @@ impl<'a> Frame<'a> {
         }
     }
 
-    #[must_use]
     pub(super) fn columns(&self, chat: &Chat) -> Columns {
         if self.bare {
             return Columns { name: None, text: 0, width: self.width };
@@ -168,7 +166,6 @@ impl<'a> Frame<'a> {
         at.unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(self.zone.clone())
     }
 
-    #[must_use]
     pub(crate) fn window(&self, chat: &Chat) -> Window {
         let top = match chat.scroll {
             Scroll::Bottom => self.bottom_top(chat),
@@ -264,7 +261,6 @@ impl<'a> Frame<'a> {
 
     /// The scroll position of a row. It counts from the message's own first line, so that it stays
     /// when rows before the message change.
-    #[must_use]
     fn anchor(&self, chat: &Chat, RowPosition { seq, row }: RowPosition) -> Scroll {
         let lead = self.block(chat, seq).lead;
         let number = |n: usize| i64::try_from(n).unwrap_or(0);
@@ -272,7 +268,6 @@ impl<'a> Frame<'a> {
     }
 
     /// The scroll position after moving by `lines` rows; negative is up.
-    #[must_use]
     pub(crate) fn scrolled(&self, chat: &Chat, lines: i64) -> Scroll {
         let top = self.window(chat).top;
         let steps = usize::try_from(lines.unsigned_abs()).unwrap_or(usize::MAX);
@@ -299,7 +294,6 @@ impl<'a> Frame<'a> {
     }
 
     /// The scroll position after moving as little as possible to show the selected message.
-    #[must_use]
     pub(crate) fn showing_selected(&self, chat: &Chat) -> Scroll {
         let Some((beginning, ending)) = self.tops_for_selected(chat) else { return chat.scroll };
         let top = self.window(chat).top;
@@ -334,13 +328,11 @@ impl<'a> Frame<'a> {
     }
 
     /// How far the code in view can be scrolled sideways, in cells.
-    #[must_use]
     pub(crate) fn code_overflow(&self, chat: &Chat, window: &Window) -> usize {
         window.widest_code().saturating_sub(self.columns(chat).width)
     }
 
     /// The address of the link at this position of the screen. `area` is that of the timeline.
-    #[must_use]
     pub(crate) fn link_at(&self, chat: &Chat, area: Rect, at: Position) -> Option<Arc<str>> {
         let window = self.window(chat);
         let row = window.rows.get(usize::from(at.y.checked_sub(window.first_y(area))?));
@@ -350,7 +342,6 @@ impl<'a> Frame<'a> {
     }
 
     /// The gap in the window or within one window of it. Of several, the one nearest to the end.
-    #[must_use]
     pub(crate) fn gap(&self, chat: &Chat) -> Option<Gap> {
         let top = self.window(chat).top;
         let from = self.back(chat, top, self.height);

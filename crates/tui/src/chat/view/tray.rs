@@ -6,10 +6,9 @@ use crate::chat::model::Model;
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::tray::{LocalFile, Upload};
 use crate::theme::Role;
-use rustchat_chat::units::size_in_words;
+use rustchat_chat::text::units::size_in_words;
 
 /// At most `height` rows of `width` cells.
-#[must_use]
 pub(super) fn rows(model: &Model, width: usize, height: usize) -> Vec<(String, Role)> {
     let Some(chat) = model.current() else { return Vec::new() };
     if model.overlays.has(Layer::Search) {
@@ -30,14 +29,12 @@ pub(super) fn rows(model: &Model, width: usize, height: usize) -> Vec<(String, R
     rows
 }
 
-#[must_use]
 pub(crate) fn attached(file: &LocalFile, width: usize) -> String {
     let name = short_name(file.name(), width * 2 / 5);
     let size = size_in_words(file.size());
     cells::clip(&format!("Attached {name} ({size}) from {}", file.origin()), width)
 }
 
-#[must_use]
 pub(crate) fn upload(upload: &Upload, width: usize) -> String {
     let names = upload.names();
     let (state, next) = match &upload.failure {

@@ -9,7 +9,7 @@ use crate::theme::Role;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use rustchat_chat::ids::Seq;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 
 impl Painter<'_> {
     /// The text above the first message.

@@ -7,13 +7,13 @@ use crate::command::{
 };
 use crate::files::{FileCommand, FileInfo, Upload, UploadId};
 use crate::ids::{ChangeId, ConversationId, DeviceId, MessageId};
-use crate::link::KNOWS_ALL_DELETIONS;
-use crate::message::Body;
+use crate::links::KNOWS_ALL_DELETIONS;
+use crate::messages::Body;
 use crate::refusal::Refusal;
+use crate::rows::RoomRole::{self, Banned, Invited, Member};
 use crate::scripts::seeds;
 use crate::space::Retention;
 use crate::state::{FORMAT, SAFEGUARDS_FORMAT};
-use crate::write::RoomRole::{self, Banned, Invited, Member};
 use rand::Rng;
 use rand::seq::IndexedRandom;
 

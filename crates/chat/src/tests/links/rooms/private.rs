@@ -6,9 +6,9 @@ use crate::ids::ConversationId;
 use crate::limits;
 use crate::name::RoomName;
 use crate::refusal::Refusal;
+use crate::rows::RoomRole::{Invited, Member};
+use crate::rows::{Room, Write};
 use crate::tests::links::Cluster;
-use crate::write::RoomRole::{Invited, Member};
-use crate::write::{Room, Write};
 
 fn set(owner: &mut Cluster, setting: RoomSetting) {
     let version = owner.room().row.version;

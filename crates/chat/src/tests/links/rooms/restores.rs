@@ -6,12 +6,12 @@ use crate::command::{
     AccountCommand, AddDevice, AddRemoteUser, ChangeUser, Command, Register, UserAction,
 };
 use crate::ids::{ClusterId, DeviceId, LoginId, Seq, UserId};
-use crate::link::{Export, KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, KNOWS_TURNED_DOWN};
+use crate::links::{Export, KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, KNOWS_TURNED_DOWN};
+use crate::messages::send_numbers::password_devices;
 use crate::name::UserName;
+use crate::rows::RoomRole::{Invited, Member};
 use crate::scripts::seeds;
-use crate::send_numbers::password_devices;
 use crate::state::{FORMAT, SHARDS_FORMAT};
-use crate::write::RoomRole::{Invited, Member};
 use bytes::Bytes;
 use rand::Rng;
 

@@ -5,14 +5,14 @@ use crate::command::{Attribute, Command, Requester, Send, SessionRef, SetAttribu
 use crate::event::{Event, Outcome};
 use crate::ids::{ChangeId, ClusterId, ConversationId, Group, MessageId, UserId};
 use crate::limits;
-use crate::link::{Export, RoomExport, RoomUpdate, SharedSettings};
-use crate::message::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run};
+use crate::links::{Export, RoomExport, RoomUpdate, SharedSettings};
+use crate::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run};
 use crate::name::RoomName;
 use crate::refusal::Refusal;
+use crate::rows::Pin;
+use crate::rows::RoomRole::{self, Banned, Invited, Member, Moderator, Owner};
 use crate::state::{FORMAT, SAFEGUARDS_FORMAT};
 use crate::tests::links::{Cluster, device_of, following};
-use crate::write::Pin;
-use crate::write::RoomRole::{self, Banned, Invited, Member, Moderator, Owner};
 
 /// Two clusters that trust each other. User 1 of the first one has created `#ops`.
 fn unshared(private: bool) -> (Cluster, Cluster) {

@@ -2,7 +2,7 @@
 
 use super::{Cluster, pair};
 use crate::command::{AccountCommand, AddRemoteUser, ChangeUser, Command, UserAction};
-use crate::link::{KNOWS_RENAMES, Stop};
+use crate::links::{KNOWS_RENAMES, Stop};
 use crate::name::UserName;
 use crate::refusal::Refusal;
 use crate::scripts::seeds;

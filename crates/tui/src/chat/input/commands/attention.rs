@@ -7,8 +7,8 @@ use crate::chat::input::navigation;
 use crate::chat::model::attention::UnreadAgain;
 use crate::chat::model::{Chat, Model, UnreadLine};
 use rustchat_chat::ids::UserId;
-use rustchat_chat::units;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
+use rustchat_chat::text::units;
 use std::time::Duration;
 
 /// How long `/mute` lasts if no time is given.

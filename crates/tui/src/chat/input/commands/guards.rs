@@ -5,7 +5,7 @@ use crate::chat::input::intent;
 use crate::chat::model::commands::{Command, Guard, Kind};
 use crate::chat::model::overlay::{Confirmation, Overlay};
 use crate::chat::model::{Model, targets};
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 
 /// Fails with the command's question, unless it has none or `text` is entered for the second time.
 pub(super) fn confirm(

@@ -8,7 +8,7 @@ use crate::chat::model::targets::{self, Usual};
 use crate::chat::model::{At, Model};
 use crate::chat::view::hints;
 use rustchat_chat::ids::MessageId;
-use rustchat_chat::markup::ACTION;
+use rustchat_chat::text::markup::ACTION;
 
 /// Runs `/reply [N] [TEXT]`.
 pub(super) fn reply(

@@ -25,7 +25,7 @@ use crate::chat::model::notices::answer;
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::{Model, Scroll, UnsentCounts};
 use crate::chat::view::status;
-use rustchat_chat::message::Body;
+use rustchat_chat::messages::Body;
 use rustchat_chat::name::{FullName, RoomName};
 use rustchat_client_core::{Connection, LocalId, Recipient, Via};
 

@@ -10,7 +10,7 @@ use crate::chat::view::presence;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::tokens::LABEL_BYTES;
+use rustchat_chat::users::tokens::LABEL_BYTES;
 
 type CommandResult = Result<(), String>;
 

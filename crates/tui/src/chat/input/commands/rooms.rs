@@ -11,8 +11,8 @@ use crate::chat::model::notices::answer;
 use crate::chat::model::{Model, Scroll};
 use rustchat_chat::command::{RoomAction, RoomSetting};
 use rustchat_chat::ids::{ConversationId, UserId};
-use rustchat_chat::note::role_of_word;
-use rustchat_chat::write::Notify;
+use rustchat_chat::rooms::note::role_of_word;
+use rustchat_chat::rows::Notify;
 use rustchat_client_core::Recipient;
 
 type CommandResult = Result<(), String>;

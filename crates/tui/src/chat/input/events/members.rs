@@ -5,10 +5,10 @@ use crate::chat::effect::Effect;
 use crate::chat::model::{Chat, Model};
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::limits;
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::name::EVERYBODY;
-use rustchat_chat::note::Note;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rows::RoomRole;
 use rustchat_wire::message::Member;
 use std::cmp::Reverse;
 

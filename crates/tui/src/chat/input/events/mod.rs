@@ -10,8 +10,8 @@ use crate::chat::model::notices::{self, notice};
 use crate::chat::model::runs::put_run;
 use crate::chat::model::{Chat, ChatKey, Model, unread};
 use rustchat_chat::ids::{ConversationId, NodeId, Seq, UserId};
-use rustchat_chat::message::{KIND_NOTE, Run};
-use rustchat_chat::write::Kind;
+use rustchat_chat::messages::{KIND_NOTE, Run};
+use rustchat_chat::rows::Kind;
 use rustchat_client_core::{ClientEvent, Connection};
 use rustchat_wire::message::{ClusterState, ConversationInfo, MarkEntry, Member};
 
@@ -261,7 +261,6 @@ fn on_marked(model: &mut Model, mark: MarkEntry) {
 }
 
 /// The title of a direct conversation: the other member's name.
-#[must_use]
 fn title(members: &[Member], me: Option<UserId>) -> String {
     let other = members.iter().find(|m| Some(m.user) != me);
     match (other, members.first()) {
@@ -272,7 +271,6 @@ fn title(members: &[Member], me: Option<UserId>) -> String {
 }
 
 /// The reason without the operating system's error number.
-#[must_use]
 fn reason(why: &str) -> &str {
     why.split_once(" (os error ").map_or(why, |(words, _)| words)
 }

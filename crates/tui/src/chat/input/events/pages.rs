@@ -8,7 +8,7 @@ use crate::chat::model::{
 };
 use crate::chat::view::timeline::{Gap, Window};
 use rustchat_chat::ids::{MessageId, Seq};
-use rustchat_chat::message::Run;
+use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::ClientError;
 use std::collections::BTreeSet;

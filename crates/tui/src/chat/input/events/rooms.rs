@@ -7,7 +7,7 @@ use crate::chat::model::room::{self, Room};
 use crate::chat::model::unread::update_unread_line;
 use crate::chat::model::{Chat, ChatKey, Model};
 use rustchat_chat::ids::UserId;
-use rustchat_chat::write::RoomRole;
+use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::Connection;
 use rustchat_wire::message::{ConversationInfo, RoomInfo};
 

@@ -7,7 +7,7 @@ use crate::chat::model::intent::above;
 use crate::chat::model::runs::body_text;
 use crate::chat::model::{Change, Chat, ChatKey, Content, Message, Model, Pending};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
-use rustchat_chat::message::{Body, KIND_DELETION};
+use rustchat_chat::messages::{Body, KIND_DELETION};
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::{ClientError, LocalId, Recipient, WaitingMessage, WaitingState};
 use std::collections::BTreeSet;

@@ -13,21 +13,18 @@ use parameter::Parameter;
 const QUOTED: usize = 20;
 
 /// The command with this name or alias, in any case.
-#[must_use]
 pub(crate) fn find(word: &str) -> Option<&'static Command> {
     let word = word.to_ascii_lowercase();
     COMMANDS.iter().find(|command| command.name == word || command.aliases.contains(&word.as_str()))
 }
 
 /// The command with which the text begins, and what follows it.
-#[must_use]
 pub(crate) fn parse(text: &str) -> Option<(&'static Command, &str)> {
     let (word, rest) = words(text.strip_prefix('/')?);
     Some((find(word)?, rest))
 }
 
 /// The call in a text, if it is a valid command.
-#[must_use]
 pub(crate) fn call(text: &str) -> Option<Call<'_>> {
     let (command, rest) = parse(text)?;
     command.call(&command.arguments(rest).ok()?).ok()

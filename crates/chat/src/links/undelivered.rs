@@ -1,0 +1,125 @@
+//! Direct messages that another cluster turns down. That cluster exports the reason, and the
+//! sender's cluster answers the message with a notice in its conversation.
+
+use crate::changes::Changes;
+use crate::ids::{ConversationId, Group, MessageId, UserId};
+use crate::links::imports::Rejected;
+use crate::links::{
+    KNOWS_RENAMES, KNOWS_TURNED_DOWN, LinkNumber, Messages, RoomUpdate, TurnedDown, UnseenRun,
+};
+use crate::messages::{Body, Run};
+use crate::refusal::Refusal;
+use crate::state::{SAFEGUARDS_FORMAT, State};
+
+impl State {
+    /// Tells another cluster that these messages were not imported.
+    pub(crate) fn turn_down(
+        &mut self,
+        changes: &mut Changes,
+        number: LinkNumber,
+        messages: &Messages,
+        refusal: Refusal,
+    ) {
+        if self.meta.format < SAFEGUARDS_FORMAT {
+            return;
+        }
+        let Some(link) = self.links.get_mut(&number) else { return };
+        link.undelivered_ms = self.meta.last_at_ms;
+        if link.features & KNOWS_TURNED_DOWN != 0 {
+            let Messages { to, origin, device, first_number, .. } = *messages;
+            let count = messages.bodies.len() as u64;
+            let turned_down = TurnedDown { to, origin, device, first_number, count, refusal };
+            let update = RoomUpdate::TurnedDown(turned_down);
+            self.export_update(changes, number, ConversationId::default(), update);
+        }
+        self.report_if_missing(changes, number, messages.to);
+    }
+
+    /// Exports as deleted a user whom another cluster takes for a local one, but who does not
+    /// exist: a restore or a recovery has lost them. That cluster then looks the name up again.
+    pub(crate) fn report_if_missing(
+        &mut self,
+        changes: &mut Changes,
+        number: LinkNumber,
+        user: UserId,
+    ) {
+        let has_renames = self.links.get(&number).is_some_and(|l| l.features & KNOWS_RENAMES != 0);
+        if self.meta.format >= SAFEGUARDS_FORMAT && has_renames && self.local_user(user).is_err() {
+            let update = RoomUpdate::Renamed { user, name: String::new() };
+            self.export_update(changes, number, ConversationId::default(), update);
+        }
+    }
+
+    /// Tells a local user that another cluster has turned down their messages. The notice is a
+    /// text from the recipient, so that every client shows it, on all of the user's devices.
+    pub(crate) fn notify_sender(
+        &mut self,
+        changes: &mut Changes,
+        number: LinkNumber,
+        turned_down: &TurnedDown,
+    ) -> Result<(), Rejected> {
+        let TurnedDown { to, origin, device, first_number, refusal, .. } = *turned_down;
+        if self.meta.format < SAFEGUARDS_FORMAT || !self.link_owns_user(number, to) {
+            return Err(Rejected);
+        }
+        // A restore may have lost the device or the conversation.
+        let sender = self.owner(device).filter(|sender| self.is_local(*sender));
+        let Some(id) = sender.and_then(|sender| self.direct(sender, to)) else { return Ok(()) };
+        let direct = self.conversations.get_mut(&id).ok_or(Rejected)?;
+        let count = take_unread(&mut direct.row.trail, turned_down);
+        if count == 0 {
+            return Ok(());
+        }
+        let first_seq = direct.row.last_seq.next().0;
+        let link = self.links.get_mut(&number).ok_or(Rejected)?;
+        link.refused = link.refused.saturating_add(count);
+        link.undelivered_ms = self.meta.last_at_ms;
+        let message = MessageId { origin, device, group: 0, number: first_number };
+        let body = Body::reply(notice(&link.alias, count, refusal), message);
+        let run = Run {
+            conversation: id,
+            first_seq,
+            at_ms: self.meta.last_at_ms,
+            sender: to,
+            sender_name: String::new(),
+            origin: self.meta.cluster,
+            device: self.note_device(id),
+            group: Group::MAX,
+            first_number: first_seq,
+            bodies: vec![body],
+        };
+        self.append(changes, run);
+        Ok(())
+    }
+}
+
+/// Removes the messages from the unread ones, and returns how many were among them. So each is
+/// reported at most once, and never after it was read.
+fn take_unread(trail: &mut Vec<UnseenRun>, turned_down: &TurnedDown) -> u64 {
+    let end = turned_down.first_number.saturating_add(turned_down.count);
+    let mut taken = 0;
+    for run in trail.iter_mut().filter(|run| run.device == turned_down.device) {
+        let from = run.first_number.max(turned_down.first_number);
+        let to = (run.first_number + run.count).min(end);
+        if from < to {
+            taken += to - from;
+            let passed = to - run.first_number;
+            run.first_seq += passed;
+            run.first_number += passed;
+            run.count -= passed;
+        }
+    }
+    trail.retain(|run| run.count > 0);
+    taken
+}
+
+/// The text is stored, so all versions must write the same. The texts of [`Refusal`] may change.
+fn notice(alias: &str, count: u64, refusal: Refusal) -> String {
+    let what = if count == 1 { "your message".to_owned() } else { format!("{count} messages") };
+    let why = match refusal {
+        Refusal::NoSuchUser => "the recipient's account no longer exists there",
+        Refusal::NotLinked => "it does not recognize your account. Ask an administrator",
+        _ => "a rule or a limit of the link was broken. Ask an administrator",
+    };
+    format!("[rustchat] Not delivered: {alias} turned down {what}, because {why}.")
+}

@@ -1,0 +1,11 @@
+//! Messages: their bodies, sending them exactly once, changing them, and who may see them.
+
+mod body;
+pub(crate) mod edits;
+pub(crate) mod hook_posts;
+mod marks;
+pub mod send_numbers;
+pub(crate) mod sends;
+pub mod visibility;
+
+pub use body::*;

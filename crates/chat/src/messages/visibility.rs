@@ -1,0 +1,123 @@
+//! Decides what a reader may see of a message. Whatever hands messages to a client or to another
+//! cluster follows [`Visibility::redact`].
+//!
+//! An edit or a reaction has a seq of its own, but is shown only with its *subject*: the message
+//! that it changes. The state holds no messages, so a server looks the subjects up.
+
+use crate::ids::{ConversationId, MessageId, Seq, UserId};
+use crate::messages::{Body, Run};
+use crate::refusal::Refusal;
+use crate::state::{Listed, State};
+use std::collections::BTreeMap;
+
+/// How far a change of a change is followed, such as a reaction to an edit. Longer chains are
+/// hidden.
+pub const LONGEST_CHAIN: usize = 4;
+
+/// The message that an edit or a reaction changes. A smaller value is visible to fewer readers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Subject {
+    /// Not found in the conversation.
+    Unknown,
+    /// A message with this seq.
+    At(Seq),
+    /// Itself an edit of this message, or a reaction to it.
+    ChangeOf(MessageId),
+    Deleted,
+}
+
+pub type Subjects = BTreeMap<MessageId, Subject>;
+
+impl Subject {
+    pub fn of(seq: Seq, body: &Body) -> Self {
+        if body.is_deleted() {
+            return Self::Deleted;
+        }
+        body.subject().map_or(Self::At(seq), Self::ChangeOf)
+    }
+}
+
+/// The part of a conversation that a reader may see.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Visibility {
+    All,
+    /// The messages from this seq on. A subject that is not found may be an earlier one.
+    From(Seq),
+}
+
+impl Visibility {
+    /// Seq of the first message that the reader may see.
+    pub const fn first_seq(self) -> Seq {
+        match self {
+            Self::All => Seq::FIRST,
+            Self::From(seq) => seq,
+        }
+    }
+
+    /// False if the subject is, or may be, older than what the reader may see.
+    pub fn reaches(self, subject: Subject) -> bool {
+        match subject {
+            Subject::Unknown => self == Self::All,
+            Subject::At(seq) => seq >= self.first_seq(),
+            Subject::ChangeOf(_) | Subject::Deleted => true,
+        }
+    }
+
+    /// Replaces what the reader may not see with tombstones, since clients wait for every seq.
+    /// Returns whether there was any.
+    pub fn redact(self, runs: &mut [Run], subjects: &Subjects) -> bool {
+        let mut is_changed = false;
+        for run in runs {
+            for (seq, body) in run.seqs().iter().zip(&mut run.bodies) {
+                let is_shown = self.reaches(Subject::At(seq))
+                    && body.subject().is_none_or(|id| self.shows_changes_of(id, subjects));
+                if !is_shown {
+                    *body = body.deleted();
+                    is_changed = true;
+                }
+            }
+        }
+        is_changed
+    }
+
+    fn shows_changes_of(self, mut id: MessageId, subjects: &Subjects) -> bool {
+        for _ in 0..LONGEST_CHAIN {
+            match subjects.get(&id).copied().unwrap_or(Subject::Unknown) {
+                Subject::ChangeOf(next) => id = next,
+                Subject::Deleted => return false,
+                subject => return self.reaches(subject),
+            }
+        }
+        false
+    }
+}
+
+impl Listed<'_> {
+    /// The part that the user sees while they are a member.
+    pub fn visibility(&self) -> Visibility {
+        match self {
+            // A copy lacks what was written before the room was shared.
+            Self::Room(own)
+                if own.member.visible_from > Seq::FIRST || own.room.row.original.is_some() =>
+            {
+                Visibility::From(own.member.visible_from.max(Seq::FIRST))
+            }
+            Self::Room(_) | Self::Direct(_) => Visibility::All,
+        }
+    }
+}
+
+impl State {
+    /// The part of a conversation that a user may see.
+    pub fn visibility(&self, user: UserId, id: ConversationId) -> Result<Visibility, Refusal> {
+        let Some(listed) = self.listed(user, id) else {
+            let is_public = self.room(id).is_some_and(|room| !room.row.private);
+            return Err(if is_public { Refusal::NotMember } else { Refusal::NoSuchConversation });
+        };
+        let is_member = match listed {
+            Listed::Direct(direct) => direct.row.members.binary_search(&user).is_ok(),
+            Listed::Room(own) => own.member.role.is_present(),
+        };
+        if is_member { Ok(listed.visibility()) } else { Err(Refusal::NotMember) }
+    }
+}

@@ -1,0 +1,15 @@
+//! Rooms: their settings, members, notes and pins.
+
+pub(crate) mod changes;
+pub mod checks;
+pub mod deleted;
+pub(crate) mod deletion;
+mod index;
+pub(crate) mod membership;
+pub mod note;
+mod pins;
+mod posts;
+pub(crate) mod role;
+mod room_state;
+
+pub use room_state::*;

@@ -1,0 +1,177 @@
+//! Messages in rooms. A message writes the room's row, its sender's row and those of the members
+//! that it mentions, however many members there are.
+
+use crate::changes::Changes;
+use crate::command::RoomSetting;
+use crate::event::Event;
+use crate::ids::{ChangeId, ConversationId, Seq, UserId};
+use crate::limits;
+use crate::links::Link;
+use crate::messages::{Body, KIND_DELETION, KIND_TEXT, Run};
+use crate::refusal::Refusal;
+use crate::rooms::changes::Author;
+use crate::rows::{RoomMember, RoomRole, SentIndex};
+use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::text::mentions::Mentions;
+
+impl State {
+    /// Checks whether a user may write in a room.
+    pub(crate) fn may_post(&self, user: UserId, id: ConversationId) -> Result<(), Refusal> {
+        let room = self.rooms.get(&id).ok_or(Refusal::NoSuchConversation)?;
+        let role = room.role(user);
+        if role == RoomRole::Banned {
+            return Err(Refusal::Banned);
+        }
+        if !role.is_present() {
+            let is_visible = room.is_visible_to(user);
+            return Err(if is_visible { Refusal::NotMember } else { Refusal::NoSuchConversation });
+        }
+        if room.row.archived {
+            return Err(Refusal::Archived);
+        }
+        let is_voiced = || room.member(user).is_some_and(|member| member.voiced);
+        if room.row.moderated && role < RoomRole::Moderator && !is_voiced() {
+            return Err(Refusal::NotAllowed);
+        }
+        let owner = room.row.original.map(|original| original.link);
+        let is_open = |number| self.links.get(&number).is_some_and(Link::is_open);
+        if owner.is_none_or(is_open) { Ok(()) } else { Err(Refusal::NotLinked) }
+    }
+
+    /// Appends messages or notes to a room.
+    pub(crate) fn append_to_room(&mut self, changes: &mut Changes, run: Run) {
+        let has_right = self.has_right_to_all(&run);
+        self.append_with_right(changes, run, has_right);
+    }
+
+    /// The same; `has_right` says whether the sender may mention everybody in a room of any size.
+    pub(crate) fn append_with_right(&mut self, changes: &mut Changes, run: Run, has_right: bool) {
+        let id = run.conversation;
+        let sender = run.sender;
+        let bytes = self.count_run(changes, &run);
+        self.follow_files(changes, &run);
+        let now_ms = self.meta.last_at_ms;
+        let Some(room) = self.rooms.get_mut(&id) else { return };
+        room.row.space.bytes = room.row.space.bytes.saturating_add(bytes);
+        // As in direct conversations, senders have read their own messages, unless they have not
+        // read what came before.
+        let has_read = room.member(sender).is_some_and(|member| room.unread(member) == 0);
+        for body in &run.bodies {
+            let is_quiet = self.meta.is_note(&run, body) || self.meta.is_change(body);
+            room.count(is_quiet);
+            if !is_quiet {
+                room.row.last_at_ms = now_ms;
+            }
+        }
+        let last_seq = room.row.last_seq;
+        let notes = room.row.notes;
+        if has_read && let Some(member) = room.member_mut(sender) {
+            member.read = last_seq;
+            member.notes_read = notes;
+            member.delivered = member.delivered.max(last_seq);
+            member.forget_read_mentions(self.meta.format);
+            changes.room_members.insert((id, sender));
+        }
+        changes.rooms.insert(id);
+        changes.index.push(SentIndex::of(&run));
+        for (seq, body) in run.messages() {
+            self.mention(changes, &run, seq, body, has_right);
+            self.follow_reference(changes, id, seq, body);
+        }
+        self.export_posted(changes, &run, has_right);
+        let deletes_topic = self.deletes_topic(&run);
+        changes.runs.entry(id).or_default().push(run);
+        if deletes_topic {
+            let author = Author { user: Some(sender), change: ChangeId::default() };
+            self.put_setting(changes, author, id, &RoomSetting::Topic(String::new()));
+        }
+    }
+
+    /// Whether a run deletes the note with the room's present topic, which then must go as well.
+    fn deletes_topic(&self, run: &Run) -> bool {
+        let deletions = run.bodies.iter().filter(|body| body.kind == KIND_DELETION);
+        deletions.filter_map(|body| body.refers_to).any(|note| {
+            self.is_deletable_note(run.conversation, note)
+                && self
+                    .room(run.conversation)
+                    .is_some_and(|room| room.row.topic_seq == Seq(note.number))
+        })
+    }
+
+    /// Whether the sender of a run may mention everybody in a room of any size. In a copy, only the
+    /// room's owner knows that.
+    fn has_right_to_all(&self, run: &Run) -> bool {
+        let Some(room) = self.room(run.conversation) else { return false };
+        let is_hook = || self.device(run.device).is_some_and(|known| known.row.hook().is_some());
+        room.role(run.sender) >= RoomRole::Moderator
+            || room.row.open_mentions
+            || (self.meta.format >= SAFEGUARDS_FORMAT && is_hook())
+    }
+
+    /// Records who a message mentions: everybody, those whom it names, and the author of the
+    /// message that it answers.
+    fn mention(
+        &mut self,
+        changes: &mut Changes,
+        run: &Run,
+        seq: Seq,
+        body: &Body,
+        has_right: bool,
+    ) {
+        let id = run.conversation;
+        let is_current = self.meta.format >= SAFEGUARDS_FORMAT;
+        let kept = if is_current { limits::KEPT_MENTIONS } else { limits::ROOM_MENTIONS };
+        let mentions = Mentions::in_body(body, self.meta.format);
+        let is_local = self.is_local(run.sender);
+        let answered = if is_current && body.kind == KIND_TEXT { body.refers_to } else { None };
+        let author = answered.and_then(|message| self.owner(message.device));
+        let author = author.filter(|author| self.is_local(*author));
+        let Some(room) = self.rooms.get_mut(&id) else { return };
+        if mentions.all && (has_right || room.shares_markers()) {
+            limits::push(&mut room.row.all_mentions, seq, kept);
+            changes.details.insert((id, None));
+        } else if mentions.all && is_local {
+            changes.events.push(Event::AllIgnored { device: run.device });
+        }
+        let names = mentions.names_in(&self.meta.name, is_local);
+        let named = names.filter_map(|name| self.names.get(name).copied());
+        for user in named.chain(author).filter(|user| *user != run.sender) {
+            let member = room.member_mut(user).filter(|member| member.role.is_present());
+            if let Some(member) = member.filter(|member| member.mentions.last() != Some(&seq)) {
+                let mut mentions = std::mem::take(&mut member.mentions).into_vec();
+                limits::push(&mut mentions, seq, kept);
+                member.mentions = mentions.into();
+                changes.room_members.insert((id, user));
+                changes.details.insert((id, Some(user)));
+            }
+        }
+    }
+
+    /// Follows a new message that deletes, pins or unpins another one.
+    fn follow_reference(
+        &mut self,
+        changes: &mut Changes,
+        id: ConversationId,
+        seq: Seq,
+        body: &Body,
+    ) {
+        if body.refers_to.is_none() || self.meta.format < SAFEGUARDS_FORMAT {
+            return;
+        }
+        if body.kind == KIND_DELETION {
+            self.add_deletion(id, seq);
+        }
+        if self.rooms.get_mut(&id).is_some_and(|room| room.follow_pins(seq, body)) {
+            changes.details.insert((id, None));
+        }
+    }
+}
+
+impl RoomMember {
+    /// Earlier formats keep only unread mentions.
+    pub(crate) fn forget_read_mentions(&mut self, format: u32) {
+        if format < SAFEGUARDS_FORMAT {
+            self.mentions = self.mentions.iter().copied().filter(|seq| *seq > self.read).collect();
+        }
+    }
+}

@@ -1,0 +1,532 @@
+//! The rows that apply writes: the store persists them, snapshots stream them, and a starting
+//! server loads them. A row always holds its whole value, so writing it twice does no harm.
+
+use crate::files::Shelf;
+use crate::ids::{
+    ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq,
+    SeqRange, UserId,
+};
+use crate::links::{ChainHash, Export, Link, LinkNumber, UnseenRun};
+use crate::messages::Run;
+use crate::name::{RoomName, UserName};
+use crate::refusal::Refusal;
+use crate::shards::ShardMap;
+use crate::space::{ClusterSpace, DeviceSpace, HistorySpace, UserSpace};
+use crate::users::irc::{IrcDevice, IrcProfile};
+use bytes::Bytes;
+
+pub use crate::rooms::role::RoomRole;
+pub use crate::users::status::UserStatus;
+
+/// A row of the replicated state, or data that only the store keeps: [`Write::History`],
+/// [`Write::SentIndex`] and [`Write::Exports`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Write {
+    Meta(Meta),
+    User(User),
+    Device(Device),
+    Conversation(Conversation),
+    Mark(Mark),
+    Sent(Sent),
+    Link(Link),
+    Room(Room),
+    RoomMember(RoomMember),
+    Shards(ShardMap),
+    Shelf(Shelf),
+    /// The messages of one entry in one conversation.
+    History {
+        conversation: ConversationId,
+        /// In order of seq, without gaps, never empty.
+        runs: Vec<Run>,
+    },
+    SentIndex(SentIndex),
+    /// The exports of one entry to one other cluster.
+    Exports {
+        link: LinkNumber,
+        /// Position of the first item.
+        first: u64,
+        /// Chain hash of all exports before the first item.
+        before: ChainHash,
+        /// In order, without gaps, never empty.
+        items: Vec<Export>,
+    },
+}
+
+/// The row of the cluster itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Meta {
+    /// All zero until [`crate::command::Command::InitCluster`] is applied.
+    pub cluster: ClusterId,
+    pub name: String,
+    /// 1 at first; each recovery raises it.
+    pub generation: u64,
+    /// Format of the replicated state.
+    pub format: u32,
+    /// Log time at which this format began, in milliseconds of UNIX time; 0 for the first one.
+    pub format_since_ms: u64,
+    /// Number of the last registered user.
+    pub last_user: u64,
+    /// Counter of the last conversation created.
+    pub last_conversation: u64,
+    /// Time of the last entry, in milliseconds of UNIX time.
+    pub last_at_ms: u64,
+    /// Log time at which this generation began, in milliseconds of UNIX time; 0 for the first one.
+    pub began_ms: u64,
+    /// IDs that the cluster had before it was restored from a backup, oldest first; at most
+    /// [`crate::limits::FORMER_CLUSTERS`].
+    pub former: Vec<ClusterId>,
+    pub registration: Registration,
+    /// Invitations that have not expired, in order of creation: at most
+    /// [`crate::limits::INVITATIONS`] unused ones and as many used ones.
+    pub invitations: Vec<Invitation>,
+    pub space: ClusterSpace,
+}
+
+/// Who may register.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Registration {
+    #[default]
+    Open,
+    /// Anyone with an invitation.
+    Invite,
+    Closed,
+}
+
+/// Allows one user to register.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Invitation {
+    /// BLAKE3 hash of its code.
+    pub code_hash: [u8; 32],
+    /// Log time from which the invitation is invalid, in milliseconds of UNIX time.
+    pub expires_at_ms: u64,
+    /// A used invitation stays until it expires, so that a delayed duplicate of its `Invite` cannot
+    /// create it again.
+    pub used: bool,
+    /// For whom it is meant, with the limits of a token's label. Empty once it is used, and before
+    /// [`crate::state::SAFEGUARDS_FORMAT`].
+    pub label: String,
+}
+
+impl Meta {
+    /// Begins a new generation at `at_ms` and skips the next `skip` numbers of users and
+    /// conversations; at most `crate::limits::RECOVERY_SKIP`, so that numbers never run out.
+    pub const fn begin(&mut self, generation: u64, at_ms: u64, skip: u64) {
+        let most = crate::limits::RECOVERY_SKIP;
+        let skip = if skip < most { skip } else { most };
+        self.generation = generation;
+        self.began_ms = at_ms;
+        self.last_user = self.last_user.saturating_add(skip);
+        self.last_conversation = self.last_conversation.saturating_add(skip);
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct User {
+    pub id: UserId,
+    /// Unique within the user's cluster.
+    pub name: UserName,
+    /// Argon2id PHC string; empty for users of other clusters, and for bots with only hooks.
+    pub password_hash: String,
+    /// Milliseconds of UNIX time.
+    pub registered_at_ms: u64,
+    /// Number of password changes.
+    pub passwords: u64,
+    pub account: Account,
+    pub profile: Profile,
+    pub space: UserSpace,
+}
+
+impl User {
+    /// A user without a password.
+    pub fn new(id: UserId, name: UserName, registered_at_ms: u64) -> Self {
+        let password_hash = String::new();
+        let account = Account::default();
+        Self {
+            id,
+            name,
+            password_hash,
+            registered_at_ms,
+            passwords: 0,
+            account,
+            profile: Profile::default(),
+            space: UserSpace::default(),
+        }
+    }
+
+    pub fn is_active(&self) -> bool {
+        self.account.status == UserStatus::Active
+    }
+
+    /// False if the name is a placeholder, which lookups do not find.
+    pub const fn has_name(&self) -> bool {
+        matches!(self.account.status, UserStatus::Active | UserStatus::Disabled)
+    }
+
+    /// A row with a placeholder name, which keeps only the ID and the time of registration.
+    pub(crate) fn without_name(&self, status: UserStatus) -> Self {
+        let name = UserName::placeholder(status, self.id.number);
+        let account = Account { status, ..Account::default() };
+        Self { account, ..Self::new(self.id, name, self.registered_at_ms) }
+    }
+}
+
+/// The administrative part of a user's row. All defaults before [`crate::state::ADMIN_FORMAT`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Account {
+    pub status: UserStatus,
+    /// The account is for a program, and was added by an administrator.
+    pub bot: bool,
+    /// May run admin commands.
+    pub operator: bool,
+    /// Number of changes by administrators, so that a repeated one is not applied over a later one.
+    pub version: u64,
+    /// Per conversation, the time up to which the user has read, as reported by IRC clients, in
+    /// milliseconds of UNIX time. The most recently updated entry is last.
+    pub read_times: Vec<(ConversationId, u64)>,
+    /// The label of the invitation with which the user has registered; may be empty.
+    pub invitation: String,
+}
+
+/// A user's own settings. All are defaults before [`crate::state::SAFEGUARDS_FORMAT`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Profile {
+    /// One line of at most [`crate::users::tokens::LABEL_BYTES`]; may be empty.
+    pub full_name: String,
+    /// Why the user is away, with the limits of a topic; empty while they are not.
+    pub away: String,
+    /// Log time of the last change of the user's entry in the directory, in milliseconds of UNIX
+    /// time.
+    pub changed_at_ms: u64,
+    /// At most one for each conversation, the newest last.
+    pub unread_marks: Vec<UnreadMark>,
+    /// The user's last applied [`crate::command::SetAttribute`] commands, the newest last.
+    pub changes: Vec<ChangeId>,
+    pub irc: IrcProfile,
+}
+
+/// Messages that their reader has marked as unread. Read markers never move back, since others see
+/// them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct UnreadMark {
+    pub conversation: ConversationId,
+    /// Seq of the first one.
+    pub first: Seq,
+    /// 0 removes the mark.
+    pub count: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Device {
+    pub id: DeviceId,
+    pub user: UserId,
+    /// BLAKE3 hash of its token; all zero while the device is revoked.
+    pub token_hash: [u8; 32],
+    /// Ed25519 public key; if set, a login with the token needs a signature, too. Empty if the
+    /// device has none.
+    pub key: Bytes,
+    /// Milliseconds of UNIX time.
+    pub added_at_ms: u64,
+    /// Raised by each login and each revocation. Only the session with the current epoch may act
+    /// for the device. 0 before the first login.
+    pub epoch: u64,
+    /// The latest login; all zero while the device is revoked.
+    pub session: LoginId,
+    /// Time of the latest login, in milliseconds of UNIX time.
+    pub seen_at_ms: u64,
+    /// A revoked device can log in only with the password.
+    pub revoked: bool,
+    /// The log index up to which the device got its messages over IRC; 0 if it never did.
+    pub replayed: LogIndex,
+    pub irc: IrcDevice,
+    /// Set if the device was created with its token instead of by a login.
+    pub token: Option<Box<Token>>,
+    /// The name given by its user, with the limits of a token's label; may be empty.
+    pub name: String,
+}
+
+/// The settings of a token for a bot, a webhook or an IRC client.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Token {
+    /// One line of at most [`crate::users::tokens::LABEL_BYTES`].
+    pub label: String,
+    /// An IRC client with this token gets no replay of missed messages.
+    pub no_replay: bool,
+    /// Set for a webhook, which only posts into this room and cannot log in.
+    pub hook: Option<ConversationId>,
+    /// A webhook's last posts, oldest first.
+    pub posts: Vec<RecentPost>,
+}
+
+/// What a hook remembers of a [`crate::command::HookPost`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RecentPost {
+    pub id: u64,
+    pub subject: u64,
+    pub key: u64,
+    /// Log time, in milliseconds of UNIX time.
+    pub at_ms: u64,
+    /// The end of its window; 0 once there is a later post about the subject.
+    pub until_ms: u64,
+}
+
+impl Device {
+    /// The room of a webhook; `None` for any other device.
+    pub fn hook(&self) -> Option<ConversationId> {
+        self.token.as_ref()?.hook
+    }
+
+    /// Empty if the device has none.
+    pub fn label(&self) -> &str {
+        self.token.as_ref().map_or("", |token| &token.label)
+    }
+
+    /// A device that cannot log in, such as one of a user of another cluster: it is revoked, and
+    /// has no token and no key.
+    pub fn without_login(id: DeviceId, user: UserId, at_ms: u64) -> Self {
+        Self {
+            id,
+            user,
+            token_hash: [0; 32],
+            key: Bytes::new(),
+            added_at_ms: at_ms,
+            epoch: 0,
+            session: LoginId::default(),
+            seen_at_ms: at_ms,
+            revoked: true,
+            replayed: LogIndex::ZERO,
+            irc: IrcDevice::default(),
+            token: None,
+            name: String::new(),
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Kind {
+    /// Between two users, permanently; the two may be the same.
+    Direct,
+    /// With a name and changing members, see [`Room`].
+    Room,
+}
+
+/// A direct conversation without its messages.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Conversation {
+    pub id: ConversationId,
+    /// Sorted, without duplicates.
+    pub members: Vec<UserId>,
+    /// Seq of the last message, 0 while empty. History beyond it is not visible.
+    pub last_seq: Seq,
+    /// Log time of the last message, in milliseconds of UNIX time; 0 if it was in format 1. Edits,
+    /// deletions and reactions do not count.
+    pub last_at_ms: u64,
+    /// In a conversation with a user of another cluster: the messages that their recipient has not
+    /// read, in order of seq; at most `crate::limits::UNSEEN_RUNS` runs.
+    pub trail: Vec<UnseenRun>,
+    pub space: HistorySpace,
+}
+
+/// A room without its members and messages.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Room {
+    pub id: ConversationId,
+    /// Unique. `None` once the room has ended: its last member left before anybody wrote, it was
+    /// deleted, or it is a copy that is no longer shared.
+    pub name: Option<RoomName>,
+    /// The change that created the room, so that a repeated one finds it.
+    pub created_by: ChangeId,
+    /// The user against whose limits the room counts. `None` for an administrator, in copies, and
+    /// in rooms from before [`crate::state::SAFEGUARDS_FORMAT`].
+    pub creator: Option<UserId>,
+    /// Earlier names that no room has taken since, oldest first; at most
+    /// `crate::limits::FORMER_NAMES`. They are reserved while the room is private.
+    pub former_names: Vec<RoomName>,
+    /// At most [`crate::limits::TOPIC_BYTES`]; one line.
+    pub topic: String,
+    /// Only invited users may join, and only they and the members find the room.
+    pub private: bool,
+    /// Only moderators and owners may write.
+    pub moderated: bool,
+    /// New users join automatically.
+    pub default: bool,
+    /// Nobody may write or join.
+    pub archived: bool,
+    /// All members may set the topic, not only moderators.
+    pub open_topic: bool,
+    /// New members see the history from this seq on; `None`: only messages after they joined.
+    pub shared_from: Option<Seq>,
+    /// Number of changes of the fields above, so that a repeated change is not applied over a later
+    /// one.
+    pub version: u64,
+    /// Seq of the last message or note, 0 while empty.
+    pub last_seq: Seq,
+    /// Log time of the last message, in milliseconds of UNIX time. Notes do not count.
+    pub last_at_ms: u64,
+    /// Number of notes: joins, topics and other changes, which are in the history but never count
+    /// as unread. Here and below, this includes edits, deletions and reactions.
+    pub notes: u64,
+    /// Boundaries of the latest runs of notes, alternating: the seq of a run's first note, then
+    /// that of the message after the run. At most `crate::limits::ROOM_NOTES`.
+    pub recent_notes: Vec<Seq>,
+    /// Seqs of the last messages that mention everybody, at most [`crate::limits::KEPT_MENTIONS`].
+    pub all_mentions: Vec<Seq>,
+    /// All members may mention everybody, however many they are.
+    pub open_mentions: bool,
+    /// The newest last; at most [`crate::limits::ROOM_PINS`].
+    pub pins: Vec<Pin>,
+    /// Seqs of the last deleted messages, without notes and changes; see
+    /// [`crate::rooms::deleted::merged`].
+    pub deleted: Vec<SeqRange>,
+    /// From the first to the last deletion whose message is not in `deleted` yet.
+    pub unresolved_deletions: Option<SeqRange>,
+    /// Other clusters that have a copy of the room.
+    pub shared: Vec<LinkNumber>,
+    /// Set if this is a copy of another cluster's room.
+    pub original: Option<OriginalRoom>,
+    /// Milliseconds of UNIX time; 0 in copies, and in rooms from earlier formats.
+    pub created_at_ms: u64,
+    /// Who set the topic and when, if known. User number 0 is an administrator.
+    pub topic_set: Option<(UserId, u64)>,
+    /// Seq of the note that has the topic; 0 if there is none, or it is from an earlier format.
+    pub topic_seq: Seq,
+    pub space: HistorySpace,
+}
+
+/// A pinned message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Pin {
+    pub message: MessageId,
+    /// Decides who is told of the pin, and when retention ends it. Not checked against the ID, so
+    /// readers fetch the message by its ID.
+    pub seq: Seq,
+}
+
+/// The room in another cluster of which this cluster has a copy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OriginalRoom {
+    /// The cluster that owns the room.
+    pub link: LinkNumber,
+    /// The room's ID there.
+    pub id: ConversationId,
+    /// Number of its members in all clusters.
+    pub members: u64,
+}
+
+/// A member's notification level for a room.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Notify {
+    All,
+    #[default]
+    Mentions,
+    Nothing,
+}
+
+/// A user's row in a room. It stays when they leave.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RoomMember {
+    pub room: ConversationId,
+    pub user: UserId,
+    pub role: RoomRole,
+    pub notify: Notify,
+    /// May write although the room is moderated.
+    pub voiced: bool,
+    /// Seq at which they joined.
+    pub since: Seq,
+    /// Seq of the first message that they may see.
+    pub visible_from: Seq,
+    /// Highest seq that one of their devices has stored. Not kept in large rooms.
+    pub delivered: Seq,
+    /// Highest seq that they have read.
+    pub read: Seq,
+    /// Notes up to `read`.
+    pub notes_read: u64,
+    /// Seqs of the last messages that mention them, at most [`crate::limits::KEPT_MENTIONS`].
+    /// Before [`crate::state::SAFEGUARDS_FORMAT`], only unread ones.
+    pub mentions: Box<[Seq]>,
+    /// The last two changes of their role, the latest first, so that a delayed duplicate of one
+    /// cannot undo the other. All zero: none.
+    pub changes: [ChangeId; 2],
+    /// Number of the user whose invitation or ban added this row; 0 if none did, and once its user
+    /// has joined. Only the low 32 bits, which fit into the row's padding.
+    pub added_by: u32,
+    /// In a copy: the user has joined without an invitation, and the owner has not answered yet.
+    pub is_unconfirmed: bool,
+}
+
+/// How far a member has got in a conversation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct MarkerPair {
+    pub delivered: Seq,
+    pub read: Seq,
+}
+
+/// A member's markers in a direct conversation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Mark {
+    pub conversation: ConversationId,
+    pub user: UserId,
+    /// Highest seq that one of the user's devices has stored.
+    pub delivered: Seq,
+    /// Highest seq that the user has read; at most `delivered`.
+    pub read: Seq,
+}
+
+/// A device's send progress in a group. Bounded in size, however many messages are in flight.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Sent {
+    pub device: DeviceId,
+    /// The Raft group to which the send numbers belong.
+    pub group: Group,
+    /// Every number up to this one has an outcome.
+    pub last_number: u64,
+    /// Refused numbers that the device has not confirmed yet, in order; at most `limits::REFUSALS`.
+    pub refusals: Vec<(u64, Refusal)>,
+    /// Messages for other clusters' rooms that the owner has not posted yet, or has refused; at
+    /// most `limits::UNPLACED`.
+    pub unplaced: Vec<Unplaced>,
+    pub space: DeviceSpace,
+}
+
+/// Messages of a device with consecutive numbers that this cluster has accepted for a room of
+/// another one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Unplaced {
+    /// The copy of the room.
+    pub room: ConversationId,
+    pub first_number: u64,
+    pub count: u64,
+    /// When the first one was accepted, in milliseconds of UNIX time.
+    pub at_ms: u64,
+    /// Why they were refused there; `None` while that cluster has not answered.
+    pub refusal: Option<Refusal>,
+}
+
+/// Locates consecutive messages of a device by their send numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SentIndex {
+    pub device: DeviceId,
+    /// The Raft group to which the send numbers belong.
+    pub group: Group,
+    pub first_number: u64,
+    /// Part of the row's key.
+    pub last_number: u64,
+    pub conversation: ConversationId,
+    /// Seq of the first message.
+    pub first_seq: Seq,
+    /// Milliseconds of UNIX time.
+    pub at_ms: u64,
+}
+
+impl SentIndex {
+    pub fn of(run: &Run) -> Self {
+        Self {
+            device: run.device,
+            group: run.group,
+            first_number: run.first_number,
+            last_number: (run.first_number + run.count()).saturating_sub(1),
+            conversation: run.conversation,
+            first_seq: run.first(),
+            at_ms: run.at_ms,
+        }
+    }
+}

@@ -1,0 +1,112 @@
+//! Account changes that users make themselves: revoking a device and changing the password. Only
+//! the current session of one of the user's devices may request them. A repeated command gets the
+//! same answer as the first.
+
+use crate::changes::Changes;
+use crate::command::{RemoveDevice, SessionRef, SetPassword};
+use crate::event::Event;
+use crate::ids::{ChangeId, DeviceId, LoginId, UserId};
+use crate::refusal::Refusal;
+use crate::state::State;
+
+impl State {
+    pub(crate) fn remove_device(&mut self, changes: &mut Changes, remove: &RemoveDevice) {
+        let RemoveDevice { user, device, by, change } = *remove;
+        if self.is_superseded(by) {
+            return;
+        }
+        // Only administrators revoke hooks.
+        let owner = self
+            .devices
+            .get(&device)
+            .filter(|known| known.row.hook().is_none())
+            .map(|known| known.row.user);
+        let result = match self.check_device(by, user) {
+            Ok(()) if owner != Some(user) => Err(Refusal::NoSuchDevice),
+            result => result,
+        };
+        emit_change_result(changes, by, change, result);
+        if result.is_ok() {
+            self.revoke(changes, device);
+        }
+    }
+
+    pub(crate) fn set_password(&mut self, changes: &mut Changes, set: &SetPassword) {
+        if self.is_superseded(set.by) {
+            return;
+        }
+        let result = self.try_set_password(changes, set);
+        emit_change_result(changes, set.by, set.change, result.map(drop));
+        // A repeated command must not revoke devices that were added since it was first applied.
+        if result == Ok(true) && !set.keep_devices {
+            let owned = self.valid_devices(set.user).filter(|row| row.hook().is_none());
+            let owned: Vec<_> = owned.map(|row| row.id).collect();
+            for other in owned.into_iter().filter(|id| *id != set.by.device) {
+                self.revoke(changes, other);
+            }
+        }
+    }
+
+    /// Returns true if the password has changed, false if the command is a repeat.
+    fn try_set_password(
+        &mut self,
+        changes: &mut Changes,
+        set: &SetPassword,
+    ) -> Result<bool, Refusal> {
+        self.check_device(set.by, set.user)?;
+        let user = self.users.get_mut(&set.user).ok_or(Refusal::NoSuchUser)?;
+        if user.password_hash == set.password_hash {
+            // Hashes are salted, so the same hash means the same command.
+            return Ok(false);
+        }
+        if user.passwords != set.passwords {
+            return Err(Refusal::BadCredentials);
+        }
+        user.password_hash.clone_from(&set.password_hash);
+        user.passwords += 1;
+        changes.users.insert(set.user);
+        Ok(true)
+    }
+
+    /// True if a later login of the device has replaced the session. Its commands get no answer.
+    pub(crate) fn is_superseded(&self, by: SessionRef) -> bool {
+        let known = self.devices.get(&by.device);
+        known.is_some_and(|known| !known.row.revoked && known.row.epoch != by.epoch)
+    }
+
+    /// Checks that the session's device is not revoked and belongs to this user.
+    pub(crate) fn check_device(&self, by: SessionRef, user: UserId) -> Result<(), Refusal> {
+        let known = self.devices.get(&by.device).filter(|known| !known.row.revoked);
+        let own = known.is_some_and(|known| known.row.user == user);
+        own.then_some(()).ok_or(Refusal::UnknownDevice)
+    }
+
+    /// Invalidates the device's token and its sessions.
+    pub(crate) fn revoke(&mut self, changes: &mut Changes, device: DeviceId) {
+        self.end_session(changes, device);
+        self.edit_device(device, |row| {
+            row.revoked = true;
+            row.token_hash = [0; 32];
+        });
+    }
+
+    /// Ends the device's session, and fences its commands.
+    pub(crate) fn end_session(&mut self, changes: &mut Changes, device: DeviceId) {
+        let Some(known) = self.devices.get_mut(&device).filter(|known| !known.row.revoked) else {
+            return;
+        };
+        known.row.session = LoginId::default();
+        known.row.epoch += 1;
+        changes.devices.insert(device);
+        changes.events.push(Event::Revoked { device, epoch: known.row.epoch });
+    }
+}
+
+pub(crate) fn emit_change_result(
+    changes: &mut Changes,
+    by: SessionRef,
+    change: ChangeId,
+    result: Result<(), Refusal>,
+) {
+    changes.events.push(Event::Changed { device: by.device, change, result });
+}

@@ -1,0 +1,183 @@
+//! Registrations, additional devices and logins. Each login fences the previous one: only a
+//! device's latest session may act for it, whichever servers the others are on. A repeated command
+//! gets the same answer as the first, so that a client may retry after a lost answer.
+
+use crate::changes::Changes;
+use crate::command::{AddDevice, Attach, Register};
+use crate::event::Event;
+use crate::ids::{DeviceId, LogIndex, LoginId, UserId};
+use crate::name::UserName;
+use crate::refusal::Refusal;
+use crate::rows::{self, Account, User};
+use crate::state::{Device, SAFEGUARDS_FORMAT, State};
+use crate::users::irc::IrcDevice;
+
+/// A device as requested by a registration or by a login with the password or a link.
+struct DeviceRequest<'a> {
+    user: UserId,
+    id: DeviceId,
+    token_hash: [u8; 32],
+    key: &'a bytes::Bytes,
+    session: LoginId,
+    after: u64,
+}
+
+impl State {
+    pub(crate) fn register(&mut self, changes: &mut Changes, at_ms: u64, register: &Register) {
+        let result = self.try_register(changes, at_ms, register);
+        self.emit_login_result(changes, register.device, register.session, result);
+    }
+
+    pub(crate) fn add_device(&mut self, changes: &mut Changes, at_ms: u64, add: &AddDevice) {
+        // Users of other clusters have no password here.
+        let result = match self.active_user(add.user) {
+            Err(refusal) => Err(refusal),
+            // The password has changed since it was verified.
+            Ok(user) if user.passwords != add.passwords => Err(Refusal::BadCredentials),
+            Ok(_) => {
+                let user = add.user;
+                let id = add.device;
+                let token_hash = add.token_hash;
+                let key = &add.device_key;
+                let session = add.session;
+                let after = add.after;
+                let request = DeviceRequest { user, id, token_hash, key, session, after };
+                self.put_device(changes, at_ms, &request)
+            }
+        };
+        self.emit_login_result(changes, add.device, add.session, result);
+    }
+
+    /// Checks whether a device may log in with the token that has this hash.
+    pub fn may_attach(&self, device: DeviceId, token_hash: &[u8; 32]) -> Result<(), Refusal> {
+        let row = &self.devices.get(&device).ok_or(Refusal::UnknownDevice)?.row;
+        if row.revoked || row.hook().is_some() {
+            return Err(Refusal::UnknownDevice);
+        }
+        if row.token_hash != *token_hash {
+            return Err(Refusal::BadCredentials);
+        }
+        self.active_user(row.user).map(drop).map_err(|_| Refusal::Disabled)
+    }
+
+    pub(crate) fn attach(&mut self, changes: &mut Changes, at_ms: u64, attach: &Attach) {
+        let result = self.may_attach(attach.device, &attach.token_hash).and_then(|()| {
+            let device = self.devices.get_mut(&attach.device).ok_or(Refusal::UnknownDevice)?;
+            log_in(&mut device.row, at_ms, attach.session, attach.after)
+        });
+        if result.is_ok() {
+            changes.devices.insert(attach.device);
+        }
+        self.emit_login_result(changes, attach.device, attach.session, result);
+    }
+
+    fn try_register(
+        &mut self,
+        changes: &mut Changes,
+        at_ms: u64,
+        register: &Register,
+    ) -> Result<(), Refusal> {
+        let name = UserName::exact(&register.name).map_err(|_| Refusal::NameInvalid)?;
+        if let Some(&owner) = self.names.get(&name) {
+            let known = self.devices.get(&register.device);
+            let repeated = known
+                .is_some_and(|d| d.row.user == owner && d.row.token_hash == register.token_hash);
+            return if repeated { Ok(()) } else { Err(Refusal::NameTaken) };
+        }
+        if self.devices.contains_key(&register.device) {
+            return Err(Refusal::DeviceTaken);
+        }
+        self.free_name(&register.name)?;
+        let account = Account { invitation: self.admit(register)?, ..Account::default() };
+        let id = self.next_user();
+        let password_hash = register.password_hash.clone();
+        self.put_user(changes, User { password_hash, account, ..User::new(id, name, at_ms) });
+        let token_hash = register.token_hash;
+        let key = &register.device_key;
+        let session = register.session;
+        let request =
+            DeviceRequest { user: id, id: register.device, token_hash, key, session, after: 0 };
+        let added = self.put_device(changes, at_ms, &request);
+        self.join_default_rooms(changes, id);
+        added
+    }
+
+    fn put_device(
+        &mut self,
+        changes: &mut Changes,
+        at_ms: u64,
+        request: &DeviceRequest<'_>,
+    ) -> Result<(), Refusal> {
+        let DeviceRequest { user, id, token_hash, key, session, after } = *request;
+        let fresh = || rows::Device {
+            id,
+            user,
+            token_hash,
+            key: key.clone(),
+            added_at_ms: at_ms,
+            epoch: 0,
+            session: LoginId::default(),
+            seen_at_ms: 0,
+            revoked: false,
+            replayed: LogIndex::ZERO,
+            irc: IrcDevice::default(),
+            token: None,
+            name: String::new(),
+        };
+        let known = self.devices.get(&id).map(|device| device.row.clone());
+        let (mut row, after) = known.map_or_else(|| (fresh(), 0), |row| (row, after));
+        if row.user != user || row.hook().is_some() {
+            return Err(Refusal::DeviceTaken);
+        }
+        log_in(&mut row, at_ms, session, after)?;
+        row.token_hash = token_hash;
+        row.revoked = false;
+        row.key.clone_from(key);
+        if self.meta.format >= SAFEGUARDS_FORMAT {
+            // A link is a token until it is used. Its device may then do all that others may.
+            row.token = None;
+        }
+        self.insert_device(changes, row);
+        Ok(())
+    }
+
+    /// Emits the result of a login. Emits nothing for a repeated login that a later one has
+    /// replaced.
+    fn emit_login_result(
+        &mut self,
+        changes: &mut Changes,
+        device: DeviceId,
+        session: LoginId,
+        result: Result<(), Refusal>,
+    ) {
+        match (result, self.devices.get(&device)) {
+            (Ok(()), Some(Device { row, .. })) => {
+                if row.session == session {
+                    let user = row.user;
+                    let epoch = row.epoch;
+                    changes.events.push(Event::Attached { device, user, session, epoch });
+                    self.skip_lost_numbers_of_irc(changes, device);
+                }
+            }
+            (Ok(()), None) => {}
+            (Err(refusal), _) => {
+                changes.events.push(Event::DeviceRefused { device, session, refusal });
+            }
+        }
+    }
+}
+
+/// Makes this login the device's current one, unless another login was applied since it was
+/// proposed. Logins from versions without login IDs do not fence the previous session.
+fn log_in(row: &mut rows::Device, at_ms: u64, session: LoginId, after: u64) -> Result<(), Refusal> {
+    if session == LoginId::default() || session == row.session {
+        return Ok(());
+    }
+    if row.epoch != after {
+        return Err(Refusal::Overtaken);
+    }
+    row.epoch += 1;
+    row.session = session;
+    row.seen_at_ms = at_ms;
+    Ok(())
+}

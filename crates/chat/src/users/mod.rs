@@ -1,0 +1,14 @@
+//! Users: their accounts, devices, tokens and profiles.
+
+pub(crate) mod account;
+mod administration;
+mod attributes;
+mod device_index;
+mod devices;
+mod erasure;
+mod invitations;
+pub mod irc;
+mod new_users;
+pub mod password;
+pub(crate) mod status;
+pub mod tokens;

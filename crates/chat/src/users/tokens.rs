@@ -1,0 +1,97 @@
+//! Devices that are created with their token instead of by a login: for bots, webhooks and IRC.
+
+use crate::changes::Changes;
+use crate::command::{AddToken, Requester};
+use crate::refusal::Refusal;
+use crate::rows::{self, Token};
+use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::users::account::emit_change_result;
+
+/// Maximum length of a token's label, which must fit into a table column.
+pub const LABEL_BYTES: usize = 64;
+/// Maximum number of valid tokens per user. Creating one costs no password check, so nothing else
+/// bounds them.
+pub const USER_TOKENS: usize = 256;
+/// Maximum number of tokens that a user can ever create, because rows of revoked ones stay in the
+/// state.
+const USER_TOKENS_EVER: usize = 4096;
+/// A user with this many devices creates no tokens, since a used link is not counted as one.
+pub(crate) const USER_DEVICES: usize = 2 * USER_TOKENS_EVER;
+
+impl State {
+    /// The command's result, derived from the state; `None` while it can still be applied.
+    pub fn token_outcome(&self, add: &AddToken) -> Option<Result<(), Refusal>> {
+        match self.device(add.device).map(|known| &known.row) {
+            // A delayed duplicate of the command must not restore a revoked token.
+            Some(row) if row.user == add.user && row.token_hash == add.token_hash => Some(Ok(())),
+            Some(_) => Some(Err(Refusal::DeviceTaken)),
+            None => self.check_token(add).err().map(Err),
+        }
+    }
+
+    fn check_token(&self, add: &AddToken) -> Result<(), Refusal> {
+        self.check_admin_format()?;
+        let owned = self.user_devices.get(&add.user);
+        if let Requester::User { by, .. } = add.by {
+            self.check_device(by, add.user)?;
+            // A stolen token must not create others, which would outlive its revocation.
+            if self.device(by.device).is_some_and(|known| known.row.token.is_some()) {
+                return Err(Refusal::NotAllowed);
+            }
+            if owned.is_some_and(|owned| owned.tokens_ever >= USER_TOKENS_EVER) {
+                return Err(Refusal::TooManyTokens);
+            }
+            let has_links = self.meta.format >= SAFEGUARDS_FORMAT;
+            if has_links && owned.is_some_and(|owned| owned.all.len() >= USER_DEVICES) {
+                return Err(Refusal::TooManyTokens);
+            }
+        }
+        let user = self.active_user(add.user)?;
+        check_label(&add.label)?;
+        if owned.is_some_and(|owned| owned.tokens >= USER_TOKENS) {
+            return Err(Refusal::TooManyTokens);
+        }
+        match add.hook {
+            None => Ok(()),
+            Some(_) if add.by != Requester::Operator => Err(Refusal::NotAllowed),
+            Some(_) if !user.account.bot => Err(Refusal::NotBot),
+            Some(room) => self.may_hook(add.user, room),
+        }
+    }
+
+    pub(crate) fn add_token(&mut self, changes: &mut Changes, add: &AddToken) {
+        let outcome = self.token_outcome(add);
+        match add.by {
+            Requester::User { by, .. } if self.is_superseded(by) => return,
+            Requester::User { by, .. } => {
+                emit_change_result(changes, by, add.change, outcome.unwrap_or(Ok(())))
+            }
+            Requester::Operator => {}
+        }
+        if outcome.is_none() {
+            let label = add.label.clone();
+            let no_replay = add.no_replay;
+            let hook = add.hook;
+            let row = rows::Device {
+                token_hash: add.token_hash,
+                seen_at_ms: 0,
+                revoked: false,
+                token: Some(Box::new(Token { label, no_replay, hook, posts: Vec::new() })),
+                ..rows::Device::without_login(add.device, add.user, self.meta.last_at_ms)
+            };
+            self.insert_device(changes, row);
+        }
+    }
+
+    /// Writes a device's row.
+    pub(crate) fn insert_device(&mut self, changes: &mut Changes, row: rows::Device) {
+        changes.devices.insert(row.id);
+        self.add_device_row(row);
+    }
+}
+
+/// Checks the label of a token or an invitation, a device's name or a user's full name.
+pub fn check_label(label: &str) -> Result<(), Refusal> {
+    let fits = label.len() <= LABEL_BYTES && !label.contains(char::is_control);
+    fits.then_some(()).ok_or(Refusal::LabelInvalid)
+}
