@@ -1,34 +1,36 @@
 //! The list of commands, as clap parses it. The arguments of a command stand beside its code.
 
-use super::account::args::{DevicesArgs, IrcCommand, LogoutArgs, PasswdArgs};
-use super::backup::args::BackupArgs;
-use super::bench::args::BenchArgs;
-pub use super::chat_args::ChatArgs;
-use super::config::ConfigArgs;
-pub use super::connect_args::{AdminArgs, ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
-pub use super::dash::DashArgs;
-pub use super::demo::DemoArgs;
-use super::download::DownloadArgs;
-pub use super::events::{EventsArgs, KindName};
-use super::export::ExportArgs;
-use super::keys::KeysArgs;
-use super::operate::args::{
-    CallArgs, DrainArgs, HealthArgs, LeaderArgs, LinkArgs, MemberArgs, RegistrationArgs,
-};
-use super::operate::hooks::{BotCommand, HookCommand};
-use super::operate::invitations::InviteArgs;
-use super::operate::room_args::RoomsArgs;
-use super::operate::space::{QuotaArgs, RetentionArgs};
-use super::operate::user_args::UserArgs;
-use super::recover::args::RecoverArgs;
-use super::search::SearchArgs;
-use super::selftest::args::SelftestArgs;
-pub use super::serve::ServeArgs;
-use super::setting_args::AFTER_HELP;
-use super::setup::args::SetupArgs;
-pub use super::status::{Goal, StatusArgs};
-pub use super::store::{StoreArgs, StoreCommand};
-use super::support_bundle::collect::SupportBundleArgs;
+use super::administer::backup::args::BackupCommand;
+pub use super::administer::dash::DashArgs;
+pub use super::administer::events::{EventsArgs, KindName};
+use super::administer::hooks::{BotCommand, HookCommand};
+use super::administer::invitations::InviteArgs;
+use super::administer::links::LinkCommand;
+use super::administer::members::args::{DrainArgs, LeaderCommand, MemberCommand};
+use super::administer::registration::RegistrationArgs;
+use super::administer::rooms::args::RoomsCommand;
+use super::administer::space::{QuotaArgs, RetentionArgs};
+pub use super::administer::status::{Goal, StatusArgs};
+use super::administer::users::args::UserCommand;
+use super::bench::args::JobArgs;
+use super::chat::account::args::{DevicesArgs, IrcCommand, LogoutArgs, PasswdArgs};
+pub use super::chat::args::ChatArgs;
+use super::chat::download::DownloadArgs;
+use super::chat::export::ExportArgs;
+use super::chat::search::SearchArgs;
+use super::machine::setting_args::AFTER_HELP;
+use super::repair::health::HealthArgs;
+use super::repair::recover::args::RecoverCommand;
+pub use super::repair::store::{StoreArgs, StoreCommand};
+use super::repair::support_bundle::collect::SupportBundleArgs;
+use super::shared_args::CallArgs;
+pub use super::shared_args::{AdminArgs, ConnectArgs, SeekArgs, TargetArgs, TrustArgs};
+use super::start::config::ConfigCommand;
+pub use super::start::demo::DemoArgs;
+use super::start::keys::KeysCommand;
+use super::start::selftest::args::SelftestCommand;
+pub use super::start::server::serve::ServeArgs;
+use super::start::setup::args::SetupArgs;
 use clap::{Args, Parser, Subcommand};
 use clap_complete::Shell;
 use std::path::PathBuf;
@@ -71,10 +73,11 @@ pub enum Command {
     /// Check the health of this machine's server or of the first one named, one line per check
     Health(HealthArgs),
     /// List the members of the cluster; add, promote and remove servers
-    #[command(alias = "members")]
-    Member(MemberArgs),
+    #[command(subcommand, alias = "members")]
+    Member(MemberCommand),
     /// Show the leader, or transfer leadership to another server
-    Leader(LeaderArgs),
+    #[command(subcommand)]
+    Leader(LeaderCommand),
     /// Move a server's clients and its leadership to other servers before you stop it
     Drain {
         /// Even if it has the last live copy of some history, which nobody can read once it stops
@@ -91,11 +94,11 @@ pub enum Command {
     #[command(alias = "invites")]
     Invite(InviteArgs),
     /// Add, import, list, disable and delete users; reset passwords; name operators
-    #[command(alias = "users")]
-    User(UserArgs),
+    #[command(subcommand, alias = "users")]
+    User(UserCommand),
     /// Add, list, change, archive and delete rooms, and manage their members
-    #[command(alias = "room")]
-    Rooms(RoomsArgs),
+    #[command(subcommand, alias = "room")]
+    Rooms(RoomsCommand),
     /// Show or set how long messages are kept, in the cluster or in a room
     Retention(RetentionArgs),
     /// Show or set how much space the messages of a user may take
@@ -107,8 +110,8 @@ pub enum Command {
     #[command(subcommand, alias = "bots")]
     Bot(BotCommand),
     /// List other clusters, and choose which ones to trust
-    #[command(alias = "links")]
-    Link(LinkArgs),
+    #[command(subcommand, alias = "links")]
+    Link(LinkCommand),
     /// Print the history of elections, members, disks and links, and the audit trail
     Events(EventsArgs),
     /// Check that all servers have the same data
@@ -116,16 +119,18 @@ pub enum Command {
     /// Try it out: three servers on this machine and a chat; removed on exit unless --keep
     Demo(DemoArgs),
     /// Run benchmarks, on temporary servers or on a running cluster
-    Bench(BenchArgs),
+    #[command(subcommand)]
+    Bench(JobArgs),
     /// Set up a new cluster: nodes.conf, keys, invitations, and one archive for each server
     Setup(SetupArgs),
     /// Measure whether this machine's disk or network is good enough for a server
-    Selftest(SelftestArgs),
+    #[command(subcommand)]
+    Selftest(SelftestCommand),
     /// Collect status, events, settings, metrics and logs for a bug report, without secrets
     SupportBundle(SupportBundleArgs),
     /// Create the keys of a cluster and its servers; show which clusters this machine trusts
-    #[command(alias = "key")]
-    Keys(KeysArgs),
+    #[command(subcommand, alias = "key")]
+    Keys(KeysCommand),
     /// Print the protocol's descriptors (a protobuf FileDescriptorSet) for other languages
     Proto {
         /// Print them as the module that the page for browsers imports
@@ -135,15 +140,18 @@ pub enum Command {
     /// Inspect a server's data while the server is stopped
     Store(StoreArgs),
     /// Check a server's configuration, or show the settings in effect
-    Config(ConfigArgs),
+    #[command(subcommand)]
+    Config(ConfigCommand),
     /// Print a shell completion script
     Completions(CompletionsArgs),
     /// Print the manual, or write one page per command into a directory
     Man(ManArgs),
     /// Back up a cluster to a file, inspect a backup, or start a new cluster from one
-    Backup(BackupArgs),
+    #[command(subcommand)]
+    Backup(BackupCommand),
     /// Continue with one server after a majority is permanently lost
-    Recover(RecoverArgs),
+    #[command(subcommand)]
+    Recover(RecoverCommand),
 }
 
 #[derive(Clone, Debug, Args)]

@@ -2,9 +2,9 @@
 //! line, so that they are never out of date.
 
 use super::args::{Cli, CompletionsArgs, ManArgs};
+use super::console::output::output;
 use super::help;
 use super::outcome::{End, Failure, Kind, Outcome};
-use super::output::output;
 use clap::{Command, CommandFactory};
 use std::io::{self, Write};
 use std::path::Path;

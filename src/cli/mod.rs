@@ -1,73 +1,43 @@
-//! The command line: arguments ([`args`]), results and exit codes ([`outcome`]), and one module per
-//! command.
+//! The command line: arguments ([`args`]), results and exit codes ([`outcome`]), and one folder for
+//! each group of commands in `--help`. No group imports another.
 
 pub mod args;
 pub mod help;
 pub mod outcome;
-pub(crate) mod proto;
 pub mod usage;
 
-mod account;
-mod archive;
-mod backup;
-mod bench;
+// The four groups.
+mod administer;
 mod chat;
-mod chat_args;
-mod chat_options;
-mod chat_session;
-mod config;
-mod connect;
-mod connect_args;
-mod dash;
-mod data_location;
-mod data_owner;
-mod demo;
-mod download;
-mod effective_config;
-mod events;
-mod export;
-mod first_login;
-mod installed;
-mod json;
-mod keys;
-mod last_store;
-mod lines;
-mod manual;
-mod operate;
-mod output;
-mod pipe;
-mod qr_code;
-mod recover;
-mod reload;
-mod reserve;
-mod runtime;
-mod search;
-mod selftest;
-mod send;
-mod send_file;
-mod send_progress;
-mod serve;
-mod service;
-mod service_user;
-mod setting_args;
-mod setup;
-mod shell;
-mod signals;
+mod repair;
 mod start;
-mod status;
-mod store;
-mod support_bundle;
-mod systemd;
-mod tail;
-mod targets;
-mod unit;
-mod web_keys;
 
+// The commands outside the groups.
+mod bench;
+mod manual;
+pub(crate) mod proto;
+
+// Shared by the groups.
+mod codes;
+mod connection;
+mod console;
+mod machine;
+mod runtime;
+mod shared_args;
+
+use administer::{
+    backup, dash, events, hooks, invitations, links, members, registration, rooms, space, status,
+    users,
+};
 use args::Command;
+use chat::{account, download, export, screen, search, send, tail};
+use console::output;
 use outcome::Outcome;
+use repair::{health, recover, store, support_bundle, verify};
 use runtime::{interruptible, serve_until_done, until_done, wait_for};
+use start::server::serve;
+use start::{config, demo, keys, selftest, setup};
 use std::io::Write;
-use std::time::Duration;
 
 /// Runs a command and flushes its output. `main` turns the result into an exit code.
 pub fn run(command: Command) -> Outcome {
@@ -78,50 +48,54 @@ pub fn run(command: Command) -> Outcome {
 
 fn execute(command: Command) -> Outcome {
     match command {
+        Command::Demo(args) => wait_for(demo::run(&args)),
+        Command::Setup(args) => setup::run(&args),
         Command::Serve(args) => serve_until_done(serve::run(&args)),
+        Command::Config(command) => config::run(&command),
+        Command::Selftest(command) => selftest::run(&command),
+        Command::Keys(command) => keys::run(&command),
+
         Command::Chat(args) if args.send.is_some() => match &args.file {
-            Some(path) => until_done(send_file::run(&args, path), Duration::ZERO),
-            None => until_done(send::run(&args), Duration::ZERO),
+            Some(path) => until_done(send::file::run(&args, path)),
+            None => until_done(send::run(&args)),
         },
-        Command::Chat(args) if args.tail.is_some() => until_done(tail::run(&args), Duration::ZERO),
-        Command::Chat(args) => wait_for(chat::run(&args)),
-        Command::Search(args) => until_done(search::run(&args), Duration::ZERO),
-        Command::Export(args) => until_done(export::run(&args), Duration::ZERO),
+        Command::Chat(args) if args.tail.is_some() => until_done(tail::run(&args)),
+        Command::Chat(args) => wait_for(screen::run(&args)),
         Command::Download(args) => wait_for(download::run(&args)),
+        Command::Search(args) => until_done(search::run(&args)),
+        Command::Export(args) => until_done(export::run(&args)),
         Command::Irc(command) => wait_for(interruptible(account::irc::run(&command))),
         Command::Devices(args) => wait_for(interruptible(account::devices::run(&args))),
-        Command::Logout(args) => wait_for(interruptible(account::logout::run(&args))),
         Command::Passwd(args) => wait_for(interruptible(account::passwd::run(&args))),
+        Command::Logout(args) => wait_for(interruptible(account::logout::run(&args))),
+
         Command::Status(args) => wait_for(status::run(&args)),
-        Command::Events(args) => wait_for(events::run(&args)),
         Command::Dash(args) => wait_for(dash::run(&args)),
-        Command::Demo(args) => wait_for(demo::run(&args)),
-        Command::Bench(args) => wait_for(bench::run(&args)),
-        Command::Verify(args) => wait_for(operate::verify::verify(&args)),
-        Command::Health(args) => wait_for(operate::show::health(&args)),
-        Command::Member(args) => wait_for(operate::members::member(&args.command)),
-        Command::Leader(args) => wait_for(operate::members::leader(&args.command)),
-        Command::Drain { args, yes } => wait_for(operate::members::drain(&args, yes)),
-        Command::Undrain(args) => wait_for(operate::members::undrain(&args)),
-        Command::Keys(args) => keys::run(&args.command),
-        Command::Registration(args) => wait_for(operate::registration::registration(&args)),
-        Command::Rooms(args) => wait_for(operate::rooms::rooms(&args.command)),
-        Command::Hook(command) => wait_for(operate::hooks::hook(&command)),
-        Command::Bot(command) => wait_for(operate::hooks::bot(&command)),
-        Command::Retention(args) => wait_for(operate::space::retention(&args)),
-        Command::Quota(args) => wait_for(operate::space::quota(&args)),
-        Command::Link(args) => wait_for(operate::links::link(&args.command)),
-        Command::User(args) => wait_for(operate::users::user(&args.command)),
-        Command::Invite(args) => wait_for(operate::invitations::invite(&args)),
-        Command::Setup(args) => setup::run(&args),
-        Command::Selftest(args) => selftest::run(&args),
-        Command::SupportBundle(args) => wait_for(support_bundle::collect::run(&args)),
-        Command::Proto { javascript } => proto::run(javascript),
+        Command::Events(args) => wait_for(events::run(&args)),
+        Command::User(command) => wait_for(users::user(&command)),
+        Command::Invite(args) => wait_for(invitations::invite(&args)),
+        Command::Registration(args) => wait_for(registration::registration(&args)),
+        Command::Rooms(command) => wait_for(rooms::rooms(&command)),
+        Command::Hook(command) => wait_for(hooks::hook(&command)),
+        Command::Bot(command) => wait_for(hooks::bot(&command)),
+        Command::Retention(args) => wait_for(space::retention(&args)),
+        Command::Quota(args) => wait_for(space::quota(&args)),
+        Command::Link(command) => wait_for(links::link(&command)),
+        Command::Member(command) => wait_for(members::member(&command)),
+        Command::Leader(command) => wait_for(members::leader(&command)),
+        Command::Drain { args, yes } => wait_for(members::drain(&args, yes)),
+        Command::Undrain(args) => wait_for(members::undrain(&args)),
+        Command::Backup(command) => backup::run(&command),
+
+        Command::Health(args) => wait_for(health::health(&args)),
+        Command::Verify(args) => wait_for(verify::verify(&args)),
         Command::Store(args) => store::run(&args.command),
-        Command::Config(args) => config::run(&args.command),
+        Command::Recover(command) => recover::run(&command),
+        Command::SupportBundle(args) => wait_for(support_bundle::collect::run(&args)),
+
+        Command::Bench(command) => wait_for(bench::run(&command)),
         Command::Completions(args) => manual::completions(&args),
         Command::Man(args) => manual::pages(&args),
-        Command::Backup(args) => backup::run(&args.command),
-        Command::Recover(args) => recover::run(&args.command),
+        Command::Proto { javascript } => proto::run(javascript),
     }
 }

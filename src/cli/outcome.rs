@@ -2,6 +2,7 @@
 
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::printable;
+use rustchat_store::StoreError;
 use std::fmt;
 
 pub type Outcome = Result<End, Failure>;
@@ -205,5 +206,19 @@ fn kind_of(error: &crate::config::ConfigError) -> Kind {
     match error {
         ConfigError::Setting { origin: Origin::Flag(_), .. } => Kind::Usage,
         _ => Kind::Config,
+    }
+}
+
+impl From<StoreError> for Failure {
+    fn from(error: StoreError) -> Self {
+        let kind = match &error {
+            StoreError::Io(_) => Kind::Io,
+            StoreError::Corrupt(_) | StoreError::Damaged(_) | StoreError::NewerFormat(_) => {
+                Kind::Data
+            }
+            StoreError::NotOurs(_) => Kind::Config,
+            StoreError::Unavailable(_) => Kind::Unavailable,
+        };
+        Self::new(kind, error)
     }
 }

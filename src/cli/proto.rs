@@ -1,7 +1,7 @@
 //! `rustchat proto`: prints the protocol's descriptors, for programs in other languages.
 
+use super::console::output::output;
 use super::outcome::{End, Failure, Outcome};
-use super::output::output;
 use crate::page;
 use std::io::{self, IsTerminal, Write};
 

@@ -1,7 +1,7 @@
 //! Runs the asynchronous part of a command.
 
+use super::console::signals::Signals;
 use super::outcome::{Failure, Kind, Outcome};
-use super::signals::Signals;
 use rustchat_chat::limits;
 use std::time::Duration;
 
@@ -9,14 +9,13 @@ use std::time::Duration;
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Runs a command on a multi-threaded runtime.
-pub(super) fn wait_for(work: impl Future<Output = Outcome>) -> Outcome {
-    until_done(work, SHUTDOWN_TIMEOUT)
+pub(super) fn wait_for<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    run_on(cores(), work, SHUTDOWN_TIMEOUT)
 }
 
-/// Like [`wait_for`], with a limit for the blocking tasks that are left at the end. With zero, a
-/// pending read of standard input or a name lookup does not delay the exit.
-pub(super) fn until_done(work: impl Future<Output = Outcome>, leftovers: Duration) -> Outcome {
-    run_on(cores(), work, leftovers)
+/// Like [`wait_for`], but a pending read of standard input or name lookup does not delay the exit.
+pub(crate) fn until_done(work: impl Future<Output = Outcome>) -> Outcome {
+    run_on(cores(), work, Duration::ZERO)
 }
 
 /// Like [`wait_for`], for a server. It leaves one core to its thread for consensus.
@@ -28,7 +27,11 @@ fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, std::num::NonZero::get)
 }
 
-fn run_on(cores: usize, work: impl Future<Output = Outcome>, leftovers: Duration) -> Outcome {
+fn run_on<T>(
+    cores: usize,
+    work: impl Future<Output = Result<T, Failure>>,
+    leftovers: Duration,
+) -> Result<T, Failure> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(cores.clamp(1, limits::WORKERS))
         .max_blocking_threads(limits::BLOCKING_THREADS)

@@ -64,7 +64,8 @@ impl ChatSettings {
         }
         for (key, _) in KEYS {
             let name = variable(key);
-            let set = environment.iter().find(|(known, text)| *known == name && !text.is_empty());
+            let set =
+                environment.iter().find(|(set_name, text)| *set_name == name && !text.is_empty());
             if let Some((_, text)) = set {
                 let given = Given { value: text.clone(), origin: Origin::Variable(name) };
                 settings.values.insert(key, given);
@@ -91,16 +92,16 @@ impl ChatSettings {
         };
         let title = "the settings of the chat";
         let root = Table { source, title, entries: root.get_ref(), at: 0 };
-        let mut known = names(&KEYS, "");
-        known.extend(["notify", "presence", "keys"]);
-        self.warnings.extend(root.unknown(&known, &[]));
+        let mut allowed = names(&KEYS, "");
+        allowed.extend(["notify", "presence", "keys"]);
+        self.warnings.extend(root.unknown(&allowed, &[]));
         self.values.extend(values(&root, "", &KEYS, errors));
         if let Some(notify) = below(&root, "notify", "[notify]", errors) {
-            self.warnings.extend(notify.unknown(&names(&KEYS, "notify."), &known));
+            self.warnings.extend(notify.unknown(&names(&KEYS, "notify."), &allowed));
             self.values.extend(values(&notify, "notify.", &KEYS, errors));
         }
         if let Some(presence) = below(&root, "presence", "[presence]", errors) {
-            self.warnings.extend(presence.unknown(&names(&KEYS, "presence."), &known));
+            self.warnings.extend(presence.unknown(&names(&KEYS, "presence."), &allowed));
             self.values.extend(values(&presence, "presence.", &KEYS, errors));
         }
         if let Some(keys) = below(&root, "keys", "[keys]", errors) {
@@ -211,7 +212,7 @@ mod tests {
 
     #[test]
     fn a_file_reads_the_same_however_an_editor_saved_it() {
-        let known =
+        let expected =
             [("mouse", "true"), ("notify.via", "bell,osc"), ("theme", "dark"), ("user", "alice")];
         let forms = [
             TEXT.to_owned(),
@@ -224,7 +225,7 @@ mod tests {
         for text in forms {
             let settings =
                 load(text.as_bytes(), &[]).unwrap_or_else(|why| panic!("{text:?}: {why:?}"));
-            assert_eq!(all(&settings), known, "{text:?}");
+            assert_eq!(all(&settings), expected, "{text:?}");
             let keys: Vec<_> = settings.keys.iter().map(|given| given.value.clone()).collect();
             let key = |key: &str, action: &str| (key.to_owned(), action.to_owned());
             assert_eq!(keys, [key("ctrl+t", "switcher"), key("f2", "")], "{text:?}");

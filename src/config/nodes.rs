@@ -272,12 +272,12 @@ fn nodes(root: &Table<'_>, errors: &mut Vec<ConfigError>) -> Vec<Node> {
         }
         let table = Table { source: root.source, title: "[[node]]", entries, at };
         let unknown = table.unknown(&NODE_KEYS, &KEYS);
-        let known = unknown.is_empty();
+        let has_valid_keys = unknown.is_empty();
         errors.extend(unknown);
         match node(&table, &mut seen) {
             Ok(node) => nodes.push(node),
             // The missing key is probably the one with the misspelt name.
-            Err(_) if !known => {}
+            Err(_) if !has_valid_keys => {}
             Err(why) => errors.push(why),
         }
     }

@@ -162,10 +162,10 @@ impl<'a> Table<'a> {
 }
 
 /// A hint for an unknown name.
-pub(super) fn advice(name: &str, known: &[&str]) -> String {
-    match nearest(name, known) {
-        Some(known) => format!("did you mean {known:?}?"),
-        None => format!("allowed are {}", known.join(", ")),
+pub(super) fn advice(name: &str, allowed: &[&str]) -> String {
+    match nearest(name, allowed) {
+        Some(nearest) => format!("did you mean {nearest:?}?"),
+        None => format!("allowed are {}", allowed.join(", ")),
     }
 }
 

@@ -1,11 +1,13 @@
 //! The demo: three servers on this machine and a chat to try. Everything is stopped and
 //! removed at the end, unless the data is to be kept.
 
+mod files;
 mod guide;
 mod restart;
 pub(crate) mod servers;
 
 use anyhow::{Context, bail};
+use files::{quoted, write_private};
 use guide::Welcome;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::printable;
@@ -17,7 +19,7 @@ use servers::Servers;
 use std::collections::BTreeSet;
 use std::io::{IsTerminal, Write};
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// With three servers, the cluster survives the loss of one.
@@ -193,13 +195,6 @@ pub(crate) fn keep(servers: &Servers, user: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Quotes a path for the shell.
-fn quoted(path: &Path) -> String {
-    let text = path.display().to_string();
-    let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+".contains(c);
-    if text.chars().all(plain) { text } else { format!("'{}'", text.replace('\'', "'\\''")) }
-}
-
 fn program() -> anyhow::Result<PathBuf> {
     std::env::current_exe().context("finding this program")
 }
@@ -211,14 +206,6 @@ fn password_file(servers: &Servers, user: &str) -> anyhow::Result<PathBuf> {
         write_private(&file, &format!("{:032x}", rand::random::<u128>()))?;
     }
     Ok(file)
-}
-
-fn write_private(file: &Path, text: &str) -> std::io::Result<()> {
-    let mut options = std::fs::OpenOptions::new();
-    options.write(true).create_new(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    options.open(file)?.write_all(text.as_bytes())
 }
 
 /// Prints progress on standard error.

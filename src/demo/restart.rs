@@ -1,8 +1,8 @@
 //! Starts killed servers again, on request from another terminal. The demo starts them itself, so
 //! that they end with it like the others.
 
+use super::files::{quoted, write_private};
 use super::servers::Servers;
-use super::{quoted, write_private};
 use std::fs;
 
 /// The script creates this file, and the demo removes it once it has written the answer.

@@ -51,7 +51,7 @@ where
         add_key("node", self.node.into());
         for (mut key, value) in found.rest {
             // An event's field must not replace one of the standard keys.
-            while line.iter().any(|(known, _)| *known == key) {
+            while line.iter().any(|(taken, _)| *taken == key) {
                 key.push('_');
             }
             line.push((key, value));

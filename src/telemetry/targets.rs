@@ -6,6 +6,13 @@ use std::borrow::Cow;
 /// Modules, and their targets in the log. A module that logs and is moved or renamed gets a row.
 /// The longest match decides.
 const TARGETS: &[(&str, &str)] = &[
+    ("rustchat::cli::chat::account", "rustchat::cli::account"),
+    ("rustchat::cli::chat::first_login", "rustchat::cli::first_login"),
+    ("rustchat::cli::console::output", "rustchat::cli::output"),
+    ("rustchat::cli::start::server::prerequisites", "rustchat::cli::start"),
+    ("rustchat::cli::start::server::reload", "rustchat::cli::reload"),
+    ("rustchat::cli::start::server::serve", "rustchat::cli::serve"),
+    ("rustchat::cli::start::server::systemd", "rustchat::cli::systemd"),
     ("rustchat_bench", "rustchat::bench"),
     ("rustchat_client_core", "rustchat::client"),
     ("rustchat_federation", "rustchat::federation"),
@@ -38,23 +45,33 @@ pub(super) fn target_of(module: &str) -> Cow<'_, str> {
 pub(super) fn with_modules(filters: &str) -> String {
     let mut directives: Vec<(&str, &str)> = filters
         .split(',')
-        .map(str::trim)
-        .map(|directive| directive.split_at(directive.find(['[', '=']).unwrap_or(directive.len())))
+        .map(split_target)
         .filter(|(target, _)| target.starts_with("rustchat"))
         .collect();
     // Of two directives for one module the later one counts, which must be the more specific one.
     directives.sort_by_key(|(target, _)| target.len());
-    let mut all = filters.to_owned();
+    let mut all: Vec<String> = filters.split(',').map(str::to_owned).collect();
+    all.retain(|directive| !is_also_a_folder(split_target(directive).0));
     for (filtered, rest) in directives {
         for (module, target) in TARGETS {
             if target.starts_with(filtered) {
-                all += &format!(",{module}{rest}");
+                all.push(format!("{module}{rest}"));
             } else if let Some(below) = filtered.strip_prefix(target) {
-                all += &format!(",{module}{below}{rest}");
+                all.push(format!("{module}{below}{rest}"));
             }
         }
     }
-    all
+    all.join(",")
+}
+
+fn split_target(directive: &str) -> (&str, &str) {
+    let directive = directive.trim();
+    directive.split_at(directive.find(['[', '=']).unwrap_or(directive.len()))
+}
+
+/// As a filter for modules, such a target would select the other targets in its folder, too.
+fn is_also_a_folder(filtered: &str) -> bool {
+    TARGETS.iter().any(|(module, target)| *target == filtered && module.starts_with(target))
 }
 
 #[cfg(test)]

@@ -2,14 +2,8 @@
 
 use super::load_args::{LoadArgs, WindowArgs};
 use super::trials::args::TrialArgs;
-use crate::cli::connect_args::TrustArgs;
+use crate::cli::shared_args::TrustArgs;
 use clap::{Args, Subcommand, value_parser};
-
-#[derive(Clone, Debug, Args)]
-pub struct BenchArgs {
-    #[command(subcommand)]
-    pub job: JobArgs,
-}
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum JobArgs {
@@ -78,7 +72,7 @@ pub enum JobArgs {
         seconds: u32,
     },
     /// The memory of idle IRC clients, then a stream to a receiver that uses IRC
-    Irc(IrcArgs),
+    Irc(IrcJobArgs),
     #[command(flatten)]
     Trial(TrialArgs),
 }
@@ -92,7 +86,7 @@ pub struct MessagesArgs {
 }
 
 #[derive(Clone, Debug, Args)]
-pub struct IrcArgs {
+pub struct IrcJobArgs {
     /// Number of idle IRC clients, all on one of three servers
     #[arg(long, value_name = "N", default_value_t = 2000, value_parser = value_parser!(u32).range(1..=10_000))]
     pub clients: u32,

@@ -40,9 +40,11 @@ impl Cluster {
             }
             None => {
                 let stores = stores(&args.store, args.servers)?;
-                let cluster = CLUSTER.to_owned();
-                let plain = security.plain;
-                let layout = Layout { cluster, plain, ..Layout::default() };
+                let layout = Layout {
+                    cluster: CLUSTER.to_owned(),
+                    plain: security.plain,
+                    ..Layout::default()
+                };
                 let (servers, finding) = start(&layout, &stores, security)?;
                 Self { finding, servers: Some(servers), stores }
             }

@@ -1,8 +1,8 @@
 //! The first and the last step of every benchmark: its plan from the options, and its report.
 
 use super::load_args::{BoundArgs, LoadArgs};
+use crate::cli::console::output::output;
 use crate::cli::outcome::End;
-use crate::cli::output::output;
 use rustchat_bench::{Bounds, Job, Plan, Verdict};
 use rustchat_chat::text::{printable_json, printable_lines};
 use rustchat_client_core::Finding;

@@ -8,11 +8,11 @@ mod load_args;
 mod open_files;
 mod trials;
 
+use super::console::signals::Signals;
 use super::outcome::{End, Failure, Kind, Outcome};
-use super::signals::Signals;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout};
-use args::{BenchArgs, ClusterArgs, IrcArgs, JobArgs, MessagesArgs, RoomArgs};
+use args::{ClusterArgs, IrcJobArgs, JobArgs, MessagesArgs, RoomArgs};
 use cluster::Cluster;
 use job::{plan, show};
 use rustchat_bench as bench;
@@ -31,10 +31,10 @@ const ROOMS: u64 = 10_000;
 const NO_WINDOW: u64 = 1;
 
 /// Runs the benchmark until it is done or a signal stops it.
-pub(super) async fn run(args: &BenchArgs) -> Outcome {
+pub(super) async fn run(job: &JobArgs) -> Outcome {
     let mut signals = Signals::new()?;
     tokio::select! {
-        ended = Box::pin(measure(&args.job)) => {
+        ended = Box::pin(measure(job)) => {
             ended.map_err(|why| Failure::new(Kind::Again, why))
         }
         () = signals.next() => Err(Failure::text(Kind::Again, "stopped by a signal")),
@@ -101,7 +101,7 @@ async fn searching(args: &MessagesArgs, search: SearchPlan, window: u64) -> anyh
     show(load.bounds.json, &report, &report.text(), report.verdict.as_ref())
 }
 
-async fn over_irc(args: &IrcArgs) -> anyhow::Result<End> {
+async fn over_irc(args: &IrcJobArgs) -> anyhow::Result<End> {
     open_files::allow(args.clients, "--clients")?;
     let plain = args.insecure_plain;
     let stores = vec![StoreUrl::Embedded; 3];

@@ -1,6 +1,7 @@
 //! Checks and raises the limit of open files.
 
 use anyhow::bail;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// Maximum number of files that a process has open besides the connections of clients.
 const OTHER_FILES: u64 = 512;
@@ -15,11 +16,11 @@ const OTHER_FILES: u64 = 512;
 /// `option` sets the number of clients.
 pub(super) fn allow(clients: u32, option: &str) -> anyhow::Result<()> {
     let needed = needed(clients);
-    let (now, most) = limits();
+    let Rlimit { current: now, maximum: most } = getrlimit(Resource::Nofile);
     if now.is_none_or(|now| now >= needed) {
         return Ok(());
     }
-    if most.is_none_or(|most| most >= needed) && raise(needed) {
+    if setrlimit(Resource::Nofile, Rlimit { current: Some(needed), maximum: most }).is_ok() {
         return Ok(());
     }
     let now = now.unwrap_or(u64::MAX);
@@ -39,30 +40,6 @@ fn needed(clients: u32) -> u64 {
 /// The number of clients for which this many files are enough.
 fn fitting(files: u64) -> u64 {
     files.saturating_sub(OTHER_FILES) / 3 * 2
-}
-
-/// The current limit, and the maximum it can be raised to; `None` if unlimited.
-#[cfg(unix)]
-fn limits() -> (Option<u64>, Option<u64>) {
-    let limits = rustix::process::getrlimit(rustix::process::Resource::Nofile);
-    (limits.current, limits.maximum)
-}
-
-#[cfg(unix)]
-fn raise(needed: u64) -> bool {
-    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-    let limits = Rlimit { current: Some(needed), ..getrlimit(Resource::Nofile) };
-    setrlimit(Resource::Nofile, limits).is_ok()
-}
-
-#[cfg(not(unix))]
-fn limits() -> (Option<u64>, Option<u64>) {
-    (None, None)
-}
-
-#[cfg(not(unix))]
-fn raise(_needed: u64) -> bool {
-    true
 }
 
 #[cfg(test)]

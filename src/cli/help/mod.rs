@@ -2,7 +2,7 @@
 //! place instead of under every command.
 
 use super::args::{AdminArgs, Cli, ConnectArgs, SeekArgs};
-use super::connect_args::CONNECTION;
+use super::shared_args::CONNECTION;
 use clap::{Arg, Args, Command, CommandFactory};
 
 /// At most 40 lines of 80 columns.

@@ -156,11 +156,11 @@ impl Layers {
 
     /// Reads the keys of a table. `prefix` is its name with a dot, or empty for the top level.
     fn table(&mut self, table: &Table<'_>, prefix: &str) {
-        let mut known = names(&TABLE, prefix);
+        let mut allowed = names(&TABLE, prefix);
         if prefix.is_empty() {
-            known.push("log");
+            allowed.push("log");
         }
-        self.errors.extend(table.unknown(&known, &["log"]));
+        self.errors.extend(table.unknown(&allowed, &["log"]));
         for (key, given) in values(table, prefix, &TABLE, &mut self.errors) {
             self.set(key, given.value, given.origin, 1);
         }
@@ -217,11 +217,11 @@ impl Layers {
     /// Warnings about unknown variables with our prefix. They are not errors, because container
     /// platforms set `RUSTCHAT_PORT` and similar variables for a service of this name.
     pub(super) fn misspelled_variables(&self, sources: &Sources) -> Vec<String> {
-        let mut known: Vec<String> = KEYS.iter().map(|key| variable(key)).collect();
-        known.extend(OTHER_VARIABLES.map(str::to_owned));
-        known.extend(chat_settings::KEYS.map(|(key, _)| variable(key)));
-        known.push(LOG_VARIABLE.to_owned());
-        let all: Vec<&str> = known.iter().map(String::as_str).collect();
+        let mut allowed: Vec<String> = KEYS.iter().map(|key| variable(key)).collect();
+        allowed.extend(OTHER_VARIABLES.map(str::to_owned));
+        allowed.extend(chat_settings::KEYS.map(|(key, _)| variable(key)));
+        allowed.push(LOG_VARIABLE.to_owned());
+        let all: Vec<&str> = allowed.iter().map(String::as_str).collect();
         let ours = sources.environment.iter().map(|(name, _)| name.as_str());
         let ours = ours.filter(|name| {
             name.starts_with("RUSTCHAT_")
@@ -229,17 +229,17 @@ impl Layers {
                 && !all.contains(name)
         });
         let words = ours.map(|name| match near(name, &all) {
-            Some(known) => format!("unknown variable {name}; did you mean {known}?"),
+            Some(nearest) => format!("unknown variable {name}; did you mean {nearest}?"),
             None => format!("unknown variable {name}"),
         });
         words.collect()
     }
 }
 
-fn near<'k>(name: &str, known: &[&'k str]) -> Option<&'k str> {
+fn near<'k>(name: &str, allowed: &[&'k str]) -> Option<&'k str> {
     // `nearest` compares in lower case.
-    let lower: Vec<String> = known.iter().map(|name| name.to_lowercase()).collect();
+    let lower: Vec<String> = allowed.iter().map(|name| name.to_lowercase()).collect();
     let all: Vec<&str> = lower.iter().map(String::as_str).collect();
     let found = nearest(name, &all)?;
-    known.iter().find(|name| name.to_lowercase() == found).copied()
+    allowed.iter().find(|name| name.to_lowercase() == found).copied()
 }

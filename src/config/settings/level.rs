@@ -25,7 +25,7 @@ fn one(level: &str) -> Result<(), String> {
         return Ok(());
     }
     let advice = match nearest(level, &LEVELS) {
-        Some(known) => format!("did you mean {known:?}?"),
+        Some(nearest) => format!("did you mean {nearest:?}?"),
         None => format!("levels are {}, or write TARGET=LEVEL", LEVELS.join(", ")),
     };
     Err(format!("{level:?} is not a level; {advice}"))

@@ -1,7 +1,7 @@
 //! Lets a benchmark control the servers that it started.
 
-use crate::cli::connect_args::AdminArgs;
-use crate::cli::operate::api;
+use crate::cli::connection::api;
+use crate::cli::shared_args::AdminArgs;
 use crate::demo::servers::Servers;
 use async_trait::async_trait;
 use rustchat_bench::trials::{ClusterControl, DiskUse};

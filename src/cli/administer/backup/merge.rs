@@ -1,0 +1,79 @@
+//! `rustchat backup merge`: adds the messages of backups to a stopped server that lacks them.
+
+use super::args::ReadArgs;
+use super::encryption::Identities;
+use super::read::{about, open, verify};
+use super::report::print_line;
+use crate::cli::console::json::print_json_line;
+use crate::cli::machine::data_location::{DataLocationArgs, node_id_at, open_stopped};
+use crate::cli::machine::data_owner::KeepOwner;
+use crate::cli::machine::reserve::{Reserve, check_database};
+use crate::cli::outcome::{Failure, Outcome};
+use crate::cli::runtime::wait_for;
+use rustchat_server::backup::{Checked, Merge, Merged};
+use rustchat_store::Store;
+use rustchat_store::check::DataLocation;
+use serde_json::json;
+use std::path::PathBuf;
+use std::sync::Arc;
+use tokio::task::spawn_blocking;
+
+pub(super) fn run(files: &[PathBuf], read: &ReadArgs, args: &DataLocationArgs) -> Outcome {
+    let identities = Identities::read(&read.identity)?;
+    let location = args.find()?.location;
+    let _owner = KeepOwner::of_data(&location);
+    let node_id = node_id_at(&location)?;
+    let backups = files.iter().map(|file| Ok((file.clone(), verify(file, &identities)?)));
+    let backups = backups.collect::<Result<Vec<_>, Failure>>()?;
+    let reserve = Reserve::of_store(&location);
+    wait_for(async {
+        if let DataLocation::Database(database) = &location {
+            let bytes = files.iter().flat_map(std::fs::metadata).map(|file| file.len()).sum();
+            check_database(database, |_| bytes).await?;
+        }
+        let store = open_stopped(&location, node_id).await?;
+        let into = Arc::clone(&store);
+        let merged = spawn_blocking(move || merge(into, &backups, &identities, &reserve)).await;
+        let closed = store.close().await;
+        let Merged { added, missing, added_files, missing_files } =
+            merged.map_err(std::io::Error::other)??;
+        closed?;
+        if read.json {
+            return print_json_line(json!({
+                "added": added, "added_files": added_files, "missing": missing,
+                "missing_files": missing_files, "node": node_id.to_string(),
+            }));
+        }
+        print_line(&format!("added {} to server {node_id}", in_words(added, added_files)))?;
+        if missing == 0 && missing_files == 0 {
+            return print_line("the history is whole");
+        }
+        print_line(&format!(
+            "{} are still missing: merge any other backup before other servers join",
+            in_words(missing, missing_files)
+        ))
+    })
+}
+
+fn in_words(messages: u64, files: u64) -> String {
+    match files {
+        0 => format!("{messages} messages"),
+        _ => format!("{messages} messages and {files} files"),
+    }
+}
+
+fn merge(
+    store: Arc<dyn Store>,
+    backups: &[(PathBuf, Checked)],
+    identities: &Identities,
+    reserve: &Reserve,
+) -> Result<Merged, Failure> {
+    let mut merge = Merge::begin(store)?;
+    for (file, checked) in backups {
+        merge.accepts(&checked.head).map_err(|why| about(file, why))?;
+    }
+    for (file, _) in backups {
+        merge.add(reserve.limit(open(file, identities)?)).map_err(|why| about(file, why))?;
+    }
+    Ok(merge.finish()?)
+}

@@ -1,0 +1,43 @@
+//! `rustchat backup`: creates, checks and restores backups of a cluster.
+
+pub(crate) mod args;
+pub(crate) mod rollback;
+
+mod create;
+#[cfg_attr(not(feature = "age"), path = "without_age.rs")]
+mod encryption;
+mod fetch;
+mod merge;
+mod read;
+mod report;
+mod restore;
+mod rotation;
+mod target;
+
+use crate::cli::console::json::print_json_line;
+use crate::cli::outcome::Outcome;
+use args::BackupCommand;
+use encryption::Identities;
+use read::{about, open, verify};
+use report::{document, print, print_verdict};
+use rustchat_server::backup::inspect;
+
+pub(crate) fn run(command: &BackupCommand) -> Outcome {
+    match command {
+        BackupCommand::Create(args) => create::run(args),
+        BackupCommand::Inspect { file, read } => {
+            let opened = open(file, &Identities::read(&read.identity)?)?;
+            let checked = inspect(opened, |_, _| Ok(())).map_err(|why| about(file, why))?;
+            if read.json { print_json_line(document(file, &checked)) } else { print(&checked) }
+        }
+        BackupCommand::Verify { file, read } => {
+            let checked = verify(file, &Identities::read(&read.identity)?)?;
+            match read.json {
+                true => print_json_line(document(file, &checked)),
+                false => print_verdict(file, "whole", &checked),
+            }
+        }
+        BackupCommand::Merge { files, read, location } => merge::run(files, read, location),
+        BackupCommand::Restore(args) => restore::run(args),
+    }
+}

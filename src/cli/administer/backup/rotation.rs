@@ -1,0 +1,103 @@
+//! Backups in a directory, named by cluster and time, of which only the newest are kept.
+
+use crate::cli::machine::archive::failed;
+use crate::cli::outcome::Failure;
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Sorts by time, and is safe in file names and shells.
+const TIME: &str = "%Y%m%dT%H%M%S%.3fZ";
+/// Follows the name of an encrypted backup.
+const ENCRYPTED: &str = ".age";
+/// The base of a temporary file's name while the cluster is unknown.
+pub(super) const UNNAMED: &str = ".rustchat-backup";
+/// A temporary file that was not written for this long belongs to a process that was killed.
+const ABANDONED: Duration = Duration::from_secs(12 * 3600);
+
+/// The start of the names of a cluster's backups. With the ID in it, a new cluster of the same name
+/// never deletes the backups of a lost one.
+pub(super) fn prefix(name: &str, id: &str) -> String {
+    let text = format!("{name}-{id:.8}-");
+    text.replace(|c: char| !c.is_ascii_alphanumeric() && !"._-".contains(c), "_")
+}
+
+pub(super) fn name(prefix: &str, now: Timestamp, is_encrypted: bool) -> String {
+    let end = if is_encrypted { ENCRYPTED } else { "" };
+    format!("{prefix}{}.backup{end}", now.strftime(TIME))
+}
+
+/// Deletes the oldest backups until `keep` are left. `new` stays even if the clock went back.
+pub(super) fn prune(
+    dir: &Path,
+    prefix: &str,
+    new: &Path,
+    keep: usize,
+) -> Result<Vec<PathBuf>, Failure> {
+    let mut backups = list(dir, |name| {
+        let plain = name.strip_suffix(ENCRYPTED).unwrap_or(name);
+        let time = plain.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(".backup"));
+        time.is_some_and(|time| DateTime::strptime(TIME, time).is_ok())
+    })?;
+    backups.retain(|file| file != new);
+    backups.sort();
+    backups.truncate((backups.len() + 1).saturating_sub(keep));
+    delete(backups)
+}
+
+pub(super) fn delete_abandoned(dir: &Path) -> Result<Vec<PathBuf>, Failure> {
+    let mut parts = list(dir, |name| name.starts_with(UNNAMED) && name.ends_with(".part"))?;
+    let age = |file: &Path| file.symlink_metadata().ok()?.modified().ok()?.elapsed().ok();
+    parts.retain(|file| age(file) > Some(ABANDONED));
+    delete(parts)
+}
+
+fn list(dir: &Path, matches: impl Fn(&str) -> bool) -> Result<Vec<PathBuf>, Failure> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(dir).map_err(|why| failed(dir, &why))? {
+        let entry = entry.map_err(|why| failed(dir, &why))?;
+        if matches(&entry.file_name().to_string_lossy()) {
+            files.push(entry.path());
+        }
+    }
+    Ok(files)
+}
+
+fn delete(files: Vec<PathBuf>) -> Result<Vec<PathBuf>, Failure> {
+    for file in &files {
+        fs::remove_file(file).map_err(|why| failed(file, &why))?;
+    }
+    Ok(files)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_oldest_backups_of_the_same_cluster_are_deleted() {
+        let dir = tempfile::tempdir().unwrap();
+        let create = |name: &str| {
+            let path = dir.path().join(name);
+            fs::write(&path, "").unwrap();
+            path
+        };
+        let at = |prefix: &str, second| {
+            create(&name(prefix, Timestamp::from_second(second).unwrap(), second % 2 == 0))
+        };
+        let own = prefix("west", "0123456789abcdef");
+        let [new, oldest, _, _] = [1, 2, 3, 4].map(|second| at(&own, second));
+        at(&prefix("west", "fedcba9876543210"), 0);
+        create(&format!("{own}before-upgrade.backup"));
+        create(&format!("{UNNAMED}.1.part"));
+        let abandoned_file = create(&format!("{UNNAMED}.2.part"));
+        fs::File::open(&abandoned_file).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+        assert_eq!(prune(dir.path(), &own, &new, 3).unwrap(), [oldest]);
+        assert_eq!(delete_abandoned(dir.path()).unwrap(), [abandoned_file]);
+        assert_eq!(prune(dir.path(), &own, &new, 1).unwrap().len(), 2);
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 4);
+        assert!(new.exists());
+    }
+}

@@ -1,0 +1,144 @@
+//! `rustchat hook` and `rustchat bot`. Secrets are made here and shown once; the servers store only
+//! hashes. Only the secret goes to standard output, so that scripts can capture it.
+
+use super::print::{minute, print_list, print_secret};
+use crate::cli::connection::api::{ask, execute};
+use crate::cli::console::output::warn;
+use crate::cli::outcome::{End, Outcome};
+use crate::cli::shared_args::CallArgs;
+use clap::Subcommand;
+use rand::distr::{Alphanumeric, SampleString};
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::name::{RoomName, UserName};
+use rustchat_report::columns::{Column, lay_out};
+use rustchat_server::admin::api::hooks::{AddRequest, HookAdded, HookEntry, HookRequest};
+use rustchat_server::admin::api::{Empty, HOOKS, Request};
+use rustchat_webhooks::secret::Credential;
+
+/// Length of a bot's token in letters and digits: more than 200 bits.
+const TOKEN_LENGTH: usize = 40;
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum HookCommand {
+    /// Add a webhook that posts into a room, and print its URL
+    #[command(alias = "create")]
+    Add {
+        /// Name of the room
+        #[arg(value_parser = RoomName::fold)]
+        room: RoomName,
+        /// The bot in whose name it posts; created if there is none
+        #[arg(long, value_parser = UserName::fold)]
+        name: UserName,
+        /// Where senders reach the servers, such as https://chat.example.org:7443 [default: the
+        /// address of the server that runs this command]
+        #[expect(rustdoc::bare_urls, reason = "the text is the help")]
+        #[arg(long, value_name = "URL", value_parser = base)]
+        base: Option<String>,
+        #[command(flatten)]
+        call: CallArgs,
+    },
+    /// List the webhooks
+    List {
+        #[command(flatten)]
+        call: CallArgs,
+    },
+    /// Make a webhook's URL invalid; its messages stay
+    Revoke {
+        /// Its name, or its ID as `list` shows it
+        hook: String,
+        #[command(flatten)]
+        call: CallArgs,
+    },
+}
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum BotCommand {
+    /// Add a bot, and print the token that it uses in place of a password
+    #[command(alias = "create")]
+    Add {
+        /// User name of the bot
+        #[arg(value_parser = UserName::fold)]
+        name: UserName,
+        #[command(flatten)]
+        call: CallArgs,
+    },
+    /// Print a new token for a bot; the old one becomes invalid, and the bot is logged out
+    Token {
+        /// User name of the bot
+        #[arg(value_parser = UserName::fold)]
+        name: UserName,
+        #[command(flatten)]
+        call: CallArgs,
+    },
+}
+
+fn base(url: &str) -> Result<String, &'static str> {
+    let is_valid = url.parse::<hyper::Uri>().is_ok_and(|url| {
+        matches!(url.scheme_str(), Some("http" | "https")) && url.query().is_none()
+    });
+    let base = is_valid.then(|| url.trim_end_matches('/').to_owned());
+    base.ok_or("write it as https://HOST:PORT")
+}
+
+/// `rustchat hook`. Exits with 64 if there is no such room or hook.
+pub(crate) async fn hook(command: &HookCommand) -> Outcome {
+    match command {
+        HookCommand::Add { room, name, base, call } => {
+            let (hook, path) = Credential::new(DeviceId(rand::random()), rand::random());
+            let request = HookRequest::Add(AddRequest {
+                room: room.as_str().to_owned(),
+                name: name.to_string(),
+                id: hook.device.to_string(),
+                token_hash: blake3::Hash::from_bytes(hook.token_hash).to_string(),
+                base: base.clone(),
+            });
+            let added = ask::<HookAdded>(&call.admin, &Request::post(HOOKS, &request)).await?;
+            let url = format!("{}{path}", added.fields.base);
+            print_secret(call.json, &added.text, "url", &url, "revoke the hook, and add it again")?;
+            warn(&added.text);
+            added.fields.advice.lines().for_each(warn);
+            Ok(End::Done)
+        }
+        HookCommand::List { call } => {
+            let list = ask(&call.admin, &Request::get(HOOKS, &Empty {})).await?.fields;
+            let if_empty = "there are no hooks; `rustchat hook add ROOM --name NAME` creates one";
+            print_list(call.json, &list, table, if_empty)
+        }
+        HookCommand::Revoke { hook, call } => {
+            // A whole URL must not reach the servers' logs.
+            let id = hook.split('/').find(|part| DeviceId::parse(part).is_some());
+            execute(call, HOOKS, &HookRequest::Revoke { hook: id.unwrap_or(hook).to_owned() }).await
+        }
+    }
+}
+
+pub(crate) async fn bot(command: &BotCommand) -> Outcome {
+    let secret = format!("rcbot_{}", Alphanumeric.sample_string(&mut rand::rng(), TOKEN_LENGTH));
+    let (BotCommand::Add { name, call } | BotCommand::Token { name, call }) = command;
+    let name = name.to_string();
+    let request = match command {
+        BotCommand::Add { .. } => HookRequest::AddBot { name, token: secret.clone() },
+        BotCommand::Token { .. } => HookRequest::BotToken { name, token: secret.clone() },
+    };
+    let answer = ask::<Empty>(&call.admin, &Request::post(HOOKS, &request)).await?;
+    let remedy = "`rustchat bot token NAME` prints a new token";
+    print_secret(call.json, &answer.text, "token", &secret, remedy)?;
+    warn(&answer.text);
+    Ok(End::Done)
+}
+
+fn table(hooks: &[HookEntry]) -> Vec<String> {
+    let columns = [
+        Column::left("ID", 10),
+        Column::left("NAME", 19).gap(1),
+        Column::left("ROOM", 19).gap(1),
+        Column::left("LAST POST (UTC)", 18),
+        Column::fit("STATE"),
+    ];
+    let row = |hook: &HookEntry| {
+        let room = hook.room.clone().unwrap_or_default();
+        let state = hook.refused.as_deref().unwrap_or("ok").to_owned();
+        [format!("{:.8}", hook.id), hook.name.clone(), room, minute(hook.last_at.as_deref()), state]
+    };
+    lay_out(columns, hooks.iter().map(row))
+}

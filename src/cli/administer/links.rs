@@ -1,0 +1,164 @@
+//! `rustchat link`: lists other clusters, and says which ones this cluster trusts.
+
+use super::survey::{no_answer, survey};
+use crate::cli::connection::api::{done, execute, fetch, read};
+use crate::cli::connection::http;
+use crate::cli::console::json::{print_done, print_json};
+use crate::cli::console::output::print_text;
+use crate::cli::console::prompt::{ask_line, can_ask};
+use crate::cli::outcome::{Failure, Kind, Outcome};
+use crate::cli::shared_args::{CONNECTION, CallArgs, TargetArgs};
+use clap::{Arg, Subcommand};
+use rustchat_chat::text::printable;
+use rustchat_net::tls::Fingerprint;
+use rustchat_report::columns::{Column, lay_out};
+use rustchat_report::links::{LinkState, links};
+use rustchat_report::{NodeReport, document};
+use rustchat_server::admin::api::cluster::{LinkAction, LinkRequest};
+use rustchat_server::admin::api::{Empty, LINKS, Request};
+use serde_json::json;
+use std::time::Duration;
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum LinkCommand {
+    /// List the other clusters on the network, which are trusted, and the state of their links
+    List {
+        #[command(flatten)]
+        target: TargetArgs,
+        /// Print one JSON document
+        #[arg(long)]
+        json: bool,
+    },
+    /// Trust another cluster; once it trusts this one too, their users can write to each other
+    #[command(mut_arg("fingerprint", key_of_the_other))]
+    #[command(mut_arg("server_fingerprint", |arg| arg.hide(false).help_heading(CONNECTION)))]
+    Trust {
+        /// Name, ID or key fingerprint of the cluster, or HOST:PORT of one of its servers
+        who: String,
+        /// Name of the cluster here, used after the @ [default: the name it gives itself]
+        #[arg(long = "as", value_name = "NAME")]
+        name: Option<String>,
+        #[command(flatten)]
+        call: CallArgs,
+    },
+    /// Stop trusting a cluster: no more messages in either direction
+    Distrust {
+        /// Name, ID, key fingerprint or address of the cluster, as in `link list`
+        who: String,
+        #[command(flatten)]
+        call: CallArgs,
+    },
+    /// Resume a link that stopped because the other cluster's history changed; find out why first
+    Resume {
+        /// Name, ID, key fingerprint or address of the cluster, as in `link list`
+        who: String,
+        #[command(flatten)]
+        call: CallArgs,
+    },
+}
+
+/// `link trust` involves two keys, and `--fingerprint` is the one that people compare.
+fn key_of_the_other(fingerprint: Arg) -> Arg {
+    let help = "Key that the other cluster must have, as its `rustchat keys show` prints it";
+    fingerprint.help(help).help_heading(None::<&str>)
+}
+
+/// `rustchat link`. Exits with 77 if the cluster has another key than the one given, or if nobody
+/// has compared the key.
+pub(crate) async fn link(command: &LinkCommand) -> Outcome {
+    let (order, who, name, call) = match command {
+        LinkCommand::List { target, json } => return list(target, *json).await,
+        LinkCommand::Trust { who, name, call } => (LinkAction::Trust, who, name.clone(), call),
+        LinkCommand::Distrust { who, call } => (LinkAction::Distrust, who, None, call),
+        LinkCommand::Resume { who, call } => (LinkAction::Resume, who, None, call),
+    };
+    let mut call = call.clone();
+    let key = match order {
+        LinkAction::Trust => call.admin.trust.fingerprint.take(),
+        LinkAction::Distrust | LinkAction::Resume => None,
+    };
+    let fingerprint = key.map(|key| key.to_string());
+    let request = LinkRequest { order, who: who.clone(), name, fingerprint };
+    let document = fetch(&call.admin, &Request::post(LINKS, &request), http::ANSWER).await?;
+    let answer = read(&document);
+    let Some(key) = answer.fingerprint.as_ref().and_then(|key| key.parse().ok()) else {
+        return print_done(call.json, &done::<Empty>(&document)?.text);
+    };
+    confirm(&answer.text, key).await?;
+    execute(&call, LINKS, &LinkRequest { fingerprint: answer.fingerprint, ..request }).await
+}
+
+/// Asks the user to compare the key of the other cluster.
+async fn confirm(text: &str, key: Fingerprint) -> Result<(), Failure> {
+    let text = printable(text).into_owned();
+    if !can_ask() {
+        let text = format!(
+            "{text} has the key {key}: compare it with what its administrator sees in `rustchat keys \
+             show`, and add --fingerprint {key}"
+        );
+        return Err(Failure::text(Kind::Auth, text));
+    }
+    let question = format!(
+        "{text} has the key\n\n    {key}\n\n\
+         Compare it with what its administrator sees in `rustchat keys show`.\n\
+         Is it the same (yes/no)? "
+    );
+    match ask_line(question).await?.as_deref() {
+        Some("yes") => Ok(()),
+        _ => Err(Failure::text(Kind::Auth, "not trusted: nothing was changed")),
+    }
+}
+
+/// Lists the other clusters, merged from the answers of all servers of this cluster.
+async fn list(target: &TargetArgs, as_json: bool) -> Outcome {
+    let rows = survey(target).await?;
+    if rows.iter().all(|row| row.fresh().is_none()) {
+        return no_answer(&rows);
+    }
+    if as_json {
+        return print_json(json!({ "links": document::links(&rows) }));
+    }
+    print_text(&table(&rows))
+}
+
+fn table(rows: &[NodeReport]) -> String {
+    let all = links(rows);
+    if all.is_empty() {
+        return "no other cluster found; `rustchat link trust HOST:PORT` adds one by address"
+            .to_owned();
+    }
+    let columns = [
+        Column::left("CLUSTER", 16),
+        Column::left("STATE", 12),
+        Column::right("RTT", 8),
+        Column::right("QUEUE", 9),
+        Column::right("SEEN", 8).gap(2),
+        Column::left("ADDRESS", 22).gap(1),
+        Column::fit("KEY"),
+    ];
+    let mut lines = lay_out(columns, all.iter().map(row));
+    for link in all.iter().filter(|link| !link.view.why.is_empty()) {
+        lines.push(format!("{}: {}", link.name(), link.view.why));
+    }
+    lines.extend(all.iter().filter_map(LinkState::turned_down));
+    let is_ambiguous =
+        |link: &&LinkState| all.iter().filter(|other| other.name() == link.name()).count() > 1;
+    for link in all.iter().filter(is_ambiguous) {
+        let name = link.name();
+        let state = link.state.word();
+        let id = link.view.cluster;
+        lines.push(format!("{} ({state}) has the ID {id}", printable(name)));
+    }
+    lines.join("\n")
+}
+
+fn row(link: &LinkState) -> [String; 7] {
+    let unknown = || "-".to_owned();
+    let rtt = link.view.round_trip_us.map_or_else(unknown, |us| {
+        format!("{:.1}ms", Duration::from_micros(us).as_secs_f64() * 1000.0)
+    });
+    let queued = link.queued.map_or_else(unknown, |queued| queued.to_string());
+    let seen = format!("{}s", link.heard.as_secs());
+    [link.name(), link.state.word(), &rtt, &queued, &seen, &link.view.address, &link.view.key]
+        .map(|cell| printable(cell).into_owned())
+}

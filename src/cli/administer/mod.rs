@@ -1,0 +1,19 @@
+//! The commands that manage a cluster. Queries go to every server. Changes go to one server, which
+//! forwards them to the leader if needed.
+
+mod audit;
+pub(super) mod backup;
+pub(super) mod dash;
+pub(super) mod events;
+pub(super) mod hooks;
+pub(super) mod invitations;
+pub(super) mod links;
+pub(super) mod members;
+mod print;
+pub(super) mod registration;
+pub(super) mod rooms;
+pub(super) mod space;
+pub(super) mod status;
+mod survey;
+pub(super) mod users;
+mod values;

@@ -1,0 +1,43 @@
+//! `rustchat registration`.
+
+use crate::cli::connection::api::{ask, execute};
+use crate::cli::console::json::print;
+use crate::cli::outcome::Outcome;
+use crate::cli::shared_args::CallArgs;
+use clap::Args;
+use rustchat_server::admin::api::users::{self, PolicyRequest};
+use rustchat_server::admin::api::{Empty, REGISTRATION, Request};
+use serde_json::{Map, Value};
+
+#[derive(Clone, Debug, Args)]
+pub struct RegistrationArgs {
+    /// Who may register from now on [default: print the current setting]
+    #[arg(value_enum)]
+    pub policy: Option<PolicyName>,
+    #[command(flatten)]
+    pub call: CallArgs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum PolicyName {
+    /// Anybody
+    Open,
+    /// Users with an invitation
+    Invite,
+    /// Nobody
+    Closed,
+}
+
+pub(crate) async fn registration(args: &RegistrationArgs) -> Outcome {
+    let registration = match args.policy {
+        Some(PolicyName::Open) => users::PolicyName::Open,
+        Some(PolicyName::Invite) => users::PolicyName::Invite,
+        Some(PolicyName::Closed) => users::PolicyName::Closed,
+        None => {
+            let request = Request::get(REGISTRATION, &Empty {});
+            let answer = ask::<Map<String, Value>>(&args.call.admin, &request).await?;
+            return print(args.call.json, &answer, &answer.text);
+        }
+    };
+    execute(&args.call, REGISTRATION, &PolicyRequest { registration }).await
+}

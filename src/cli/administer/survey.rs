@@ -1,0 +1,26 @@
+//! Asks all servers for their status, for lists that need no leader.
+
+use crate::cli::console::output::print_lines;
+use crate::cli::outcome::{End, Failure, Outcome};
+use crate::cli::shared_args::TargetArgs;
+use rustchat_chat::text::printable;
+use rustchat_net::survey::ask_all;
+use rustchat_report::NodeReport;
+use std::time::Duration;
+
+/// Timeout for the answer of one server.
+pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The answers of all servers.
+pub(super) async fn survey(args: &TargetArgs) -> Result<Vec<NodeReport>, Failure> {
+    let target = args.target()?;
+    Ok(ask_all(target.addresses()?, ANSWER_TIMEOUT, None, target.security()?).await)
+}
+
+pub(super) fn no_answer(rows: &[NodeReport]) -> Outcome {
+    for row in rows {
+        let why = row.error.as_ref().map_or("no answer", |(_, text)| text.as_str());
+        print_lines(&format!("{}: {}", printable(&row.addr), printable(why)))?;
+    }
+    Ok(End::NoAnswer)
+}

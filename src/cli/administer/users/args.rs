@@ -1,0 +1,139 @@
+//! Arguments of `rustchat user`.
+
+use crate::cli::administer::values::OnOff;
+use crate::cli::shared_args::CallArgs;
+use clap::{Args, Subcommand};
+use encoding_rs::Encoding;
+use rustchat_chat::name::UserName;
+use rustchat_chat::text::units::duration;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// The user that a command is about.
+#[derive(Clone, Debug, Args)]
+pub struct NamedArgs {
+    /// Name of the user
+    #[arg(value_name = "NAME", value_parser = UserName::fold)]
+    pub name: UserName,
+    #[command(flatten)]
+    pub call: CallArgs,
+}
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum UserCommand {
+    /// Add a user and print their password, whoever may register
+    #[command(alias = "create")]
+    Add(AddUserArgs),
+    /// Add all users of a CSV file, or none, and print their passwords as CSV
+    Import(ImportArgs),
+    /// List all users and bots, and note who has not logged in for 30 days
+    List {
+        /// Only people who have never logged in, or not for this long
+        #[arg(long, value_name = "TIME", num_args = 0..=1, default_missing_value = "30d")]
+        #[arg(value_parser = duration)]
+        absent: Option<Duration>,
+        #[command(flatten)]
+        call: CallArgs,
+    },
+    /// Show a user's account and rooms
+    Show(NamedArgs),
+    /// Log a user out everywhere and refuse their logins; rooms and messages stay
+    Disable(NamedArgs),
+    /// Let a disabled user log in again
+    Enable(NamedArgs),
+    /// Delete a user's name, password, devices, tokens and memberships; cannot be undone
+    Delete {
+        #[command(flatten)]
+        who: NamedArgs,
+        /// Delete all that the user has written, too
+        #[arg(long)]
+        messages: bool,
+        /// Do not ask for confirmation
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Give a user another name, with which they log in again; rooms and messages stay
+    Rename {
+        #[command(flatten)]
+        who: NamedArgs,
+        /// The new name
+        #[arg(value_name = "NEW", value_parser = UserName::fold)]
+        new: UserName,
+    },
+    /// Give a user a new password, print it, and log their devices out
+    ResetPassword {
+        #[command(flatten)]
+        who: NamedArgs,
+        /// File with the new password in its first line [default: a random one]
+        #[arg(long, value_name = "FILE")]
+        new_password_file: Option<PathBuf>,
+        /// Keep the user's devices logged in
+        #[arg(long)]
+        keep_devices: bool,
+    },
+    /// List a user's devices, tokens and hooks
+    Devices(NamedArgs),
+    /// Log a device of a user out, or revoke a token or hook
+    Revoke {
+        #[command(flatten)]
+        who: NamedArgs,
+        /// Label of the device, or at least 4 digits of its ID, as in `user devices`
+        #[arg(value_name = "DEVICE", required_unless_present = "all")]
+        which: Option<String>,
+        /// Revoke all of them
+        #[arg(long, conflicts_with = "which")]
+        all: bool,
+    },
+    /// Grant or withdraw the operator role, which allows admin commands from any machine
+    Operator {
+        #[command(flatten)]
+        who: NamedArgs,
+        /// Whether the user is an operator
+        #[arg(value_enum, value_name = "on|off")]
+        role: OnOff,
+    },
+    /// Print a user's account, devices, conversations and messages, one JSON object per line
+    Export {
+        #[command(flatten)]
+        who: NamedArgs,
+        /// Also write the files of these messages, each as DIR/MESSAGE-ID/NAME
+        #[arg(long, value_name = "DIR")]
+        files: Option<PathBuf>,
+    },
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct AddUserArgs {
+    #[command(flatten)]
+    pub who: NamedArgs,
+    /// The name that others see beside the user name
+    #[arg(long, value_name = "TEXT")]
+    pub full_name: Option<String>,
+    /// File with the password in its first line [default: a random one]
+    #[arg(long, value_name = "FILE")]
+    pub new_password_file: Option<PathBuf>,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct ImportArgs {
+    /// CSV file with a row for each user, or - for standard input. Its columns are those with the
+    /// titles user, full name, first name, last name, email and password; without titles, user and
+    /// full name
+    pub file: PathBuf,
+    /// Only print what would happen
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Leave out the rows of users who exist, instead of refusing the file
+    #[arg(long)]
+    pub skip_existing: bool,
+    /// Encoding of the file, such as windows-1252 or macintosh [default: detected]
+    #[arg(long, value_name = "NAME", value_parser = encoding)]
+    pub encoding: Option<&'static Encoding>,
+    #[command(flatten)]
+    pub call: CallArgs,
+}
+
+fn encoding(name: &str) -> Result<&'static Encoding, &'static str> {
+    Encoding::for_label_no_replacement(name.as_bytes())
+        .ok_or("write it like utf-8, windows-1252, iso-8859-2, macintosh or shift_jis")
+}

@@ -1,0 +1,163 @@
+//! `rustchat user`.
+
+pub(crate) mod args;
+mod export;
+mod new_users;
+mod requests;
+mod tables;
+mod user_file;
+
+use super::print::{print_list, print_secret};
+use super::values::OnOff;
+use crate::cli::codes::new_code;
+use crate::cli::console::json::print;
+use crate::cli::console::output::warn;
+use crate::cli::console::prompt::{confirm_by_typing, password_from};
+use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::shared_args::CallArgs;
+use args::{NamedArgs, UserCommand};
+use export::export;
+use requests::{conversations, description, devices, send};
+use rustchat_server::admin::api::users::{ConversationEntry, Erased, Order, UserEntry};
+use rustchat_server::admin::api::{Answer, List};
+use serde::Serialize;
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::Duration;
+use tables::{LONG_ABSENCE, absence, account, device_table, user_table};
+
+/// The document of `user show --json`.
+#[derive(Serialize)]
+struct AccountDocument {
+    user: UserEntry,
+    rooms: Vec<ConversationEntry>,
+}
+
+/// The fields that `user delete --json` adds to the answer: the sum of all pages.
+#[derive(Default, Serialize)]
+struct Deletion {
+    deleted: usize,
+    kept_in: BTreeSet<String>,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    waiting_in: BTreeSet<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    incomplete: bool,
+}
+
+/// `rustchat user`. Exits with 64 if there is no such user or device.
+pub(crate) async fn user(command: &UserCommand) -> Outcome {
+    let (who, order) = match command {
+        UserCommand::Add(args) => return new_users::add(args).await,
+        UserCommand::Import(args) => return new_users::import(args).await,
+        UserCommand::List { absent, call } => return list(call, *absent).await,
+        UserCommand::Show(who) => return show(who).await,
+        UserCommand::Devices(who) => {
+            let if_empty = "this user has no devices";
+            return print_list(who.call.json, &devices(who).await?, device_table, if_empty);
+        }
+        UserCommand::Export { who, files } => return export(who, files.as_deref()).await,
+        UserCommand::Delete { who, messages, yes } => return delete(who, *messages, *yes).await,
+        UserCommand::ResetPassword { who, new_password_file, keep_devices } => {
+            return reset_password(who, new_password_file.as_deref(), *keep_devices).await;
+        }
+        UserCommand::Disable(who) => (who, Order::Disable {}),
+        UserCommand::Enable(who) => (who, Order::Enable {}),
+        UserCommand::Rename { who, new } => (who, Order::Rename { name: new.to_string() }),
+        UserCommand::Revoke { who, all: true, .. } => (who, Order::RevokeAll {}),
+        UserCommand::Revoke { who, which, .. } => {
+            (who, Order::Revoke { device: which.clone().unwrap_or_default() })
+        }
+        UserCommand::Operator { who, role } => (who, Order::Operator { on: *role == OnOff::On }),
+    };
+    let answer: Answer = send(who, order).await?;
+    print(who.call.json, &answer, &answer.text)
+}
+
+async fn list(call: &CallArgs, absent: Option<Duration>) -> Outcome {
+    let mut users = new_users::present_users(&call.admin).await?;
+    let now = jiff::Timestamp::now();
+    if let Some(time) = absent {
+        users.0.retain(|user| absence(user, now, time).is_some());
+        return print_list(call.json, &users, user_table, "everybody has logged in");
+    }
+    let if_empty = "there are no users yet; `rustchat user add NAME` adds one";
+    print_list(call.json, &users, user_table, if_empty)?;
+    let count = users.0.iter().filter_map(|user| absence(user, now, LONG_ABSENCE)).count();
+    if count > 0 && !call.json {
+        warn(&format!(
+            "never logged in, or not for 30 days: {count}. Ask them to log in before an outage; \
+             `rustchat user list --absent` shows only them"
+        ));
+    }
+    Ok(End::Done)
+}
+
+async fn show(who: &NamedArgs) -> Outcome {
+    let user = description(who).await?;
+    let List(mut rooms) = conversations(who).await?;
+    rooms.retain(|room| room.role.as_ref().is_some_and(|role| role != "none"));
+    let text = account(&user, &rooms).join("\n");
+    print(who.call.json, &AccountDocument { user, rooms }, &text)
+}
+
+async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Outcome {
+    description(who).await?;
+    if !yes {
+        let what = if messages { "this user and all their messages" } else { "this user" };
+        confirm_by_typing(who.name.as_str(), &format!("delete {what} permanently")).await?;
+    }
+    let deletion = if messages { erase(who).await? } else { Deletion::default() };
+    let answer: Answer = send(who, Order::Delete {}).await?;
+    for recipient in &deletion.kept_in {
+        warn(&format!(
+            "the messages to {recipient} stay: the user can no longer delete there, or a server or \
+             a linked cluster is too old. Ask a moderator to delete them"
+        ));
+    }
+    for room in &deletion.waiting_in {
+        warn(&format!(
+            "the messages to {room} stay until its cluster answers: see `rustchat link list`"
+        ));
+    }
+    if deletion.incomplete {
+        warn("lost messages were not deleted: `rustchat backup merge` would bring them back");
+    }
+    let text = match messages {
+        true => format!("{}; messages deleted: {}", answer.text, deletion.deleted),
+        false => format!("{}; the messages stay", answer.text),
+    };
+    print(who.call.json, &Answer::done(&text).with(&deletion), &text)?;
+    if deletion.kept_in.is_empty() && deletion.waiting_in.is_empty() {
+        return Ok(End::Done);
+    }
+    Err(Failure::text(Kind::Refused, "the user is deleted, but not all of their messages are"))
+}
+
+async fn erase(who: &NamedArgs) -> Result<Deletion, Failure> {
+    let mut all = Deletion::default();
+    let mut after = None;
+    loop {
+        let page: Erased = send(who, Order::Erase { after }).await?.fields;
+        all.deleted += page.deleted;
+        all.incomplete |= page.incomplete;
+        all.kept_in.extend(page.kept_in);
+        all.waiting_in.extend(page.waiting_in);
+        let Some(next) = page.next else { return Ok(all) };
+        warn(&format!("{} messages deleted so far", all.deleted));
+        after = Some(next);
+    }
+}
+
+async fn reset_password(who: &NamedArgs, file: Option<&Path>, keep_devices: bool) -> Outcome {
+    let password = file.map_or_else(|| Ok(new_code()), password_from)?;
+    let order = Order::ResetPassword { password: password.clone(), keep_devices };
+    let answer: Answer = send(who, order).await?;
+    if file.is_some() {
+        return print(who.call.json, &answer, &answer.text);
+    }
+    warn(&format!(
+        "{}. It is shown only now; `rustchat passwd --user {}` changes it",
+        answer.text, who.name
+    ));
+    print_secret(who.call.json, &answer.text, "password", &password, new_users::RESET)
+}

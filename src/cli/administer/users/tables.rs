@@ -1,0 +1,103 @@
+//! Users and devices as text for people.
+
+use crate::cli::administer::print::{flags, minute, or_dash};
+use jiff::Timestamp;
+use rustchat_chat::rows::UserStatus;
+use rustchat_report::columns::{Column, lay_out};
+use rustchat_server::admin::api::users::{ConversationEntry, DeviceEntry, UserEntry};
+use std::time::Duration;
+
+/// Digits of a device's ID in a table, as in `rustchat devices`.
+const DEVICE_DIGITS: usize = 12;
+
+const DAY_S: u64 = 86_400;
+/// After this time, a user may have forgotten the password or lost the device.
+pub(super) const LONG_ABSENCE: Duration = Duration::from_secs(30 * DAY_S);
+
+/// A note about a person who may log in, and has never done so, or not for `time`.
+pub(super) fn absence(user: &UserEntry, now: Timestamp, time: Duration) -> Option<String> {
+    if user.bot || user.online || user.status != UserStatus::Active.word() {
+        return None;
+    }
+    let Some(seen_at) = &user.seen_at else { return Some("never logged in".to_owned()) };
+    let absent = Duration::try_from(now.duration_since(seen_at.parse().ok()?)).ok()?;
+    (absent >= time).then(|| format!("no login for {} days", absent.as_secs() / DAY_S))
+}
+
+pub(super) fn user_table(users: &[UserEntry]) -> Vec<String> {
+    let now = Timestamp::now();
+    let row = |user: &UserEntry| {
+        let registered = minute(user.registered_at.as_deref());
+        let seen = minute(user.seen_at.as_deref());
+        let devices = user.devices.to_string();
+        let note = absence(user, now, LONG_ABSENCE).unwrap_or_default();
+        [user.name.clone(), user.status.clone(), role(user), devices, registered, seen, note]
+    };
+    let titles = ["USER", "STATUS", "ROLE", "DEVICES", "REGISTERED", "LAST LOGIN (UTC)", "NOTE"];
+    lay_out(titles.map(Column::fit), users.iter().map(row))
+}
+
+pub(super) fn device_table(devices: &[DeviceEntry]) -> Vec<String> {
+    let row = |device: &DeviceEntry| {
+        let id = device.id.chars().take(DEVICE_DIGITS).collect();
+        let kind = format!("{} {}", device.kind, device.room.as_deref().unwrap_or(""));
+        let status = if device.revoked { "revoked" } else { "valid" };
+        let added = minute(device.added_at.as_deref());
+        let seen = minute(device.seen_at.as_deref());
+        [id, kind, status.to_owned(), added, seen, or_dash(&device.label)]
+    };
+    let mut sorted: Vec<_> = devices.iter().collect();
+    sorted.sort_by_key(|device| (!device.revoked, &device.seen_at));
+    let titles = ["DEVICE", "KIND", "STATUS", "ADDED", "LAST LOGIN (UTC)", "LABEL"];
+    lay_out(titles.map(Column::fit), sorted.into_iter().rev().map(row))
+}
+
+pub(super) fn account(user: &UserEntry, rooms: &[ConversationEntry]) -> Vec<String> {
+    let room = |room: &ConversationEntry| Some(format!("{} ({})", room.name, room.role.as_ref()?));
+    let rooms = rooms.iter().filter_map(room).collect::<Vec<_>>().join(", ");
+    let quota = user.quota.map_or_else(String::new, |quota| format!(" of {quota}"));
+    let lines = [
+        ("id", user.id.clone()),
+        ("status", user.status.clone()),
+        ("role", role(user)),
+        ("registered (UTC)", minute(user.registered_at.as_deref())),
+        ("last login (UTC)", minute(user.seen_at.as_deref())),
+        ("devices", user.devices.to_string()),
+        ("messages", format!("{}{quota} bytes", user.bytes)),
+        ("rooms", or_dash(&rooms)),
+        ("full name", or_dash(&user.full_name)),
+        ("invitation", or_dash(&user.invitation)),
+    ];
+    lay_out(["user", &user.name].map(Column::fit), lines.map(|(key, text)| [key.into(), text]))
+}
+
+fn role(user: &UserEntry) -> String {
+    flags(&[(user.operator, "operator"), (user.bot, "bot")])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_people_who_could_log_in_and_have_not_for_30_days_are_noted() {
+        let now = "2027-03-01T12:00:00Z".parse().unwrap();
+        let seen = |at: Option<&str>| UserEntry {
+            status: "active".to_owned(),
+            seen_at: at.map(str::to_owned),
+            ..UserEntry::default()
+        };
+        let long_ago = || seen(Some("2027-01-30T12:00:00.000Z"));
+        for (user, note) in [
+            (long_ago(), Some("no login for 30 days")),
+            (seen(None), Some("never logged in")),
+            (seen(Some("2027-01-30T12:00:01.000Z")), None),
+            (seen(Some("2028-01-01T00:00:00.000Z")), None),
+            (UserEntry { online: true, ..long_ago() }, None),
+            (UserEntry { bot: true, ..long_ago() }, None),
+            (UserEntry { status: "disabled".to_owned(), ..long_ago() }, None),
+        ] {
+            assert_eq!(absence(&user, now, LONG_ABSENCE).as_deref(), note, "{user:?}");
+        }
+    }
+}

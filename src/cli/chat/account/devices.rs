@@ -1,0 +1,154 @@
+//! `rustchat devices`: lists the devices of a user, or adds, renames or revokes one.
+
+use super::args::{DevicesArgs, DevicesCommand};
+use super::log_in;
+use crate::cli::chat::connect::client_config;
+use crate::cli::console::json::print_done;
+use crate::cli::console::output::print_lines;
+use crate::cli::outcome::{End, Failure, Outcome};
+use rustchat_chat::text::time::rfc3339;
+use rustchat_client_core::{Client, ClientError, DeviceId, DeviceInfo, Refusal, printable};
+use rustchat_report::columns::{Column, lay_out};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+/// Number of digits of a device ID that are shown.
+const SHORT_ID_DIGITS: usize = 12;
+
+/// Exits with 64 if no device or several match, 77 if the login is refused, and 75 if no server
+/// answers in time.
+pub(crate) async fn run(args: &DevicesArgs) -> Outcome {
+    let client = log_in(client_config(&args.connect)?, Some(&args.connect)).await?;
+    let result = execute(&client, args).await;
+    client.close().await;
+    result
+}
+
+async fn execute(client: &Client, args: &DevicesArgs) -> Outcome {
+    let all = client.devices().await?;
+    let text = match (&args.command, &args.revoke) {
+        (None | Some(DevicesCommand::List), None) => {
+            return show(&all, &names(client).await?, args.json);
+        }
+        (Some(DevicesCommand::Add), None) => return super::link::add(client, args.json).await,
+        (Some(DevicesCommand::Rename { id, name }), None) => {
+            let device = choose(&all, id)?;
+            client.name_device(device.id, name).await?;
+            format!("{} is renamed", short(device))
+        }
+        (Some(DevicesCommand::Revoke { id }), None) | (None, Some(id)) => {
+            revoke(client, choose(&all, id)?).await?
+        }
+        (Some(_), Some(_)) => return Err(Failure::usage("write `rustchat devices revoke ID`")),
+    };
+    print_done(args.json, &text)
+}
+
+async fn revoke(client: &Client, device: &DeviceInfo) -> Result<String, Failure> {
+    if device.own {
+        return Err(Failure::usage("that is the device you are on: use `rustchat logout`"));
+    }
+    if device.revoked {
+        return Ok(format!("{} is revoked already", short(device)));
+    }
+    client.revoke(device.id).await?;
+    Ok(format!("{} is revoked", short(device)))
+}
+
+/// Servers before 0.3.0 know no names.
+async fn names(client: &Client) -> Result<BTreeMap<DeviceId, String>, ClientError> {
+    match client.device_names().await {
+        Err(ClientError::Refused(Refusal::OldServers)) => Ok(BTreeMap::new()),
+        names => names,
+    }
+}
+
+/// Finds the only device whose ID begins with `prefix`.
+fn choose<'a>(all: &'a [DeviceInfo], prefix: &str) -> Result<&'a DeviceInfo, Failure> {
+    let prefix = prefix.to_ascii_lowercase();
+    let meant = |d: &&DeviceInfo| !prefix.is_empty() && d.id.to_string().starts_with(&prefix);
+    let mut meant = all.iter().filter(meant);
+    match (meant.next(), meant.next()) {
+        // Not quoted: it may be a token.
+        (None, _) => Err(Failure::usage("no device of yours has this ID: see `rustchat devices`")),
+        (Some(_), Some(_)) => {
+            Err(Failure::usage(format!("several devices begin with {prefix:?}: give more digits")))
+        }
+        (Some(one), None) => Ok(one),
+    }
+}
+
+fn short(device: &DeviceInfo) -> String {
+    device.id.to_string().chars().take(SHORT_ID_DIGITS).collect()
+}
+
+fn show(all: &[DeviceInfo], names: &BTreeMap<DeviceId, String>, as_json: bool) -> Outcome {
+    let name = |device: &DeviceInfo| names.get(&device.id).map_or("", String::as_str);
+    if as_json {
+        let devices: Vec<_> = all.iter().map(|device| row(device, name(device))).collect();
+        let document = json!({ "devices": devices, "schema": 1 });
+        print_lines(&serde_json::to_string_pretty(&document).map_err(std::io::Error::from)?)?;
+        return Ok(End::Done);
+    }
+    let state = |device: &DeviceInfo| match (device.own, device.revoked) {
+        (true, _) => "this one",
+        (_, true) => "revoked",
+        _ => "",
+    };
+    let cells = all.iter().map(|device| (device, [state(device), name(device)]));
+    print_lines(&table(["STATE", "NAME"], cells))?;
+    Ok(End::Done)
+}
+
+/// The devices, each with its cells of the last two columns, which have these titles.
+pub(super) fn table<'a>(
+    titles: [&str; 2],
+    devices: impl Iterator<Item = (&'a DeviceInfo, [&'a str; 2])>,
+) -> String {
+    let time = |title| Column::left(title, 26);
+    let [fourth, fifth] = titles.map(Column::fit);
+    let columns = [Column::left("DEVICE", 14), time("ADDED"), time("LAST LOGIN"), fourth, fifth];
+    let rows = devices.map(|(device, cells)| {
+        let [fourth, fifth] = cells.map(|cell| printable(cell).into_owned());
+        [short(device), at(device.added_at_ms), at(device.seen_at_ms), fourth, fifth]
+    });
+    lay_out(columns, rows).join("\n")
+}
+
+pub(super) fn row(device: &DeviceInfo, name: &str) -> Value {
+    let at = |ms: u64| if ms == 0 { Value::Null } else { rfc3339(ms).into() };
+    json!({
+        "added": at(device.added_at_ms),
+        "id": device.id.to_string(),
+        "last_login": at(device.seen_at_ms),
+        "name": name,
+        "revoked": device.revoked,
+        "this": device.own,
+    })
+}
+
+fn at(ms: u64) -> String {
+    if ms == 0 { "-".to_owned() } else { rfc3339(ms) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_beginning_of_an_id_is_enough_where_it_means_one_device() {
+        let device = |first: u8, own| DeviceInfo {
+            id: DeviceId([first; 16]),
+            added_at_ms: 1,
+            seen_at_ms: 0,
+            revoked: false,
+            own,
+        };
+        let all = [device(0xa1, false), device(0xa2, false), device(0xb0, true)];
+        assert_eq!(choose(&all, "A1").ok().map(|d| d.id), Some(all[0].id));
+        for (prefix, why) in [("", "no device"), ("c", "no device"), ("a", "several")] {
+            let failure = choose(&all, prefix).unwrap_err().to_string();
+            assert!(failure.contains(why), "{prefix}: {failure}");
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! `rustchat logout`: logs a user out on this machine.
+
+use super::args::LogoutArgs;
+use super::log_in_once;
+use crate::cli::chat::connect::{client_config, state_dir};
+use crate::cli::console::output::print_lines;
+use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use rustchat_client_core::ClientError;
+use rustchat_client_core::device::{Device, Found};
+
+/// Revokes the user's devices on this machine and deletes their data.
+///
+/// Exits with 5 if a chat is running or messages are unsent, and with 75 if no server answers in
+/// time. Devices that were not revoked then stay as they are.
+pub(crate) async fn run(args: &LogoutArgs) -> Outcome {
+    let mut config = client_config(&args.connect)?;
+    // Use only the token: logging out must not create a new login.
+    config.account.password = None;
+    config.account.register = false;
+    let state = state_dir(&args.connect)?;
+    let name = config.account.name.clone();
+    let devices = Device::look(&state, &name)?;
+    check_removable(&devices, args.accept_loss, &name)?;
+    if devices.is_empty() {
+        print_lines(&format!("{name} is not logged in here"))?;
+        return Ok(End::Done);
+    }
+    loop {
+        let all = Device::look(&state, &name)?;
+        for unknown in all.iter().filter(|device| !device.known) {
+            Device::remove(&unknown.dir)?;
+        }
+        if all.iter().all(|device| !device.known) {
+            break;
+        }
+        match log_in_once(config.clone()).await? {
+            Ok(client) => client.log_out().await?,
+            // The device was revoked already, so its token is gone.
+            Err(ClientError::PasswordNeeded) => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+    print_lines(&format!("{name} is logged out here"))?;
+    Ok(End::Done)
+}
+
+fn check_removable(devices: &[Found], accept_loss: bool, name: &str) -> Result<(), Failure> {
+    if devices.iter().any(|device| device.held) {
+        let text = format!("a chat of {name} is running here: quit it first");
+        return Err(Failure::text(Kind::Refused, text));
+    }
+    let unsent: u64 = devices.iter().map(|device| device.unsent).sum();
+    if unsent > 0 && !accept_loss {
+        return Err(Failure::text(
+            Kind::Refused,
+            format!(
+                "{unsent} messages of {name} are not sent yet: open the chat once more while a \
+                 server answers, or discard them with --accept-loss"
+            ),
+        ));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::command::Target;
+    use rustchat_chat::ids::ConversationId;
+    use rustchat_chat::messages::Body;
+
+    #[test]
+    fn a_device_that_is_in_use_or_has_unsent_messages_stays() {
+        let state = tempfile::tempdir().unwrap();
+        let look = || Device::look(state.path(), "alice").unwrap();
+        assert_eq!(look(), []);
+        let (device, mut outbox) = Device::take(state.path(), "alice", None).unwrap();
+        let why = check_removable(&look(), true, "alice").unwrap_err();
+        assert_eq!(why.kind, Kind::Refused);
+        assert!(why.to_string().contains("a chat of alice is running here"), "{why}");
+        let to = Target::Conversation(ConversationId(1));
+        outbox.append(to, vec![Body::text("not sent")]).unwrap();
+        drop((device, outbox));
+        let why = check_removable(&look(), false, "alice").unwrap_err();
+        assert!(why.to_string().starts_with("1 messages of alice are not sent yet"), "{why}");
+        assert!(check_removable(&look(), true, "alice").is_ok());
+        let dir = look().remove(0).dir;
+        Device::remove(&dir).unwrap();
+        assert!(!dir.exists() && look().is_empty());
+    }
+}

@@ -1,0 +1,43 @@
+//! `rustchat passwd`: changes a user's password.
+
+use super::args::PasswdArgs;
+use super::log_in;
+use crate::cli::chat::connect::client_config;
+use crate::cli::console::output::print_lines;
+use crate::cli::console::prompt::{ask, password_from};
+use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use rustchat_chat::refusal::Refusal;
+use rustchat_client_core::{ClientError, NewPassword};
+
+/// Changes the password, and logs the other devices out unless `--keep-devices` is given.
+///
+/// Exits with 77 if the old password is wrong, and with 75 if no server answers in time.
+pub(crate) async fn run(args: &PasswdArgs) -> Outcome {
+    let mut config = client_config(&args.connect)?;
+    let name = config.account.name.clone();
+    let old = match config.account.password.take() {
+        Some(old) => old,
+        None => ask(format!("Password for {name}: "), None).await?,
+    };
+    let new = match &args.new_password_file {
+        Some(file) => password_from(file)?,
+        None => ask(format!("New password for {name}: "), Some("Repeat it: ")).await?,
+    };
+    // A device without a token needs the password to log in.
+    config.account.password = Some(old.clone());
+    let client = log_in(config, None).await?;
+    let what = if new == old { "is the same as before" } else { "is changed" };
+    let request = NewPassword { old, new, keep_devices: args.keep_devices };
+    let result = client.change_password(request).await;
+    client.close().await;
+    match result {
+        Ok(()) => {}
+        Err(ClientError::Refused(Refusal::BadCredentials)) => {
+            return Err(Failure::text(Kind::Auth, "the old password is wrong"));
+        }
+        Err(why) => return Err(why.into()),
+    }
+    let others = if args.keep_devices { "stay logged in" } else { "are logged out" };
+    print_lines(&format!("the password of {name} {what}; all other devices {others}"))?;
+    Ok(End::Done)
+}

@@ -1,0 +1,159 @@
+//! The first login of `rustchat chat` on a machine: asks for the name and the password, offers to
+//! register a new name, and remembers the user.
+
+use super::account::try_log_in;
+use super::connect::{LAST_USER, ask_password, last_user, password_command};
+use crate::cli::console::output::warn;
+use crate::cli::console::prompt::{ask, ask_line, confirm};
+use crate::cli::outcome::{Failure, Kind};
+use crate::cli::shared_args::ConnectArgs;
+use rustchat_chat::name::{FullName, UserName};
+use rustchat_chat::refusal::Refusal;
+use rustchat_client_core::device::Device;
+use rustchat_client_core::{ClientConfig, ClientError};
+use std::io::Write;
+use std::path::Path;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// How often a name or a password may be typed.
+const ATTEMPTS: usize = 5;
+/// Time limit for the logins. After it, the chat opens and keeps retrying.
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(15);
+/// Devices that a login with the password prepares besides its own: for another chat, and for a
+/// command or a third chat.
+const SPARE_DEVICES: usize = 2;
+/// Time limit for the login of a spare device.
+const SPARE_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Remembers a user who is logged in on this machine. Errors are only logged: the next chat asks
+/// for the name.
+pub(super) fn remember(state: &Path, user: &str, name: &str) {
+    let is_known = Device::look(state, name).is_ok_and(|all| all.iter().any(|device| device.known));
+    if !is_known || last_user(state).as_deref() == Some(user) {
+        return;
+    }
+    let file = std::fs::File::create(state.join(LAST_USER));
+    if let Err(error) = file.and_then(|mut file| writeln!(file, "{user}")) {
+        tracing::warn!(event = "client.state", %error, "cannot remember the user");
+    }
+}
+
+/// Asks for the user name. The default is the name of the operating system account.
+pub(super) async fn ask_name() -> Result<String, Failure> {
+    let account = std::env::var("USER").ok().and_then(|name| FullName::fold(&name).ok());
+    let account = account.map(|name| name.to_string());
+    let usual = account.as_ref().map_or_else(String::new, |name| format!(" [{name}]"));
+    for _ in 0..ATTEMPTS {
+        let Some(typed) = ask_line(format!("Your user name{usual}: ")).await? else { break };
+        let name = if typed.is_empty() { account.clone().unwrap_or_default() } else { typed };
+        match FullName::fold(&name) {
+            Ok(_) => return Ok(name),
+            Err(why) => warn(&why.to_string()),
+        }
+    }
+    Err(Failure::usage("no user name: give one with --user NAME"))
+}
+
+/// Gets the password and logs in. An unknown user may register.
+///
+/// # Errors
+/// The user gives up, or the servers refuse permanently.
+pub(super) async fn log_in(args: &ConnectArgs, config: &mut ClientConfig) -> Result<(), Failure> {
+    for _ in 0..ATTEMPTS {
+        if config.account.password.is_none() {
+            ask_password(args, &mut config.account).await?;
+        }
+        let refusal = match timeout(LOGIN_TIMEOUT, enroll(config)).await {
+            Ok(Ok(())) | Err(_) => return Ok(()),
+            Ok(Err(ClientError::Refused(refusal))) => refusal,
+            Ok(Err(why)) => return Err(why.into()),
+        };
+        let name = config.account.name.clone();
+        match refusal {
+            Refusal::BadCredentials if !config.account.register => {
+                if offer_registration(config).await? {
+                    continue;
+                }
+            }
+            Refusal::NameTaken => {
+                check_reserved(&name)?;
+                warn(&format!("{name} is registered already, with another password"));
+                config.account.register = false;
+            }
+            Refusal::InvitationNeeded if config.account.invite.is_none() => {
+                let question = "New users need an invitation. Its code: ".to_owned();
+                config.account.invite = ask_line(question).await?;
+                continue;
+            }
+            refusal => return Err(ClientError::Refused(refusal).into()),
+        }
+        if password_command(args)?.is_some() {
+            // No retry: the command would print the same password.
+            let text = "wrong name or password: check password_command in your settings";
+            return Err(Failure::text(Kind::Auth, text));
+        }
+        config.account.password = None;
+    }
+    Err(Failure::text(Kind::Auth, "wrong name or password"))
+}
+
+/// Rejects a reserved name with its own message: the servers would report it as taken.
+pub(super) fn check_reserved(name: &str) -> Result<(), Failure> {
+    if UserName::fold(name).is_ok_and(|name| name.is_reserved()) {
+        let text = format!("the name {name} is reserved: choose another one");
+        return Err(Failure::text(Kind::Auth, text));
+    }
+    Ok(())
+}
+
+/// The servers do not say whether a name exists, so ask the user whether to register it.
+async fn offer_registration(config: &mut ClientConfig) -> Result<bool, Failure> {
+    let name = &config.account.name;
+    let question =
+        format!("No user {name} has this password. Register {name} as a new user (yes/no)? ");
+    if !confirm(question).await? {
+        return Ok(false);
+    }
+    let again = ask("Repeat the password: ".to_owned(), None).await?;
+    if config.account.password.as_ref() != Some(&again) {
+        warn("the two passwords differ");
+        return Ok(false);
+    }
+    config.account.register = true;
+    Ok(true)
+}
+
+/// Logs in with the password, also with spare devices. A device serves one process at a time, and
+/// only the password can add one.
+async fn enroll(config: &ClientConfig) -> Result<(), ClientError> {
+    let mut clients = vec![try_log_in(config.clone()).await?];
+    let mut spare = config.clone();
+    spare.account.register = false;
+    // Each client holds its device, so that the next one takes another.
+    while clients.len() <= SPARE_DEVICES {
+        // After a failure, a later process asks for the password.
+        let Ok(Ok(client)) = timeout(SPARE_LOGIN_TIMEOUT, try_log_in(spare.clone())).await else {
+            break;
+        };
+        clients.push(client);
+    }
+    for client in clients {
+        client.close().await;
+    }
+    Ok(())
+}
+
+/// Explains the password prompt: the user may have logged in on this machine before.
+pub(super) fn why_a_password(config: &ClientConfig) -> String {
+    let name = &config.account.name;
+    let devices = config.state_dir.as_ref().map(|state| Device::look(state, name));
+    let is_in_use = devices.and_then(Result::ok).is_some_and(|all| all.iter().any(|d| d.held));
+    match (is_in_use, config.account.register) {
+        (true, _) => format!(
+            "{name} is chatting in other windows on this machine. One more needs the password once"
+        ),
+        (false, true) => format!("choose a password for {name}"),
+        (false, false) => format!("{name} is not logged in on this machine yet"),
+    }
+}

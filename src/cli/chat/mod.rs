@@ -1,0 +1,18 @@
+//! The commands of chat users and of their scripts.
+
+pub(super) mod account;
+pub(super) mod args;
+mod connect;
+pub(super) mod download;
+pub(super) mod export;
+mod first_login;
+mod lines;
+mod options;
+mod pipe;
+mod print;
+mod recipient;
+pub(super) mod screen;
+pub(super) mod search;
+pub(super) mod send;
+mod session;
+pub(super) mod tail;

@@ -1,0 +1,82 @@
+//! `rustchat chat` with its terminal interface: log file, first login, and what is printed after
+//! the interface closes.
+
+use super::args::ChatArgs;
+use super::connect::{ask_about, ask_which, client_config, own_settings, state_dir, user_name};
+use super::first_login::{self, why_a_password};
+use super::options::chat_options;
+use crate::cli::console::output::warn;
+use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::shared_args::ConnectArgs;
+use crate::telemetry;
+use rustchat_chat::refusal::Refusal;
+use rustchat_client_core::{ClientConfig, ClientError};
+use rustchat_tui::chat::{self, ChatOptions, Ended};
+use std::io::{self, IsTerminal};
+
+/// Runs the chat until the user quits.
+pub(crate) async fn run(args: &ChatArgs) -> Outcome {
+    if args.json {
+        return Err(Failure::usage("--json needs --send or --tail"));
+    }
+    let has_terminal = io::stdin().is_terminal() && io::stdout().is_terminal();
+    let mut connect = args.connect.clone();
+    connect.user = match user_name(&connect, &own_settings(&connect)?)? {
+        None if has_terminal => Some(first_login::ask_name().await?),
+        named => named,
+    };
+    let mut config = client_config(&connect)?;
+    if !has_terminal {
+        return Err(Failure::usage("no terminal; without one use --send TO or --tail"));
+    }
+    let options = chat_options(args)?;
+    ask_which(&mut config).await?;
+    // Kept until the end, since dropping it flushes the log file.
+    let _log = telemetry::to_file(&state_dir(&connect)?, "chat");
+    show(&connect, config, options).await
+}
+
+/// Runs the chat. Asks for a password if the device turns out to need one.
+async fn show(args: &ConnectArgs, mut config: ClientConfig, options: ChatOptions) -> Outcome {
+    loop {
+        let ended = Box::pin(chat::run(config.clone(), options.clone())).await;
+        match ended.map_err(|why| Failure::new(Kind::Io, why))? {
+            Ended::Quit { unsent } => {
+                let name = &config.account.name;
+                print_unsent(&unsent, name);
+                first_login::remember(
+                    &state_dir(args)?,
+                    args.user.as_deref().unwrap_or(name),
+                    name,
+                );
+                return Ok(End::Done);
+            }
+            Ended::Failed(ClientError::PasswordNeeded) if config.account.password.is_none() => {
+                warn(&why_a_password(&config));
+                Box::pin(first_login::log_in(args, &mut config)).await?;
+            }
+            Ended::Failed(ClientError::NewCluster { server, key }) => {
+                ask_about(&mut config.finding, &server, key).await?;
+            }
+            Ended::Failed(ClientError::Refused(Refusal::BadCredentials))
+                if !config.account.register =>
+            {
+                let text = "wrong name or password. New here? Add --register";
+                return Err(Failure::text(Kind::Auth, text));
+            }
+            Ended::Failed(why) => return Err(why.into()),
+        }
+    }
+}
+
+/// Lists the messages that are still unsent and stay on this machine.
+fn print_unsent(unsent: &[(u64, String)], name: &str) {
+    let count: u64 = unsent.iter().map(|(count, _)| count).sum();
+    if count == 0 {
+        return;
+    }
+    let each: Vec<_> = unsent.iter().map(|(count, to)| format!("{count} for {to}")).collect();
+    let (messages, are) = if count == 1 { ("message", "is") } else { ("messages", "are") };
+    let text = format!("{count} {messages} not sent yet ({})", each.join(", "));
+    warn(&format!("{text}; saved here, and {are} sent when {name} starts the chat again"));
+}

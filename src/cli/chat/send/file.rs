@@ -1,0 +1,219 @@
+//! `rustchat chat --send TO --file PATH`: sends a file as one message. Succeeds only once a
+//! majority has both.
+
+use crate::cli::chat::args::ChatArgs;
+use crate::cli::chat::print::print_json;
+use crate::cli::chat::recipient::{full_name, recipient};
+use crate::cli::chat::session::{self, ScriptClient};
+use crate::cli::console::output::output;
+use crate::cli::console::signals::Signals;
+use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::text::time::rfc3339;
+use rustchat_client_core::{
+    Client, ClientEvent, FileError, LocalId, NewFile, Recipient, WrittenFile,
+};
+use rustchat_report::message_object::{FileObject, MessageObject};
+use serde_json::json;
+use std::fs::Permissions;
+use std::io::{self, Write};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// How long a pipe may take to end after the time limit.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
+
+struct FileSender<'a> {
+    args: &'a ChatArgs,
+    path: &'a Path,
+    to: String,
+    stage: Stage,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Unread,
+    /// `earlier` is the last file that was in the outbox before.
+    Reading {
+        earlier: Option<LocalId>,
+    },
+    Written,
+}
+
+/// Exits with 5 if the file is refused, with 64 if there is no such file, user or room, and with 75
+/// if a signal or `--within` stops it before the message is committed.
+pub(crate) async fn run(args: &ChatArgs, path: &Path) -> Outcome {
+    let to = full_name("--send", args.send.as_deref().unwrap_or_default())?;
+    let mut sending = FileSender { args, path, to, stage: Stage::Unread };
+    sending.file().check()?;
+    let mut signals = Signals::new()?;
+    let mut started = None;
+    let stopped = tokio::select! {
+        result = sending.run(&mut started) => Err(result),
+        () = signals.next() => Ok(None),
+        time = session::time_is_up(args.within) => Ok(Some(time)),
+    };
+    let mut saved = Ok(());
+    if let Some(client) = &started {
+        if matches!(stopped, Ok(Some(_))) && sending.stage == Stage::Unread {
+            saved = sending.save_for_later(client).await;
+        }
+        client.clone().close().await;
+    }
+    saved?;
+    let why = match stopped {
+        Err(result) => return result,
+        Ok(None) => "stopped by a signal".to_owned(),
+        Ok(Some(time)) => format!("not done within {time:?}"),
+    };
+    let is_waiting = started.is_some_and(|client| sending.is_in_outbox(&client));
+    if args.json && args.within.is_some() {
+        writeln!(output(), "{}", json!({ "committed": 0, "waiting": u8::from(is_waiting) }))?;
+    }
+    let state = if is_waiting {
+        "the file is in the outbox; the next chat of this user on this machine sends it"
+    } else {
+        "the file was not read to its end, so nothing will be sent"
+    };
+    Err(Failure::text(Kind::Again, format!("{why}: {state}")))
+}
+
+impl FileSender<'_> {
+    fn is_stdin(&self) -> bool {
+        self.path == Path::new("-")
+    }
+
+    /// A pipe can be read only once, and may never end.
+    fn is_pipe(&self) -> bool {
+        self.is_stdin() || !self.path.is_file()
+    }
+
+    fn caption(&self) -> &str {
+        self.args.caption.as_deref().unwrap_or_default()
+    }
+
+    fn file(&self) -> NewFile {
+        let mut file = if self.is_stdin() {
+            NewFile::from_reader("stdin", io::stdin())
+        } else {
+            NewFile::from_path(self.path)
+        };
+        if let Some(name) = &self.args.name {
+            file = file.named(name);
+        }
+        if let Some(message) = self.args.reply_to {
+            file = file.reply_to(message);
+        }
+        file.caption(self.caption())
+    }
+
+    /// Stores the client in `started`, so that the caller can close it.
+    async fn run(&mut self, started: &mut Option<Client>) -> Outcome {
+        let mut session = ScriptClient::start_client(self.args, started).await?;
+        let client = session.client.clone();
+        let target = session.ignoring_events(recipient(&client, &self.to)).await??;
+        let written = self.write(&client, target.into()).await?;
+        let mut changes = client.changes();
+        loop {
+            let own = client.uploads().into_iter().find(|file| file.id == written.id);
+            if let Some(why) = own.and_then(|file| file.failure) {
+                return Err(self.give_up(&client, written.id, why).await);
+            }
+            tokio::select! {
+                event = session.next() => if self.report(&session, &written, &event?)? {
+                    return Ok(End::Done);
+                },
+                Ok(()) = changes.changed() => {}
+            }
+        }
+    }
+
+    async fn write(&mut self, client: &Client, to: Recipient) -> Result<WrittenFile, FileError> {
+        self.stage = Stage::Reading { earlier: last_file(client) };
+        let written = client.write_file(to, self.file()).await?;
+        self.stage = Stage::Written;
+        Ok(written)
+    }
+
+    /// Needs no server, and no earlier look-up of the recipient.
+    async fn save_for_later(&mut self, client: &Client) -> Result<(), FileError> {
+        let limit = if self.is_pipe() { DRAIN_TIMEOUT } else { Duration::MAX };
+        let to = self.to.clone().into();
+        timeout(limit, self.write(client, to)).await.map_or(Ok(()), |written| written.map(drop))
+    }
+
+    fn is_in_outbox(&self, closed: &Client) -> bool {
+        match self.stage {
+            Stage::Unread => false,
+            // A write that was interrupted may have succeeded.
+            Stage::Reading { earlier } => last_file(closed) > earlier,
+            Stage::Written => true,
+        }
+    }
+
+    /// Returns whether the event commits the file's message, and prints that with `--json`.
+    fn report(
+        &self,
+        session: &ScriptClient,
+        file: &WrittenFile,
+        event: &ClientEvent,
+    ) -> io::Result<bool> {
+        let &ClientEvent::Committed { first_number, count, id, conversation, first_seq, at_ms } =
+            event
+        else {
+            return Ok(false);
+        };
+        let is_own = |offset: &u64| session.client.local_id(first_number + offset) == file.id;
+        let Some(offset) = (0..count).find(is_own) else { return Ok(false) };
+        if self.args.json {
+            let text = file.info.text_with(self.caption());
+            let printed = MessageObject {
+                at: rfc3339(at_ms),
+                conversation: conversation.to_string(),
+                file: Some(&FileObject::of(&file.info)),
+                from: &session.name,
+                id: MessageId { number: id.number + offset, ..id }.to_string(),
+                room: self.to.starts_with('#').then_some(&*self.to),
+                seq: if first_seq == 0 { Seq::ZERO } else { Seq(first_seq) + offset },
+                text: Some(&text),
+                to: &self.to,
+                reply_to: self.args.reply_to.map(|id| id.to_string()),
+                ..MessageObject::default()
+            };
+            print_json(&mut output(), &printed)?;
+        }
+        Ok(true)
+    }
+
+    /// Takes a refused file out of the outbox. What came from a pipe is saved first.
+    async fn give_up(&self, client: &Client, id: LocalId, why: FileError) -> Failure {
+        let mut text = format!("the file was not sent: {why}");
+        if self.is_pipe() {
+            match save(client, id).await {
+                Ok(path) => text += &format!(". The input is saved as {}", path.display()),
+                Err(error) => {
+                    let text = format!("{text}. The input stays in the outbox ({error})");
+                    return Failure::text(Failure::from(why).kind, text);
+                }
+            }
+        }
+        // If this fails, the chat shows the file among the failed messages.
+        drop(client.withdraw(id).await);
+        Failure::text(Failure::from(why).kind, text)
+    }
+}
+
+fn last_file(client: &Client) -> Option<LocalId> {
+    client.uploads().last().map(|file| file.id)
+}
+
+/// Saves a waiting file where only this user can read it.
+async fn save(client: &Client, id: LocalId) -> Result<PathBuf, Failure> {
+    let private = Permissions::from_mode(0o700);
+    let mut dir = tempfile::Builder::new().prefix("rustchat-").permissions(private).tempdir()?;
+    let path = client.save_waiting_file(id, dir.path()).await?;
+    dir.disable_cleanup(true);
+    Ok(path)
+}

@@ -1,0 +1,432 @@
+//! Shared by the commands for chat users: logging in, and receiving events.
+
+use super::args::ChatArgs;
+use super::connect::{ask_password, ask_which, client_config};
+use super::first_login;
+use crate::cli::console::output::{file, warn};
+use crate::cli::console::signals::Signals;
+use crate::cli::outcome::{Failure, Kind, Outcome};
+use crate::cli::shared_args::ConnectArgs;
+use rustchat_chat::ids::{ConversationId, MessageId, UserId};
+use rustchat_chat::messages::Run;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rows::Kind as ConversationKind;
+use rustchat_client_core::{
+    Client, ClientConfig, ClientError, ClientEvent, Connection, ConversationInfo, FileError,
+    StartOptions,
+};
+use rustchat_report::message_object::{FileObject, naming_files};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::io;
+use std::pin::pin;
+use std::time::Duration;
+use tokio::sync::mpsc::Receiver;
+use tokio::sync::watch;
+
+/// Attempts to connect after which no server counts as answering. A single one may fail because a
+/// server has just died.
+const OFFLINE_ATTEMPTS: u32 = 2;
+
+/// Bytes of messages that may be received ahead while a command waits for something else.
+const DEFERRED_BYTES: usize = 64 << 20;
+
+/// The behaviour of a command if no server lets it in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Offline {
+    Wait,
+    /// Continues without a login if there are [`ScriptClient::saved`] messages.
+    UseSaved,
+}
+
+/// A logged-in client, and the conversations it has seen.
+pub(super) struct ScriptClient {
+    pub client: Client,
+    pub me: UserId,
+    pub name: String,
+    /// Own messages up to this number were sent by earlier processes.
+    pub earlier: u64,
+    /// Set in place of a login: the texts on this machine, the newest first.
+    pub saved: Option<Vec<Run>>,
+    /// Whether the client is connected to a server with a leader, so that new messages can arrive.
+    pub has_leader: watch::Sender<bool>,
+    events: Receiver<ClientEvent>,
+    /// Whether all events from before the login were returned.
+    live: bool,
+    /// Events received before the login was complete, or while waiting for something else.
+    deferred: VecDeque<ClientEvent>,
+    deferred_bytes: usize,
+    conversations: BTreeMap<ConversationId, ConversationInfo>,
+    is_outage_reported: bool,
+    /// The server's warnings that were printed. Each is printed once.
+    warned: BTreeSet<String>,
+}
+
+impl Drop for ScriptClient {
+    /// A command may end on the outcome of its last message before it has read that event.
+    fn drop(&mut self) {
+        self.print_warnings();
+    }
+}
+
+impl ScriptClient {
+    /// Connects and logs in, without a time limit. Asks for a password if one is needed.
+    pub(super) async fn start(args: &ChatArgs) -> Result<Self, Failure> {
+        Self::start_client(args, &mut None).await
+    }
+
+    /// Like [`ScriptClient::start`]. Stores the client in `started` before it is logged in, since
+    /// it accepts messages already.
+    pub(super) async fn start_client(
+        args: &ChatArgs,
+        started: &mut Option<Client>,
+    ) -> Result<Self, Failure> {
+        Self::start_as(&args.connect, &options(args), started).await
+    }
+
+    /// Like [`ScriptClient::start_client`], for other commands than `chat`.
+    pub(super) async fn start_as(
+        connect: &ConnectArgs,
+        options: &StartOptions,
+        started: &mut Option<Client>,
+    ) -> Result<Self, Failure> {
+        Self::start_or(Offline::Wait, connect, options, started).await
+    }
+
+    pub(super) async fn start_or(
+        offline: Offline,
+        connect: &ConnectArgs,
+        options: &StartOptions,
+        started: &mut Option<Client>,
+    ) -> Result<Self, Failure> {
+        let own = connect.clone();
+        // Resolving a server's name may block for long and cannot be cancelled.
+        let config = tokio::task::spawn_blocking(move || client_config(&own));
+        let mut config = config.await.map_err(io::Error::other)??;
+        ask_which(&mut config).await?;
+        loop {
+            match Self::log_in(offline, &config, options, started).await {
+                Err(ClientError::PasswordNeeded) if config.account.password.is_none() => {
+                    warn(&first_login::why_a_password(&config));
+                    ask_password(connect, &mut config.account).await?;
+                }
+                Err(ClientError::Refused(Refusal::NameTaken)) => {
+                    let name = &config.account.name;
+                    first_login::check_reserved(name)?;
+                    let text = format!(
+                        "the name {name} is taken: it is registered already, with another password"
+                    );
+                    return Err(Failure::text(Kind::Auth, text));
+                }
+                other => return Ok(other?),
+            }
+        }
+    }
+
+    async fn log_in(
+        offline: Offline,
+        config: &ClientConfig,
+        options: &StartOptions,
+        started: &mut Option<Client>,
+    ) -> Result<Self, ClientError> {
+        let options = options.clone().device_name(rustchat_net::dns::host_name());
+        let (client, events) = Client::start_with(config.clone(), &options)?;
+        *started = Some(client.clone());
+        // Call this before the first message arrives: messages that are not printed must not count
+        // as delivered.
+        client.mark_by_hand();
+        let mut session = Self {
+            client,
+            me: UserId::default(),
+            name: config.account.name.clone(),
+            earlier: 0,
+            saved: None,
+            has_leader: watch::Sender::new(false),
+            events,
+            live: false,
+            deferred: VecDeque::new(),
+            deferred_bytes: 0,
+            conversations: BTreeMap::new(),
+            is_outage_reported: false,
+            warned: BTreeSet::new(),
+        };
+        let mut failures = 0;
+        let mut has_majority = false;
+        while let Some(event) = session.events.recv().await {
+            match &event {
+                ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone()),
+                ClientEvent::Connection(connection) => session.on_connection(connection),
+                ClientEvent::Restored { backup, .. } => warn_restored(*backup),
+                ClientEvent::Cluster(state) => has_majority = state.live > state.voters / 2,
+                _ => {}
+            }
+            match event {
+                ClientEvent::Connection(Connection::Ready { user, .. }) => {
+                    session.me = user;
+                    // Read this after the login only: messages get new numbers if the cluster was
+                    // restored.
+                    session.earlier = session.client.last_number();
+                    return Ok(session);
+                }
+                ClientEvent::Connection(Connection::Waiting { .. }) if !has_majority => {
+                    failures += 1;
+                    let gives_up = offline == Offline::UseSaved && failures == OFFLINE_ATTEMPTS;
+                    if gives_up && session.use_saved(config) {
+                        return Ok(session);
+                    }
+                }
+                ClientEvent::Connection(_) => {}
+                event => session.defer(event),
+            }
+        }
+        Err(ClientError::Closed)
+    }
+
+    /// Returns false if this machine has no saved messages.
+    fn use_saved(&mut self, config: &ClientConfig) -> bool {
+        let Some((conversations, texts)) = config.saved_texts() else { return false };
+        let mut members = conversations.iter().flat_map(|info| &info.members);
+        self.me = members.find(|member| member.name == self.name).map_or(self.me, |own| own.user);
+        self.conversations = conversations.into_iter().map(|info| (info.id, info)).collect();
+        self.saved = Some(texts);
+        true
+    }
+
+    /// Returns the next event. Remembers conversations, and reports connection problems on standard
+    /// error.
+    pub(super) async fn next(&mut self) -> Result<ClientEvent, Failure> {
+        let event = match self.next_deferred() {
+            Some(event) => event,
+            None => {
+                self.live = true;
+                self.events.recv().await.ok_or(ClientError::Closed)?
+            }
+        };
+        self.on_event(&event)?;
+        Ok(event)
+    }
+
+    /// Returns the next event if one is available.
+    pub(super) fn try_next(&mut self) -> Result<Option<ClientEvent>, Failure> {
+        let event = self.next_deferred();
+        self.live |= event.is_none();
+        let event = event.or_else(|| self.events.try_recv().ok());
+        if let Some(event) = &event {
+            self.on_event(event)?;
+        }
+        Ok(event)
+    }
+
+    fn defer(&mut self, event: ClientEvent) {
+        self.deferred_bytes += bytes_of(&event);
+        self.deferred.push_back(event);
+    }
+
+    fn next_deferred(&mut self) -> Option<ClientEvent> {
+        self.deferred.pop_front().inspect(|event| self.deferred_bytes -= bytes_of(event))
+    }
+
+    /// Waits for `work`. The client stops reading from its server unless its events are taken.
+    pub(super) async fn ignoring_events<T>(
+        &mut self,
+        work: impl Future<Output = T>,
+    ) -> Result<T, Failure> {
+        let mut work = pin!(work);
+        loop {
+            tokio::select! {
+                done = &mut work => return Ok(done),
+                event = self.next() => drop(event?),
+            }
+        }
+    }
+
+    /// The files of a run's messages, as far as the cluster confirms them.
+    pub(super) async fn files_of(&mut self, run: &Run) -> BTreeMap<MessageId, FileObject> {
+        let mut files = BTreeMap::new();
+        for message in naming_files(run) {
+            match self.file_of(message).await {
+                Ok(file) => files.extend(file.map(|file| (message, file))),
+                Err(why) => warn(&format!("cannot describe the file of {message}: {why}")),
+            }
+        }
+        files
+    }
+
+    /// The answer may come after many messages, which are kept for [`ScriptClient::next`].
+    async fn file_of(&mut self, message: MessageId) -> Result<Option<FileObject>, Failure> {
+        let client = self.client.clone();
+        let mut asking = pin!(async {
+            loop {
+                match client.file_info(message).await {
+                    // A message is printed only once, so it waits for a server.
+                    Err(FileError::Client(ClientError::Timeout)) => {}
+                    Err(FileError::NoMessage) => return Ok(None),
+                    answer => return answer,
+                }
+            }
+        });
+        while self.deferred_bytes < DEFERRED_BYTES {
+            tokio::select! {
+                info = &mut asking => return Ok(info?.as_ref().map(FileObject::of)),
+                Some(event) = self.events.recv() => self.defer(event),
+            }
+        }
+        Err(Failure::text(Kind::Again, "too many messages wait to be printed"))
+    }
+
+    fn on_event(&mut self, event: &ClientEvent) -> Result<(), Failure> {
+        match event {
+            ClientEvent::Conversation(info) => {
+                self.conversations.insert(info.id, info.clone());
+            }
+            ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone().into()),
+            ClientEvent::Connection(connection) => self.on_connection(connection),
+            ClientEvent::Cluster(state) if self.live && state.voters > 0 => {
+                self.has_leader.send_replace(state.leader.is_some());
+            }
+            ClientEvent::Restored { backup, .. } if self.live => warn_restored(*backup),
+            ClientEvent::Committed { .. } => self.print_warnings(),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn on_connection(&mut self, connection: &Connection) {
+        let is_ready = matches!(connection, Connection::Ready { .. });
+        self.has_leader.send_replace(is_ready && !self.client.is_read_only());
+        self.warn_connection(connection);
+    }
+
+    /// Reports a connection problem on standard error, once until the client is connected again.
+    fn warn_connection(&mut self, connection: &Connection) {
+        match connection {
+            Connection::Ready { seat, cluster, via, .. } => {
+                self.is_outage_reported = false;
+                if self.client.is_read_only() {
+                    warn(&format!("no majority: reading from server {seat}, which may be behind"));
+                } else if let Some(via) = via {
+                    warn(&format!("{cluster} via {} n{}", via.cluster, via.node_id()));
+                }
+            }
+            Connection::Away { home, via, .. } if !self.is_outage_reported => {
+                self.is_outage_reported = true;
+                warn(&format!(
+                    "{home} cannot be reached through {via}; unsent messages wait here until it \
+                     answers"
+                ));
+            }
+            Connection::Waiting { why, .. } => {
+                if !self.is_outage_reported {
+                    self.is_outage_reported = true;
+                    warn(&format!("{why}; trying again"));
+                    self.warned.insert(why.clone());
+                }
+                // The reason for which a server without a leader refuses may follow another.
+                self.print_warnings();
+            }
+            _ => {}
+        }
+    }
+
+    fn print_warnings(&mut self) {
+        for text in self.client.take_warnings() {
+            if self.warned.insert(text.clone()) {
+                warn(&format!("warning: {text}"));
+            }
+        }
+    }
+
+    /// The name of a run's sender; empty if an administrator changed the room.
+    pub(super) fn sender(&self, run: &Run) -> String {
+        let info = self.conversations.get(&run.conversation);
+        let member = info.and_then(|info| info.members.iter().find(|m| m.user == run.sender));
+        match member {
+            _ if !run.sender_name.is_empty() => run.sender_name.clone(),
+            Some(member) => member.name.clone(),
+            None if run.sender == self.me => self.name.clone(),
+            None if self.room(run.conversation).is_some() => String::new(),
+            None => run.sender.to_string(),
+        }
+    }
+
+    /// The recipient of messages from `sender`: the other user, or the room.
+    pub(super) fn addressee(&self, id: ConversationId, sender: UserId) -> String {
+        let Some(info) = self.conversations.get(&id) else { return id.to_string() };
+        if let Some(room) = room_name(info) {
+            return room;
+        }
+        let other = info.members.iter().find(|m| m.user != sender).or(info.members.first());
+        other.map_or_else(|| id.to_string(), |m| m.name.clone())
+    }
+
+    /// The name of a room, as `#ops`; `None` for a direct conversation.
+    pub(super) fn room(&self, id: ConversationId) -> Option<String> {
+        self.conversations.get(&id).and_then(room_name)
+    }
+
+    /// Whether this is the room of this name, or the direct conversation with the user.
+    pub(super) fn is_named(&self, info: &ConversationInfo, name: &str) -> bool {
+        self.addressee(info.id, self.me) == name
+    }
+}
+
+fn bytes_of(event: &ClientEvent) -> usize {
+    let bodies = match event {
+        ClientEvent::Messages(run) => &run.bodies[..],
+        _ => &[],
+    };
+    size_of_val(event)
+        + bodies.iter().map(|body| size_of_val(body) + body.data.len()).sum::<usize>()
+}
+
+fn room_name(info: &ConversationInfo) -> Option<String> {
+    (info.kind == ConversationKind::Room).then(|| format!("#{}", info.title))
+}
+
+/// Start with unread messages, or with `--all` where the same command last stopped.
+fn options(args: &ChatArgs) -> StartOptions {
+    let only_reads = args.tail.is_some() && !args.pipe;
+    let options = StartOptions::new().read_in_outage(only_reads);
+    if !args.all {
+        return options;
+    }
+    // Each conversation and each output file has a position of its own.
+    let with = args.tail.as_ref().and_then(Option::as_deref).unwrap_or_default();
+    let file = file().map(|file| file.display().to_string()).unwrap_or_default();
+    options.own_position(format!("tail {with} {file}"))
+}
+
+/// Reports that the cluster was restored to an earlier state.
+fn warn_restored(backup: bool) {
+    let how =
+        if backup { "restored from a backup" } else { "recovered from the data of one server" };
+    warn(&format!(
+        "the cluster was {how}: messages that were sent since then may be lost; unread ones are \
+         printed again"
+    ));
+}
+
+/// Resolves after `within`; never if it is `None`.
+pub(super) async fn time_is_up(within: Option<Duration>) -> Duration {
+    match within {
+        None => std::future::pending().await,
+        Some(time) => {
+            tokio::time::sleep(time).await;
+            time
+        }
+    }
+}
+
+/// Runs a command until it ends or a signal arrives. Then closes the client that it has stored in
+/// its argument.
+pub(super) async fn with_client(work: impl AsyncFnOnce(&mut Option<Client>) -> Outcome) -> Outcome {
+    let mut signals = Signals::new()?;
+    let mut started = None;
+    let result = tokio::select! {
+        result = Box::pin(work(&mut started)) => result,
+        () = signals.next() => Err(Failure::text(Kind::Again, "stopped by a signal")),
+    };
+    if let Some(client) = started {
+        client.close().await;
+    }
+    result
+}

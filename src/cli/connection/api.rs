@@ -1,0 +1,168 @@
+//! Sends an admin command to the first server that can be reached, and interprets its reply.
+
+use super::error::Error;
+use super::http::{self, Endpoint};
+use super::login;
+use crate::cli::console::json::print_done;
+use crate::cli::outcome::{Failure, Kind, Outcome};
+use crate::cli::shared_args::{AdminArgs, CallArgs};
+use rustchat_server::admin::api::cluster::OrderRequest;
+use rustchat_server::admin::api::{self, Answer, Empty, Entry, List, Page, Request, ResultCode};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::time::{Duration, Instant};
+
+/// How often a command is repeated while history moves.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Longest interruption, such as an election, that a command tolerates while history moves.
+const MOVE_INTERRUPTION: Duration = Duration::from_secs(30);
+
+/// Posts a command, and prints the text of its answer.
+pub(crate) async fn execute(
+    call: &CallArgs,
+    path: &str,
+    body: &(impl Serialize + Sync),
+) -> Outcome {
+    print_done(call.json, &ask::<Empty>(&call.admin, &Request::post(path, body)).await?.text)
+}
+
+/// The answer to a request, if it is done.
+pub(crate) async fn ask<T: DeserializeOwned>(
+    admin: &AdminArgs,
+    request: &Request,
+) -> Result<Answer<T>, Failure> {
+    done(&fetch(admin, request, http::ANSWER).await?)
+}
+
+/// The entries of all pages of a list. `request` gets the position after which a page begins.
+pub(crate) async fn pages<T: Entry>(
+    admin: &AdminArgs,
+    request: impl Fn(Option<String>) -> Request,
+) -> Result<List<T>, Failure> {
+    let mut all = Vec::new();
+    let mut after = None;
+    loop {
+        let page: Page<T> = ask(admin, &request(after)).await?.fields;
+        all.extend(page.entries.0);
+        after = page.next;
+        if after.is_none() {
+            return Ok(List(all));
+        }
+    }
+}
+
+/// Returns the text of the answer. Repeats the command for as long as the server answers that
+/// history must be moved first.
+pub(crate) async fn send_order(
+    admin: &AdminArgs,
+    order: &OrderRequest,
+    on_progress: fn(&str),
+) -> Result<String, Failure> {
+    let mut moved_at = None;
+    loop {
+        let document = fetch(admin, &Request::post(api::ORDERS, order), http::ANSWER).await?;
+        let answer = read(&document);
+        if answer.moving {
+            on_progress(&answer.text);
+            moved_at = Some(Instant::now());
+        } else if answer.result != ResultCode::NotNow
+            || moved_at.is_none_or(|at: Instant| at.elapsed() > MOVE_INTERRUPTION)
+        {
+            return Ok(done::<Empty>(&document)?.text);
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// The document of the first server that can be reached, for [`read`] or [`done`].
+pub(crate) async fn fetch(
+    admin: &AdminArgs,
+    request: &Request,
+    limit: Duration,
+) -> Result<Value, Failure> {
+    let mut why = Vec::new();
+    for endpoint in endpoints(admin).await? {
+        match http::ask(&endpoint, request, limit).await {
+            // Nothing was sent, so it is safe to try the next server.
+            Err(Error::Connect(error)) => why.push(format!("{endpoint}: {error}")),
+            document => return document.map_err(|error| error.failure(&endpoint)),
+        }
+    }
+    Err(Failure::text(Kind::NoAnswer, nobody(admin, &why)))
+}
+
+/// The part that every answer has, done or not.
+pub(crate) fn read(document: &Value) -> Answer {
+    Answer::deserialize(document)
+        .unwrap_or_else(|_| Answer::new(ResultCode::Malformed, "no reason given"))
+}
+
+/// The whole answer, if it is done.
+pub(crate) fn done<T: DeserializeOwned>(document: &Value) -> Result<Answer<T>, Failure> {
+    let answer = read(document);
+    let kind = match answer.result {
+        ResultCode::Done => {
+            return Answer::deserialize(document).map_err(|why| Failure::new(Kind::Data, why));
+        }
+        ResultCode::Refused => Kind::Refused,
+        ResultCode::NotNow | ResultCode::Unknown => Kind::Again,
+        ResultCode::Forbidden | ResultCode::Confirm => Kind::Auth,
+        ResultCode::Missing | ResultCode::Malformed => Kind::Usage,
+    };
+    Err(Failure::text(kind, answer.text))
+}
+
+/// The error message if no server could be reached, with the reasons.
+pub(crate) fn nobody(admin: &AdminArgs, why: &[String]) -> String {
+    let why = why.join("; ");
+    match admin.operator {
+        Some(_) => format!("no server answers ({why}); name a client port with --server"),
+        None => format!(
+            "no server on this machine takes admin commands ({why}); run this on a machine with a \
+             server, name its admin address with --admin, or log in with --operator NAME"
+        ),
+    }
+}
+
+/// Logs the operator in, if there is one, so that later commands ask no questions.
+pub(crate) async fn log_in(admin: &AdminArgs) -> Result<(), Failure> {
+    if admin.operator.is_none() {
+        return Ok(());
+    }
+    match ask::<Empty>(admin, &Request::get(api::REGISTRATION, &Empty {})).await {
+        Err(why) if why.kind == Kind::NoAnswer => Err(Failure { kind: Kind::Again, ..why }),
+        answer => answer.map(drop),
+    }
+}
+
+/// The metrics of every server in `nodes.conf`.
+pub(crate) async fn metrics(admin: &AdminArgs) -> Result<Vec<String>, Failure> {
+    let mut all = Vec::new();
+    for endpoint in endpoints(admin).await? {
+        let page = http::page(&endpoint, api::METRICS).await;
+        all.push(page.map_err(|error| Failure::text(Kind::Again, format!("{endpoint}: {error}")))?);
+    }
+    Ok(all)
+}
+
+/// The addresses to try: for an operator the client ports of the cluster, else the admin ports of
+/// the servers that may run on this machine.
+pub(crate) async fn endpoints(args: &AdminArgs) -> Result<Vec<Endpoint>, Failure> {
+    match &args.operator {
+        Some(_) if !args.admin.is_empty() => Err(Failure::usage(
+            "--operator uses no admin address: name a client port with --server",
+        )),
+        Some(name) => {
+            let (login, addresses) = login::prepare(name, args).await?;
+            Ok(addresses.into_iter().map(|address| Endpoint::Remote(address, login)).collect())
+        }
+        // The command would go to another server than the one that is named.
+        None if !args.target()?.servers.is_empty() => Err(Failure::usage(
+            "a client port (--server, RUSTCHAT_OPERATOR_SERVER) takes this command only after a \
+             login: add --operator NAME",
+        )),
+        None => Ok(args.admin_addresses()?.into_iter().map(Endpoint::Local).collect()),
+    }
+}

@@ -1,0 +1,138 @@
+//! Requests to the admin API: on the admin port of a server on this machine, or as an operator on
+//! the client port of any server.
+
+use super::error::Error;
+use super::login::OperatorLogin;
+use hyper::StatusCode;
+use hyper::body::{Bytes, Incoming};
+use rustchat_net::admin::{Connection, next_part, read_body};
+use rustchat_server::admin::api::{Empty, Request};
+use serde_json::Value;
+use std::net::SocketAddr;
+use std::time::Duration;
+use std::{fmt, io};
+use tokio::net::{TcpStream, lookup_host};
+use tokio::time::timeout;
+
+/// Connect timeout. The server runs on this machine.
+const CONNECT: Duration = Duration::from_secs(2);
+/// Timeout for looking up a server's host name.
+pub(crate) const DNS_TIMEOUT: Duration = Duration::from_secs(15);
+/// Timeout for the answer; longer than any admin command takes.
+pub(crate) const ANSWER: Duration = Duration::from_secs(60);
+
+/// A server's address for admin commands, as `host:port`.
+#[derive(Clone)]
+pub(crate) enum Endpoint {
+    /// The server's admin port.
+    Local(String),
+    /// The server's client port, which needs an operator's login.
+    Remote(String, &'static OperatorLogin),
+}
+
+impl fmt::Display for Endpoint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Local(address) | Self::Remote(address, _)) = self;
+        f.write_str(address)
+    }
+}
+
+fn after(why: io::Error) -> Error {
+    Error::After(why.to_string())
+}
+
+/// An answer whose body is still to be read.
+pub(crate) struct HttpResponse {
+    pub status: StatusCode,
+    body: Incoming,
+}
+
+impl HttpResponse {
+    /// The next part of the body; `None` at its end.
+    pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, Error> {
+        next_part(&mut self.body).await.map_err(after)
+    }
+
+    pub(crate) async fn bytes(self) -> Result<Bytes, Error> {
+        timeout(ANSWER, read_body(self.body)).await.map_err(|_| late())?.map_err(after)
+    }
+}
+
+fn late() -> Error {
+    Error::After("no answer in time".to_owned())
+}
+
+/// The JSON document that the server answers with, whatever its status.
+pub(crate) async fn ask(at: &Endpoint, request: &Request, limit: Duration) -> Result<Value, Error> {
+    let reply = open(at, request, limit).await?;
+    let status = reply.status;
+    let answer = reply.bytes().await?;
+    serde_json::from_slice(&answer).map_err(|_| {
+        let text = match status {
+            StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED if answer.is_empty() => {
+                unknown_there(status)
+            }
+            // The request has a key or an order of a later version.
+            StatusCode::UNPROCESSABLE_ENTITY => unknown_there(status),
+            _ => format!("{status}: {}", String::from_utf8_lossy(&answer).trim()),
+        };
+        // A client error means that this server did not understand the command, or that this is no
+        // admin port.
+        if status.is_client_error() { Error::Refused(text) } else { Error::After(text) }
+    })
+}
+
+fn unknown_there(status: StatusCode) -> String {
+    format!(
+        "the server does not know it ({status}). Upgrade that server to version {}; `rustchat \
+         status` shows which one it runs",
+        env!("CARGO_PKG_VERSION")
+    )
+}
+
+/// Gets a page of text.
+pub(crate) async fn page(at: &Endpoint, path: &str) -> Result<String, Error> {
+    let reply = open(at, &Request::get(path, &Empty {}), ANSWER).await?;
+    let status = reply.status;
+    let answer = reply.bytes().await?;
+    let text = String::from_utf8_lossy(&answer).into_owned();
+    if status.is_success() { Ok(text) } else { Err(Error::Refused(format!("{status}: {text}"))) }
+}
+
+/// Like [`ask`], for an answer of any kind and size.
+pub(crate) async fn open(
+    at: &Endpoint,
+    request: &Request,
+    limit: Duration,
+) -> Result<HttpResponse, Error> {
+    let path = &request.path;
+    let body = request.body.as_ref();
+    let answer = match at {
+        Endpoint::Local(address) => {
+            let connected = connect(address).await;
+            let mut connection = connected.map_err(|why| Error::Connect(why.to_string()))?;
+            timeout(limit, connection.send(address, path, body)).await
+        }
+        Endpoint::Remote(address, login) => {
+            // Boxed: a TLS handshake would enlarge the future of every command.
+            let mut session = Box::pin(login.session(address)).await?;
+            let answer = timeout(limit, session.connection.send(address, path, body)).await;
+            if let Ok(Ok(_)) = answer {
+                login.keep(session).await;
+            }
+            answer
+        }
+    };
+    let answer = answer.map_err(|_| late())?.map_err(after)?;
+    Ok(HttpResponse { status: answer.status(), body: answer.into_body() })
+}
+
+async fn connect(address: &str) -> io::Result<Connection> {
+    // A resolver tries the second name server only after 5 s.
+    let addresses = timeout(DNS_TIMEOUT, lookup_host(address)).await;
+    let addresses = addresses.map_err(|_| io::Error::other("the name servers do not answer"))?;
+    let addresses: Vec<SocketAddr> = addresses?.collect();
+    let stream = timeout(CONNECT, TcpStream::connect(addresses.as_slice())).await;
+    let stream = stream.map_err(|_| io::Error::other("no connection in time"))??;
+    Connection::over(stream.into()).await
+}

@@ -1,0 +1,8 @@
+//! The terminal of a command: output, questions and signals.
+
+pub(super) mod json;
+pub(super) mod output;
+pub(super) mod prompt;
+pub(super) mod qr_code;
+pub(super) mod shell;
+pub(super) mod signals;

@@ -1,0 +1,217 @@
+//! Command line options that are also server settings, and their conversion to [`Sources`].
+
+use super::unit::Unit;
+use crate::cli::console::shell;
+use crate::config::founded::absolute;
+use crate::config::secrets::hidden_in;
+use crate::config::settings::{DEFAULT_FILE, Sources, check, flag};
+use clap::Args;
+use std::path::{Path, PathBuf};
+
+/// Printed after the help of every command that takes settings.
+pub(crate) const AFTER_HELP: &str = "\
+Every setting is also a key of the configuration file and a variable, such as RUSTCHAT_DATA or \
+RUSTCHAT_LOG__LEVEL. Flags win over the environment, that over the file, that over nodes.conf and \
+the defaults. `rustchat config show --origin` prints the settings in force \
+and where each comes from.";
+
+#[derive(Clone, Debug, Default, Args)]
+#[command(next_help_heading = "Settings")]
+pub struct SettingArgs {
+    /// Configuration file [env: RUSTCHAT_CONFIG] [default: /etc/rustchat/rustchat.toml if it
+    /// exists]
+    #[arg(long, value_name = "FILE")]
+    pub config: Option<PathBuf>,
+    /// Node ID of this server in nodes.conf [default: found by this machine's addresses]
+    #[arg(long, value_name = "ID", value_parser = checked("node"))]
+    pub node: Option<String>,
+    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf if
+    /// it exists]
+    #[arg(long, value_name = "FILE")]
+    pub nodes: Option<String>,
+    /// Directory for this server's data [default: the user's data directory]
+    #[arg(long, value_name = "DIR")]
+    pub data: Option<String>,
+    /// `embedded`, or the URL of a database: mongodb://… [default: from nodes.conf]
+    #[arg(long, value_name = "STORE")]
+    pub store: Option<String>,
+    /// File with the database URL in its first line, to keep the URL secret
+    #[arg(long, value_name = "FILE", conflicts_with = "store")]
+    pub store_file: Option<String>,
+    /// Directory with this server's key [default: `keys` beside nodes.conf, or beside the data if
+    /// there is no nodes.conf]
+    #[arg(long, value_name = "DIR")]
+    pub keys: Option<String>,
+    /// Use no TLS: anybody on the network can read and change everything
+    #[arg(long)]
+    pub insecure_plain: bool,
+    /// Address for probes and metrics, or `off` [default: the port in nodes.conf, on this machine
+    /// only]
+    #[arg(long, value_name = "ADDRESS", value_parser = checked("admin"))]
+    pub admin: Option<String>,
+    /// Address for IRC clients, such as 0.0.0.0:6697 [default: off]
+    #[arg(long, value_name = "ADDRESS", value_parser = checked("irc"))]
+    pub irc: Option<String>,
+    /// The server's name in IRC replies [default: CLUSTER.rustchat]
+    #[arg(long, value_name = "HOST", value_parser = checked("irc_name"))]
+    pub irc_name: Option<String>,
+    /// Address for webhooks, such as 0.0.0.0:7443 [default: off]
+    #[arg(long, value_name = "ADDRESS", value_parser = checked("hooks"))]
+    pub hooks: Option<String>,
+    /// Address for browsers, such as 0.0.0.0:443 [default: off]
+    #[arg(long, value_name = "ADDRESS", value_parser = checked("web"))]
+    pub web: Option<String>,
+    /// Addresses at which browsers reach this server, separated by commas; invitations name the
+    /// first [default: its host and port]
+    #[arg(long, value_name = "URL,…", value_parser = checked("web_urls"))]
+    pub web_urls: Option<String>,
+    /// Proxies in front of --web whose X-Forwarded-For is believed, separated by commas
+    #[arg(long, value_name = "NETWORK,…", value_parser = checked("web_proxies"))]
+    pub web_proxies: Option<String>,
+    /// Certificate chain for IRC, webhooks and browsers, read again when it is renewed [default:
+    /// the server's own certificate; no TLS on loopback]
+    #[arg(long, value_name = "FILE")]
+    pub tls_cert: Option<String>,
+    /// Private key of --tls-cert
+    #[arg(long, value_name = "FILE")]
+    pub tls_key: Option<String>,
+    /// Number of days to keep the audit trail [default: 30]
+    #[arg(long, value_name = "DAYS", value_parser = checked("audit_days"))]
+    pub audit_days: Option<String>,
+    /// Servers of other clusters to connect to if the network does not announce them, separated by
+    /// commas
+    #[arg(long, value_name = "HOST:PORT,…", value_parser = checked("links"))]
+    pub links: Option<String>,
+    /// Trust other clusters at first contact; only for networks without strangers
+    #[arg(long)]
+    pub trust_new_links: bool,
+    /// Time limit for an orderly shutdown [default: 30s]
+    #[arg(long, value_name = "TIME", value_parser = checked("shutdown_grace"))]
+    pub shutdown_grace: Option<String>,
+    /// Take a snapshot after this much log [default: 64MiB]
+    #[arg(long, value_name = "SIZE", value_parser = checked("snapshot_log_bytes"))]
+    pub snapshot_log_bytes: Option<String>,
+    /// This server's share of the history, relative to the others'; 0: none [default: 1]
+    #[arg(long, value_name = "N", value_parser = checked("capacity"))]
+    pub capacity: Option<String>,
+    /// Number of servers that hold each message; set the same on all [default: 3]
+    #[arg(long, value_name = "N", value_parser = checked("copies"))]
+    pub copies: Option<String>,
+    /// Time for which a server is down before others take over its history [default: 10m]
+    #[arg(long, value_name = "TIME", value_parser = checked("repair_after"))]
+    pub repair_after: Option<String>,
+    /// Rate at which this server copies history from others [default: 8MiB/s]
+    #[arg(long, value_name = "RATE", value_parser = checked("move_rate"))]
+    pub move_rate: Option<String>,
+    /// Rate at which this server accepts files, from all its clients together [default: 4MiB/s]
+    #[arg(long, value_name = "RATE", value_parser = checked("file_rate"))]
+    pub file_rate: Option<String>,
+    /// Log level: off, error, warn, info, debug, trace, or filters like warn,rustchat::raft=debug
+    /// [env: RUSTCHAT_LOG] [default: info]
+    #[arg(long, value_name = "LEVEL", value_parser = checked("log.level"))]
+    pub log_level: Option<String>,
+    /// Log format: text, json, or auto (text on a terminal, else JSON) [default: auto]
+    #[arg(long, value_name = "FORMAT", value_parser = checked("log.format"))]
+    pub log_format: Option<String>,
+    /// Also log to files in this directory, one per day
+    #[arg(long, value_name = "DIR")]
+    pub log_dir: Option<String>,
+    /// Number of days to keep log files [default: 14]
+    #[arg(long, value_name = "DAYS", value_parser = checked("log.keep"))]
+    pub log_keep: Option<String>,
+}
+
+/// A clap value parser that accepts valid values of the setting `key`.
+fn checked(
+    key: &'static str,
+) -> impl Fn(&str) -> Result<String, String> + Clone + Send + Sync + 'static {
+    move |text| check(key, text).map(|()| text.to_owned())
+}
+
+impl SettingArgs {
+    /// These flags, the environment of this process, and the credential of the installed server.
+    pub fn sources(&self) -> Sources {
+        let plain = self.insecure_plain.then(|| "true".to_owned());
+        let trust_new = self.trust_new_links.then(|| "true".to_owned());
+        let all = [
+            ("node", &self.node),
+            ("nodes", &self.nodes),
+            ("data", &self.data),
+            ("store", &self.store),
+            ("store_file", &self.store_file),
+            ("keys", &self.keys),
+            ("insecure_plain", &plain),
+            ("admin", &self.admin),
+            ("irc", &self.irc),
+            ("irc_name", &self.irc_name),
+            ("hooks", &self.hooks),
+            ("web", &self.web),
+            ("web_urls", &self.web_urls),
+            ("web_proxies", &self.web_proxies),
+            ("tls_cert", &self.tls_cert),
+            ("tls_key", &self.tls_key),
+            ("audit_days", &self.audit_days),
+            ("links", &self.links),
+            ("trust_new_links", &trust_new),
+            ("shutdown_grace", &self.shutdown_grace),
+            ("snapshot_log_bytes", &self.snapshot_log_bytes),
+            ("capacity", &self.capacity),
+            ("copies", &self.copies),
+            ("repair_after", &self.repair_after),
+            ("move_rate", &self.move_rate),
+            ("file_rate", &self.file_rate),
+            ("log.level", &self.log_level),
+            ("log.format", &self.log_format),
+            ("log.dir", &self.log_dir),
+            ("log.keep", &self.log_keep),
+        ];
+        let given = all.into_iter().filter_map(|(key, text)| Some((key, text.clone()?)));
+        // Lossy: text that is not UTF-8 is reported where the setting is parsed.
+        let text = |name: std::ffi::OsString| name.to_string_lossy().into_owned();
+        let environment = std::env::vars_os().map(|(name, value)| (text(name), text(value)));
+        let mut sources = Sources {
+            file: self.config.clone(),
+            flags: given.collect(),
+            environment: environment.collect(),
+            unit_credential: None,
+        };
+        if sources.file().is_some_and(|file| absolute(&file) == absolute(DEFAULT_FILE.as_ref())) {
+            sources.unit_credential = Unit::installed().and_then(|unit| unit.store_credential());
+        }
+        sources
+    }
+
+    /// These flags for a command line, without secrets and without the default file.
+    pub(crate) fn shell_options(&self) -> String {
+        let config = self.config.as_deref().filter(|file| *file != Path::new(DEFAULT_FILE));
+        let config = config.map(|file| format!("--config {}", shell::path(file)));
+        let flags = self.sources().flags.into_iter().map(|(key, value)| match key {
+            "insecure_plain" | "trust_new_links" => flag(key),
+            _ => format!("{} {}", flag(key), shell::word(&hidden_in(&value))),
+        });
+        config.into_iter().chain(flags).collect::<Vec<_>>().join(" ")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::settings::KEYS;
+    use clap::{Command, FromArgMatches};
+
+    #[test]
+    fn every_key_has_its_flag() {
+        let command = SettingArgs::augment_args(Command::new("x"));
+        for key in KEYS {
+            let flag = key.replace(['.', '_'], "-");
+            let known = command.get_arguments().any(|a| a.get_long() == Some(flag.as_str()));
+            assert!(known, "--{flag}");
+        }
+        let words = ["x", "--insecure-plain", "--log-keep", "3", "--config", "f"];
+        let matches = command.try_get_matches_from(words).unwrap();
+        let sources = SettingArgs::from_arg_matches(&matches).unwrap().sources();
+        assert_eq!(sources.file, Some("f".into()));
+        let flags = [("insecure_plain", "true".to_owned()), ("log.keep", "3".to_owned())];
+        assert_eq!(sources.flags, flags);
+    }
+}

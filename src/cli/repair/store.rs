@@ -1,0 +1,137 @@
+//! `rustchat store check`: inspects the data directory or database of a stopped server. Decodes the
+//! log entries here, since the store does not know their format.
+
+use crate::cli::console::json::print_json_line;
+use crate::cli::console::output::output;
+use crate::cli::machine::data_location::DataLocationArgs;
+use crate::cli::machine::data_owner::KeepOwner;
+use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use clap::{Args, Subcommand};
+use rustchat_chat::command::Command;
+use rustchat_chat::ids::LogIndex;
+use rustchat_chat::text::units::size_in_words;
+use rustchat_store::check::{self, Replay, Report};
+use rustchat_store::record::LogEntry;
+use rustchat_store::{StoreError, format};
+use rustchat_wire::raft::{Batch, Payload};
+use serde_json::{Value, json};
+use std::io::{self, BufWriter, Write};
+use std::path::PathBuf;
+
+#[derive(Clone, Debug, Args)]
+pub struct StoreArgs {
+    #[command(subcommand)]
+    pub command: StoreCommand,
+}
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum StoreCommand {
+    /// Check the data for damage; changes nothing
+    Check {
+        /// Also print the contents, one line per user, conversation, file and message
+        #[arg(long)]
+        dump: bool,
+        /// Print one JSON document
+        #[arg(long, conflicts_with = "dump")]
+        json: bool,
+        /// The same as --data
+        #[arg(conflicts_with = "data")]
+        dir: Option<PathBuf>,
+        #[command(flatten)]
+        location: DataLocationArgs,
+    },
+}
+
+/// Checks the data, and prints it with `--dump`.
+pub(crate) fn run(command: &StoreCommand) -> Outcome {
+    let StoreCommand::Check { dump, json, dir, location } = command;
+    let mut args = location.clone();
+    args.store.data = dir.clone().or(args.store.data);
+    let location = args.find_to_read()?.location;
+    let _owner = KeepOwner::of_data(&location);
+    let store = rustchat_server::stopped_store::open(&location)?;
+    let mut out = BufWriter::new(output());
+    let report = if *dump {
+        check::check(&*store, &mut out, &commands, true)?
+    } else {
+        check::check(&*store, &mut io::sink(), &commands, true)?
+    };
+    if *json {
+        print_json_line(document(&report))?;
+    } else if !dump {
+        summary(&mut out, &report)?;
+    }
+    out.flush()?;
+    match report.broken {
+        None => Ok(End::Done),
+        Some(what) => Err(Failure::text(Kind::Data, what)),
+    }
+}
+
+/// The time and the commands of a log entry; no commands if it is one of Raft's own entries.
+pub(crate) fn commands(entry: &LogEntry) -> Result<(u64, Vec<Command>), StoreError> {
+    let index = entry.id.index;
+    let wrong = |why| format::undecodable_entry(index, &why);
+    let Payload::Batch(batch) = Payload::decode(entry.payload.clone()).map_err(wrong)? else {
+        return Ok((0, Vec::new()));
+    };
+    let batch = Batch::decode(batch).map_err(wrong)?;
+    let commands = batch.items.into_iter().map(|item| format::decode_command(index, item));
+    let commands = commands.collect::<Result<Vec<_>, _>>()?;
+    format::check_entry(index, &commands)?;
+    Ok((batch.at_ms, commands))
+}
+
+/// The indexes of the first and the last entry.
+fn log_range(Report { bounds, .. }: &Report) -> (LogIndex, LogIndex) {
+    let first = bounds.purged.map_or(LogIndex(1), |id| id.index + 1);
+    (first, bounds.last.map_or(LogIndex::ZERO, |id| id.index))
+}
+
+fn document(report: &Report) -> Value {
+    let (first, last) = log_range(report);
+    json!({
+        "applied": report.checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index),
+        "cluster": report.identity.cluster.map(|cluster| cluster.to_string()),
+        "conversations": report.conversations,
+        "damage": report.broken,
+        "file_bytes": report.file_bytes,
+        "files": report.files,
+        "held_slots": report.shards.held_by(report.identity.raft_id).len(),
+        "log": { "first": first, "last": last },
+        "messages": report.messages,
+        "node": report.identity.node_id.to_string(),
+        "pending": report.pending,
+        "rooms": report.rooms,
+        "users": report.users,
+    })
+}
+
+fn summary(out: &mut impl Write, report: &Report) -> io::Result<()> {
+    let Report { identity, checkpoint, .. } = report;
+    match identity.cluster {
+        Some(cluster) => writeln!(out, "cluster        {cluster}")?,
+        None => writeln!(out, "cluster        none yet")?,
+    }
+    writeln!(out, "server         {}", identity.node_id)?;
+    let (first, last) = log_range(report);
+    writeln!(out, "log            entries {first} to {last}")?;
+    writeln!(out, "applied        {}", checkpoint.applied.map_or(LogIndex::ZERO, |id| id.index))?;
+    writeln!(out, "pending        {}", report.pending)?;
+    writeln!(out, "users          {}", report.users)?;
+    writeln!(out, "conversations  {}", report.conversations)?;
+    writeln!(out, "rooms          {}", report.rooms)?;
+    writeln!(out, "messages       {}", report.messages)?;
+    if report.files > 0 {
+        let bytes = size_in_words(report.file_bytes);
+        writeln!(out, "files          {} ({bytes} on this server)", report.files)?;
+    }
+    if let Some(part) = report.part() {
+        writeln!(out, "history        {part}")?;
+    }
+    let hash = match report.replay {
+        Some(Replay::Whole) => "matches the log, entry by entry",
+        _ => "matches the last entry; older entries of the log are purged",
+    };
+    writeln!(out, "rolling hash   {}", if report.broken.is_none() { hash } else { "-" })
+}

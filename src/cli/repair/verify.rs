@@ -1,0 +1,19 @@
+//! `rustchat verify`: lets one server compare the data of all, and prints the result.
+
+use crate::cli::connection::api::{done, fetch};
+use crate::cli::console::json::print;
+use crate::cli::outcome::{End, Outcome};
+use crate::cli::shared_args::CallArgs;
+use rustchat_chat::limits;
+use rustchat_report::verification::Verdict;
+use rustchat_server::admin::api::cluster::Verified;
+use rustchat_server::admin::api::{Empty, Request, VERIFY};
+
+pub(crate) async fn verify(args: &CallArgs) -> Outcome {
+    // Verification reads as much as a backup, so it gets the same time limit.
+    let document =
+        fetch(&args.admin, &Request::post(VERIFY, &Empty {}), limits::BACKUP_TIME).await?;
+    let Verified { verification } = done(&document)?.fields;
+    print(args.json, &verification, &verification.to_string())?;
+    Ok(if verification.verdict == Verdict::Equal { End::Done } else { End::Degraded })
+}

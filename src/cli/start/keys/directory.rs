@@ -1,0 +1,47 @@
+//! The directory of the keys, and the owner of its files.
+
+use crate::cli::machine::installed::Machine;
+use crate::cli::outcome::Failure;
+use crate::config;
+use crate::config::dirs::keys_of_data;
+use clap::Args;
+use std::fs::Metadata;
+use std::io;
+use std::os::unix::fs::{MetadataExt, lchown};
+use std::path::{Path, PathBuf};
+
+#[derive(Clone, Debug, Args)]
+pub struct KeyDirArgs {
+    /// Directory of the keys [default: `keys` beside nodes.conf]
+    #[arg(long, value_name = "DIR")]
+    pub keys: Option<PathBuf>,
+    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
+    /// else that of the installed server]
+    #[arg(long, value_name = "FILE")]
+    pub nodes: Option<PathBuf>,
+}
+
+impl KeyDirArgs {
+    pub(super) fn dir(&self) -> Result<PathBuf, Failure> {
+        if let Some(dir) = &self.keys {
+            return Ok(dir.clone());
+        }
+        let machine = Machine::find(self.nodes.as_deref())?;
+        Ok(machine.keys().or_else(|| of_one(&machine)).unwrap_or_else(|| PathBuf::from("keys")))
+    }
+}
+
+/// The keys of a single-server cluster without `nodes.conf`, if it has run.
+fn of_one(machine: &Machine) -> Option<PathBuf> {
+    let one = config::single();
+    let data = machine.data(&one, one.nodes.first()?.node_id).ok()?;
+    Some(keys_of_data(&data)).filter(|dir| dir.is_dir())
+}
+
+/// The server must be able to read a key that root has made.
+pub(super) fn give_to_owner_of(model: &Metadata, key: &Path) -> io::Result<()> {
+    if rustix::process::geteuid().is_root() {
+        lchown(key, Some(model.uid()), Some(model.gid()))?;
+    }
+    Ok(())
+}

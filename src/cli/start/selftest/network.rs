@@ -1,0 +1,128 @@
+//! Measures the network from this machine to each server in `nodes.conf`. Needs no leader.
+
+use super::args::TestOptions;
+use super::results::{CheckResult, Subject};
+use crate::cli::machine::installed::Machine;
+use crate::cli::outcome::Failure;
+use crate::cli::shared_args::TrustArgs;
+use crate::config::Node;
+use futures::future::join_all;
+use rustchat_net::security::Security;
+use rustchat_net::survey::ask;
+use rustchat_report::judge::SKEW_MS;
+use serde_json::json;
+use std::io::{self, ErrorKind};
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+use tokio::net::{TcpStream, lookup_host};
+use tokio::time::{sleep, timeout};
+
+/// Long enough for a second name server, and for two lost packets in a row.
+const TIMEOUT: Duration = Duration::from_secs(6);
+/// Pause between two connections: a hundred in the default time.
+const PAUSE: Duration = Duration::from_millis(45);
+
+pub(super) async fn test(
+    options: &TestOptions,
+    trust: &TrustArgs,
+) -> Result<Vec<Subject>, Failure> {
+    let nodes = Machine::find(options.nodes.as_deref())?.nodes()?;
+    let security = trust.of_operator(options.nodes.as_deref())?;
+    let each = nodes.nodes.iter().map(|node| async move {
+        let name = format!("server {} ({})", node.node_id, node.host);
+        Subject { name, checks: server(node, options, security).await }
+    });
+    Ok(join_all(each).await)
+}
+
+async fn server(node: &Node, options: &TestOptions, security: Security) -> Vec<CheckResult> {
+    let addresses: Vec<SocketAddr> = match within(lookup_host((node.host.as_str(), node.client)))
+        .await
+    {
+        Ok(addresses) => addresses.collect(),
+        Err(why) => {
+            return vec![CheckResult::new("name", false, format!("cannot be looked up: {why}"))];
+        }
+    };
+    let peers: Vec<_> = addresses.iter().map(|at| SocketAddr::new(at.ip(), node.peer)).collect();
+    let (client, peer) = tokio::join!(connect(&addresses), connect(&peers));
+    let mut checks =
+        vec![port("client_port", node.client, &client), port("peer_port", node.peer, &peer)];
+    let answering = match client {
+        Ok(address) => {
+            checks.extend(identity(node, address, security).await);
+            Some(address)
+        }
+        Err(why) if why.kind() == ErrorKind::ConnectionRefused => addresses.first().copied(),
+        Err(_) => None,
+    };
+    if let Some(address) = answering {
+        checks.push(round_trips(address, options).await);
+    }
+    checks
+}
+
+async fn within<T>(work: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    timeout(TIMEOUT, work).await?
+}
+
+async fn connect(addresses: &[SocketAddr]) -> io::Result<SocketAddr> {
+    within(TcpStream::connect(addresses)).await?.peer_addr()
+}
+
+fn port(name: &'static str, port: u16, result: &io::Result<SocketAddr>) -> CheckResult {
+    let text = match result {
+        Ok(_) => format!("{port} is open"),
+        Err(why) if why.kind() == ErrorKind::ConnectionRefused => {
+            format!(
+                "{port} refuses connections: start the server, or open the port in the firewall"
+            )
+        }
+        Err(why) => format!("{port}: {why}; check the machine, routes and firewalls"),
+    };
+    CheckResult::new(name, result.is_ok(), text)
+}
+
+/// Checks that the expected server answers, and compares its clock with this machine's.
+async fn identity(node: &Node, address: SocketAddr, security: Security) -> Vec<CheckResult> {
+    let row = ask(address.to_string(), TIMEOUT, None, security).await;
+    let Some(status) = row.fresh() else {
+        let why = row.error.map(|(_, text)| text).unwrap_or_default();
+        return vec![CheckResult::new("answer", false, why)];
+    };
+    let text = format!("server {} of cluster {:?}", status.node_id(), status.cluster_name);
+    let answer = CheckResult::new("answer", status.node_id() == node.node_id, text);
+    let clock = row.skew_ms.map(|skew| {
+        let off = Duration::from_millis(skew.unsigned_abs());
+        // The server read its clock at some time during the request.
+        let certain = off.saturating_sub(row.round_trip.unwrap_or_default() / 2);
+        CheckResult {
+            name: "clock",
+            ok: certain <= Duration::from_millis(SKEW_MS.unsigned_abs()),
+            text: format!("{skew:+} ms from this machine's (limit {SKEW_MS})"),
+            measured: json!({ "difference_seconds": off.as_secs_f64() }),
+        }
+    });
+    [answer].into_iter().chain(clock).collect()
+}
+
+/// Times TCP handshakes. A refusal takes a round trip, too, so the server need not run. A lost
+/// packet shows as a second or more.
+async fn round_trips(address: SocketAddr, options: &TestOptions) -> CheckResult {
+    let begun = Instant::now();
+    let mut times = Vec::new();
+    loop {
+        let start = Instant::now();
+        match within(TcpStream::connect(address)).await {
+            Err(why) if why.kind() != ErrorKind::ConnectionRefused => {
+                let text = format!("connection {} failed: {why}", times.len() + 1);
+                return CheckResult::new("round_trip", false, text);
+            }
+            _ => times.push(start.elapsed()),
+        }
+        if begun.elapsed() >= options.duration {
+            return CheckResult::of_times("round_trip", times, options.max_p99);
+        }
+        sleep(PAUSE).await;
+    }
+}

@@ -1,0 +1,7 @@
+//! The process of a server: its start, reloads, and systemd.
+
+pub(super) mod prerequisites;
+mod reload;
+pub(crate) mod serve;
+pub(super) mod service;
+mod systemd;

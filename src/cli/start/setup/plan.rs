@@ -1,0 +1,158 @@
+//! The description of a new cluster, from options and questions, and its configuration files.
+
+use super::args::SetupArgs;
+use super::files::NODES;
+use super::invitations::parse_count;
+use super::server::{self, NODES_END};
+use super::values::quoted;
+use super::web::{Certificate, WebPlan, parse_certificate, parse_name};
+use crate::cli::outcome::Failure;
+use crate::config::{self, ConfigError};
+use rustchat_chat::ids::{ClusterId, NodeId};
+use rustchat_chat::text::printable;
+use std::io::{self, IsTerminal, Write};
+use std::path::PathBuf;
+
+const DEFAULT_NAME: &str = "chat";
+const DEFAULT_INVITATIONS: usize = 10;
+
+pub(super) struct ClusterPlan {
+    pub cluster: String,
+    /// The servers' hosts, for the node IDs from 1 on.
+    pub hosts: Vec<String>,
+    pub invitations: usize,
+    pub web: WebPlan,
+    pub out: PathBuf,
+    pub data: PathBuf,
+    discovery: u16,
+}
+
+impl ClusterPlan {
+    /// Asks on the terminal for the values that the options do not give.
+    pub(super) fn of(args: &SetupArgs) -> Result<Self, Failure> {
+        let asks = args.cluster.is_none() || args.hosts.is_empty();
+        if asks && !io::stdin().is_terminal() {
+            return Err(Failure::usage(
+                "there is no terminal to ask on: add --cluster NAME --hosts HOST,HOST,HOST",
+            ));
+        }
+        server::check_data(&args.data)?;
+        let wrong = |flag: &str, why: String| Failure::usage(format!("{flag}: {why}"));
+        let cluster = match &args.cluster {
+            Some(given) => name(given).map_err(|why| wrong("--cluster", why))?,
+            None => ask("Name of the cluster", DEFAULT_NAME, name)?,
+        };
+        let hosts = match args.hosts.as_slice() {
+            [] => ask("Addresses or host names of the servers (3 survive one failure)", "", hosts)?,
+            given => hosts(&given.join(",")).map_err(|why| wrong("--hosts", why))?,
+        };
+        let question = "Number of invitations (0: anybody may register)";
+        let invitations = match args.invitations {
+            None if asks => ask(question, &DEFAULT_INVITATIONS.to_string(), parse_count)?,
+            given => given.unwrap_or(DEFAULT_INVITATIONS),
+        };
+        Ok(Self {
+            web: web(args, asks)?,
+            out: args.out.clone().unwrap_or_else(|| format!("rustchat-{cluster}").into()),
+            data: args.data.clone(),
+            discovery: args.discovery,
+            cluster,
+            hosts,
+            invitations,
+        })
+    }
+
+    pub(super) fn nodes_conf(&self, id: ClusterId) -> String {
+        format!(
+            "# The servers of the cluster: the same file on every one of them.\n\
+             cluster = {}\ncluster_id = \"{id}\"\ndiscovery = {}\n{}{NODES_END}",
+            quoted(&self.cluster),
+            self.discovery,
+            node_tables(&self.hosts)
+        )
+    }
+}
+
+fn web(args: &SetupArgs, asks: bool) -> Result<WebPlan, Failure> {
+    let question =
+        "Page for browsers: off, public (with your certificate), own (people import one)";
+    let certificate = match args.web {
+        None if asks => ask(question, "off", parse_certificate)?,
+        given => given.unwrap_or_default(),
+    };
+    let question = "One host name for all servers, such as chat.example (Enter: none)";
+    let name = match args.web_name.clone() {
+        None if asks && certificate != Certificate::Off => ask(question, "", parse_name)?,
+        given => given.unwrap_or_default(),
+    };
+    Ok(WebPlan { certificate, name: (!name.is_empty()).then_some(name) })
+}
+
+fn node_tables(hosts: &[String]) -> String {
+    let tables = (1..).map(NodeId).zip(hosts.iter().enumerate());
+    tables.map(|(node_id, (at, host))| server::node_table(node_id, host, &hosts[..at])).collect()
+}
+
+/// Checks the values with the parser that the servers use.
+fn check(cluster: &str, hosts: &[String]) -> Result<(), String> {
+    let text = format!("cluster = {}\n{}", quoted(cluster), node_tables(hosts));
+    match config::parse(NODES, &text).err().and_then(|all| all.into_iter().next()) {
+        None => Ok(()),
+        Some(ConfigError::Line { text, .. }) => Err(text),
+        Some(other) => Err(other.to_string()),
+    }
+}
+
+fn name(text: &str) -> Result<String, String> {
+    check(text, &["localhost".to_owned()]).map(|()| text.to_owned())
+}
+
+fn hosts(text: &str) -> Result<Vec<String>, String> {
+    let all = text.split([',', ' ', '\t']).filter(|host| !host.is_empty());
+    let all: Vec<String> = all.map(str::to_owned).collect();
+    if all.is_empty() {
+        return Err("name at least one server, such as 10.0.0.1, 10.0.0.2, 10.0.0.3".to_owned());
+    }
+    check(DEFAULT_NAME, &all)?;
+    server::check_reachable(&all)?;
+    Ok(all)
+}
+
+/// Repeats the question until the answer is valid.
+fn ask<T>(
+    question: &str,
+    default: &str,
+    parse: fn(&str) -> Result<T, String>,
+) -> Result<T, Failure> {
+    let mut err = io::stderr().lock();
+    let hint = if default.is_empty() { String::new() } else { format!(" [{default}]") };
+    loop {
+        write!(err, "{question}{hint}: ")?;
+        let mut line = String::new();
+        if io::stdin().read_line(&mut line)? == 0 {
+            return Err(Failure::usage("no answer: nothing was written"));
+        }
+        match parse(Some(line.trim()).filter(|line| !line.is_empty()).unwrap_or(default)) {
+            Ok(answer) => return Ok(answer),
+            Err(why) => writeln!(err, "  {}", printable(&why))?,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hosts_are_checked_and_shared_ones_get_other_ports() {
+        for bad in
+            ["", ",", "10.0.0.1:7101", "0.0.0.0", "a\"b", "127.0.0.1,10.0.0.2", &"a,".repeat(10)]
+        {
+            assert!(hosts(bad).is_err(), "{bad}");
+        }
+        let tables = node_tables(&hosts("a.example, 10.0.0.2 10.0.0.2").unwrap());
+        let nodes = config::parse(NODES, &format!("cluster = \"x\"\n{tables}")).unwrap().nodes;
+        let found: Vec<_> = nodes.iter().map(|node| (node.listen.as_str(), node.client)).collect();
+        assert_eq!(found, [("0.0.0.0", 7101), ("10.0.0.2", 7101), ("10.0.0.2", 7102)]);
+    }
+}

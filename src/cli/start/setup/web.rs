@@ -1,0 +1,106 @@
+//! The page for browsers in a cluster's directory: the choice, which `setup add` repeats, and what
+//! follows from it for each server.
+
+use super::values::{is_loopback, quoted};
+use crate::cli::machine::archive::failed;
+use crate::cli::outcome::Failure;
+use crate::cli::start::keys::web_keys;
+use crate::config::Nodes;
+use clap::ValueEnum;
+use rustchat_chat::ids::NodeId;
+use rustchat_net::tls::web_authority::{Host, Issued};
+use rustchat_server::web::Origin;
+use rustchat_wire::message::host_port;
+use serde::{Deserialize, Serialize};
+use std::path::Path;
+
+pub(super) const FILE: &str = "web.toml";
+const PORT: u16 = 443;
+/// Servers that share a host get the ports from this one on. So do those on loopback, which
+/// ordinary users start.
+const OTHER_PORTS: u16 = 8443;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum, Deserialize, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Certificate {
+    /// No page
+    #[default]
+    Off,
+    /// With a certificate that is made here; people import its authority once
+    Own,
+    /// With your certificate of a public authority
+    Public,
+}
+
+#[derive(Debug, Default, Deserialize, Serialize)]
+pub(super) struct WebPlan {
+    pub certificate: Certificate,
+    /// The host name with the addresses of all servers.
+    pub name: Option<String>,
+}
+
+impl WebPlan {
+    /// Off for a directory without the file.
+    pub(super) fn read(dir: &Path) -> Result<Self, Failure> {
+        let file = dir.join(FILE);
+        let text = match std::fs::read_to_string(&file) {
+            Err(_) if !file.exists() => return Ok(Self::default()),
+            read => read.map_err(|why| failed(&file, &why))?,
+        };
+        let wrong = |why: toml::de::Error| format!("{}: {}", file.display(), why.message());
+        toml::from_str(&text).map_err(|why| Failure::config(wrong(why)))
+    }
+
+    /// Writes the certificate for all servers, if the cluster makes its own.
+    pub(super) fn issue(&self, dir: &Path, nodes: &Nodes) -> Result<Option<Issued>, Failure> {
+        let name = self.name.as_deref().and_then(Host::parse);
+        let issue = || web_keys::issue(&dir.join("keys"), nodes, name.as_slice(), false);
+        (self.certificate == Certificate::Own).then(issue).transpose()
+    }
+
+    /// A server's addresses for browsers, the shared one first.
+    pub(super) fn urls(&self, nodes: &Nodes, node_id: NodeId) -> Vec<String> {
+        let Some((host, port)) = self.address(nodes, node_id) else { return Vec::new() };
+        let hosts = self.name.as_deref().into_iter().chain([host]);
+        let urls = hosts.map(|host| Origin::parse(&format!("https://{}", host_port(host, port))));
+        let mut urls: Vec<_> = urls.flatten().map(|url| url.to_string()).collect();
+        urls.dedup();
+        urls
+    }
+
+    pub(super) fn settings(&self, nodes: &Nodes, node_id: NodeId) -> Vec<(&str, toml::Value)> {
+        let Some((host, port)) = self.address(nodes, node_id) else { return Vec::new() };
+        let listen = match Host::parse(host) {
+            Some(Host::Address(address)) if address.is_loopback() => host,
+            Some(Host::Address(address)) if address.is_ipv6() => "::",
+            _ if is_loopback(host) => "127.0.0.1",
+            _ => "0.0.0.0",
+        };
+        let urls = self.urls(nodes, node_id).into();
+        let mut settings = vec![("web", quoted(&host_port(listen, port))), ("web_urls", urls)];
+        if self.certificate == Certificate::Public {
+            settings.push(("tls_cert", quoted("fullchain.pem")));
+            settings.push(("tls_key", quoted("privkey.pem")));
+        }
+        settings
+    }
+
+    fn address<'a>(&self, nodes: &'a Nodes, node_id: NodeId) -> Option<(&'a str, u16)> {
+        if self.certificate == Certificate::Off {
+            return None;
+        }
+        let host = &nodes.nodes.iter().find(|node| node.node_id == node_id)?.host;
+        let mut on_host = nodes.nodes.iter().filter(|node| node.host == *host);
+        let before = u16::try_from(on_host.position(|node| node.node_id == node_id)?).ok()?;
+        let port = if before == 0 && !is_loopback(host) { PORT } else { OTHER_PORTS + before };
+        Some((host, port))
+    }
+}
+
+pub(super) fn parse_certificate(text: &str) -> Result<Certificate, String> {
+    Certificate::from_str(text, true).map_err(|_| "write off, own or public".to_owned())
+}
+
+pub(super) fn parse_name(text: &str) -> Result<String, String> {
+    if text.is_empty() { Ok(String::new()) } else { Ok(web_keys::host(text)?.to_string()) }
+}
