@@ -1,7 +1,7 @@
 //! Sends logins with wrong passwords during a measurement. They use many names and, if the servers
 //! are on this machine, many addresses.
 
-use super::Plan;
+use crate::Plan;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
 use rustchat_net::connection::frames;
@@ -178,11 +178,11 @@ async fn guess(
         cluster: None,
         events_after: None,
     })));
-    let name = format!("guess{}", n % NAMES);
-    let password = "a wrong password".to_owned();
-    let key = None;
-    let invite = String::new();
-    let mut login = Some(ClientMsg::Login(Credentials { name, password, key, invite }));
+    let mut login = Some(ClientMsg::Login(Credentials {
+        name: format!("guess{}", n % NAMES),
+        password: "a wrong password".to_owned(),
+        ..Credentials::default()
+    }));
     writer.flush_all().await?;
     loop {
         let payload = reader.next().await?.ok_or(io::ErrorKind::UnexpectedEof);

@@ -6,7 +6,7 @@
 //! - [`search`]: searches among the messages of such a measurement.
 //! - [`irc`]: idle IRC clients, and a stream to one.
 //! - Long jobs (connections, links, failover, history, shards, files): [`trials`].
-//! - Shared: `clients`, `sending` and `count` for messages, `figures` and `verdict` for reports.
+//! - Shared: `clients`, `sending` and `count` for messages, `report` and `verdict` for results.
 
 mod bad_logins;
 mod body;
@@ -16,6 +16,7 @@ mod count;
 mod figures;
 pub mod irc;
 mod measure;
+mod numbers;
 mod participants;
 mod plan;
 mod progress;
@@ -27,6 +28,9 @@ pub mod search;
 mod sending;
 mod statuses;
 mod steal_time;
+mod stream;
+#[cfg(test)]
+mod testing;
 pub mod trials;
 mod verdict;
 

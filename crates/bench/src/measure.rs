@@ -1,16 +1,20 @@
 //! Runs a job: logs in all clients, starts the clock, sends the messages and collects the results.
 
-use super::bad_logins::BadLoginLoad;
-use super::commits::CommitTimes;
-use super::count::{Finished, ReceiptCounts, receive};
-use super::participants::{self, Participants};
-use super::report::{Measured, UsedServers};
-use super::sending::Sender;
-use super::statuses::statuses;
-use super::steal_time::CpuTicks;
-use super::{Job, Plan, Report, room_members};
+use crate::bad_logins::BadLoginLoad;
+use crate::commits::CommitTimes;
+use crate::count::{Finished, ReceiptCounts, receive};
+use crate::figures::{Counted, Figures};
+use crate::numbers::{Acks, ms_at};
+use crate::participants::{self, Participants};
+use crate::sending::{Pace, Sender};
+use crate::statuses::statuses;
+use crate::steal_time::CpuTicks;
+use crate::stream::{SinceCommit, StreamDetails, StreamReport, UsedServers};
+use crate::{Job, Plan, room_members};
 use anyhow::Context;
 use hdrhistogram::Histogram;
+use rustchat_chat::limits;
+use rustchat_wire::message::Status;
 use std::sync::Arc;
 use std::time::Instant;
 use tokio::task::JoinHandle;
@@ -22,7 +26,7 @@ type ClientTask<T> = JoinHandle<anyhow::Result<Finished<T>>>;
 ///
 /// # Errors
 /// Clients cannot register, or fail later. The error names the step.
-pub async fn run(plan: &Plan) -> anyhow::Result<Report> {
+pub async fn run(plan: &Plan) -> anyhow::Result<StreamReport> {
     let participants = log_in(plan).await?;
     let (report, participants) = measure(plan, participants).await?;
     participants.close().await;
@@ -33,7 +37,7 @@ pub async fn run(plan: &Plan) -> anyhow::Result<Report> {
 pub(super) async fn measure(
     plan: &Plan,
     participants: Participants,
-) -> anyhow::Result<(Report, Participants)> {
+) -> anyhow::Result<(StreamReport, Participants)> {
     let Participants { senders, receivers, from, to } = participants;
     let server = receivers.first().map(|(person, _)| person.server.clone()).unwrap_or_default();
     let before = statuses(&server, plan.finding.security).await;
@@ -70,23 +74,34 @@ pub(super) async fn measure(
 
     let after = statuses(&server, plan.finding.security).await;
     let waits = waits(plan.job, &mut senders).await?;
-    let node_ids = UsedServers {
-        senders: from.iter().copied().collect(),
-        receivers: to.iter().copied().collect(),
+    let window = match pace {
+        Pace::Window(window) => window,
+        Pace::Rate(_) => limits::WINDOW_MESSAGES.into(),
     };
-    let measured = Measured {
-        sent_s,
-        received_s,
-        ages: tally.ages(),
-        since_commit: tally.since_commit(),
-        waits,
-        before,
-        after,
-        node_ids,
-        stolen,
+    let counted =
+        Counted { messages: waits.len(), window, sent_s, received_s, ages: &tally.ages() };
+    let details = StreamDetails {
+        acks: Acks::of(&waits),
+        job: plan.job,
+        since_commit: tally.since_commit().map(|times| SinceCommit {
+            commit_p50_ms: ms_at(&times, 0.5),
+            commit_p99_ms: ms_at(&times, 0.99),
+        }),
+        servers: after.len(),
+        store: after.first().map(|status| status.store.clone()).unwrap_or_default(),
+        fsyncs: after.iter().map(|now| syncs_since(&before, now)).collect(),
+        node_ids: UsedServers { senders: from.clone(), receivers: to.clone() },
+        stolen_percent: stolen,
         bad_logins,
     };
-    Ok((Report::of(plan, pace, &measured), Participants { senders, receivers, from, to }))
+    let report = details.report(Figures::of(plan, &counted), plan.bounds);
+    Ok((report, Participants { senders, receivers, from, to }))
+}
+
+/// A server that came up during the measurement counts from its start.
+fn syncs_since(before: &[Status], now: &Status) -> u64 {
+    let then = before.iter().find(|then| then.node_id() == now.node_id());
+    now.fsyncs.saturating_sub(then.map_or(0, |then| then.fsyncs))
 }
 
 /// For messages in a room at a fixed rate. A stream would only measure how long they queue.

@@ -3,6 +3,7 @@
 use crate::sending::Pace;
 use crate::verdict::Bounds;
 use rustchat_client_core::Finding;
+use serde::Serialize;
 
 /// Messages in flight, of all senders together. With more, messages only queue at the servers, and
 /// the measured latency is that of the queue.
@@ -29,7 +30,8 @@ pub struct Plan {
     pub bounds: Bounds,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(untagged)]
 pub enum Job {
     /// One sender, and one receiver on another server, as fast as the window allows.
     Stream,
@@ -38,6 +40,7 @@ pub enum Job {
     /// The same at a fixed rate, even if the servers do not keep up.
     Rate {
         /// Messages per second; at least 1.
+        #[serde(rename = "rate")]
         per_second: u32,
     },
     /// Pairs of a sender and a receiver, on different servers if possible.
@@ -52,12 +55,13 @@ pub enum Job {
     },
     /// One sender in a room, and its connected members.
     Room {
+        /// Messages per second; `None` for as fast as the window allows.
+        #[serde(rename = "rate", skip_serializing_if = "Option::is_none")]
+        per_second: Option<u32>,
         /// Members besides the sender.
         members: u32,
         /// How many of them are connected: at least 1.
         connected: u32,
-        /// Messages per second; `None` for as fast as the window allows.
-        per_second: Option<u32>,
     },
 }
 
@@ -106,23 +110,16 @@ mod tests {
     #[test]
     fn many_senders_share_what_may_be_in_flight() {
         let window = |job, window| {
-            let finding = Finding::default();
-            let size = 100;
-            let messages = 100_000;
-            let bad_logins = 0;
-            let own_servers = true;
-            let progress = false;
-            let bounds = Bounds::default();
             let plan = Plan {
                 job,
-                messages,
-                size,
+                messages: 100_000,
+                size: 100,
                 window,
-                bad_logins,
-                own_servers,
-                finding,
-                progress,
-                bounds,
+                bad_logins: 0,
+                own_servers: true,
+                finding: Finding::default(),
+                progress: false,
+                bounds: Bounds::default(),
             };
             plan.pace()
         };

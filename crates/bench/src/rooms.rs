@@ -1,9 +1,11 @@
 //! The room benchmark: how fast connected members get a stream of messages, and how soon they get
 //! each message at a fixed rate. Reveals costs that grow with the number of offline members.
 
-use super::measure::{log_in, measure};
-use super::verdict::{Bounds, Verdict};
-use super::{Job, Plan, Report};
+use crate::measure::{log_in, measure};
+use crate::report::Report;
+use crate::stream::StreamReport;
+use crate::verdict::{Bounds, Verdict};
+use crate::{Job, Plan};
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -35,15 +37,9 @@ impl RoomPlan {
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub struct RoomsReport {
-    /// Always `rustchat`.
-    pub system: &'static str,
-    /// Always `rooms`.
-    pub job: &'static str,
+pub struct RoomsFigures {
     /// Two for each round: the stream, then the messages at a fixed rate.
-    pub measurements: Vec<Report>,
-    /// Whether the results meet the bounds; `None` without bounds.
-    pub verdict: Option<Verdict>,
+    pub measurements: Vec<StreamReport>,
 }
 
 /// Sends `plan.messages` messages as fast as the window allows, then others at a fixed rate, in
@@ -51,7 +47,7 @@ pub struct RoomsReport {
 ///
 /// # Errors
 /// The servers do not support rooms, or clients cannot register, or fail later.
-pub async fn run(plan: &Plan, room: &RoomPlan) -> anyhow::Result<RoomsReport> {
+pub async fn run(plan: &Plan, room: &RoomPlan) -> anyhow::Result<Report<RoomsFigures>> {
     let [first, _] = steps(plan, room, room.most_connected());
     let mut participants = log_in(&first).await?;
     let mut measurements = Vec::new();
@@ -65,8 +61,7 @@ pub async fn run(plan: &Plan, room: &RoomPlan) -> anyhow::Result<RoomsReport> {
         }
     }
     participants.close().await;
-    let verdict = all_verdicts(&measurements);
-    Ok(RoomsReport { system: "rustchat", job: "rooms", measurements, verdict })
+    Ok(report(measurements))
 }
 
 /// The measurements of a round. The bound for the rate is for the stream, and that for the latency
@@ -83,22 +78,19 @@ fn steps(plan: &Plan, room: &RoomPlan, connected: u32) -> [Plan; 2] {
     ]
 }
 
-fn all_verdicts(measurements: &[Report]) -> Option<Verdict> {
-    let verdicts = measurements.iter().filter_map(|report| report.figures.verdict.as_ref());
-    let why: Vec<Vec<String>> = verdicts.map(|verdict| verdict.why.clone()).collect();
-    (!why.is_empty()).then(|| why.concat().into())
-}
-
-impl RoomsReport {
-    pub fn text(&self) -> String {
-        let each: Vec<String> = self.measurements.iter().map(Report::text).collect();
-        each.join("\n")
-    }
+fn report(measurements: Vec<StreamReport>) -> Report<RoomsFigures> {
+    let verdict = Verdict::all(measurements.iter().map(|report| report.verdict.clone()));
+    // Each measurement has its own title and verdict.
+    let texts: Vec<_> = measurements.iter().map(|report| report.text.clone()).collect();
+    let mut report = Report::new("rooms", RoomsFigures { measurements }, &[], verdict);
+    report.text = texts.join("\n");
+    report
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testing::{FIGURES, assert_json, assert_text, details};
 
     fn room(connected: &[u32]) -> RoomPlan {
         RoomPlan { members: 500, connected: connected.to_vec(), per_second: 1000, seconds: 5 }
@@ -127,5 +119,21 @@ mod tests {
         assert_eq!((stream.messages, rate.messages), (70, 5000));
         assert_eq!(stream.bounds, Bounds { min_rate: Some(1.0), max_p99_ms: None });
         assert_eq!(rate.bounds, Bounds { min_rate: None, max_p99_ms: Some(2.0) });
+    }
+
+    #[test]
+    fn the_report_has_its_released_form() {
+        let bounds = Bounds { min_rate: Some(1.0), max_p99_ms: None };
+        let one = details(Job::Stream).report(FIGURES, bounds);
+        let json = serde_json::to_string(&one).unwrap();
+        let report = report(vec![one.clone(), one.clone()]);
+        assert_json(
+            &report,
+            &format!(
+                r#"{{"system":"rustchat", "job":"rooms", "measurements":[{json},{json}],
+                "verdict":{{"passed":true, "why":[]}}}}"#
+            ),
+        );
+        assert_text(&report, &[one.text.as_str(); 2]);
     }
 }

@@ -1,8 +1,8 @@
 //! One sender: when it sends, and how long each message waits for its acknowledgement.
 
-use super::body::{now_ns, prepare, stamped};
-use super::clients::{BenchClient, DEADLINE};
-use super::schedule::Schedule;
+use crate::body::{now_ns, prepare, stamped};
+use crate::clients::{BenchClient, DEADLINE};
+use crate::schedule::Schedule;
 use anyhow::{Context, bail};
 use hdrhistogram::Histogram;
 use rustchat_chat::command::Target;
@@ -221,9 +221,9 @@ impl Ledger {
             // Conversations are listed again after a reconnect.
             ClientEvent::Conversation(info) => {
                 let others = info.members.iter().filter(|member| member.user != self.own);
-                let known = others.map(|member| member.delivered_seq()).max().unwrap_or_default();
+                let marked = others.map(|member| member.delivered_seq()).max().unwrap_or_default();
                 let Delivery { delivered, .. } = self.deliveries.entry(info.id).or_default();
-                *delivered = (*delivered).max(known);
+                *delivered = (*delivered).max(marked);
             }
             ClientEvent::Refused { number, refusal } => {
                 bail!("message {number} was refused: {refusal}")

@@ -22,39 +22,45 @@ pub struct Verdict {
 
 impl Bounds {
     /// Compares the results with the bounds; `None` without bounds.
-    pub fn judge(&self, deliveries_per_s: f64, p99_ms: f64) -> Option<Verdict> {
-        if *self == Self::default() {
-            return None;
-        }
-        let mut why = Vec::new();
-        if let Some(least) = self.min_rate.filter(|least| deliveries_per_s < *least) {
-            why.push(format!("{deliveries_per_s:.0} received a second, at least {least} wanted"));
-        }
-        why.extend(above("p99", p99_ms, self.max_p99_ms, "ms"));
-        Some(why.into())
+    pub(super) fn judge(&self, deliveries_per_s: f64, p99_ms: f64) -> Option<Verdict> {
+        let rate = format!("{deliveries_per_s:.0} received a second");
+        Verdict::all([
+            at_least(&rate, deliveries_per_s, self.min_rate),
+            at_most("p99", p99_ms, self.max_p99_ms, "ms"),
+        ])
     }
 }
 
-/// Describes a value that exceeds its limit; `None` if it does not.
-pub(super) fn above(what: &str, is: f64, most: Option<f64>, unit: &str) -> Option<String> {
-    let most = most.filter(|most| is > *most)?;
-    Some(format!("{what} is {is:.2} {unit}, at most {most} {unit} wanted"))
+/// `None` without a bound.
+pub(super) fn at_most(what: &str, is: f64, most: Option<f64>, unit: &str) -> Option<Verdict> {
+    let why = format!("{what} is {is:.2} {unit}, at most {} {unit} wanted", most?);
+    Some(Verdict::fails_if(is > most?, why))
 }
 
-/// Converts a list of bounds that are not met.
-impl From<Vec<String>> for Verdict {
-    fn from(why: Vec<String>) -> Self {
-        Self { passed: why.is_empty(), why }
-    }
+/// `finding` states the value. `None` without a bound.
+pub(super) fn at_least(finding: &str, is: f64, least: Option<f64>) -> Option<Verdict> {
+    least.map(|least| Verdict::fails_if(is < least, format!("{finding}, at least {least} wanted")))
 }
 
 impl Verdict {
-    /// A line for the end of a report; empty without a verdict.
-    pub fn line(verdict: Option<&Self>) -> String {
-        match verdict {
-            None => String::new(),
-            Some(verdict) if verdict.passed => "\n  passed".to_owned(),
-            Some(verdict) => format!("\n  not passed: {}", verdict.why.join("; ")),
+    pub(super) fn fails_if(has_failed: bool, why: String) -> Self {
+        Self { passed: !has_failed, why: if has_failed { vec![why] } else { Vec::new() } }
+    }
+
+    pub(super) fn and(self, other: Self) -> Self {
+        Self { passed: self.passed && other.passed, why: [self.why, other.why].concat() }
+    }
+
+    /// `None` if no bound is set.
+    pub(super) fn all(verdicts: impl IntoIterator<Item = Option<Self>>) -> Option<Self> {
+        verdicts.into_iter().flatten().reduce(Self::and)
+    }
+
+    pub(super) fn text(&self) -> String {
+        if self.passed {
+            "passed".to_owned()
+        } else {
+            format!("not passed: {}", self.why.join("; "))
         }
     }
 }

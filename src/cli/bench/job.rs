@@ -1,9 +1,9 @@
 //! The first and the last step of every benchmark: its plan from the options, and its report.
 
-use super::load_args::{BoundArgs, LoadArgs};
+use super::load_args::LoadArgs;
 use crate::cli::console::output::output;
 use crate::cli::outcome::End;
-use rustchat_bench::{Bounds, Job, Plan, Verdict};
+use rustchat_bench::{Bounds, Job, Plan, Report};
 use rustchat_chat::text::{printable_json, printable_lines};
 use rustchat_client_core::Finding;
 use serde::Serialize;
@@ -20,7 +20,7 @@ pub(super) fn plan(job: Job, messages: u64, load: &LoadArgs, window: u64) -> any
         own_servers: true,
         finding: Finding::default(),
         progress: progress(load.bounds.json),
-        bounds: bounds(&load.bounds),
+        bounds: Bounds { min_rate: load.bounds.min_rate, max_p99_ms: load.bounds.max_p99 },
     })
 }
 
@@ -28,24 +28,18 @@ pub(super) fn progress(json: bool) -> bool {
     !json && std::io::stderr().is_terminal()
 }
 
-const fn bounds(args: &BoundArgs) -> Bounds {
-    Bounds { min_rate: args.min_rate, max_p99_ms: args.max_p99 }
-}
-
 pub(super) fn show(
     json: bool,
-    report: &impl Serialize,
-    text: &str,
-    verdict: Option<&Verdict>,
+    report: &Report<impl Serialize, impl Serialize>,
 ) -> anyhow::Result<End> {
     let mut out = output();
     if json {
         writeln!(out, "{}", printable_json(&serde_json::to_string(report)?))?;
     } else {
-        for line in printable_lines(text) {
+        for line in printable_lines(&report.text) {
             writeln!(out, "{line}")?;
         }
     }
-    let enough = verdict.is_none_or(|verdict| verdict.passed);
-    Ok(if enough { End::Done } else { End::Degraded })
+    let has_passed = report.verdict.as_ref().is_none_or(|verdict| verdict.passed);
+    Ok(if has_passed { End::Done } else { End::Degraded })
 }

@@ -12,15 +12,16 @@ use super::console::signals::Signals;
 use super::outcome::{End, Failure, Kind, Outcome};
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout};
-use args::{ClusterArgs, IrcJobArgs, JobArgs, MessagesArgs, RoomArgs};
+use args::{IrcJobArgs, JobArgs, MessagesArgs, RoomArgs};
 use cluster::Cluster;
 use job::{plan, show};
 use rustchat_bench as bench;
 use rustchat_bench::irc::{self, IrcPlan};
 use rustchat_bench::rooms::{self, RoomPlan};
 use rustchat_bench::search::{self, SearchPlan};
-use rustchat_bench::{Job, Plan};
+use rustchat_bench::{Job, Plan, Report};
 use rustchat_net::security::Security;
+use serde::Serialize;
 
 /// Default numbers of messages.
 const STREAM: u64 = 100_000;
@@ -59,7 +60,8 @@ async fn measure(job: &JobArgs) -> anyhow::Result<End> {
         JobArgs::Rooms { messages, window, room } => in_room(messages, room, window.window).await,
         JobArgs::Search { messages, window, rate, seconds } => {
             let search = SearchPlan { per_second: *rate, seconds: *seconds };
-            searching(messages, search, window.window).await
+            let plan = plan(Job::Stream, STREAM, &messages.load, window.window)?;
+            on_cluster(messages, plan, async |plan| search::run(plan, search).await).await
         }
         JobArgs::Irc(args) => over_irc(args).await,
         JobArgs::Trial(args) => trials::run(args).await,
@@ -68,16 +70,10 @@ async fn measure(job: &JobArgs) -> anyhow::Result<End> {
 
 /// Runs a job that sends messages through one cluster. `count` is the default number of messages.
 async fn through(args: &MessagesArgs, job: Job, count: u64, window: u64) -> anyhow::Result<End> {
-    let MessagesArgs { cluster, load } = args;
-    let (cluster, plan) = on_cluster(cluster, plan(job, count, load, window)?).await?;
-    let report = bench::run(&plan).await;
-    cluster.end().await?;
-    let report = report?;
-    show(load.bounds.json, &report, &report.text(), report.figures.verdict.as_ref())
+    on_cluster(args, plan(job, count, &args.load, window)?, bench::run).await
 }
 
 async fn in_room(args: &MessagesArgs, room: &RoomArgs, window: u64) -> anyhow::Result<End> {
-    let MessagesArgs { cluster, load } = args;
     let room = RoomPlan {
         members: room.members,
         connected: room.connected.clone(),
@@ -85,20 +81,8 @@ async fn in_room(args: &MessagesArgs, room: &RoomArgs, window: u64) -> anyhow::R
         seconds: room.seconds,
     };
     open_files::allow(room.most_connected(), "--connected")?;
-    let (cluster, plan) = on_cluster(cluster, plan(Job::Stream, ROOMS, load, window)?).await?;
-    let report = rooms::run(&plan, &room).await;
-    cluster.end().await?;
-    let report = report?;
-    show(load.bounds.json, &report, &report.text(), report.verdict.as_ref())
-}
-
-async fn searching(args: &MessagesArgs, search: SearchPlan, window: u64) -> anyhow::Result<End> {
-    let MessagesArgs { cluster, load } = args;
-    let (cluster, plan) = on_cluster(cluster, plan(Job::Stream, STREAM, load, window)?).await?;
-    let report = search::run(&plan, search).await;
-    cluster.end().await?;
-    let report = report?;
-    show(load.bounds.json, &report, &report.text(), report.verdict.as_ref())
+    let plan = plan(Job::Stream, ROOMS, &args.load, window)?;
+    on_cluster(args, plan, async |plan| rooms::run(plan, &room).await).await
 }
 
 async fn over_irc(args: &IrcJobArgs) -> anyhow::Result<End> {
@@ -110,17 +94,22 @@ async fn over_irc(args: &IrcJobArgs) -> anyhow::Result<End> {
     let (mut servers, finding) = cluster::start(&layout, &stores, security)?;
     cluster::wait_until_ready(&finding, Some(&mut servers)).await?;
     let plan = Plan { finding, ..plan(Job::Stream, STREAM, &args.load, args.window.window)? };
-    let gateways = servers.irc.clone();
-    let other = args.other.clone();
-    let report = irc::run(&plan, &IrcPlan { gateways, clients: args.clients, other }).await?;
-    show(args.load.bounds.json, &report, &report.text(), report.figures.verdict.as_ref())
+    let irc =
+        IrcPlan { gateways: servers.irc.clone(), clients: args.clients, other: args.other.clone() };
+    show(args.load.bounds.json, &irc::run(&plan, &irc).await?)
 }
 
-/// Connects to the cluster or starts one, and completes the plan with it.
-async fn on_cluster(args: &ClusterArgs, plan: Plan) -> anyhow::Result<(Cluster, Plan)> {
-    let cluster = Cluster::of(args).await?;
-    let finding = cluster.finding.clone();
-    let own_servers = cluster.servers.is_some();
-    let bad_logins = args.bad_logins;
-    Ok((cluster, Plan { own_servers, bad_logins, finding, ..plan }))
+/// Connects to the cluster or starts one, and runs a job there. `plan` has no cluster yet.
+async fn on_cluster<F: Serialize, D: Serialize>(
+    args: &MessagesArgs,
+    mut plan: Plan,
+    run: impl AsyncFnOnce(&Plan) -> anyhow::Result<Report<F, D>>,
+) -> anyhow::Result<End> {
+    let cluster = Cluster::of(&args.cluster).await?;
+    plan.finding = cluster.finding.clone();
+    plan.own_servers = cluster.servers.is_some();
+    plan.bad_logins = args.cluster.bad_logins;
+    let report = run(&plan).await;
+    cluster.end().await?;
+    show(args.load.bounds.json, &report?)
 }

@@ -3,11 +3,13 @@
 
 mod connection;
 
-use super::body::{age_of_text_ns, now_ns, stamped};
-use super::clients::{AT_ONCE, BenchClient, DEADLINE, account, close_all, log_in, log_in_all};
-use super::figures::{Counted, Figures, secured};
-use super::sending::Sender;
-use super::{Plan, Verdict};
+use crate::Plan;
+use crate::body::{age_of_text_ns, now_ns, stamped};
+use crate::clients::{AT_ONCE, BenchClient, DEADLINE, account, close_all, log_in, log_in_all};
+use crate::figures::{Counted, Figures};
+use crate::report::{Report, secured};
+use crate::sending::Sender;
+use crate::verdict::Bounds;
 use anyhow::Context;
 use connection::IrcConnection;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -42,35 +44,33 @@ pub struct IrcPlan {
 }
 
 #[derive(Debug, Serialize)]
-pub struct IrcReport {
-    #[serde(flatten)]
-    pub figures: Figures,
+pub struct IrcDetails {
     idle_clients: u32,
     /// Growth of their server's resident memory, divided by their number.
     bytes_per_client: u64,
     /// The stream through the other server. Its `sent_s` ends when the last line is written.
-    other: Option<Figures>,
+    other: Option<Report<Figures>>,
 }
 
-impl IrcReport {
-    pub fn text(&self) -> String {
-        let Figures { messages, size, tls, .. } = self.figures;
+impl IrcDetails {
+    fn report(self, figures: Figures, bounds: Bounds) -> Report<Figures, Self> {
+        let Figures { messages, size, tls, .. } = figures;
         let mut lines = vec![
-            format!("irc: {messages} messages of {size} bytes to an IRC client, {}", secured(tls)),
-            self.figures.lines("sending"),
-            format!("  {} idle clients: {} bytes each", self.idle_clients, self.bytes_per_client),
+            format!("{messages} messages of {size} bytes to an IRC client, {}", secured(tls)),
+            figures.lines("sending"),
+            format!("{} idle clients: {} bytes each", self.idle_clients, self.bytes_per_client),
         ];
-        lines.extend(self.other.iter().map(|other| {
-            format!(
-                "  the other server, no TLS: all received after {:.2} s ({:.0}/s), p99 {:.2} ms",
+        if let Some(Report { figures: other, .. }) = &self.other {
+            lines.push(format!(
+                "the other server, no TLS: all received after {:.2} s ({:.0}/s), p99 {:.2} ms",
                 other.received_s, other.deliveries_per_s, other.p99_ms
-            )
-        }));
-        lines.join("\n") + &Verdict::line(self.figures.verdict.as_ref())
+            ));
+        }
+        figures.report("irc", &lines, bounds).with(self)
     }
 }
 
-pub async fn run(plan: &Plan, irc: &IrcPlan) -> anyhow::Result<IrcReport> {
+pub async fn run(plan: &Plan, irc: &IrcPlan) -> anyhow::Result<Report<Figures, IrcDetails>> {
     // Measured first, or the clients would reuse memory that the stream has freed.
     let bytes_per_client = idle(plan, irc).await?;
     let figures = through_gateway(plan, irc).await?;
@@ -78,7 +78,8 @@ pub async fn run(plan: &Plan, irc: &IrcPlan) -> anyhow::Result<IrcReport> {
         Some(address) => Some(through_other(plan, address).await.context("--other")?),
         None => None,
     };
-    Ok(IrcReport { figures, idle_clients: irc.clients, bytes_per_client, other })
+    let details = IrcDetails { idle_clients: irc.clients, bytes_per_client, other };
+    Ok(details.report(figures, plan.bounds))
 }
 
 /// Connects all clients to the first server. Returns its memory for each, in bytes.
@@ -151,7 +152,7 @@ async fn through_gateway(plan: &Plan, irc: &IrcPlan) -> anyhow::Result<Figures> 
 }
 
 /// IRC has no acknowledgements, so the window counts what is not received yet.
-async fn through_other(plan: &Plan, address: &str) -> anyhow::Result<Figures> {
+async fn through_other(plan: &Plan, address: &str) -> anyhow::Result<Report<Figures>> {
     let [from, to] = rand::random::<[u32; 2]>().map(|tag| format!("b{tag:08x}"));
     let mut sender = IrcConnection::log_in(address, None, &from, None).await?;
     let receiver = IrcConnection::log_in(address, None, &to, None).await?;
@@ -171,7 +172,9 @@ async fn through_other(plan: &Plan, address: &str) -> anyhow::Result<Figures> {
         Ok(())
     };
     let figures = measure(plan, send, receiver, || window.add_permits(1)).await?;
-    Ok(Figures { system: "other", tls: false, verdict: None, ..figures })
+    let mut report = Report::new("irc", Figures { tls: false, ..figures }, &[], None);
+    report.system = "other";
+    Ok(report)
 }
 
 async fn measure(
@@ -199,7 +202,37 @@ async fn measure(
         Ok(start.elapsed().as_secs_f64())
     };
     let (sent_s, received_s) = tokio::try_join!(sent, received)?;
-    let messages = plan.messages;
-    let window = plan.window;
-    Ok(Figures::of("irc", plan, &Counted { messages, window, sent_s, received_s, ages: &ages }))
+    let Plan { messages, window, .. } = *plan;
+    Ok(Figures::of(plan, &Counted { messages, window, sent_s, received_s, ages: &ages }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{FIGURES, FIGURES_JSON, assert_json, assert_text};
+
+    #[test]
+    fn the_report_has_its_released_form() {
+        let other = Some(Report::new("irc", FIGURES, &[], None));
+        let details = IrcDetails { idle_clients: 20, bytes_per_client: 900, other };
+        let report = details.report(FIGURES, Bounds::default());
+        assert_json(
+            &report,
+            &format!(
+                r#"{{"system":"rustchat", "job":"irc", {FIGURES_JSON}, "verdict":null,
+                "idle_clients":20, "bytes_per_client":900, "other":{{"system":"rustchat",
+                "job":"irc", {FIGURES_JSON}, "verdict":null}}}}"#
+            ),
+        );
+        assert_text(
+            &report,
+            &[
+                "irc: 10 messages of 100 bytes to an IRC client, TLS",
+                "  all acknowledged after 2.00 s (5/s), all received after 4.00 s (6/s)",
+                "  from sending to receiving: p50 1.50 ms, p99 2.50 ms, max 3.50 ms",
+                "  20 idle clients: 900 bytes each",
+                "  the other server, no TLS: all received after 4.00 s (6/s), p99 2.50 ms",
+            ],
+        );
+    }
 }

@@ -7,7 +7,6 @@ pub mod failover;
 pub mod files;
 pub mod history;
 pub mod links;
-mod numbers;
 pub mod presence;
 mod probe;
 pub mod shards;

@@ -39,26 +39,25 @@ pub(super) async fn run(args: &TrialArgs) -> anyhow::Result<End> {
 
 async fn failover(args: &FailoverArgs) -> anyhow::Result<End> {
     let (mut servers, finding) = start_cluster(&args.own).await?;
-    let plan = failover::Plan {
+    let plan = failover::FailoverPlan {
         kills: args.rounds,
         planned: args.planned,
         per_second: args.rate,
         size: usize::try_from(args.size)?,
         finding,
         progress: progress(args.json),
-        bounds: failover::Bounds {
+        bounds: failover::FailoverBounds {
             max_median_s: args.max_median,
             max_longest_s: args.max_longest,
             max_pause_ms: args.max_pause,
         },
     };
-    let report = failover::run(&plan, &mut servers).await?;
-    show(args.json, &report, &report.text(), Some(&report.verdict))
+    show(args.json, &failover::run(&plan, &mut servers).await?)
 }
 
 async fn history(args: &HistoryArgs) -> anyhow::Result<End> {
     let (mut servers, finding) = start_cluster(&args.own).await?;
-    let plan = history::Plan {
+    let plan = history::HistoryPlan {
         stored: args.stored,
         users: args.users,
         messages: args.messages,
@@ -67,15 +66,14 @@ async fn history(args: &HistoryArgs) -> anyhow::Result<End> {
         window: args.window.window,
         finding,
         progress: progress(args.json),
-        bounds: history::Bounds {
+        bounds: history::HistoryBounds {
             max_page_p99_ms: args.max_page_p99,
             max_restart_s: args.max_restart,
             max_resident_mib: args.max_resident,
             min_ratio: args.min_ratio,
         },
     };
-    let report = history::run(&plan, &mut servers).await?;
-    show(args.json, &report, &report.text(), report.verdict.as_ref())
+    show(args.json, &history::run(&plan, &mut servers).await?)
 }
 
 async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
@@ -85,7 +83,7 @@ async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
         let layout = Layout { capacities, copies: Some(copies), ..Layout::default() };
         let own = OwnServersArgs { servers, insecure_plain: args.insecure_plain };
         let (servers, finding) = start_cluster_as(&own, layout).await?;
-        let plan = history::Plan {
+        let plan = history::HistoryPlan {
             stored: args.stored,
             users: args.users,
             messages: args.messages,
@@ -94,7 +92,7 @@ async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
             window: args.window.window,
             finding,
             progress: progress(args.json),
-            bounds: history::Bounds::default(),
+            bounds: history::HistoryBounds::default(),
         };
         anyhow::Ok((servers, plan))
     };
@@ -102,20 +100,20 @@ async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
     let sharded = shards::Cluster { plan, control: &mut control };
     let (mut control, plan) = start(servers).await?;
     let unsharded = shards::Cluster { plan, control: &mut control };
-    let bounds = shards::Bounds {
+    let bounds = shards::ShardsBounds {
         max_deviation_percent: args.max_deviation,
         max_remote_ms: args.max_remote,
         max_slowdown: args.max_slowdown,
     };
-    let traffic = shards::Traffic { rate: args.rate, baseline: Duration::from_secs(args.seconds) };
-    let report = shards::run(sharded, unsharded, args.rounds, traffic, bounds).await?;
-    show(args.json, &report, &report.text(), report.verdict.as_ref())
+    let traffic =
+        shards::SteadyLoad { rate: args.rate, baseline: Duration::from_secs(args.seconds) };
+    show(args.json, &shards::run(sharded, unsharded, args.rounds, traffic, bounds).await?)
 }
 
 async fn files(args: &FilesArgs) -> anyhow::Result<End> {
     let (servers, finding) = start_cluster(&args.own).await?;
     cluster_control::allow_files(&servers, args.size.max(args.small).max(args.large)).await?;
-    let plan = files::Plan {
+    let plan = files::FilesPlan {
         size: args.size,
         files: args.files,
         at_once: args.at_once,
@@ -125,45 +123,42 @@ async fn files(args: &FilesArgs) -> anyhow::Result<End> {
         directory: servers.dir().to_owned(),
         finding,
         progress: progress(args.json),
-        bounds: files::Bounds {
+        bounds: files::FilesBounds {
             min_pace: args.min_pace,
             max_slowdown: args.max_slowdown,
             max_growth_mib: args.max_growth,
         },
     };
-    let report = files::run(&plan).await?;
-    show(args.json, &report, &report.text(), report.verdict.as_ref())
+    show(args.json, &files::run(&plan).await?)
 }
 
 async fn connections(args: &ConnectionsArgs) -> anyhow::Result<End> {
     open_files::allow(args.clients, "--clients")?;
     let (mut servers, finding) = start_cluster(&args.own).await?;
-    let plan = connections::Plan {
+    let plan = connections::ConnectionsPlan {
         clients: args.clients,
         idle: Duration::from_secs(args.idle),
         finding,
         progress: progress(args.json),
-        bounds: connections::Bounds {
+        bounds: connections::ConnectionsBounds {
             max_client_bytes: args.max_client_bytes,
             max_resume_s: args.max_resume,
         },
     };
-    let report = connections::run(&plan, &mut servers).await?;
-    show(args.json, &report, &report.text(), report.verdict.as_ref())
+    show(args.json, &connections::run(&plan, &mut servers).await?)
 }
 
 async fn presence(args: &PresenceArgs) -> anyhow::Result<End> {
     open_files::allow(args.clients, "--clients")?;
     let (mut servers, finding) = start_cluster(&args.own).await?;
-    let plan = presence::Plan {
+    let plan = presence::PresencePlan {
         clients: args.clients,
         seconds: args.seconds,
         finding,
         progress: progress(args.json),
-        bounds: presence::Bounds { max_client_bytes_per_s: args.max_client_rate },
+        bounds: presence::PresenceBounds { max_client_bytes_per_s: args.max_client_rate },
     };
-    let report = presence::run(&plan, &mut servers).await?;
-    show(args.json, &report, &report.text(), report.verdict.as_ref())
+    show(args.json, &presence::run(&plan, &mut servers).await?)
 }
 
 /// Starts several clusters on this machine, which find and trust each other.
@@ -182,7 +177,7 @@ async fn links(args: &LinksArgs) -> anyhow::Result<End> {
             ..Layout::default()
         };
         let (servers, finding) = start(&layout, &stores, Security::default())?;
-        linked.push(links::Cluster { name: layout.cluster, finding });
+        linked.push(links::LinkedCluster { name: layout.cluster, finding });
         own.push(servers);
     }
     for (cluster, servers) in linked.iter().zip(&mut own) {
@@ -190,7 +185,7 @@ async fn links(args: &LinksArgs) -> anyhow::Result<End> {
     }
     let report = links::run(&plan, &linked).await?;
     drop(own);
-    show(load.bounds.json, &report, &report.text(), report.figures.verdict.as_ref())
+    show(load.bounds.json, &report)
 }
 
 /// Starts servers with the embedded store and an admin port. Dropping them stops them and removes
@@ -203,9 +198,8 @@ async fn start_cluster_as(
     args: &OwnServersArgs,
     layout: Layout,
 ) -> anyhow::Result<(Servers, Finding)> {
-    let cluster = CLUSTER.to_owned();
     let plain = args.insecure_plain;
-    let layout = Layout { cluster, plain, admin: true, ..layout };
+    let layout = Layout { cluster: CLUSTER.to_owned(), plain, admin: true, ..layout };
     let stores = vec![StoreUrl::Embedded; args.servers as usize];
     let (mut servers, finding) =
         start(&layout, &stores, Security { plain, ..Security::default() })?;

@@ -127,8 +127,9 @@ async fn all(
     let tag = rand::random::<u32>();
     let users = clients.div_ceil(DEVICES);
     let new: Vec<_> = (0..users).map(|user| account(format!("bench-{tag:08x}-{user}"))).collect();
-    let known = new.iter().map(|user| Account { register: false, ..user.clone() });
-    let others = known.zip(0_u32..).cycle().take((clients - users) as usize).collect::<Vec<_>>();
+    let registered = new.iter().map(|user| Account { register: false, ..user.clone() });
+    let others =
+        registered.zip(0_u32..).cycle().take((clients - users) as usize).collect::<Vec<_>>();
     let first = new.iter().cloned().zip(0..).collect();
     let mut progress = Progress::new(progress, clients.into(), "logged in");
     let mut all = Vec::new();

@@ -5,16 +5,16 @@ mod idle_clients;
 mod report;
 mod server_changes;
 
-pub use report::Bounds;
-pub(crate) use report::{Acks, ConnectionsReport, Kill};
-
 use super::cluster_control::ClusterControl;
 use super::probe::Probe;
 use crate::clients::DEADLINE;
+use crate::numbers::Acks;
+use crate::report::{Report, Setup};
 use crate::statuses::statuses_of;
 use anyhow::{Context, bail};
 use idle_clients::{IdleClients, rest};
-use report::{per_client, within};
+pub use report::ConnectionsBounds;
+use report::{ConnectionsFigures, Kill, Probed, per_client, within};
 use rustchat_chat::ids::NodeId;
 use rustchat_client_core::Finding;
 use rustchat_wire::message::Status;
@@ -31,7 +31,7 @@ const STEADY_TIME: Duration = Duration::from_secs(10);
 const OUTAGE_TIME: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct ConnectionsPlan {
     pub clients: u32,
     /// How long the clients are idle.
     pub idle: Duration,
@@ -41,12 +41,12 @@ pub struct Plan {
     /// Show progress on standard error.
     pub progress: bool,
     /// The limits that the results must meet.
-    pub bounds: Bounds,
+    pub bounds: ConnectionsBounds,
 }
 
 /// The role of the server to kill.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Role {
+enum Victim {
     Follower,
     Leader,
 }
@@ -56,9 +56,9 @@ enum Role {
 /// # Errors
 /// Clients cannot log in, or are not served again in time, or servers do not come back.
 pub async fn run(
-    plan: &Plan,
+    plan: &ConnectionsPlan,
     control: &mut dyn ClusterControl,
-) -> anyhow::Result<ConnectionsReport> {
+) -> anyhow::Result<Report<ConnectionsFigures>> {
     let resident_before = resident(plan).await?;
     let start = Instant::now();
     let idle_clients = IdleClients::log_in(&plan.finding, plan.clients, plan.progress).await?;
@@ -67,32 +67,25 @@ pub async fn run(
     rest(plan.idle, plan.progress).await;
     let resident_idle = resident(plan).await?;
     replace_leader_without_clients(plan, &idle_clients, control).await?;
-    let follower = kill(plan, &idle_clients, control, Role::Follower).await?;
-    let leader = kill(plan, &idle_clients, control, Role::Leader).await?;
-    idle_clients.close().await;
-    let bytes_per_client = per_client(&resident_before, &resident_idle, plan.clients);
-    let took = [("follower", follower.resumed_s), ("leader", leader.resumed_s)];
-    Ok(ConnectionsReport {
-        system: "rustchat",
-        job: "connections",
+    let figures = ConnectionsFigures {
         clients: plan.clients,
-        servers: resident_before.len(),
-        tls: !plan.finding.security.plain,
+        setup: Setup::of(&plan.finding),
         connect_s,
         idle_s: plan.idle.as_secs(),
+        bytes_per_client: per_client(&resident_before, &resident_idle, plan.clients),
         resident_before,
         resident_connected,
         resident_idle,
-        bytes_per_client,
-        verdict: plan.bounds.judge(bytes_per_client, &took),
-        follower,
-        leader,
-    })
+        follower: kill(plan, &idle_clients, control, Victim::Follower).await?,
+        leader: kill(plan, &idle_clients, control, Victim::Leader).await?,
+    };
+    idle_clients.close().await;
+    Ok(figures.report(plan.bounds))
 }
 
 /// The memory of each server in bytes, ordered by node ID. This is the lowest of several samples,
 /// because hashing a password takes a lot of memory for a moment.
-async fn resident(plan: &Plan) -> anyhow::Result<Vec<u64>> {
+async fn resident(plan: &ConnectionsPlan) -> anyhow::Result<Vec<u64>> {
     let mut least = Vec::new();
     for _ in 0..SAMPLES {
         let now = settled(plan, None).await?.into_iter().map(|node| node.resident_bytes);
@@ -111,7 +104,7 @@ async fn resident(plan: &Plan) -> anyhow::Result<Vec<u64>> {
 /// leader sends all clients to its followers, and the loss of a leader with clients is to be
 /// measured.
 async fn replace_leader_without_clients(
-    plan: &Plan,
+    plan: &ConnectionsPlan,
     idle_clients: &IdleClients,
     control: &mut dyn ClusterControl,
 ) -> anyhow::Result<()> {
@@ -128,17 +121,17 @@ async fn replace_leader_without_clients(
 /// Kills a server with clients while others chat, and restarts it once its clients are served
 /// elsewhere.
 async fn kill(
-    plan: &Plan,
+    plan: &ConnectionsPlan,
     idle_clients: &IdleClients,
     control: &mut dyn ClusterControl,
-    role: Role,
+    role: Victim,
 ) -> anyhow::Result<Kill> {
     let nodes = settled(plan, None).await?;
     let leader = leader(&nodes).context("no leader")?;
     let others = nodes.iter().map(|node| node.node_id()).filter(|node_id| *node_id != leader);
     let node_id = match role {
-        Role::Leader => leader,
-        Role::Follower => {
+        Victim::Leader => leader,
+        Victim::Follower => {
             others.max_by_key(|node_id| idle_clients.on(*node_id).len()).unwrap_or(leader)
         }
     };
@@ -162,19 +155,15 @@ async fn kill(
     control.restart(node_id)?;
     settled(plan, None).await?;
     back.sort_unstable();
-    let [resumed_p50_s, resumed_p99_s, resumed_s] = [50, 99, 100].map(|part| within(&back, part));
-    let quiet = Acks::of(&quiet);
-    let meanwhile = Acks::of(&meanwhile);
-    let clients = who.len();
     Ok(Kill {
         node_id,
-        clients,
-        resumed_s,
-        resumed_p50_s,
-        resumed_p99_s,
+        clients: who.len(),
+        resumed_s: within(&back, 100),
+        resumed_p50_s: within(&back, 50),
+        resumed_p99_s: within(&back, 99),
         disturbed,
-        quiet,
-        meanwhile,
+        quiet: Probed { messages: quiet.len(), acks: Acks::of(&quiet) },
+        meanwhile: Probed { messages: meanwhile.len(), acks: Acks::of(&meanwhile) },
     })
 }
 
@@ -186,7 +175,7 @@ fn leader(nodes: &[Status]) -> Option<NodeId> {
 
 /// Waits until all servers except `down` agree on a leader and have applied everything that is
 /// committed. Returns their statuses.
-async fn settled(plan: &Plan, down: Option<NodeId>) -> anyhow::Result<Vec<Status>> {
+async fn settled(plan: &ConnectionsPlan, down: Option<NodeId>) -> anyhow::Result<Vec<Status>> {
     let begin = Instant::now();
     let mut look = interval(POLL_INTERVAL);
     let up =

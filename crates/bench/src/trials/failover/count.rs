@@ -3,19 +3,22 @@
 use crate::clients::{BenchClient, DEADLINE};
 use anyhow::Context;
 use rustchat_client_core::{ClientEvent, Connection};
+use serde::Serialize;
 use tokio::sync::watch::Receiver;
 use tokio::time::timeout;
 
 /// Counts of received messages.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub(super) struct Received {
     /// All messages, including repeated ones.
+    #[serde(rename = "deliveries")]
     pub messages: u64,
-    /// Messages whose number was not above the highest one so far.
-    pub repeated: u64,
     /// Numbers that were skipped.
     pub missing: u64,
+    /// Messages whose number was not above the highest one so far.
+    pub repeated: u64,
     /// The highest number so far.
+    #[serde(skip)]
     pub last: u64,
 }
 

@@ -3,7 +3,7 @@
 use rustchat_client_core::Finding;
 
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct FailoverPlan {
     /// How many times the leader is killed.
     pub kills: u32,
     /// How many times leadership is transferred.
@@ -17,12 +17,12 @@ pub struct Plan {
     /// Show progress on standard error.
     pub progress: bool,
     /// The limits that the results must meet.
-    pub bounds: Bounds,
+    pub bounds: FailoverBounds,
 }
 
 /// The limits that the results must meet. Every message must be received exactly once in any case.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Bounds {
+pub struct FailoverBounds {
     /// Highest median of the time from a kill to the next new acknowledgement, in seconds.
     pub max_median_s: Option<f64>,
     /// Longest such time, in seconds.

@@ -1,41 +1,25 @@
 //! The report of the failover job, as JSON or text, and its verdict.
 
 use super::count::Received;
-use super::plan::{Bounds, Plan};
-use super::rounds::{Kill, RoundResults};
-use super::watch::DisruptionTimes;
-use crate::figures::{ms_at, ns_to_ms, secured};
-use crate::trials::numbers::nearest_rank;
-use crate::verdict::{Verdict, above};
-use hdrhistogram::Histogram;
-use rustchat_wire::message::Status;
+use super::plan::FailoverBounds;
+use crate::numbers::{ms, nearest_rank};
+use crate::report::{Report, Setup};
+use crate::verdict::{Verdict, at_most};
 use serde::Serialize;
 use std::time::Duration;
 
 #[derive(Clone, Debug, Serialize)]
-pub struct FailoverReport {
-    /// Always `rustchat`.
-    pub system: &'static str,
-    /// Always `failover`.
-    pub job: &'static str,
+pub struct FailoverFigures {
     /// Messages due per second.
     pub rate: u32,
     /// Bytes of a body.
     pub size: usize,
-    /// Number of servers in the cluster.
-    pub servers: usize,
-    /// Kind of store.
-    pub store: String,
-    /// Whether connections were encrypted.
-    pub tls: bool,
+    #[serde(flatten)]
+    pub setup: Setup,
     /// Messages acknowledged.
     pub messages: u64,
-    /// Messages received.
-    pub deliveries: u64,
-    /// Messages that were acknowledged and never received.
-    pub missing: u64,
-    /// Messages that were received again.
-    pub repeated: u64,
+    #[serde(flatten)]
+    pub(super) received: Received,
     /// 99th percentile of the time from being due to being acknowledged, in milliseconds.
     pub ack_p99_ms: f64,
     /// The longest such time.
@@ -48,8 +32,6 @@ pub struct FailoverReport {
     pub back: Option<Times>,
     /// Longest time between two consecutive acknowledgements during each leadership transfer.
     pub planned: Option<Times>,
-    /// Whether the results meet the bounds.
-    pub verdict: Verdict,
 }
 
 /// One time for each round, in milliseconds.
@@ -85,115 +67,53 @@ impl Times {
     }
 }
 
-fn ms(time: Duration) -> f64 {
-    time.as_secs_f64() * 1e3
-}
-
-/// The measurements behind a [`FailoverReport`].
-pub(super) struct Measured {
-    pub rounds: RoundResults,
-    /// Messages acknowledged.
-    pub sent: u64,
-    /// The receiver's counts.
-    pub received: Received,
-    /// Nanoseconds from being due to being acknowledged.
-    pub waits: Histogram<u64>,
-    /// Each server's status at the end.
-    pub nodes: Vec<Status>,
-}
-
-impl FailoverReport {
-    pub(super) fn of(plan: &Plan, measured: &Measured) -> Self {
-        let Measured { rounds, sent, received, waits, nodes } = measured;
-        let each = |time: fn(&Kill) -> Duration| {
-            Times::of(&rounds.kills.iter().map(time).collect::<Vec<_>>())
-        };
-        let pauses: Vec<_> =
-            rounds.planned.iter().map(|DisruptionTimes { pause, .. }| *pause).collect();
-        let kills = each(|kill| kill.seen.took);
-        let planned = Times::of(&pauses);
-        let verdict = plan.bounds.judge(*received, kills.as_ref(), planned.as_ref());
-        Self {
-            system: "rustchat",
-            job: "failover",
-            rate: plan.per_second,
-            size: plan.size,
-            servers: nodes.len(),
-            store: nodes.first().map(|node| node.store.clone()).unwrap_or_default(),
-            tls: !plan.finding.security.plain,
-            messages: *sent,
-            deliveries: received.messages,
-            missing: received.missing,
-            repeated: received.repeated,
-            ack_p99_ms: ms_at(waits, 0.99),
-            ack_max_ms: ns_to_ms(waits.max()),
-            kills,
-            kills_of_senders_server: rounds.kills.iter().filter(|kill| kill.own).count(),
-            back: each(|kill| kill.back),
-            planned,
-            verdict,
-        }
-    }
-
-    pub fn text(&self) -> String {
-        let mut text = format!(
-            "failover: {} messages of {} bytes, {} a second, through {} servers ({}, {})\n\
-             \x20 {} received, {} of them twice, {} missing; from scheduled to acknowledged: \
-             p99 {:.0} ms, max {:.0} ms",
-            self.messages,
-            self.size,
-            self.rate,
-            self.servers,
-            self.store,
-            secured(self.tls),
-            self.deliveries,
-            self.repeated,
-            self.missing,
-            self.ack_p99_ms,
-            self.ack_max_ms,
-        );
-        let rows = [
+impl FailoverFigures {
+    pub(super) fn report(self, bounds: FailoverBounds) -> Report<Self> {
+        let Self { messages, size, rate, setup, ack_p99_ms, ack_max_ms, .. } = &self;
+        let Received { messages: deliveries, repeated, missing, .. } = self.received;
+        let mut lines = vec![
+            format!("{messages} messages of {size} bytes, {rate} a second, through {setup}"),
+            format!(
+                "{deliveries} received, {repeated} of them twice, {missing} missing; from \
+                 scheduled to acknowledged: p99 {ack_p99_ms:.0} ms, max {ack_max_ms:.0} ms"
+            ),
+        ];
+        for (what, times) in [
             ("from kill -9 of the leader to a new acknowledgement", &self.kills),
             ("from its restart until it had caught up", &self.back),
             ("pause during a leadership transfer", &self.planned),
-        ];
-        for (what, times) in rows {
-            if let Some(times) = times {
-                text += &format!("\n  {what}: {}", times.line());
-            }
+        ] {
+            lines.extend(times.as_ref().map(|times| format!("{what}: {}", times.line())));
         }
-        if self.kills_of_senders_server > 0 {
-            let own = self.kills_of_senders_server;
-            text += &format!("\n  the sender was connected to the killed server in {own} rounds");
+        if let rounds @ 1.. = self.kills_of_senders_server {
+            lines.push(format!("the sender was connected to the killed server in {rounds} rounds"));
         }
-        text + &Verdict::line(Some(&self.verdict))
+        let verdict = bounds.judge(self.received, self.kills.as_ref(), self.planned.as_ref());
+        Report::new("failover", self, &lines, Some(verdict))
     }
 }
 
-impl Bounds {
+impl FailoverBounds {
     fn judge(&self, received: Received, kills: Option<&Times>, planned: Option<&Times>) -> Verdict {
-        let mut why = Vec::new();
         let Received { repeated, missing, .. } = received;
-        if repeated + missing > 0 {
-            why.push(format!("{missing} messages are missing, {repeated} came twice"));
-        }
-        let median = kills.map(|kills| kills.median_ms / 1e3);
-        let longest = kills.map(|kills| kills.longest_ms / 1e3);
-        let pause = planned.map(|planned| planned.longest_ms);
-        for (what, is, most, unit) in [
-            ("the median after a kill", median, self.max_median_s, "s"),
-            ("the longest time after a kill", longest, self.max_longest_s, "s"),
-            ("the longest pause of a leadership transfer", pause, self.max_pause_ms, "ms"),
-        ] {
-            why.extend(is.and_then(|is| above(what, is, most, unit)));
-        }
-        why.into()
+        let why = format!("{missing} messages are missing, {repeated} came twice");
+        let exactly_once = Verdict::fails_if(repeated + missing > 0, why);
+        let median = kills.map_or(0.0, |kills| kills.median_ms / 1e3);
+        let longest = kills.map_or(0.0, |kills| kills.longest_ms / 1e3);
+        let pause = planned.map_or(0.0, |planned| planned.longest_ms);
+        let bounds = [
+            at_most("the median after a kill", median, self.max_median_s, "s"),
+            at_most("the longest time after a kill", longest, self.max_longest_s, "s"),
+            at_most("the longest pause of a leadership transfer", pause, self.max_pause_ms, "ms"),
+        ];
+        bounds.into_iter().flatten().fold(exactly_once, Verdict::and)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testing::{assert_json, assert_text, setup};
 
     fn times(ms: &[u64]) -> Option<Times> {
         Times::of(&ms.iter().map(|ms| Duration::from_millis(*ms)).collect::<Vec<_>>())
@@ -211,20 +131,76 @@ mod tests {
 
     #[test]
     fn a_message_that_is_lost_or_comes_again_never_passes() {
-        let judge = |bounds: Bounds, missing, repeated| {
+        let judge = |bounds: FailoverBounds, missing, repeated| {
             let received = Received { missing, repeated, ..Received::default() };
             bounds.judge(received, times(&[1000, 2000, 3000]).as_ref(), times(&[50, 90]).as_ref())
         };
-        let none = Bounds::default();
+        let none = FailoverBounds::default();
         assert!(judge(none, 0, 0).passed);
         assert!(!judge(none, 1, 0).passed && !judge(none, 0, 1).passed);
-        let wide =
-            Bounds { max_median_s: Some(2.0), max_longest_s: Some(3.0), max_pause_ms: Some(90.0) };
+        let wide = FailoverBounds {
+            max_median_s: Some(2.0),
+            max_longest_s: Some(3.0),
+            max_pause_ms: Some(90.0),
+        };
         assert!(judge(wide, 0, 0).passed);
-        let tight =
-            Bounds { max_median_s: Some(1.9), max_longest_s: Some(2.9), max_pause_ms: Some(89.0) };
+        let tight = FailoverBounds {
+            max_median_s: Some(1.9),
+            max_longest_s: Some(2.9),
+            max_pause_ms: Some(89.0),
+        };
         assert_eq!(judge(tight, 0, 0).why.len(), 3);
         let nothing = tight.judge(Received::default(), None, None);
         assert!(nothing.passed, "what was not measured breaks no bound");
+    }
+
+    #[test]
+    fn the_report_has_its_released_form() {
+        let figures = FailoverFigures {
+            rate: 5,
+            size: 100,
+            setup: setup(Some("embedded")),
+            messages: 10,
+            received: Received { messages: 9, missing: 2, repeated: 1, last: 10 },
+            ack_p99_ms: 7.0,
+            ack_max_ms: 8.0,
+            kills: times(&[2000]),
+            kills_of_senders_server: 1,
+            back: times(&[3000]),
+            planned: times(&[500]),
+        };
+        let report =
+            figures.report(FailoverBounds { max_median_s: Some(1.0), ..FailoverBounds::default() });
+        assert_json(
+            &report,
+            r#"{"system":"rustchat", "job":"failover", "rate":5, "size":100, "servers":3,
+                "store":"embedded", "tls":false, "messages":10, "deliveries":9,
+                "missing":2, "repeated":1, "ack_p99_ms":7.0, "ack_max_ms":8.0,
+                "kills":{"rounds":1, "median_ms":2000.0, "p90_ms":2000.0,
+                "longest_ms":2000.0, "each_ms":[2000.0]}, "kills_of_senders_server":1,
+                "back":{"rounds":1, "median_ms":3000.0, "p90_ms":3000.0,
+                "longest_ms":3000.0, "each_ms":[3000.0]}, "planned":{"rounds":1,
+                "median_ms":500.0, "p90_ms":500.0, "longest_ms":500.0, "each_ms":[500.0]},
+                "verdict":{"passed":false, "why":["2 messages are missing, 1 came twice",
+                "the median after a kill is 2.00 s, at most 1 s wanted"]}}"#,
+        );
+        assert_text(
+            &report,
+            &[
+                "failover: 10 messages of 100 bytes, 5 a second, through 3 servers (embedded, \
+                 no TLS)",
+                "  9 received, 1 of them twice, 2 missing; from scheduled to acknowledged: p99 \
+                 7 ms, max 8 ms",
+                "  from kill -9 of the leader to a new acknowledgement: median 2000 ms, p90 \
+                 2000 ms, longest 2000 ms of 1",
+                "  from its restart until it had caught up: median 3000 ms, p90 3000 ms, \
+                 longest 3000 ms of 1",
+                "  pause during a leadership transfer: median 500 ms, p90 500 ms, longest 500 \
+                 ms of 1",
+                "  the sender was connected to the killed server in 1 rounds",
+                "  not passed: 2 messages are missing, 1 came twice; the median after a kill is \
+                 2.00 s, at most 1 s wanted",
+            ],
+        );
     }
 }

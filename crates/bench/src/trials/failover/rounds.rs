@@ -1,7 +1,7 @@
 //! The rounds of the failover job. In each, the leader of a healthy cluster is killed or transfers
 //! leadership, and the cluster recovers.
 
-use super::Plan;
+use super::FailoverPlan;
 use super::watch::{AckMonitor, DisruptionTimes};
 use crate::clients::DEADLINE;
 use crate::progress::Progress;
@@ -15,28 +15,20 @@ use tokio::time::timeout;
 /// that kills do not always hit the same moment between two heartbeats.
 const STEADY_TIME: Duration = Duration::from_millis(600);
 
-/// A round in which the leader was killed.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Kill {
-    /// The interruption as the sender saw it.
-    pub seen: DisruptionTimes,
-    /// Whether the sender was connected to the killed server.
-    pub own: bool,
-    /// Time from the server's restart until it had caught up.
-    pub back: Duration,
-}
-
 #[derive(Clone, Debug, Default)]
 pub(super) struct RoundResults {
-    /// Rounds in which the leader was killed.
-    pub kills: Vec<Kill>,
-    /// The interruptions by leadership transfers.
-    pub planned: Vec<DisruptionTimes>,
+    /// From each kill to the next new acknowledgement.
+    pub kills: Vec<Duration>,
+    pub kills_of_senders_server: usize,
+    /// From each restart until the server had caught up.
+    pub back: Vec<Duration>,
+    /// The pause during each leadership transfer.
+    pub planned: Vec<Duration>,
 }
 
 /// Runs all rounds: first the kills, then the leadership transfers.
 pub(super) async fn run(
-    plan: &Plan,
+    plan: &FailoverPlan,
     control: &mut dyn ClusterControl,
     watch: &AckMonitor,
 ) -> anyhow::Result<RoundResults> {
@@ -44,27 +36,28 @@ pub(super) async fn run(
     let mut progress = Progress::new(plan.progress, rounds, "rounds done");
     let mut done = RoundResults::default();
     for round in 1..=plan.kills {
-        done.kills.push(kill(plan, control, watch).await?);
+        kill(plan, control, watch, &mut done).await?;
         progress.update(round.into());
     }
     for round in 1..=plan.planned {
-        done.planned.push(transfer(plan, control, watch).await?);
+        done.planned.push(transfer(plan, control, watch).await?.pause);
         progress.update(u64::from(plan.kills) + u64::from(round));
     }
     Ok(done)
 }
 
 /// Waits a while, then returns the leader's node ID.
-async fn wait_for_calm(plan: &Plan) -> anyhow::Result<NodeId> {
+async fn wait_for_calm(plan: &FailoverPlan) -> anyhow::Result<NodeId> {
     tokio::time::sleep(STEADY_TIME.mul_f64(1.0 + rand::random::<f64>())).await;
     leader(&plan.finding).await
 }
 
 async fn kill(
-    plan: &Plan,
+    plan: &FailoverPlan,
     control: &mut dyn ClusterControl,
     watch: &AckMonitor,
-) -> anyhow::Result<Kill> {
+    done: &mut RoundResults,
+) -> anyhow::Result<()> {
     let node_id = wait_for_calm(plan).await?;
     let own = watch.node_id() == node_id;
     watch.begin();
@@ -72,12 +65,14 @@ async fn kill(
     let seen = over(watch).await?;
     tracing::debug!(seat = node_id.0, own, took = ?seen.took, "the leader was killed");
     control.restart(node_id)?;
-    let back = caught_up(&plan.finding, node_id).await?;
-    Ok(Kill { seen, own, back })
+    done.kills.push(seen.took);
+    done.kills_of_senders_server += usize::from(own);
+    done.back.push(caught_up(&plan.finding, node_id).await?);
+    Ok(())
 }
 
 async fn transfer(
-    plan: &Plan,
+    plan: &FailoverPlan,
     control: &mut dyn ClusterControl,
     watch: &AckMonitor,
 ) -> anyhow::Result<DisruptionTimes> {

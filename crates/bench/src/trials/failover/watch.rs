@@ -14,7 +14,7 @@ pub(super) struct AckMonitor(Arc<WatchShared>);
 
 #[derive(Default)]
 struct WatchShared {
-    ledger: Mutex<Ledger>,
+    ledger: Mutex<AckLedger>,
     over: Notify,
 }
 
@@ -68,13 +68,13 @@ impl AckMonitor {
         }
     }
 
-    fn ledger(&self) -> MutexGuard<'_, Ledger> {
+    fn ledger(&self) -> MutexGuard<'_, AckLedger> {
         self.0.ledger.lock()
     }
 }
 
 #[derive(Default)]
-struct Ledger {
+struct AckLedger {
     node_id: NodeId,
     handed: u64,
     acknowledged: u64,
@@ -91,7 +91,7 @@ struct Disruption {
     over: Option<Instant>,
 }
 
-impl Ledger {
+impl AckLedger {
     fn begin(&mut self, now: Instant) {
         self.happening =
             Some(Disruption { begin: now, old: None, pause: Duration::ZERO, over: None });
@@ -131,7 +131,7 @@ mod tests {
 
     #[test]
     fn messages_already_in_flight_do_not_count_as_new() {
-        let mut ledger = Ledger { handed: 5, ..Ledger::default() };
+        let mut ledger = AckLedger { handed: 5, ..AckLedger::default() };
         let start = Instant::now();
         let at = |ms| start + Duration::from_millis(ms);
         assert!(!ledger.acknowledge(2, at(0)));
@@ -155,7 +155,7 @@ mod tests {
 
     #[test]
     fn the_pause_begins_with_the_last_acknowledgement_before() {
-        let mut ledger = Ledger { handed: 9, ..Ledger::default() };
+        let mut ledger = AckLedger { handed: 9, ..AckLedger::default() };
         let start = Instant::now();
         let at = |ms| start + Duration::from_millis(ms);
         ledger.acknowledge(1, at(0));

@@ -5,16 +5,15 @@ mod memory;
 mod report;
 mod uploader;
 
-pub use report::Bounds;
-pub(crate) use report::FilesReport;
-
-use super::numbers::Latency;
 use super::probe::Probe;
+use crate::numbers::Latency;
 use crate::progress::print_line;
+use crate::report::{Report, Setup};
 use crate::statuses::statuses_of;
 use anyhow::Context;
 use futures::future::try_join_all;
-use report::{Peak, Phase};
+pub use report::FilesBounds;
+use report::{FilesFigures, Peak, Phase};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::FILE_RATE;
 use rustchat_client_core::Finding;
@@ -24,7 +23,7 @@ use tokio_util::sync::CancellationToken;
 use uploader::{Source, Uploader};
 
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct FilesPlan {
     /// Bytes of a file.
     pub size: u64,
     /// Files that are stored one after another.
@@ -42,19 +41,19 @@ pub struct Plan {
     pub finding: Finding,
     /// Show progress on standard error.
     pub progress: bool,
-    pub bounds: Bounds,
+    pub bounds: FilesBounds,
 }
 
 /// Runs the job on servers with the default `file_rate`.
 ///
 /// # Errors
 /// A client cannot log in, a file or a message is refused or lost, or a file comes back changed.
-pub async fn run(plan: &Plan) -> anyhow::Result<FilesReport> {
-    let source = Source::create(plan, plan.size)?;
-    let mut first = Uploader::log_in(plan).await?;
+pub async fn run(plan: &FilesPlan) -> anyhow::Result<Report<FilesFigures>> {
+    let source = Source::create(&plan.directory, plan.size)?;
+    let mut first = Uploader::log_in(&plan.finding, &plan.directory).await?;
     let mut others = Vec::new();
     for _ in 0..plan.at_once {
-        others.push(Uploader::log_in(plan).await?);
+        others.push(Uploader::log_in(&plan.finding, &plan.directory).await?);
     }
     let mut probe = Probe::start(&plan.finding, NodeId::ZERO).await?.at_rate(plan.per_second);
     let first_term = term(&plan.finding).await?;
@@ -87,11 +86,8 @@ pub async fn run(plan: &Plan) -> anyhow::Result<FilesReport> {
     for uploader in others.into_iter().chain([first]) {
         uploader.close().await;
     }
-    let mut report = FilesReport {
-        system: "rustchat",
-        job: "files",
-        servers: plan.finding.servers.len(),
-        tls: !plan.finding.security.plain,
+    let figures = FilesFigures {
+        setup: Setup::of(&plan.finding),
         size: plan.size,
         file_rate: FILE_RATE,
         rate: plan.per_second,
@@ -103,10 +99,8 @@ pub async fn run(plan: &Plan) -> anyhow::Result<FilesReport> {
         elections,
         small,
         large,
-        verdict: None,
     };
-    report.verdict = plan.bounds.judge(&report);
-    Ok(report)
+    Ok(figures.report(plan.bounds))
 }
 
 /// Times the probe's messages while files are stored.
@@ -133,8 +127,8 @@ async fn beside<T>(
 }
 
 /// Stores a file and fetches it again.
-async fn round_trip(plan: &Plan, uploader: &mut Uploader, size: u64) -> anyhow::Result<Peak> {
-    let source = Source::create(plan, size)?;
+async fn round_trip(plan: &FilesPlan, uploader: &mut Uploader, size: u64) -> anyhow::Result<Peak> {
+    let source = Source::create(&plan.directory, size)?;
     let work = Box::pin(async {
         let message = uploader.upload(&source).await?;
         let begin = Instant::now();

@@ -1,16 +1,15 @@
 //! A user who sends files to themselves. The device is on disk, as a real one is.
 
-use super::Plan;
 use crate::clients::{BenchClient, DEADLINE, account, start};
 use anyhow::{Context, bail, ensure};
 use rand::RngCore;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits::FILE_PART;
-use rustchat_client_core::{ClientConfig, ClientEvent, NewFile};
+use rustchat_client_core::{ClientConfig, ClientEvent, Finding, NewFile};
 use std::fs::File;
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use tokio::time::timeout;
 
 /// A file of random bytes, which no store can compress.
@@ -20,8 +19,8 @@ pub(super) struct Source {
 }
 
 impl Source {
-    pub(super) fn create(plan: &Plan, size: u64) -> anyhow::Result<Self> {
-        let path = plan.directory.join(format!("{size}.bin"));
+    pub(super) fn create(directory: &Path, size: u64) -> anyhow::Result<Self> {
+        let path = directory.join(format!("{size}.bin"));
         let mut file = File::create(&path)?;
         let mut hasher = blake3::Hasher::new();
         for offset in (0..size).step_by(FILE_PART as usize) {
@@ -38,11 +37,11 @@ impl Source {
 pub(super) struct Uploader(BenchClient);
 
 impl Uploader {
-    pub(super) async fn log_in(plan: &Plan) -> anyhow::Result<Self> {
+    pub(super) async fn log_in(finding: &Finding, directory: &Path) -> anyhow::Result<Self> {
         let config = ClientConfig {
-            finding: plan.finding.clone(),
+            finding: finding.clone(),
             account: account(format!("bench-{:08x}", rand::random::<u32>())),
-            state_dir: Some(plan.directory.join("clients")),
+            state_dir: Some(directory.join("clients")),
             device: None,
         };
         start(config).await.map(Self)

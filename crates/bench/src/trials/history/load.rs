@@ -1,7 +1,7 @@
 //! Stores the history: each writer sends to several readers, and one pair shares a conversation
 //! with a tenth of all messages.
 
-use super::Plan;
+use super::HistoryPlan;
 use crate::clients::{BenchClient, DEADLINE, account, log_in_all};
 use crate::plan::IN_FLIGHT;
 use crate::progress::Progress;
@@ -55,7 +55,7 @@ struct Stored {
 
 /// Logs in all clients. They stay until the end, so that the measurements compare the history and
 /// not the number of clients.
-pub(in crate::trials) async fn enter(plan: &Plan) -> anyhow::Result<HistoryClients> {
+pub(in crate::trials) async fn enter(plan: &HistoryPlan) -> anyhow::Result<HistoryClients> {
     let tag = rand::random::<u32>();
     let pairs = usize::try_from(plan.users / 2)?.max(1);
     let accounts = (0..=pairs)
@@ -70,7 +70,10 @@ pub(in crate::trials) async fn enter(plan: &Plan) -> anyhow::Result<HistoryClien
 }
 
 /// Stores all messages, as fast as the servers accept them.
-pub(in crate::trials) async fn run(plan: &Plan, people: HistoryClients) -> anyhow::Result<Loaded> {
+pub(in crate::trials) async fn run(
+    plan: &HistoryPlan,
+    people: HistoryClients,
+) -> anyhow::Result<Loaded> {
     let HistoryClients { writers, receivers } = people;
     // Without the pair that has the long conversation.
     let pairs = writers.len().saturating_sub(1);

@@ -6,20 +6,18 @@ pub(super) mod pages;
 mod plan;
 mod report;
 
-pub use plan::{Bounds, Plan};
-pub(crate) use report::HistoryReport;
-
 use super::cluster_control::{ClusterControl, another, caught_up, leader, resident, settled};
 use crate::clients::close_all;
+use crate::numbers::{ms_at, ns_to_ms};
+use crate::report::{Report, Setup};
 use crate::statuses::statuses_of;
-use crate::verdict::Bounds as StreamBounds;
-use crate::{self as bench, Job, Plan as StreamPlan, progress};
+use crate::verdict::Bounds;
+use crate::{Job, Plan, measure, progress};
 use load::Loaded;
-use parking_lot::Mutex;
-use report::{Measured, Memory};
+pub use plan::{HistoryBounds, HistoryPlan};
+use report::{HistoryFigures, Memory, Streams};
 use rustchat_chat::ids::NodeId;
 use rustchat_net::security::Security;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
 
@@ -36,21 +34,23 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// Clients cannot register, or fail later, or a server is not back in time.
-pub async fn run(plan: &Plan, control: &mut dyn ClusterControl) -> anyhow::Result<HistoryReport> {
+pub async fn run(
+    plan: &HistoryPlan,
+    control: &mut dyn ClusterControl,
+) -> anyhow::Result<Report<HistoryFigures>> {
     let servers = &plan.finding.servers;
     let security = plan.finding.security;
     let idle = resident(servers, security).await;
     let people = load::enter(plan).await?;
     let empty_per_s = stream(plan).await?;
 
-    let highest = PeakMemory::default();
     let stop = CancellationToken::new();
-    let looking = tokio::spawn(highest.clone().look(servers.clone(), security, stop.clone()));
+    let looking = tokio::spawn(peak_memory(servers.clone(), security, stop.clone()));
     let begin = Instant::now();
     let loaded = load::run(plan, people).await;
     let load_s = begin.elapsed().as_secs_f64();
     stop.cancel();
-    looking.await?;
+    let loading = looking.await?;
     let Loaded { writers, readers, conversations, long } = loaded?;
     progress::print_line(plan.progress, "everything is stored; waiting until the servers are idle");
     let most = SETTLE + SETTLE_MILLION.mul_f64(plan.stored as f64 / 1e6);
@@ -65,35 +65,31 @@ pub async fn run(plan: &Plan, control: &mut dyn ClusterControl) -> anyhow::Resul
     control.kill(node_id)?;
     control.restart(node_id)?;
     let restart_s = caught_up(&plan.finding, node_id).await?.as_secs_f64();
-    let memory = Memory {
-        idle,
-        loading: highest.all(),
-        loaded,
-        restarted: resident(servers, security).await,
+    let memory = Memory { idle, loading, loaded, restarted: resident(servers, security).await };
+    let figures = HistoryFigures {
+        setup: Setup::answering(&plan.finding, &statuses_of(servers, security).await),
+        size: plan.size,
+        stored: plan.stored,
+        conversations,
+        long,
+        load_s,
+        settle_s,
+        messages: plan.messages,
+        streams: Streams::of(empty_per_s, full_per_s),
+        pages: pages.len(),
+        page_p50_ms: ms_at(&pages, 0.5),
+        page_p99_ms: ms_at(&pages, 0.99),
+        page_max_ms: ns_to_ms(pages.max()),
+        restart_s,
+        resident_bytes: memory,
+        disk_bytes: disk?,
     };
-    let nodes = statuses_of(servers, security).await;
     close_all(writers.into_iter().chain(readers.into_iter().map(|reader| reader.client))).await;
-    let disk = disk?;
-    Ok(HistoryReport::of(
-        plan,
-        Measured {
-            conversations,
-            long,
-            load_s,
-            settle_s,
-            empty_per_s,
-            full_per_s,
-            pages,
-            restart_s,
-            memory,
-            disk,
-            nodes,
-        },
-    ))
+    Ok(figures.report(plan.bounds))
 }
 
 /// Measures the stream several times. Returns the messages acknowledged per second of each.
-async fn stream(plan: &Plan) -> anyhow::Result<Vec<f64>> {
+async fn stream(plan: &HistoryPlan) -> anyhow::Result<Vec<f64>> {
     let mut rates = Vec::new();
     for _ in 0..STREAMS {
         rates.push(one_stream(plan).await?);
@@ -101,8 +97,8 @@ async fn stream(plan: &Plan) -> anyhow::Result<Vec<f64>> {
     Ok(rates)
 }
 
-pub(super) async fn one_stream(plan: &Plan) -> anyhow::Result<f64> {
-    let stream = StreamPlan {
+pub(super) async fn one_stream(plan: &HistoryPlan) -> anyhow::Result<f64> {
+    let stream = Plan {
         job: Job::Stream,
         messages: plan.messages,
         size: plan.size,
@@ -111,34 +107,25 @@ pub(super) async fn one_stream(plan: &Plan) -> anyhow::Result<f64> {
         own_servers: true,
         finding: plan.finding.clone(),
         progress: plan.progress,
-        bounds: StreamBounds::default(),
+        bounds: Bounds::default(),
     };
-    Ok(bench::run(&stream).await?.figures.messages_per_s)
+    Ok(measure::run(&stream).await?.figures.messages_per_s)
 }
 
-/// The highest memory usage seen of each server, ordered by node ID.
-#[derive(Clone, Default)]
-struct PeakMemory(Arc<Mutex<Vec<u64>>>);
-
-impl PeakMemory {
-    async fn look(self, servers: Vec<String>, security: Security, stop: CancellationToken) {
-        while stop.run_until_cancelled(tokio::time::sleep(POLL_INTERVAL)).await.is_some() {
-            self.see(&resident(&servers, security).await);
-        }
-    }
-
-    fn see(&self, now: &[u64]) {
-        let mut highest = self.0.lock();
+/// The highest memory usage of each server until `stop`, ordered by node ID.
+async fn peak_memory(
+    servers: Vec<String>,
+    security: Security,
+    stop: CancellationToken,
+) -> Vec<u64> {
+    let mut highest = Vec::new();
+    while stop.run_until_cancelled(tokio::time::sleep(POLL_INTERVAL)).await.is_some() {
+        let now = resident(&servers, security).await;
         // Ignores incomplete samples: with a server missing, the indices of the others would shift.
-        if highest.len() < now.len() {
+        if highest.len() <= now.len() {
             highest.resize(now.len(), 0);
-        }
-        if highest.len() == now.len() {
-            highest.iter_mut().zip(now).for_each(|(highest, now)| *highest = (*highest).max(*now));
+            highest.iter_mut().zip(now).for_each(|(highest, now)| *highest = now.max(*highest));
         }
     }
-
-    fn all(&self) -> Vec<u64> {
-        self.0.lock().clone()
-    }
+    highest
 }

@@ -1,6 +1,6 @@
 //! Reads pages of old messages at random positions, one after the other.
 
-use super::Plan;
+use super::HistoryPlan;
 use super::load::Reader;
 use crate::progress::Progress;
 use anyhow::{Context, ensure};
@@ -15,7 +15,7 @@ const PAGE: u64 = 50;
 
 /// Reads the pages, every other one from the long conversation. Returns how long each took, in
 /// nanoseconds.
-pub(super) async fn run(plan: &Plan, readers: &[Reader]) -> anyhow::Result<Histogram<u64>> {
+pub(super) async fn run(plan: &HistoryPlan, readers: &[Reader]) -> anyhow::Result<Histogram<u64>> {
     let mut progress = Progress::new(plan.progress, plan.pages.into(), "pages read");
     let mut times = Histogram::new(3)?;
     for n in 0..plan.pages {

@@ -3,7 +3,7 @@
 use rustchat_client_core::Finding;
 
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct HistoryPlan {
     /// Messages to store before the second measurement; at least 10.
     pub stored: u64,
     /// Users, half of them writers and half of them readers; at least 2.
@@ -21,12 +21,12 @@ pub struct Plan {
     /// Show progress on standard error.
     pub progress: bool,
     /// The limits that the results must meet.
-    pub bounds: Bounds,
+    pub bounds: HistoryBounds,
 }
 
 /// The limits that the results must meet.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Bounds {
+pub struct HistoryBounds {
     /// Highest 99th percentile of the time for a page, in milliseconds.
     pub max_page_p99_ms: Option<f64>,
     /// Longest time until a killed follower is ready again, in seconds.

@@ -1,25 +1,15 @@
 //! The report of the job with a long history, as JSON or text, and its verdict.
 
-use super::plan::{Bounds, Plan};
-use crate::figures::{ms_at, ns_to_ms, secured};
-use crate::trials::numbers::{MIB, mib, nearest_rank};
-use crate::verdict::{Verdict, above};
-use hdrhistogram::Histogram;
-use rustchat_wire::message::Status;
+use super::plan::HistoryBounds;
+use crate::numbers::{MIB, median, mib, spread};
+use crate::report::{Report, Setup};
+use crate::verdict::{Verdict, at_least, at_most};
 use serde::Serialize;
 
 #[derive(Clone, Debug, Serialize)]
-pub struct HistoryReport {
-    /// Always `rustchat`.
-    pub system: &'static str,
-    /// Always `history`.
-    pub job: &'static str,
-    /// Number of servers in the cluster.
-    pub servers: usize,
-    /// Kind of store.
-    pub store: String,
-    /// Whether connections were encrypted.
-    pub tls: bool,
+pub struct HistoryFigures {
+    #[serde(flatten)]
+    pub setup: Setup,
     /// Bytes of a body.
     pub size: usize,
     /// Messages stored, without those of the stream.
@@ -34,16 +24,8 @@ pub struct HistoryReport {
     pub settle_s: f64,
     /// Messages in each stream.
     pub messages: u64,
-    /// Median of the messages acknowledged per second, before the history was stored.
-    pub empty_per_s: f64,
-    /// The same afterwards.
-    pub full_per_s: f64,
-    /// `full_per_s` divided by `empty_per_s`.
-    pub ratio: f64,
-    /// Each measurement before.
-    pub empty_each_per_s: Vec<f64>,
-    /// Each measurement afterwards.
-    pub full_each_per_s: Vec<f64>,
+    #[serde(flatten)]
+    pub streams: Streams,
     /// Pages of old messages that were read.
     pub pages: u64,
     /// Median time for a page, in milliseconds.
@@ -57,8 +39,6 @@ pub struct HistoryReport {
     pub resident_bytes: Memory,
     /// Disk usage of each server in bytes, ordered by node ID.
     pub disk_bytes: Vec<u64>,
-    /// Whether the results meet the bounds; `None` without bounds.
-    pub verdict: Option<Verdict>,
 }
 
 /// Resident memory of each server in bytes, ordered by node ID.
@@ -75,191 +55,121 @@ pub struct Memory {
 }
 
 impl Memory {
-    fn most(&self) -> u64 {
-        let all = [&self.idle, &self.loading, &self.loaded, &self.restarted];
-        all.into_iter().flatten().copied().max().unwrap_or_default()
+    fn phases(&self) -> [&[u64]; 4] {
+        [&self.idle, &self.loading, &self.loaded, &self.restarted]
     }
 }
 
-/// The measurements behind a [`HistoryReport`].
-pub(super) struct Measured {
-    pub conversations: usize,
-    /// Messages in the longest conversation.
-    pub long: u64,
-    /// Seconds that storing took.
-    pub load_s: f64,
-    /// Seconds until the servers were idle.
-    pub settle_s: f64,
-    /// Rates of the stream before.
-    pub empty_per_s: Vec<f64>,
-    /// Rates of the stream afterwards.
-    pub full_per_s: Vec<f64>,
-    /// Nanoseconds for a page.
-    pub pages: Histogram<u64>,
-    /// Seconds until a killed follower had caught up.
-    pub restart_s: f64,
-    pub memory: Memory,
-    /// Disk usage of each server, in bytes.
-    pub disk: Vec<u64>,
-    /// Each server's status at the end.
-    pub nodes: Vec<Status>,
+/// Messages acknowledged per second before and after the history was stored: the medians, their
+/// ratio, and each measurement.
+#[derive(Clone, Debug, Serialize)]
+pub struct Streams {
+    empty_per_s: f64,
+    full_per_s: f64,
+    ratio: f64,
+    empty_each_per_s: Vec<f64>,
+    full_each_per_s: Vec<f64>,
 }
 
-impl HistoryReport {
-    pub(super) fn of(plan: &Plan, measured: Measured) -> Self {
-        let Measured { pages, nodes, .. } = measured;
-        let empty = median(&measured.empty_per_s);
-        let full = median(&measured.full_per_s);
-        let mut report = Self {
-            system: "rustchat",
-            job: "history",
-            servers: nodes.len(),
-            store: nodes.first().map(|node| node.store.clone()).unwrap_or_default(),
-            tls: !plan.finding.security.plain,
-            size: plan.size,
-            stored: plan.stored,
-            conversations: measured.conversations,
-            long: measured.long,
-            load_s: measured.load_s,
-            settle_s: measured.settle_s,
-            messages: plan.messages,
-            empty_per_s: empty,
-            full_per_s: full,
-            ratio: if empty > 0.0 { full / empty } else { 0.0 },
-            empty_each_per_s: measured.empty_per_s,
-            full_each_per_s: measured.full_per_s,
-            pages: pages.len(),
-            page_p50_ms: ms_at(&pages, 0.5),
-            page_p99_ms: ms_at(&pages, 0.99),
-            page_max_ms: ns_to_ms(pages.max()),
-            restart_s: measured.restart_s,
-            resident_bytes: measured.memory,
-            disk_bytes: measured.disk,
-            verdict: None,
-        };
-        report.verdict = plan.bounds.judge(&report);
-        report
-    }
-
-    pub fn text(&self) -> String {
-        let Memory { idle, loading, loaded, restarted } = &self.resident_bytes;
-        let text = format!(
-            "history: {} messages of {} bytes in {} conversations, one with {} of them, through {} \
-             servers ({}, {})\n\
-             \x20 stored after {:.0} s, idle {:.0} s later; MiB on each disk: {}\n\
-             \x20 stream of {}: {:.0}/s before, {:.0}/s afterwards ({:.0} %)\n\
-             \x20 {} pages of old messages: p50 {:.2} ms, p99 {:.2} ms, max {:.2} ms\n\
-             \x20 a killed follower was up to date {:.2} s after its restart\n\
-             \x20 MiB of memory of each server: {} before, up to {} while storing, {} afterwards, \
-             {} at the end",
-            self.stored,
-            self.size,
-            self.conversations,
-            self.long,
-            self.servers,
-            self.store,
-            secured(self.tls),
-            self.load_s,
-            self.settle_s,
-            mib(&self.disk_bytes),
-            self.messages,
-            self.empty_per_s,
-            self.full_per_s,
-            self.ratio * 100.0,
-            self.pages,
-            self.page_p50_ms,
-            self.page_p99_ms,
-            self.page_max_ms,
-            self.restart_s,
-            mib(idle),
-            mib(loading),
-            mib(loaded),
-            mib(restarted),
-        );
-        text + &Verdict::line(self.verdict.as_ref())
+impl Streams {
+    pub(super) fn of(empty_each_per_s: Vec<f64>, full_each_per_s: Vec<f64>) -> Self {
+        let empty_per_s = median(&empty_each_per_s);
+        let full_per_s = median(&full_each_per_s);
+        let ratio = if empty_per_s > 0.0 { full_per_s / empty_per_s } else { 0.0 };
+        Self { empty_per_s, full_per_s, ratio, empty_each_per_s, full_each_per_s }
     }
 }
 
-fn median(rates: &[f64]) -> f64 {
-    let mut sorted = rates.to_vec();
-    sorted.sort_by(f64::total_cmp);
-    nearest_rank(&sorted, 50).copied().unwrap_or_default()
-}
-
-impl Bounds {
-    fn judge(&self, report: &HistoryReport) -> Option<Verdict> {
-        if *self == Self::default() {
-            return None;
-        }
-        let mut why = Vec::new();
-        #[expect(clippy::cast_precision_loss, reason = "bytes of memory, far below 2^52")]
-        let most = report.resident_bytes.most() as f64 / MIB as f64;
-        for (what, is, most, unit) in [
-            ("the 99th percentile of a page", report.page_p99_ms, self.max_page_p99_ms, "ms"),
-            ("a restart", report.restart_s, self.max_restart_s, "s"),
-            ("the memory of the largest server", most, self.max_resident_mib, "MiB"),
-        ] {
-            why.extend(above(what, is, most, unit));
-        }
-        if let Some(least) = self.min_ratio.filter(|least| report.ratio < *least) {
-            let ratio = report.ratio;
-            why.push(format!(
-                "the stream has {ratio:.2} of its earlier rate, at least {least} wanted"
-            ));
-        }
-        Some(why.into())
+impl HistoryFigures {
+    pub(super) fn report(self, bounds: HistoryBounds) -> Report<Self> {
+        let Self { stored, size, conversations, long, setup, load_s, settle_s, .. } = &self;
+        let Streams { empty_per_s, full_per_s, ratio, .. } = self.streams;
+        let [idle, loading, loaded, restarted] = self.resident_bytes.phases().map(mib);
+        let page = spread(self.page_p50_ms, self.page_p99_ms, self.page_max_ms);
+        let lines = [
+            format!(
+                "{stored} messages of {size} bytes in {conversations} conversations, one with \
+                 {long} of them, through {setup}"
+            ),
+            format!(
+                "stored after {load_s:.0} s, idle {settle_s:.0} s later; MiB on each disk: {}",
+                mib(&self.disk_bytes)
+            ),
+            format!(
+                "stream of {}: {empty_per_s:.0}/s before, {full_per_s:.0}/s afterwards ({:.0} %)",
+                self.messages,
+                ratio * 100.0
+            ),
+            format!("{} pages of old messages: {page}", self.pages),
+            format!("a killed follower was up to date {:.2} s after its restart", self.restart_s),
+            format!(
+                "MiB of memory of each server: {idle} before, up to {loading} while storing, \
+                 {loaded} afterwards, {restarted} at the end"
+            ),
+        ];
+        let most = self.resident_bytes.phases().into_iter().flatten().max();
+        let most_mib = most.map_or(0.0, |bytes| *bytes as f64 / MIB as f64);
+        let stream = format!("the stream has {ratio:.2} of its earlier rate");
+        let verdict = Verdict::all([
+            at_most(
+                "the 99th percentile of a page",
+                self.page_p99_ms,
+                bounds.max_page_p99_ms,
+                "ms",
+            ),
+            at_most("a restart", self.restart_s, bounds.max_restart_s, "s"),
+            at_most("the memory of the largest server", most_mib, bounds.max_resident_mib, "MiB"),
+            at_least(&stream, ratio, bounds.min_ratio),
+        ]);
+        Report::new("history", self, &lines, verdict)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testing::{assert_json, assert_text, setup};
 
-    fn report(bounds: Bounds) -> HistoryReport {
-        let plan = Plan {
-            stored: 1000,
-            users: 2,
-            messages: 10,
-            pages: 1,
+    fn report(bounds: HistoryBounds) -> Report<HistoryFigures> {
+        let figures = HistoryFigures {
+            setup: setup(Some("embedded")),
             size: 100,
-            window: 1,
-            finding: rustchat_client_core::Finding::default(),
-            progress: false,
-            bounds,
-        };
-        let mut pages = Histogram::new(3).unwrap();
-        pages.record(2_000_000).unwrap();
-        let memory = Memory { loading: vec![MIB, 200 * MIB], ..Memory::default() };
-        HistoryReport::of(
-            &plan,
-            Measured {
-                conversations: 2,
-                long: 100,
-                load_s: 1.0,
-                settle_s: 1.0,
-                empty_per_s: vec![90.0, 1000.0, 100.0],
-                full_per_s: vec![85.0, 80.0, 1.0],
-                pages,
-                restart_s: 3.0,
-                memory,
-                disk: vec![MIB],
-                nodes: Vec::new(),
+            stored: 1000,
+            conversations: 2,
+            long: 99,
+            load_s: 4.0,
+            settle_s: 5.0,
+            messages: 10,
+            streams: Streams::of(vec![90.0, 1000.0, 100.0], vec![85.0, 80.0, 1.0]),
+            pages: 6,
+            page_p50_ms: 1.0,
+            page_p99_ms: 2.0,
+            page_max_ms: 2.5,
+            restart_s: 3.0,
+            resident_bytes: Memory {
+                idle: vec![0],
+                loading: vec![MIB, 200 * MIB],
+                loaded: vec![2 * MIB],
+                restarted: vec![MIB],
             },
-        )
+            disk_bytes: vec![MIB],
+        };
+        figures.report(bounds)
     }
 
     #[test]
     fn medians_are_compared_and_every_bound_counts() {
-        let none = report(Bounds::default());
-        assert_eq!((none.empty_per_s, none.full_per_s, none.verdict), (100.0, 80.0, None));
-        let wide = Bounds {
+        let none = report(HistoryBounds::default());
+        let Streams { empty_per_s, full_per_s, .. } = none.figures.streams;
+        assert_eq!((empty_per_s, full_per_s, none.verdict), (100.0, 80.0, None));
+        let wide = HistoryBounds {
             max_page_p99_ms: Some(2.1),
             max_restart_s: Some(3.0),
             max_resident_mib: Some(200.0),
             min_ratio: Some(0.8),
         };
         assert_eq!(report(wide).verdict.map(|verdict| verdict.why), Some(Vec::new()));
-        let tight = Bounds {
+        let tight = HistoryBounds {
             max_page_p99_ms: Some(1.9),
             max_restart_s: Some(2.9),
             max_resident_mib: Some(199.0),
@@ -267,5 +177,36 @@ mod tests {
         };
         let verdict = report(tight).verdict.unwrap();
         assert_eq!((verdict.passed, verdict.why.len()), (false, 4), "{verdict:?}");
+    }
+
+    #[test]
+    fn the_report_has_its_released_form() {
+        let report = report(HistoryBounds { min_ratio: Some(0.5), ..HistoryBounds::default() });
+        assert_json(
+            &report,
+            r#"{"system":"rustchat", "job":"history", "servers":3, "store":"embedded",
+                "tls":false, "size":100, "stored":1000, "conversations":2, "long":99,
+                "load_s":4.0, "settle_s":5.0, "messages":10, "empty_per_s":100.0,
+                "full_per_s":80.0, "ratio":0.8, "empty_each_per_s":[90.0,1000.0,100.0],
+                "full_each_per_s":[85.0,80.0,1.0], "pages":6, "page_p50_ms":1.0,
+                "page_p99_ms":2.0, "page_max_ms":2.5, "restart_s":3.0,
+                "resident_bytes":{"idle":[0], "loading":[1048576,209715200],
+                "loaded":[2097152], "restarted":[1048576]}, "disk_bytes":[1048576],
+                "verdict":{"passed":true, "why":[]}}"#,
+        );
+        assert_text(
+            &report,
+            &[
+                "history: 1000 messages of 100 bytes in 2 conversations, one with 99 of them, \
+                 through 3 servers (embedded, no TLS)",
+                "  stored after 4 s, idle 5 s later; MiB on each disk: 1",
+                "  stream of 10: 100/s before, 80/s afterwards (80 %)",
+                "  6 pages of old messages: p50 1.00 ms, p99 2.00 ms, max 2.50 ms",
+                "  a killed follower was up to date 3.00 s after its restart",
+                "  MiB of memory of each server: 0 before, up to 1, 200 while storing, 2 \
+                 afterwards, 1 at the end",
+                "  passed",
+            ],
+        );
     }
 }

@@ -3,15 +3,15 @@
 
 mod report;
 
-pub(crate) use report::LinksReport;
-
 use crate::Plan;
 use crate::clients::{DEADLINE, account, close_all, log_in};
 use crate::count::{Finished, ReceiptCounts, receive};
 use crate::figures::{Counted, Figures};
+use crate::report::Report;
 use crate::sending::{Pace, Sender};
 use crate::statuses::statuses;
 use anyhow::{Context, bail};
+use report::LinksDetails;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::UserId;
 use rustchat_client_core::{Client, Finding};
@@ -23,7 +23,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A cluster of the job.
 #[derive(Clone, Debug)]
-pub struct Cluster {
+pub struct LinkedCluster {
     /// The name by which the other clusters know it.
     pub name: String,
     pub finding: Finding,
@@ -33,7 +33,10 @@ pub struct Cluster {
 ///
 /// # Errors
 /// Clients cannot register, or the clusters are not linked in time.
-pub async fn run(plan: &Plan, clusters: &[Cluster]) -> anyhow::Result<LinksReport> {
+pub async fn run(
+    plan: &Plan,
+    clusters: &[LinkedCluster],
+) -> anyhow::Result<Report<Figures, LinksDetails>> {
     let [home, others @ ..] = clusters else { bail!("no cluster to measure") };
     let count = u64::try_from(others.len())?;
     if count == 0 {
@@ -78,16 +81,15 @@ pub async fn run(plan: &Plan, clusters: &[Cluster]) -> anyhow::Result<LinksRepor
         resident.extend(nodes.iter().map(|node| node.resident_bytes));
     }
     close_all(clients).await;
-    let messages = each * count;
-    let window = plan.window;
-    let counted = Counted { messages, window, sent_s, received_s, ages: &ages };
-    Ok(LinksReport {
-        figures: Figures::of("links", plan, &counted),
+    let counted =
+        Counted { messages: each * count, window: plan.window, sent_s, received_s, ages: &ages };
+    let details = LinksDetails {
         clusters: clusters.len(),
         servers: resident.len(),
         resident_bytes: resident.iter().sum(),
         resident_max_bytes: resident.into_iter().max().unwrap_or_default(),
-    })
+    };
+    Ok(details.report(Figures::of(plan, &counted), plan.bounds))
 }
 
 /// Looks up a user. Retries until the clusters are linked.

@@ -3,16 +3,15 @@
 
 mod report;
 
-pub(crate) use report::PresenceReport;
-pub use report::{Bounds, Traffic};
-
 use super::cluster_control::ClusterControl;
 use crate::clients::{BenchClient, DEADLINE, account, close_all, log_in_all};
 use crate::progress::Progress;
+use crate::report::{Report, Setup};
 use crate::room_members::wait_for_rooms;
 use anyhow::Context;
 use futures::future::try_join_all;
-use report::SentBytes;
+pub use report::{PresenceBounds, Traffic};
+use report::{PresenceFigures, SentBytes};
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::limits;
 use rustchat_client_core::{Client, Finding, Presence, PresenceSettings};
@@ -27,7 +26,7 @@ const PER_WRITER: usize = 10;
 const PER_CHANGE: usize = 100;
 
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct PresencePlan {
     pub clients: u32,
     /// How long each of the two measurements takes.
     pub seconds: u64,
@@ -35,7 +34,7 @@ pub struct Plan {
     /// Show progress on standard error.
     pub progress: bool,
     /// The limits that the results must meet.
-    pub bounds: Bounds,
+    pub bounds: PresenceBounds,
 }
 
 /// A connected client.
@@ -49,27 +48,25 @@ struct PresenceClient {
 ///
 /// # Errors
 /// The servers do not support rooms, clients cannot log in, or the servers give no metrics.
-pub async fn run(plan: &Plan, control: &mut dyn ClusterControl) -> anyhow::Result<PresenceReport> {
+pub async fn run(
+    plan: &PresencePlan,
+    control: &mut dyn ClusterControl,
+) -> anyhow::Result<Report<PresenceFigures>> {
     wait_for_rooms(&plan.finding).await?;
     let people = enter(plan).await?;
-    let quiet = measure(plan, control, &people, false).await?;
-    let busy = measure(plan, control, &people, true).await?;
-    close_all(people.into_iter().map(|person| person.client)).await;
-    Ok(PresenceReport {
-        system: "rustchat",
-        job: "presence",
+    let figures = PresenceFigures {
         clients: plan.clients,
-        servers: plan.finding.servers.len(),
-        tls: !plan.finding.security.plain,
+        setup: Setup::of(&plan.finding),
         seconds: plan.seconds,
-        quiet,
-        busy,
-        verdict: plan.bounds.judge(busy.client_bytes_per_s),
-    })
+        quiet: measure(plan, control, &people, false).await?,
+        busy: measure(plan, control, &people, true).await?,
+    };
+    close_all(people.into_iter().map(|person| person.client)).await;
+    Ok(figures.report(plan.bounds))
 }
 
 /// Logs in all clients, puts them into their rooms, and waits until they know who is online.
-async fn enter(plan: &Plan) -> anyhow::Result<Vec<PresenceClient>> {
+async fn enter(plan: &PresencePlan) -> anyhow::Result<Vec<PresenceClient>> {
     let tag = rand::random::<u32>();
     let accounts = (0..plan.clients).map(|n| account(format!("bench-{tag:08x}-{n}")));
     let logged_in = log_in_all(&plan.finding, accounts.collect(), plan.progress).await?;
@@ -123,7 +120,7 @@ async fn knows(client: &Client, others: usize, all: u32) -> anyhow::Result<()> {
 
 /// Measures the traffic. If `busy`, some clients write, and others come and go.
 async fn measure(
-    plan: &Plan,
+    plan: &PresencePlan,
     control: &mut dyn ClusterControl,
     people: &[PresenceClient],
     busy: bool,

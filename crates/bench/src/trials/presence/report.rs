@@ -1,21 +1,16 @@
 //! The report of the job about presence, as JSON or text, and its bound.
 
-use crate::figures::secured;
-use crate::verdict::{Verdict, above};
+use crate::report::{Report, Setup};
+use crate::verdict::{Verdict, at_most};
 use serde::Serialize;
 use std::time::Duration;
 
 #[derive(Clone, Debug, Serialize)]
-pub struct PresenceReport {
-    /// Always `rustchat`.
-    pub system: &'static str,
-    /// Always `presence`.
-    pub job: &'static str,
+pub struct PresenceFigures {
     /// Connected clients, each of a user of its own.
     pub clients: u32,
-    pub servers: usize,
-    /// Whether connections were encrypted.
-    pub tls: bool,
+    #[serde(flatten)]
+    pub setup: Setup,
     /// How long each measurement took.
     pub seconds: u64,
     /// The traffic while nobody came, went or wrote.
@@ -23,8 +18,6 @@ pub struct PresenceReport {
     /// The same while a tenth of the clients were writing, and a hundredth went each second and
     /// came back a second later.
     pub busy: Traffic,
-    /// Whether the results meet the bound; `None` without one.
-    pub verdict: Option<Verdict>,
 }
 
 /// Presence traffic per second, without encryption and headers.
@@ -47,17 +40,16 @@ pub(super) struct SentBytes {
 
 /// The limit that the results must meet.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Bounds {
+pub struct PresenceBounds {
     /// Most bytes a second to each client while others come, go and write.
     pub max_client_bytes_per_s: Option<f64>,
 }
 
-impl Bounds {
+impl PresenceBounds {
     /// Compares the result with the bound; `None` without one.
     pub(super) fn judge(&self, client_bytes_per_s: f64) -> Option<Verdict> {
-        let most = Some(self.max_client_bytes_per_s?);
-        let why = above("the traffic to a client", client_bytes_per_s, most, "bytes a second");
-        Some(why.into_iter().collect::<Vec<_>>().into())
+        let most = self.max_client_bytes_per_s;
+        at_most("the traffic to a client", client_bytes_per_s, most, "bytes a second")
     }
 }
 
@@ -83,26 +75,25 @@ impl Traffic {
 
     fn line(&self, when: &str) -> String {
         format!(
-            "  {when}: {:.0} bytes a second to all clients, {:.1} to each, {:.0} between servers",
+            "{when}: {:.0} bytes a second to all clients, {:.1} to each, {:.0} between servers",
             self.clients_bytes_per_s, self.client_bytes_per_s, self.servers_bytes_per_s
         )
     }
 }
 
-impl PresenceReport {
-    pub fn text(&self) -> String {
-        let clients = self.clients;
-        let servers = self.servers;
-        let tls = secured(self.tls);
-        let head = format!("presence: {clients} clients on {servers} servers ({tls})");
-        let lines = [head, self.quiet.line("without changes"), self.busy.line("with changes")];
-        lines.join("\n") + &Verdict::line(self.verdict.as_ref())
+impl PresenceFigures {
+    pub(super) fn report(self, bounds: PresenceBounds) -> Report<Self> {
+        let title = format!("{} clients on {}", self.clients, self.setup);
+        let lines = [title, self.quiet.line("without changes"), self.busy.line("with changes")];
+        let verdict = bounds.judge(self.busy.client_bytes_per_s);
+        Report::new("presence", self, &lines, verdict)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testing::{assert_json, assert_text, setup};
 
     #[test]
     fn traffic_is_by_second_and_client() {
@@ -118,9 +109,47 @@ mod tests {
             servers_bytes_per_s: 10.0,
         };
         assert_eq!(traffic, expected);
-        let judge = |most| Bounds { max_client_bytes_per_s: most }.judge(100.0);
+        let judge = |most| PresenceBounds { max_client_bytes_per_s: most }.judge(100.0);
         assert_eq!(judge(None), None);
         assert_eq!(judge(Some(100.0)).map(|verdict| verdict.passed), Some(true));
         assert_eq!(judge(Some(99.0)).map(|verdict| verdict.passed), Some(false));
+    }
+
+    #[test]
+    fn the_report_has_its_released_form() {
+        let traffic = |each: f64| Traffic {
+            clients_bytes_per_s: 4.0 * each,
+            client_bytes_per_s: each,
+            servers_bytes_per_s: 9.0,
+        };
+        let figures = PresenceFigures {
+            clients: 4,
+            setup: setup(None),
+            seconds: 30,
+            quiet: traffic(2.0),
+            busy: traffic(5.0),
+        };
+        let report = figures.report(PresenceBounds { max_client_bytes_per_s: Some(3.0) });
+        assert_json(
+            &report,
+            r#"{"system":"rustchat", "job":"presence", "clients":4, "servers":3,
+                "tls":false, "seconds":30, "quiet":{"clients_bytes_per_s":8.0,
+                "client_bytes_per_s":2.0, "servers_bytes_per_s":9.0},
+                "busy":{"clients_bytes_per_s":20.0, "client_bytes_per_s":5.0,
+                "servers_bytes_per_s":9.0}, "verdict":{"passed":false, "why":["the traffic
+                to a client is 5.00 bytes a second, at most 3 bytes a second wanted"]}}"#,
+        );
+        assert_text(
+            &report,
+            &[
+                "presence: 4 clients on 3 servers (no TLS)",
+                "  without changes: 8 bytes a second to all clients, 2.0 to each, 9 between \
+                 servers",
+                "  with changes: 20 bytes a second to all clients, 5.0 to each, 9 between \
+                 servers",
+                "  not passed: the traffic to a client is 5.00 bytes a second, at most 3 bytes \
+                 a second wanted",
+            ],
+        );
     }
 }

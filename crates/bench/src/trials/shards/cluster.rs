@@ -3,7 +3,7 @@
 use crate::clients::DEADLINE;
 use crate::statuses::statuses_of;
 use crate::trials::ClusterControl;
-use crate::trials::history::Plan;
+use crate::trials::history::HistoryPlan;
 use anyhow::ensure;
 use rustchat_client_core::Finding;
 use rustchat_wire::placement::is_settled;
@@ -21,7 +21,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// One of the two clusters, and what to store in it.
 pub struct Cluster<'a> {
-    pub plan: Plan,
+    pub plan: HistoryPlan,
     pub control: &'a mut dyn ClusterControl,
 }
 

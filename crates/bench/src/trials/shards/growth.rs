@@ -2,8 +2,8 @@
 
 use super::cluster::{Cluster, copied_bytes, share, wait_for_copies};
 use super::report::Growth;
+use crate::numbers::Latency;
 use crate::progress::print_line;
-use crate::trials::numbers::Latency;
 use crate::trials::probe::Probe;
 use anyhow::Context;
 use rustchat_chat::ids::NodeId;
@@ -17,7 +17,7 @@ const CAPACITY: u32 = 1;
 
 /// The messages whose latency is measured.
 #[derive(Clone, Copy, Debug)]
-pub struct Traffic {
+pub struct SteadyLoad {
     /// Messages per second.
     pub rate: u32,
     /// How long they are sent before the server is added.
@@ -27,7 +27,7 @@ pub struct Traffic {
 /// Adds the server and measures the move. `history_bytes` is the size of one whole copy.
 pub(super) async fn run(
     cluster: &mut Cluster<'_>,
-    Traffic { rate, baseline }: Traffic,
+    SteadyLoad { rate, baseline }: SteadyLoad,
     history_bytes: f64,
 ) -> anyhow::Result<Growth> {
     let mut finding = cluster.plan.finding.clone();

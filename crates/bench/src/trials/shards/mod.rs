@@ -7,19 +7,18 @@ mod growth;
 mod pages;
 mod report;
 
-pub use cluster::{CAPACITIES, COPIES, Cluster};
-pub use growth::Traffic;
-pub use report::Bounds;
-pub(crate) use report::ShardsReport;
-
 use super::cluster_control::settled;
 use super::history::load::{self, Loaded};
-use super::history::{self, Plan};
+use super::history::{self, HistoryPlan};
 use crate::clients::close_all;
 use crate::progress::print_line;
+use crate::report::Report;
 use anyhow::Context;
 use cluster::wait_for_copies;
-use report::{ClusterFigures, Rates};
+pub use cluster::{CAPACITIES, COPIES, Cluster};
+pub use growth::SteadyLoad;
+pub use report::ShardsBounds;
+use report::{ClusterFigures, Rates, ShardsFigures};
 use rustchat_chat::ids::NodeId;
 use std::time::{Duration, Instant};
 
@@ -31,9 +30,9 @@ pub async fn run(
     mut sharded: Cluster<'_>,
     unsharded: Cluster<'_>,
     rounds: u32,
-    traffic: Traffic,
-    bounds: Bounds,
-) -> anyhow::Result<ShardsReport> {
+    traffic: SteadyLoad,
+    bounds: ShardsBounds,
+) -> anyhow::Result<Report<ShardsFigures>> {
     let plans = [&sharded.plan, &unsharded.plan];
     wait_for_copies(&sharded.plan.finding).await?;
     let [empty, empty_unsharded] = streams(plans, rounds).await?;
@@ -52,7 +51,7 @@ pub async fn run(
     let pages = pages::run(&sharded.plan, &loaded.readers, map).await?;
     close(loaded).await;
     let growth = growth::run(&mut sharded, traffic, reference.bytes_of_a_server()).await?;
-    Ok(ShardsReport::of(&sharded.plan, figures, reference, pages, growth).judged(bounds))
+    Ok(ShardsFigures::of(&sharded.plan, figures, reference, pages, growth).report(bounds))
 }
 
 impl Cluster<'_> {
@@ -64,7 +63,7 @@ impl Cluster<'_> {
 }
 
 /// Measures the clusters in turn, so that a change in the machine's speed affects both.
-async fn streams(plans: [&Plan; 2], rounds: u32) -> anyhow::Result<[Rates; 2]> {
+async fn streams(plans: [&HistoryPlan; 2], rounds: u32) -> anyhow::Result<[Rates; 2]> {
     let mut rates = [Vec::new(), Vec::new()];
     for _ in 0..rounds {
         for (plan, rates) in plans.iter().zip(&mut rates) {
@@ -75,7 +74,7 @@ async fn streams(plans: [&Plan; 2], rounds: u32) -> anyhow::Result<[Rates; 2]> {
 }
 
 /// Stores the history. Also returns how many seconds that took.
-async fn fill(plan: &Plan) -> anyhow::Result<(Loaded, f64)> {
+async fn fill(plan: &HistoryPlan) -> anyhow::Result<(Loaded, f64)> {
     let clients = load::enter(plan).await?;
     let begin = Instant::now();
     let loaded = load::run(plan, clients).await?;
@@ -86,7 +85,7 @@ async fn fill(plan: &Plan) -> anyhow::Result<(Loaded, f64)> {
 }
 
 /// Waits for the stores' compactions, at most three seconds for each million messages.
-async fn idle(plan: &Plan) {
+async fn idle(plan: &HistoryPlan) {
     settled(&plan.finding, Duration::from_secs(plan.stored.saturating_mul(3) / 1_000_000)).await;
 }
 

@@ -1,11 +1,11 @@
 //! Reads in turn a page that the client's server holds, and one that it gets from another server.
 
 use super::report::Pages;
+use crate::numbers::Latency;
 use crate::progress::Progress;
-use crate::trials::history::Plan;
+use crate::trials::history::HistoryPlan;
 use crate::trials::history::load::Reader;
 use crate::trials::history::pages::time_page;
-use crate::trials::numbers::Latency;
 use anyhow::Context;
 use hdrhistogram::Histogram;
 use rand::seq::IndexedRandom;
@@ -14,7 +14,7 @@ use rustchat_chat::shards::{ranges, slot_of};
 use rustchat_wire::shard_status::ShardStatus;
 
 pub(super) async fn run(
-    plan: &Plan,
+    plan: &HistoryPlan,
     readers: &[Reader],
     map: &ShardStatus,
 ) -> anyhow::Result<Pages> {

@@ -1,16 +1,16 @@
 //! The report of the job with a sharded history, as JSON or text, and its bounds.
 
 use super::cluster::{CAPACITIES, COPIES, share};
-use crate::figures::secured;
+use crate::numbers::{Latency, MIB, list, median, mib};
+use crate::report::{Report, secured};
 use crate::trials::DiskUse;
-use crate::trials::history::Plan;
-use crate::trials::numbers::{Latency, MIB, mib, nearest_rank};
-use crate::verdict::{Verdict, above};
+use crate::trials::history::HistoryPlan;
+use crate::verdict::{Verdict, at_most};
 use serde::Serialize;
 
 /// The limits that the results must meet.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Bounds {
+pub struct ShardsBounds {
     pub max_deviation_percent: Option<f64>,
     /// By how much the 99th percentile of remote pages may exceed that of local ones.
     pub max_remote_ms: Option<f64>,
@@ -19,11 +19,7 @@ pub struct Bounds {
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub struct ShardsReport {
-    /// Always `rustchat`.
-    pub system: &'static str,
-    /// Always `shards`.
-    pub job: &'static str,
+pub struct ShardsFigures {
     pub tls: bool,
     /// Bytes of a body.
     pub size: usize,
@@ -44,8 +40,6 @@ pub struct ShardsReport {
     pub disk_ratio: f64,
     pub pages: Pages,
     pub growth: Growth,
-    /// Whether the results meet the bounds; `None` without bounds.
-    pub verdict: Option<Verdict>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -97,9 +91,7 @@ pub struct Growth {
 
 impl Rates {
     pub(super) fn of(each_per_s: Vec<f64>) -> Self {
-        let mut sorted = each_per_s.clone();
-        sorted.sort_by(f64::total_cmp);
-        Self { median_per_s: nearest_rank(&sorted, 50).copied().unwrap_or(0.0), each_per_s }
+        Self { median_per_s: median(&each_per_s), each_per_s }
     }
 }
 
@@ -117,7 +109,7 @@ impl ClusterFigures {
         let each = |bytes: fn(&DiskUse) -> u64| mib(&Vec::from_iter(self.disks.iter().map(bytes)));
         format!(
             "stored in {:.1} s; a stream has {:.0}/s before, {:.0}/s after\n\
-             \x20   tables {} MiB; logs {} MiB",
+             \x20 tables {} MiB; logs {} MiB",
             self.load_s,
             self.empty.median_per_s,
             self.full.median_per_s,
@@ -129,26 +121,20 @@ impl ClusterFigures {
 
 impl Growth {
     fn text(&self) -> String {
+        let Self { capacity, moved_slots, move_s, share_slots, rate, before, during, .. } = self;
         format!(
-            "a new server of capacity {}: {} MiB in {} slots moved in {:.1} s; its share is {} MiB \
-             in {:.0}\n\
-             \x20   acknowledgements at {}/s: {} before; {} meanwhile",
-            self.capacity,
+            "a new server of capacity {capacity}: {} MiB in {moved_slots} slots moved in \
+             {move_s:.1} s; its share is {} MiB in {share_slots:.0}\n  \
+             acknowledgements at {rate}/s: {before} before; {during} meanwhile",
             self.moved_bytes / MIB,
-            self.moved_slots,
-            self.move_s,
-            self.share_bytes / MIB,
-            self.share_slots,
-            self.rate,
-            self.before.text(),
-            self.during.text(),
+            self.share_bytes / MIB
         )
     }
 }
 
-impl ShardsReport {
+impl ShardsFigures {
     pub(super) fn of(
-        plan: &Plan,
+        plan: &HistoryPlan,
         sharded: ClusterFigures,
         unsharded: ClusterFigures,
         pages: Pages,
@@ -160,8 +146,6 @@ impl ShardsReport {
         };
         let ratio = |bytes: fn(&DiskUse) -> u64| sharded.sum(bytes) / unsharded.sum(bytes);
         Self {
-            system: "rustchat",
-            job: "shards",
             tls: !plan.finding.security.plain,
             size: plan.size,
             stored: plan.stored,
@@ -175,48 +159,118 @@ impl ShardsReport {
             unsharded,
             pages,
             growth,
-            verdict: None,
         }
     }
 
-    pub(super) fn judged(self, bounds: Bounds) -> Self {
-        let deviation = self.deviation_percent.iter().map(|one| one.abs()).fold(0.0, f64::max);
-        let remote_ms = self.pages.remote.p99_ms - self.pages.local.p99_ms;
-        let slowdown = self.growth.during.p99_ms / self.growth.before.p99_ms;
-        let why = [
-            above("the deviation from a share", deviation, bounds.max_deviation_percent, "%"),
-            above("the extra time for a remote page", remote_ms, bounds.max_remote_ms, "ms"),
-            above("p99 during the move", slowdown, bounds.max_slowdown, "times as long"),
+    pub(super) fn report(self, bounds: ShardsBounds) -> Report<Self> {
+        let Self { stored, size, tables_ratio, disk_ratio, pages, growth, .. } = self;
+        let servers = format!("servers with capacities {}", list(&self.capacities));
+        let deviations = list(self.deviation_percent.iter().map(|one| format!("{one:+.1}")));
+        let lines = [
+            format!("{stored} messages of {size} bytes on {servers} ({})", secured(self.tls)),
+            format!("{} copies: {}", self.capacities.len(), self.unsharded.text()),
+            format!("{} copies: {}", self.copies, self.sharded.text()),
+            format!(
+                "disk: {tables_ratio:.2} of the tables, {disk_ratio:.2} with the logs; off the \
+                 shares by {deviations} %"
+            ),
+            format!("a page: {} local; {} remote", pages.local, pages.remote),
+            growth.text(),
         ];
-        let why: Vec<_> = why.into_iter().flatten().collect();
-        Self { verdict: (bounds != Bounds::default()).then(|| why.into()), ..self }
+        let deviation = self.deviation_percent.iter().map(|one| one.abs()).fold(0.0, f64::max);
+        let remote_ms = pages.remote.p99_ms - pages.local.p99_ms;
+        let slowdown = growth.during.p99_ms / growth.before.p99_ms;
+        let verdict = Verdict::all([
+            at_most("the deviation from a share", deviation, bounds.max_deviation_percent, "%"),
+            at_most("the extra time for a remote page", remote_ms, bounds.max_remote_ms, "ms"),
+            at_most("p99 during the move", slowdown, bounds.max_slowdown, "times as long"),
+        ]);
+        Report::new("shards", self, &lines, verdict)
     }
+}
 
-    pub fn text(&self) -> String {
-        let capacities: Vec<_> = self.capacities.iter().map(u32::to_string).collect();
-        let deviations = self.deviation_percent.iter().map(|percent| format!("{percent:+.1}"));
-        format!(
-            "shards: {} messages of {} bytes on servers with capacities {} ({})\n\
-             \x20 {} copies: {}\n\
-             \x20 {} copies: {}\n\
-             \x20 disk: {:.2} of the tables, {:.2} with the logs; off the shares by {} %\n\
-             \x20 a page: {} local; {} remote\n\
-             \x20 {}{}",
-            self.stored,
-            self.size,
-            capacities.join(", "),
-            secured(self.tls),
-            capacities.len(),
-            self.unsharded.text(),
-            self.copies,
-            self.sharded.text(),
-            self.tables_ratio,
-            self.disk_ratio,
-            deviations.collect::<Vec<_>>().join(", "),
-            self.pages.local.text(),
-            self.pages.remote.text(),
-            self.growth.text(),
-            Verdict::line(self.verdict.as_ref()),
-        )
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{FAST, SLOW, assert_json, assert_text};
+
+    #[test]
+    fn the_report_has_its_released_form() {
+        let cluster = |table_bytes| ClusterFigures {
+            empty: Rates::of(vec![9.0]),
+            load_s: 1.5,
+            full: Rates::of(vec![8.0]),
+            disks: vec![DiskUse { table_bytes, log_bytes: 0 }],
+        };
+        let figures = ShardsFigures {
+            tls: true,
+            size: 100,
+            stored: 1000,
+            messages: 10,
+            capacities: vec![4, 1],
+            copies: 3,
+            sharded: cluster(MIB),
+            unsharded: cluster(2 * MIB),
+            deviation_percent: vec![1.0, -2.0],
+            tables_ratio: 0.5,
+            disk_ratio: 0.75,
+            pages: Pages { local: FAST, remote: SLOW },
+            growth: Growth {
+                capacity: 1,
+                share_bytes: 2 * MIB,
+                moved_bytes: MIB,
+                share_slots: 59.0,
+                moved_slots: 60,
+                move_s: 2.5,
+                rate: 5,
+                before: FAST,
+                during: SLOW,
+            },
+        };
+        let report = figures.report(ShardsBounds {
+            max_deviation_percent: Some(1.0),
+            max_remote_ms: Some(3.0),
+            max_slowdown: Some(2.0),
+        });
+        assert_json(
+            &report,
+            r#"{"system":"rustchat", "job":"shards", "tls":true, "size":100,
+                "stored":1000, "messages":10, "capacities":[4,1], "copies":3,
+                "sharded":{"empty":{"median_per_s":9.0, "each_per_s":[9.0]}, "load_s":1.5,
+                "full":{"median_per_s":8.0, "each_per_s":[8.0]},
+                "disks":[{"table_bytes":1048576, "log_bytes":0}]},
+                "unsharded":{"empty":{"median_per_s":9.0, "each_per_s":[9.0]},
+                "load_s":1.5, "full":{"median_per_s":8.0, "each_per_s":[8.0]},
+                "disks":[{"table_bytes":2097152, "log_bytes":0}]},
+                "deviation_percent":[1.0,-2.0], "tables_ratio":0.5, "disk_ratio":0.75,
+                "pages":{"local":{"count":7, "p50_ms":1.0, "p99_ms":2.0},
+                "remote":{"count":8, "p50_ms":3.0, "p99_ms":6.0}}, "growth":{"capacity":1,
+                "share_bytes":2097152, "moved_bytes":1048576, "share_slots":59.0,
+                "moved_slots":60, "move_s":2.5, "rate":5, "before":{"count":7,
+                "p50_ms":1.0, "p99_ms":2.0}, "during":{"count":8, "p50_ms":3.0,
+                "p99_ms":6.0}}, "verdict":{"passed":false, "why":["the deviation from a
+                share is 2.00 %, at most 1 % wanted", "the extra time for a remote page is
+                4.00 ms, at most 3 ms wanted", "p99 during the move is 3.00 times as long,
+                at most 2 times as long wanted"]}}"#,
+        );
+        assert_text(
+            &report,
+            &[
+                "shards: 1000 messages of 100 bytes on servers with capacities 4, 1 (TLS)",
+                "  2 copies: stored in 1.5 s; a stream has 9/s before, 8/s after",
+                "    tables 2 MiB; logs 0 MiB",
+                "  3 copies: stored in 1.5 s; a stream has 9/s before, 8/s after",
+                "    tables 1 MiB; logs 0 MiB",
+                "  disk: 0.50 of the tables, 0.75 with the logs; off the shares by +1.0, -2.0 %",
+                "  a page: p50 1.00 ms, p99 2.00 ms local; p50 3.00 ms, p99 6.00 ms remote",
+                "  a new server of capacity 1: 1 MiB in 60 slots moved in 2.5 s; its share is 2 \
+                 MiB in 59",
+                "    acknowledgements at 5/s: p50 1.00 ms, p99 2.00 ms before; p50 3.00 ms, p99 \
+                 6.00 ms meanwhile",
+                "  not passed: the deviation from a share is 2.00 %, at most 1 % wanted; the \
+                 extra time for a remote page is 4.00 ms, at most 3 ms wanted; p99 during the \
+                 move is 3.00 times as long, at most 2 times as long wanted",
+            ],
+        );
     }
 }
