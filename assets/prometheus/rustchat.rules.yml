@@ -1,5 +1,5 @@
 # Alerts on a cluster, for Prometheus. Scrape every server's admin port at /metrics under one job
-# for each cluster; see docs/operations.md. Tested by rustchat.test.yml with promtool.
+# for each cluster; see docs/admin/monitoring.md. Tested by rustchat.test.yml with promtool.
 groups:
   - name: rustchat
     rules:
@@ -38,7 +38,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }}: fewer voters are up than a majority"
-          action: "start the missing servers or their databases; if their data is lost permanently: docs/backup.md, recover plan"
+          action: "start the missing servers or their databases; if their data is lost permanently: docs/admin/recovery.md, recover plan"
 
       - alert: RustchatNoSpareServer
         expr: >

@@ -58,7 +58,7 @@ tests:
         severity: critical
       exp_annotations:
         summary: 'rustchat: fewer voters are up than a majority'
-        action: 'start the missing servers or their databases; if their data is lost permanently: docs/backup.md, recover plan'
+        action: 'start the missing servers or their databases; if their data is lost permanently: docs/admin/recovery.md, recover plan'
 - interval: 30s
   input_series:
   - series: rustchat_raft_quorum_voters{job="rustchat",instance="n1",state="live"}

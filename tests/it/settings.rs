@@ -81,11 +81,11 @@ fn the_documentation_and_the_example_have_every_key() {
     let sources = Sources { file: Some(example), ..Sources::default() };
     sources.load().unwrap_or_else(|wrong| panic!("{wrong:?}"));
     let example = include_str!("../../assets/rustchat.toml");
-    let docs = include_str!("../../docs/configuration.md");
+    let docs = include_str!("../../docs/reference/settings.md");
     for key in KEYS {
         let lines = || example.lines().map(|line| line.trim_start_matches("# "));
         assert!(lines().any(|line| line.starts_with(&format!("{key} = "))), "{key}");
-        assert!(docs.contains(&format!("`{key}`")), "{key} is not in docs/configuration.md");
+        assert!(docs.contains(&format!("`{key}`")), "{key} is not in docs/reference/settings.md");
         assert!(docs.contains(&variable(key)), "{} is not in docs", variable(key));
     }
     // Settings that the example only suggests are valid, too.

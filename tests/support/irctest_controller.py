@@ -1,8 +1,8 @@
 """Lets irctest (https://github.com/progval/irctest) start rustchat. `irctest` here runs it.
 
-This module is the controller, and a pytest plugin that marks the tests in docs/irc.md as expected
-failures. irctest's clients differ from real ones in two ways, which the controller makes up for:
-most of them have no account, and they do not answer PING.
+This module is the controller, and a pytest plugin that marks the tests in irctest_failures.txt as
+expected failures. irctest's clients differ from real ones in two ways, which the controller makes
+up for: most of them have no account, and they do not answer PING.
 """
 
 import fnmatch
@@ -125,9 +125,9 @@ ClientMock.sendLine, ClientMock.getMessages = send_line_with_account, get_messag
 
 def pytest_collection_modifyitems(items):
     """A listed test that passes fails the run, so the list stays true."""
-    table = (PROJECT / "docs/irc.md").read_text().partition("### Expected failures")[2]
-    for reason, tests in re.findall(r"^\| (.*) \| (.*) \|$", table, re.MULTILINE):
-        for pattern in re.findall(r"`(.*?)`", tests):
+    listed = Path(__file__).with_name("irctest_failures.txt").read_text()
+    for reason, tests in re.findall(r"^(\w.*)\n((?: .*\n)+)", listed, re.MULTILINE):
+        for pattern in tests.split():
             for item in items:
                 names = [f"{group}.{item.name}" for group in (item.path.stem, item.parent.name)]
                 if fnmatch.filter(names, pattern.replace("[", "[[]")):

@@ -191,7 +191,7 @@ impl Machines {
 
     #[track_caller]
     fn join(&mut self, node_ids: &[u32]) {
-        let [join, settle] = blocks("operations.md", "Join");
+        let [join, settle] = blocks("admin/servers.md", "Join");
         for node_id in node_ids {
             self.follow(*node_id, &join);
         }
@@ -207,7 +207,7 @@ impl Machines {
 
     fn recover(&mut self) {
         let [stop, plan, merge, quorum, start] =
-            blocks("backup.md", "Recover from a lost majority");
+            blocks("admin/recovery.md", "Recover from a lost majority");
         for node_id in 1..=3 {
             self.follow(node_id, &stop);
         }
@@ -237,7 +237,7 @@ impl Machines {
     }
 
     fn restore(&mut self) {
-        let [restore] = blocks("backup.md", "Restore");
+        let [restore] = blocks("admin/recovery.md", "Restore");
         self.sh(1, "rustchat rooms delete ops --yes");
         (1..=3).for_each(|node_id| self.stop(node_id));
         self.empty_store(1);
@@ -251,7 +251,7 @@ impl Machines {
     }
 
     fn replace(&mut self) {
-        let [install, join, _] = blocks("operations.md", "Replace or remove a server");
+        let [install, join, _] = blocks("admin/servers.md", "Replace or remove a server");
         self.new_machine(3);
         assert!(self.follow(3, &install).contains("rustchat serve --rejoin --until-joined"));
         self.configure(3);
@@ -261,7 +261,7 @@ impl Machines {
     }
 
     fn add(&mut self) {
-        let [archive, add, install, start, promote] = blocks("operations.md", "Add a server");
+        let [archive, add, install, start, promote] = blocks("admin/servers.md", "Add a server");
         let printed = self.follow(1, &archive);
         assert!(printed.contains("privkey.pem") && printed.contains("DNS"), "{printed}");
         self.follow(1, &add);

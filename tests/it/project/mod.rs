@@ -5,6 +5,7 @@ mod documents;
 mod planted;
 mod printed;
 mod quick;
+mod reference;
 
 use crate::support::project;
 

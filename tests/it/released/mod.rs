@@ -33,7 +33,10 @@ impl Release {
 
     pub fn program(self) -> PathBuf {
         let program = project().join(format!("target/released/{self}/rustchat"));
-        assert!(program.exists(), "no {program:?}: see docs/development.md, \"Earlier releases\"");
+        assert!(
+            program.exists(),
+            "no {program:?}: see docs/internals/testing.md, \"Earlier releases\""
+        );
         program
     }
 }
