@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 const PAGE: &str = "assets/web";
-/// Frames that the port for browsers never sends.
-const NOT_FOR_BROWSERS: [&str; 2] = ["Status", "Where"];
+/// Frames that never pass between the page and a server.
+const NOT_FOR_BROWSERS: [&str; 6] =
+    ["Status", "Where", "Certify", "Certified", "Visit", "Visiting"];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo::rerun-if-changed=proto");
@@ -18,7 +19,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let descriptors = protox::compile(files, ["proto"])?;
     let out = PathBuf::from(env::var("OUT_DIR")?);
     fs::write(out.join("rustchat.fds"), prost::Message::encode_to_vec(&descriptors))?;
-    fs::write(out.join("schema.js"), schema(&descriptors))?;
+    fs::write(out.join("schema.js"), schema(&descriptors)?)?;
     fs::write(out.join("page_files.rs"), format!("&[{}]", page_files(Path::new(PAGE))?))?;
     Ok(())
 }
@@ -42,7 +43,7 @@ fn page_files(dir: &Path) -> io::Result<String> {
 }
 
 /// A JSDoc type and a table of fields for each message of the clients' protocol.
-fn schema(descriptors: &FileDescriptorSet) -> String {
+fn schema(descriptors: &FileDescriptorSet) -> Result<String, String> {
     let all = descriptors.file.iter().flat_map(|file| &file.message_type);
     let all: BTreeMap<_, _> = all.map(|message| (message.name(), message)).collect();
     let mut used = BTreeMap::new();
@@ -57,15 +58,15 @@ fn schema(descriptors: &FileDescriptorSet) -> String {
     let mut types = String::new();
     let mut tables = String::new();
     for (name, message) in used {
-        let properties: Vec<_> = fields(message).map(property).collect();
+        let properties: Vec<_> = fields(message).map(property).collect::<Result<_, _>>()?;
         let rows: Vec<_> = fields(message).map(table_row).collect();
         types += &format!("/** @typedef {{{{{}}}}} {name} */\n", properties.join(", "));
-        tables += &format!("  {name}: [{}],\n", rows.join(", "));
+        tables += &format!("  {name}: [{}],\n", rows.join(","));
     }
-    format!(
+    Ok(format!(
         "{types}/** @type {{Record<string, [number, string, string, \"plain\" | \"optional\" | \
          \"repeated\"][]>}} */\nexport const MESSAGES = {{\n{tables}}};\n"
-    )
+    ))
 }
 
 fn fields(message: &DescriptorProto) -> impl Iterator<Item = &FieldDescriptorProto> {
@@ -88,7 +89,8 @@ fn label(field: &FieldDescriptorProto) -> &'static str {
     }
 }
 
-fn property(field: &FieldDescriptorProto) -> String {
+/// Fails for a type that `assets/web/app/protocol/codec.js` cannot encode.
+fn property(field: &FieldDescriptorProto) -> Result<String, String> {
     let name = field.json_name();
     let of = match field.r#type() {
         Type::Bool => "boolean",
@@ -96,16 +98,17 @@ fn property(field: &FieldDescriptorProto) -> String {
         Type::Uint64 => "bigint",
         Type::String => "string",
         Type::Bytes => "Uint8Array<ArrayBuffer>",
-        _ => type_name(field),
+        Type::Message => type_name(field),
+        _ => return Err(format!("the page cannot encode {name}, a {}", type_name(field))),
     };
-    match label(field) {
+    Ok(match label(field) {
         "repeated" => format!("{name}: {of}[]"),
         "optional" => format!("{name}?: {of}"),
         _ => format!("{name}: {of}"),
-    }
+    })
 }
 
 fn table_row(field: &FieldDescriptorProto) -> String {
     let name = field.json_name();
-    format!("[{}, {name:?}, {:?}, {:?}]", field.number(), type_name(field), label(field))
+    format!("[{},{name:?},{:?},{:?}]", field.number(), type_name(field), label(field))
 }

@@ -45,7 +45,7 @@ fn committed(step: &Step) -> Committed {
     Committed { id: step.id, at_ms: step.at_ms, items, membership: None }
 }
 
-/// What a server does with a committed entry: decode it, apply it, encode the rows, write them in
+/// A server's work for a committed entry: decode it, apply it, encode the rows, write them in
 /// one transaction, and publish the events. The entry is already in the log on disk.
 fn replica(criterion: &mut Criterion) {
     let runtime = runtime();

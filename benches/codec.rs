@@ -16,10 +16,10 @@ use bytes::{Bytes, BytesMut};
 use criterion::measurement::WallTime;
 use criterion::{BenchmarkGroup, Criterion, Throughput};
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{LogIndex, RaftId};
 use rustchat_chat::limits;
 use rustchat_wire::framing::{Decoder, put_frame};
-use rustchat_wire::message::{ClientMsg, SendRun, ServerMsg};
+use rustchat_wire::message::{Reply, Request, SendRun};
 use rustchat_wire::peer::{Lane, MessageKind, PeerFrame};
 use rustchat_wire::raft::{Append, Batch, Entry, Payload};
 use rustchat_wire::record::{LogId, Vote};
@@ -67,16 +67,16 @@ fn client_batch(criterion: &mut Criterion) {
         },
         other => panic!("{other:?}"),
     });
-    let message = ClientMsg::Send { runs: runs.collect(), confirmed: 0 };
-    let frame = framed(&client::encode_client(&message));
+    let message = Request::Send { runs: runs.collect(), confirmed: 0 };
+    let frame = framed(&client::encode_request(&message));
     let mut decoder = Decoder::new(limits::FRAME_CLIENT);
-    assert_eq!(client::decode_client(payload(&mut decoder, &frame)), Ok(message.clone()));
+    assert_eq!(client::decode_request(payload(&mut decoder, &frame)), Ok(message.clone()));
     let mut group = group(criterion, "client_batch", MESSAGES, &frame);
     group.bench_function("encode", |bencher| {
-        bencher.iter(|| framed(&client::encode_client(black_box(&message))))
+        bencher.iter(|| framed(&client::encode_request(black_box(&message))))
     });
     group.bench_function("decode", |bencher| {
-        bencher.iter(|| client::decode_client(payload(&mut decoder, black_box(&frame))).unwrap())
+        bencher.iter(|| client::decode_request(payload(&mut decoder, black_box(&frame))).unwrap())
     });
     group.finish();
 }
@@ -90,12 +90,12 @@ fn push(criterion: &mut Criterion) {
     let encode = || framed(&client::encode_push(&stored::encode_runs(black_box(&runs), index)));
     let frame = encode();
     let mut decoder = Decoder::new(limits::FRAME_SERVER);
-    let message = ServerMsg::Push { runs: runs.clone(), index: index.0 };
-    assert_eq!(client::decode_server(payload(&mut decoder, &frame)), Ok(message));
+    let message = Reply::Push { runs: runs.clone(), index };
+    assert_eq!(client::decode_reply(payload(&mut decoder, &frame)), Ok(message));
     let mut group = group(criterion, "push", MESSAGES, &frame);
     group.bench_function("encode", |bencher| bencher.iter(encode));
     group.bench_function("decode", |bencher| {
-        bencher.iter(|| client::decode_server(payload(&mut decoder, black_box(&frame))).unwrap())
+        bencher.iter(|| client::decode_reply(payload(&mut decoder, black_box(&frame))).unwrap())
     });
     group.finish();
 }
@@ -109,7 +109,7 @@ fn append() -> Append {
         payload: Payload::Batch(Batch { at_ms: index, items: vec![item] }.encode()),
     };
     Append {
-        vote: Vote { term: 1, node: 1001, committed: true },
+        vote: Vote { term: 1, node: RaftId(1001), committed: true },
         prev: Some(LogId { term: 1, index: LogIndex(1) }),
         entries: (2..).zip(items).take(ENTRIES).map(entry).collect(),
         commit: Some(LogId { term: 1, index: LogIndex(1) }),

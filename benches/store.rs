@@ -139,7 +139,7 @@ fn pages(criterion: &mut Criterion) {
 fn newest(value: Bytes) -> (ConversationId, Seq) {
     let (runs, _) = stored::decode_runs(value).unwrap();
     let run = runs.last().expect("a value has messages");
-    (run.conversation, run.last())
+    (run.conversation, run.last_seq())
 }
 
 fn main() {

@@ -5,14 +5,14 @@ use bytes::Bytes;
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ClusterId, ConversationId, NodeId};
+use rustchat_chat::ids::{ClusterId, ConversationId, NodeId, Seq};
 use rustchat_chat::messages::Body;
 use rustchat_client_core::device::Device;
 use rustchat_report::NodeReport;
 use rustchat_report::judge::Verdict;
 use rustchat_testing::fuzz::{bytes, fuzz};
 use rustchat_tui::dash::record::{self, Round};
-use rustchat_wire::message::ServerMsg;
+use rustchat_wire::message::Reply;
 use rustchat_wire::random;
 use std::fs;
 use std::path::Path;
@@ -42,7 +42,7 @@ fn nodes_conf() {
 
 fn round(rng: &mut StdRng) -> Round {
     let status = loop {
-        if let ServerMsg::Status(status) = random::server_msg(rng) {
+        if let Reply::Status(status) = random::reply(rng) {
             break status;
         }
     };
@@ -75,7 +75,7 @@ fn device(state: &Path) {
     let (mut device, mut outbox) = Device::take(state, "alice", None).unwrap();
     device.bind(ClusterId([7; 16]), 3, "west").unwrap();
     device.set_token(Some(Bytes::from_static(&[9; 32]))).unwrap();
-    device.save_have([(ConversationId(4), 5)].into()).unwrap();
+    device.save_positions([(ConversationId(4), Seq(5))].into()).unwrap();
     let bodies = ["one", "two", "three"].map(Body::text);
     outbox.append(Target::Conversation(ConversationId(4)), bodies.into()).unwrap();
 }

@@ -1,9 +1,9 @@
 //! The program's entry point. Results become exit codes only here.
 
-use rustchat::chat::text::printable;
 use rustchat::cli::outcome::{End, Failure, Kind};
 use rustchat::config::secrets::hidden_in;
 use rustchat::{cli, telemetry};
+use rustchat_chat::text::printable;
 use std::io::Write;
 use std::process::ExitCode;
 

@@ -1,12 +1,8 @@
 //! Assembles the page for browsers from `assets/web`. Its modules and styles are served below the
 //! hash of all files, so that a browser never combines two versions.
 
-use rustchat_chat::limits;
-use rustchat_chat::refusal::Refusal;
-use rustchat_chat::text;
 use rustchat_server::web::{Page, PageFile};
-use serde_json::json;
-use std::collections::BTreeMap;
+use rustchat_wire::javascript;
 
 const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/page_files.rs"));
 const SCHEMA: &str = include_str!(concat!(env!("OUT_DIR"), "/schema.js"));
@@ -31,28 +27,9 @@ pub(crate) fn release() -> u64 {
     parts.iter().fold(0, |number, part| number * 1000 + part.parse().unwrap_or(0))
 }
 
-/// The module with what the page shares with this program: protocol, limits and refusals.
+/// The module with what the page shares with this program: the protocol and its constants.
 pub(crate) fn generated_module(release: u64) -> String {
-    let refusals: BTreeMap<u32, String> = (1..)
-        .map_while(Refusal::from_code)
-        .map(|refusal| (refusal.code(), refusal.to_string()))
-        .collect();
-    let limits = json!({
-        "bodyBytes": limits::BODY_BYTES,
-        "fileChunk": limits::FILE_CHUNK,
-        "fileNameBytes": limits::FILE_NAME_BYTES,
-        "filePart": limits::FILE_PART,
-        "marks": text::MARKS,
-        "requests": limits::REQUESTS,
-        "socketMessage": limits::WEB_MESSAGE,
-        "writingIntervalMs": limits::WRITING_INTERVAL.as_millis(),
-        "writingMs": limits::WRITING_TIME.as_millis(),
-    });
-    format!(
-        "{SCHEMA}export const RELEASE = {release};\nexport const LIMITS = {limits};\n\
-         /** @type {{Record<number, string | undefined>}} */\nexport const REFUSALS = {};\n",
-        json!(refusals)
-    )
+    format!("{SCHEMA}export const RELEASE = {release};\n{}", javascript::constants())
 }
 
 /// Drops indentation, and the comments that begin a line. Lines keep their numbers, for stack traces.

@@ -1,6 +1,6 @@
 //! The documents that the MongoDB store writes for an entry, rebuilt with the same collections,
-//! fields, types and sizes, so that the driver alone can write them. docs/mongodb-format.md
-//! describes them.
+//! fields, types and sizes, so that the driver alone can write them.
+//! docs/internals/mongodb-format.md describes them.
 
 use super::workload::Step;
 use mongodb::bson::spec::BinarySubtype;
@@ -33,7 +33,7 @@ pub(crate) fn of(step: &Step) -> Documents {
     let index = step.id.index;
     let history = step.history().flat_map(|value| {
         let (runs, _) = stored::decode_runs(value.clone()).unwrap();
-        let first = runs.first().map_or(Seq::ZERO, Run::first);
+        let first = runs.first().map_or(Seq::ZERO, |run| run.first_seq);
         runs.into_iter().flat_map(move |run| messages(&run, index, first))
     });
     let hash = hex::encode(step.checkpoint.hash);
@@ -69,7 +69,7 @@ fn row(row: &Row) -> Document {
 fn messages(run: &Run, entry: LogIndex, first: Seq) -> Vec<Document> {
     let last_number = run.first_number + run.count() - 1;
     let message = |(body, offset): (&rustchat_chat::messages::Body, u64)| {
-        let seq = run.first() + offset;
+        let seq = run.first_seq + offset;
         doc! {
             "_id": format!("{:016x}:{seq:020}", run.conversation.0),
             "id": run.id(offset).to_string(),
@@ -77,7 +77,7 @@ fn messages(run: &Run, entry: LogIndex, first: Seq) -> Vec<Document> {
             "seq": int(seq.0),
             "at": date(run.at_ms),
             "from_id": run.sender.to_string(),
-            "text": std::str::from_utf8(&body.data).unwrap(),
+            "text": std::str::from_utf8(body.data()).unwrap(),
             "device": run.device.to_string(),
             "group": int(run.group.into()),
             "number": int(run.first_number + offset),
@@ -108,7 +108,7 @@ fn small(write: &Write, entry: LogIndex) -> Option<(&'static str, Document)> {
 fn cluster(meta: &Meta) -> Document {
     doc! {
         "_id": "cluster", "cluster": meta.cluster.to_string(), "name": &meta.name,
-        "generation": int(meta.generation), "format": int(meta.format.into()),
+        "generation": int(meta.generation), "format": int(meta.format.0.into()),
         "format_since": date(meta.format_since_ms),
         "last_user": int(meta.last_user), "last_conversation": int(meta.last_conversation),
         "last_at": date(meta.last_at_ms), "began_at": date(meta.began_ms),

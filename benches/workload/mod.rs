@@ -47,9 +47,8 @@ pub(crate) struct Step {
 impl Workload {
     /// A cluster in which all users are registered, and the entry that registered them.
     pub(crate) fn founded(senders: usize) -> (Self, Step) {
-        let state = State::default();
-        let checkpoint = Checkpoint::default();
-        let mut workload = Self { senders, state, checkpoint, number: 0 };
+        let mut workload =
+            Self { senders, state: State::default(), checkpoint: Checkpoint::default(), number: 0 };
         let mut commands = vec![Command::InitCluster { cluster: CLUSTER, name: "west".to_owned() }];
         commands.extend((0..2 * senders).map(registers));
         let step = workload.step(commands);
@@ -77,7 +76,7 @@ impl Workload {
             let device = device(sender);
             Command::Send(Send {
                 device,
-                epoch: self.state.device(device).map_or(0, |known| known.row.epoch),
+                epoch: self.state.device(device).map_or(0, |device| device.row.epoch),
                 group: 0,
                 first_number,
                 confirmed: first_number - 1,

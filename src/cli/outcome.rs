@@ -44,7 +44,7 @@ pub enum Kind {
 #[derive(Debug)]
 pub struct Failure {
     pub kind: Kind,
-    /// What happened and what to do, with the causes.
+    /// Says what happened and what to do, with the causes.
     pub error: anyhow::Error,
 }
 
@@ -134,7 +134,8 @@ impl From<rustchat_client_core::export::ExportError> for Failure {
 
 impl From<rustchat_client_core::FileError> for Failure {
     fn from(error: rustchat_client_core::FileError) -> Self {
-        use rustchat_client_core::{FileError as E, FileRefusal};
+        use rustchat_chat::files::FileRefusal;
+        use rustchat_client_core::FileError as E;
         use std::io::ErrorKind::{IsADirectory, NotFound};
         let kind = match &error {
             E::Client(error) => return error.clone().into(),
@@ -158,8 +159,9 @@ const fn kind_of_refusal(refusal: Refusal) -> Kind {
         R::RoomNameInvalid | R::TopicInvalid | R::LocalOnly | R::NoSuchMessage => Kind::Usage,
         R::RoomNameTaken | R::NotAllowed | R::Banned | R::RoomFull | R::Archived => Kind::Refused,
         R::NotAuthor | R::NoEditsThere | R::NotShared | R::ThirdCluster => Kind::Refused,
-        R::BodySize | R::MessageLost => Kind::Data,
-        R::Overloaded | R::Overtaken | R::Unreachable => Kind::Again,
+        R::BodySize | R::MessageLost | R::UploadGone | R::CopyLost | R::FileLost => Kind::Data,
+        R::Overloaded | R::NoMajority | R::StoreUnavailable => Kind::Again,
+        R::Overtaken | R::Unreachable => Kind::Again,
         R::RoomChanged | R::NotUpgraded | R::OldCluster => Kind::Again,
         R::NoEditsYet | R::SearchBusy | R::HistoryUnavailable => Kind::Again,
         R::Version | R::Protocol => Kind::Unavailable,

@@ -260,9 +260,12 @@ mod tests {
 
     #[test]
     fn the_docs_list_every_key_and_their_example_is_valid() {
-        let page = include_str!("../../docs/chat.md");
+        let page = include_str!("../../docs/reference/chat-settings.md");
         for (key, _) in KEYS {
-            assert!(page.contains(&format!("`{key}`")), "{key} is not in docs/chat.md");
+            assert!(
+                page.contains(&format!("`{key}`")),
+                "{key} is not in docs/reference/chat-settings.md"
+            );
         }
         let example = page.split("```toml").nth(1).unwrap().split("```").next().unwrap();
         let settings = load(example.as_bytes(), &[]).unwrap();

@@ -1,4 +1,4 @@
-//! Where a value comes from, and the errors that name that origin.
+//! The origin of a value, and the errors that name it.
 
 use super::secrets;
 use std::fmt;

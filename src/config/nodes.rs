@@ -5,6 +5,7 @@ use super::store_url::StoreUrl;
 use super::toml_table::{At, Source, Table};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
+use rustchat_wire::message::ServerAddress;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::Path;
@@ -34,7 +35,7 @@ pub struct Nodes {
     pub cluster_id: Option<[u8; 16]>,
     /// UDP port on which clients ask for the leader.
     pub discovery: u16,
-    /// Where the servers keep their data, unless their own settings say otherwise.
+    /// The servers' store, unless their own settings say otherwise.
     pub store: StoreUrl,
     /// From 1 to 9 servers, in the order of the file.
     pub nodes: Vec<Node>,
@@ -55,6 +56,13 @@ pub struct Node {
     pub peer: u16,
     /// HTTP port for probes and metrics.
     pub admin: Option<u16>,
+}
+
+impl Node {
+    pub(crate) fn address(&self) -> ServerAddress {
+        let Self { node_id, client, peer, .. } = *self;
+        ServerAddress { node_id, host: self.host.clone(), client, peer }
+    }
 }
 
 /// Reads and checks a `nodes.conf`. Returns only the first error.

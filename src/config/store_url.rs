@@ -6,7 +6,7 @@ const UNCLEAR_URL: &str = "the store's URL is not valid, and is not shown becaus
     password. Check its host and port, and percent-encode special characters in passwords: ? as \
     %3F, @ as %40, / as %2F, : as %3A, & as %26, % as %25";
 
-/// Where a server keeps its data.
+/// The store of a server.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub enum StoreUrl {
     /// In its data directory.

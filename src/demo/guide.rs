@@ -19,7 +19,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(50);
 pub(super) const ROOM: &str = "#lobby";
 const TOPIC: &str = "try things out";
 
-/// What the guide writes, one message per line.
+/// The guide's text, one message per line.
 pub(super) struct Welcome {
     /// To the user alone.
     pub direct: String,

@@ -26,7 +26,7 @@ use std::time::{Duration, Instant};
 pub(crate) const SERVERS: u32 = 3;
 /// The welcome message, with placeholders for names and commands.
 const WELCOME: &str = include_str!("../../assets/demo.txt");
-/// What the guide writes in the room, with a placeholder for the user's name.
+/// The guide's text in the room, with a placeholder for the user's name.
 const WELCOME_IN_ROOM: &str = "@{user}, this room is yours: /who lists its members, and /topic \
     changes what it is about. An @ before a name makes it stand out.\n\
     Press Tab for my direct message. It says how to add a second user, and how to kill a server.";
@@ -93,10 +93,10 @@ async fn wait_for_leader(servers: &mut Servers) -> anyhow::Result<NodeId> {
             else {
                 continue;
             };
-            if up.insert(now.node_id()) {
-                print_line(&format!("server {} is up", now.node_id()));
+            if up.insert(now.node_id) {
+                print_line(&format!("server {} is up", now.node_id));
             }
-            if let Some(leader) = now.leader_id()
+            if let Some(leader) = now.leader
                 && now.cluster_name == servers::CLUSTER
             {
                 let after = start.elapsed().as_secs_f64();

@@ -252,7 +252,7 @@ impl Servers {
             listeners.push(admin);
         }
         let host = "127.0.0.1".to_owned();
-        Ok(ServerAddress { seat: node_id.0, host, client: client_port, peer: peer_port })
+        Ok(ServerAddress { node_id, host, client: client_port, peer: peer_port })
     }
 
     fn make_keys(&self, count: u32) -> anyhow::Result<Fingerprint> {

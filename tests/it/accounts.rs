@@ -7,7 +7,7 @@ use bytes::Bytes;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::key::DeviceKey;
-use rustchat_wire::message::{ClientMsg, ServerMsg};
+use rustchat_wire::message::{Reply, Request};
 use serde_json::Value;
 use std::process::Command;
 use std::time::Duration;
@@ -93,7 +93,7 @@ fn devices(cluster: &Cluster, person: &Person) -> Vec<Value> {
 /// Waits until the server ends this session because it does not know the device.
 fn await_revocation(raw: &mut Raw) {
     let refusal = raw.until("the session is ended", |message| match message {
-        ServerMsg::Refused { request: 0, refusal, .. } => Some(refusal),
+        Reply::SessionRefused { refusal, .. } => Some(refusal),
         _ => None,
     });
     assert_eq!(refusal, Refusal::UnknownDevice);
@@ -130,9 +130,9 @@ fn a_revoked_device_is_disconnected_and_needs_the_password_again(stores: Stores)
     let mut again = Raw::connect(cluster.address(other), device);
     let name = "alice".to_owned();
     let signature = Bytes::new();
-    again.send(&ClientMsg::Token { name, token, signature });
+    again.send(&Request::Token { name, token, signature });
     let refusal = again.until("a refusal", |message| match message {
-        ServerMsg::Refused { refusal, .. } => Some(refusal),
+        Reply::SessionRefused { refusal, .. } => Some(refusal),
         _ => None,
     });
     assert_eq!(refusal, Refusal::UnknownDevice);
@@ -291,9 +291,9 @@ fn a_recorded_login_cannot_be_replayed() {
     for signature in [Bytes::new(), signature] {
         let name = name.clone();
         let token = token.clone();
-        thief.send(&ClientMsg::Token { name, token, signature });
+        thief.send(&Request::Token { name, token, signature });
         let refusal = thief.until("a refusal", |message| match message {
-            ServerMsg::Refused { refusal, .. } => Some(refusal),
+            Reply::SessionRefused { refusal, .. } => Some(refusal),
             _ => None,
         });
         assert_eq!(refusal, Refusal::BadCredentials);

@@ -1,16 +1,18 @@
-//! Mentions, pins, threads, unread marks and the directory, through the library and real servers.
+//! Mentions, pins, threads, unread marks and the directory, through the client and real servers.
 
 use crate::harness::{Cluster, Stores, ends, over_every_store};
-use rustchat_chat::command::Target;
+use rustchat_chat::command::{Attribute, RoomAction, RoomSetting, Target};
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::{Pin, UnreadMark};
-use rustchat_client_core::security::Security;
 use rustchat_client_core::{
-    Account, Client, ClientConfig, ClientError, ClientEvent, Connection, Details, Finding,
-    PresenceSettings, RoomInfo,
+    Account, AllDetails, Client, ClientConfig, ClientError, ClientEvent, Connection, Finding,
+    Presence, PresenceSettings, StartOptions,
 };
+use rustchat_net::security::Security;
+use rustchat_wire::message::{Details, Person, RoomInfo};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::runtime::Runtime;
@@ -25,6 +27,12 @@ struct Seen {
     rooms: BTreeMap<ConversationId, RoomInfo>,
     /// Each message alone.
     messages: Vec<Run>,
+    details: AllDetails,
+    people: BTreeMap<UserId, Person>,
+    presence: Presence,
+    warnings: Vec<String>,
+    /// The number of own messages that are committed.
+    committed: u64,
 }
 
 struct Device {
@@ -54,7 +62,8 @@ impl Device {
         let password = Some(format!("the password of {name}"));
         let account = Account { name: name.to_owned(), password, register: true, invite: None };
         let config = ClientConfig { finding, account, state_dir: None, device: None };
-        let (client, mut events) = Client::start(config).unwrap();
+        let options = StartOptions::new().report_details(true);
+        let (client, mut events) = Client::start_with(config, &options).unwrap();
         let (record, seen) = watch::channel(Seen::default());
         tokio::spawn(async move {
             while let Some(event) = events.recv().await {
@@ -68,6 +77,11 @@ impl Device {
                     ClientEvent::Messages(run) => {
                         seen.messages.extend((0..run.bodies.len()).map(|at| run.part(at, 1)));
                     }
+                    ClientEvent::Details(update) => update.apply_to(&mut seen.details),
+                    ClientEvent::People(update) => update.apply_to(&mut seen.people),
+                    ClientEvent::Presence(presence) => seen.presence = presence,
+                    ClientEvent::Warning(text) => seen.warnings.push(text),
+                    ClientEvent::Committed { count, .. } => seen.committed += count,
                     _ => {}
                 });
             }
@@ -89,9 +103,14 @@ impl Device {
         self.seen.borrow().messages.iter().find(|run| is_it(run)).unwrap().clone()
     }
 
+    async fn pin(&self, room: ConversationId, run: &Run) -> Result<(), ClientError> {
+        self.client.set_attribute(Attribute::Pin { room, pin: pin(run), on: true }).await
+    }
+
     async fn has(&self, what: &str, id: ConversationId, holds: impl Fn(&Details) -> bool) {
-        until(what, self.client.details(), |all| {
-            all.as_ref().is_some_and(|all| holds(all.get(&id).unwrap_or(&Details::default())))
+        until(what, self.seen.clone(), |seen| {
+            let all = seen.details.as_ref();
+            all.is_some_and(|all| holds(all.get(&id).unwrap_or(&Details::default())))
         })
         .await;
     }
@@ -102,11 +121,11 @@ impl Device {
 }
 
 fn texts(runs: &[Run]) -> Vec<String> {
-    runs.iter().map(|run| String::from_utf8_lossy(&run.bodies[0].data).into_owned()).collect()
+    runs.iter().map(|run| String::from_utf8_lossy(run.bodies[0].data()).into_owned()).collect()
 }
 
 fn pin(run: &Run) -> Pin {
-    Pin { message: run.id(0), seq: run.first() }
+    Pin { message: run.id(0), seq: run.first_seq }
 }
 
 fn start(stores: Stores, servers: u32) -> (Cluster, Runtime) {
@@ -137,22 +156,22 @@ fn mentions_threads_and_pins_outlast_a_restart(stores: Stores) {
         let request = alice.say(db, Body::text("@bob look at db1")).await;
         alice.say(db, Body::edit("@bob look at db2", request.id(0))).await;
         let mistake = alice.say(db, Body::text("@bob the password is hunter2")).await;
-        alice.client.set_pinned(db, pin(&mistake), true).await.unwrap();
+        alice.pin(db, &mistake).await.unwrap();
         bob.has("a pin", db, |details| details.pins == [pin(&mistake)]).await;
         alice.say(db, Body::deletion(mistake.id(0))).await;
         bob.has("the deletion unpins", db, |details| details.pins.is_empty()).await;
         let runbook = alice.say(ops, Body::text("runbook 1")).await;
-        let refused = bob.client.set_pinned(ops, pin(&runbook), true).await;
+        let refused = bob.pin(ops, &runbook).await;
         assert!(matches!(refused, Err(ClientError::Refused(Refusal::NotAllowed))), "{refused:?}");
-        alice.client.set_pinned(ops, pin(&question), true).await.unwrap();
-        alice.client.set_pinned(ops, pin(&runbook), true).await.unwrap();
+        alice.pin(ops, &question).await.unwrap();
+        alice.pin(ops, &runbook).await.unwrap();
         alice.say(ops, Body::edit("runbook 2", runbook.id(0))).await;
         until("the deleted message is not unread", bob.seen.clone(), |seen| {
             (seen.rooms[&db].unread, seen.rooms[&db].mentions) == (1, 1)
         })
         .await;
-        let mark = UnreadMark { conversation: ops, first: runbook.first(), count: 1 };
-        bob.client.mark_unread(mark).await.unwrap();
+        let mark = UnreadMark { conversation: ops, first: runbook.first_seq, count: 1 };
+        bob.client.set_attribute(Attribute::UnreadMark(mark)).await.unwrap();
         (ops, question, runbook)
     });
     restart(&mut cluster);
@@ -165,7 +184,7 @@ fn mentions_threads_and_pins_outlast_a_restart(stores: Stores) {
         let thread = bob.client.thread(ops, question.id(0)).await.unwrap();
         assert_eq!(texts(&thread), ["shall I fail over?", "yes", "done"]);
         assert_eq!(bob.client.thread(ops, thread[2].id(0)).await.unwrap(), thread);
-        let marked = Some(runbook.first());
+        let marked = Some(runbook.first_seq);
         bob.has("the mark of the other device", ops, |details| {
             details.unread_mark.map(|mark| mark.first) == marked
         })
@@ -182,20 +201,21 @@ fn the_directory_has_everybody_and_devices_have_names(stores: Stores) {
     let (mut cluster, runtime) = start(stores, 3);
     let (bob, laptop) = runtime.block_on(async {
         let alice = Device::of(&cluster, "alice").await;
-        let people = alice.client.people();
-        until("alice", people.clone(), |people| people.len() == 1).await;
+        alice.client.watch_people();
+        until("alice", alice.seen.clone(), |seen| seen.people.len() == 1).await;
         let bob = Device::of(&cluster, "bob").await;
-        bob.client.set_full_name("Bob Ångström").await.unwrap();
-        bob.client.set_away("at lunch").await.unwrap();
-        until("bob, who shares no room", people, |people| {
-            people.get(&bob.user).is_some_and(|bob| bob.away == "at lunch")
+        bob.client.set_attribute(Attribute::FullName("Bob Ångström".into())).await.unwrap();
+        bob.client.set_attribute(Attribute::Away("at lunch".into())).await.unwrap();
+        until("bob, who shares no room", alice.seen.clone(), |seen| {
+            seen.people.get(&bob.user).is_some_and(|bob| bob.away == "at lunch")
         })
         .await;
-        let two_lines = bob.client.set_full_name("Bob\nroot").await;
+        let two_lines = bob.client.set_attribute(Attribute::FullName("Bob\nroot".into())).await;
         assert!(matches!(two_lines, Err(ClientError::Refused(_))), "{two_lines:?}");
         let laptop = bob.client.device();
-        bob.client.name_device(laptop, "laptop").await.unwrap();
-        let foreign = alice.client.name_device(laptop, "mine").await;
+        let named = |name: &str| Attribute::DeviceName { device: laptop, name: name.to_owned() };
+        bob.client.set_attribute(named("laptop")).await.unwrap();
+        let foreign = alice.client.set_attribute(named("mine")).await;
         assert!(matches!(foreign, Err(ClientError::Refused(Refusal::NoSuchDevice))), "{foreign:?}");
         (bob.user, laptop)
     });
@@ -204,8 +224,9 @@ fn the_directory_has_everybody_and_devices_have_names(stores: Stores) {
         let again = Device::of(&cluster, "bob").await;
         let names = again.client.device_names().await.unwrap();
         assert_eq!(names, BTreeMap::from([(laptop, "laptop".to_owned())]));
-        until("the full name", again.client.people(), |people| {
-            people.get(&bob).is_some_and(|bob| bob.full_name == "Bob Ångström")
+        again.client.watch_people();
+        until("the full name", again.seen.clone(), |seen| {
+            seen.people.get(&bob).is_some_and(|bob| bob.full_name == "Bob Ångström")
         })
         .await;
     });
@@ -232,22 +253,29 @@ fn a_room_of_more_than_twenty_has_presence_and_mentions_of_everybody() {
             members.push(member);
         }
         let (writer, reader) = (&members[0], &members[1]);
-        let _directory = reader.client.people();
+        reader.client.watch_people();
         for device in [writer, reader] {
             device.client.set_presence(PresenceSettings { visible: true, others: true });
         }
-        let presence = reader.client.presence();
-        until("who is online", presence.clone(), |it| it.online.contains(&writer.user)).await;
+        until("who is online", reader.seen.clone(), |seen| {
+            seen.presence.online.contains(&writer.user)
+        })
+        .await;
         writer.client.writing(all);
-        until("who is writing", presence, |it| it.writing.contains(&(all, writer.user))).await;
+        until("who is writing", reader.seen.clone(), |seen| {
+            seen.presence.writing.contains(&(all, writer.user))
+        })
+        .await;
 
         writer.say(all, Body::text("@all prod is down")).await;
-        // The answer to a request comes after what the server has sent before.
-        writer.client.devices().await.unwrap();
-        let warnings = writer.client.take_warnings();
+        // A warning about a message precedes its outcome.
+        until("the outcome", writer.seen.clone(), |seen| seen.committed == 1).await;
+        let warnings = writer.seen.borrow().warnings.clone();
         assert!(warnings.concat().contains("/mentionall on"), "{warnings:?}");
-        alice.client.set_open_mentions(all, true, alice.room(all).version).await.unwrap();
+        let setting = RoomSetting::Switch(Switch::MentionAll, true);
+        let action = RoomAction::Set { setting, version: alice.room(all).version };
+        alice.client.change_room(all, action).await.unwrap();
         let second = writer.say(all, Body::text("@all it is still down")).await;
-        reader.has("only the second", all, |it| it.mentions == [second.first()]).await;
+        reader.has("only the second", all, |it| it.mentions == [second.first_seq]).await;
     });
 }

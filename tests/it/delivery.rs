@@ -5,8 +5,8 @@ use crate::harness::{
     Cluster, NodeStatus, PrintedMessage, Raw, Stores, over_every_store, texts, watch,
 };
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ConversationId, DeviceId};
-use rustchat_wire::message::{ClientMsg, ConversationInfo, Cursor, MarkEntry, ServerMsg};
+use rustchat_chat::ids::{ConversationId, DeviceId, Seq};
+use rustchat_wire::message::{ConversationInfo, Cursor, MarkEntry, Reply, Request};
 use std::time::{Duration, Instant};
 
 over_every_store! {
@@ -27,20 +27,20 @@ fn pair(cluster: &Cluster) -> (Raw, Raw) {
     (person("alice", 1), person("bob", 2))
 }
 
-fn infos(before: &[ServerMsg]) -> Vec<ConversationInfo> {
+fn infos(before: &[Reply]) -> Vec<ConversationInfo> {
     let all = before.iter().filter_map(|message| match message {
-        ServerMsg::Conversations(list) => Some(list.clone()),
+        Reply::Conversations(list) => Some(list.clone()),
         _ => None,
     });
     all.flatten().collect()
 }
 
 /// All sequence numbers that are pushed until `last` arrives.
-fn pushed(raw: &mut Raw, before: Vec<ServerMsg>, last: u64) -> Vec<u64> {
+fn pushed(raw: &mut Raw, before: Vec<Reply>, last: Seq) -> Vec<Seq> {
     let mut seqs = Vec::new();
-    let mut note = |message: &ServerMsg| {
-        if let ServerMsg::Push { runs, .. } = message {
-            runs.iter().for_each(|run| seqs.extend(run.first_seq..=run.last_seq()));
+    let mut note = |message: &Reply| {
+        if let Reply::Push { runs, .. } = message {
+            runs.iter().for_each(|run| seqs.extend(run.first_seq.through(run.last_seq())));
         }
         seqs.contains(&last)
     };
@@ -60,17 +60,17 @@ fn at_login_the_unread_messages_come_and_not_the_history(stores: Stores) {
     let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
     alice.say(to_bob, 1, &texts);
     alice.ack(300);
-    let conversation = last_push(&mut bob, 300);
-    let marks = vec![MarkEntry { conversation, user: None, delivered: 300, read: 290 }];
-    bob.send(&ClientMsg::Mark(marks));
+    let conversation = last_push(&mut bob, Seq(300));
+    let marks = vec![MarkEntry { conversation, user: None, delivered: Seq(300), read: Seq(290) }];
+    bob.send(&Request::Mark(marks));
     // Alice sees bob's marker through another server.
     let seen = alice.until("bob's marks", |message| match message {
-        ServerMsg::Marked(marks) => {
-            marks.into_iter().find(|m| m.user == Some(bob.user) && m.read == 290)
+        Reply::Marked(marks) => {
+            marks.into_iter().find(|m| m.user == Some(bob.user) && m.read == Seq(290))
         }
         _ => None,
     });
-    assert_eq!(seen.delivered, 300);
+    assert_eq!(seen.delivered, Seq(300));
 
     // Bob's device connects again after all servers were restarted.
     let token = bob.token.clone();
@@ -84,14 +84,14 @@ fn at_login_the_unread_messages_come_and_not_the_history(stores: Stores) {
     let (before, _) = again.resume(vec![]);
     let info = infos(&before).into_iter().find(|info| info.id == conversation).unwrap();
     let own = info.members.iter().find(|member| member.name == "bob").unwrap();
-    assert_eq!((info.last_seq, own.read, own.delivered), (300, 290, 300));
-    assert_eq!(pushed(&mut again, before, 300), (291..=300).collect::<Vec<_>>());
+    assert_eq!((info.last_seq, own.read, own.delivered), (Seq(300), Seq(290), Seq(300)));
+    assert_eq!(pushed(&mut again, before, Seq(300)), (291..=300).map(Seq).collect::<Vec<_>>());
 }
 
 /// Reads until the push that ends with `seq`, and returns its conversation.
-fn last_push(raw: &mut Raw, seq: u64) -> ConversationId {
+fn last_push(raw: &mut Raw, seq: Seq) -> ConversationId {
     raw.until("the last message", |message| match message {
-        ServerMsg::Push { runs, .. } => {
+        Reply::Push { runs, .. } => {
             let run = runs.last()?;
             (run.last_seq() >= seq).then_some(run.conversation)
         }
@@ -127,15 +127,15 @@ fn a_reader_that_stops_reading_stays_and_catches_up() {
         2 => Ok(()),
         n => Err(format!("{n} sessions")),
     });
-    let mut next = 1;
+    let mut next = Seq::FIRST;
     bob.until("everything", |message| {
-        if let ServerMsg::Push { runs, .. } = message {
+        if let Reply::Push { runs, .. } = message {
             for run in runs {
                 assert_eq!(run.first_seq, next, "in order, without a gap");
                 next = run.last_seq() + 1;
             }
         }
-        (next == number).then_some(())
+        (next == Seq(number)).then_some(())
     });
 }
 
@@ -188,7 +188,7 @@ fn readers_that_stop_reading_cost_little_memory() {
         .map(|n| {
             let mut raw = Raw::connect(cluster.address(with), DeviceId([n; 16]));
             raw.login("bob", "a long password");
-            raw.send(&ClientMsg::Resume { cursor: Cursor::default(), have: vec![] });
+            raw.send(&Request::Resume { cursor: Cursor::default(), have: vec![] });
             raw
         })
         .collect();
@@ -255,10 +255,10 @@ fn every_frame_of_a_burst_is_answered() {
     let mut alice = Raw::connect(cluster.address(cluster.leader().node_id), DeviceId([1; 16]));
     alice.register("alice", "a long password");
     alice.resume(vec![]);
-    alice.send_together((1..=100).map(ClientMsg::Ping));
+    alice.send_together((1..=100).map(Request::Ping));
     for sent in 1..=100 {
         let answered = alice.until("a pong", |message| match message {
-            ServerMsg::Pong(token) => Some(token),
+            Reply::Pong(token) => Some(token),
             _ => None,
         });
         assert_eq!(answered, sent);

@@ -3,9 +3,9 @@
 use crate::harness::{Cluster, Person, Raw, Stores, ends, over_every_store, texts, wait_until};
 use crate::links::linked;
 use crate::rooms::create;
-use rustchat_chat::ids::DeviceId;
+use rustchat_chat::ids::{DeviceId, Seq};
 use rustchat_chat::messages::Body;
-use rustchat_wire::message::ServerMsg;
+use rustchat_wire::message::Reply;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -172,13 +172,13 @@ fn an_older_client_gets_an_edit_as_a_text() {
     change(&alice, "bob", &["--edit", &sent[0].id], &["hello"]);
     let edit = Body::text("* hello");
     let seq = bob.until("the edit", |message| match message {
-        ServerMsg::Push { runs, .. } => {
+        Reply::Push { runs, .. } => {
             let run = runs.iter().find(|run| run.bodies.contains(&edit))?;
             Some(run.last_seq())
         }
         _ => None,
     });
-    assert_eq!(seq, 2);
+    assert_eq!(seq, Seq(2));
 }
 
 /// This holds even if the other cluster has not pulled the text yet.

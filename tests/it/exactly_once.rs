@@ -3,8 +3,8 @@
 use crate::harness::{Cluster, Raw, Stores, over_every_store};
 use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::DeviceId;
-use rustchat_wire::message::{Ack, ClientMsg, Fetch, ServerMsg};
+use rustchat_chat::ids::{DeviceId, Seq};
+use rustchat_wire::message::{Ack, Fetch, Reply, Request};
 use std::time::Duration;
 
 over_every_store! {
@@ -65,7 +65,7 @@ fn a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected() {
     let me = Target::User(alice.user);
     alice.say(me, 3, &["three"]);
     let expected = alice.until("what is expected", |message| match message {
-        ServerMsg::Ack(ack) => ack.expected,
+        Reply::Ack(ack) => ack.expected,
         _ => None,
     });
     assert_eq!(expected, 1);
@@ -76,7 +76,7 @@ fn a_gap_in_the_numbers_is_answered_with_the_number_that_is_expected() {
 }
 
 /// Conversation and sequence number of a message, according to its acknowledgement.
-fn committed(ack: &Ack, number: u64) -> (rustchat_chat::ids::ConversationId, u64) {
+fn committed(ack: &Ack, number: u64) -> (rustchat_chat::ids::ConversationId, Seq) {
     let run = ack
         .outcomes
         .iter()
@@ -92,14 +92,21 @@ fn committed(ack: &Ack, number: u64) -> (rustchat_chat::ids::ConversationId, u64
 
 /// All texts of a conversation, read through a quorum.
 fn history(raw: &mut Raw, conversation: rustchat_chat::ids::ConversationId) -> Vec<String> {
-    let fetch = Fetch { request: 5, conversation, from: 1, to: u64::MAX, current: true };
-    raw.send(&ClientMsg::Fetch(fetch));
+    let fetch = Fetch {
+        request: 5,
+        conversation,
+        from: Seq(1),
+        to: Seq::MAX,
+        current: true,
+        with_changes: false,
+    };
+    raw.send(&Request::Fetch(fetch));
     let runs = raw.until("history", |message| match message {
-        ServerMsg::History { request: 5, runs, .. } => Some(runs),
+        Reply::History { request: 5, runs, .. } => Some(runs),
         _ => None,
     });
     let bodies = runs.iter().flat_map(|run| &run.bodies);
-    bodies.map(|body| String::from_utf8(body.data.to_vec()).unwrap()).collect()
+    bodies.map(|body| String::from_utf8(body.data().to_vec()).unwrap()).collect()
 }
 
 /// One device is connected to two servers. The older connection gets `GoAway`, and what it still
@@ -122,7 +129,7 @@ fn the_newer_connection_of_a_device_replaces_the_older_on_any_server() {
     newer.token_login("alice", older.token.clone());
     let (_, ready) = newer.resume(vec![]);
     let text = older.until("the older connection is told to go", |message| match message {
-        ServerMsg::GoAway { text, .. } => Some(text),
+        Reply::GoAway { text, .. } => Some(text),
         _ => None,
     });
     assert!(text.contains("connected again"), "{text}");

@@ -5,9 +5,9 @@ use crate::rooms::create;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
-use rustchat_report::transcript::{Format, Transcript};
+use rustchat_client_core::export::transcript::{ExportFormat, Transcript};
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 
@@ -56,7 +56,7 @@ fn an_export_tells_what_people_and_servers_did() {
 fn rendered(messages: &[&str]) -> Vec<String> {
     let run = Run {
         conversation: ConversationId(1),
-        first_seq: 1,
+        first_seq: Seq(1),
         at_ms: 0,
         sender: UserId::default(),
         sender_name: String::new(),
@@ -67,7 +67,8 @@ fn rendered(messages: &[&str]) -> Vec<String> {
         bodies: messages.iter().map(|text| Body::text(*text)).collect(),
     };
     let file = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&file, Transcript::new(Format::Markdown, "#ops").run(&run, "ann")).unwrap();
+    std::fs::write(&file, Transcript::new(ExportFormat::Markdown, "#ops").run(&run, "ann"))
+        .unwrap();
     let mut command = Command::new("cmark-gfm");
     for extension in ["autolink", "footnotes", "strikethrough", "table", "tasklist"] {
         command.args(["--extension", extension]);

@@ -14,9 +14,8 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_store::record::Table;
 use rustchat_store::samples::noise;
 use rustchat_store::{Lifecycle, SnapshotStore};
-use rustchat_wire::additions::{Notice, Request};
 use rustchat_wire::files::{FileRange, UploadPart};
-use rustchat_wire::message::{ACCOUNTS, EDITS, ROOMS};
+use rustchat_wire::message::{ClientFeatures, Reply, Request};
 use rustchat_wire::stored;
 use serde_json::Value;
 
@@ -48,7 +47,11 @@ pub(crate) fn with_rooms(cluster: &Cluster, rooms: u32) -> History {
 }
 
 fn session(cluster: &Cluster, history: &History, node_id: u32) -> Raw {
-    history.connect_with(cluster, node_id, ROOMS | EDITS | ACCOUNTS)
+    history.connect_with(
+        cluster,
+        node_id,
+        ClientFeatures::ROOMS | ClientFeatures::EDITS | ClientFeatures::ACCOUNTS,
+    )
 }
 
 /// Sends a file into the room with this index.
@@ -69,8 +72,8 @@ pub(crate) fn send(
         let data = data.slice(offset as usize..);
         let part = UploadPart { request: 1, id, to, info: info.clone(), offset, data };
         match raw.ask(&Request::Upload(part)).unwrap() {
-            Notice::Uploaded { stored, .. } => offset = stored,
-            Notice::UploadRefused { refusal: FileRefusal::Other(Refusal::Overloaded), .. } => {}
+            Reply::Uploaded { stored, .. } => offset = stored,
+            Reply::UploadRefused { refusal: FileRefusal::Other(Refusal::Overloaded), .. } => {}
             other => panic!("{other:?}"),
         }
         (offset == info.size).then_some(())
@@ -90,7 +93,7 @@ pub(crate) fn fetch(
     let range = FileRange { message, offset: 0, length: FILE_PART as u32 };
     wait_until(SOON, "an answer about the file", || {
         match session(cluster, history, node_id).ask(&Request::File { request: 1, range }) {
-            Ok(Notice::File { part, .. }) => Some(Ok(part.data)),
+            Ok(Reply::File { part, .. }) => Some(Ok(part.data)),
             Ok(other) => panic!("{other:?}"),
             Err(Refusal::Overloaded) => None,
             Err(refusal) => Some(Err(refusal)),
@@ -232,7 +235,8 @@ fn damage_a_chunk(cluster: &mut Cluster, node_id: u32) {
         let mut row = rows.rfind(|row| stored::parse_history_key(&row.key).unwrap().0 == FIRST);
         let value = &mut row.as_mut().unwrap().value;
         let (mut runs, index) = stored::decode_runs(value.clone()).unwrap();
-        runs.last_mut().unwrap().bodies[0].data = noise(9, 1000);
+        let chunk = &mut runs.last_mut().unwrap().bodies[0];
+        *chunk = chunk.with_data(noise(9, 1000));
         *value = stored::encode_runs(&runs, index);
         store.import(Vec::from_iter(row)).await.unwrap();
         store.close().await.unwrap();

@@ -12,7 +12,7 @@ use rogue::Rogue;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{
-    ClientMsg, Credentials, DeviceCertificate, Hello, Purpose, ServerMsg,
+    ClientFeatures, Credentials, DeviceCertificate, Hello, Purpose, Reply, Request,
 };
 use std::time::Duration;
 
@@ -321,8 +321,11 @@ fn a_relay_can_neither_read_nor_impersonate_a_guest() {
     let credentials =
         Credentials { name: "bobby".into(), password: password.into(), ..Credentials::default() };
     let answer =
-        rogue.logs_in(user, hello(Purpose::Chat, Some(device)), ClientMsg::Login(credentials));
-    assert!(matches!(answer, ServerMsg::Refused { refusal: Refusal::Protocol, .. }), "{answer:?}");
+        rogue.logs_in(user, hello(Purpose::Chat, Some(device)), Request::Login(credentials));
+    assert!(
+        matches!(answer, Reply::SessionRefused { refusal: Refusal::Protocol, .. }),
+        "{answer:?}"
+    );
     // Replays bob's visit at an honest server of the same cluster.
     let answer = visited(&west, &seen.certificate, &seen.signature);
     assert_eq!(answer, Refusal::BadCredentials);
@@ -341,11 +344,11 @@ fn a_relay_can_neither_read_nor_impersonate_a_guest() {
     assert_eq!(messages, ["meet me at the harbour", "changed on the way"], "each of them once");
 }
 
-fn hello(purpose: Purpose, device: Option<DeviceId>) -> ClientMsg {
-    ClientMsg::Hello(Hello {
+fn hello(purpose: Purpose, device: Option<DeviceId>) -> Request {
+    Request::Hello(Hello {
         min: 1,
         max: 1,
-        features: 0,
+        features: ClientFeatures::empty(),
         purpose,
         device,
         placed: true,
@@ -358,12 +361,12 @@ fn hello(purpose: Purpose, device: Option<DeviceId>) -> ClientMsg {
 fn visited(west: &Cluster, certificate: &DeviceCertificate, signature: &Bytes) -> Refusal {
     let mut raw = Raw::open(west.address(1), certificate.device);
     raw.send(&hello(Purpose::Visit, None));
-    raw.until("it greets", |message| matches!(message, ServerMsg::Welcome(_)).then_some(()));
+    raw.until("it greets", |message| matches!(message, Reply::Welcome(_)).then_some(()));
     let certificate = certificate.clone();
     let signature = signature.clone();
-    raw.send(&ClientMsg::Visit { certificate, signature });
+    raw.send(&Request::Visit { certificate, signature });
     raw.until("it answers", |message| match message {
-        ServerMsg::Refused { refusal, .. } => Some(refusal),
+        Reply::SessionRefused { refusal, .. } => Some(refusal),
         _ => None,
     })
 }

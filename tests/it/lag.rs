@@ -7,7 +7,7 @@ use crate::operators::get;
 use crate::placement::placed;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits::SNAPSHOT_PAGE;
-use rustchat_wire::message::ServerMsg;
+use rustchat_wire::message::Reply;
 use rustchat_wire::peer::MessageKind;
 use std::time::Duration;
 
@@ -46,7 +46,7 @@ fn a_server_that_is_behind_keeps_no_users_and_is_not_relied_on() {
     phone.ends("this server is behind");
     let mut newcomer = Raw::open(cluster.address(3), DeviceId([1; 16]));
     newcomer.hello(true);
-    assert!(matches!(newcomer.receive(), ServerMsg::GoAway { .. }));
+    assert!(matches!(newcomer.receive(), Reply::GoAway { .. }));
 
     let status = cluster.status_json();
     let slow = &status["nodes"][2];

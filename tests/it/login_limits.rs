@@ -6,7 +6,7 @@ use crate::harness::{Cluster, Raw, texts, wait_until};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
-use rustchat_wire::message::{ClientMsg, Credentials, ServerMsg};
+use rustchat_wire::message::{Credentials, Reply, Request};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -233,7 +233,7 @@ fn guess(from: Ipv4Addr, to: SocketAddr, enough: &AtomicBool, counts: &[AtomicUs
         let name = format!("guess{n}");
         let password = "guessed".to_owned();
         if raw
-            .try_send(&ClientMsg::Login(Credentials {
+            .try_send(&Request::Login(Credentials {
                 name,
                 password,
                 key: None,
@@ -245,8 +245,8 @@ fn guess(from: Ipv4Addr, to: SocketAddr, enough: &AtomicBool, counts: &[AtomicUs
         }
         while let Ok(printed) = raw.try_receive() {
             match printed {
-                ServerMsg::Welcome(_) | ServerMsg::Cluster(_) => continue,
-                ServerMsg::Refused { .. } => counts[0].fetch_add(1, Ordering::Relaxed),
+                Reply::Welcome(_) | Reply::Cluster(_) => continue,
+                Reply::SessionRefused { .. } => counts[0].fetch_add(1, Ordering::Relaxed),
                 _ => counts[1].fetch_add(1, Ordering::Relaxed),
             };
             break;

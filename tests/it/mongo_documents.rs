@@ -3,8 +3,8 @@
 
 use crate::harness::{Cluster, Documents, PrintedMessage, Raw, Stores, wait_until};
 use mongodb::bson::{Bson, DateTime, Document, doc};
-use rustchat_chat::ids::DeviceId;
-use rustchat_wire::message::{ClientMsg, MarkEntry, ServerMsg};
+use rustchat_chat::ids::{DeviceId, Seq};
+use rustchat_wire::message::{MarkEntry, Reply, Request};
 use std::time::Duration;
 
 /// Documents follow an acknowledgement within this time.
@@ -134,12 +134,12 @@ fn unread_messages_can_be_queried() {
 
     bob.resume(vec![]);
     let conversation = bob.until("the messages", |message| match message {
-        ServerMsg::Push { runs, .. } => runs.last().map(|run| run.conversation),
+        Reply::Push { runs, .. } => runs.last().map(|run| run.conversation),
         _ => None,
     });
     let read = |bob: &mut Raw, read| {
-        let mark = MarkEntry { conversation, user: None, delivered: 3, read };
-        bob.send(&ClientMsg::Mark(vec![mark]));
+        let mark = MarkEntry { conversation, user: None, delivered: Seq(3), read: Seq(read) };
+        bob.send(&Request::Mark(vec![mark]));
     };
     read(&mut bob, 2);
     becomes("bob", &["three"]);

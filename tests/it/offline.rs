@@ -44,7 +44,7 @@ async fn write(client: &Client, to: &str, text: &str) -> LocalId {
 }
 
 fn text(body: &Body) -> String {
-    String::from_utf8(body.data.to_vec()).unwrap()
+    String::from_utf8(body.data().to_vec()).unwrap()
 }
 
 /// Receives events until `select` accepts one.
@@ -69,7 +69,7 @@ async fn messages(events: &mut Receiver<ClientEvent>, count: usize) -> Vec<(u64,
     let mut all = Vec::new();
     until(events, &format!("{count} messages"), |event| {
         if let ClientEvent::Messages(run) = event {
-            all.extend((run.first_seq..).zip(run.bodies.iter().map(text)));
+            all.extend((run.first_seq.0..).zip(run.bodies.iter().map(text)));
         }
         (all.len() >= count).then_some(())
     })
@@ -140,7 +140,7 @@ fn without_a_majority_messages_stay_here_and_can_be_taken_back() {
     block_on(async {
         let (client, mut events) = start(&cluster, &alice, &StartOptions::new());
         let own = until(&mut events, "a connection", |event| match event {
-            ClientEvent::Connection(Connection::Ready { seat, .. }) => Some(seat),
+            ClientEvent::Connection(Connection::Ready { node_id, .. }) => Some(node_id.0),
             _ => None,
         })
         .await;

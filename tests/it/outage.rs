@@ -10,7 +10,10 @@ use crate::recover;
 use crate::released::{V0_3_0, releases};
 use crate::rooms::create;
 use crate::support::slow_fsync;
-use rustchat_client_core::{Body, Client, ClientEvent, Connection, Security, StartOptions};
+use rustchat_chat::ids::{Seq, SeqRange};
+use rustchat_chat::messages::Body;
+use rustchat_client_core::{Client, ClientEvent, Connection, StartOptions};
+use rustchat_net::security::Security;
 use tempfile::NamedTempFile;
 use tokio::sync::mpsc::Receiver;
 
@@ -80,7 +83,7 @@ fn reader(cluster: &Cluster, person: &Person) -> (Client, Receiver<ClientEvent>)
 
 async fn ready(events: &mut Receiver<ClientEvent>) -> u32 {
     until(events, "a connection", |event| match event {
-        ClientEvent::Connection(Connection::Ready { seat, .. }) => Some(seat),
+        ClientEvent::Connection(Connection::Ready { node_id, .. }) => Some(node_id.0),
         _ => None,
     })
     .await
@@ -95,7 +98,9 @@ async fn may_write(client: &Client, events: &mut Receiver<ClientEvent>) {
 }
 
 /// Waits until the client gives this reason for having no connection. It must not get one before.
-async fn waits(events: &mut Receiver<ClientEvent>, reason: &str) {
+/// Returns the warnings until then.
+async fn waits(events: &mut Receiver<ClientEvent>, reason: &str) -> Vec<String> {
+    let mut warnings = Vec::new();
     until(events, reason, |event| match event {
         ClientEvent::Connection(Connection::Waiting { why, .. }) => {
             why.contains(reason).then_some(())
@@ -103,9 +108,14 @@ async fn waits(events: &mut Receiver<ClientEvent>, reason: &str) {
         ClientEvent::Connection(Connection::Ready { .. } | Connection::Failed(_)) => {
             panic!("{event:?} instead of {reason}")
         }
+        ClientEvent::Warning(text) => {
+            warnings.push(text);
+            None
+        }
         _ => None,
     })
     .await;
+    warnings
 }
 
 fn the_last_server_is_read_also_after_its_restart(stores: Stores) {
@@ -161,17 +171,18 @@ fn messages_and_markers_go_out_once_when_the_majority_is_back() {
         })
         .await;
         assert!(client.is_read_only());
-        client.mark(unread.conversation, 1, 1);
+        client.mark(unread.conversation, Seq(1), Seq(1));
         client.write("alice", Body::text("found it")).await.unwrap();
-        assert_eq!(client.history(unread.conversation, 1, 9, false).await.unwrap(), [unread]);
+        let seqs = SeqRange::new(Seq(1), Seq(9));
+        assert_eq!(client.history(unread.conversation, seqs, false).await.unwrap(), [unread]);
         assert_eq!(client.unfinished(), 1);
         cluster.up(2);
         may_write(&client, &mut events).await;
         let mut is_read = false;
         let mut is_sent = false;
         until(&mut events, "marker and message are committed", |event| {
-            is_read |= matches!(event, ClientEvent::Marked(mark) if mark.read >= 1);
-            is_sent |= matches!(event, ClientEvent::Committed { first_seq: 2, .. });
+            is_read |= matches!(event, ClientEvent::Marked(mark) if mark.read >= Seq(1));
+            is_sent |= matches!(event, ClientEvent::Committed { first_seq: Seq(2), .. });
             (is_read && is_sent).then_some(())
         })
         .await;
@@ -242,7 +253,7 @@ fn a_server_that_is_cut_off_is_read_only_while_no_other_answers() {
         cluster.up(2);
         cluster.up(3);
         until(&mut events, "the client has left server 1", |event| {
-            matches!(event, ClientEvent::Committed { first_seq: 4, .. }).then_some(())
+            matches!(event, ClientEvent::Committed { first_seq: Seq(4), .. }).then_some(())
         })
         .await;
     });
@@ -288,10 +299,13 @@ fn reading_ends_a_day_after_the_last_leader_but_not_after_an_idle_day() {
         clock.set_hours(hours);
         cluster.up(1);
         block_on(async {
-            let (client, mut events) = reader(&cluster, &bob);
-            waits(&mut events, reason).await;
-            waits(&mut events, reason).await;
-            assert!(matches!(&client.take_warnings()[..], [once] if once.contains(reason)));
+            let (_client, mut events) = reader(&cluster, &bob);
+            let mut warnings = Vec::new();
+            // A warning follows its attempt, so only the third one shows that the second had none.
+            for _ in 0..3 {
+                warnings.extend(waits(&mut events, reason).await);
+            }
+            assert!(matches!(&warnings[..], [once] if once.contains(reason)), "{warnings:?}");
         });
     }
 }
@@ -312,7 +326,7 @@ fn a_reader_follows_a_recovery_and_does_not_return_to_old_or_lost_data() {
         recover::recover(&mut cluster, 1, &plan, &id, 0);
         cluster.up(1);
         until(&mut events, "the message is committed", |event| {
-            matches!(event, ClientEvent::Committed { first_seq: 2, .. }).then_some(())
+            matches!(event, ClientEvent::Committed { first_seq: Seq(2), .. }).then_some(())
         })
         .await;
         cluster.kill(1);
@@ -367,7 +381,7 @@ fn without_any_server_the_messages_on_this_machine_are_searched() {
     block_on(async {
         let (client, mut events) = start(&cluster, &bob, &StartOptions::new().recent(true));
         until(&mut events, "all messages", |event| {
-            matches!(event, ClientEvent::Messages(run) if run.last_seq() == 7).then_some(())
+            matches!(event, ClientEvent::Messages(run) if run.last_seq() == Seq(7)).then_some(())
         })
         .await;
         client.close().await;

@@ -4,8 +4,9 @@ use crate::harness::nonblocking::connect_from;
 use crate::harness::{Cluster, Raw, wait_until};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
-use rustchat_client_core::{Security, dial};
-use rustchat_wire::message::{Purpose, ServerMsg};
+use rustchat_net::dial;
+use rustchat_net::security::Security;
+use rustchat_wire::message::{Purpose, Reply};
 use std::io::Read;
 use std::iter::repeat_n;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
@@ -22,7 +23,7 @@ fn take_slots(sources: impl Iterator<Item = Ipv4Addr>, address: SocketAddr) -> V
     });
     let welcomed = |mut raw: Raw| {
         let told = raw.receive();
-        assert!(matches!(told, ServerMsg::Welcome(_)), "{told:?}");
+        assert!(matches!(told, Reply::Welcome(_)), "{told:?}");
         raw
     };
     let oldest = greeting.next().map(welcomed);
@@ -32,8 +33,8 @@ fn take_slots(sources: impl Iterator<Item = Ipv4Addr>, address: SocketAddr) -> V
 
 #[track_caller]
 fn assert_evicted(raw: &mut Raw) {
-    let told = raw.until("an eviction", |it| (!matches!(it, ServerMsg::Cluster(_))).then_some(it));
-    assert!(matches!(told, ServerMsg::Busy { retry_after_ms: 1.. }), "{told:?}");
+    let told = raw.until("an eviction", |it| (!matches!(it, Reply::Cluster(_))).then_some(it));
+    assert!(matches!(told, Reply::Busy { retry_after_ms: 1.. }), "{told:?}");
 }
 
 /// Connections from many addresses use every slot before the login. A client from another address
@@ -82,15 +83,15 @@ fn an_address_at_its_limit_evicts_only_its_own_connections() {
         let mut late = Raw::open_from(greedy, address, device);
         late.hello(true);
         match late.try_receive() {
-            Ok(ServerMsg::Busy { retry_after_ms: 1.. }) => None,
-            Ok(ServerMsg::Welcome(_)) => Some(()),
+            Ok(Reply::Busy { retry_after_ms: 1.. }) => None,
+            Ok(Reply::Welcome(_)) => Some(()),
             printed => panic!("a full server answered {printed:?}"),
         }
     });
     assert_evicted(&mut idle_clients[0]);
     other.hello(true);
     let printed = other.try_receive();
-    assert!(matches!(printed, Ok(ServerMsg::Welcome(_))), "{printed:?}");
+    assert!(matches!(printed, Ok(Reply::Welcome(_))), "{printed:?}");
 }
 
 /// Silent connections hold all slots of an address until their time is up, which is long after the
@@ -110,7 +111,7 @@ async fn a_full_server_keeps_a_patient_client_until_it_has_room() {
     let conn =
         dial::dial_with(dial::Patience::Long, Some(office.into()), &to, short, short, security);
     let answer = dial::ask_over(conn, Purpose::Status, Duration::from_secs(10), None).await;
-    assert!(matches!(answer, Ok((ServerMsg::Status(_), _))), "{answer:?}");
+    assert!(matches!(answer, Ok((Reply::Status(_), _))), "{answer:?}");
 }
 
 /// Kills the servers of a connected client. Their ports then do what those of full servers do: they

@@ -2,8 +2,8 @@
 
 use crate::harness::{Cluster, Raw, wait_until};
 use bytes::Bytes;
-use rustchat_chat::ids::DeviceId;
-use rustchat_wire::message::{ClientMsg, ServerMsg};
+use rustchat_chat::ids::{DeviceId, NodeId};
+use rustchat_wire::message::{Reply, Request};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -52,14 +52,14 @@ fn clients_by_server(cluster: &Cluster, leader: u32, count: u8) -> BTreeMap<u32,
 pub(crate) fn placed(cluster: &Cluster, leader: u32, n: u8) -> u32 {
     wait_until(Duration::from_secs(5), "the leader places a client", || {
         match answer_to_hello(cluster, leader, n) {
-            ServerMsg::Redirect(to) => Some(to.seat),
-            ServerMsg::GoAway { .. } => None,
+            Reply::Redirect(to) => Some(to.node_id.0),
+            Reply::GoAway { .. } => None,
             other => panic!("the leader answered {other:?}"),
         }
     })
 }
 
-fn answer_to_hello(cluster: &Cluster, leader: u32, n: u8) -> ServerMsg {
+fn answer_to_hello(cluster: &Cluster, leader: u32, n: u8) -> Reply {
     let mut raw = Raw::open(cluster.address(leader), DeviceId([n; 16]));
     raw.hello(false);
     raw.receive()
@@ -134,7 +134,7 @@ impl Member {
     /// Stays connected, although all logins may take more than a minute on a busy machine.
     fn ping(&mut self) {
         if let Some(raw) = &mut self.raw {
-            raw.send(&ClientMsg::Ping(1));
+            raw.send(&Request::Ping(1));
         }
     }
 
@@ -168,12 +168,12 @@ fn all_take_part(cluster: &Cluster, count: usize) -> u32 {
     wait_until(Duration::from_secs(5), "the leader uses every follower", || {
         let leader = cluster.agreed()?.node_id;
         let name = |n: u8| match answer_to_hello(cluster, leader, n) {
-            ServerMsg::Redirect(to) => Some(to.seat),
+            Reply::Redirect(to) => Some(to.node_id),
             // A new leader serves clients itself until a follower has confirmed an entry.
-            ServerMsg::Welcome(_) | ServerMsg::GoAway { .. } => None,
+            Reply::Welcome(_) | Reply::GoAway { .. } => None,
             other => panic!("the leader answered {other:?}"),
         };
-        let named = (0..5).map(name).collect::<Option<BTreeSet<u32>>>()?;
+        let named = (0..5).map(name).collect::<Option<BTreeSet<NodeId>>>()?;
         (named.len() == count).then_some(leader)
     })
 }

@@ -5,7 +5,7 @@ use crate::{links, rooms};
 use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, UserId};
-use rustchat_wire::message::{ClientMsg, PRESENCE, ROOMS, ServerMsg};
+use rustchat_wire::message::{ClientFeatures, Reply, Request};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -24,14 +24,24 @@ impl Watcher {
     /// Registers a user on this server.
     pub fn register(cluster: &Cluster, node_id: u32, name: &str) -> Self {
         let device = u8::try_from(node_id).unwrap();
-        let mut raw = rooms::connect(cluster, node_id, device, ROOMS | PRESENCE);
+        let mut raw = rooms::connect(
+            cluster,
+            node_id,
+            device,
+            ClientFeatures::ROOMS | ClientFeatures::PRESENCE,
+        );
         raw.register(name, &format!("the password of {name}"));
         Self::enter(raw)
     }
 
     /// Logs in with another device.
     fn log_in(cluster: &Cluster, node_id: u32, device: u8, name: &str) -> Self {
-        let mut raw = rooms::connect(cluster, node_id, device, ROOMS | PRESENCE);
+        let mut raw = rooms::connect(
+            cluster,
+            node_id,
+            device,
+            ClientFeatures::ROOMS | ClientFeatures::PRESENCE,
+        );
         raw.login(name, &format!("the password of {name}"));
         Self::enter(raw)
     }
@@ -48,15 +58,15 @@ impl Watcher {
     }
 
     fn show(&mut self, visible: bool) {
-        self.raw.send(&ClientMsg::SetPresence { visible, others: true });
+        self.raw.send(&Request::SetPresence { visible, others: true });
     }
 
     /// Reads until `pick` accepts a message.
-    fn until<T>(&mut self, what: &str, pick: impl Fn(&ServerMsg) -> Option<T>) -> T {
+    fn until<T>(&mut self, what: &str, pick: impl Fn(&Reply) -> Option<T>) -> T {
         let Self { raw, online, writing } = self;
         raw.until(what, |message| {
             let found = pick(&message);
-            if let ServerMsg::Presence(news) = message {
+            if let Reply::Presence(news) = message {
                 writing.extend(news.writing);
                 for (user, is_online) in news.users {
                     if is_online {
@@ -72,15 +82,15 @@ impl Watcher {
 
     /// Reads everything that the server has sent until now.
     fn catch_up(&mut self) {
-        self.raw.send(&ClientMsg::Ping(1));
-        self.until("an answer", |message| matches!(message, ServerMsg::Pong(_)).then_some(()));
+        self.raw.send(&Request::Ping(1));
+        self.until("an answer", |message| matches!(message, Reply::Pong(_)).then_some(()));
     }
 
     /// Writes to a user. Returns the conversation.
     pub fn talk(&mut self, to: UserId, number: u64) -> ConversationId {
         self.raw.say(Target::User(to), number, &["hello"]);
         self.until("an acknowledgement", |message| {
-            let ServerMsg::Ack(ack) = message else { return None };
+            let Reply::Ack(ack) = message else { return None };
             let own = ack.outcomes.iter().find(|run| run.first_number == number)?;
             match own.outcome {
                 Outcome::Committed { conversation, .. } => Some(conversation),
@@ -108,7 +118,7 @@ fn sees_writing(
     (writer, there): (&mut Watcher, ConversationId),
 ) {
     wait_until(SOON, "it is seen who is writing", || {
-        writer.raw.send(&ClientMsg::Writing(there));
+        writer.raw.send(&Request::Writing(there));
         reader.catch_up();
         reader.writing.contains(&(here, writer.user())).then_some(())
     });
@@ -150,10 +160,10 @@ fn people_in_linked_clusters_see_each_other() {
     let mut alice = Watcher::register(&west, 1, "alice");
     let mut bob = Watcher::register(&east, 2, "bob");
     let found = wait_until(SOON, "bob@east is found", || {
-        alice.raw.send(&ClientMsg::Lookup { request: REQUEST, name: "bob@east".to_owned() });
+        alice.raw.send(&Request::Lookup { request: REQUEST, name: "bob@east".to_owned() });
         alice.until("the answer to a lookup", |message| match message {
-            ServerMsg::Found { request: REQUEST, user, .. } => Some(Some(*user)),
-            ServerMsg::Refused { request: REQUEST, .. } => Some(None),
+            Reply::Found { request: REQUEST, user, .. } => Some(Some(*user)),
+            Reply::RequestRefused { request: REQUEST, .. } => Some(None),
             _ => None,
         })
     });

@@ -3,8 +3,8 @@
 use crate::harness::{Cluster, Flow, Raw};
 use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::DeviceId;
-use rustchat_wire::message::{ClientMsg, Fetch, ServerMsg};
+use rustchat_chat::ids::{DeviceId, Seq};
+use rustchat_wire::message::{Fetch, Reply, Request};
 
 /// A server that is cut off from the others shows what it has, but never as current.
 #[test]
@@ -20,10 +20,17 @@ fn a_server_that_is_cut_off_answers_no_current_read() {
         panic!("it was refused");
     };
     let mut fetch = |request: u32, current: bool| {
-        alice.send(&ClientMsg::Fetch(Fetch { request, conversation, from: 1, to: 1, current }));
+        alice.send(&Request::Fetch(Fetch {
+            request,
+            conversation,
+            from: Seq(1),
+            to: Seq(1),
+            current,
+            with_changes: false,
+        }));
         alice.until("an answer to a read", |message| match message {
-            ServerMsg::History { request: got, runs, .. } if got == request => Some(Ok(runs)),
-            ServerMsg::Refused { request: got, refusal, .. } if got == request => {
+            Reply::History { request: got, runs, .. } if got == request => Some(Ok(runs)),
+            Reply::RequestRefused { request: got, refusal, .. } if got == request => {
                 Some(Err(refusal))
             }
             _ => None,

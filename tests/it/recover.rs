@@ -6,7 +6,7 @@ use crate::harness::{
 };
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::DeviceId;
-use rustchat_wire::message::ServerMsg;
+use rustchat_wire::message::Reply;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -93,7 +93,7 @@ fn say_until_lost(cluster: &mut Cluster, raw: &mut Raw, to: Target) -> u64 {
     cluster.kill(1);
     cluster.kill(2);
     while let Ok(message) = raw.try_receive() {
-        if let ServerMsg::Ack(ack) = message {
+        if let Reply::Ack(ack) = message {
             acked = ack.upto.max(acked);
         }
     }

@@ -3,12 +3,13 @@
 use crate::harness::{Cluster, Raw, Stores, over_every_store, wait_until};
 use rustchat_chat::command::{RoomAction, Target};
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
-use rustchat_chat::messages::{KIND_TEXT, Run};
+use rustchat_chat::ids::{ConversationId, DeviceId, Seq, UserId};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::{Kind, RoomRole};
 use rustchat_wire::message::{
-    ClientMsg, ConversationInfo, Fetch, Hello, MarkEntry, Purpose, ROOMS, RoomInfo, ServerMsg,
+    ClientFeatures, ConversationInfo, Fetch, Hello, MarkEntry, Purpose, Reply, Request, RoomInfo,
 };
 use std::collections::BTreeMap;
 use std::net::TcpStream;
@@ -38,9 +39,9 @@ pub fn create(cluster: &Cluster, words: &[&str]) {
 
 /// Connects to this server as a client with these feature bits, without logging in.
 #[track_caller]
-pub fn connect(cluster: &Cluster, node_id: u32, device: u8, features: u64) -> Raw {
+pub fn connect(cluster: &Cluster, node_id: u32, device: u8, features: ClientFeatures) -> Raw {
     let device = DeviceId([device; 16]);
-    let hello = ClientMsg::Hello(Hello {
+    let hello = Request::Hello(Hello {
         min: 1,
         max: 1,
         features,
@@ -56,13 +57,13 @@ pub fn connect(cluster: &Cluster, node_id: u32, device: u8, features: u64) -> Ra
         let mut raw = Raw::over(stream, device).ok()?;
         raw.send(&hello);
         // It sends clients away until it knows the leader.
-        matches!(raw.receive(), ServerMsg::Welcome(_)).then_some(raw)
+        matches!(raw.receive(), Reply::Welcome(_)).then_some(raw)
     })
 }
 
 /// Registers a user on this server, with a device that has the server's number.
 fn register(cluster: &Cluster, node_id: u32, name: &str) -> Raw {
-    let mut raw = connect(cluster, node_id, u8::try_from(node_id).unwrap(), ROOMS);
+    let mut raw = connect(cluster, node_id, u8::try_from(node_id).unwrap(), ClientFeatures::ROOMS);
     raw.register(name, &format!("the password of {name}"));
     raw.resume(vec![]);
     raw
@@ -75,11 +76,11 @@ fn log_in(
     device: u8,
     name: &str,
 ) -> (Raw, BTreeMap<String, ConversationInfo>) {
-    let mut raw = connect(cluster, node_id, device, ROOMS);
+    let mut raw = connect(cluster, node_id, device, ClientFeatures::ROOMS);
     raw.login(name, &format!("the password of {name}"));
     let (before, _) = raw.resume(vec![]);
     let infos = before.into_iter().flat_map(|message| match message {
-        ServerMsg::Conversations(infos) => infos,
+        Reply::Conversations(infos) => infos,
         _ => Vec::new(),
     });
     let known = infos.map(|info| (info.title.clone(), info)).collect();
@@ -90,11 +91,13 @@ fn log_in(
 fn search(raw: &mut Raw, search: &str) -> Vec<ConversationInfo> {
     let search = search.to_owned();
     let after = String::new();
-    raw.send(&ClientMsg::Rooms { request: REQUEST, search, after });
+    raw.send(&Request::Rooms { request: REQUEST, search, after });
     raw.until("a list of rooms", |message| match message {
-        ServerMsg::RoomList { request: REQUEST, rooms, .. } => Some(rooms),
+        Reply::RoomList { request: REQUEST, rooms, .. } => Some(rooms),
         // This server has not applied the format with rooms yet.
-        ServerMsg::Refused { request: REQUEST, refusal: Refusal::NotUpgraded, .. } => Some(vec![]),
+        Reply::RequestRefused { request: REQUEST, refusal: Refusal::NotUpgraded, .. } => {
+            Some(vec![])
+        }
         _ => None,
     })
 }
@@ -116,14 +119,14 @@ fn set_role(
     role: RoomRole,
 ) -> Result<(), Refusal> {
     let action = RoomAction::SetRole { user, role };
-    raw.send(&ClientMsg::ChangeRoom { request: REQUEST, room, action });
+    raw.send(&Request::ChangeRoom { request: REQUEST, room, action });
     raw.until("the answer to a change of a room", answer)
 }
 
-fn answer(message: ServerMsg) -> Option<Result<(), Refusal>> {
+fn answer(message: Reply) -> Option<Result<(), Refusal>> {
     match message {
-        ServerMsg::Done { request: REQUEST } => Some(Ok(())),
-        ServerMsg::Refused { request: REQUEST, refusal, .. } => Some(Err(refusal)),
+        Reply::Done { request: REQUEST } => Some(Ok(())),
+        Reply::RequestRefused { request: REQUEST, refusal, .. } => Some(Err(refusal)),
         _ => None,
     }
 }
@@ -133,9 +136,10 @@ fn join(raw: &mut Raw, room: ConversationId) -> Result<(), Refusal> {
 }
 
 /// The texts of a run, with their places in the conversation.
-fn texts(run: &Run) -> impl Iterator<Item = (u64, String)> {
-    let all = (run.first_seq..).zip(&run.bodies).filter(|(_, body)| body.kind == KIND_TEXT);
-    all.map(|(seq, body)| (seq, String::from_utf8(body.data.to_vec()).unwrap()))
+fn texts(run: &Run) -> impl Iterator<Item = (Seq, String)> {
+    let seqs = run.first_seq.through(run.last_seq());
+    let all = seqs.zip(&run.bodies).filter(|(_, body)| body.kind == BodyKind::Text);
+    all.map(|(seq, body)| (seq, String::from_utf8(body.data().to_vec()).unwrap()))
 }
 
 /// The number of unread messages in a room, and of those that mention the user.
@@ -176,13 +180,8 @@ fn unread_messages_and_mentions_are_counted_alike_on_every_device_and_after_a_re
     // Bob reads up to the second mention on one device.
     let (mut phone, rooms) = log_in(&cluster, 1, 20, "bob");
     let conversation = rooms["ops"].id;
-    let read = last[0].seq;
-    phone.send(&ClientMsg::Mark(vec![MarkEntry {
-        conversation,
-        user: None,
-        delivered: read,
-        read,
-    }]));
+    let read = Seq(last[0].seq);
+    phone.send(&Request::Mark(vec![MarkEntry { conversation, user: None, delivered: read, read }]));
     expect(&cluster, (2, 1));
     cluster.same_state();
 }
@@ -191,7 +190,7 @@ fn unread_messages_and_mentions_are_counted_alike_on_every_device_and_after_a_re
 #[track_caller]
 fn wait_for_role(raw: &mut Raw, room: ConversationId, role: RoomRole) -> RoomInfo {
     raw.until(&format!("the role {role:?}"), |message| match message {
-        ServerMsg::Conversations(infos) => {
+        Reply::Conversations(infos) => {
             let info = infos.into_iter().find(|info| info.id == room)?.room?;
             (info.role == role).then_some(info)
         }
@@ -203,7 +202,7 @@ fn wait_for_role(raw: &mut Raw, room: ConversationId, role: RoomRole) -> RoomInf
 fn until_text(raw: &mut Raw, last: &str) -> Vec<String> {
     let mut before = Vec::new();
     raw.until(last, |message| {
-        let ServerMsg::Push { runs, .. } = message else { return None };
+        let Reply::Push { runs, .. } = message else { return None };
         before.extend(runs.iter().flat_map(texts).map(|(_, text)| text));
         before.iter().position(|text| text == last)
     });
@@ -231,8 +230,15 @@ fn removed_or_banned_members_get_no_more_messages() {
         // Messages arrive in the order of the log, so nothing can follow later.
         alice.send("bob", &["goodbye"]);
         assert_eq!(until_text(&mut bob, "goodbye"), [""; 0]);
-        let fetch = Fetch { request: REQUEST, conversation: room, from: 1, to: 99, current: false };
-        bob.send(&ClientMsg::Fetch(fetch));
+        let fetch = Fetch {
+            request: REQUEST,
+            conversation: room,
+            from: Seq(1),
+            to: Seq(99),
+            current: false,
+            with_changes: false,
+        };
+        bob.send(&Request::Fetch(fetch));
         assert_eq!(bob.until("an answer", answer), Err(Refusal::NotMember));
     }
     assert_eq!(join(&mut bob, room), Err(Refusal::Banned));
@@ -315,7 +321,7 @@ fn a_private_room_exists_for_its_members_alone() {
     let room = rooms["board"].id;
     assert_eq!(search(&mut bob, ""), []);
     assert_eq!(join(&mut bob, room), Err(Refusal::NoSuchConversation));
-    bob.send(&ClientMsg::Members { request: REQUEST, room, after: None });
+    bob.send(&Request::Members { request: REQUEST, room, after: None });
     assert_eq!(bob.until("an answer", answer), Err(Refusal::NoSuchConversation));
     bob.say(Target::Conversation(room), 1, &["anybody there?"]);
     let outcome = bob.ack(1).outcomes[0].outcome;
@@ -329,7 +335,7 @@ fn a_private_room_exists_for_its_members_alone() {
     assert!(audit.concat().contains("board") && !public.concat().contains("board"), "{events}");
 
     assert_eq!(set_role(&mut owner, room, bob.user, RoomRole::Invited), Ok(()));
-    assert!(wait_for_role(&mut bob, room, RoomRole::Invited).private);
+    assert!(wait_for_role(&mut bob, room, RoomRole::Invited).switches.contains(Switch::Private));
     assert_eq!(join(&mut bob, room), Ok(()));
     alice.send("#board", &["welcome"]);
     assert_eq!(until_text(&mut bob, "welcome"), [""; 0]);
@@ -403,7 +409,7 @@ fn an_older_client_is_told_of_no_room() {
     let direct = old.until("the direct message", |message| {
         let says = |run: &&Run| texts(run).any(|(_, text)| text == "only this");
         let found = match &message {
-            ServerMsg::Push { runs, .. } => runs.iter().find(says).map(|run| run.conversation),
+            Reply::Push { runs, .. } => runs.iter().find(says).map(|run| run.conversation),
             _ => None,
         };
         told.push(message);
@@ -411,13 +417,13 @@ fn an_older_client_is_told_of_no_room() {
     });
     for message in told {
         match message {
-            ServerMsg::Conversations(infos) => {
+            Reply::Conversations(infos) => {
                 assert!(infos.iter().all(|info| info.kind == Kind::Direct), "{infos:?}");
             }
-            ServerMsg::Push { runs, .. } => {
+            Reply::Push { runs, .. } => {
                 assert!(runs.iter().all(|run| run.conversation == direct), "{runs:?}");
             }
-            ServerMsg::Marked(marks) => {
+            Reply::Marked(marks) => {
                 assert!(marks.iter().all(|mark| mark.conversation == direct), "{marks:?}");
             }
             _ => {}

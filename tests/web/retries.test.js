@@ -53,7 +53,7 @@ test("a login and a picture outlast a busy server", async (t) => {
       return logIn.call(this, credentials);
     };
     const { ask } = Requests.prototype;
-    const codes = [Code.OVERLOADED, Code.HOLDERS_DOWN, Code.UNREACHABLE];
+    const codes = [Code.OVERLOADED, Code.HISTORY_UNAVAILABLE, Code.UNREACHABLE];
     Requests.prototype.ask = function (frame, onPart) {
       if (frame.fetchFile?.range.length && codes.length > 0) throw new Refusal(codes.pop());
       return ask.call(this, frame, onPart);

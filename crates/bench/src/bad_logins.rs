@@ -9,8 +9,8 @@ use rustchat_net::security::Security;
 use rustchat_net::tls::{self, Stream};
 use rustchat_os::priority::lower_priority;
 use rustchat_wire as wire;
-use rustchat_wire::client::{decode_server, encode_client};
-use rustchat_wire::message::{ClientMsg, Credentials, Hello, Purpose, ServerMsg, Status};
+use rustchat_wire::client::{decode_reply, encode_request};
+use rustchat_wire::message::{ClientFeatures, Credentials, Hello, Purpose, Reply, Request, Status};
 use serde::Serialize;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -138,8 +138,8 @@ async fn keep_guessing(
             let tried = timeout(TIMEOUT, guess(&server, from, n, security));
             let counter = match stop.run_until_cancelled(tried).await {
                 None => return,
-                Some(Ok(Ok(ServerMsg::Refused { .. }))) => &counts.refused,
-                Some(Ok(Ok(ServerMsg::Busy { .. }))) => &counts.busy,
+                Some(Ok(Ok(Reply::SessionRefused { .. }))) => &counts.refused,
+                Some(Ok(Ok(Reply::Busy { .. }))) => &counts.busy,
                 Some(_) => &counts.lost,
             };
             counter.fetch_add(1, Ordering::Relaxed);
@@ -153,7 +153,7 @@ async fn guess(
     from: Option<Ipv4Addr>,
     n: u64,
     security: Security,
-) -> anyhow::Result<ServerMsg> {
+) -> anyhow::Result<Reply> {
     let to = lookup_host(server).await?.next().ok_or(io::ErrorKind::NotFound);
     let to = to.map_err(io::Error::from)?;
     let socket = if to.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
@@ -168,17 +168,17 @@ async fn guess(
         false => tls::connect(stream, security.expected).await?,
     };
     let (mut reader, mut writer) = frames(stream, limits::FRAME_SERVER)?;
-    writer.push(&encode_client(&ClientMsg::Hello(Hello {
+    writer.push(&encode_request(&Request::Hello(Hello {
         min: wire::VERSION,
         max: wire::VERSION,
-        features: 0,
+        features: ClientFeatures::empty(),
         purpose: Purpose::Chat,
         device: Some(DeviceId(rand::random())),
         placed: true,
         cluster: None,
         events_after: None,
     })));
-    let mut login = Some(ClientMsg::Login(Credentials {
+    let mut login = Some(Request::Login(Credentials {
         name: format!("guess{}", n % NAMES),
         password: "a wrong password".to_owned(),
         ..Credentials::default()
@@ -186,14 +186,14 @@ async fn guess(
     writer.flush_all().await?;
     loop {
         let payload = reader.next().await?.ok_or(io::ErrorKind::UnexpectedEof);
-        match decode_server(payload.map_err(io::Error::from)?)? {
-            ServerMsg::Welcome(_) => {
+        match decode_reply(payload.map_err(io::Error::from)?)? {
+            Reply::Welcome(_) => {
                 if let Some(login) = login.take() {
-                    writer.push(&encode_client(&login));
+                    writer.push(&encode_request(&login));
                     writer.flush_all().await?;
                 }
             }
-            ServerMsg::Cluster(_) => {}
+            Reply::Cluster(_) => {}
             answer => return Ok(answer),
         }
     }

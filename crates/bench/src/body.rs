@@ -57,7 +57,7 @@ fn noise(seed: u64) -> impl Iterator<Item = char> {
 
 /// Nanoseconds since the body was due; `None` if the body is not from a benchmark.
 pub(super) fn age_ns(body: &Body) -> Option<u64> {
-    age_of_text_ns(&body.data)
+    age_of_text_ns(body.data())
 }
 
 pub(super) fn age_of_text_ns(text: &[u8]) -> Option<u64> {
@@ -72,7 +72,7 @@ mod tests {
     #[test]
     fn a_body_has_its_size_and_its_time() {
         let body = stamped(100, now_ns());
-        assert_eq!(body.data.len(), 100);
+        assert_eq!(body.data().len(), 100);
         assert!(age_ns(&body).unwrap() < 60_000_000_000);
         assert_eq!(age_ns(&Body::text("hello")), None);
     }
@@ -82,7 +82,7 @@ mod tests {
         let one = stamped(1000, 7 << 20);
         let two = stamped(1000, 8 << 20);
         let pieces = |body: &Body| -> Vec<_> {
-            body.data[DIGITS..].windows(6).map(<[u8]>::to_vec).collect()
+            body.data()[DIGITS..].windows(6).map(<[u8]>::to_vec).collect()
         };
         let all: Vec<_> = [pieces(&one), pieces(&two)].concat();
         let different: std::collections::BTreeSet<_> = all.iter().collect();
@@ -93,7 +93,7 @@ mod tests {
     #[test]
     fn its_age_counts_from_when_it_was_due() {
         let late = stamped(17, now_ns() - 5_000_000_000);
-        assert_eq!(late.data.len(), 17);
+        assert_eq!(late.data().len(), 17);
         assert!(age_ns(&late).unwrap() >= 5_000_000_000);
     }
 }

@@ -1,10 +1,9 @@
 //! The benchmark's clients: real ones with their own accounts, logged in before the clock starts.
 
-use super::progress::Progress;
+use crate::progress::Progress;
 use anyhow::{Context, anyhow, bail};
-use futures::StreamExt;
 use futures::future::join_all;
-use futures::stream;
+use futures::{StreamExt, stream};
 use rustchat_chat::ids::{NodeId, UserId};
 use rustchat_client_core::{Account, Client, ClientConfig, ClientEvent, Connection, Finding};
 use std::time::Duration;
@@ -83,8 +82,8 @@ async fn ready(events: &mut Receiver<ClientEvent>) -> anyhow::Result<Login> {
     let wait = async {
         while let Some(event) = events.recv().await {
             match event {
-                ClientEvent::Connection(Connection::Ready { user, seat, server, .. }) => {
-                    return Ok(Login { user, node_id: NodeId(seat), server });
+                ClientEvent::Connection(Connection::Ready { user, node_id, server, .. }) => {
+                    return Ok(Login { user, node_id, server });
                 }
                 ClientEvent::Connection(Connection::Failed(error)) => return Err(error.into()),
                 ClientEvent::Connection(Connection::Waiting { why, .. }) => trouble = why,

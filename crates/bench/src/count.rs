@@ -1,15 +1,15 @@
 //! Counts received messages, checks that each arrives once and in order, and records latencies.
 
-use super::body::{age_ns, now_ns};
-use super::clients::{BenchClient, DEADLINE};
-use super::commits::CommitTimes;
-use super::progress::Progress;
-use super::sending::SendObserver;
+use crate::body::{age_ns, now_ns};
+use crate::clients::{BenchClient, DEADLINE};
+use crate::commits::CommitTimes;
+use crate::progress::Progress;
+use crate::sending::SendObserver;
 use anyhow::{Context, bail};
 use hdrhistogram::Histogram;
 use parking_lot::Mutex;
-use rustchat_chat::ids::NodeId;
-use rustchat_chat::messages::{KIND_NOTE, Run};
+use rustchat_chat::ids::{NodeId, Seq};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_client_core::{ClientEvent, Connection};
 use std::sync::Arc;
 use std::time::Instant;
@@ -104,7 +104,9 @@ pub(super) async fn receive(
         let event = event.with_context(|| format!("{}: {got} of {messages}", person.name))?;
         let run = match event.with_context(|| format!("{} ended", person.name))? {
             // Others are notes, such as that somebody has joined the room.
-            ClientEvent::Messages(run) if run.bodies.iter().any(|b| b.kind != KIND_NOTE) => run,
+            ClientEvent::Messages(run) if run.bodies.iter().any(|b| b.kind != BodyKind::Note) => {
+                run
+            }
             ClientEvent::Connection(Connection::Failed(error)) => return Err(error.into()),
             _ => continue,
         };
@@ -113,7 +115,7 @@ pub(super) async fn receive(
         }
         last = run.first_number + run.count() - 1;
         got += tally.take(&run)?;
-        person.client.mark(run.conversation, run.last_seq(), 0);
+        person.client.mark(run.conversation, run.last_seq(), Seq::ZERO);
     }
     Ok(Finished { after_s: start.elapsed().as_secs_f64(), client: person })
 }

@@ -100,7 +100,7 @@ pub(super) async fn measure(
 
 /// A server that came up during the measurement counts from its start.
 fn syncs_since(before: &[Status], now: &Status) -> u64 {
-    let then = before.iter().find(|then| then.node_id() == now.node_id());
+    let then = before.iter().find(|then| then.node_id == now.node_id);
     now.fsyncs.saturating_sub(then.map_or(0, |then| then.fsyncs))
 }
 

@@ -12,8 +12,8 @@ use anyhow::{Context, bail};
 use futures::future::try_join_all;
 use futures::{StreamExt, stream};
 use rustchat_chat::command::Target;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::state::ROOMS_FORMAT;
 use rustchat_client_core::{Account, Finding};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -56,7 +56,8 @@ pub(crate) async fn wait_for_rooms(finding: &Finding) -> anyhow::Result<()> {
     while begin.elapsed() < ROOMS_TIME {
         look.tick().await;
         let nodes = statuses(server, finding.security).await;
-        if !nodes.is_empty() && nodes.iter().all(|node| node.format >= ROOMS_FORMAT) {
+        let lowest = nodes.iter().map(|node| node.format).min().flatten();
+        if lowest.is_some_and(|format| format.supports(Feature::Rooms)) {
             return Ok(());
         }
     }

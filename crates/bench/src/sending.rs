@@ -211,26 +211,26 @@ impl Ledger {
                     self.waits.record(now.saturating_sub(due).max(1))?;
                 }
                 let Delivery { last_sent, .. } = self.deliveries.entry(*conversation).or_default();
-                *last_sent = (*last_sent).max(Seq(first_seq + count).previous());
+                *last_sent = (*last_sent).max((*first_seq + *count).previous());
             }
             ClientEvent::Marked(mark) if mark.user.is_some_and(|user| user != self.own) => {
                 let Delivery { delivered, .. } =
                     self.deliveries.entry(mark.conversation).or_default();
-                *delivered = (*delivered).max(mark.delivered_seq());
+                *delivered = (*delivered).max(mark.delivered);
             }
             // Conversations are listed again after a reconnect.
             ClientEvent::Conversation(info) => {
                 let others = info.members.iter().filter(|member| member.user != self.own);
-                let marked = others.map(|member| member.delivered_seq()).max().unwrap_or_default();
+                let marked = others.map(|member| member.delivered).max().unwrap_or_default();
                 let Delivery { delivered, .. } = self.deliveries.entry(info.id).or_default();
                 *delivered = (*delivered).max(marked);
             }
             ClientEvent::Refused { number, refusal } => {
                 bail!("message {number} was refused: {refusal}")
             }
-            ClientEvent::Connection(Connection::Ready { seat, .. }) => {
+            ClientEvent::Connection(Connection::Ready { node_id, .. }) => {
                 if let Some(observer) = &self.observer {
-                    observer.on_connected(NodeId(*seat));
+                    observer.on_connected(*node_id);
                 }
             }
             ClientEvent::Connection(Connection::Failed(error)) => {

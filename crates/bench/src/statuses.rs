@@ -1,8 +1,9 @@
 //! Asks the servers for their status.
 
 use futures::future::join_all;
-use rustchat_client_core::status::status;
-use rustchat_client_core::{Security, Status};
+use rustchat_net::security::Security;
+use rustchat_net::status::status;
+use rustchat_wire::status::Status;
 use std::time::Duration;
 
 /// Deadline for a server's status.

@@ -1,18 +1,22 @@
 //! The commands that can enter the log. A command carries everything that apply needs: random
 //! values, hashes and times are determined before it is proposed.
 
+use crate::feature::Feature;
 use crate::files::FileCommand;
 use crate::ids::{
-    ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq,
-    SeqRange, UserId,
+    ChangeId, ClusterId, ConversationId, DeviceId, Format, Group, LogIndex, LoginId, MessageId,
+    Seq, SeqRange, UserId,
 };
-use crate::links::{ChainHash, Export, Stop};
+use crate::links::{ChainHash, Export, LinkFeatures, Stop};
 use crate::messages::Body;
+use crate::rooms::Switch;
 use crate::rows::{Invitation, Notify, Pin, Registration, RoomRole, UnreadMark};
 use crate::shards::ShardCommand;
 use crate::space::SpaceCommand;
 use crate::users::irc::{IrcProfile, ReplayGap};
 use bytes::Bytes;
+
+pub use crate::requester::{Requester, SessionRef, Target};
 
 /// A proposed change. Refused commands are log entries, too: a refusal is a result like any other.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,32 +77,32 @@ pub enum Command {
     /// Imports exports of another cluster.
     Import(Import),
     /// Records the feature bits from another cluster's hello. Proposed from
-    /// [`crate::state::ROOMS_FORMAT`] on.
+    /// [`Feature::Rooms`] on.
     SetLinkFeatures {
         cluster: ClusterId,
         /// See [`crate::links::Link::features`].
-        features: u64,
+        features: LinkFeatures,
     },
     /// Records IDs that another cluster reports to have had. Proposed from
-    /// [`crate::state::SAFEGUARDS_FORMAT`] on.
+    /// [`Feature::RestoredLinks`] on.
     AddFormerIds {
         cluster: ClusterId,
         former: Vec<ClusterId>,
     },
     /// Raises the format of the replicated state. Proposed once all members support the format. A
     /// server that does not support it must stop at this command.
-    SetFormat(u32),
+    SetFormat(Format),
     ChangeRoom(ChangeRoom),
-    /// Proposed from [`crate::state::SAFEGUARDS_FORMAT`] on, like the next one.
+    /// Proposed from [`Feature::Attributes`] on, like the next one.
     SetAttribute(SetAttribute),
     ResolveDeletions(ResolveDeletions),
-    /// An administrator deletes a room. Proposed from [`crate::state::SAFEGUARDS_FORMAT`] on.
+    /// An administrator deletes a room. Proposed from [`Feature::RoomDeletion`] on.
     DeleteRoom {
         room: ConversationId,
         /// See [`crate::rows::Room::created_by`]: a new room may have the ID of an ended one.
         created_by: ChangeId,
     },
-    /// Proposed from [`crate::state::SAFEGUARDS_FORMAT`] on.
+    /// Proposed from [`Feature::Files`] on.
     Files(FileCommand),
     /// Retention and quotas.
     Space(SpaceCommand),
@@ -164,14 +168,6 @@ pub struct Attach {
     pub after: u64,
 }
 
-/// The session that requests a change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SessionRef {
-    pub device: DeviceId,
-    /// The epoch of the session's login.
-    pub epoch: u64,
-}
-
 /// Revokes a device: its row stays, but its token becomes invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RemoveDevice {
@@ -198,18 +194,6 @@ pub struct SetPassword {
     pub keep_devices: bool,
     /// Identifies this request in its result.
     pub change: ChangeId,
-}
-
-/// The requester of a room change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Requester {
-    User {
-        user: UserId,
-        /// The requesting session, which must belong to this user.
-        by: SessionRef,
-    },
-    /// An administrator. Roles in the room do not restrict them.
-    Operator,
 }
 
 /// Creates a room, or changes it.
@@ -250,14 +234,13 @@ pub enum RoomAction {
 }
 
 impl RoomAction {
-    /// Whether the action may be proposed only from [`crate::state::ADMIN_FORMAT`] on.
-    pub const fn needs_admin_format(&self) -> bool {
-        matches!(
-            self,
-            Self::Remove { .. }
-                | Self::SetVoice { .. }
-                | Self::Set { setting: RoomSetting::OpenTopic(_), .. }
-        )
+    /// The feature that the action needs.
+    pub const fn feature(&self) -> Feature {
+        match self {
+            Self::Remove { .. } | Self::SetVoice { .. } => Feature::Moderation,
+            Self::Set { setting: RoomSetting::Switch(switch, _), .. } => switch.feature(),
+            _ => Feature::Rooms,
+        }
     }
 }
 
@@ -266,19 +249,10 @@ pub enum RoomSetting {
     /// Already folded to lower case.
     Name(String),
     Topic(String),
-    Private(bool),
-    Moderated(bool),
-    /// Whether new members see the messages from before they joined. Turning it on shares only the
-    /// messages that are posted afterwards.
-    SharedHistory(bool),
-    /// Only administrators may set this.
-    Default(bool),
-    Archived(bool),
-    /// Whether all members may set the topic.
-    OpenTopic(bool),
+    Switch(Switch, bool),
 }
 
-/// Sets an attribute. Administrators set only [`Attribute::OpenMentions`].
+/// A user sets an attribute.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SetAttribute {
     pub by: Requester,
@@ -305,12 +279,6 @@ pub enum Attribute {
         pin: Pin,
         on: bool,
     },
-    /// See [`crate::rows::Room::open_mentions`]; for owners. `version` as in [`RoomAction::Set`].
-    OpenMentions {
-        room: ConversationId,
-        on: bool,
-        version: u64,
-    },
 }
 
 /// The leader has looked up the messages that a room's deletions refer to.
@@ -321,15 +289,6 @@ pub struct ResolveDeletions {
     pub upto: Seq,
     /// See [`crate::rows::Room::deleted`].
     pub deleted: Vec<SeqRange>,
-}
-
-/// The destination of a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Target {
-    /// An existing conversation.
-    Conversation(ConversationId),
-    /// The direct conversation with a user; the first message creates it.
-    User(UserId),
 }
 
 /// Messages of one device with consecutive numbers, all to one target.
@@ -406,7 +365,7 @@ pub struct Advance {
     pub read: Seq,
 }
 
-/// Commands about users and their devices. Proposed from [`crate::state::ADMIN_FORMAT`] on.
+/// Commands about users and their devices. Proposed from [`Feature::Administration`] on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AccountCommand {
     /// Adds a user without a password, who is in no room.
@@ -416,7 +375,7 @@ pub enum AccountCommand {
         /// The highest user number when this was proposed. No effect if a user was added since.
         after: u64,
     },
-    /// Proposed from [`crate::state::SAFEGUARDS_FORMAT`] on.
+    /// Proposed from [`Feature::AddedUsers`] on.
     AddUsers(AddUsers),
     ChangeUser(ChangeUser),
     Erase(Erase),
@@ -427,7 +386,7 @@ pub enum AccountCommand {
     /// Moves [`crate::rows::Device::replayed`] of these devices forward.
     Replayed(Vec<(DeviceId, LogIndex)>),
     /// The same for a device that lacks some of these messages. This and the next one are proposed
-    /// from [`crate::state::SAFEGUARDS_FORMAT`] on.
+    /// from [`Feature::IrcState`] on.
     ReplayedExcept {
         device: DeviceId,
         index: LogIndex,

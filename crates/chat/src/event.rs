@@ -112,7 +112,7 @@ pub enum Outcome {
     Committed {
         conversation: ConversationId,
         /// Seq of the first message.
-        first_seq: u64,
+        first_seq: Seq,
         /// Commit time, in milliseconds of UNIX time.
         at_ms: u64,
     },
@@ -128,14 +128,14 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    pub const fn committed(conversation: ConversationId, first: Seq, at_ms: u64) -> Self {
-        Self::Committed { conversation, first_seq: first.0, at_ms }
+    pub const fn committed(conversation: ConversationId, first_seq: Seq, at_ms: u64) -> Self {
+        Self::Committed { conversation, first_seq, at_ms }
     }
 
     /// Seq of the first message, if the messages were committed.
     pub const fn first_seq(self) -> Option<Seq> {
         match self {
-            Self::Committed { first_seq, .. } => Some(Seq(first_seq)),
+            Self::Committed { first_seq, .. } => Some(first_seq),
             Self::Accepted { .. } | Self::Refused(_) => None,
         }
     }

@@ -1,6 +1,6 @@
 //! Identifiers. Stored and transmitted data refers to these, never to names.
 
-pub use crate::numbers::{LogIndex, NodeId, Seq, SeqRange};
+pub use crate::numbers::{Format, LogIndex, NodeId, RaftId, Seq, SeqRange};
 use hex::FromHex;
 use std::fmt;
 
@@ -60,12 +60,10 @@ impl ConversationId {
 
     /// The history of the shelf with this number, from 1; see [`crate::files`]. No group creates a
     /// conversation with this ID.
-    #[doc(hidden)]
     pub const fn of_shelf(number: u64) -> Self {
         Self::new(SHELVES, number)
     }
 
-    #[doc(hidden)]
     pub const fn is_shelf(self) -> bool {
         self.group() == SHELVES
     }
@@ -93,19 +91,13 @@ pub struct MessageId {
 pub struct Position {
     pub group: Group,
     /// Log index from 1; 0 is before the first entry.
-    pub index: u64,
+    pub index: LogIndex,
 }
 
 impl Position {
     #[inline]
     pub const fn new(group: Group, index: LogIndex) -> Self {
-        Self { group, index: index.0 }
-    }
-
-    /// [`Self::index`] as a [`LogIndex`].
-    #[inline]
-    pub const fn log_index(self) -> LogIndex {
-        LogIndex(self.index)
+        Self { group, index }
     }
 }
 

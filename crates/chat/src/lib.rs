@@ -2,13 +2,14 @@
 //! never panics, and servers that applied the same log have the same state. Times, random values
 //! and hashes are part of the commands.
 //!
-//! Start at [`state::State::apply`]. It takes [`command`]s and returns the rows of [`rows`] and
-//! [`event`]s. Each private module adds the rules of one feature to `State`. The crate also has what
+//! Start at [`state::State::apply`]. It takes [`command`]s and returns [`rows`] and
+//! [`event`]s. Each folder adds the rules of one subject to `State`. The crate also has what
 //! all others share: [`ids`], [`limits`] and safe [`text`].
 
 pub mod changes;
 pub mod command;
 pub mod event;
+pub mod feature;
 pub mod files;
 pub mod ids;
 pub mod limits;
@@ -27,6 +28,7 @@ pub mod users;
 
 mod indexes;
 mod numbers;
+mod requester;
 
 #[cfg(any(test, feature = "testing"))]
 pub mod consistency;

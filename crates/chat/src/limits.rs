@@ -411,7 +411,7 @@ pub const TOPIC_BYTES: usize = 400;
 /// while at most half this many runs of notes interrupt the unread messages.
 pub(crate) const ROOM_NOTES: usize = 32;
 /// Unread mentions that a room's description counts, and users that one message can mention.
-pub(crate) const ROOM_MENTIONS: usize = 16;
+pub const ROOM_MENTIONS: usize = 16;
 /// Mentions of a member that their row remembers, also read ones, and as many of everybody in the
 /// room's row. Each read marker writes the member's row.
 pub const KEPT_MENTIONS: usize = 50;
@@ -508,7 +508,7 @@ pub const USER_PENDING_BYTES: usize = PENDING_BYTES / 4;
 pub const PASSWORDS: usize = 512;
 /// Waiting passwords from one IPv4 address or one IPv6 /64: those of an office.
 pub const PASSWORDS_PER_ADDRESS: usize = PASSWORDS / 2;
-/// What a login with a password gets in addition to `LOGIN_TIME`: the time of a full queue.
+/// Added to `LOGIN_TIME` for a login with a password: the time of a full queue.
 pub const PASSWORD_QUEUE_TIME: Duration = Duration::from_secs(20);
 /// Longest password, in bytes.
 pub const PASSWORD_BYTES: usize = 1024;

@@ -109,8 +109,38 @@ macro_rules! position {
 }
 
 number! {
-    /// A server's ID in `nodes.conf`, from 1. Released names call it `seat`.
+    /// A server's ID in `nodes.conf`, from 1. Protobuf and JSON call it `seat`.
     NodeId(u32)
+}
+
+number! {
+    /// A voter's ID in Raft: its node ID + 1000 · an ordinal, which rises with each data directory.
+    RaftId(u64)
+}
+
+impl RaftId {
+    pub const fn new(node_id: NodeId, ordinal: u64) -> Self {
+        Self(node_id.0 as u64 + 1000 * ordinal)
+    }
+
+    pub const fn node_id(self) -> NodeId {
+        NodeId((self.0 % 1000) as u32)
+    }
+
+    pub const fn ordinal(self) -> u64 {
+        self.0 / 1000
+    }
+}
+
+impl From<u64> for RaftId {
+    fn from(id: u64) -> Self {
+        Self(id)
+    }
+}
+
+number! {
+    /// The format of the replicated state; see [`crate::feature`].
+    Format(u32)
 }
 
 number! {

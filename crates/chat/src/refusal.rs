@@ -21,8 +21,12 @@ pub enum Refusal {
     BadCredentials,
     /// The device belongs to another user.
     DeviceTaken,
-    /// The server is too busy for the command, and nothing was done.
+    /// A queue of the server is full, and nothing was done. The next two have the same code.
     Overloaded,
+    /// No majority of the servers answered in time.
+    NoMajority,
+    /// The server cannot read its store.
+    StoreUnavailable,
     /// Client and server have no protocol version in common.
     Version,
     /// The client expects another cluster.
@@ -79,7 +83,7 @@ pub enum Refusal {
     /// The target message is from a guest, and a third cluster in the room could not apply the
     /// change: that cluster or the owner is too old, or was when the message arrived.
     ThirdCluster,
-    /// The command needs [`crate::state::ADMIN_FORMAT`].
+    /// The command needs a feature that not all servers have.
     OldServers,
     /// An administrator has disabled the account.
     Disabled,
@@ -95,12 +99,20 @@ pub enum Refusal {
     OverQuota,
     /// No server that holds this part of the history answers.
     HistoryUnavailable,
-    /// The outcome of a repeated send: it was committed, but all its copies are lost.
+    /// The outcome of a repeated send: it was committed, but all its copies are lost. The next
+    /// three have the same code.
     MessageLost,
+    /// The message names an upload that is incomplete or has expired.
+    UploadGone,
+    /// The client has lost its copy of a file that was waiting to be sent.
+    CopyLost,
+    /// All copies of a part of the file are lost.
+    FileLost,
 }
 
 impl Refusal {
-    const ALL: [(Self, u32, &'static str); 48] = [
+    /// Released clients know no other codes, so some refusals share one. It is read as the first.
+    const ALL: &[(Self, u32, &str)] = &[
         (Self::NameTaken, 1, "this name is taken"),
         (
             Self::NameInvalid,
@@ -115,6 +127,8 @@ impl Refusal {
         (Self::BadCredentials, 8, "wrong name or password"),
         (Self::DeviceTaken, 9, "this device belongs to another user"),
         (Self::Overloaded, 10, "the server is overloaded: try again"),
+        (Self::NoMajority, 10, "no majority answered in time: try again"),
+        (Self::StoreUnavailable, 10, "this server cannot read its store: try again"),
         (Self::Version, 11, "client and server have no protocol version in common"),
         (Self::WrongCluster, 12, "this server belongs to another cluster"),
         (Self::Protocol, 13, "protocol error: a message that is not allowed here"),
@@ -186,6 +200,9 @@ impl Refusal {
              damaged copies: try again later",
         ),
         (Self::MessageLost, 48, "the servers that held this message have lost it: send it again"),
+        (Self::UploadGone, 48, "the servers lack this upload: send the file again"),
+        (Self::CopyLost, 48, "this device has lost its copy of the file: send it again"),
+        (Self::FileLost, 48, "the servers that held this file have lost it"),
     ];
 
     /// The stable code, from 1.
@@ -195,6 +212,19 @@ impl Refusal {
 
     pub fn from_code(code: u32) -> Option<Self> {
         Self::ALL.iter().find(|row| row.1 == code).map(|row| row.0)
+    }
+
+    /// Reads the code in a row or an export. Apply wrote it, which knows of no lost message.
+    pub fn from_stored_code(code: u32) -> Option<Self> {
+        match Self::from_code(code)? {
+            Self::MessageLost => Some(Self::UploadGone),
+            refusal => Some(refusal),
+        }
+    }
+
+    /// Whether the same request may succeed a moment later, or on another server.
+    pub const fn is_temporary(self) -> bool {
+        matches!(self, Self::Overloaded | Self::NoMajority | Self::StoreUnavailable)
     }
 }
 
@@ -211,11 +241,18 @@ mod tests {
     use super::Refusal;
 
     #[test]
-    fn codes_are_unique_and_round_trip() {
-        for (refusal, code, _) in Refusal::ALL {
+    fn a_code_is_read_as_its_released_refusal() {
+        use Refusal::*;
+        for &(refusal, code, _) in Refusal::ALL {
+            let released = match refusal {
+                NoMajority | StoreUnavailable => Overloaded,
+                UploadGone | CopyLost | FileLost => MessageLost,
+                other => other,
+            };
             assert_eq!(refusal.code(), code);
-            assert_eq!(Refusal::from_code(code), Some(refusal));
+            assert_eq!(Refusal::from_code(code), Some(released));
         }
+        assert_eq!(Refusal::from_stored_code(UploadGone.code()), Some(UploadGone));
         assert_eq!(Refusal::from_code(0), None);
     }
 }

@@ -3,13 +3,14 @@
 
 use crate::files::Shelf;
 use crate::ids::{
-    ChangeId, ClusterId, ConversationId, DeviceId, Group, LogIndex, LoginId, MessageId, Seq,
-    SeqRange, UserId,
+    ChangeId, ClusterId, ConversationId, DeviceId, Format, Group, LogIndex, LoginId, MessageId,
+    Seq, SeqRange, UserId,
 };
 use crate::links::{ChainHash, Export, Link, LinkNumber, UnseenRun};
 use crate::messages::Run;
 use crate::name::{RoomName, UserName};
 use crate::refusal::Refusal;
+use crate::rooms::{Switch, Switches};
 use crate::shards::ShardMap;
 use crate::space::{ClusterSpace, DeviceSpace, HistorySpace, UserSpace};
 use crate::users::irc::{IrcDevice, IrcProfile};
@@ -61,7 +62,7 @@ pub struct Meta {
     /// 1 at first; each recovery raises it.
     pub generation: u64,
     /// Format of the replicated state.
-    pub format: u32,
+    pub format: Format,
     /// Log time at which this format began, in milliseconds of UNIX time; 0 for the first one.
     pub format_since_ms: u64,
     /// Number of the last registered user.
@@ -103,7 +104,7 @@ pub struct Invitation {
     /// create it again.
     pub used: bool,
     /// For whom it is meant, with the limits of a token's label. Empty once it is used, and before
-    /// [`crate::state::SAFEGUARDS_FORMAT`].
+    /// [`crate::feature::Feature::InvitationLabels`].
     pub label: String,
 }
 
@@ -139,15 +140,13 @@ pub struct User {
 impl User {
     /// A user without a password.
     pub fn new(id: UserId, name: UserName, registered_at_ms: u64) -> Self {
-        let password_hash = String::new();
-        let account = Account::default();
         Self {
             id,
             name,
-            password_hash,
+            password_hash: String::new(),
             registered_at_ms,
             passwords: 0,
-            account,
+            account: Account::default(),
             profile: Profile::default(),
             space: UserSpace::default(),
         }
@@ -170,7 +169,8 @@ impl User {
     }
 }
 
-/// The administrative part of a user's row. All defaults before [`crate::state::ADMIN_FORMAT`].
+/// The administrative part of a user's row. All defaults before
+/// [`crate::feature::Feature::Administration`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Account {
     pub status: UserStatus,
@@ -187,7 +187,7 @@ pub struct Account {
     pub invitation: String,
 }
 
-/// A user's own settings. All are defaults before [`crate::state::SAFEGUARDS_FORMAT`].
+/// A user's own settings. All are defaults before [`crate::feature::Feature::Attributes`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Profile {
     /// One line of at most [`crate::users::tokens::LABEL_BYTES`]; may be empty.
@@ -257,7 +257,7 @@ pub struct Token {
     pub posts: Vec<RecentPost>,
 }
 
-/// What a hook remembers of a [`crate::command::HookPost`].
+/// A hook's record of a [`crate::command::HookPost`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecentPost {
     pub id: u64,
@@ -336,23 +336,15 @@ pub struct Room {
     /// The change that created the room, so that a repeated one finds it.
     pub created_by: ChangeId,
     /// The user against whose limits the room counts. `None` for an administrator, in copies, and
-    /// in rooms from before [`crate::state::SAFEGUARDS_FORMAT`].
+    /// in rooms from before [`crate::feature::Feature::StrictRooms`].
     pub creator: Option<UserId>,
     /// Earlier names that no room has taken since, oldest first; at most
     /// `crate::limits::FORMER_NAMES`. They are reserved while the room is private.
     pub former_names: Vec<RoomName>,
     /// At most [`crate::limits::TOPIC_BYTES`]; one line.
     pub topic: String,
-    /// Only invited users may join, and only they and the members find the room.
-    pub private: bool,
-    /// Only moderators and owners may write.
-    pub moderated: bool,
-    /// New users join automatically.
-    pub default: bool,
-    /// Nobody may write or join.
-    pub archived: bool,
-    /// All members may set the topic, not only moderators.
-    pub open_topic: bool,
+    /// Without [`Switch::SharedHistory`], which is the next field. [`Room::is`] reads both.
+    pub switches: Switches,
     /// New members see the history from this seq on; `None`: only messages after they joined.
     pub shared_from: Option<Seq>,
     /// Number of changes of the fields above, so that a repeated change is not applied over a later
@@ -370,8 +362,6 @@ pub struct Room {
     pub recent_notes: Vec<Seq>,
     /// Seqs of the last messages that mention everybody, at most [`crate::limits::KEPT_MENTIONS`].
     pub all_mentions: Vec<Seq>,
-    /// All members may mention everybody, however many they are.
-    pub open_mentions: bool,
     /// The newest last; at most [`crate::limits::ROOM_PINS`].
     pub pins: Vec<Pin>,
     /// Seqs of the last deleted messages, without notes and changes; see
@@ -390,6 +380,16 @@ pub struct Room {
     /// Seq of the note that has the topic; 0 if there is none, or it is from an earlier format.
     pub topic_seq: Seq,
     pub space: HistorySpace,
+}
+
+impl Room {
+    pub const fn all_switches(&self) -> Switches {
+        self.switches.with(Switch::SharedHistory, self.shared_from.is_some())
+    }
+
+    pub const fn is(&self, switch: Switch) -> bool {
+        self.all_switches().contains(switch)
+    }
 }
 
 /// A pinned message.
@@ -441,7 +441,7 @@ pub struct RoomMember {
     /// Notes up to `read`.
     pub notes_read: u64,
     /// Seqs of the last messages that mention them, at most [`crate::limits::KEPT_MENTIONS`].
-    /// Before [`crate::state::SAFEGUARDS_FORMAT`], only unread ones.
+    /// Before [`crate::feature::Feature::StrictMentions`], only unread ones.
     pub mentions: Box<[Seq]>,
     /// The last two changes of their role, the latest first, so that a delayed duplicate of one
     /// cannot undo the other. All zero: none.
@@ -525,7 +525,7 @@ impl SentIndex {
             first_number: run.first_number,
             last_number: (run.first_number + run.count()).saturating_sub(1),
             conversation: run.conversation,
-            first_seq: run.first(),
+            first_seq: run.first_seq,
             at_ms: run.at_ms,
         }
     }

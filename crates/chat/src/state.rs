@@ -4,8 +4,9 @@
 use crate::changes::{Applied, Changes};
 use crate::command::Command;
 use crate::event::Event;
+use crate::feature::Feature;
 use crate::files::Shelves;
-use crate::ids::{ClusterId, ConversationId, DeviceId, Group, Seq, UserId};
+use crate::ids::{ClusterId, ConversationId, DeviceId, Format, Group, Seq, UserId};
 use crate::indexes::{RoomIndex, UserDevices};
 use crate::links::{Link, LinkNumber};
 use crate::name::{RoomName, UserName};
@@ -15,27 +16,6 @@ use crate::rows::{self, Conversation, Mark, MarkerPair, Meta, Room, Sent, User, 
 use crate::shards::ShardMap;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
-
-/// Highest format of the replicated state that this build can apply.
-pub const FORMAT: u32 = 7;
-/// Format after the founding command. It stays 1, so that a log always gives the same state; the
-/// next command raises it.
-const FIRST_FORMAT: u32 = 1;
-/// The first format with rooms, and with the time of each conversation's last message.
-pub const ROOMS_FORMAT: u32 = 2;
-/// The first format with edits, deletions and reactions.
-pub const EDITS_FORMAT: u32 = 3;
-/// The first format with user administration, bots, tokens, hooks and retention.
-pub const ADMIN_FORMAT: u32 = 4;
-/// The first format in which servers may hold only a part of the history.
-pub const SHARDS_FORMAT: u32 = 5;
-/// The first format with the stricter rules for private rooms, changes of messages, mentions,
-/// webhooks, links and shared limits; and with profiles, pins, labels of invitations, users that
-/// an administrator adds, the deletion of rooms, and files.
-pub const SAFEGUARDS_FORMAT: u32 = 6;
-/// The first format in which deletions reach guests' messages in third clusters, the copies of a
-/// deleted room and the reasons of deletions, and remove a file without another cluster's consent.
-pub const DELETIONS_FORMAT: u32 = 7;
 
 /// A device and its send progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -256,10 +236,18 @@ impl State {
             .chain(self.shelves.rows.values().cloned().map(Write::Shelf))
     }
 
-    /// Fails until all servers support the commands of [`SAFEGUARDS_FORMAT`]. Proposing one earlier
-    /// would stop the older servers.
-    pub const fn check_safeguards_format(&self) -> Result<(), Refusal> {
-        if self.meta.format < SAFEGUARDS_FORMAT { Err(Refusal::OldServers) } else { Ok(()) }
+    pub const fn supports(&self, feature: Feature) -> bool {
+        self.meta.format.supports(feature)
+    }
+
+    /// Fails until all servers support the feature.
+    pub const fn require(&self, feature: Feature) -> Result<(), Refusal> {
+        match feature {
+            _ if self.supports(feature) => Ok(()),
+            Feature::Rooms => Err(Refusal::NotUpgraded),
+            Feature::Edits => Err(Refusal::NoEditsYet),
+            _ => Err(Refusal::OldServers),
+        }
     }
 
     pub const fn meta(&self) -> &Meta {
@@ -371,14 +359,14 @@ impl State {
         self.conversations.insert(row.id, ConversationState { row, marks });
     }
 
-    fn set_format(&mut self, changes: &mut Changes, at_ms: u64, format: u32) {
+    fn set_format(&mut self, changes: &mut Changes, at_ms: u64, format: Format) {
         // A server stops before it applies a format that it does not know.
         if format > self.meta.format {
-            let was_guarded = self.guards_rooms();
+            let was_strict = self.supports(Feature::StrictRooms);
             self.begin_counting(format);
             self.meta.format = format;
             self.meta.format_since_ms = at_ms;
-            if self.guards_rooms() && !was_guarded {
+            if self.supports(Feature::StrictRooms) && !was_strict {
                 self.close_private_rooms(changes);
             }
         }
@@ -395,7 +383,7 @@ impl State {
             self.meta.cluster = cluster;
             name.clone_into(&mut self.meta.name);
             self.meta.generation = 1;
-            self.meta.format = FIRST_FORMAT;
+            self.meta.format = Format::FIRST;
             changes.events.push(Event::Founded);
         }
     }

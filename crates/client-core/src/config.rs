@@ -29,7 +29,7 @@ pub struct Finding {
 /// The user and their credentials.
 #[derive(Clone)]
 pub struct Account {
-    /// User name in its folded form: see [`UserName::fold`](crate::UserName::fold).
+    /// User name in its folded form: see [`UserName::fold`](rustchat_chat::name::UserName::fold).
     pub name: String,
     /// Needed if the device has no token.
     pub password: Option<String>,

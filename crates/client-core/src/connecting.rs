@@ -106,15 +106,13 @@ impl LinkState {
             }
             Self::Finding(find) => LinkEvent::Found(find.await),
             Self::Dialling { to, no_redirect, conn } => {
-                let to = to.clone();
-                let no_redirect = *no_redirect;
-                LinkEvent::Dialled { to, no_redirect, conn: conn.await }
+                LinkEvent::Dialled { to: to.clone(), no_redirect: *no_redirect, conn: conn.await }
             }
-            Self::Visiting { to, no_redirect, relayed } => {
-                let to = to.clone();
-                let no_redirect = *no_redirect;
-                LinkEvent::Visited { to, no_redirect, relayed: relayed.await }
-            }
+            Self::Visiting { to, no_redirect, relayed } => LinkEvent::Visited {
+                to: to.clone(),
+                no_redirect: *no_redirect,
+                relayed: relayed.await,
+            },
             Self::Up(conn) => {
                 let Conn { reader, writer, .. } = &mut **conn;
                 tokio::select! {

@@ -12,20 +12,20 @@ mod files;
 mod home;
 mod identity;
 
-pub use choose::Found;
+pub use choose::DeviceSummary;
 pub(super) use files::write_json;
-pub use home::Used;
+pub use home::UsedCluster;
 
 use super::inbox::StartPositions;
 use super::key::DeviceKey;
-use super::outbox::{self, Outbox};
-use super::recent::Recent;
+use super::outbox::Outbox;
+use super::recent::RecentCache;
+use crate::recent::Generation;
 use bytes::Bytes;
 use files::{Durability, json, read_json, replace};
 use identity::ClusterBinding;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId};
-use rustchat_wire::client::encode_server;
-use rustchat_wire::message::{DeviceCertificate, ServerMsg};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, Seq};
+use rustchat_wire::message::DeviceCertificate;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -52,17 +52,17 @@ pub struct Device {
     /// Certificate from the device's cluster, for use with other clusters.
     pub certificate: Option<DeviceCertificate>,
     /// Highest sequence number that was printed or read, per conversation.
-    pub have: BTreeMap<ConversationId, u64>,
-    /// `have` covers every conversation that existed when the device was last used.
+    pub positions: BTreeMap<ConversationId, Seq>,
+    /// `positions` covers every conversation that existed when the device was last used.
     complete: bool,
     /// The positions at which this process started to receive messages, if known.
-    start: Option<BTreeMap<ConversationId, u64>>,
-    /// `have` has changed since it was last saved.
+    start: Option<BTreeMap<ConversationId, Seq>>,
+    /// `positions` has changed since it was last saved.
     positions_changed: bool,
     /// Positions up to which the user's other devices on this machine have printed messages.
-    elsewhere: BTreeMap<ConversationId, u64>,
+    elsewhere: BTreeMap<ConversationId, Seq>,
     /// Cache of the recent conversations.
-    recent: Option<Recent>,
+    recent: Option<RecentCache>,
     binding: ClusterBinding,
     directory: Option<DeviceDirectory>,
     /// Delete the directory when the device is released.
@@ -81,7 +81,7 @@ struct DeviceDirectory {
 
 /// The cluster that the user used last, kept for the next process.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Known {
+pub struct LastCluster {
     /// ID of the cluster, in hexadecimal.
     pub cluster: String,
     pub name: String,
@@ -119,7 +119,7 @@ impl Device {
             token: None,
             key: DeviceKey::generate().ok(),
             certificate: None,
-            have: BTreeMap::new(),
+            positions: BTreeMap::new(),
             complete: false,
             start: None,
             positions_changed: false,
@@ -142,7 +142,7 @@ impl Device {
         self.cluster = Some(cluster);
         self.generation = Some(generation);
         if let Some(recent) = &self.recent {
-            recent.belongs_to(Some((cluster, generation)));
+            recent.belongs_to(Some(Generation { cluster, number: generation }));
         }
         self.save_identity()
     }
@@ -161,7 +161,7 @@ impl Device {
         self.cluster = None;
         self.generation = None;
         self.set_token(None)?;
-        self.save_have(BTreeMap::new())?;
+        self.save_positions(BTreeMap::new())?;
         self.binding = ClusterBinding::default();
         self.save_identity()
     }
@@ -169,7 +169,7 @@ impl Device {
     fn renew_key(&mut self) -> io::Result<()> {
         let key = DeviceKey::generate()?;
         if let Some(directory) = &self.directory {
-            replace(&directory.dir.join("key"), key.kept(), Durability::Synced)?;
+            replace(&directory.dir.join("key"), key.pkcs8(), Durability::Synced)?;
         }
         self.key = Some(key);
         Ok(())
@@ -202,10 +202,9 @@ impl Device {
         })
     }
 
-    /// File of the messages without a send number, which exists only while it is needed. `None` for
-    /// an in-memory device.
-    pub fn unsent_file(&self) -> Option<PathBuf> {
-        self.directory.as_ref().map(|directory| outbox::guarded(&directory.dir.join(OUTBOX)))
+    /// `None` for an in-memory device.
+    pub fn directory(&self) -> Option<&Path> {
+        self.directory.as_ref().map(|directory| directory.dir.as_path())
     }
 
     /// The directory with the copies of waiting files. `None` for an in-memory device.
@@ -215,13 +214,14 @@ impl Device {
 
     /// Opens the cache of recent conversations. If this device has none, it copies the newest one
     /// of the user's other devices. `found_by` describes how the cluster is searched for.
-    pub fn open_recent(&mut self, found_by: String) -> Option<Recent> {
+    pub fn open_recent(&mut self, found_by: String) -> Option<RecentCache> {
         let path = self.directory.as_ref()?.dir.join(RECENT);
         if !path.exists() {
             files::copy_newest(&path);
         }
-        let of = self.cluster.map(|cluster| (cluster, self.generation.unwrap_or(1)));
-        self.recent = Some(Recent::open(&path, of, found_by));
+        let number = self.generation.unwrap_or(1);
+        let generation = self.cluster.map(|cluster| Generation { cluster, number });
+        self.recent = Some(RecentCache::open(&path, generation, found_by));
         self.recent.clone()
     }
 
@@ -239,9 +239,9 @@ impl Device {
 
     /// Saves positions and recent conversations that changed since the last call. Errors are only
     /// logged.
-    pub fn keep_up(&mut self) {
+    pub fn save_changes(&mut self) {
         if self.positions_changed
-            && let Err(error) = self.keep_seen()
+            && let Err(error) = self.write_positions()
         {
             tracing::warn!(event = "client.state", %error, "cannot save which messages were shown");
         }
@@ -251,52 +251,47 @@ impl Device {
     }
 
     /// True if the device outlives the process.
-    pub const fn is_kept(&self) -> bool {
+    pub const fn is_persistent(&self) -> bool {
         self.directory.is_some()
     }
 
     /// Saves the certificate issued by the device's cluster.
-    ///
-    /// # Errors
-    /// Currently none.
-    pub fn set_certificate(&mut self, certificate: DeviceCertificate) -> io::Result<()> {
-        if let Some(directory) = &self.directory {
-            let message = ServerMsg::Certified { request: 0, certificate: certificate.clone() };
-            let file = directory.dir.join("certificate");
-            if let Err(error) = replace(&file, &encode_server(&message), Durability::Written) {
-                // The next process requests a new one.
-                tracing::warn!(event = "client.state", %error, "cannot save the certificate");
-            }
+    pub fn set_certificate(&mut self, certificate: DeviceCertificate) {
+        if let Some(dir) = self.directory()
+            && let Err(error) =
+                replace(&dir.join("certificate"), &certificate.encode(), Durability::Written)
+        {
+            // The next process requests a new one.
+            tracing::warn!(event = "client.state", %error, "cannot save the certificate");
         }
         self.certificate = Some(certificate);
-        Ok(())
     }
 
     /// Saves the positions up to which messages were printed.
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn save_have(&mut self, positions: BTreeMap<ConversationId, u64>) -> io::Result<()> {
+    pub fn save_positions(&mut self, positions: BTreeMap<ConversationId, Seq>) -> io::Result<()> {
         if positions.is_empty() {
             self.complete = false;
             self.start = None;
         }
-        self.have = positions;
-        self.keep_seen()
+        self.positions = positions;
+        self.write_positions()
     }
 
     /// Sets the start position of each conversation. Positions that the device already has take
     /// precedence.
-    pub fn begin_at(&mut self, positions: BTreeMap<ConversationId, u64>) {
+    pub fn begin_at(&mut self, positions: BTreeMap<ConversationId, Seq>) {
         if std::mem::replace(&mut self.complete, true) {
             return;
         }
         for (id, seq) in positions {
-            self.have.entry(id).or_insert(seq);
+            self.positions.entry(id).or_insert(seq);
         }
-        self.start = Some(self.have.clone());
+        self.start = Some(self.positions.clone());
         self.positions_changed = true;
-        self.keep_up();
+        self.save_changes();
     }
 
     /// Resets the positions to where this process began: what was printed since then belongs to an
@@ -304,45 +299,47 @@ impl Device {
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn forget_printed(&mut self) -> io::Result<()> {
+    pub fn reset_positions(&mut self) -> io::Result<()> {
         self.complete = self.start.is_some();
-        self.have = self.start.clone().unwrap_or_default();
-        self.keep_seen()
+        self.positions = self.start.clone().unwrap_or_default();
+        self.write_positions()
     }
 
     /// Records that the user has read a conversation up to this sequence number on this device.
-    pub fn see(&mut self, id: ConversationId, seq: u64) {
-        let known = self.have.entry(id).or_default();
-        self.positions_changed |= *known < seq;
-        *known = (*known).max(seq);
+    pub fn record_read(&mut self, id: ConversationId, seq: Seq) {
+        let position = self.positions.entry(id).or_default();
+        self.positions_changed |= *position < seq;
+        *position = (*position).max(seq);
     }
 
     /// Saves the positions up to which messages were printed or read.
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn keep_seen(&mut self) -> io::Result<()> {
+    pub fn write_positions(&mut self) -> io::Result<()> {
         self.positions_changed = false;
         let Some(directory) = &self.directory else { return Ok(()) };
-        files::write_positions(&directory.dir.join("have.json"), &self.have, self.complete)
+        files::write_positions(&directory.dir.join("have.json"), &self.positions, self.complete)
     }
 
     /// Positions at which this device continues, regardless of what the user has read elsewhere.
-    pub fn places(&self) -> StartPositions {
-        StartPositions { at: self.have.clone(), complete: self.complete }
+    pub fn start_positions(&self) -> StartPositions {
+        StartPositions { at: self.positions.clone(), complete: self.complete }
     }
 
-    /// Positions up to which messages count as read because a device on this machine has printed
-    /// them. The servers may not know that yet.
-    pub fn read_here(&self) -> BTreeMap<ConversationId, u64> {
-        let mut read = self.have.clone();
-        merge(&mut read, &self.elsewhere);
-        read
+    /// Raises positions to what the user's other devices on this machine have printed. That counts
+    /// as read, although the servers may not know it yet.
+    pub fn with_read_elsewhere(
+        &self,
+        mut positions: BTreeMap<ConversationId, Seq>,
+    ) -> BTreeMap<ConversationId, Seq> {
+        merge(&mut positions, &self.elsewhere);
+        positions
     }
 
     /// Saves pending changes and lets another process take the device.
     pub fn release(&mut self) {
-        self.keep_up();
+        self.save_changes();
         if let Some(recent) = self.recent.take() {
             recent.close();
         }
@@ -359,18 +356,13 @@ impl Device {
         self.delete_on_release = delete_on_release;
     }
 
-    #[deprecated(since = "0.2.0", note = "renamed to `set_delete_on_release`")]
-    pub const fn doom(&mut self, doomed: bool) {
-        self.set_delete_on_release(doomed);
-    }
-
     /// Why the directory could not be deleted, if that failed.
-    pub const fn left(&self) -> Option<&io::Error> {
+    pub const fn delete_error(&self) -> Option<&io::Error> {
         self.delete_error.as_ref()
     }
 }
 
-impl Known {
+impl LastCluster {
     /// Loads the cluster that `user` used last. A damaged file counts as missing.
     pub fn load(state: &Path, user: &str) -> Option<Self> {
         read_json(&state.join(user).join("known.json")).ok().flatten()
@@ -384,8 +376,8 @@ impl Known {
         replace(&state.join(user).join("known.json"), &json(self), Durability::Written)
     }
 
-    /// Like [`Known::save`], but only logs errors such as a full disk.
-    pub fn keep(&self, state: &Path, user: &str) {
+    /// Like [`LastCluster::save`], but only logs errors such as a full disk.
+    pub fn save_or_log(&self, state: &Path, user: &str) {
         if let Err(error) = self.save(state, user) {
             tracing::warn!(event = "client.state", %error, "cannot save the known cluster");
         }
@@ -398,10 +390,13 @@ pub(super) fn recent_files(state: &Path, user: &str) -> Vec<PathBuf> {
 }
 
 /// Keeps the greater sequence number of each conversation.
-fn merge(positions: &mut BTreeMap<ConversationId, u64>, other: &BTreeMap<ConversationId, u64>) {
+pub(super) fn merge(
+    positions: &mut BTreeMap<ConversationId, Seq>,
+    other: &BTreeMap<ConversationId, Seq>,
+) {
     for (id, seq) in other {
-        let known = positions.entry(*id).or_default();
-        *known = (*known).max(*seq);
+        let position = positions.entry(*id).or_default();
+        *position = (*position).max(*seq);
     }
 }
 

@@ -3,18 +3,18 @@
 
 use super::backoff::Backoff;
 use super::connecting::{LinkEvent, LinkState};
-use super::device::Known;
+use super::device::LastCluster;
 use super::event_queue::EventQueue;
 use super::guest_access::lacks_certificate;
 use super::outbox::{RoomOutcome, log_failure};
 use super::presence::PresenceRequests;
 use super::reachability::Reachability;
-use super::server_finder::{ServerFinder, address};
+use super::server_finder::{ServerFinder, Survivor, address};
 use super::server_selector::ServerSelector;
-use super::session::{self, Identity, Output, Session, UnplacedMessages};
+use super::session::{self, Output, RoomOutcomes, Session, SessionIdentity};
 use super::shared::{AnswerSender, ClientShared, OwnServer, PendingQuestion};
 use super::timer::until;
-use super::{ClientConfig, ClientError, ClientEvent, Connection, Presence, StartOptions};
+use super::{ClientConfig, ClientError, ClientEvent, Connection, StartOptions};
 use bytes::Bytes;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::Seq;
@@ -23,10 +23,9 @@ use rustchat_net::connection::ConnError;
 use rustchat_net::dial::{Conn, Patience};
 use rustchat_net::security::Security;
 use rustchat_net::tls::{Fingerprint, KeyChanged};
-use rustchat_wire::additions::ServerFrame;
-use rustchat_wire::client::{decode_server_frame, encode_added_request, encode_request};
-use rustchat_wire::message::{ClientMsg, OutcomeRun};
-use std::collections::BTreeMap;
+use rustchat_wire::client::{decode_reply, encode_request};
+use rustchat_wire::message::OutcomeRun;
+use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::io::ErrorKind::{ConnectionRefused, ConnectionReset, UnexpectedEof};
 use std::net::IpAddr;
@@ -34,7 +33,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
@@ -52,9 +51,12 @@ const SYNC_AFTER: Duration = Duration::from_millis(100);
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The task of a running client.
-pub(super) struct Driver {
+pub(super) struct Driver<E> {
     shared: Arc<ClientShared>,
     session: Session,
+    options: StartOptions,
+    /// Changes of the waiting messages that are not reported yet.
+    waiting_changes: watch::Receiver<u64>,
     finder: ServerFinder,
     state_dir: Option<PathBuf>,
     link: LinkState,
@@ -64,7 +66,7 @@ pub(super) struct Driver {
     authority: Option<Fingerprint>,
     /// The connection leads to another cluster, which relays it to the user's home cluster.
     guest_pending: bool,
-    events: EventQueue,
+    events: EventQueue<E>,
     questions: mpsc::Receiver<PendingQuestion>,
     replies: BTreeMap<u64, AnswerSender>,
     asked: u64,
@@ -72,7 +74,7 @@ pub(super) struct Driver {
     /// Selects a server without a search.
     selector: ServerSelector,
     leader_search: leader_search::LeaderSearch,
-    outage: outage::OutageReading,
+    outage: OutageReading,
     /// Which addresses of the servers work from here.
     reachability: Reachability,
     /// Why the client waits, whatever other servers say until the next search: another cluster
@@ -83,17 +85,28 @@ pub(super) struct Driver {
     syncing: Option<JoinHandle<io::Result<()>>>,
 }
 
-impl Driver {
+/// The search for a server that lets the client read without a leader.
+#[derive(Debug, Default)]
+struct OutageReading {
+    /// The search was repeated with more servers since the client last waited.
+    has_widened: bool,
+    /// The servers that are asked before the client waits, the most recent state first.
+    untried: VecDeque<Survivor>,
+    /// The last warning since the client was connected.
+    warned: String,
+}
+
+impl<E> Driver<E> {
     pub(super) fn new(
         config: ClientConfig,
         options: &StartOptions,
         shared: Arc<ClientShared>,
         finder: ServerFinder,
-        events: EventQueue,
+        events: EventQueue<E>,
         questions: mpsc::Receiver<PendingQuestion>,
     ) -> Self {
         let device = shared.device();
-        let identity = Identity {
+        let identity = SessionIdentity {
             account: config.account,
             device: device.id,
             token: device.token.clone(),
@@ -101,14 +114,18 @@ impl Driver {
             cluster: device.cluster,
             generation: device.generation,
             done: shared.queue().outbox().done(),
-            had: device.read_here(),
+            positions: device.with_read_elsewhere(device.positions.clone()),
         };
         drop(device);
+        let mut waiting_changes = shared.queue().changes();
+        waiting_changes.mark_changed();
         Self {
             session: Session::new(identity)
                 .starting_at(shared.take_start_positions())
                 .recording_into(shared.log_entries.clone())
-                .feeding(shared.feeds.clone(), options.device_name.clone()),
+                .naming_device(options.device_name.clone()),
+            options: options.clone(),
+            waiting_changes,
             shared,
             security: finder.finding.security,
             authority: None,
@@ -123,7 +140,7 @@ impl Driver {
             backoff: Backoff::default(),
             selector: ServerSelector::default(),
             leader_search: leader_search::LeaderSearch::default(),
-            outage: outage::OutageReading::new(options.reads_in_outage),
+            outage: OutageReading::default(),
             reachability: Reachability::default(),
             lasting_reason: None,
             begin: Instant::now(),
@@ -149,10 +166,8 @@ impl Driver {
     async fn step(&mut self) -> Result<(), ClientError> {
         self.absorb();
         self.tick()?;
-        if let Some(presence) = self.session.take_presence() {
-            self.shared.presence.send_replace(presence);
-        }
         self.act()?;
+        self.report_presence();
         self.shared.release_files(&mut self.session);
         self.deliver_events();
         // There may be new delivery markers to send.
@@ -175,7 +190,7 @@ impl Driver {
             () = shared.stop.cancelled() => {}
             () = shared.wake.notified() => {}
             Some(asked) = self.questions.recv() => self.on_asked(asked),
-            () = self.events.moved() => {}
+            () = self.events.progress() => {}
             () = until(wake) => {}
             () = until(sync_at), if self.syncing.is_none() => {}
             result = synced(&mut self.syncing) => {
@@ -229,6 +244,9 @@ impl Driver {
         }
         if let Some(conversation) = writing {
             self.session.on_writing(now, conversation);
+        }
+        if self.shared.wants_people.load(Ordering::Relaxed) {
+            self.session.watch_people();
         }
         if self.shared.reconnect.swap(false, Ordering::Relaxed) {
             self.session.on_lost();
@@ -349,12 +367,10 @@ impl Driver {
         let mut next = Some(frame);
         let mut left = FRAMES_AT_ONCE;
         while let Some(frame) = next.take() {
-            match decode_server_frame(frame) {
-                Ok(ServerFrame::Released(message)) => self.session.on_msg(now, message),
-                Ok(ServerFrame::Added(notice)) => self.session.on_notice(now, notice),
+            match decode_reply(frame) {
+                Ok(reply) => self.session.on_reply(now, reply),
                 Err(why) => return self.lost(why.to_string()),
             }
-            self.session.warnings.drain(..).for_each(|text| self.shared.add_warning(text));
             left -= 1;
             let buffered = match self.link.conn() {
                 Some(conn) if left > 0 && self.session.is_up() => conn.reader.buffered(),
@@ -367,31 +383,32 @@ impl Driver {
         }
     }
 
-    fn send_frame(&mut self, message: &ClientMsg) {
-        if let Some(conn) = self.link.conn() {
-            let with_changes = self.session.requests.wants_changes(message);
-            conn.writer.push(&encode_request(message, with_changes));
-        }
-    }
-
     /// Carries out the session's outputs.
     fn act(&mut self) -> Result<(), ClientError> {
         while let Some(output) = self.session.pop() {
             match output {
-                Output::Send(message) => self.send_frame(&message),
+                Output::Send(request) => {
+                    if let Some(conn) = self.link.conn() {
+                        conn.writer.push(&encode_request(&request));
+                    }
+                }
                 Output::Event(event) => self.on_event(event),
                 Output::Confirmed(upto) => {
                     log_failure(self.shared.queue().change().confirm(upto));
                     self.shared.moved.notify_waiters();
                 }
-                Output::Refused(number, why) => self.shared.queue().change().refuse(number, why),
-                Output::Accepted(first, count) => self.shared.queue().change().accept(first, count),
-                Output::Unplaced(outcomes) => {
+                Output::Refused { number, refusal } => {
+                    self.shared.queue().change().refuse(number, refusal)
+                }
+                Output::Accepted { first_number, count } => {
+                    self.shared.queue().change().accept(first_number, count)
+                }
+                Output::RoomOutcomes(outcomes) => {
                     self.shared
                         .queue()
                         .record_room_outcomes(|number| room_outcome(&outcomes, number));
                 }
-                Output::Begins(at) => self.shared.device().begin_at(at),
+                Output::SaveStartPositions(at) => self.shared.device().begin_at(at),
                 Output::Settle(last) => {
                     self.shared.settle(last, &self.session)?;
                     self.shared.moved.notify_waiters();
@@ -399,26 +416,26 @@ impl Driver {
                         self.session.certify(self.now());
                     }
                 }
-                Output::Token(token) => {
+                Output::SaveToken(token) => {
                     self.shared.device().set_token(token).map_err(state_failed)?;
                 }
-                Output::Met { cluster, name } => {
+                Output::CheckKey { cluster, name } => {
                     self.finder.check_key(self.session.server(), cluster, &name, self.authority)?;
                 }
-                Output::Certificate(certificate) => {
-                    self.shared.device().set_certificate(certificate).map_err(state_failed)?;
+                Output::SaveCertificate(certificate) => {
+                    self.shared.device().set_certificate(certificate)
                 }
-                Output::Known(known) => self.remember(&known)?,
-                Output::Renew => self.selector.failed(),
-                Output::Began { restored: backup, began_ms } => {
-                    let had = self.shared.device().have.clone();
-                    self.events.push(ClientEvent::Restored { backup, began_ms, had });
+                Output::SaveCluster(cluster) => self.remember(&cluster)?,
+                Output::WrongCluster => self.selector.failed(),
+                Output::Restored { backup, began_ms } => {
+                    let positions = self.shared.device().positions.clone();
+                    self.events.push(ClientEvent::Restored { backup, began_ms, positions });
                 }
-                Output::ForgetHad => {
-                    self.shared.device().save_have(BTreeMap::new()).map_err(state_failed)?;
+                Output::ClearPositions => {
+                    self.shared.device().save_positions(BTreeMap::new()).map_err(state_failed)?;
                 }
-                Output::RenewKeeping => self.replace_device()?,
-                Output::Reply(handle, result) => {
+                Output::ReplaceDevice => self.replace_device()?,
+                Output::Answer(handle, result) => {
                     let reply = self.replies.remove(&handle);
                     if let Some(reply) = reply.and_then(|reply| reply.send(result)) {
                         self.replies.insert(handle, reply);
@@ -429,17 +446,9 @@ impl Driver {
                     self.lost("the home cluster sent a redirect".into());
                 }
                 Output::Redirect(to) => self.dial(address(&to), true),
-                Output::Close { retry_ms, why } => {
-                    self.warn_if_unreadable(&why);
-                    self.wait(retry_ms, why);
-                }
-                Output::Crowded => self.on_server_full(),
+                Output::Close { retry_ms, why } => self.on_session_closed(retry_ms, why),
+                Output::ServerFull => self.on_server_full(),
                 Output::Failed(why) => return Err(why),
-            }
-        }
-        for request in self.session.requests.added.drain(..) {
-            if let Some(conn) = self.link.conn() {
-                conn.writer.push(&encode_added_request(&request));
             }
         }
         Ok(())
@@ -448,10 +457,35 @@ impl Driver {
     /// Passes events to the program, and marks messages that it has taken as delivered.
     fn deliver_events(&mut self) {
         let now = self.now();
-        let by_hand = self.shared.marks_by_hand.load(Ordering::Relaxed);
-        for (id, seq) in self.events.deliver(|run| !by_hand && !self.session.is_own(run)) {
-            self.session.set_markers(now, id, MarkerPair { delivered: seq, read: Seq::ZERO });
+        for delivery in self.events.take_deliveries() {
+            let markers = MarkerPair { delivered: delivery.last_seq, read: Seq::ZERO };
+            self.session.set_markers(now, delivery.conversation, markers);
         }
+        if !self.events.has_unread_list() {
+            self.report_waiting();
+        }
+        let by_hand = self.shared.marks_by_hand.load(Ordering::Relaxed);
+        self.events.send(|delivery| !by_hand && delivery.sender != self.session.user());
+    }
+
+    fn report_presence(&mut self) {
+        if let Some(presence) = self.session.take_presence() {
+            self.events.push(ClientEvent::Presence(presence));
+        }
+    }
+
+    fn report_waiting(&mut self) {
+        if !self.options.reports_waiting || !self.waiting_changes.borrow_and_update().has_changed()
+        {
+            return;
+        }
+        // Under one lock, so that a failed message finds the reason with its file.
+        let queue = self.shared.queue();
+        let outbox = queue.outbox();
+        let event =
+            ClientEvent::Waiting { messages: outbox.waiting(), files: outbox.waiting_files() };
+        drop(queue);
+        self.events.push(event);
     }
 
     fn find(&mut self) {
@@ -473,39 +507,42 @@ impl Driver {
     }
 
     /// Remembers a cluster, its key and its servers.
-    fn remember(&mut self, known: &session::Known) -> Result<(), ClientError> {
+    fn remember(&mut self, described: &session::ClusterDescription) -> Result<(), ClientError> {
         self.shared.set_server((!self.guest_pending).then(|| OwnServer {
-            cluster: known.cluster,
+            cluster: described.cluster,
             address: self.session.server().to_owned(),
             security: self.security,
         }));
         if let Some(found) = self.authority {
-            self.finder.pins.add(known.cluster, &known.name, found).map_err(state_failed)?;
+            self.finder
+                .pins
+                .add(described.cluster, &described.name, found)
+                .map_err(state_failed)?;
         }
         let mut device = self.shared.device();
         let bound = (device.cluster, device.generation);
-        if bound != (Some(known.cluster), Some(known.generation)) {
-            let cluster = known.cluster;
-            let generation = known.generation;
-            device.bind(cluster, generation, &known.name).map_err(state_failed)?;
+        if bound != (Some(described.cluster), Some(described.generation)) {
+            device
+                .bind(described.cluster, described.generation, &described.name)
+                .map_err(state_failed)?;
         }
-        self.finder.learned = known.servers.iter().map(address).collect();
-        device.keep_servers(&self.finder.learned).map_err(state_failed)?;
+        self.finder.learned = described.servers.iter().map(address).collect();
+        device.save_servers(&self.finder.learned).map_err(state_failed)?;
         let is_aside = device.is_aside();
         drop(device);
         if !self.guest_pending {
-            self.selector.set_servers(&known.servers);
+            self.selector.set_servers(&described.servers);
         }
-        self.finder.bound = Some(known.cluster);
-        self.finder.last = Some(known.cluster);
-        self.finder.known_name.clone_from(&known.name);
+        self.finder.bound = Some(described.cluster);
+        self.finder.last = Some(described.cluster);
+        self.finder.known_name.clone_from(&described.name);
         if !is_aside && let Some(state) = &self.state_dir {
-            let known = Known {
-                cluster: known.cluster.to_string(),
-                name: known.name.clone(),
+            let last = LastCluster {
+                cluster: described.cluster.to_string(),
+                name: described.name.clone(),
                 servers: self.finder.learned.clone(),
             };
-            known.keep(state, self.session.user_name());
+            last.save_or_log(state, self.session.user_name());
         }
         Ok(())
     }
@@ -514,7 +551,7 @@ impl Driver {
     fn replace_device(&mut self) -> Result<(), ClientError> {
         let mut device = self.shared.device();
         device.renew().map_err(state_failed)?;
-        self.session.renewed_keeping(device.id, device.key.clone());
+        self.session.replace_device_keeping_messages(device.id, device.key.clone());
         drop(device);
         self.shared.renumber_messages().map_err(outbox_failed)?;
         self.find();
@@ -548,7 +585,9 @@ impl Driver {
         if why != ClientError::Closed {
             self.shared.fail(why.clone());
         }
-        self.shared.presence.send_replace(Presence::default());
+        self.session.on_lost();
+        self.report_presence();
+        self.report_waiting();
         self.shared.ended.cancel();
         for (_, reply) in std::mem::take(&mut self.replies) {
             drop(reply.send(Err(why.clone())));
@@ -573,7 +612,7 @@ async fn close(conn: &mut Conn) -> Result<(), ConnError> {
 }
 
 /// The state of an accepted message, as the server reports it.
-fn room_outcome(reported: &UnplacedMessages, number: u64) -> RoomOutcome {
+fn room_outcome(reported: &RoomOutcomes, number: u64) -> RoomOutcome {
     let has = |run: &&OutcomeRun| {
         (run.first_number..run.first_number + u64::from(run.count)).contains(&number)
     };

@@ -1,8 +1,11 @@
 //! The events that a client reports to its program.
 
 use crate::error::ClientError;
+use crate::feeds::{DetailsUpdate, PeopleUpdate};
+use crate::presence::Presence;
+use crate::waiting::{WaitingFile, WaitingMessage};
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ConversationId, MessageId, NodeId, UserId};
+use rustchat_chat::ids::{ConversationId, MessageId, NodeId, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{ClusterState, ConversationInfo, MarkEntry};
@@ -32,10 +35,17 @@ pub enum ClientEvent {
         id: MessageId,
         /// The conversation that contains the messages.
         conversation: ConversationId,
-        /// Sequence number of the first message in the conversation. 0 in a room of another
-        /// cluster: that cluster orders the messages, which then appear as `Messages`.
-        first_seq: u64,
+        first_seq: Seq,
         /// Time of the commit, in milliseconds of UNIX time.
+        at_ms: u64,
+    },
+    /// The cluster has messages of this device for a room of another cluster. That one gives them
+    /// their seqs, with which they appear as `Messages`. The fields are those of `Committed`.
+    Accepted {
+        first_number: u64,
+        count: u64,
+        id: MessageId,
+        conversation: ConversationId,
         at_ms: u64,
     },
     /// A message of this device was refused permanently.
@@ -55,10 +65,24 @@ pub enum ClientEvent {
         /// from the restored data.
         began_ms: u64,
         /// Sequence number up to which this device had printed messages, per conversation.
-        had: BTreeMap<ConversationId, u64>,
+        positions: BTreeMap<ConversationId, Seq>,
     },
     /// The messages without an outcome got new send numbers. This is the full list.
     Renumbered(Vec<Outgoing>),
+    /// An untrusted text for people. A warning about a message precedes its outcome, at which a
+    /// script may exit. One about an outage follows [`Connection::Waiting`].
+    Warning(String),
+    /// Precedes the messages that cause it. Needs [`crate::StartOptions::report_details`].
+    Details(DetailsUpdate),
+    /// Needs [`crate::Client::watch_people`].
+    People(PeopleUpdate),
+    /// Needs [`crate::PresenceSettings::others`].
+    Presence(Presence),
+    /// All waiting messages, at the start and after the events that change them. Changes are merged
+    /// while such an event is unread. Needs [`crate::StartOptions::report_waiting`].
+    ///
+    /// At a login, an accepted message can leave the list before it arrives from its room.
+    Waiting { messages: Vec<WaitingMessage>, files: Vec<WaitingFile> },
 }
 
 /// State of a client's connection.
@@ -75,8 +99,7 @@ pub enum Connection {
     Ready {
         /// `host:port` of the server.
         server: String,
-        /// Node ID of the server.
-        seat: u32,
+        node_id: NodeId,
         cluster: String,
         user: UserId,
         /// Set if the user is a guest: the server of another cluster that relays the connection.
@@ -109,14 +132,7 @@ pub struct Via {
     /// Name of the other cluster.
     pub cluster: String,
     /// Node ID of the server in that cluster.
-    pub seat: u32,
-}
-
-impl Via {
-    /// [`Via::seat`] with its type.
-    pub const fn node_id(&self) -> NodeId {
-        NodeId(self.seat)
-    }
+    pub node_id: NodeId,
 }
 
 /// A message sent from this device.

@@ -1,122 +1,155 @@
 //! Queue of events for the program: in order, and limited in number and bytes. Tracks which
 //! messages the program has taken.
 
-use super::ClientEvent;
-use super::recent::Recent;
-use rustchat_chat::ids::{ConversationId, Seq};
+use crate::inbox::memory_of;
+use crate::recent::RecentCache;
+use crate::{ClientEvent, DetailsUpdate, PeopleUpdate};
+use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::messages::Run;
 use std::collections::VecDeque;
 use tokio::sync::mpsc;
 
-/// Messages in the channel that the program has not taken yet.
-#[derive(Debug)]
-struct HandedOver {
-    /// Number of events sent so far, up to and including this one.
-    at: u64,
+/// Messages that count as delivered once the program has taken them.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Delivery {
+    pub conversation: ConversationId,
+    pub last_seq: Seq,
+    pub sender: UserId,
+}
+
+/// The queue's record of an event, until the program has taken it.
+struct Receipt {
+    /// Events are numbered from 1.
+    number: u64,
     bytes: usize,
-    /// Conversation and last sequence number, if delivery must be reported.
-    delivery: Option<(ConversationId, Seq)>,
+    delivery: Option<Delivery>,
 }
 
-/// Events not sent to the program yet, and messages sent but not taken.
-#[derive(Debug)]
-pub(super) struct EventQueue {
-    sender: mpsc::Sender<ClientEvent>,
-    waiting: VecDeque<ClientEvent>,
-    /// Bytes of messages in `waiting`.
-    waiting_bytes: usize,
-    /// Number of events sent to the program since the start.
-    handed: u64,
-    in_channel: VecDeque<HandedOver>,
-    inside_bytes: usize,
-    /// Number of events at the front that come from an earlier process.
-    old: u64,
-    /// Cache that saves events for the next process.
-    recent: Option<Recent>,
+/// Gives an event the form that the program receives, or leaves it out.
+type Converter<E> = Box<dyn FnMut(ClientEvent) -> Option<E> + Send>;
+
+pub(super) struct EventQueue<E> {
+    sender: mpsc::Sender<E>,
+    convert: Converter<E>,
+    /// Events for which the channel has no space yet.
+    backlog: VecDeque<(E, Receipt)>,
+    backlog_bytes: usize,
+    /// Only of the events whose taking changes something, so that others wake no task.
+    in_channel: VecDeque<Receipt>,
+    channel_bytes: usize,
+    last_number: u64,
+    /// The number of the [`ClientEvent::Waiting`] that the program has not taken.
+    unread_list: Option<u64>,
+    /// Saves events for the next process.
+    recent: Option<RecentCache>,
 }
 
-impl EventQueue {
-    /// Creates the queue for `sender`. It begins with the events in `recent`.
-    pub(super) fn new(sender: mpsc::Sender<ClientEvent>, recent: Option<Recent>) -> Self {
-        let waiting = recent.as_ref().map(|recent| recent.events().0).unwrap_or_default();
-        Self {
+impl<E> EventQueue<E> {
+    /// Begins with the events in `recent`, whose delivery an earlier process has reported.
+    pub(super) fn new(
+        sender: mpsc::Sender<E>,
+        convert: Converter<E>,
+        recent: Option<RecentCache>,
+    ) -> Self {
+        let cached = recent.as_ref().map(RecentCache::events).unwrap_or_default();
+        let mut queue = Self {
             sender,
-            waiting_bytes: waiting.iter().map(bytes).sum(),
-            old: waiting.len() as u64,
-            waiting: waiting.into(),
-            handed: 0,
+            convert,
+            backlog: VecDeque::new(),
+            backlog_bytes: 0,
             in_channel: VecDeque::new(),
-            inside_bytes: 0,
+            channel_bytes: 0,
+            last_number: 0,
+            unread_list: None,
             recent,
+        };
+        for event in cached {
+            queue.append(event, None);
         }
+        queue
     }
 
     pub(super) fn push(&mut self, event: ClientEvent) {
         if let Some(recent) = &self.recent {
-            recent.note(&event);
+            recent.record(&event);
         }
-        self.waiting_bytes += bytes(&event);
-        self.waiting.push_back(event);
+        let delivery = match &event {
+            ClientEvent::Messages(run) => Some(Delivery {
+                conversation: run.conversation,
+                last_seq: run.last_seq(),
+                sender: run.sender,
+            }),
+            _ => None,
+        };
+        self.append(event, delivery);
+    }
+
+    fn append(&mut self, event: ClientEvent, delivery: Option<Delivery>) {
+        let bytes = estimated_bytes(&event);
+        let is_list = matches!(event, ClientEvent::Waiting { .. });
+        let Some(event) = (self.convert)(event) else { return };
+        self.last_number += 1;
+        if is_list {
+            self.unread_list = Some(self.last_number);
+        }
+        self.backlog_bytes += bytes;
+        self.backlog.push_back((event, Receipt { number: self.last_number, bytes, delivery }));
     }
 
     /// False while the program is so far behind that the client must stop reading.
     pub(super) fn has_capacity(&self) -> bool {
-        self.waiting.len() < limits::CLIENT_EVENTS
-            && self.waiting_bytes < limits::CLIENT_EVENT_BYTES
+        self.backlog.len() < limits::CLIENT_EVENTS
+            && self.backlog_bytes < limits::CLIENT_EVENT_BYTES
     }
 
-    /// Sends as many events as fit. Returns the conversation and highest sequence number of the
-    /// messages that the program has taken since the last call, if `counts` selects them.
-    pub(super) fn deliver(&mut self, counts: impl Fn(&Run) -> bool) -> Vec<(ConversationId, Seq)> {
-        let taken = self.taken();
+    /// The waiting messages change without a server, so only one list of them is queued at a time.
+    pub(super) const fn has_unread_list(&self) -> bool {
+        self.unread_list.is_some()
+    }
+
+    /// Sends as many events as fit. Only the deliveries that `counts` selects are reported later.
+    pub(super) fn send(&mut self, counts: impl Fn(&Delivery) -> bool) {
         if self.sender.is_closed() {
-            // The receiver is gone: discard all events and report nothing as delivered.
-            self.waiting.clear();
-            self.waiting_bytes = 0;
+            self.backlog.clear();
+            self.backlog_bytes = 0;
         }
-        while self.inside_bytes < limits::CLIENT_EVENT_BYTES
-            && !self.waiting.is_empty()
+        while self.channel_bytes < limits::CLIENT_EVENT_BYTES
+            && !self.backlog.is_empty()
             && let Ok(permit) = self.sender.try_reserve()
-            && let Some(event) = self.waiting.pop_front()
+            && let Some((event, mut receipt)) = self.backlog.pop_front()
         {
-            self.handed += 1;
-            self.waiting_bytes -= bytes(&event);
-            if let ClientEvent::Messages(run) = &event {
-                let new = self.handed > self.old;
-                let delivery = (new && counts(run)).then(|| (run.conversation, run.last()));
-                self.inside_bytes += bytes(&event);
-                self.in_channel.push_back(HandedOver {
-                    at: self.handed,
-                    bytes: bytes(&event),
-                    delivery,
-                });
+            self.backlog_bytes -= receipt.bytes;
+            self.channel_bytes += receipt.bytes;
+            receipt.delivery = receipt.delivery.filter(&counts);
+            if receipt.bytes > 0 || self.unread_list == Some(receipt.number) {
+                self.in_channel.push_back(receipt);
             }
             permit.send(event);
         }
-        taken
     }
 
-    /// Returns the messages that were taken out of the channel since the last call.
-    fn taken(&mut self) -> Vec<(ConversationId, Seq)> {
-        let inside = (self.sender.max_capacity() - self.sender.capacity()) as u64;
-        let taken = self.handed - inside;
-        let closed = self.sender.is_closed();
-        let mut messages = Vec::new();
-        while let Some(run) = self.in_channel.pop_front_if(|run| closed || run.at <= taken) {
-            self.inside_bytes -= run.bytes;
-            if !closed {
-                messages.extend(run.delivery);
-            }
+    /// The messages that the program has taken out of the channel since the last call.
+    pub(super) fn take_deliveries(&mut self) -> Vec<Delivery> {
+        let unread = self.backlog.len() + self.sender.max_capacity() - self.sender.capacity();
+        let last_taken = self.last_number - unread as u64;
+        let mut deliveries = Vec::new();
+        // Checked after the count: dropping the receiver empties the channel, and delivers nothing.
+        if self.sender.is_closed() {
+            self.in_channel.clear();
         }
-        messages
+        while let Some(receipt) = self.in_channel.pop_front_if(|oldest| oldest.number <= last_taken)
+        {
+            self.channel_bytes -= receipt.bytes;
+            self.unread_list.take_if(|number| *number == receipt.number);
+            deliveries.extend(receipt.delivery);
+        }
+        deliveries
     }
 
-    /// Resolves when an event can be sent, or when the last message was taken. Cancel-safe.
-    pub(super) async fn moved(&self) {
-        let full = self.inside_bytes >= limits::CLIENT_EVENT_BYTES;
+    /// Resolves when an event can be sent, or when the last one was taken. Cancel-safe.
+    pub(super) async fn progress(&mut self) {
         // An error means that the receiver is gone, which is a change, too.
-        if !self.waiting.is_empty() && !full {
+        if !self.backlog.is_empty() && self.channel_bytes < limits::CLIENT_EVENT_BYTES {
             drop(self.sender.reserve().await);
         } else if !self.in_channel.is_empty() {
             drop(self.sender.reserve_many(self.sender.max_capacity()).await);
@@ -127,7 +160,7 @@ impl EventQueue {
 
     /// Sends all remaining events.
     pub(super) async fn drain(&mut self) {
-        while let Some(event) = self.waiting.pop_front() {
+        while let Some((event, _)) = self.backlog.pop_front() {
             if self.sender.send(event).await.is_err() {
                 return;
             }
@@ -135,11 +168,13 @@ impl EventQueue {
     }
 }
 
-fn bytes(event: &ClientEvent) -> usize {
+/// The memory of the events that can be large.
+fn estimated_bytes(event: &ClientEvent) -> usize {
     match event {
-        ClientEvent::Messages(run) => {
-            run.bodies.iter().map(|body| body.data.len() + size_of_val(body)).sum()
-        }
+        ClientEvent::Messages(run) => memory_of(run),
+        ClientEvent::Details(DetailsUpdate::All(Some(all))) => all.values().map(size_of_val).sum(),
+        ClientEvent::People(PeopleUpdate::Changed(people)) => size_of_val(people.as_slice()),
+        ClientEvent::Presence(presence) => presence.online.len() * size_of::<UserId>(),
         _ => 0,
     }
 }

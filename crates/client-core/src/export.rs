@@ -1,8 +1,13 @@
 //! Exports a conversation as a timeline, together with the cluster's own events.
 
+mod markdown;
+pub mod message_object;
+pub mod transcript;
+
 use super::shared::OwnServer;
 use super::{Client, ClientError, FileError, FoundUser, SearchError, SearchPart, SearchQuery};
-use rustchat_chat::ids::{ConversationId, MessageId, Seq};
+use message_object::{FileObject, naming_files};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
@@ -10,15 +15,14 @@ use rustchat_net::survey::{ask_all, read_back};
 use rustchat_os::clock::now_ms;
 use rustchat_report::NodeReport;
 use rustchat_report::event_words::EventLine;
-use rustchat_report::message_object::{FileObject, naming_files};
 use rustchat_report::story::Story;
 use rustchat_report::timeline::Timeline;
-use rustchat_report::transcript::{Format, Transcript};
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, BufWriter, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::Path;
 use std::time::Duration;
+use transcript::{ExportFormat, Transcript};
 
 /// How long to wait for the events of a server.
 const EVENTS_TIMEOUT: Duration = Duration::from_secs(2);
@@ -37,7 +41,7 @@ pub struct ExportRequest {
     pub from_ms: u64,
     /// End time, exclusive.
     pub to_ms: u64,
-    pub format: Format,
+    pub format: ExportFormat,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -84,10 +88,10 @@ async fn write_timeline(
     let mut events = events.into_iter().filter(|event| times.contains(&event.at_ms)).peekable();
     let mut transcript = Transcript::new(request.format, &request.conversation);
     out.write_all(transcript.head(request.from_ms, request.to_ms.min(now_ms())).as_bytes())?;
-    if client.is_read_only() && request.format == Format::Markdown {
+    if client.is_read_only() && request.format == ExportFormat::Markdown {
         out.write_all(transcript.caveat(NO_MAJORITY).as_bytes())?;
     }
-    let is_wanted = directory.is_some() || request.format == Format::Json;
+    let is_wanted = directory.is_some() || request.format == ExportFormat::Json;
     let mut files = Files { client, is_wanted, directory, missing: Vec::new() };
     let pins = client.pins(id).await?;
     for run in &pins {
@@ -100,10 +104,12 @@ async fn write_timeline(
     let mut has_begun = false;
     let mut is_over = false;
     while !is_over {
-        let page = client.history(id, next.0, next.0 + limits::FETCH_MESSAGES - 1, false).await?;
+        let page = client
+            .history(id, SeqRange::new(next, next + limits::FETCH_MESSAGES - 1), false)
+            .await?;
         let is_late = |run: &Run| is_ordered && !run.is_placeholder() && run.at_ms >= request.to_ms;
         is_over = page.last().is_none_or(is_late);
-        next = page.last().map_or(next, |last| last.last() + 1);
+        next = page.last().map_or(next, |last| last.last_seq() + 1);
         let runs = page.iter().filter(|run| !run.is_placeholder());
         if !has_begun && let Some(first) = runs.clone().next() {
             // Skip the events from before the conversation began.
@@ -250,7 +256,7 @@ async fn find(client: &Client, name: &str) -> Result<Scope, ClientError> {
     if let Some(title) = name.strip_prefix('#') {
         let rooms = client.rooms(title).await?;
         let room = rooms.into_iter().find(|room| room.title == title).ok_or(unknown)?;
-        let visible_from = room.room.map_or(Seq::FIRST, |room| Seq(room.visible_from));
+        let visible_from = room.room.map_or(Seq::FIRST, |room| room.visible_from);
         return Ok(Scope { id: room.id, visible_from, other: None });
     }
     let other = client.lookup(name).await?;
@@ -263,15 +269,18 @@ async fn first(client: &Client, request: &ExportRequest) -> Result<Seq, ClientEr
     if request.from_ms == 0 {
         return Ok(Seq::FIRST);
     }
-    let place = request.conversation.clone();
-    let before_ms = request.from_ms;
-    let last = SearchQuery { place, before_ms, limit: 1, ..SearchQuery::default() };
+    let last = SearchQuery {
+        place: request.conversation.clone(),
+        before_ms: request.from_ms,
+        limit: 1,
+        ..SearchQuery::default()
+    };
     let mut search = client.search(last).await?;
     while let Some(part) = search.next().await {
         match part {
             Ok(SearchPart::Found { runs, .. }) => {
                 if let Some(run) = runs.first() {
-                    return Ok(run.first().saturating_sub(LOOK_BACK_MESSAGES).max(Seq::FIRST));
+                    return Ok(run.first_seq.saturating_sub(LOOK_BACK_MESSAGES).max(Seq::FIRST));
                 }
             }
             Err(SearchError::Client(error)) => return Err(error),
@@ -284,7 +293,7 @@ async fn first(client: &Client, request: &ExportRequest) -> Result<Seq, ClientEr
 
 fn author<'a>(run: &'a Run, other: Option<&'a FoundUser>, own_name: &'a str) -> &'a str {
     match other {
-        _ if !run.sender_name.is_empty() => &run.sender_name,
+        _ if run.is_in_room() => &run.sender_name,
         // An administrator changed the room.
         None => "",
         Some(other) if other.user == run.sender => &other.name,

@@ -10,12 +10,11 @@ use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::{ConnError, frames, into_stream};
-use rustchat_net::dial::Conn;
+use rustchat_net::dial::{self, Conn};
 use rustchat_net::tls::{self, Fingerprint, KeyChanged};
-use rustchat_wire as wire;
-use rustchat_wire::client::{decode_server, encode_client};
+use rustchat_wire::client::{decode_reply, encode_request};
 use rustchat_wire::message::{
-    ClientMsg, DeviceCertificate, Hello, Purpose, ServerAddress, ServerMsg, Welcome,
+    DeviceCertificate, Hello, Purpose, Reply, Request, ServerAddress, Welcome,
 };
 use std::io;
 use std::time::{Duration, SystemTime};
@@ -26,7 +25,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Time limit for the relay. Longer than the other cluster tries to reach the home cluster.
 const RELAY_TIMEOUT: Duration = Duration::from_secs(12);
 
-/// What a guest presents, and the key that its home cluster must prove.
+/// The credentials of a guest, and the key that its home cluster must prove.
 #[derive(Clone, Debug)]
 pub(super) struct GuestPass {
     pub home: ClusterId,
@@ -102,13 +101,13 @@ pub(super) async fn connect_home(
     }
     let signature = pass.own.sign_visit(welcome.cluster, &welcome.challenge, pass.home);
     let certificate = pass.certificate.clone();
-    conn.writer.push(&encode_client(&ClientMsg::Visit { certificate, signature }));
+    conn.writer.push(&encode_request(&Request::Visit { certificate, signature }));
     match next(&mut conn, RELAY_TIMEOUT).await? {
-        ServerMsg::Visiting => {}
+        Reply::Visiting => {}
         other => return Err(refused(other, &welcome.cluster_name, &pass)),
     }
     let servers = welcome.servers.iter().map(ServerAddress::for_clients).collect();
-    let via = Via { cluster: welcome.cluster_name, seat: welcome.seat };
+    let via = Via { cluster: welcome.cluster_name, node_id: welcome.node_id };
     let conn = within(conn, &to, &pass).await?;
     Ok(HomeConnection { conn, via, cluster: welcome.cluster, key, servers })
 }
@@ -118,47 +117,45 @@ async fn send_hello(
     no_redirect: bool,
     pass: &GuestPass,
 ) -> Result<Welcome, GuestError> {
-    conn.writer.push(&encode_client(&ClientMsg::Hello(Hello {
-        min: wire::VERSION,
-        max: wire::VERSION,
-        features: 0,
+    conn.writer.push(&encode_request(&Request::Hello(Hello {
         purpose: Purpose::Visit,
-        device: None,
         placed: no_redirect,
         cluster: Some(pass.home),
-        events_after: None,
+        ..dial::hello()
     })));
     match next(conn, HANDSHAKE_TIMEOUT).await? {
-        ServerMsg::Welcome(welcome) => Ok(welcome),
-        ServerMsg::Redirect(to) => Err(GuestError::Redirect(to)),
+        Reply::Welcome(welcome) => Ok(welcome),
+        Reply::Redirect(to) => Err(GuestError::Redirect(to)),
         other => Err(refused(other, "this cluster", pass)),
     }
 }
 
-async fn next(conn: &mut Conn, time_limit: Duration) -> Result<ServerMsg, GuestError> {
+async fn next(conn: &mut Conn, time_limit: Duration) -> Result<Reply, GuestError> {
     let received = async {
         conn.writer.flush_all().await?;
         let frame = conn.reader.next().await?.ok_or(io::ErrorKind::UnexpectedEof);
-        Ok::<_, ConnError>(decode_server(frame.map_err(io::Error::from)?)?)
+        Ok::<_, ConnError>(decode_reply(frame.map_err(io::Error::from)?)?)
     };
     let received = timeout(time_limit, received).await;
     Ok(received.map_err(|_| GuestError::Lost("the server does not answer".to_owned()))??)
 }
 
 /// Translates an answer that denies the connection.
-fn refused(answer: ServerMsg, via: &str, pass: &GuestPass) -> GuestError {
+fn refused(answer: Reply, via: &str, pass: &GuestPass) -> GuestError {
     match answer {
-        ServerMsg::Refused { refusal: Refusal::Unreachable, .. } => {
+        Reply::SessionRefused { refusal: Refusal::Unreachable, .. } => {
             GuestError::Away(via.to_owned())
         }
-        ServerMsg::Refused { refusal: Refusal::Overloaded, text, .. }
-        | ServerMsg::GoAway { text, .. } => GuestError::Lost(text),
-        ServerMsg::Busy { .. } => GuestError::Lost("the server is busy".to_owned()),
-        ServerMsg::Refused { refusal, text, .. } => {
+        Reply::SessionRefused { refusal: Refusal::Overloaded, text, .. }
+        | Reply::GoAway { text, .. } => GuestError::Lost(text),
+        Reply::Busy { .. } => GuestError::Lost("the server is busy".to_owned()),
+        Reply::SessionRefused { refusal, text, .. } => {
             let why = if text.is_empty() { refusal.to_string() } else { text };
-            let via = via.to_owned();
-            let home = pass.name.clone();
-            GuestError::Fatal(ClientError::NoGuest { via, home, why })
+            GuestError::Fatal(ClientError::NoGuest {
+                via: via.to_owned(),
+                home: pass.name.clone(),
+                why,
+            })
         }
         _ => GuestError::Lost("the server does not follow the protocol".to_owned()),
     }
@@ -188,6 +185,6 @@ pub(super) fn lacks_certificate(device: &Device) -> bool {
         .duration_since(SystemTime::UNIX_EPOCH)
         .unwrap_or_default();
     let lasts = |until_ms| Duration::from_millis(until_ms) > now + limits::CERTIFICATE_RENEW;
-    device.is_kept()
+    device.is_persistent()
         && !device.valid_certificate().is_some_and(|certificate| lasts(certificate.until_ms))
 }

@@ -14,17 +14,17 @@ mod saved;
 mod search;
 mod start;
 mod uploads;
-mod warnings;
 mod writing;
 
 pub use downloads::Download;
 pub use saved::Saved;
 pub use search::{Search, SearchError};
 
+use super::device::merge;
 use super::marks::advance;
 use super::requests::{Answer, NewPassword, Question};
 use super::shared::{AnswerSender, ClientShared, OwnServer, PendingQuestion};
-use super::{ClientError, DeviceInfo, FoundUser};
+use super::{ClientError, FoundUser};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq};
 use rustchat_chat::limits;
@@ -32,6 +32,7 @@ use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::MarkerPair;
 use rustchat_chat::users::password::prepared;
+use rustchat_wire::message::DeviceInfo;
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
@@ -99,15 +100,12 @@ impl Client {
     /// # Errors
     /// As for [`Client::send`]. No message was taken then.
     pub async fn send_many(&self, to: Target, bodies: Vec<Body>) -> Result<u64, ClientError> {
-        let fits = |body: &Body| (1..=limits::BODY_BYTES).contains(&body.data.len());
-        if !bodies.iter().all(fits) {
-            return Err(ClientError::Refused(Refusal::BodySize));
-        }
+        check_sizes(&bodies)?;
         loop {
             let mut moved = pin!(self.shared.moved.notified());
             moved.as_mut().enable();
             self.shared.check_running()?;
-            if self.shared.queue().outbox().has_room() {
+            if self.shared.queue().outbox().can_number() {
                 break;
             }
             tokio::select! {
@@ -177,14 +175,14 @@ impl Client {
 
     /// Marks a conversation as delivered up to `delivered` and read up to `read` (sequence
     /// numbers). Markers never move back.
-    pub fn mark(&self, conversation: ConversationId, delivered: u64, read: u64) {
+    pub fn mark(&self, conversation: ConversationId, delivered: Seq, read: Seq) {
         if let Some(recent) = &self.shared.recent {
-            recent.note_marks(conversation, delivered, read);
+            recent.record_markers(conversation, delivered, read);
         }
-        if read > 0 {
-            self.shared.device().see(conversation, read);
+        if read > Seq::ZERO {
+            self.shared.device().record_read(conversation, read);
         }
-        let markers = MarkerPair { delivered: Seq(delivered), read: Seq(read) };
+        let markers = MarkerPair { delivered, read };
         advance(self.shared.marks.lock().entry(conversation).or_default(), markers);
         self.shared.wake.notify_one();
     }
@@ -220,15 +218,14 @@ impl Client {
     /// The file cannot be written.
     pub fn save_positions(
         &self,
-        positions: &BTreeMap<ConversationId, u64>,
+        positions: &BTreeMap<ConversationId, Seq>,
     ) -> Result<(), ClientError> {
         let mut device = self.shared.device();
-        let mut saved = device.have.clone();
-        for (id, seq) in positions {
-            let known = saved.entry(*id).or_default();
-            *known = (*known).max(*seq);
-        }
-        device.save_have(saved).map_err(|why| ClientError::State(format!("cannot write {why}")))
+        let mut saved = device.positions.clone();
+        merge(&mut saved, positions);
+        device
+            .save_positions(saved)
+            .map_err(|why| ClientError::State(format!("cannot write {why}")))
     }
 
     /// Resets the positions saved by [`Client::save_positions`], because they belong to an earlier
@@ -237,7 +234,7 @@ impl Client {
     /// # Errors
     /// The file cannot be written.
     pub fn reset_positions(&self) -> Result<(), ClientError> {
-        let forgotten = self.shared.device().forget_printed();
+        let forgotten = self.shared.device().reset_positions();
         forgotten.map_err(|why| ClientError::State(format!("cannot write {why}")))
     }
 
@@ -288,8 +285,8 @@ impl Client {
         }
         self.close().await;
         revoked?;
-        let left = shared.device().left().map(ToString::to_string);
-        left.map_or(Ok(()), |why| Err(ClientError::State(why)))
+        let failure = shared.device().delete_error().map(ToString::to_string);
+        failure.map_or(Ok(()), |why| Err(ClientError::State(why)))
     }
 
     /// Ends the client and releases its device.
@@ -299,20 +296,7 @@ impl Client {
     }
 }
 
-/// The names of earlier releases.
-impl Client {
-    #[doc(hidden)]
-    pub async fn room(&self) {
-        self.wait_for_capacity().await;
-    }
-
-    #[doc(hidden)]
-    pub fn keep_have(&self, positions: &BTreeMap<ConversationId, u64>) -> Result<(), ClientError> {
-        self.save_positions(positions)
-    }
-
-    #[doc(hidden)]
-    pub fn forget_have(&self) -> Result<(), ClientError> {
-        self.reset_positions()
-    }
+fn check_sizes(bodies: &[Body]) -> Result<(), ClientError> {
+    let fits = |body: &Body| (1..=limits::BODY_BYTES).contains(&body.data().len());
+    if bodies.iter().all(fits) { Ok(()) } else { Err(ClientError::Refused(Refusal::BodySize)) }
 }

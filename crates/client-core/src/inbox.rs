@@ -4,6 +4,7 @@
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
+use rustchat_wire::client::cut;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How long a message waits for earlier ones that are missing, in milliseconds: an outcome may
@@ -65,7 +66,7 @@ impl StartSeqs {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StartPositions {
     /// The last sequence number that the device has, per conversation.
-    pub at: BTreeMap<ConversationId, u64>,
+    pub at: BTreeMap<ConversationId, Seq>,
     /// `at` covers all conversations, so any other is new and starts at its first message. If
     /// false, other conversations start with their unread messages.
     pub complete: bool,
@@ -75,8 +76,8 @@ pub struct StartPositions {
 #[derive(Debug, Default)]
 pub(super) struct Inbox {
     streams: BTreeMap<ConversationId, Stream>,
-    /// Where an earlier process stopped. Unread messages begin after these positions.
-    handled: BTreeMap<ConversationId, u64>,
+    /// The positions of an earlier process. Unread messages begin after them.
+    handled: BTreeMap<ConversationId, Seq>,
     /// Exact positions at which to continue, if given.
     start: Option<StartPositions>,
     /// The positions are from another generation, so later messages may have been replaced.
@@ -94,7 +95,7 @@ pub(super) struct Inbox {
 
 impl Inbox {
     /// Creates an inbox for a device that already has the messages up to these positions.
-    pub(super) fn new(handled: BTreeMap<ConversationId, u64>) -> Self {
+    pub(super) fn new(handled: BTreeMap<ConversationId, Seq>) -> Self {
         Self { handled, ..Self::default() }
     }
 
@@ -128,12 +129,18 @@ impl Inbox {
     }
 
     /// The last sequence number passed on, per conversation.
-    pub(super) fn positions(&self) -> BTreeMap<ConversationId, u64> {
-        self.streams.iter().map(|(id, stream)| (*id, (stream.next - 1).0)).collect()
+    pub(super) fn positions(&self) -> BTreeMap<ConversationId, Seq> {
+        self.streams.iter().map(|(id, stream)| (*id, stream.next - 1)).collect()
     }
 
     /// Adds a conversation of the user. Its last message is `last`.
-    pub(super) fn known(&mut self, now: u64, id: ConversationId, begin: StartSeqs, last: Seq) {
+    pub(super) fn add_conversation(
+        &mut self,
+        now: u64,
+        id: ConversationId,
+        begin: StartSeqs,
+        last: Seq,
+    ) {
         let stream = self.stream(now, id, begin);
         // Invisible messages never arrive: the user was not in the room then.
         stream.next = stream.next.max(begin.visible);
@@ -144,7 +151,7 @@ impl Inbox {
     /// Removes a room that the user has left.
     pub(super) fn forget(&mut self, id: ConversationId) {
         if let Some(stream) = self.streams.remove(&id) {
-            self.early_bytes -= stream.early.values().map(bytes).sum::<usize>();
+            self.early_bytes -= stream.early.values().map(memory_of).sum::<usize>();
         }
         self.fetching.remove(&id);
         self.gaps.remove(&id);
@@ -163,7 +170,7 @@ impl Inbox {
 
     /// Positions to report to the server: the last sequence number passed on, per conversation.
     /// Only those that the server cannot derive from the user's read markers.
-    pub(super) fn resume_positions(&self) -> Vec<(ConversationId, u64)> {
+    pub(super) fn resume_positions(&self) -> Vec<(ConversationId, Seq)> {
         let rows = match &self.start {
             _ if self.live => self.positions(),
             Some(start) if !self.replaced => start.at.clone(),
@@ -176,11 +183,11 @@ impl Inbox {
     pub(super) fn insert(&mut self, now: u64, run: Run, out: &mut Vec<Run>) {
         self.heard_at = now;
         let id = run.conversation;
-        let first = run.first();
+        let first = run.first_seq;
         let stream = self.stream(now, id, StartSeqs { unread: first, ..StartSeqs::default() });
-        stream.top = stream.top.max(run.last());
+        stream.top = stream.top.max(run.last_seq());
         if run.is_placeholder() {
-            stream.next = stream.next.max(run.last().next());
+            stream.next = stream.next.max(run.last_seq().next());
         }
         if first <= stream.next {
             emit(stream, run, out);
@@ -189,17 +196,17 @@ impl Inbox {
                 && *entry.key() <= stream.next
             {
                 let run = entry.remove();
-                freed += bytes(&run);
+                freed += memory_of(&run);
                 emit(stream, run, out);
             }
             self.early_bytes -= freed;
-        } else if self.early_bytes + bytes(&run) <= limits::CLIENT_REORDER_BYTES
+        } else if self.early_bytes + memory_of(&run) <= limits::CLIENT_REORDER_BYTES
             && let Some(stream) = self.streams.get_mut(&id)
-            && stream.early.get(&first).is_none_or(|known| known.count() < run.count())
+            && stream.early.get(&first).is_none_or(|held| held.count() < run.count())
         {
-            self.early_bytes += bytes(&run);
+            self.early_bytes += memory_of(&run);
             if let Some(shorter) = stream.early.insert(first, run) {
-                self.early_bytes -= bytes(&shorter);
+                self.early_bytes -= memory_of(&shorter);
             }
         }
         self.check(now, id);
@@ -251,21 +258,30 @@ impl Inbox {
         self.early_bytes
     }
 
-    fn stream(&mut self, now: u64, id: ConversationId, begin: StartSeqs) -> &mut Stream {
-        let first = begin.unread;
-        let handled = self.handled.get(&id).map_or(Seq::ZERO, |seq| Seq(*seq).next());
-        let resumed_at = self.start.as_ref().and_then(|start| match start.at.get(&id) {
-            Some(seq) if self.replaced => Some(first.min(Seq(*seq).next())),
-            Some(seq) => Some(Seq(*seq).next()),
+    /// The first message of a conversation that the program gets.
+    fn first_seq(&self, id: ConversationId, begin: StartSeqs) -> Seq {
+        if let Some(resumed) = self.resumed_seq(id, begin) {
+            return resumed;
+        }
+        // A conversation that appears while the client runs is shown from its beginning.
+        let first = if self.live { begin.new } else { begin.unread };
+        self.handled.get(&id).map_or(first, |handled| first.max(handled.next()))
+    }
+
+    /// The same for a device with positions of its own, as far as they decide.
+    fn resumed_seq(&self, id: ConversationId, begin: StartSeqs) -> Option<Seq> {
+        let start = self.start.as_ref()?;
+        match start.at.get(&id) {
+            // After a restore, unread messages may have seqs that the device has seen.
+            Some(last) if self.replaced => Some(begin.unread.min(last.next())),
+            Some(last) => Some(last.next()),
             None => start.complete.then_some(begin.new),
-        });
-        let next = match resumed_at {
-            Some(next) => next,
-            None if self.live => handled.max(begin.new),
-            None => first.max(handled),
-        };
+        }
+    }
+
+    fn stream(&mut self, now: u64, id: ConversationId, begin: StartSeqs) -> &mut Stream {
         // A server may name any position.
-        let next = next.max(Seq::FIRST);
+        let next = self.first_seq(id, begin).max(Seq::FIRST);
         self.streams.entry(id).or_insert_with(|| Stream {
             next,
             top: next - 1,
@@ -298,23 +314,16 @@ fn due(stream: &Stream, heard_at: u64) -> u64 {
 }
 
 /// Passes on the new part of a run that starts at or before `next`.
-fn emit(stream: &mut Stream, mut run: Run, out: &mut Vec<Run>) {
-    let last = run.last();
-    if last < stream.next {
-        return;
+fn emit(stream: &mut Stream, run: Run, out: &mut Vec<Run>) {
+    if let Some(new) = cut(run, stream.next, Seq::MAX) {
+        stream.next = new.last_seq() + 1;
+        out.push(new);
     }
-    let known = stream.next.since(run.first());
-    if known > 0 {
-        run.bodies.drain(..usize::try_from(known).unwrap_or(usize::MAX));
-        run.first_seq += known;
-        run.first_number += known;
-    }
-    stream.next = last + 1;
-    out.push(run);
 }
 
-fn bytes(run: &Run) -> usize {
-    run.bodies.iter().map(|b| b.data.len() + size_of_val(b)).sum()
+/// The bytes that the bodies take in memory.
+pub(super) fn memory_of(run: &Run) -> usize {
+    run.bodies.iter().map(|body| body.data().len() + size_of_val(body)).sum()
 }
 
 #[cfg(test)]
@@ -325,7 +334,9 @@ mod tests {
     fn rooms_that_are_left_during_their_fetches_free_their_turns_once() {
         let rooms = Vec::from_iter((1..=8).map(ConversationId));
         let mut inbox = Inbox::default();
-        rooms.iter().for_each(|id| inbox.known(0, *id, StartSeqs::default(), Seq::FIRST));
+        rooms
+            .iter()
+            .for_each(|id| inbox.add_conversation(0, *id, StartSeqs::default(), Seq::FIRST));
         let fetches = |inbox: &mut Inbox| {
             Vec::from_iter(inbox.tick(QUIET_MS).iter().map(|missing| missing.conversation))
         };

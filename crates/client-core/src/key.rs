@@ -6,9 +6,8 @@ use ring::signature::{Ed25519KeyPair, KeyPair};
 use rustchat_chat::ids::{ClusterId, DeviceId};
 use rustchat_wire::message::{Challenge, PublicKey};
 use rustchat_wire::proof;
-use std::fmt;
-use std::io;
 use std::sync::Arc;
+use std::{fmt, io};
 
 /// An Ed25519 key pair. Cheap to clone.
 #[derive(Clone)]
@@ -40,8 +39,7 @@ impl DeviceKey {
         Some(Self { pair: Arc::new(pair), pkcs8: Bytes::copy_from_slice(pkcs8) })
     }
 
-    /// The key pair in PKCS#8 form, for saving.
-    pub const fn kept(&self) -> &Bytes {
+    pub const fn pkcs8(&self) -> &Bytes {
         &self.pkcs8
     }
 

@@ -7,7 +7,6 @@ use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
 use rustchat_chat::messages::Run;
 use rustchat_wire::message::Ack;
 use std::collections::VecDeque;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 /// Maximum number of runs that are remembered.
@@ -33,10 +32,6 @@ struct RunEntry {
 #[derive(Clone, Debug, Default)]
 pub(super) struct LogEntries(Arc<Mutex<VecDeque<RunEntry>>>);
 
-// A panic leaves the entries usable, so programs may catch it and keep their `Session`.
-impl UnwindSafe for LogEntries {}
-impl RefUnwindSafe for LogEntries {}
-
 impl LogEntries {
     fn add(&self, run: RunEntry) {
         let mut all = self.0.lock();
@@ -50,21 +45,21 @@ impl LogEntries {
     pub(super) fn on_push(&self, runs: &[Run], index: LogIndex) {
         let entry = LogEntry { index, at_most: false };
         for run in runs {
-            let conversation = run.conversation;
-            let first_seq = run.first();
-            let count = run.count();
-            self.add(RunEntry { conversation, first_seq, count, entry });
+            self.add(RunEntry {
+                conversation: run.conversation,
+                first_seq: run.first_seq,
+                count: run.count(),
+                entry,
+            });
         }
     }
 
     /// Notes own messages that were committed.
     pub(super) fn on_ack(&self, ack: &Ack) {
-        let entry = LogEntry { index: ack.log_index(), at_most: true };
+        let entry = LogEntry { index: ack.index, at_most: true };
         for run in &ack.outcomes {
             if let Outcome::Committed { conversation, first_seq, .. } = run.outcome {
-                let first_seq = Seq(first_seq);
-                let count = u64::from(run.count);
-                self.add(RunEntry { conversation, first_seq, count, entry });
+                self.add(RunEntry { conversation, first_seq, count: run.count.into(), entry });
             }
         }
     }
@@ -93,10 +88,10 @@ mod tests {
         let here = ConversationId(1);
         let elsewhere = ConversationId(2);
         let committed = |conversation, first_seq, at_ms| {
-            let outcome = Outcome::Committed { conversation, first_seq, at_ms };
+            let outcome = Outcome::Committed { conversation, first_seq: Seq(first_seq), at_ms };
             Ack {
                 outcomes: vec![OutcomeRun { first_number: 1, count: 2, outcome }],
-                index: first_seq * 10,
+                index: LogIndex(first_seq * 10),
                 ..Ack::default()
             }
         };

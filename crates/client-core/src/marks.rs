@@ -15,8 +15,8 @@ const FRAME_MARKS: usize = 1024;
 #[derive(Debug, Default)]
 pub(super) struct Marks {
     /// Markers as the server knows them.
-    known: BTreeMap<ConversationId, MarkerPair>,
-    /// Markers to send, if they are ahead of `known`.
+    confirmed: BTreeMap<ConversationId, MarkerPair>,
+    /// Markers to send, if they are ahead of `confirmed`.
     pending: BTreeMap<ConversationId, MarkerPair>,
     /// Not sent yet on this connection.
     unsent: BTreeSet<ConversationId>,
@@ -26,8 +26,8 @@ pub(super) struct Marks {
 impl Marks {
     /// Records what the server knows.
     pub(super) fn learn(&mut self, id: ConversationId, markers: MarkerPair) {
-        let known = advance(self.known.entry(id).or_default(), markers);
-        if self.pending.get(&id).is_some_and(|pending| covers(known, *pending)) {
+        let confirmed = advance(self.confirmed.entry(id).or_default(), markers);
+        if self.pending.get(&id).is_some_and(|pending| covers(confirmed, *pending)) {
             self.pending.remove(&id);
             self.unsent.remove(&id);
         }
@@ -36,23 +36,23 @@ impl Marks {
     /// Moves the markers over the user's own messages, as the server does, but only if nothing
     /// before them is unread.
     pub(super) fn wrote(&mut self, id: ConversationId, seqs: SeqRange) {
-        if self.known.get(&id).map_or(Seq::ZERO, |known| known.read) + 1 >= seqs.from {
+        if self.confirmed.get(&id).map_or(Seq::ZERO, |confirmed| confirmed.read) + 1 >= seqs.from {
             self.learn(id, MarkerPair { delivered: seqs.to, read: seqs.to });
         }
     }
 
     /// Removes a room that the user has left.
     pub(super) fn forget(&mut self, id: ConversationId) {
-        self.known.remove(&id);
+        self.confirmed.remove(&id);
         self.pending.remove(&id);
         self.unsent.remove(&id);
     }
 
     /// Advances the user's markers, to be sent to the server.
     pub(super) fn set(&mut self, id: ConversationId, markers: MarkerPair) {
-        let known = self.known.get(&id).copied().unwrap_or_default();
+        let confirmed = self.confirmed.get(&id).copied().unwrap_or_default();
         let markers = MarkerPair { delivered: markers.delivered.max(markers.read), ..markers };
-        if covers(known, markers) {
+        if covers(confirmed, markers) {
             return;
         }
         let pending = self.pending.entry(id).or_default();
@@ -78,7 +78,7 @@ impl Marks {
         let entry = |id: &ConversationId| {
             self.unsent.remove(id);
             let MarkerPair { delivered, read } = *self.pending.get(id)?;
-            Some(MarkEntry { conversation: *id, user: None, delivered: delivered.0, read: read.0 })
+            Some(MarkEntry { conversation: *id, user: None, delivered, read })
         };
         Some(ids.iter().filter_map(entry).collect())
     }
@@ -119,7 +119,7 @@ mod tests {
     }
 
     fn sent(marks: &mut Marks, now: u64) -> Option<(u64, u64)> {
-        marks.flush(now).map(|m| (m[0].delivered, m[0].read))
+        marks.flush(now).map(|m| (m[0].delivered.0, m[0].read.0))
     }
 
     #[test]

@@ -11,6 +11,8 @@ pub struct StartOptions {
     pub(super) presence: PresenceSettings,
     pub(super) device_name: Option<String>,
     pub(super) reads_in_outage: bool,
+    pub(super) reports_details: bool,
+    pub(super) reports_waiting: bool,
 }
 
 impl StartOptions {
@@ -68,6 +70,18 @@ impl StartOptions {
     /// that messages can be sent: see [`Client::is_read_only`](super::Client::is_read_only).
     pub const fn read_in_outage(mut self, reads: bool) -> Self {
         self.reads_in_outage = reads;
+        self
+    }
+
+    /// Asks for [`ClientEvent::Details`](super::ClientEvent::Details).
+    pub const fn report_details(mut self, reports: bool) -> Self {
+        self.reports_details = reports;
+        self
+    }
+
+    /// Asks for [`ClientEvent::Waiting`](super::ClientEvent::Waiting), which copies the whole list.
+    pub const fn report_waiting(mut self, reports: bool) -> Self {
+        self.reports_waiting = reports;
         self
     }
 }

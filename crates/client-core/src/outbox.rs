@@ -14,9 +14,7 @@ mod files;
 mod record;
 mod written;
 
-pub(crate) use file::guarded;
-pub(crate) use files::RemovedFile;
-pub(crate) use record::Attachment;
+pub(crate) use record::SpooledFile;
 pub(crate) use written::RoomOutcome;
 
 use super::waiting::{LocalId, Recipient, WaitingMessage, WaitingState};
@@ -24,6 +22,7 @@ use super::{ClientError, Outgoing};
 use file::OutboxFile;
 use record::Record;
 use rustchat_chat::command::Target;
+use rustchat_chat::files::UploadId;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
@@ -37,6 +36,14 @@ use std::path::{Path, PathBuf};
 const MESSAGE_OVERHEAD: usize = 64;
 /// A long file is rewritten when it has this many times the size of its waiting messages.
 const GROWTH: u64 = 8;
+
+/// A file that has left the outbox.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RemovedFile {
+    pub upload: UploadId,
+    /// It has no message, so the cluster may still keep space for it.
+    pub is_withdrawn: bool,
+}
 
 /// The messages of a device. The public methods concern those with a send number.
 #[derive(Debug)]
@@ -66,7 +73,7 @@ pub struct Outbox {
     /// The written messages by the numbers that they have, or recently had.
     ids: BTreeMap<u64, LocalId>,
     /// The files of written messages.
-    files: BTreeMap<LocalId, Attachment>,
+    files: BTreeMap<LocalId, SpooledFile>,
     removed_files: Vec<RemovedFile>,
 }
 
@@ -178,7 +185,7 @@ impl Outbox {
     }
 
     /// True if there is room for a message and its number is known.
-    pub fn has_room(&self) -> bool {
+    pub fn can_number(&self) -> bool {
         self.settled
             && self.pending() < limits::OUTBOX_MESSAGES
             && self.numbered_bytes < limits::OUTBOX_BYTES
@@ -306,7 +313,7 @@ impl Outbox {
                 self.finish(done);
             }
             Record::Streamed(message) => {
-                self.numbered_bytes += message.body.data.len();
+                self.numbered_bytes += message.body.data().len();
                 self.numbered.push_back(message);
             }
             Record::Done(upto) => self.finish(upto),
@@ -333,7 +340,7 @@ impl Outbox {
             return;
         }
         while let Some(message) = self.numbered.front().filter(|m| m.number <= upto) {
-            self.numbered_bytes -= message.body.data.len();
+            self.numbered_bytes -= message.body.data().len();
             self.taken = self.taken.saturating_sub(1);
             self.numbered.pop_front();
         }

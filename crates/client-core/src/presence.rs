@@ -3,18 +3,17 @@
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
-use rustchat_wire::message::{ClientMsg, HAS_PRESENCE, PRESENCE, PresenceNews};
+use rustchat_wire::message::{ClientFeatures, PresenceNews, Request, ServerFeatures};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 /// Who is online and who is writing, of the users with whom this one has a direct conversation or a
-/// small room. See [`Client::presence`](super::Client::presence).
+/// small room.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Presence {
     /// False without a connection, if the server has no presence information, or if the client did
     /// not ask. Then everything else is empty.
-    pub known: bool,
+    pub is_known: bool,
     /// The users who are online. The others are offline or do not show it.
     pub online: BTreeSet<UserId>,
     /// The number of online members of each larger room.
@@ -46,10 +45,10 @@ pub(super) struct PresenceTracker {
     settings: PresenceSettings,
     /// The settings that the server knows.
     sent_settings: PresenceSettings,
-    known: Presence,
-    /// `known` has changed since the program got it.
+    current: Presence,
+    /// `current` has changed since the program got it.
     changed: bool,
-    /// When the users in `known.writing` are no longer shown there.
+    /// When the users in `current.writing` are no longer shown there.
     until: BTreeMap<(ConversationId, UserId), u64>,
     /// Users whose message has just arrived, and until when reports that they are writing are
     /// ignored as stale.
@@ -66,9 +65,9 @@ fn ms(time: Duration) -> u64 {
 
 impl PresenceTracker {
     /// Begins a connection. Returns the feature bits of the hello.
-    pub(super) fn hello(&mut self) -> u64 {
+    pub(super) fn hello(&mut self) -> ClientFeatures {
         self.sent_settings = PresenceSettings { visible: false, others: self.settings.others };
-        if self.settings.others { PRESENCE } else { 0 }
+        if self.settings.others { ClientFeatures::PRESENCE } else { ClientFeatures::empty() }
     }
 
     pub(super) fn set(&mut self, settings: PresenceSettings) {
@@ -91,7 +90,7 @@ impl PresenceTracker {
     }
 
     pub(super) fn take_change(&mut self) -> Option<Presence> {
-        std::mem::take(&mut self.changed).then(|| self.known.clone())
+        std::mem::take(&mut self.changed).then(|| self.current.clone())
     }
 
     pub(super) fn lost(&mut self) {
@@ -101,22 +100,22 @@ impl PresenceTracker {
 
     fn forget(&mut self) {
         self.until.clear();
-        self.changed |= self.known != Presence::default();
-        self.known = Presence::default();
+        self.changed |= self.current != Presence::default();
+        self.current = Presence::default();
     }
 
     /// The messages that are due for a server with these feature bits.
-    pub(super) fn pump(&mut self, features: u64) -> Vec<ClientMsg> {
+    pub(super) fn pump(&mut self, features: ServerFeatures) -> Vec<Request> {
         let mut frames = Vec::new();
-        if features & HAS_PRESENCE == 0 {
+        if !features.contains(ServerFeatures::PRESENCE) {
             return frames;
         }
         if self.sent_settings != self.settings {
             self.sent_settings = self.settings;
             let PresenceSettings { visible, others } = self.settings;
-            frames.push(ClientMsg::SetPresence { visible, others });
+            frames.push(Request::SetPresence { visible, others });
         }
-        frames.extend(self.writing.take().map(ClientMsg::Writing));
+        frames.extend(self.writing.take().map(Request::Writing));
         frames
     }
 
@@ -126,19 +125,19 @@ impl PresenceTracker {
             return;
         }
         self.changed = true;
-        self.known.known = true;
+        self.current.is_known = true;
         for (user, online) in update.users {
             if online {
-                self.known.online.insert(user);
+                self.current.online.insert(user);
             } else {
-                self.known.online.remove(&user);
+                self.current.online.remove(&user);
             }
         }
-        self.known.rooms.extend(update.rooms);
+        self.current.rooms.extend(update.rooms);
         for writer in update.writing {
             if !self.wrote.iter().any(|(until, wrote)| now < *until && *wrote == writer) {
                 self.until.insert(writer, now + ms(limits::WRITING_TIME));
-                self.known.writing.insert(writer);
+                self.current.writing.insert(writer);
             }
         }
     }
@@ -150,7 +149,7 @@ impl PresenceTracker {
         }
         let writer = (run.conversation, run.sender);
         self.until.remove(&writer);
-        self.changed |= self.known.writing.remove(&writer);
+        self.changed |= self.current.writing.remove(&writer);
         while self.wrote.front().is_some_and(|(until, _)| *until <= now) {
             self.wrote.pop_front();
         }
@@ -159,7 +158,7 @@ impl PresenceTracker {
     }
 
     pub(super) fn tick(&mut self, now: u64) {
-        let writing = &mut self.known.writing;
+        let writing = &mut self.current.writing;
         let before = writing.len();
         self.until.retain(|writer, until| {
             let stays = now < *until;

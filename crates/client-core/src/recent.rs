@@ -3,17 +3,17 @@
 //! Nothing else depends on it, so damage costs only the damaged records.
 
 use super::ClientEvent;
+use super::inbox::memory_of;
 use super::journal::{self, Journal};
 use bytes::{Buf, BufMut, Bytes};
 use parking_lot::Mutex;
-use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, Seq, UserId};
-use rustchat_chat::messages::{Body, KIND_DELETION, KIND_NOTE, Run};
+use rustchat_chat::ids::{ClusterId, ConversationId, LogIndex, MessageId, Seq, UserId};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::rows::RoomRole;
-use rustchat_wire::client::{decode_server, encode_server};
-use rustchat_wire::message::{ConversationInfo, MarkEntry, RoomInfo, ServerMsg};
+use rustchat_wire::client::{cut, decode_reply, encode_reply};
+use rustchat_wire::message::{ConversationInfo, MarkEntry, Reply, RoomInfo};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -29,7 +29,11 @@ const FILE: u64 = 4 * BYTES as u64;
 const RECORD: usize = 64 * 1024;
 
 /// The cluster and generation that the file describes.
-pub(super) type Generation = (ClusterId, u64);
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Generation {
+    pub cluster: ClusterId,
+    pub number: u64,
+}
 
 #[derive(Clone, Debug)]
 struct RecentConversation {
@@ -39,17 +43,17 @@ struct RecentConversation {
 }
 
 /// The cached data and its file.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct RecentState {
     journal: Option<Journal>,
     /// Records that are not written yet.
-    fresh: Vec<u8>,
+    unwritten: Vec<u8>,
     /// The file is out of date and must be rewritten.
-    stale: bool,
-    of: Option<Generation>,
+    needs_rewrite: bool,
+    generation: Option<Generation>,
     /// How the cluster was searched for. Another search may lead to another cluster.
     found_by: String,
-    me: Option<UserId>,
+    user: Option<UserId>,
     /// Conversations that a server has listed since the connection was last lost.
     listed: BTreeSet<ConversationId>,
     /// The server has no leader, so its list may lack new rooms.
@@ -60,88 +64,91 @@ struct RecentState {
 
 /// The recent conversations of a device. Cheap to clone.
 #[derive(Clone, Debug)]
-pub struct Recent(Arc<Mutex<RecentState>>);
+pub struct RecentCache(Arc<Mutex<RecentState>>);
 
-// As released: unlike the standard library's lock, that of `parking_lot` does not imply these.
-impl UnwindSafe for Recent {}
-impl RefUnwindSafe for Recent {}
-
-impl Recent {
+impl RecentCache {
     /// Opens the cache file of a device. The contents are discarded unless they belong to the
-    /// generation `of` and the cluster is searched for in the same way (`found_by`).
-    pub fn open(path: &Path, of: Option<Generation>, found_by: String) -> Self {
-        let mut known = RecentState::read(path);
-        if known.of != of || known.found_by != found_by {
-            known.forget();
-            known.of = of;
-            known.found_by = found_by;
+    /// `generation` and the cluster is searched for in the same way (`found_by`).
+    pub fn open(path: &Path, generation: Option<Generation>, found_by: String) -> Self {
+        let mut cache = RecentState::read(path);
+        if cache.generation != generation || cache.found_by != found_by {
+            cache.forget();
+            cache.generation = generation;
+            cache.found_by = found_by;
         }
-        Self(Arc::new(Mutex::new(known)))
+        Self(Arc::new(Mutex::new(cache)))
     }
 
     /// The events in a cache file of this cluster, which another process may be using.
     pub(super) fn peek(path: &Path, cluster: ClusterId) -> Option<Vec<ClientEvent>> {
-        let known = RecentState::read(path);
-        known.of.filter(|(own, _)| *own == cluster)?;
-        Some(Self(Arc::new(Mutex::new(known))).events().0)
+        let cache = RecentState::read(path);
+        cache.generation.filter(|generation| generation.cluster == cluster)?;
+        Some(Self(Arc::new(Mutex::new(cache))).events())
     }
 
-    /// Returns the cached data as events, and the last sequence number of each conversation.
-    pub fn events(&self) -> (Vec<ClientEvent>, BTreeMap<ConversationId, u64>) {
-        let known = self.0.lock();
+    /// Returns the cached data as events.
+    pub fn events(&self) -> Vec<ClientEvent> {
         let mut events = Vec::new();
-        let mut positions = BTreeMap::new();
-        for (id, chat) in &known.chats {
+        for chat in self.0.lock().chats.values() {
             events.push(ClientEvent::Conversation(chat.info.clone()));
             events.extend(chat.runs.iter().cloned().map(ClientEvent::Messages));
-            positions.extend(chat.runs.back().map(|run| (*id, run.last_seq())));
         }
-        (events, positions)
+        events
+    }
+
+    /// The last cached seq of each conversation.
+    pub fn positions(&self) -> BTreeMap<ConversationId, Seq> {
+        let cache = self.0.lock();
+        cache
+            .chats
+            .iter()
+            .filter_map(|(id, chat)| Some((*id, chat.runs.back()?.last_seq())))
+            .collect()
     }
 
     /// Records an event that was sent to the program.
-    pub fn note(&self, event: &ClientEvent) {
-        let mut known = self.0.lock();
+    pub fn record(&self, event: &ClientEvent) {
+        let mut cache = self.0.lock();
         match event {
             ClientEvent::Conversation(info) => {
-                known.listed.insert(info.id);
-                known.record(ServerMsg::Conversations(vec![info.clone()]));
+                cache.listed.insert(info.id);
+                cache.record(Reply::Conversations(vec![info.clone()]));
             }
-            ClientEvent::Messages(run) => known.record_run(run),
-            ClientEvent::Marked(mark) => known.record_mark(*mark),
-            ClientEvent::Restored { .. } => known.forget(),
+            ClientEvent::Messages(run) => cache.record_run(run),
+            ClientEvent::Marked(mark) => cache.record_mark(*mark),
+            ClientEvent::Restored { .. } => cache.forget(),
             ClientEvent::Connection(super::Connection::Ready { user, .. }) => {
-                known.me = Some(*user);
-                if !known.may_be_behind {
-                    known.drop_unlisted_rooms();
+                cache.user = Some(*user);
+                if !cache.may_be_behind {
+                    cache.drop_unlisted_rooms();
                 }
             }
-            ClientEvent::Cluster(state) => known.may_be_behind = state.leader.is_none(),
-            ClientEvent::Connection(_) => known.listed.clear(),
+            ClientEvent::Cluster(state) => cache.may_be_behind = state.leader.is_none(),
+            ClientEvent::Connection(_) => cache.listed.clear(),
             _ => {}
         }
     }
 
     /// Records a page of history.
-    pub fn note_history(&self, runs: &[Run]) {
-        let mut known = self.0.lock();
+    pub fn record_history(&self, runs: &[Run]) {
+        let mut cache = self.0.lock();
         // Newest first, because older runs are only accepted if they adjoin the known ones.
-        runs.iter().rev().filter(|run| !run.is_placeholder()).for_each(|run| known.record_run(run));
+        runs.iter().rev().filter(|run| !run.is_placeholder()).for_each(|run| cache.record_run(run));
     }
 
     /// Records the user's own markers, which the servers may not know yet.
-    pub fn note_marks(&self, conversation: ConversationId, delivered: u64, read: u64) {
-        let mut known = self.0.lock();
-        let mark = MarkEntry { conversation, user: known.me, delivered, read };
-        known.record_mark(mark);
+    pub fn record_markers(&self, conversation: ConversationId, delivered: Seq, read: Seq) {
+        let mut cache = self.0.lock();
+        let mark = MarkEntry { conversation, user: cache.user, delivered, read };
+        cache.record_mark(mark);
     }
 
     /// Sets the cluster generation that the device belongs to.
-    pub fn belongs_to(&self, of: Option<Generation>) {
-        let mut known = self.0.lock();
-        if known.of != of {
-            known.of = of;
-            known.stale = true;
+    pub fn belongs_to(&self, generation: Option<Generation>) {
+        let mut cache = self.0.lock();
+        if cache.generation != generation {
+            cache.generation = generation;
+            cache.needs_rewrite = true;
         }
     }
 
@@ -158,59 +165,48 @@ impl Recent {
 
     /// Writes pending records without a sync, so a power failure may lose them.
     pub fn flush(&self) {
-        let mut known = self.0.lock();
-        if let Err(error) = known.flush() {
+        let mut cache = self.0.lock();
+        if let Err(error) = cache.flush() {
             tracing::debug!(event = "client.recent", %error, "cannot save the recent messages");
             // Rewrite the whole file once there is space again.
-            known.stale = true;
-            known.fresh.clear();
+            cache.needs_rewrite = true;
+            cache.unwritten.clear();
         }
     }
 }
 
 impl RecentState {
     fn read(path: &Path) -> Self {
-        let mut known = Self {
-            journal: None,
-            fresh: Vec::new(),
-            stale: true,
-            of: None,
-            found_by: String::new(),
-            me: None,
-            listed: BTreeSet::new(),
-            may_be_behind: false,
-            chats: BTreeMap::new(),
-            bytes: 0,
-        };
+        let mut cache = Self { needs_rewrite: true, ..Self::default() };
         match Journal::open(path) {
             Ok((journal, records)) => {
-                known.stale = records.damaged > 0 || records.payloads.is_empty();
-                known.journal = Some(journal);
-                records.payloads.into_iter().for_each(|payload| known.replay(payload));
+                cache.needs_rewrite = records.damaged > 0 || records.payloads.is_empty();
+                cache.journal = Some(journal);
+                records.payloads.into_iter().for_each(|payload| cache.replay(payload));
             }
             Err(error) => {
                 tracing::warn!(event = "client.recent", %error, "cannot read the recent messages");
             }
         }
-        known
+        cache
     }
 
     fn forget(&mut self) {
         self.chats.clear();
-        self.fresh.clear();
+        self.unwritten.clear();
         self.bytes = 0;
-        self.stale = true;
+        self.needs_rewrite = true;
     }
 
     fn replay(&mut self, mut payload: Bytes) {
         match payload.try_get_u8() {
             Ok(1) if payload.len() >= 24 => {
                 let cluster = ClusterId(payload.get_u128().to_be_bytes());
-                self.of = Some((cluster, payload.get_u64()));
+                self.generation = Some(Generation { cluster, number: payload.get_u64() });
                 self.found_by = String::from_utf8_lossy(&payload).into_owned();
             }
             Ok(2) => {
-                if let Ok(message) = decode_server(payload) {
+                if let Ok(message) = decode_reply(payload) {
                     self.apply(message);
                 }
             }
@@ -219,9 +215,9 @@ impl RecentState {
     }
 
     /// Applies a server's message and records it.
-    fn record(&mut self, message: ServerMsg) {
-        if !self.stale {
-            put(&mut self.fresh, &message);
+    fn record(&mut self, message: Reply) {
+        if !self.needs_rewrite {
+            put(&mut self.unwritten, &message);
         }
         self.apply(message);
     }
@@ -231,9 +227,9 @@ impl RecentState {
     fn record_mark(&mut self, mark: MarkEntry) {
         let chat = self.chats.get(&mark.conversation);
         let in_room = chat.is_some_and(|chat| chat.info.room.is_some());
-        let user = if in_room && mark.user == self.me { None } else { mark.user };
+        let user = if in_room && mark.user == self.user { None } else { mark.user };
         if in_room || user.is_some() {
-            self.record(ServerMsg::Marked(vec![MarkEntry { user, ..mark }]));
+            self.record(Reply::Marked(vec![MarkEntry { user, ..mark }]));
         }
     }
 
@@ -245,43 +241,37 @@ impl RecentState {
         for info in left.cloned().collect::<Vec<_>>() {
             let members = Vec::new();
             let room = Some(RoomInfo::default());
-            self.record(ServerMsg::Conversations(vec![ConversationInfo { members, room, ..info }]));
+            self.record(Reply::Conversations(vec![ConversationInfo { members, room, ..info }]));
         }
     }
 
     /// Like `record`, but splits the run into records of limited size.
     fn record_run(&mut self, run: &Run) {
-        let mut rest = run.clone();
-        // Copied, because a slice would keep the whole received frame in memory.
-        rest.bodies.iter_mut().for_each(|body| body.data = Bytes::copy_from_slice(&body.data));
-        while !rest.bodies.is_empty() {
+        let mut offset = 0;
+        while offset < run.bodies.len() {
             let mut size = 0;
             let fits = |body: &&Body| {
-                size += body.data.len();
+                size += body.data().len();
                 size <= RECORD
             };
-            let count = rest.bodies.iter().take_while(fits).count().max(1);
-            let later = rest.bodies.split_off(count);
-            let next = Run {
-                first_seq: rest.first_seq + count as u64,
-                first_number: rest.first_number + count as u64,
-                bodies: later,
-                ..rest.clone()
-            };
-            self.record(ServerMsg::Push {
-                runs: vec![std::mem::replace(&mut rest, next)],
-                index: 0,
-            });
+            let count = run.bodies[offset..].iter().take_while(fits).count().max(1);
+            let mut part = run.part(offset, count);
+            // Copied, because a slice would keep the whole received frame in memory.
+            for body in &mut part.bodies {
+                *body = body.with_data(Bytes::copy_from_slice(body.data()));
+            }
+            self.record(Reply::Push { runs: vec![part], index: LogIndex::ZERO });
+            offset += count;
         }
     }
 
-    fn apply(&mut self, message: ServerMsg) {
+    fn apply(&mut self, message: Reply) {
         match message {
-            ServerMsg::Conversations(infos) => {
+            Reply::Conversations(infos) => {
                 infos.into_iter().for_each(|info| self.set_info(info));
             }
-            ServerMsg::Push { runs, .. } => runs.into_iter().for_each(|run| self.add(run)),
-            ServerMsg::Marked(marks) => marks.iter().for_each(|mark| self.mark(mark)),
+            Reply::Push { runs, .. } => runs.into_iter().for_each(|run| self.add(run)),
+            Reply::Marked(marks) => marks.iter().for_each(|mark| self.mark(mark)),
             _ => {}
         }
     }
@@ -290,7 +280,7 @@ impl RecentState {
         if info.room.as_ref().is_some_and(|room| room.role <= RoomRole::None) {
             // The user has left the room.
             if let Some(chat) = self.chats.remove(&info.id) {
-                self.bytes -= chat.runs.iter().map(bytes).sum::<usize>();
+                self.bytes -= chat.runs.iter().map(memory_of).sum::<usize>();
             }
         } else if let Some(chat) = self.chats.get_mut(&info.id) {
             chat.info = info;
@@ -312,38 +302,36 @@ impl RecentState {
 
     /// Adds messages that adjoin the known ones on either side. Of two separate ranges, the later
     /// one is kept.
-    fn add(&mut self, mut run: Run) {
+    fn add(&mut self, run: Run) {
         let Some(chat) = self.chats.get_mut(&run.conversation) else { return };
-        if run.bodies.is_empty() || run.first_seq == 0 {
+        if run.bodies.is_empty() || run.first_seq == Seq::ZERO {
             return;
         }
         let has_changes = run.bodies.iter().any(Body::is_change);
-        if run.bodies.iter().any(|body| body.kind != KIND_NOTE && !body.is_change()) {
+        if run.bodies.iter().any(|body| body.kind != BodyKind::Note && !body.is_change()) {
             chat.info.last_at_ms = chat.info.last_at_ms.max(run.at_ms);
         }
         // A room keeps its `last_seq`, because its counts are valid only up to that seq.
         if chat.info.room.is_none() {
             chat.info.last_seq = chat.info.last_seq.max(run.last_seq());
         }
-        let first = chat.runs.front().map_or(Seq::ZERO, Run::first);
-        let last = chat.runs.back().map_or(Seq::ZERO, Run::last);
-        let count = |seqs: u64| usize::try_from(seqs).unwrap_or(usize::MAX);
-        if (run.first()..run.last()).contains(&last) {
-            // The beginning of the run is already known.
-            let known = (last + 1).since(run.first());
-            run.bodies.drain(..count(known));
-            run.first_seq += known;
-            run.first_number += known;
-        } else if run.first() < first && first <= run.last() {
-            run.bodies.truncate(count(first.since(run.first())));
-        }
-        let size = bytes(&run);
-        if run.last() + 1 == first {
+        let first = chat.runs.front().map_or(Seq::ZERO, |run| run.first_seq);
+        let last = chat.runs.back().map_or(Seq::ZERO, Run::last_seq);
+        let new = if (run.first_seq..run.last_seq()).contains(&last) {
+            cut(run, last + 1, Seq::MAX)
+        } else if run.first_seq < first {
+            cut(run, Seq::FIRST, first - 1)
+        } else {
+            Some(run)
+        };
+        let Some(run) = new else { return };
+        let size = memory_of(&run);
+        if run.last_seq() + 1 == first {
             chat.runs.push_front(run);
-        } else if run.first() == last + 1 && last > Seq::ZERO {
+        } else if run.first_seq == last + 1 && last > Seq::ZERO {
             chat.runs.push_back(run);
-        } else if run.last() > last {
-            let old: usize = chat.runs.drain(..).map(|run| bytes(&run)).sum();
+        } else if run.last_seq() > last {
+            let old: usize = chat.runs.drain(..).map(|run| memory_of(&run)).sum();
             self.bytes -= old;
             chat.runs.push_back(run);
         } else {
@@ -351,16 +339,16 @@ impl RecentState {
         }
         self.bytes += size;
         if has_changes {
-            let before: usize = chat.runs.iter().map(bytes).sum();
+            let before: usize = chat.runs.iter().map(memory_of).sum();
             // The deleted texts must be removed from the file, too.
-            self.stale |= clear_deleted(chat);
-            self.bytes = self.bytes + chat.runs.iter().map(bytes).sum::<usize>() - before;
+            self.needs_rewrite |= clear_deleted(chat);
+            self.bytes = self.bytes + chat.runs.iter().map(memory_of).sum::<usize>() - before;
         }
-        while let Some(last) = chat.runs.back().map(Run::last)
+        while let Some(last) = chat.runs.back().map(Run::last_seq)
             && let Some(oldest) = chat.runs.front()
-            && last.since(oldest.last()) >= MESSAGES
+            && last.since(oldest.last_seq()) >= MESSAGES
         {
-            self.bytes -= bytes(oldest);
+            self.bytes -= memory_of(oldest);
             chat.runs.pop_front();
         }
         self.trim();
@@ -376,45 +364,45 @@ impl RecentState {
             if half == 0 {
                 return;
             }
-            self.bytes -= chat.runs.drain(..half).map(|run| bytes(&run)).sum::<usize>();
+            self.bytes -= chat.runs.drain(..half).map(|run| memory_of(&run)).sum::<usize>();
         }
     }
 
     fn flush(&mut self) -> io::Result<()> {
         let Some(journal) = &mut self.journal else { return Ok(()) };
-        if !self.stale && journal.length() + (self.fresh.len() as u64) < FILE {
-            if !self.fresh.is_empty() {
-                journal.append(&self.fresh, false)?;
-                self.fresh.clear();
+        if !self.needs_rewrite && journal.length() + (self.unwritten.len() as u64) < FILE {
+            if !self.unwritten.is_empty() {
+                journal.append(&self.unwritten, false)?;
+                self.unwritten.clear();
             }
             return Ok(());
         }
-        let Some((cluster, generation)) = self.of else { return Ok(()) };
+        let Some(Generation { cluster, number }) = self.generation else { return Ok(()) };
         let mut out = Vec::new();
         journal::put(&mut out, |out| {
             out.put_u8(1);
             out.put_slice(&cluster.0);
-            out.put_u64(generation);
+            out.put_u64(number);
             out.put_slice(self.found_by.as_bytes());
         });
         for chat in self.chats.values() {
-            put(&mut out, &ServerMsg::Conversations(vec![chat.info.clone()]));
+            put(&mut out, &Reply::Conversations(vec![chat.info.clone()]));
             for run in &chat.runs {
-                put(&mut out, &ServerMsg::Push { runs: vec![run.clone()], index: 0 });
+                put(&mut out, &Reply::Push { runs: vec![run.clone()], index: LogIndex::ZERO });
             }
         }
         journal.replace_loosely(&out)?;
-        self.fresh.clear();
-        self.stale = false;
+        self.unwritten.clear();
+        self.needs_rewrite = false;
         Ok(())
     }
 }
 
 /// Moves the user's read marker in a room whose counts go up to `last_seq`. The next login brings
 /// the exact counts.
-fn set_read(room: &mut RoomInfo, last_seq: u64, read: u64) {
+fn set_read(room: &mut RoomInfo, last_seq: Seq, read: Seq) {
     room.read = room.read.max(read);
-    let left = last_seq.saturating_sub(room.read);
+    let left = last_seq.since(room.read);
     room.unread = room.unread.min(left);
     room.mentions = room.mentions.min(u32::try_from(left).unwrap_or(u32::MAX));
 }
@@ -427,7 +415,7 @@ fn clear_deleted(chat: &mut RecentConversation) -> bool {
     let author = |sender: UserId| (!in_room).then_some(sender);
     let mut deleted = BTreeSet::new();
     for run in &chat.runs {
-        let deletions = run.bodies.iter().filter(|body| body.kind == KIND_DELETION);
+        let deletions = run.bodies.iter().filter(|body| body.kind == BodyKind::Deletion);
         deleted.extend(deletions.filter_map(|body| Some((body.refers_to?, author(run.sender)))));
     }
     let mut is_changed = false;
@@ -442,13 +430,9 @@ fn clear_deleted(chat: &mut RecentConversation) -> bool {
     is_changed
 }
 
-fn put(out: &mut Vec<u8>, message: &ServerMsg) {
+fn put(out: &mut Vec<u8>, message: &Reply) {
     journal::put(out, |out| {
         out.put_u8(2);
-        out.put_slice(&encode_server(message));
+        out.put_slice(&encode_reply(message));
     });
-}
-
-fn bytes(run: &Run) -> usize {
-    run.bodies.iter().map(|body| body.data.len() + size_of_val(body)).sum()
 }

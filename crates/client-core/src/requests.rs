@@ -9,14 +9,11 @@ use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq, SeqRange, Use
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::additions::{HAS_ADDITIONS, IrcServer, Request};
-use rustchat_wire::files::{FilePart, FileRange, HAS_FILES, UploadPart};
+use rustchat_wire::files::{FilePart, FileRange, UploadPart};
 use rustchat_wire::message::{
-    ChangePassword, ClientMsg, ConversationInfo, DeviceCertificate, DeviceInfo, Fetch, HAS_EDITS,
-    HAS_ROOMS, HAS_SEARCH, HAS_TOKENS, IrcAccess, Matches, Member, NewToken, Search, ServerMsg,
-    WARNING,
+    ChangePassword, ConversationInfo, DeviceCertificate, DeviceInfo, Fetch, IrcAccess, IrcServer,
+    Matches, Member, NewToken, Reply, Request, Search, ServerFeatures, next_request_number,
 };
-use rustchat_wire::web::HAS_WEB;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// Maximum number of unanswered questions. A server accepts no more from one client.
@@ -169,9 +166,9 @@ pub enum SearchPart {
 
 /// An answer, tagged with its recipient.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Reply {
+pub(super) enum Routed {
     /// For the program, with the handle of its question.
-    To(u64, Result<Answer, ClientError>),
+    Program(u64, Result<Answer, ClientError>),
     /// For the inbox: messages that were missing in a conversation.
     Gap(ConversationId, Vec<Run>),
     /// For the inbox: the user is no longer in this room, so nothing is missing.
@@ -180,7 +177,7 @@ pub(super) enum Reply {
 }
 
 #[derive(Clone, Debug)]
-enum Asker {
+enum Requester {
     Handle(u64),
     Inbox,
     Device,
@@ -188,7 +185,7 @@ enum Asker {
 
 #[derive(Clone, Debug)]
 struct OpenQuestion {
-    asker: Asker,
+    requester: Requester,
     question: Question,
     /// Pages received so far.
     runs: Vec<Run>,
@@ -199,9 +196,9 @@ struct OpenQuestion {
 }
 
 impl OpenQuestion {
-    const fn new(asker: Asker, question: Question) -> Self {
+    const fn new(requester: Requester, question: Question) -> Self {
         Self {
-            asker,
+            requester,
             question,
             runs: Vec::new(),
             found: BTreeSet::new(),
@@ -221,15 +218,12 @@ pub(super) struct Requests {
     /// By request ID, with the time of sending.
     in_flight: BTreeMap<u32, (u64, OpenQuestion)>,
     waiting: VecDeque<(u64, OpenQuestion)>,
-    /// Frames to send for which [`ClientMsg`] has no variant.
-    pub added: Vec<Request>,
 }
 
 impl Requests {
     /// Adds a question of the program.
     pub(super) fn ask(&mut self, handle: u64, question: Question) {
-        let asker = Asker::Handle(handle);
-        self.waiting.push_back((0, OpenQuestion::new(asker, question)));
+        self.waiting.push_back((0, OpenQuestion::new(Requester::Handle(handle), question)));
     }
 
     /// Requests messages that are missing in the inbox.
@@ -237,85 +231,56 @@ impl Requests {
         let Missing { conversation, seqs } = missing;
         let question =
             Question::History { conversation, seqs, current: false, with_changes: false };
-        self.waiting.push_front((0, OpenQuestion::new(Asker::Inbox, question)));
+        self.waiting.push_front((0, OpenQuestion::new(Requester::Inbox, question)));
     }
 
     /// Requests a certificate, unless a request is already open.
     pub(super) fn certify(&mut self) {
-        let asks = |asked: &OpenQuestion| matches!(asked.asker, Asker::Device);
+        let asks = |asked: &OpenQuestion| matches!(asked.requester, Requester::Device);
         let mut all = self.waiting.iter().chain(self.in_flight.values());
         if !all.any(|(_, asked)| asks(asked)) {
-            let asker = Asker::Device;
-            let question = Question::Certify;
-            self.waiting.push_back((0, OpenQuestion::new(asker, question)));
+            self.waiting.push_back((0, OpenQuestion::new(Requester::Device, Question::Certify)));
         }
     }
 
     /// Drops the question with this handle. If it is a running search, returns the frame that stops
     /// it.
-    pub(super) fn forget(&mut self, handle: u64) -> Option<ClientMsg> {
-        let other = |asked: &OpenQuestion| !matches!(asked.asker, Asker::Handle(h) if h == handle);
+    pub(super) fn forget(&mut self, handle: u64) -> Option<Request> {
+        let other =
+            |asked: &OpenQuestion| !matches!(asked.requester, Requester::Handle(h) if h == handle);
         self.waiting.retain(|(_, asked)| other(asked));
         let mut running = self.in_flight.iter().filter(|(_, (_, asked))| !other(asked));
         let stop = running.find(|(_, (_, asked))| asked.is_search());
-        let stop = stop.map(|(request, _)| ClientMsg::StopSearch { request: *request });
+        let stop = stop.map(|(request, _)| Request::StopSearch { request: *request });
         self.in_flight.retain(|_, (_, asked)| other(asked));
         stop
     }
 
     /// Drops the questions that a server with these features does not know. Returns their handles,
     /// and why.
-    pub(super) fn drop_unknown(&mut self, features: u64) -> Vec<(u64, Refusal)> {
+    pub(super) fn drop_unknown(&mut self, features: ServerFeatures) -> Vec<(u64, Refusal)> {
         let mut dropped = Vec::new();
         self.waiting.retain(|(_, asked)| {
-            let (feature, refusal) = match &asked.question {
-                Question::ChangeRoom { .. } | Question::Rooms { .. } | Question::Members { .. } => {
-                    (HAS_ROOMS, Refusal::NotUpgraded)
-                }
-                Question::Message { .. } => (HAS_EDITS, Refusal::NoEditsYet),
-                Question::NewToken(_) | Question::IrcAccess => (HAS_TOKENS, Refusal::OldServers),
-                Question::Search(_) => (HAS_SEARCH, Refusal::Version),
-                Question::SetAttribute(_) | Question::DeviceNames | Question::IrcServers => {
-                    (HAS_ADDITIONS, Refusal::OldServers)
-                }
-                Question::WebUrls => (HAS_WEB, Refusal::OldServers),
-                Question::Upload(_) | Question::File(_) => (HAS_FILES, Refusal::OldServers),
-                _ => return true,
+            let Requester::Handle(handle) = asked.requester else { return true };
+            let refusal = match frame(self.last, &asked.question).required_features() - features {
+                missing if missing.is_empty() => return true,
+                ServerFeatures::ROOMS => Refusal::NotUpgraded,
+                ServerFeatures::EDITS => Refusal::NoEditsYet,
+                ServerFeatures::SEARCH => Refusal::Version,
+                _ => Refusal::OldServers,
             };
-            match asked.asker {
-                Asker::Handle(handle) if features & feature == 0 => {
-                    dropped.push((handle, refusal));
-                    false
-                }
-                _ => true,
-            }
+            dropped.push((handle, refusal));
+            false
         });
         dropped
     }
 
     /// Handles the loss of the connection. The program's questions are asked again on the next one.
     pub(super) fn lost(&mut self) {
-        self.added.clear();
         let asked = std::mem::take(&mut self.in_flight).into_values();
         let all = asked.chain(std::mem::take(&mut self.waiting)).map(|(_, asked)| asked);
-        let program = all.filter(|asked| matches!(asked.asker, Asker::Handle(_)));
+        let program = all.filter(|asked| matches!(asked.requester, Requester::Handle(_)));
         self.waiting = program.map(|asked| (0, asked)).collect();
-    }
-
-    /// Whether this frame also asks for later changes, for which [`ClientMsg`] has no field.
-    pub(super) fn wants_changes(&self, frame: &ClientMsg) -> bool {
-        let (ClientMsg::Fetch(Fetch { request, .. }) | ClientMsg::FetchMessage { request, .. }) =
-            frame
-        else {
-            return false;
-        };
-        matches!(
-            self.in_flight.get(request).map(|(_, asked)| &asked.question),
-            Some(
-                Question::History { with_changes: true, .. }
-                    | Question::Message { with_changes: true, .. }
-            )
-        )
     }
 
     /// True while an answer is awaited.
@@ -324,7 +289,7 @@ impl Requests {
     }
 
     /// Returns the frames that may be sent now.
-    pub(super) fn pump(&mut self, now: u64) -> Vec<ClientMsg> {
+    pub(super) fn pump(&mut self, now: u64) -> Vec<Request> {
         let old = |(_, (at, _)): &(&u32, &(u64, OpenQuestion))| now >= at + LOST_MS;
         let lost: Vec<u32> = self.in_flight.iter().filter(old).map(|(id, _)| *id).collect();
         for id in lost {
@@ -345,11 +310,8 @@ impl Requests {
                 later.push_back((now + RETRY_DELAY_MS, asked));
                 continue;
             }
-            self.last = self.last % (WARNING - 1) + 1;
-            match frame(self.last, &asked.question) {
-                Frame::Released(message) => frames.push(message),
-                Frame::Added(request) => self.added.push(request),
-            }
+            self.last = next_request_number(self.last);
+            frames.push(frame(self.last, &asked.question));
             self.in_flight.insert(self.last, (now, asked));
         }
         self.waiting.append(&mut later);
@@ -365,175 +327,150 @@ impl Requests {
     }
 
     /// Handles an answer from the server.
-    pub(super) fn answer(&mut self, now: u64, message: ServerMsg) -> Option<Reply> {
-        match message {
-            ServerMsg::Found { request, user, name, conversation } => {
-                let (_, asked) = self.in_flight.remove(&request)?;
-                let found = FoundUser { user, name, conversation };
-                reply(asked.asker, Ok(Answer::Found(found)))
+    pub(super) fn answer(&mut self, now: u64, message: Reply) -> Option<Routed> {
+        let (request, answer) = match message {
+            Reply::Found { request, user, name, conversation } => {
+                (request, Answer::Found(FoundUser { user, name, conversation }))
             }
-            ServerMsg::Devices { request, devices } => {
-                let (_, asked) = self.in_flight.remove(&request)?;
-                reply(asked.asker, Ok(Answer::Devices(devices)))
+            Reply::Devices { request, devices } => (request, Answer::Devices(devices)),
+            Reply::DeviceNames { request, devices } => (request, Answer::DeviceNames(devices)),
+            Reply::IrcAccess { request, access } => (request, Answer::IrcAccess(access)),
+            Reply::IrcServers { request, servers, unknown } => {
+                (request, Answer::IrcServers { servers, unknown })
             }
-            ServerMsg::IrcAccess { request, access } => {
-                let (_, asked) = self.in_flight.remove(&request)?;
-                reply(asked.asker, Ok(Answer::IrcAccess(access)))
+            Reply::WebUrls { request, urls, .. } => (request, Answer::WebUrls(urls)),
+            Reply::RoomList { request, rooms, more } => (request, Answer::Rooms { rooms, more }),
+            Reply::MemberList { request, members, more, .. } => {
+                (request, Answer::Members { members, more })
             }
-            ServerMsg::Certified { request, certificate } => {
+            Reply::Done { request } => (request, Answer::Done),
+            Reply::Uploaded { request, stored } => (request, Answer::Uploaded(Ok(stored))),
+            Reply::UploadRefused { request, refusal } => (request, Answer::Uploaded(Err(refusal))),
+            Reply::File { request, part } => (request, Answer::File(part)),
+            Reply::Searched { request, searched, more } => {
+                (request, Answer::Search(SearchPart::End { searched, more }))
+            }
+            Reply::Certified { request, certificate } => {
                 self.in_flight.remove(&request)?;
-                Some(Reply::Certificate(certificate))
+                return Some(Routed::Certificate(certificate));
             }
-            ServerMsg::RoomList { request, rooms, more } => {
-                let (_, asked) = self.in_flight.remove(&request)?;
-                reply(asked.asker, Ok(Answer::Rooms { rooms, more }))
+            Reply::History { request, to, runs, .. } => return self.page(request, to, runs),
+            Reply::Matches(matches) => return self.matches(now, matches),
+            Reply::RequestRefused { request, refusal, .. } => {
+                return self.refused(now, request, refusal);
             }
-            ServerMsg::MemberList { request, members, more, .. } => {
-                let (_, asked) = self.in_flight.remove(&request)?;
-                reply(asked.asker, Ok(Answer::Members { members, more }))
-            }
-            ServerMsg::Done { request } => {
-                let (_, asked) = self.in_flight.remove(&request)?;
-                reply(asked.asker, Ok(Answer::Done))
-            }
-            ServerMsg::History { request, to, runs, .. } => self.page(request, Seq(to), runs),
-            ServerMsg::Matches(matches) => self.matches(now, matches),
-            ServerMsg::Searched { request, searched, more } => {
-                let (_, asked) = self.in_flight.remove(&request)?;
-                reply(asked.asker, Ok(Answer::Search(SearchPart::End { searched, more })))
-            }
-            ServerMsg::Refused { request, refusal, .. } => {
-                let (_, asked) = self.in_flight.remove(&request)?;
-                match (refusal, &asked.asker, &asked.question) {
-                    (
-                        Refusal::NotMember | Refusal::NoSuchConversation,
-                        Asker::Inbox,
-                        Question::History { conversation, .. },
-                    ) => Some(Reply::Left(*conversation)),
-                    (_, Asker::Inbox, Question::History { conversation, .. }) => {
-                        Some(Reply::Gap(*conversation, Vec::new()))
-                    }
-                    (Refusal::Overloaded | Refusal::SearchBusy, ..) => {
-                        self.waiting.push_back((now + RETRY_DELAY_MS, asked));
-                        None
-                    }
-                    (Refusal::HistoryUnavailable, ..)
-                        if asked.retries > 0 && !asked.is_search() =>
-                    {
-                        let asked = OpenQuestion { retries: asked.retries - 1, ..asked };
-                        self.waiting.push_back((now + RETRY_DELAY_MS, asked));
-                        None
-                    }
-                    _ => reply(asked.asker, Err(ClientError::Refused(refusal))),
-                }
-            }
-            _ => None,
-        }
+            _ => return None,
+        };
+        let (_, asked) = self.in_flight.remove(&request)?;
+        reply(asked.requester, Ok(answer))
     }
 
-    /// Handles an answer that came as a notice.
-    pub(super) fn answered(&mut self, request: u32, answer: Answer) -> Option<Reply> {
-        let (_, asked) = self.in_flight.remove(&request)?;
-        reply(asked.asker, Ok(answer))
+    fn refused(&mut self, now: u64, request: u32, refusal: Refusal) -> Option<Routed> {
+        let (_, mut asked) = self.in_flight.remove(&request)?;
+        if let (Requester::Inbox, &Question::History { conversation, .. }) =
+            (&asked.requester, &asked.question)
+        {
+            // A gap is given up only if the user may not read it. Otherwise the inbox asks again.
+            return Some(match refusal {
+                Refusal::NotMember | Refusal::NoSuchConversation => Routed::Left(conversation),
+                _ => Routed::Gap(conversation, Vec::new()),
+            });
+        }
+        if refusal == Refusal::HistoryUnavailable && asked.retries > 0 && !asked.is_search() {
+            asked.retries -= 1;
+        } else if !refusal.is_temporary() && refusal != Refusal::SearchBusy {
+            return reply(asked.requester, Err(ClientError::Refused(refusal)));
+        }
+        self.waiting.push_back((now + RETRY_DELAY_MS, asked));
+        None
     }
 
     /// Handles results of a search. After a reconnect it begins again, so earlier results are
     /// dropped.
-    fn matches(&mut self, now: u64, matches: Matches) -> Option<Reply> {
+    fn matches(&mut self, now: u64, matches: Matches) -> Option<Routed> {
         let Matches { request, mut runs, back_to_ms, searched } = matches;
         let (at, asked) = self.in_flight.get_mut(&request).filter(|(_, a)| a.is_search())?;
         *at = now;
         let found = &mut asked.found;
         runs.retain(|run| {
             let is_alone = run.bodies.len() == 1 && found.len() < limits::SEARCH_RESULTS;
-            is_alone && found.insert((run.conversation, run.first()))
+            is_alone && found.insert((run.conversation, run.first_seq))
         });
         let part = SearchPart::Found { runs, back_to_ms, searched };
-        reply(asked.asker.clone(), Ok(Answer::Search(part)))
+        reply(asked.requester.clone(), Ok(Answer::Search(part)))
     }
 
     /// Handles a page of history. Requests the next page if there is one.
-    fn page(&mut self, request: u32, upto: Seq, mut runs: Vec<Run>) -> Option<Reply> {
+    fn page(&mut self, request: u32, upto: Seq, mut runs: Vec<Run>) -> Option<Routed> {
         let (_, mut asked) = self.in_flight.remove(&request)?;
         if matches!(asked.question, Question::Message { .. }) {
-            return reply(asked.asker, Ok(Answer::History(runs)));
+            return reply(asked.requester, Ok(Answer::History(runs)));
         }
         let Question::History { conversation, seqs, .. } = &mut asked.question else {
             return None;
         };
-        if matches!(asked.asker, Asker::Inbox) {
-            return Some(Reply::Gap(*conversation, runs));
+        if matches!(asked.requester, Requester::Inbox) {
+            return Some(Routed::Gap(*conversation, runs));
         }
         let more = upto < seqs.to && upto >= seqs.from && !runs.is_empty();
         seqs.from = upto.next();
         // Changes within the requested range come with the next pages.
-        runs.retain(|run| run.first() <= upto || run.first() > seqs.to);
+        runs.retain(|run| run.first_seq <= upto || run.first_seq > seqs.to);
         asked.runs.append(&mut runs);
         if more {
             self.waiting.push_front((0, asked));
             return None;
         }
-        asked.runs.sort_by_key(Run::first);
-        reply(asked.asker, Ok(Answer::History(asked.runs)))
+        asked.runs.sort_by_key(|run| run.first_seq);
+        reply(asked.requester, Ok(Answer::History(asked.runs)))
     }
 }
 
-fn reply(asker: Asker, result: Result<Answer, ClientError>) -> Option<Reply> {
-    match asker {
-        Asker::Handle(handle) => Some(Reply::To(handle, result)),
-        Asker::Inbox | Asker::Device => None,
+fn reply(requester: Requester, result: Result<Answer, ClientError>) -> Option<Routed> {
+    match requester {
+        Requester::Handle(handle) => Some(Routed::Program(handle, result)),
+        Requester::Inbox | Requester::Device => None,
     }
 }
 
-enum Frame {
-    Released(ClientMsg),
-    Added(Request),
-}
-
-fn frame(request: u32, question: &Question) -> Frame {
-    Frame::Released(match question {
+fn frame(request: u32, question: &Question) -> Request {
+    match question {
         Question::SetAttribute(attribute) => {
-            return Frame::Added(Request::SetAttribute { request, attribute: attribute.clone() });
+            Request::SetAttribute { request, attribute: attribute.clone() }
         }
-        Question::DeviceNames => return Frame::Added(Request::DeviceNames { request }),
-        Question::IrcServers => return Frame::Added(Request::IrcServers { request }),
-        Question::WebUrls => return Frame::Added(Request::WebUrls { request }),
-        Question::Upload(part) => {
-            return Frame::Added(Request::Upload(UploadPart { request, ..(**part).clone() }));
-        }
-        Question::File(range) => return Frame::Added(Request::File { request, range: *range }),
-        Question::Lookup(name) => ClientMsg::Lookup { request, name: name.clone() },
-        Question::NewToken(token) => ClientMsg::NewToken { request, token: token.clone() },
-        Question::IrcAccess => ClientMsg::IrcAccess { request },
-        Question::Devices => ClientMsg::Devices { request },
-        Question::Certify => ClientMsg::Certify { request },
-        Question::Revoke(device) => ClientMsg::Revoke { request, device: *device },
-        Question::ChangePassword(p) => ClientMsg::ChangePassword(ChangePassword {
+        Question::DeviceNames => Request::DeviceNames { request },
+        Question::IrcServers => Request::IrcServers { request },
+        Question::WebUrls => Request::WebUrls { request },
+        Question::Upload(part) => Request::Upload(UploadPart { request, ..(**part).clone() }),
+        Question::File(range) => Request::File { request, range: *range },
+        Question::Lookup(name) => Request::Lookup { request, name: name.clone() },
+        Question::NewToken(token) => Request::NewToken { request, token: token.clone() },
+        Question::IrcAccess => Request::IrcAccess { request },
+        Question::Devices => Request::Devices { request },
+        Question::Certify => Request::Certify { request },
+        Question::Revoke(device) => Request::Revoke { request, device: *device },
+        Question::ChangePassword(p) => Request::ChangePassword(ChangePassword {
             request,
             old: p.old.clone(),
             new: p.new.clone(),
             keep_devices: p.keep_devices,
         }),
         Question::ChangeRoom { room, action } => {
-            ClientMsg::ChangeRoom { request, room: *room, action: action.clone() }
+            Request::ChangeRoom { request, room: *room, action: action.clone() }
         }
         Question::Rooms { search, after } => {
-            ClientMsg::Rooms { request, search: search.clone(), after: after.clone() }
+            Request::Rooms { request, search: search.clone(), after: after.clone() }
         }
         Question::Members { room, after } => {
-            ClientMsg::Members { request, room: *room, after: *after }
+            Request::Members { request, room: *room, after: *after }
         }
-        Question::Message { conversation, message, .. } => {
-            ClientMsg::FetchMessage { request, conversation: *conversation, message: *message }
+        &Question::Message { conversation, message, with_changes } => {
+            Request::FetchMessage { request, conversation, message, with_changes }
         }
-        Question::History { conversation, seqs, current, .. } => ClientMsg::Fetch(Fetch {
-            request,
-            conversation: *conversation,
-            from: seqs.from.0,
-            to: seqs.to.0,
-            current: *current,
-        }),
-        Question::Search(query) => ClientMsg::Search(Search {
+        &Question::History { conversation, seqs: SeqRange { from, to }, current, with_changes } => {
+            Request::Fetch(Fetch { request, conversation, from, to, current, with_changes })
+        }
+        Question::Search(query) => Request::Search(Search {
             request,
             words: query.words.clone(),
             author: query.author.clone(),
@@ -542,5 +479,5 @@ fn frame(request: u32, question: &Question) -> Frame {
             before_ms: query.before_ms,
             limit: query.limit,
         }),
-    })
+    }
 }

@@ -64,11 +64,11 @@ impl SearchQuery {
         let mut query = Self::default();
         for (is_quoted, part) in parts(text) {
             let condition = if is_quoted { None } else { part.split_once([':', '：']) };
-            let known = condition.and_then(|(key, value)| {
-                let key = KEYS.into_iter().find(|known| known.eq_ignore_ascii_case(key))?;
+            let valid = condition.and_then(|(key, value)| {
+                let key = KEYS.into_iter().find(|valid| valid.eq_ignore_ascii_case(key))?;
                 Some((key, value))
             });
-            match known {
+            match valid {
                 Some((key, value)) => query.set(key, value, now_ms, zone)?,
                 None => query.words.push(part.to_owned()),
             }

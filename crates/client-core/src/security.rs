@@ -5,7 +5,6 @@
 
 use super::ClientError;
 use rustchat_chat::ids::ClusterId;
-pub use rustchat_net::security::Security;
 use rustchat_net::tls::Fingerprint;
 use serde::{Deserialize, Serialize};
 use std::fs;
@@ -14,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 /// A cluster whose key is remembered.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Pin {
+pub struct KeyPin {
     /// ID of the cluster, in hexadecimal.
     pub cluster: String,
     pub name: String,
@@ -26,7 +25,7 @@ pub struct Pin {
 #[derive(Clone, Debug, Default)]
 pub struct Pins {
     file: Option<PathBuf>,
-    pins: Vec<Pin>,
+    pins: Vec<KeyPin>,
 }
 
 impl Pins {
@@ -48,7 +47,7 @@ impl Pins {
     }
 
     /// All remembered clusters.
-    pub fn all(&self) -> &[Pin] {
+    pub fn all(&self) -> &[KeyPin] {
         &self.pins
     }
 
@@ -90,7 +89,7 @@ impl Pins {
     /// # Errors
     /// The file cannot be written.
     pub fn add(&mut self, cluster: ClusterId, name: &str, key: Fingerprint) -> io::Result<()> {
-        let pin = Pin { cluster: cluster.to_string(), name: name.to_owned(), key };
+        let pin = KeyPin { cluster: cluster.to_string(), name: name.to_owned(), key };
         let Some(file) = &self.file else {
             if self.of(cluster).is_none() {
                 self.pins.push(pin);
@@ -100,9 +99,9 @@ impl Pins {
         // Another process may have changed the file.
         let state = file.parent().unwrap_or(Path::new("."));
         self.pins = Self::load(Some(state)).map_err(io::Error::other)?.pins;
-        match self.pins.iter_mut().find(|known| known.cluster == pin.cluster) {
-            Some(known) if known.name == pin.name => return Ok(()),
-            Some(known) => known.name = pin.name,
+        match self.pins.iter_mut().find(|saved| saved.cluster == pin.cluster) {
+            Some(saved) if saved.name == pin.name => return Ok(()),
+            Some(saved) => saved.name = pin.name,
             None => self.pins.push(pin),
         }
         self.save()

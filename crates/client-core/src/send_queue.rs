@@ -1,7 +1,7 @@
 //! Decides when the held messages of the outbox get their send numbers: a server accepts messages,
 //! the window has space, their names were looked up, and their files are uploaded.
 
-use super::outbox::{Attachment, Outbox, RemovedFile, RoomOutcome, log_failure};
+use super::outbox::{Outbox, RemovedFile, RoomOutcome, SpooledFile, log_failure};
 use super::waiting::{LocalId, Recipient, WaitingMessage, Withdrawal};
 use super::{ClientError, Outgoing};
 use rustchat_chat::command::Target;
@@ -33,27 +33,34 @@ pub(super) struct Lookup {
 pub(super) struct DueUpload {
     pub id: LocalId,
     pub to: Target,
-    pub file: Attachment,
+    pub file: SpooledFile,
 }
 
-/// What the lookups in one cluster have found.
+/// The result of the last lookup of a name.
+#[derive(Debug)]
+struct NameOwner {
+    target: Target,
+    /// See [`Lookup::upto`].
+    upto: LocalId,
+}
+
+/// The results of the lookups in one cluster.
 #[derive(Debug, Default)]
 struct Names {
-    /// The last result for each name, and [`Lookup::upto`].
-    known: BTreeMap<String, (Target, LocalId)>,
+    owners: BTreeMap<String, NameOwner>,
     /// A room that gets the messages to this name while no other room has it.
     followed: Option<(String, Target)>,
     /// Names that cannot be looked up now. Messages to other recipients overtake theirs.
-    away: BTreeSet<String>,
+    unreachable: BTreeSet<String>,
 }
 
 impl Names {
-    /// Where a message goes, or the name that was not looked up since it was written.
+    /// The target of a message, or the name that was not looked up since it was written.
     fn target<'a>(&self, message: &'a WaitingMessage) -> Result<Target, &'a String> {
         match &message.to {
             Recipient::Known(target) => Ok(*target),
-            Recipient::Named(name) => match self.known.get(name) {
-                Some((target, upto)) if message.id <= *upto => Ok(*target),
+            Recipient::Named(name) => match self.owners.get(name) {
+                Some(owner) if message.id <= owner.upto => Ok(owner.target),
                 _ => Err(name),
             },
         }
@@ -66,7 +73,7 @@ pub(super) struct SendQueue {
     outbox: Outbox,
     names: Names,
     /// A server accepts messages now.
-    is_open: bool,
+    is_accepting: bool,
     /// The servers accept edits, deletions and reactions.
     has_edits: bool,
     /// The device is about to be released.
@@ -76,9 +83,14 @@ pub(super) struct SendQueue {
 
 impl SendQueue {
     pub(super) fn new(outbox: Outbox) -> Self {
-        let names = Names::default();
-        let changes = watch::Sender::new(0);
-        Self { outbox, names, is_open: false, has_edits: false, closed: false, changes }
+        Self {
+            outbox,
+            names: Names::default(),
+            is_accepting: false,
+            has_edits: false,
+            closed: false,
+            changes: watch::Sender::new(0),
+        }
     }
 
     pub(super) const fn outbox(&self) -> &Outbox {
@@ -107,8 +119,8 @@ impl SendQueue {
     }
 
     /// Whether a server accepts messages now.
-    pub(super) const fn is_open(&self) -> bool {
-        self.is_open
+    pub(super) const fn is_accepting(&self) -> bool {
+        self.is_accepting
     }
 
     /// True while there are messages that no server has.
@@ -124,8 +136,10 @@ impl SendQueue {
         written_ms: u64,
     ) -> Result<Vec<LocalId>, ClientError> {
         self.check_capacity()?;
-        let can_number_now =
-            self.is_open && !self.holds() && self.outbox.has_room() && self.may_append(&bodies);
+        let can_number_now = self.is_accepting
+            && !self.holds()
+            && self.outbox.can_number()
+            && self.may_append(&bodies);
         let target = match to {
             Recipient::Known(target) if can_number_now => Some(*target),
             _ => None,
@@ -139,7 +153,7 @@ impl SendQueue {
         to: Recipient,
         text: Body,
         written_ms: u64,
-        file: Attachment,
+        file: SpooledFile,
     ) -> Result<LocalId, ClientError> {
         self.check_capacity()?;
         self.for_program(|outbox| outbox.write_file(to, text, written_ms, file))
@@ -179,8 +193,8 @@ impl SendQueue {
         change(self.change()).map_err(not_written)
     }
 
-    /// Sets whether the servers accept edits, deletions and reactions. [`SendQueue::open`] marks
-    /// waiting ones as failed if they do not.
+    /// Sets whether the servers accept edits, deletions and reactions. [`SendQueue::set_accepting`]
+    /// marks waiting ones as failed if they do not.
     pub(super) const fn set_edits(&mut self, has_edits: bool) {
         self.has_edits = has_edits;
     }
@@ -191,19 +205,19 @@ impl SendQueue {
         self.has_edits || !bodies.iter().any(Body::is_change)
     }
 
-    /// Returns the messages that got a number since the last call. `open` says whether a server
-    /// accepts messages; if so, waiting messages get their numbers first.
-    pub(super) fn take(&mut self, open: bool) -> Vec<Outgoing> {
-        self.open(open);
+    /// Returns the messages that got a number since the last call. `is_accepting` says whether a
+    /// server accepts messages; if so, waiting messages get their numbers first.
+    pub(super) fn take(&mut self, is_accepting: bool) -> Vec<Outgoing> {
+        self.set_accepting(is_accepting);
         self.outbox.take()
     }
 
     /// Sets whether a server accepts messages. If so, waiting messages get their numbers.
-    pub(super) fn open(&mut self, open: bool) {
-        if std::mem::replace(&mut self.is_open, open) != open {
+    pub(super) fn set_accepting(&mut self, is_accepting: bool) {
+        if std::mem::replace(&mut self.is_accepting, is_accepting) != is_accepting {
             self.changed();
         }
-        if open && !self.has_edits && self.outbox.held().any(|m| m.body.is_change()) {
+        if is_accepting && !self.has_edits && self.outbox.held().any(|m| m.body.is_change()) {
             self.change().fail_held(Refusal::NoEditsYet, |m| m.body.is_change());
         }
         let ready: Vec<_> = self.ready().collect();
@@ -223,13 +237,13 @@ impl SendQueue {
     /// be withdrawn.
     fn ready(&self) -> impl Iterator<Item = (LocalId, Target)> {
         let free = u64::from(limits::WINDOW_MESSAGES).saturating_sub(self.outbox.pending());
-        let most = if self.is_open && self.outbox.has_room() { free } else { 0 };
+        let most = if self.is_accepting && self.outbox.can_number() { free } else { 0 };
         self.addressed(|id| !self.outbox.needs_upload(id)).take(most.min(NUMBERING_BATCH) as usize)
     }
 
     /// The first file that needs an upload, if a server accepts it now.
     pub(super) fn due_upload(&self) -> Option<DueUpload> {
-        if !self.is_open {
+        if !self.is_accepting {
             return None;
         }
         let (id, to) = self.addressed(|id| self.outbox.needs_upload(id)).next()?;
@@ -243,7 +257,7 @@ impl SendQueue {
     ) -> impl Iterator<Item = (LocalId, Target)> {
         let held = self.outbox.held().filter(move |m| select(m.id));
         held.map(|m| (m.id, self.names.target(m)))
-            .filter(|(_, target)| !target.is_err_and(|name| self.names.away.contains(name)))
+            .filter(|(_, target)| !target.is_err_and(|name| self.names.unreachable.contains(name)))
             .map_while(|(id, target)| Some((id, target.ok()?)))
     }
 
@@ -272,13 +286,13 @@ impl SendQueue {
 
     /// The lookups that the held messages wait for, if a server can answer them.
     pub(super) fn lookups(&self) -> Vec<Lookup> {
-        if !self.is_open {
+        if !self.is_accepting {
             return Vec::new();
         }
         let names: BTreeSet<_> =
             self.outbox.held().filter_map(|m| self.names.target(m).err()).collect();
         let lookup = |name: &String| {
-            let previous = self.names.known.get(name).map(|(target, _)| *target);
+            let previous = self.names.owners.get(name).map(|owner| owner.target);
             Lookup { name: name.clone(), previous, upto: self.outbox.last_id() }
         };
         names.into_iter().map(lookup).collect()
@@ -286,20 +300,23 @@ impl SendQueue {
 
     /// Forgets the last lookup of a name.
     pub(super) fn forget(&mut self, name: &str) {
-        self.names.known.remove(name);
+        self.names.owners.remove(name);
         self.changed();
     }
 
     /// Lets messages to this name follow the room if it is renamed, until another room takes it.
     pub(super) fn follow(&mut self, name: &str, room: Target) {
-        self.names.known.entry(name.to_owned()).or_insert((room, LocalId(0)));
+        self.names
+            .owners
+            .entry(name.to_owned())
+            .or_insert(NameOwner { target: room, upto: LocalId(0) });
         self.names.followed = Some((name.to_owned(), room));
     }
 
     /// Records the result of a name lookup.
-    pub(super) fn named(&mut self, lookup: &Lookup, mut result: Result<Target, Refusal>) {
+    pub(super) fn on_lookup(&mut self, lookup: &Lookup, mut result: Result<Target, Refusal>) {
         let Lookup { name, upto, .. } = lookup;
-        self.names.away.remove(name);
+        self.names.unreachable.remove(name);
         if let Some((_, room)) = self.names.followed.as_mut().filter(|(own, _)| own == name) {
             match result {
                 Ok(target) => *room = target,
@@ -308,8 +325,10 @@ impl SendQueue {
             }
         }
         match result {
-            Ok(target) => drop(self.names.known.insert(name.clone(), (target, *upto))),
-            Err(Refusal::Unreachable) => drop(self.names.away.insert(name.clone())),
+            Ok(target) => {
+                drop(self.names.owners.insert(name.clone(), NameOwner { target, upto: *upto }))
+            }
+            Err(Refusal::Unreachable) => drop(self.names.unreachable.insert(name.clone())),
             Err(why) => {
                 self.outbox.fail_held(why, |m| m.id <= *upto && self.names.target(m) == Err(name));
             }

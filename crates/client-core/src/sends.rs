@@ -5,9 +5,9 @@ use super::Outgoing;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::message::{Ack, ClientMsg, OutcomeRun, SendRun};
+use rustchat_wire::message::{Ack, OutcomeRun, Request, SendRun};
 use std::collections::{BTreeMap, VecDeque};
 
 /// Messages in flight are sent again if nothing is heard for this long, in milliseconds. Doubles
@@ -39,6 +39,15 @@ pub(super) fn as_shown(message: Outgoing) -> Outgoing {
     match message.body.upload() {
         Some((_, body)) => Outgoing { body, ..message },
         None => message,
+    }
+}
+
+/// A lost message and a dropped upload have one code. In both cases a file must be uploaded again.
+fn meaning_for(body: &Body, refusal: Refusal) -> Refusal {
+    if refusal == Refusal::MessageLost && body.kind == BodyKind::File {
+        Refusal::UploadGone
+    } else {
+        refusal
     }
 }
 
@@ -165,7 +174,7 @@ impl PendingSends {
     }
 
     /// Returns the frames that may be sent now.
-    pub(super) fn pump(&mut self, now: u64) -> Vec<ClientMsg> {
+    pub(super) fn pump(&mut self, now: u64) -> Vec<Request> {
         let mut frames = Vec::new();
         if now < self.paused_until {
             return frames;
@@ -176,7 +185,7 @@ impl PendingSends {
         frames
     }
 
-    fn frame(&mut self, now: u64) -> Option<ClientMsg> {
+    fn frame(&mut self, now: u64) -> Option<Request> {
         let Window { messages, bytes } = self.window?;
         let mut runs: Vec<SendRun> = Vec::new();
         let mut count = 0;
@@ -184,7 +193,7 @@ impl PendingSends {
         let start = usize::try_from(self.next - self.acked - 1).ok()?;
         for message in self.pending.range(start.min(self.pending.len())..) {
             let in_flight = self.next - self.acked - 1;
-            let length = message.body.data.len();
+            let length = message.body.data().len();
             let fits = in_flight < messages && self.in_flight_bytes + length <= bytes;
             let frame_full = count == limits::ENTRY_MESSAGES || size + length > FRAME_BODIES;
             if (in_flight > 0 && !fits) || (count > 0 && frame_full) {
@@ -207,7 +216,7 @@ impl PendingSends {
             count += 1;
             size += length;
         }
-        (count > 0).then_some(ClientMsg::Send { runs, confirmed: self.acked })
+        (count > 0).then_some(Request::Send { runs, confirmed: self.acked })
     }
 
     /// Handles an acknowledgement and returns the new outcomes.
@@ -219,7 +228,7 @@ impl PendingSends {
         for run in &ack.outcomes {
             match run.outcome {
                 // A temporary refusal is no outcome: the message is sent again.
-                Outcome::Refused(Refusal::Overloaded | Refusal::UnknownDevice) => {
+                Outcome::Refused(why) if why.is_temporary() || why == Refusal::UnknownDevice => {
                     self.busy(now, UNDECIDED_MS);
                 }
                 _ => self.settle(now, *run, &mut settled),
@@ -246,12 +255,9 @@ impl PendingSends {
         if run.first_number > self.acked + 1 {
             return false;
         }
-        let conversation = run.conversation;
-        let first_seq = run.first_seq;
-        let at_ms = run.at_ms;
+        let Run { conversation, first_seq, at_ms, first_number, .. } = *run;
         let outcome = Outcome::Committed { conversation, first_seq, at_ms };
         let count = u32::try_from(run.count()).unwrap_or(u32::MAX);
-        let first_number = run.first_number;
         self.settle(now, OutcomeRun { first_number, count, outcome }, settled);
         true
     }
@@ -263,7 +269,7 @@ impl PendingSends {
             return;
         }
         let has_capacity = self.early.len() < limits::WINDOW_MESSAGES as usize;
-        let longer = self.early.get(&first).is_none_or(|known| known.count < outcome.count);
+        let longer = self.early.get(&first).is_none_or(|held| held.count < outcome.count);
         if longer && (has_capacity || first <= self.acked + 1) {
             self.early.insert(first, outcome);
         }
@@ -285,10 +291,10 @@ impl PendingSends {
             let Some(message) = self.pending.pop_front() else { break };
             self.acked += 1;
             if self.next > self.acked {
-                self.in_flight_bytes -= message.body.data.len();
+                self.in_flight_bytes -= message.body.data().len();
             }
             if let Outcome::Refused(refusal) = outcome.outcome {
-                settled.push(Settled::Refused(message.number, refusal));
+                settled.push(Settled::Refused(message.number, meaning_for(&message.body, refusal)));
             }
             bodies.push(as_shown(message).body);
         }

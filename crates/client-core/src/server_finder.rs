@@ -10,12 +10,12 @@ mod tests;
 pub(super) use cluster_match::to_choose_from;
 pub use stand_in::StandIn;
 
-use super::device::{Known, Used};
+use super::device::{LastCluster, UsedCluster};
 use super::security::Pins;
 use super::{ClientConfig, ClientError, Finding};
 use rustchat_chat::ids::ClusterId;
 use rustchat_net::discovery::ask::{AnswerUse, ResponseTimeout, ask, broadcast_addresses};
-use rustchat_net::discovery::datagram::{Answer, Purpose};
+use rustchat_net::discovery::datagram::{Answer, Asker};
 use rustchat_net::security::Security;
 use rustchat_net::tls::Fingerprint;
 use rustchat_wire::message::{ClusterState, ServerAddress, Status};
@@ -140,27 +140,27 @@ impl ServerFinder {
     ) -> Result<Self, ClientError> {
         let state = config.state_dir.as_deref();
         let user = &config.account.name;
-        let used = state.map(|dir| Used::all(dir, user)).unwrap_or_default();
-        let known = state.and_then(|dir| Known::load(dir, user)).unwrap_or_default();
+        let used = state.map(|dir| UsedCluster::all(dir, user)).unwrap_or_default();
+        let last_used = state.and_then(|dir| LastCluster::load(dir, user)).unwrap_or_default();
         let finding = config.finding.clone();
         let named = finding.home.as_deref().or(finding.cluster.as_deref());
         let own = match cluster {
             Some(cluster) => used.iter().find(|used| used.cluster == cluster),
-            None => Used::home(&used).filter(|home| named.is_none_or(|name| home.is(name))),
+            None => UsedCluster::home(&used).filter(|home| named.is_none_or(|name| home.is(name))),
         };
-        let last = ClusterId::parse(&known.cluster);
+        let last = ClusterId::parse(&last_used.cluster);
         let home = own.map(|own| own.cluster);
         let remembered = match own {
             Some(own) if !own.servers.is_empty() => own.servers.clone(),
             // These are servers of the cluster used last, which may be another one.
-            _ if home.is_none() || home == last => known.servers,
+            _ if home.is_none() || home == last => last_used.servers,
             _ => Vec::new(),
         };
         Ok(Self {
             finding,
             bound: cluster,
             home,
-            known_name: own.map_or(known.name, |own| own.name.clone()),
+            known_name: own.map_or(last_used.name, |own| own.name.clone()),
             settled: false,
             last,
             used: used.iter().map(|used| used.cluster).collect(),
@@ -275,10 +275,10 @@ impl ServerFinder {
         // Clusters that answer in place of the known one may be its successor.
         let instead = answers.iter().filter(|a| self.classify_answer(a) == ClusterMatch::Instead);
         let instead = instead.map(|answer| address(&answer.leader));
-        let known = self.learned.iter().chain(&self.remembered).cloned().chain(instead);
-        match known.collect::<BTreeSet<_>>() {
+        let servers = self.learned.iter().chain(&self.remembered).cloned().chain(instead);
+        match servers.collect::<BTreeSet<_>>() {
             none if none.is_empty() => Err(FindError::NoLeader(silent)),
-            known => match self.ask_servers(known).await {
+            servers => match self.ask_servers(servers).await {
                 // The answers from the network explain more than the silence of an old address.
                 Err(FindError::NoLeader(_)) if !answers.is_empty() => {
                     Err(FindError::NoLeader(silent))
@@ -322,7 +322,7 @@ impl ServerFinder {
             (true, true) if self.is_unambiguous(a) => AnswerUse::Take,
             (true, _) => AnswerUse::Keep,
         };
-        ask(&targets, Purpose::Client, ResponseTimeout::default(), judge).await.map_err(failed)
+        ask(&targets, Asker::Client, ResponseTimeout::default(), judge).await.map_err(failed)
     }
 
     /// True if the answer is signed by the cluster that it claims, as far as its key is known.

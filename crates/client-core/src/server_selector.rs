@@ -17,7 +17,6 @@ const FULL_MS: u64 = 20_000;
 /// Number of attempts that avoid the leader, which is busy enough.
 const ATTEMPTS_WITHOUT_LEADER: u32 = 2;
 
-/// What is known about the servers.
 #[derive(Debug, Default)]
 pub(super) struct ServerSelector {
     servers: Vec<ServerAddress>,
@@ -129,15 +128,15 @@ impl ServerSelector {
         let back =
             !tried_lost && self.saw_full_server && now >= self.since.saturating_add(NO_SEARCH_MS);
         let gone = (!back).then_some(node_id);
-        let others = || self.servers.iter().filter(move |server| Some(server.node_id()) != gone);
+        let others = || self.servers.iter().filter(move |server| Some(server.node_id) != gone);
         let mut candidates: Vec<_> =
-            others().filter(|server| Some(server.node_id()) != avoided).collect();
+            others().filter(|server| Some(server.node_id) != avoided).collect();
         if candidates.is_empty() {
             candidates = others().collect();
         }
         let at = usize::try_from(random).ok()?.checked_rem(candidates.len())?;
         let chosen = candidates.get(at).copied()?;
-        self.tries_lost = chosen.node_id() == node_id;
+        self.tries_lost = chosen.node_id == node_id;
         Some(chosen)
     }
 
@@ -160,7 +159,7 @@ mod tests {
 
     fn next(servers: u32, leader: Option<u32>) -> ServerSelector {
         let all: Vec<_> = (1..=servers)
-            .map(|node_id| ServerAddress { seat: node_id, ..ServerAddress::default() })
+            .map(|node_id| ServerAddress { node_id: NodeId(node_id), ..ServerAddress::default() })
             .collect();
         let mut next = ServerSelector::default();
         next.set_servers(&all);
@@ -174,7 +173,7 @@ mod tests {
         let node_id = |random| {
             next.tries = tries;
             next.search_next = false;
-            next.choose(now, random).map(|server| server.seat)
+            next.choose(now, random).map(|server| server.node_id.0)
         };
         (0..50).filter_map(node_id).collect()
     }
@@ -184,7 +183,7 @@ mod tests {
         let mut next = next(2, Some(1));
         next.lost(0);
         let patience = |next: &mut ServerSelector, now, random| {
-            (next.choose(now, random).unwrap().seat, next.patience())
+            (next.choose(now, random).unwrap().node_id.0, next.patience())
         };
         assert_eq!(patience(&mut next, 0, 0), (1, Patience::Short));
         next.set_all_up(true);
@@ -218,10 +217,11 @@ mod tests {
         fresh.found(10, NodeId(2), &all);
         // The leader does not even accept the connection.
         fresh.failed();
-        let turns: Vec<_> = (0..4).map(|n| fresh.choose(20, n).map(|server| server.seat)).collect();
+        let turns: Vec<_> =
+            (0..4).map(|n| fresh.choose(20, n).map(|server| server.node_id.0)).collect();
         assert_eq!(turns, [Some(1), None, Some(1), None]);
         fresh.found(30, NodeId(2), &[]);
-        assert_eq!(fresh.choose(40, 1).map(|server| server.seat), Some(3));
+        assert_eq!(fresh.choose(40, 1).map(|server| server.node_id.0), Some(3));
         fresh.failed();
         assert_eq!(fresh.choose(50, 1), None, "where it went on its own, it asks");
         fresh.served_by(NodeId(3));
@@ -242,7 +242,7 @@ mod tests {
             "2 may be back"
         );
         full.tries_lost = false;
-        let again = [1, 1].map(|random| full.choose(4000, random).map(|server| server.seat));
+        let again = [1, 1].map(|random| full.choose(4000, random).map(|server| server.node_id.0));
         assert_eq!(again, [Some(2), Some(3)], "but it is not tried twice in a row");
         let mut now = 2000;
         while now < 1000 + FULL_MS {
@@ -263,7 +263,7 @@ mod tests {
         assert_eq!(chosen_nodes(&mut two, 0), BTreeSet::from([1]));
         two.failed();
         assert_eq!(two.choose(0, 0), None);
-        assert_eq!(two.choose(0, 0).map(|server| server.seat), Some(1));
+        assert_eq!(two.choose(0, 0).map(|server| server.node_id.0), Some(1));
         let mut all = next(3, None);
         all.lost(0);
         assert_eq!(chosen_nodes(&mut all, 0), BTreeSet::from([1, 3]));

@@ -2,21 +2,25 @@
 //! out. A session outlives its connections: across reconnects, the user's messages keep their order
 //! and conversations have no gaps.
 
-mod additions;
+mod live;
+mod login;
 mod output;
 mod presence;
 
-pub use output::{Known, Output, UnplacedMessages};
+pub use super::inbox::StartPositions;
+pub use super::requests::{Answer, Question};
+pub use output::{ClusterDescription, Output, RoomOutcomes};
 
-use super::inbox::{Inbox, StartPositions};
+use super::inbox::Inbox;
 use super::keepalive::{Keepalive, KeepaliveAction};
 use super::key::DeviceKey;
 use super::log_entries::LogEntries;
 use super::marks::Marks;
 use super::presence::PresenceTracker;
-use super::requests::{Question, Requests};
+use super::requests::Requests;
 use super::sends::{PendingSends, as_shown};
 use super::{Account, ClientError, ClientEvent, Outgoing, Via};
+use crate::feeds::FeedTracker;
 use bytes::Bytes;
 use rustchat_chat::files::UploadId;
 use rustchat_chat::ids::{
@@ -26,14 +30,13 @@ use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::rows::MarkerPair;
 use rustchat_wire::message::{
-    CERTIFIES, Challenge, ClientMsg, ClusterState, Cursor, HAS_EDITS, OutcomeRun, ServerAddress,
-    ServerMsg,
+    Challenge, ClusterState, Cursor, OutcomeRun, Reply, Request, ServerAddress, ServerFeatures,
 };
 use std::collections::{BTreeMap, VecDeque};
 
 /// Identity and credentials of a client.
 #[derive(Clone)]
-pub struct Identity {
+pub struct SessionIdentity {
     /// Name, password, and whether to register.
     pub account: Account,
     pub device: DeviceId,
@@ -48,12 +51,12 @@ pub struct Identity {
     /// Every message up to this send number has its outcome.
     pub done: u64,
     /// Sequence numbers up to which earlier processes have handled messages.
-    pub had: BTreeMap<ConversationId, u64>,
+    pub positions: BTreeMap<ConversationId, Seq>,
 }
 
 /// Progress of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Phase {
+enum Phase {
     Down,
     /// The hello is not answered yet.
     Hello,
@@ -66,41 +69,40 @@ pub(super) enum Phase {
 
 /// State machine for the client side of the protocol.
 pub struct Session {
-    pub(super) identity: Identity,
-    pub(super) phase: Phase,
+    identity: SessionIdentity,
+    phase: Phase,
     /// Time by which the connection must be live.
-    pub(super) deadline: u64,
+    deadline: u64,
     /// `host:port`.
-    pub(super) server: String,
+    server: String,
     pub(super) node_id: NodeId,
-    pub(super) cluster: ClusterId,
-    pub(super) cluster_name: String,
-    pub(super) generation: u64,
+    cluster: ClusterId,
+    cluster_name: String,
+    generation: u64,
     /// Challenge of the server, to be signed with the device key.
-    pub(super) challenge: Challenge,
+    challenge: Challenge,
     /// Feature bits of the server.
-    pub(super) features: u64,
+    features: ServerFeatures,
     /// The other cluster that relays the connection, if the user is a guest.
-    pub(super) via: Option<Via>,
-    /// Set if the cluster is no longer the one that the device knew: true after a restore from a
-    /// backup, false after a recovery. Cleared once messages flow.
-    pub(super) restored: Option<bool>,
+    via: Option<Via>,
+    /// The cluster was restored or recovered since the device knew it. Cleared once messages flow.
+    is_restored: bool,
     /// The cluster to remember once messages flow.
-    pub(super) cluster_to_save: Option<Known>,
-    pub(super) user: UserId,
+    cluster_to_save: Option<ClusterDescription>,
+    user: UserId,
     /// Highest log index seen in this `cluster` and `generation`.
-    pub(super) index: LogIndex,
-    pub(super) log_entries: LogEntries,
-    pub(super) redirects: u32,
+    index: LogIndex,
+    log_entries: LogEntries,
+    redirects: u32,
     /// Registration was refused because the name is taken.
-    pub(super) name_was_taken: bool,
+    name_was_taken: bool,
     /// Send the password without normalizing it: an older server may have hashed it that way.
-    pub(super) password_as_given: bool,
+    password_as_given: bool,
     /// Set once live. The cluster cannot change after that.
-    pub(super) was_live: bool,
-    pub(super) sends: PendingSends,
+    was_live: bool,
+    sends: PendingSends,
     /// Outcomes of messages for rooms of other clusters, received before `Ready`.
-    pub(super) room_outcomes: Vec<OutcomeRun>,
+    room_outcomes: Vec<OutcomeRun>,
     /// Uploads whose cancellation waits for a server.
     cancelled_uploads: Vec<UploadId>,
     /// Messages are waiting that have no send number yet.
@@ -111,26 +113,23 @@ pub struct Session {
     pub(super) asks_read_only: bool,
     /// The latest hello got a read-only session.
     pub(super) is_read_only: bool,
-    pub(super) inbox: Inbox,
-    pub(super) marks: Marks,
-    pub(super) requests: Requests,
-    /// `None` if the program decodes the frames itself, and so knows only released ones.
-    pub(super) feeds: Option<crate::feeds::FeedTracker>,
-    pub(super) presence: PresenceTracker,
-    /// Warnings from the server that the driver has not taken yet.
-    pub(super) warnings: Vec<String>,
+    inbox: Inbox,
+    marks: Marks,
+    requests: Requests,
+    feeds: FeedTracker,
+    presence: PresenceTracker,
     keepalive: Keepalive,
     pings: u64,
-    pub(super) out: VecDeque<Output>,
+    out: VecDeque<Output>,
 }
 
 impl Session {
     /// Creates a session without a connection.
-    pub fn new(identity: Identity) -> Self {
+    pub fn new(identity: SessionIdentity) -> Self {
         Self {
             sends: PendingSends::new(identity.done),
             room_outcomes: Vec::new(),
-            inbox: Inbox::new(identity.had.clone()),
+            inbox: Inbox::new(identity.positions.clone()),
             identity,
             phase: Phase::Down,
             deadline: 0,
@@ -140,9 +139,9 @@ impl Session {
             cluster_name: String::new(),
             generation: 0,
             challenge: Challenge::default(),
-            features: 0,
+            features: ServerFeatures::empty(),
             via: None,
-            restored: None,
+            is_restored: false,
             cluster_to_save: None,
             user: UserId::default(),
             index: LogIndex::ZERO,
@@ -158,9 +157,8 @@ impl Session {
             is_read_only: false,
             marks: Marks::default(),
             requests: Requests::default(),
-            feeds: None,
+            feeds: FeedTracker::default(),
             presence: PresenceTracker::default(),
-            warnings: Vec::new(),
             keepalive: Keepalive::new(0),
             pings: 0,
             out: VecDeque::new(),
@@ -182,6 +180,12 @@ impl Session {
         self
     }
 
+    /// Suggests this name for the device at the login.
+    pub(super) fn naming_device(mut self, name: Option<String>) -> Self {
+        self.feeds.device_name = name;
+        self
+    }
+
     /// Takes the next output.
     pub fn pop(&mut self) -> Option<Output> {
         self.out.pop_front()
@@ -200,7 +204,7 @@ impl Session {
 
     /// True if the server has said that the cluster accepts edits, deletions and reactions.
     pub const fn has_edits(&self) -> bool {
-        self.features & HAS_EDITS != 0
+        self.features.contains(ServerFeatures::EDITS)
     }
 
     /// Sets whether messages are waiting that have no send number yet.
@@ -249,7 +253,7 @@ impl Session {
 
     /// Requests a device certificate, if the server issues them.
     pub fn certify(&mut self, now: u64) {
-        if self.features & CERTIFIES != 0 && self.identity.key.is_some() {
+        if self.features.contains(ServerFeatures::CERTIFIES) && self.identity.key.is_some() {
             self.requests.certify();
             self.pump(now);
         }
@@ -282,7 +286,7 @@ impl Session {
         self.pump(now);
     }
 
-    /// Asks the server a question. The answer comes as [`Output::Reply`].
+    /// Asks the server a question. The answer comes as [`Output::Answer`].
     pub fn ask(&mut self, now: u64, handle: u64, question: Question) {
         self.requests.ask(handle, question);
         self.pump(now);
@@ -294,11 +298,7 @@ impl Session {
     }
 
     /// Advances the user's own delivery and read markers.
-    pub fn mark(&mut self, now: u64, id: ConversationId, delivered: u64, read: u64) {
-        self.set_markers(now, id, MarkerPair { delivered: Seq(delivered), read: Seq(read) });
-    }
-
-    pub(super) fn set_markers(&mut self, now: u64, id: ConversationId, markers: MarkerPair) {
+    pub fn set_markers(&mut self, now: u64, id: ConversationId, markers: MarkerPair) {
         self.marks.set(id, markers);
         self.pump(now);
     }
@@ -307,9 +307,34 @@ impl Session {
         self.identity.device
     }
 
-    /// True if this user wrote the run, so that no delivery marker is needed.
-    pub fn is_own(&self, run: &Run) -> bool {
-        run.sender == self.user
+    /// The user of the last login.
+    pub const fn user(&self) -> UserId {
+        self.user
+    }
+
+    /// Whether the run has send numbers of this device. Notes have those of another group.
+    pub(super) fn has_sent(&self, run: &Run) -> bool {
+        run.device == self.identity.device && run.group == 0
+    }
+
+    pub(super) const fn watch_people(&mut self) {
+        self.feeds.wants_people = true;
+    }
+
+    /// Frees the space of an upload, as soon as a server can do that. If the request is lost, the
+    /// upload expires.
+    pub(super) fn cancel_upload(&mut self, upload: UploadId) {
+        if self.cancelled_uploads.len() < limits::DEVICE_UPLOADS {
+            self.cancelled_uploads.push(upload);
+        }
+        self.send_cancellations();
+    }
+
+    fn send_cancellations(&mut self) {
+        if self.takes_messages() && self.features.contains(ServerFeatures::FILES) {
+            let requests = self.cancelled_uploads.drain(..).map(Request::CancelUpload);
+            self.out.extend(requests.map(Output::Send));
+        }
     }
 
     /// Suspends the server timeout while the client is not reading from the socket.
@@ -322,7 +347,7 @@ impl Session {
         while self.phase == Phase::Live
             && let Some(marks) = self.marks.last()
         {
-            self.out.push_back(Output::Send(ClientMsg::Mark(marks)));
+            self.out.push_back(Output::Send(Request::Mark(marks)));
         }
     }
 
@@ -372,7 +397,7 @@ impl Session {
             KeepaliveAction::Rest => {}
             KeepaliveAction::Ping => {
                 self.pings += 1;
-                self.out.push_back(Output::Send(ClientMsg::Ping(self.pings)));
+                self.out.push_back(Output::Send(Request::Ping(self.pings)));
             }
             KeepaliveAction::Dead => self.close(None, "the server does not answer"),
         }
@@ -383,32 +408,32 @@ impl Session {
             return;
         }
         for (handle, refusal) in self.requests.drop_unknown(self.features) {
-            self.out.push_back(Output::Reply(handle, Err(ClientError::Refused(refusal))));
+            self.out.push_back(Output::Answer(handle, Err(ClientError::Refused(refusal))));
         }
         let mut frames = self.sends.pump(now);
-        frames.extend(self.marks.flush(now).map(ClientMsg::Mark));
+        frames.extend(self.marks.flush(now).map(Request::Mark));
         frames.extend(self.requests.pump(now));
         self.out.extend(frames.into_iter().map(Output::Send));
         self.send_presence();
         self.send_cancellations();
-        self.subscribe();
+        self.out.extend(self.feeds.requests(self.features).into_iter().map(Output::Send));
     }
 
     /// Handles a message from the server.
-    pub fn on_msg(&mut self, now: u64, message: ServerMsg) {
+    pub fn on_reply(&mut self, now: u64, message: Reply) {
         self.keepalive.heard(now);
         match (self.phase, message) {
-            (Phase::Down, _) | (_, ServerMsg::Pong(_)) => {}
-            (_, ServerMsg::GoAway { retry_after_ms, text }) => {
+            (Phase::Down, _) | (_, Reply::Pong(_)) => {}
+            (_, Reply::GoAway { retry_after_ms, text }) => {
                 self.close(Some(u64::from(retry_after_ms)), text);
             }
-            (_, ServerMsg::Cluster(state)) => self.on_cluster(state),
-            (_, ServerMsg::Features(features)) => self.features = features,
+            (_, Reply::Cluster(state)) => self.on_cluster(state),
+            (_, Reply::Features(features)) => self.features = features,
             (Phase::Hello, message) => self.on_greeting(now, message),
             (Phase::Login, message) => self.on_login_message(now, message),
             // Ignored until the conversations are known, because they define where messages begin.
-            (Phase::Resuming, ServerMsg::Ack(ack)) => self.room_outcomes.extend(ack.outcomes),
-            (Phase::Resuming, ServerMsg::Push { .. }) => {}
+            (Phase::Resuming, Reply::Ack(ack)) => self.room_outcomes.extend(ack.outcomes),
+            (Phase::Resuming, Reply::Push { .. }) => {}
             (_, message) => {
                 self.on_live_message(now, message);
                 self.pump(now);
@@ -416,7 +441,7 @@ impl Session {
         }
     }
 
-    pub(super) fn on_redirect(&mut self, to: ServerAddress) {
+    fn on_redirect(&mut self, to: ServerAddress) {
         if self.redirects >= limits::REDIRECTS {
             return self.close(None, "too many redirects from server to server");
         }
@@ -426,17 +451,18 @@ impl Session {
 
     /// Forgets all positions after a recovery (new generation) or a restore (new cluster): other
     /// messages may now have the same sequence numbers.
-    pub(super) fn begin_again(&mut self, restored: bool, began_ms: u64) {
+    fn begin_again(&mut self, backup: bool, began_ms: u64) {
         self.index = LogIndex::ZERO;
         self.log_entries.clear();
         self.inbox = self.inbox.begin_again();
         self.marks = Marks::default();
-        self.restored = Some(restored);
-        self.out.push_back(Output::Began { restored, began_ms });
+        self.is_restored = true;
+        self.feeds.is_outdated = true;
+        self.out.push_back(Output::Restored { backup, began_ms });
     }
 
     /// Requests everything that this device lacks.
-    pub(super) fn resume(&mut self) {
+    fn resume(&mut self) {
         self.phase = Phase::Resuming;
         self.room_outcomes.clear();
         let have = self.inbox.resume_positions();
@@ -446,16 +472,16 @@ impl Session {
         } else {
             Cursor::default()
         };
-        self.out.push_back(Output::Send(ClientMsg::Resume { cursor, have }));
+        self.out.push_back(Output::Send(Request::Resume { cursor, have }));
     }
 
     /// Drops the connection and schedules a retry.
-    pub(super) fn close(&mut self, retry_ms: Option<u64>, why: impl Into<String>) {
+    fn close(&mut self, retry_ms: Option<u64>, why: impl Into<String>) {
         self.on_lost();
         self.out.push_back(Output::Close { retry_ms, why: why.into() });
     }
 
-    pub(super) fn on_cluster(&mut self, state: ClusterState) {
+    fn on_cluster(&mut self, state: ClusterState) {
         self.has_leader = state.leader.is_some() || state.voters == 0;
         if self.is_read_only && state.leader.is_some() {
             // The driver connects again at once, without waiting for the server to close.
@@ -464,14 +490,14 @@ impl Session {
         self.event(ClientEvent::Cluster(state));
     }
 
-    pub(super) fn event(&mut self, event: ClientEvent) {
+    fn event(&mut self, event: ClientEvent) {
         self.out.push_back(Output::Event(event));
     }
 
     /// The cluster of which a server without a leader may let this device read. A device that has
     /// learned of a restore needs a majority first, which says which of its messages are left.
     pub(super) fn readable_cluster(&self) -> Option<ClusterId> {
-        let may_read = self.identity.token.is_some() && self.restored.is_none();
+        let may_read = self.identity.token.is_some() && !self.is_restored;
         if may_read { self.identity.cluster } else { None }
     }
 
@@ -482,49 +508,33 @@ impl Session {
 
     /// Switches to a new device identity and forgets everything about the previous cluster. Only
     /// valid before the session was live.
-    pub fn renewed(&mut self, device: DeviceId, key: Option<DeviceKey>) {
+    pub fn replace_device(&mut self, device: DeviceId, key: Option<DeviceKey>) {
         if self.inbox.was_shown() {
             // The conversations shown before connecting belong to another cluster.
-            let backup = false;
-            let began_ms = 0;
-            let had = BTreeMap::new();
-            self.event(ClientEvent::Restored { backup, began_ms, had });
+            self.event(ClientEvent::Restored {
+                backup: false,
+                began_ms: 0,
+                positions: BTreeMap::new(),
+            });
         }
         self.identity.device = device;
         self.identity.key = key;
         self.identity.token = None;
         self.identity.cluster = None;
         self.identity.generation = None;
-        self.restored = None;
+        self.is_restored = false;
+        self.feeds.is_outdated = true;
         self.cluster_to_save = None;
         self.sends = PendingSends::new(0);
         self.inbox = Inbox::new(BTreeMap::new());
         self.marks = Marks::default();
     }
 
-    /// Like [`Session::renewed`], but keeps the messages without an outcome.
-    pub fn renewed_keeping(&mut self, device: DeviceId, key: Option<DeviceKey>) {
+    /// Like [`Session::replace_device`], but keeps the messages without an outcome.
+    pub fn replace_device_keeping_messages(&mut self, device: DeviceId, key: Option<DeviceKey>) {
         let sends = self.sends.renumbered(0);
-        self.renewed(device, key);
+        self.replace_device(device, key);
         self.sends = sends;
         self.event(ClientEvent::Renumbered(self.sends.pending()));
-    }
-}
-
-/// The names of version 0.1.0.
-impl Session {
-    #[deprecated(since = "0.2.0", note = "renamed to `on_fatal_error`")]
-    pub fn on_hopeless(&mut self, error: ClientError) {
-        self.on_fatal_error(error);
-    }
-
-    #[deprecated(since = "0.2.0", note = "renamed to `set_relay`")]
-    pub fn comes_by(&mut self, via: Option<Via>) {
-        self.set_relay(via);
-    }
-
-    #[deprecated(since = "0.2.0", note = "renamed to `on_reading_paused`")]
-    pub fn on_deaf(&mut self, now: u64) {
-        self.on_reading_paused(now);
     }
 }

@@ -2,12 +2,12 @@
 //! questions and answers.
 
 use crate::device::Device;
-use crate::feeds::Feeds;
+use crate::feeds::AllDetails;
 use crate::files::Spool;
 use crate::inbox::StartPositions;
 use crate::log_entries::LogEntries;
-use crate::presence::{Presence, PresenceRequests};
-use crate::recent::Recent;
+use crate::presence::PresenceRequests;
+use crate::recent::RecentCache;
 use crate::requests::{Answer, Question, SearchPart};
 use crate::send_queue::SendQueue;
 use crate::session::Session;
@@ -20,14 +20,10 @@ use rustchat_net::security::Security;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
-use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use tokio::sync::{Notify, mpsc, oneshot, watch};
+use tokio::sync::{Notify, mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
-
-/// Warnings that wait for the program. Further ones are dropped.
-const WARNINGS: usize = 64;
 
 /// State shared by the handle and the driver.
 pub(super) struct ClientShared {
@@ -42,13 +38,11 @@ pub(super) struct ClientShared {
     pub start_positions: Mutex<Option<StartPositions>>,
     /// Presence changes that the driver has not taken yet.
     pub presence_requests: Mutex<PresenceRequests>,
-    pub warnings: Mutex<Vec<String>>,
-    /// The users who are online or writing.
-    pub presence: watch::Sender<Presence>,
     /// Cache of the recent conversations, if enabled.
-    pub recent: Option<Recent>,
+    pub recent: Option<RecentCache>,
     pub log_entries: LogEntries,
-    pub feeds: Feeds,
+    pub details: Mutex<AllDetails>,
+    pub wants_people: AtomicBool,
     /// The server of the last connection; `None` for a guest.
     pub server: Mutex<Option<OwnServer>>,
     /// Why the client ended.
@@ -68,9 +62,6 @@ pub(super) struct ClientShared {
     /// Cancelled when the driver has ended.
     pub ended: CancellationToken,
 }
-
-// A panic leaves the data behind the locks usable, so programs may catch it and keep their client.
-impl RefUnwindSafe for ClientShared {}
 
 /// The server of this connection.
 #[derive(Clone, Debug)]
@@ -187,7 +178,7 @@ impl ClientShared {
         let mut queue = self.queue();
         queue.change().settle(last)?;
         queue.set_edits(session.has_edits());
-        queue.open(session.takes_messages());
+        queue.set_accepting(session.takes_messages());
         Ok(())
     }
 
@@ -213,12 +204,5 @@ impl ClientShared {
 
     pub(super) fn why_ended(&self) -> ClientError {
         self.failure.lock().clone().unwrap_or(ClientError::Closed)
-    }
-
-    pub(super) fn add_warning(&self, text: String) {
-        let mut warnings = self.warnings.lock();
-        if warnings.len() < WARNINGS && !warnings.contains(&text) {
-            warnings.push(text);
-        }
     }
 }

@@ -39,7 +39,6 @@ pub struct LocalId(pub u64);
 
 /// A message of this device that has no outcome yet, or that failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct WaitingMessage {
     /// ID to pass to [`Client::withdraw`](super::Client::withdraw).
     pub id: LocalId,
@@ -51,23 +50,8 @@ pub struct WaitingMessage {
     pub state: WaitingState,
 }
 
-#[cfg(feature = "testing")]
-#[doc(hidden)]
-impl WaitingMessage {
-    pub const fn new(
-        id: LocalId,
-        to: Recipient,
-        body: Body,
-        written_ms: u64,
-        state: WaitingState,
-    ) -> Self {
-        Self { id, to, body, written_ms, state }
-    }
-}
-
 /// Result of [`Client::write_file`](super::Client::write_file).
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct WrittenFile {
     pub id: LocalId,
     pub info: FileInfo,
@@ -75,7 +59,6 @@ pub struct WrittenFile {
 
 /// The file of a [`WaitingMessage`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct WaitingFile {
     /// That of its message.
     pub id: LocalId,
@@ -87,23 +70,8 @@ pub struct WaitingFile {
     pub failure: Option<FileError>,
 }
 
-#[cfg(feature = "testing")]
-#[doc(hidden)]
-impl WaitingFile {
-    pub const fn new(
-        id: LocalId,
-        to: Recipient,
-        info: FileInfo,
-        stored: u64,
-        failure: Option<FileError>,
-    ) -> Self {
-        Self { id, to, info, stored, failure }
-    }
-}
-
 /// The progress of a waiting message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum WaitingState {
     /// Only this device has the message, so it can be withdrawn.
     Held,

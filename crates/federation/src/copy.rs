@@ -2,6 +2,7 @@
 //! are encrypted end to end, between the guest and its own cluster.
 
 use rustchat_chat::limits;
+use rustchat_net::connection::explain_eof;
 use rustchat_net::tls::{ReadHalf, Stream, WriteHalf};
 use std::io;
 use std::time::Duration;
@@ -43,19 +44,18 @@ async fn pump(
     silence: Duration,
     stuck: Duration,
 ) -> io::Result<()> {
-    let late = || io::Error::from(io::ErrorKind::TimedOut);
     // On the heap, so that the buffer does not enlarge the task's future.
     let mut buffer = vec![0; limits::COPY_BUFFER];
     loop {
-        let count = timeout(silence, from.read(&mut buffer)).await.map_err(|_| late())??;
+        let count = timeout(silence, from.read(&mut buffer)).await?.map_err(explain_eof)?;
         if count == 0 {
-            return timeout(HALF_CLOSE_TIMEOUT, to.shutdown()).await.map_err(|_| late())?;
+            return timeout(HALF_CLOSE_TIMEOUT, to.shutdown()).await?;
         }
         let given = async {
             to.write_all(&buffer[..count]).await?;
             to.flush().await
         };
-        timeout(stuck, given).await.map_err(|_| late())??;
+        timeout(stuck, given).await??;
     }
 }
 

@@ -5,16 +5,16 @@ use super::local_cluster::{LocalCluster, LocalIdentity};
 use bytes::Bytes;
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
-use rustchat_chat::links::Link;
+use rustchat_chat::links::{Link, LinkFeatures};
 use rustchat_net::connection::ConnError;
 use rustchat_net::dial::{self, Conn};
 use rustchat_net::security::Security;
 use rustchat_net::tls::Fingerprint;
-use rustchat_wire::client::{decode_server, encode_client};
+use rustchat_wire::client::{decode_reply, encode_request};
 use rustchat_wire::link::{
     self, LinkAnswer, LinkAsk, LinkHello, LinkReason, LinkRefused, decode_answer, encode_ask,
 };
-use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Welcome};
+use rustchat_wire::message::{ClientFeatures, Hello, Purpose, Reply, Request, Welcome};
 use std::io;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
@@ -53,8 +53,8 @@ pub struct LinkConnection {
     conn: Conn,
     /// The other server's answer to the hello.
     pub welcome: Welcome,
-    /// The other cluster's [`Link::features`]; 0 until this cluster is authenticated.
-    pub features: u64,
+    /// The other cluster's [`Link::features`]; none until this cluster is authenticated.
+    pub features: LinkFeatures,
     /// How long the last answer took.
     pub round_trip: Duration,
 }
@@ -128,29 +128,29 @@ pub async fn probe_address(
 ) -> Result<LinkConnection, LinkConnectionError> {
     let begin = Instant::now();
     let mut conn = dial::dial(address, limits::LINK_CONNECT, security).await?;
-    conn.writer.push(&encode_client(&ClientMsg::Hello(Hello {
-        min: rustchat_wire::VERSION,
-        max: rustchat_wire::VERSION,
-        features: link::ALL_FORMER_IDS,
+    conn.writer.push(&encode_request(&Request::Hello(Hello {
+        features: ClientFeatures::ALL_FORMER_IDS,
         purpose: Purpose::Link,
-        device: None,
         placed: true,
         cluster,
-        events_after: None,
+        ..dial::hello()
     })));
     conn.writer.flush_all().await?;
     let payload = timeout(limits::LINK_CONNECT, conn.reader.next()).await;
     let payload = payload.map_err(|_| LinkConnectionError::Timeout)??;
     let payload = payload.ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?;
-    match decode_server(payload).map_err(ConnError::from)? {
-        ServerMsg::Welcome(welcome) => {
-            Ok(LinkConnection { conn, welcome, features: 0, round_trip: begin.elapsed() })
-        }
-        ServerMsg::Refused { text, .. } => {
+    match decode_reply(payload).map_err(ConnError::from)? {
+        Reply::Welcome(welcome) => Ok(LinkConnection {
+            conn,
+            welcome,
+            features: LinkFeatures::empty(),
+            round_trip: begin.elapsed(),
+        }),
+        Reply::SessionRefused { text, .. } => {
             Err(LinkConnectionError::Protocol(format!("it refuses: {text}")))
         }
-        ServerMsg::GoAway { text, .. } => Err(LinkConnectionError::Unavailable(text)),
-        ServerMsg::Busy { .. } => {
+        Reply::GoAway { text, .. } => Err(LinkConnectionError::Unavailable(text)),
+        Reply::Busy { .. } => {
             Err(LinkConnectionError::Unavailable("the server is busy".to_owned()))
         }
         _ => Err(LinkConnectionError::Protocol("its reply to the hello is unexpected".to_owned())),

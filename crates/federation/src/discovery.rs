@@ -41,12 +41,19 @@ pub struct Probe {
 /// Another cluster that was discovered.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Announcement {
-    /// What it announces.
+    /// As it announces itself.
     pub cluster: ObserveCluster,
     /// Whether its leader answered a discovery question. Otherwise its address was checked.
     pub by_answer: bool,
     /// Its other servers.
     pub others: Vec<String>,
+}
+
+#[derive(Debug)]
+struct LastProbe {
+    at: Instant,
+    /// A cluster answered.
+    found: bool,
 }
 
 /// Decides about discovery.
@@ -57,11 +64,11 @@ pub struct ClusterDiscovery {
     /// New clusters are trusted.
     trust_new: bool,
     begun: Instant,
-    /// When each address was last checked, and whether a cluster answered.
-    probed: BTreeMap<String, (Instant, bool)>,
+    /// By address.
+    probed: BTreeMap<String, LastProbe>,
     /// Other servers of trusted clusters, as last announced.
     others: BTreeMap<ClusterId, Vec<String>>,
-    /// Where the next round of checks begins.
+    /// The position at which the next round of checks begins.
     turn: usize,
 }
 
@@ -95,9 +102,9 @@ impl ClusterDiscovery {
         self.due_of(probes.collect(), now)
     }
 
-    /// The addresses that the leader checks now: configured ones, and those of trusted clusters that cannot be
-    /// reached, have been silent for a while or have not announced their servers. No other address
-    /// is ever connected to.
+    /// The addresses that the leader checks now: configured ones, and those of trusted clusters
+    /// that cannot be reached, have been silent for a while or have not announced their servers. No
+    /// other address is ever connected to.
     pub fn probes(&mut self, view: &LocalView, now: Instant) -> Vec<Probe> {
         let mut probes: Vec<Probe> = Vec::new();
         for link in view.links.iter().filter(|link| link.is_open()) {
@@ -143,19 +150,19 @@ impl ClusterDiscovery {
 
     /// Records the result of a check.
     pub fn on_probe(&mut self, probe: &Probe, found: bool, now: Instant) {
-        self.probed.insert(probe.address.clone(), (now, found));
+        self.probed.insert(probe.address.clone(), LastProbe { at: now, found });
     }
 
     fn is_due(&self, probe: &Probe, now: Instant) -> bool {
-        let Some((at, found)) = self.probed.get(&probe.address) else { return true };
-        let rests = *found && !probe.urgent;
+        let Some(last) = self.probed.get(&probe.address) else { return true };
+        let rests = last.found && !probe.urgent;
         let pause = if rests { limits::PROBE_INTERVAL } else { limits::DISCOVERY_INTERVAL };
-        now.saturating_duration_since(*at) >= pause
+        now.saturating_duration_since(last.at) >= pause
     }
 
     /// Whether nobody answered when this address was last checked.
     fn is_unreachable(&self, address: &str) -> bool {
-        self.probed.get(address).is_some_and(|(_, found)| !found)
+        self.probed.get(address).is_some_and(|last| !last.found)
     }
 
     /// The commands to propose after a round that discovered these clusters.

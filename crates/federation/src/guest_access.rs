@@ -15,7 +15,7 @@ use rustchat_chat::text::printable;
 use rustchat_net::connection::{ConnError, into_stream};
 use rustchat_net::tls::{Fingerprint, Hint, Stream};
 use rustchat_wire::link::{LinkAnswer, LinkAsk, LinkReason};
-use rustchat_wire::message::{Challenge, DeviceCertificate, ServerAddress, ServerMsg};
+use rustchat_wire::message::{Challenge, DeviceCertificate, Reply, ServerAddress};
 use rustchat_wire::proof;
 use std::time::{Duration, SystemTime};
 
@@ -40,7 +40,7 @@ pub enum GuestError {
 
 impl GuestError {
     /// The answer to the guest.
-    pub fn answer(&self) -> ServerMsg {
+    pub fn answer(&self) -> Reply {
         let (refusal, text) = match self {
             Self::NotLinked => {
                 let text = "your cluster is not linked to this one";
@@ -64,7 +64,7 @@ impl GuestError {
                 "too many users of other clusters are connected here".to_owned(),
             ),
         };
-        ServerMsg::Refused { request: 0, refusal, text }
+        Reply::SessionRefused { refusal, text }
     }
 }
 
@@ -95,7 +95,7 @@ pub fn verify_guest(
     let link = link.ok_or(GuestError::NotLinked)?;
     let key = Hint::verify(
         &proof::certificate(certificate),
-        certificate.node_id(),
+        certificate.node_id,
         &certificate.signature,
         now,
     );

@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{ClusterId, NodeId, UserId};
-use rustchat_chat::links::{Link, LinkNumber};
+use rustchat_chat::links::{Link, LinkFeatures, LinkNumber};
 use rustchat_chat::name::UserName;
 use rustchat_net::tls::NodeKeys;
 use rustchat_wire::files::{FilePart, FileRange, GuestFileRange};
@@ -20,7 +20,7 @@ pub struct LocalIdentity {
     pub generation: u64,
     pub node_id: NodeId,
     /// The features that all nodes of this cluster support, see [`Link::features`].
-    pub features: u64,
+    pub features: LinkFeatures,
 }
 
 /// This cluster's state, as far as this node has applied the log, and a way to propose commands.
@@ -29,13 +29,18 @@ pub trait LocalCluster: Send + Sync + 'static {
     /// `None` until the cluster is founded.
     fn identity(&self) -> Option<LocalIdentity>;
 
+    /// Those of [`Self::identity`]; none until the cluster is founded.
+    fn features(&self) -> LinkFeatures {
+        self.identity().map_or(LinkFeatures::empty(), |own| own.features)
+    }
+
     /// This node's keys. Without them there are no links.
     fn keys(&self) -> Option<Arc<NodeKeys>>;
 
     /// Another cluster, by its current ID.
     fn link(&self, cluster: ClusterId) -> Option<Link>;
 
-    /// Those of the former IDs that another cluster reports which its row lacks and may get.
+    /// The reported former IDs that are new and may be recorded.
     fn new_former_ids(&self, _cluster: ClusterId, _reported: &[ClusterId]) -> Vec<ClusterId> {
         Vec::new()
     }

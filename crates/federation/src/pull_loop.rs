@@ -18,8 +18,8 @@ use tokio::time::{Instant, sleep, timeout};
 pub async fn run(local: &dyn LocalCluster, statuses: &LinkStatuses, cluster: ClusterId) {
     let mut pause = limits::LINK_RETRY;
     while let Some(link) = trusted(local, cluster) {
-        let known = statuses.of(link.number).connection;
-        if matches!(known, ConnectionState::Idle | ConnectionState::Up) {
+        let state = statuses.of(link.number).connection;
+        if matches!(state, ConnectionState::Idle | ConnectionState::Up) {
             statuses.update(link.number, |status| status.connection = ConnectionState::Connecting);
         }
         let ended = session(local, statuses, &link, &mut pause).await;
@@ -54,8 +54,7 @@ async fn session(
     link: &Link,
     pause: &mut Duration,
 ) -> Result<(), LinkConnectionError> {
-    let own_features = || local.identity().map_or(0, |own| own.features);
-    let announced = own_features();
+    let announced = local.features();
     let connection = dial::identify(&link.address, link.key.into(), Some(link.cluster)).await?;
     // Needs no trust from the other side, so its IDs are known by the time it trusts this cluster.
     let changes = identity_changes(local, link, &connection);
@@ -70,13 +69,14 @@ async fn session(
     });
     let mut next_presence = Some(Instant::now());
     while let Some(link) = trusted(local, link.cluster) {
-        if announced != own_features() || !identity_changes(local, &link, &connection).is_empty() {
+        if announced != local.features() || !identity_changes(local, &link, &connection).is_empty()
+        {
             break;
         }
         serve::record_features(local, &link, connection.features);
         let answer = pull(&mut connection, &link).await?;
         if let LinkAnswer::Exports(exports) = &answer {
-            if exports.items.iter().any(|item| item.needs() & !announced != 0) {
+            if exports.items.iter().any(|item| !announced.contains(item.needs())) {
                 // Servers that are not upgraded yet would stop at such an import.
                 let text = "it sends data that this cluster does not support: upgrade this cluster";
                 return Err(LinkConnectionError::Protocol(text.to_owned()));

@@ -6,10 +6,10 @@ use rustchat_chat::command::{Command, Import};
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
 use rustchat_chat::links::{Link, Stop};
-use rustchat_wire::link::{LinkAnswer, LinkAsk, LinkReason, Pull};
+use rustchat_wire::link::{Exports, LinkAnswer, LinkAsk, LinkReason, Pull};
 use std::time::Duration;
 
-/// What to do next.
+/// The step that follows an answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum PullStep {
     /// Ask again at once.
@@ -76,10 +76,7 @@ pub(crate) fn on_answer(link: &Link, answer: LinkAnswer) -> PullStep {
             if exports.items.is_empty() {
                 return PullStep::Ask;
             }
-            let generation = exports.generation;
-            let first = exports.first;
-            let before = exports.before;
-            let items = exports.items;
+            let Exports { generation, first, before, items, .. } = exports;
             let import = Import { cluster, generation, first, before, items };
             PullStep::Propose(Box::new(Command::Import(import)))
         }
@@ -115,7 +112,7 @@ mod tests {
     use rand::Rng;
     use rustchat_chat::links::{Imported, Trust};
     use rustchat_chat::scripts::seeds;
-    use rustchat_wire::link::{Exports, LinkRefused};
+    use rustchat_wire::link::LinkRefused;
     use rustchat_wire::random;
 
     fn link(position: u64) -> Link {

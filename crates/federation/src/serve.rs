@@ -6,7 +6,7 @@ use super::local_cluster::{LocalCluster, LocalIdentity};
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
-use rustchat_chat::links::{ChainHash, Export, Link, chain_hash};
+use rustchat_chat::links::{ChainHash, Export, Link, LinkFeatures, chain_hash};
 use rustchat_chat::name::UserName;
 use rustchat_net::connection::{ConnError, Reader, Writer};
 use rustchat_net::tls::Hint;
@@ -43,12 +43,18 @@ pub enum SessionEnd {
     },
 }
 
-/// Reads and checks the other cluster's hello. Also returns its [`Link::features`].
+struct AcceptedHello {
+    link: Link,
+    /// As announced. [`Link::features`] may lack some yet.
+    features: LinkFeatures,
+}
+
+/// Reads and checks the other cluster's hello.
 async fn hello(
     local: &dyn LocalCluster,
     reader: &mut Reader,
     challenge: &Challenge,
-) -> Result<Result<(Link, u64), LinkAnswer>, ConnError> {
+) -> Result<Result<AcceptedHello, LinkAnswer>, ConnError> {
     let Some(payload) = reader.next().await? else {
         return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
     };
@@ -63,7 +69,7 @@ fn authenticate(
     local: &dyn LocalCluster,
     hello: &LinkHello,
     challenge: &Challenge,
-) -> Result<(Link, u64), LinkAnswer> {
+) -> Result<AcceptedHello, LinkAnswer> {
     if hello.min_version > link::VERSION || hello.max_version < link::VERSION {
         let text = format!("this cluster supports version {} of the link protocol", link::VERSION);
         return Err(refused(LinkReason::Version, text));
@@ -74,12 +80,15 @@ fn authenticate(
     let text = link::signed(cluster, challenge, hello.cluster);
     let key =
         Hint::verify(&text, hello.node_id, &hello.signature, rustchat_os::clock::system_time());
-    let known = local.link(hello.cluster).filter(|link| key == Some(link.key.into()));
-    let known = known.filter(Link::is_trusted).ok_or_else(|| {
-        let text = "this cluster does not trust yours: its administrator can change that";
-        refused(LinkReason::NotTrusted, text)
-    });
-    known.map(|link| (link, hello.features))
+    match local.link(hello.cluster) {
+        Some(link) if key == Some(link.key.into()) && link.is_trusted() => {
+            Ok(AcceptedHello { link, features: hello.features })
+        }
+        _ => {
+            let text = "this cluster does not trust yours: its administrator can change that";
+            Err(refused(LinkReason::NotTrusted, text))
+        }
+    }
 }
 
 /// Serves another cluster until it disconnects. `challenge` is what it had to sign.
@@ -95,8 +104,8 @@ pub async fn run(
     challenge: &Challenge,
     on_authenticated: impl FnOnce(),
 ) -> Result<SessionEnd, ConnError> {
-    let link = timeout(limits::LOGIN_TIME, hello(local, reader, challenge)).await;
-    let (link, features) = match link.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))?? {
+    let checked = timeout(limits::LOGIN_TIME, hello(local, reader, challenge)).await;
+    let AcceptedHello { link, features } = match checked.map_err(io::Error::from)?? {
         Ok(accepted) => accepted,
         Err(answer) => {
             send(writer, &answer).await?;
@@ -104,13 +113,12 @@ pub async fn run(
         }
     };
     on_authenticated();
-    let own_features = || local.identity().map_or(0, |own| own.features);
-    let announced = own_features();
+    let announced = local.features();
     send(writer, &LinkAnswer::Hello { version: link::VERSION, features: announced }).await?;
     loop {
         let silent = limits::LINK_WAIT * 4;
         let next = timeout(silent, reader.next()).await;
-        let Some(payload) = next.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))?? else {
+        let Some(payload) = next.map_err(io::Error::from)?? else {
             return Ok(SessionEnd::Over);
         };
         // Trust may have been withdrawn meanwhile.
@@ -121,13 +129,13 @@ pub async fn run(
         };
         let answer = match decode_ask(payload) {
             // The other cluster reconnects, and learns this one's new features.
-            Ok(LinkAsk::Pull(_)) if announced != own_features() => return Ok(SessionEnd::Over),
+            Ok(LinkAsk::Pull(_)) if announced != local.features() => return Ok(SessionEnd::Over),
             Ok(LinkAsk::Pull(pull)) => {
                 record_features(local, &link, features);
                 let pulled = Pulled { position: pull.position, at: Instant::now() };
                 statuses.update(link.number, |status| status.pulled = Some(pulled));
                 let answer = exports(local, link, &pull).await;
-                only_known(answer, features)
+                only_supported(answer, features)
             }
             Ok(LinkAsk::Resolve(name)) => resolve(local, &name).await,
             Ok(LinkAsk::Presence) => LinkAnswer::Presence(local.presence(&link)),
@@ -162,13 +170,11 @@ pub async fn run(
 /// Records the features that the other cluster reports. Bits are never cleared, because a server
 /// that has just started may not know its cluster's features yet. Repeated with the next pull if
 /// the proposal is lost.
-pub(super) fn record_features(local: &dyn LocalCluster, link: &Link, features: u64) {
+pub(super) fn record_features(local: &dyn LocalCluster, link: &Link, features: LinkFeatures) {
     // If this cluster has any feature, all its servers support `SetLinkFeatures`.
-    let has_features = local.identity().is_some_and(|own| own.features != 0);
-    if has_features && features & !link.features != 0 {
-        let cluster = link.cluster;
+    if !local.features().is_empty() && !link.features.contains(features) {
         let features = link.features | features;
-        local.propose(&Command::SetLinkFeatures { cluster, features });
+        local.propose(&Command::SetLinkFeatures { cluster: link.cluster, features });
     }
 }
 
@@ -177,7 +183,7 @@ async fn send(writer: &mut Writer, answer: &LinkAnswer) -> Result<usize, ConnErr
     let bytes = payload.len();
     writer.push_shared(payload);
     let flushed = timeout(limits::LINK_WAIT * 4, writer.flush_all()).await;
-    flushed.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
+    flushed.map_err(io::Error::from)??;
     Ok(bytes)
 }
 
@@ -269,14 +275,14 @@ async fn exports(local: &dyn LocalCluster, mut link: Link, pull: &Pull) -> LinkA
 
 /// Cuts the exports off at the first one that a cluster with these features does not support. Such
 /// exports exist only if it supported them before: it was restored with an older version.
-fn only_known(answer: LinkAnswer, features: u64) -> LinkAnswer {
+fn only_supported(answer: LinkAnswer, features: LinkFeatures) -> LinkAnswer {
     let LinkAnswer::Exports(mut exports) = answer else { return answer };
-    let is_known = |item: &&Export| item.needs() & !features == 0;
-    let known = exports.items.iter().take_while(is_known).count();
-    if known == 0 && !exports.items.is_empty() {
+    let is_supported = |item: &&Export| features.contains(item.needs());
+    let supported = exports.items.iter().take_while(is_supported).count();
+    if supported == 0 && !exports.items.is_empty() {
         return busy("upgrade your cluster: it does not support the exports that are waiting");
     }
-    exports.items.truncate(known);
+    exports.items.truncate(supported);
     LinkAnswer::Exports(exports)
 }
 
@@ -288,25 +294,28 @@ async fn page(
     head: &Exports,
 ) -> Option<LinkAnswer> {
     let most = pull.max_bytes.min(limits::EXPORTS_BYTES) as usize;
-    let Some(values) = local.exports(link.number, head.first, most).await else {
+    let values = local.exports(link.number, head.first, most).await;
+    let page = values.and_then(|values| collect(&values, pull.position, head.last));
+    let Some(Page { before, items }) = page else {
         return Some(busy("the store cannot be read now"));
     };
-    Some(match collect(&values, pull.position, head.last) {
-        Some((_, items)) if items.is_empty() => return None,
-        Some((hash, items)) if hash == pull.hash => {
-            LinkAnswer::Exports(Exports { before: hash, items, ..head.clone() })
-        }
-        Some(_) => other_history(),
-        None => busy("the store cannot be read now"),
-    })
+    if items.is_empty() {
+        return None;
+    }
+    if before != pull.hash {
+        return Some(other_history());
+    }
+    Some(LinkAnswer::Exports(Exports { before, items, ..head.clone() }))
 }
 
-/// The hash up to `position`, and the exports after it up to `last`.
-fn collect(
-    values: &[(u64, bytes::Bytes)],
-    position: u64,
-    last: u64,
-) -> Option<(ChainHash, Vec<Export>)> {
+struct Page {
+    /// The hash of all earlier exports.
+    before: ChainHash,
+    items: Vec<Export>,
+}
+
+/// The exports after `position`, up to `last`.
+fn collect(values: &[(u64, bytes::Bytes)], position: u64, last: u64) -> Option<Page> {
     let mut at = None;
     let mut items = Vec::new();
     for (first, value) in values {
@@ -332,7 +341,7 @@ fn collect(
     };
     let count = items.iter().take(limits::EXPORTS_PER_FRAME).take_while(fits).count();
     items.truncate(count.max(1));
-    Some((at.unwrap_or_default(), items))
+    Some(Page { before: at.unwrap_or_default(), items })
 }
 
 fn other_history() -> LinkAnswer {
@@ -349,8 +358,7 @@ fn busy(text: &str) -> LinkAnswer {
 }
 
 fn refused(reason: LinkReason, text: impl Into<String>) -> LinkAnswer {
-    let text = text.into();
-    LinkAnswer::Refused(LinkRefused { reason, text, retry_ms: 0, generation: 0 })
+    LinkAnswer::Refused(LinkRefused { reason, text: text.into(), retry_ms: 0, generation: 0 })
 }
 
 #[cfg(test)]
@@ -395,7 +403,7 @@ mod tests {
             let mut sent = Vec::new();
             while sent.len() < items.len() {
                 let position = sent.len() as u64;
-                let (_, page) = collect(&[(1, value.clone())], position, 6_000).unwrap();
+                let page = collect(&[(1, value.clone())], position, 6_000).unwrap().items;
                 let sizes = page.iter().map(|item| stored::encode_export(item).len());
                 let size: usize = sizes.sum();
                 assert!(page.len() == 1 || size <= limits::EXPORTS_BYTES as usize, "{size}");

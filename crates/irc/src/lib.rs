@@ -1,7 +1,7 @@
 //! IRC without I/O. The [`Translator`] is the server of an IRC client and the client of a session.
 //!
 //! ```text
-//! IRC client ⇄ lines ⇄ Translator ⇄ ClientMsg, ServerMsg ⇄ Session
+//! IRC client ⇄ lines ⇄ Translator ⇄ Request, Reply ⇄ Session
 //!                          └→ reads the state; asks for history with a Query
 //! ```
 

@@ -1,7 +1,7 @@
 //! The translator's queries for stored history.
 
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};
-use rustchat_chat::messages::{Body, KIND_DELETED, KIND_DELETION, KIND_NOTE, KIND_REACTION, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::rooms::note::Note;
 
 /// A history read on behalf of the logged-in user.
@@ -58,10 +58,12 @@ impl Selection {
     /// clients treat a short page as the end of the history.
     pub fn includes(&self, body: &Body) -> bool {
         match body.kind {
-            KIND_DELETED => false,
-            KIND_DELETION => self.deletions,
-            KIND_REACTION => self.events,
-            KIND_NOTE => self.events && !matches!(Note::of(body), None | Some(Note::Invited(_))),
+            BodyKind::Deleted => false,
+            BodyKind::Deletion => self.deletions,
+            BodyKind::Reaction => self.events,
+            BodyKind::Note => {
+                self.events && !matches!(Note::of(body), None | Some(Note::Invited(_)))
+            }
             _ => true,
         }
     }
@@ -69,5 +71,5 @@ impl Selection {
 
 /// Whether a message in a page counts towards the limit. The specification exempts redactions.
 pub fn is_counted(message: &Run) -> bool {
-    message.bodies.iter().all(|body| body.kind != KIND_DELETION)
+    message.bodies.iter().all(|body| body.kind != BodyKind::Deletion)
 }

@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use rustchat_chat::ids::DeviceId;
 
-/// What an IRC client sends as its password.
+/// The token that an IRC client sends as its password.
 pub struct DeviceToken {
     pub device: DeviceId,
     pub secret: [u8; 32],

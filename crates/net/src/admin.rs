@@ -9,11 +9,11 @@ use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper::client::conn::http1::{SendRequest, handshake};
-use hyper::{Method, Request, Response, header};
+use hyper::{Method, Response, header};
 use hyper_util::rt::TokioIo;
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::client::{decode_server, encode_client};
-use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Welcome};
+use rustchat_wire::client::{decode_reply, encode_request};
+use rustchat_wire::message::{Hello, Purpose, Reply, Request, Welcome};
 use serde_json::Value;
 use std::io;
 use std::time::Duration;
@@ -54,9 +54,9 @@ pub struct Greeted {
 impl Greeted {
     pub async fn connect(address: &str, security: Security) -> Result<Self, LoginError> {
         let mut conn = dial::dial(address, CONNECT_TIMEOUT, security).await?;
-        let hello = ClientMsg::Hello(Hello { purpose: Purpose::Admin, ..dial::hello() });
+        let hello = Request::Hello(Hello { purpose: Purpose::Admin, ..dial::hello() });
         match exchange(&mut conn, &hello, CONNECT_TIMEOUT).await? {
-            ServerMsg::Welcome(welcome) => Ok(Self { conn, welcome }),
+            Reply::Welcome(welcome) => Ok(Self { conn, welcome }),
             other => Err(error_of(other)),
         }
     }
@@ -66,9 +66,9 @@ impl Greeted {
         self.conn.authority
     }
 
-    pub async fn log_in(mut self, login: &ClientMsg) -> Result<Connection, LoginError> {
+    pub async fn log_in(mut self, login: &Request) -> Result<Connection, LoginError> {
         match exchange(&mut self.conn, login, LOGIN_TIMEOUT).await? {
-            ServerMsg::Done { .. } => {
+            Reply::AdminAccepted => {
                 Ok(Connection::over(into_stream(self.conn.reader, self.conn.writer).await?).await?)
             }
             other => Err(error_of(other)),
@@ -76,21 +76,21 @@ impl Greeted {
     }
 }
 
-async fn exchange(conn: &mut Conn, message: &ClientMsg, limit: Duration) -> io::Result<ServerMsg> {
-    conn.writer.push(&encode_client(message));
+async fn exchange(conn: &mut Conn, message: &Request, limit: Duration) -> io::Result<Reply> {
+    conn.writer.push(&encode_request(message));
     timeout(limit, conn.writer.flush_all()).await??;
     match timeout(limit, conn.reader.next()).await {
-        Ok(Ok(Some(payload))) => decode_server(payload).map_err(io::Error::other),
+        Ok(Ok(Some(payload))) => decode_reply(payload).map_err(io::Error::other),
         Ok(_) => Err(io::Error::other("it closed the connection, as version 0.1.0 does")),
         Err(_) => Err(io::ErrorKind::TimedOut.into()),
     }
 }
 
-fn error_of(message: ServerMsg) -> LoginError {
+fn error_of(message: Reply) -> LoginError {
     match message {
-        ServerMsg::Refused { refusal, text, .. } => LoginError::Refused(refusal, text),
-        ServerMsg::Busy { retry_after_ms } => LoginError::Busy(retry_after_ms),
-        ServerMsg::GoAway { text, .. } => io::Error::other(text).into(),
+        Reply::SessionRefused { refusal, text } => LoginError::Refused(refusal, text),
+        Reply::Busy { retry_after_ms } => LoginError::Busy(retry_after_ms),
+        Reply::GoAway { text, .. } => io::Error::other(text).into(),
         _ => io::Error::other("it does not follow the protocol").into(),
     }
 }
@@ -118,7 +118,7 @@ impl Connection {
         path: &str,
         body: Option<&Value>,
     ) -> io::Result<Response<Incoming>> {
-        let request = Request::builder()
+        let request = hyper::Request::builder()
             .method(if body.is_some() { Method::POST } else { Method::GET })
             .uri(path)
             .header(header::HOST, host)

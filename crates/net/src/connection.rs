@@ -65,12 +65,21 @@ pub fn frames(stream: impl Into<Stream>, limit: usize) -> io::Result<(Reader, Wr
 ///
 /// # Errors
 /// [`ConnError::Early`] if the peer has already sent more.
-pub async fn into_stream(reader: Reader, mut writer: Writer) -> Result<Stream, ConnError> {
+pub async fn into_stream(reader: Reader, writer: Writer) -> Result<Stream, ConnError> {
+    let (read, write) = into_halves(reader, writer).await?;
+    Stream::join(read, write).ok_or(ConnError::Truncated)
+}
+
+/// Like [`into_stream`], but leaves the two directions apart.
+pub async fn into_halves<R, W: AsyncWrite + Unpin>(
+    reader: FrameReader<R>,
+    mut writer: FrameWriter<W>,
+) -> Result<(R, W), ConnError> {
     writer.flush_all().await?;
     if !reader.decoder.is_empty() {
         return Err(ConnError::Early);
     }
-    Stream::join(reader.inner, writer.inner).ok_or(ConnError::Truncated)
+    Ok((reader.inner, writer.inner))
 }
 
 /// Reads frames. An idle connection holds no buffer.
@@ -99,16 +108,6 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         if let Some(rate) = &mut self.rate {
             rate.extend_deadline(unread);
         }
-    }
-
-    #[deprecated(since = "0.2.0", note = "renamed to `require_minimum_rate`")]
-    pub fn hurry(&mut self) {
-        self.require_minimum_rate();
-    }
-
-    #[deprecated(since = "0.2.0", note = "renamed to `extend_deadline`")]
-    pub fn excuse(&mut self, unread: Duration) {
-        self.extend_deadline(unread);
     }
 
     /// Changes the limit, in bytes, from the next frame on.
@@ -168,6 +167,16 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
             })
         })
         .await
+        .map_err(explain_eof)
+    }
+}
+
+/// Rewords rustls's error for a connection that ended without a TLS closure, because people
+/// read it: the connection was cut, or the other process died.
+pub fn explain_eof(error: io::Error) -> io::Error {
+    match error.kind() {
+        io::ErrorKind::UnexpectedEof => io::Error::new(error.kind(), "closed unexpectedly"),
+        _ => error,
     }
 }
 

@@ -5,13 +5,12 @@ use super::security::Security;
 use crate::connection::{ConnError, Reader, Writer, frames};
 use crate::socket::{self, TcpStream};
 use crate::tls::{self, Fingerprint, Stream};
-use bytes::Bytes;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
-use rustchat_wire::client::{decode_server, encode_client};
-use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Welcome};
+use rustchat_wire::client::{decode_reply, encode_request};
+use rustchat_wire::message::{ClientFeatures, Hello, Purpose, Reply, Request, Welcome};
 use socket2::TcpKeepalive;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -20,7 +19,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// Time limit for a DNS lookup if there is only one attempt: the system asks a second name server
 /// after 5 s.
-const DNS_TIMEOUT: Duration = Duration::from_secs(12);
+pub const DNS_TIMEOUT: Duration = Duration::from_secs(12);
 /// A host that does not answer counts as gone after about four seconds.
 const KEEPALIVE: TcpKeepalive = TcpKeepalive::new()
     .with_time(Duration::from_secs(2))
@@ -55,42 +54,15 @@ pub struct Conn {
 /// The server cannot be reached in time, or does not have the key that `security` expects
 /// ([`tls::KeyChanged::of`]).
 pub async fn dial(address: &str, time_limit: Duration, security: Security) -> io::Result<Conn> {
-    dial_from(None, address, time_limit, security).await
+    dial_with(Patience::Short, None, address, DNS_TIMEOUT, time_limit, security).await
 }
 
-/// Like [`dial`], from a given local address.
+/// Like [`dial`], from a given local address and with a time limit for the DNS lookup. With
+/// patience, the handshake may take as much longer than `time_limit` as a full server keeps a
+/// patient client.
 ///
 /// # Errors
 /// As for [`dial`]; or this machine has no such address.
-pub async fn dial_from(
-    from: Option<IpAddr>,
-    address: &str,
-    time_limit: Duration,
-    security: Security,
-) -> io::Result<Conn> {
-    dial_with_timeouts(from, address, DNS_TIMEOUT, time_limit, security).await
-}
-
-/// Like [`dial_from`], with separate time limits for the DNS lookup and the connection. For callers
-/// that retry.
-///
-/// # Errors
-/// See [`dial_from`].
-pub async fn dial_with_timeouts(
-    from: Option<IpAddr>,
-    address: &str,
-    dns_time_limit: Duration,
-    time_limit: Duration,
-    security: Security,
-) -> io::Result<Conn> {
-    dial_with(Patience::Short, from, address, dns_time_limit, time_limit, security).await
-}
-
-/// Like [`dial_with_timeouts`]. With patience, the handshake may take as much longer than
-/// `time_limit` as a full server keeps a patient client.
-///
-/// # Errors
-/// See [`dial_from`].
 pub async fn dial_with(
     patience: Patience,
     from: Option<IpAddr>,
@@ -147,33 +119,18 @@ async fn connect(from: Option<IpAddr>, to: SocketAddr) -> io::Result<TcpStream> 
     Ok(stream)
 }
 
-/// Connects to a server and asks the question given by `purpose`. Connecting and answering may each
-/// take `time_limit`; `events_after` is as in [`Hello`]. Returns the answer and the key of the
-/// server's cluster, as in [`Conn`].
+/// Asks the question given by `purpose` over a connection that is being made. The answer may take
+/// `time_limit`; `events_after` is as in [`Hello`]. Returns the answer and the key of the server's
+/// cluster, as in [`Conn`].
 ///
 /// # Errors
 /// The server cannot be reached, or gives no valid answer in time.
-pub async fn ask(
-    address: &str,
-    purpose: Purpose,
-    time_limit: Duration,
-    events_after: Option<u64>,
-    security: Security,
-) -> Result<(ServerMsg, Option<Fingerprint>), ConnError> {
-    let conn = dial(address, time_limit, security);
-    ask_over(conn, purpose, time_limit, events_after).await
-}
-
-/// Like [`ask`], over a connection that is being made.
-///
-/// # Errors
-/// As for [`ask`].
 pub async fn ask_over(
     conn: impl Future<Output = io::Result<Conn>>,
     purpose: Purpose,
     time_limit: Duration,
     events_after: Option<u64>,
-) -> Result<(ServerMsg, Option<Fingerprint>), ConnError> {
+) -> Result<(Reply, Option<Fingerprint>), ConnError> {
     let hello = Hello { purpose, events_after, ..hello() };
     exchange_hello(conn.await?, hello, time_limit).await
 }
@@ -181,7 +138,7 @@ pub async fn ask_over(
 /// Fetches a server's welcome without logging in.
 ///
 /// # Errors
-/// As for [`ask`]; or the server accepts no clients at the moment.
+/// As for [`ask_over`]; or the server accepts no clients at the moment.
 pub async fn identify(
     conn: impl Future<Output = io::Result<Conn>>,
     time_limit: Duration,
@@ -190,8 +147,8 @@ pub async fn identify(
     // Prevents a redirect: any server of the cluster will do.
     let hello = Hello { purpose: Purpose::Chat, device, placed: true, ..hello() };
     match exchange_hello(conn.await?, hello, time_limit).await? {
-        (ServerMsg::Welcome(welcome), key) => Ok((welcome, key)),
-        (ServerMsg::GoAway { text, .. }, _) => Err(io::Error::other(text).into()),
+        (Reply::Welcome(welcome), key) => Ok((welcome, key)),
+        (Reply::GoAway { text, .. }, _) => Err(io::Error::other(text).into()),
         _ => Err(io::Error::other("it accepts no clients at the moment").into()),
     }
 }
@@ -200,7 +157,7 @@ pub const fn hello() -> Hello {
     Hello {
         min: rustchat_wire::VERSION,
         max: rustchat_wire::VERSION,
-        features: 0,
+        features: ClientFeatures::empty(),
         purpose: Purpose::Where,
         device: None,
         placed: false,
@@ -214,27 +171,15 @@ async fn exchange_hello(
     mut conn: Conn,
     hello: Hello,
     time_limit: Duration,
-) -> Result<(ServerMsg, Option<Fingerprint>), ConnError> {
-    let payload = send_hello(&mut conn, hello, time_limit).await?;
-    Ok((decode_server(payload)?, conn.authority))
-}
-
-/// Sends a hello and returns the encoded answer.
-pub(crate) async fn send_hello(
-    conn: &mut Conn,
-    hello: Hello,
-    time_limit: Duration,
-) -> Result<Bytes, ConnError> {
+) -> Result<(Reply, Option<Fingerprint>), ConnError> {
+    conn.writer.push(&encode_request(&Request::Hello(hello)));
     let answer = async {
-        conn.writer.push(&encode_client(&ClientMsg::Hello(hello)));
         conn.writer.flush_all().await?;
-        let payload = conn.reader.next().await.map_err(explained)?;
-        Ok(payload.ok_or(io::ErrorKind::UnexpectedEof).map_err(io::Error::from)?)
+        conn.reader.next().await.map_err(explained)
     };
-    match timeout(time_limit, answer).await {
-        Ok(result) => result,
-        Err(_) => Err(io::Error::from(io::ErrorKind::TimedOut).into()),
-    }
+    let payload = timeout(time_limit, answer).await.map_err(io::Error::from)??;
+    let payload = payload.ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?;
+    Ok((decode_reply(payload)?, conn.authority))
 }
 
 /// Replaces TLS errors by readable messages.

@@ -131,7 +131,6 @@ pub fn check(host: &str, time_limit: Duration) -> Result<(), NoAddress> {
 }
 
 /// A server's cache of the other servers' addresses; cheap to clone.
-#[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct Resolver {
     cache: Arc<Cache>,
@@ -284,14 +283,14 @@ impl Cache {
 
     fn save(&self) {
         let Some(file) = self.file.as_ref().map(Mutex::lock) else { return };
-        let known: SavedAddresses = self
+        let saved: SavedAddresses = self
             .hosts
             .lock()
             .iter()
             .filter(|(_, entry)| !entry.addresses.is_empty())
             .map(|(host, entry)| (host.clone(), entry.sorted_addresses()))
             .collect();
-        if let Err(error) = write_file(&file, &known) {
+        if let Err(error) = write_file(&file, &saved) {
             tracing::debug!(%error, file = %file.display(), "cannot save the resolved addresses");
         }
     }
@@ -349,10 +348,10 @@ fn read_file(file: &Path) -> SavedAddresses {
     read.ok().and_then(|_| serde_json::from_str(&text).ok()).unwrap_or_default()
 }
 
-fn write_file(file: &Path, known: &SavedAddresses) -> io::Result<()> {
+fn write_file(file: &Path, saved: &SavedAddresses) -> io::Result<()> {
     rustchat_os::files::replace(
         file,
-        &serde_json::to_vec_pretty(known)?,
+        &serde_json::to_vec_pretty(saved)?,
         rustchat_os::files::PRIVATE,
     )
 }

@@ -62,6 +62,11 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     Ok(listener)
 }
 
+/// Undoes `into_split`; `None` if the halves are not of the same socket.
+pub fn reunite(read: OwnedReadHalf, write: OwnedWriteHalf) -> Option<TcpStream> {
+    read.reunite(write).ok()
+}
+
 /// Lets `set` change the kernel's options. A simulated socket has none.
 ///
 /// # Errors

@@ -4,10 +4,8 @@ use crate::connection::ConnError;
 use crate::dial;
 use crate::security::Security;
 use rustchat_report::FailureCause;
-use rustchat_wire::client::decode_with_details;
-use rustchat_wire::message::{Hello, Purpose, ServerMsg};
+use rustchat_wire::message::{Purpose, Reply};
 use rustchat_wire::status::Status;
-use rustchat_wire::status_details::StatusDetails;
 use std::io;
 use std::time::Duration;
 
@@ -75,24 +73,12 @@ pub async fn status_and_events(
     events_after: Option<u64>,
     security: Security,
 ) -> Result<Status, StatusError> {
-    let (status, _) = status_and_details(address, timeout, events_after, security).await?;
-    Ok(status)
-}
-
-pub(crate) async fn status_and_details(
-    address: &str,
-    timeout: Duration,
-    events_after: Option<u64>,
-    security: Security,
-) -> Result<(Status, StatusDetails), StatusError> {
-    let mut conn = dial::dial(address, timeout, security).await.map_err(ConnError::Io)?;
-    let hello = Hello { purpose: Purpose::Status, events_after, ..dial::hello() };
-    let payload = dial::send_hello(&mut conn, hello, timeout).await?;
-    let (answer, details) = decode_with_details(payload).map_err(ConnError::Wire)?;
+    let conn = dial::dial(address, timeout, security);
+    let (answer, _) = dial::ask_over(conn, Purpose::Status, timeout, events_after).await?;
     match answer {
-        ServerMsg::Status(status) => Ok((*status, details)),
-        ServerMsg::Busy { .. } => Err(StatusError::Busy),
-        ServerMsg::GoAway { text, .. } | ServerMsg::Refused { text, .. } => {
+        Reply::Status(status) => Ok(*status),
+        Reply::Busy { .. } => Err(StatusError::Busy),
+        Reply::GoAway { text, .. } | Reply::SessionRefused { text, .. } => {
             Err(StatusError::NoStatus(text))
         }
         _ => Err(StatusError::NoStatus("the server gave an unexpected answer".into())),

@@ -1,11 +1,11 @@
 //! Collects the reports of a cluster's servers, for `status`, `dash` and the admin commands.
 
 use super::security::Security;
-use super::status::status_and_details;
+use super::status::status_and_events;
 use futures::future::join_all;
 use rustchat_chat::ids::NodeId;
-use rustchat_report::NodeReport;
 use rustchat_report::timeline::Timeline;
+use rustchat_report::{Failure, NodeReport};
 use rustchat_wire::status::Status;
 use std::collections::BTreeSet;
 use std::time::{Duration, UNIX_EPOCH};
@@ -22,21 +22,20 @@ pub async fn ask(
     security: Security,
 ) -> NodeReport {
     let begin = Instant::now();
-    let answer = status_and_details(&addr, timeout, events_after, security).await;
+    let answer = status_and_events(&addr, timeout, events_after, security).await;
     let took = begin.elapsed();
     match answer {
-        Ok((status, details)) => NodeReport {
+        Ok(status) => NodeReport {
             addr,
-            node_id: Some(status.node_id()),
+            node_id: Some(status.node_id),
             skew_ms: skew(&status, took),
             status: Some(Box::new(status)),
-            details,
             round_trip: Some(took),
             ..NodeReport::default()
         },
         Err(error) => NodeReport {
             addr,
-            error: Some((error.cause(), error.to_string())),
+            error: Some(Failure { cause: error.cause(), text: error.to_string() }),
             ..NodeReport::default()
         },
     }
@@ -93,7 +92,7 @@ pub async fn ask_all(
         .iter()
         .filter_map(NodeReport::fresh)
         .flat_map(|status| &status.servers)
-        .map(|server| (server.node_id(), server.for_clients()))
+        .map(|server| (server.node_id, server.for_clients()))
         .collect();
     for row in &mut rows {
         let member = members.iter().find(|(_, addr)| *addr == row.addr);

@@ -41,7 +41,7 @@ pub fn sync_directory(directory: &Path) -> io::Result<()> {
 
 /// Whether an open file is without any name.
 pub fn is_deleted(file: &File) -> bool {
-    file.metadata().is_ok_and(|known| known.nlink() == 0)
+    file.metadata().is_ok_and(|metadata| metadata.nlink() == 0)
 }
 
 /// Shortens a deleted file that is open for writing. Returns false once it should be closed.
@@ -49,7 +49,7 @@ pub fn is_deleted(file: &File) -> bool {
 /// A file system may tell its disk at once about all that a deletion frees, and every sync on that
 /// disk waits for it.
 pub fn free_step(file: &File) -> bool {
-    let length = file.metadata().map_or(0, |known| known.len());
+    let length = file.metadata().map_or(0, |metadata| metadata.len());
     is_deleted(file) && length > FREED_AT_ONCE && file.set_len(length - FREED_AT_ONCE).is_ok()
 }
 

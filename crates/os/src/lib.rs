@@ -1,4 +1,4 @@
-//! What rustchat asks of the operating system besides sockets: [`clock`]s, [`threads`] and their
+//! The services of the operating system besides sockets: [`clock`]s, [`threads`] and their
 //! [`priority`], and [`files`] that are replaced as a whole. A [`simulation`] replaces the first two.
 //! [`background`] work gets a budget of the processor's and the disk's time.
 

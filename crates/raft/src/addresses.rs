@@ -1,9 +1,7 @@
 //! The servers' addresses according to the membership, `nodes.conf` and the servers themselves, and
 //! warnings for the administrator where these differ. Pure.
 
-use super::config::NodeConfig;
-use super::raft_id::node_id_of;
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_wire::message::{ServerAddress, host_port};
 use rustchat_wire::raft::Member;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,17 +9,17 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The possible addresses of each server, the most likely first: that of the newest member with its
 /// node ID, those of older members, then `nodes.conf` as read at start.
 pub(super) fn peer_addresses<'a>(
-    members: impl Iterator<Item = (&'a u64, &'a Member)>,
-    configured: &[NodeConfig],
-) -> Vec<NodeConfig> {
-    let node = |(id, member): (&u64, &Member)| NodeConfig {
-        node_id: node_id_of(*id),
+    members: impl Iterator<Item = (&'a RaftId, &'a Member)>,
+    configured: &[ServerAddress],
+) -> Vec<ServerAddress> {
+    let node = |(id, member): (&RaftId, &Member)| ServerAddress {
+        node_id: id.node_id(),
         host: member.host.clone(),
         peer: member.peer,
         client: member.client,
     };
-    let members: BTreeMap<&u64, &Member> = members.collect();
-    let mut all: Vec<NodeConfig> = Vec::new();
+    let members: BTreeMap<&RaftId, &Member> = members.collect();
+    let mut all: Vec<ServerAddress> = Vec::new();
     for address in members.into_iter().rev().map(node).chain(configured.iter().cloned()) {
         if address.node_id > NodeId::ZERO && !address.host.is_empty() && !all.contains(&address) {
             all.push(address);
@@ -34,14 +32,14 @@ pub(super) fn peer_addresses<'a>(
 /// `nodes.conf` has. `announced` holds what connected servers announce.
 pub(super) fn address_differences<'a>(
     own: NodeId,
-    members: impl Iterator<Item = (&'a u64, &'a Member)>,
-    configured: &[NodeConfig],
+    members: impl Iterator<Item = (&'a RaftId, &'a Member)>,
+    configured: &[ServerAddress],
     announced: &BTreeMap<NodeId, ServerAddress>,
 ) -> BTreeMap<NodeId, String> {
     // The newest member with each node ID.
     let members: BTreeMap<NodeId, &Member> =
-        members.map(|(id, node)| (node_id_of(*id), node)).collect();
-    let known = members
+        members.map(|(id, node)| (id.node_id(), node)).collect();
+    let with_address = members
         .into_iter()
         .filter(|(node_id, node)| *node_id > NodeId::ZERO && !node.host.is_empty());
     let difference = |(node_id, node): (NodeId, &Member)| {
@@ -82,7 +80,7 @@ pub(super) fn address_differences<'a>(
         };
         Some((node_id, text))
     };
-    known.filter_map(difference).collect()
+    with_address.filter_map(difference).collect()
 }
 
 /// Logs each warning once.
@@ -102,14 +100,15 @@ pub(super) fn log_differences(
 mod tests {
     use super::*;
 
-    fn member(id: u64, host: &str) -> (u64, Member) {
+    fn member(id: u64, host: &str) -> (RaftId, Member) {
+        let id = RaftId(id);
         let member =
-            Member { node_id: node_id_of(id), host: host.into(), peer: 7201, ..Member::default() };
+            Member { node_id: id.node_id(), host: host.into(), peer: 7201, ..Member::default() };
         (id, member)
     }
 
-    fn node(node_id: NodeId, host: &str) -> NodeConfig {
-        NodeConfig { node_id, host: host.into(), peer: 7201, client: 0 }
+    fn node(node_id: NodeId, host: &str) -> ServerAddress {
+        ServerAddress { node_id, host: host.into(), peer: 7201, client: 0 }
     }
 
     #[test]
@@ -140,7 +139,8 @@ mod tests {
             warnings(NodeId(2), none())[&NodeId(2)]
                 .contains("this server is at b2:7201 in its nodes.conf")
         );
-        let claimed = ServerAddress { seat: 3, host: "c3".into(), peer: 7201, client: 0 };
+        let claimed =
+            ServerAddress { node_id: NodeId(3), host: "c3".into(), peer: 7201, client: 0 };
         let found = warnings(NodeId(1), BTreeMap::from([(NodeId(3), claimed)]));
         assert!(found[&NodeId(3)].contains("announces the address c3:7201"), "{found:?}");
         assert!(found[&NodeId(3)].contains("`rustchat member address 3 c3`"), "{found:?}");

@@ -1,8 +1,9 @@
 //! Decides when a cluster is founded, and with which members. Pure.
 
-use super::config::{Founders, NodeConfig, RaftConfig};
+use super::config::{Founders, RaftConfig};
 use bytes::Bytes;
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
+use rustchat_wire::message::ServerAddress;
 use rustchat_wire::peer::PeerHello;
 use rustchat_wire::raft::{Member, Membership};
 use std::collections::BTreeMap;
@@ -15,7 +16,7 @@ pub(super) fn digest(config: &RaftConfig) -> Bytes {
         hasher.update(part);
     };
     add(config.cluster_name.as_bytes());
-    let nodes: BTreeMap<NodeId, &NodeConfig> =
+    let nodes: BTreeMap<NodeId, &ServerAddress> =
         config.nodes.iter().map(|s| (s.node_id, s)).collect();
     for node in nodes.values() {
         add(&node.node_id.0.to_be_bytes());
@@ -56,8 +57,8 @@ pub(super) fn may_look_for_founders(config: &RaftConfig) -> bool {
 
 /// The first membership. Incarnations are left out, so that every founder writes the same.
 pub(super) fn first_membership(config: &RaftConfig) -> Membership {
-    let member = |node: &NodeConfig| Member {
-        raft_id: node.node_id.0.into(),
+    let member = |node: &ServerAddress| Member {
+        raft_id: RaftId::new(node.node_id, 0),
         node_id: node.node_id,
         host: node.host.clone(),
         peer: node.peer,
@@ -65,7 +66,7 @@ pub(super) fn first_membership(config: &RaftConfig) -> Membership {
         incarnation: None,
         manual_promotion: false,
     };
-    let nodes: BTreeMap<NodeId, &NodeConfig> =
+    let nodes: BTreeMap<NodeId, &ServerAddress> =
         config.nodes.iter().map(|s| (s.node_id, s)).collect();
     let members: Vec<Member> = nodes.into_values().map(member).collect();
     Membership { configs: vec![members.iter().map(|m| m.raft_id).collect()], members }
@@ -74,10 +75,11 @@ pub(super) fn first_membership(config: &RaftConfig) -> Membership {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::Format;
 
     fn config(n: u32) -> RaftConfig {
         let node =
-            |node_id| NodeConfig { node_id, host: "127.0.0.1".into(), peer: 7200, client: 7100 };
+            |node_id| ServerAddress { node_id, host: "127.0.0.1".into(), peer: 7200, client: 7100 };
         RaftConfig {
             cluster_name: "west".into(),
             cluster: None,
@@ -86,7 +88,7 @@ mod tests {
             listen: ([127, 0, 0, 1], 7200).into(),
             peers: None,
             incarnation: [1; 16],
-            raft_id: 1,
+            raft_id: RaftId(1),
             rejoin: false,
             snapshot_log_bytes: 1 << 20,
             draining: false,
@@ -94,14 +96,14 @@ mod tests {
             founders: Founders::default(),
             doubted: false,
             resumes: false,
-            format: 1,
+            format: Format::FIRST,
         }
     }
 
     fn peers(config: &RaftConfig, node_ids: &[u32]) -> BTreeMap<NodeId, PeerHello> {
         let hello = |node_id: &NodeId| PeerHello {
             node_id: *node_id,
-            raft_id: node_id.0.into(),
+            raft_id: RaftId::new(*node_id, 0),
             membership_digest: digest(config),
             pristine: true,
             ..PeerHello::default()
@@ -151,8 +153,12 @@ mod tests {
 
     #[test]
     fn every_founder_writes_the_same_membership() {
-        let other =
-            RaftConfig { node_id: NodeId(3), raft_id: 3, incarnation: [3; 16], ..config(3) };
+        let other = RaftConfig {
+            node_id: NodeId(3),
+            raft_id: RaftId(3),
+            incarnation: [3; 16],
+            ..config(3)
+        };
         assert_eq!(first_membership(&config(3)), first_membership(&other));
         assert_eq!(digest(&config(3)), digest(&other));
         assert_ne!(digest(&config(3)), digest(&config(5)));

@@ -1,10 +1,11 @@
-//! Runs this node's part in elections: collects the facts for [`Elections`], and tells openraft
-//! what they decide.
+//! Runs this node's part in elections: collects the facts for [`ElectionTimer`], and tells
+//! openraft what it decides.
 
-use super::consensus::{Consensus, LEASE, Raft};
-use super::election::{ElectionStep, ElectionView, Elections, withholds_heartbeats};
+use super::consensus::{Consensus, Raft};
+use super::election::{
+    Candidacy, ElectionStep, ElectionTimer, ElectionView, LEASE, withholds_heartbeats,
+};
 use super::events::Events;
-use super::raft_id::node_id_of;
 use super::type_config::plain_vote;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::raft::TransferLeaderRequest;
@@ -24,7 +25,7 @@ pub(super) async fn run(consensus: Arc<Consensus>, events: Arc<Events>) {
     let Some(mesh) = consensus.mesh() else { return };
     let Some(raft) = consensus.wait_for_raft().await else { return };
     let mut peers = mesh.peers();
-    let mut elections = Elections::default();
+    let mut elections = ElectionTimer::default();
     let mut refused_candidate = false;
     let mut elected_at = None;
     loop {
@@ -69,7 +70,7 @@ pub(super) async fn run(consensus: Arc<Consensus>, events: Arc<Events>) {
 async fn drop_lease_of_ended_leader(consensus: &Consensus, raft: &Raft) {
     let vote = raft.metrics().borrow_watched().vote;
     let plain = plain_vote(&vote);
-    let leader = node_id_of(plain.node);
+    let leader = plain.node.node_id();
     if plain.committed
         && !consensus.live().contains(&plain.node)
         && consensus.leader_has_ended(leader)
@@ -105,7 +106,7 @@ fn view(consensus: &Consensus, raft: &Raft) -> ElectionView {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
     let other = metrics.current_leader.filter(|id| *id != consensus.raft_id());
-    let heard = other.is_some_and(|id| consensus.has_lease(node_id_of(id)));
+    let heard = other.is_some_and(|id| consensus.has_lease(id.node_id()));
     let leads = metrics.state == ServerState::Leader;
     let vote = (!metrics.vote.is_committed()).then(|| metrics.vote.leader_id());
     ElectionView {
@@ -114,7 +115,7 @@ fn view(consensus: &Consensus, raft: &Raft) -> ElectionView {
         live: consensus.live(),
         led: heard || leads,
         drained: !leads && defers_elections(consensus),
-        voted: vote.map(|id| (id.term, id.voted_for)),
+        voted: vote.map(|id| Candidacy { term: id.term, candidate: id.voted_for }),
         refused_candidate: false,
     }
 }

@@ -17,7 +17,7 @@ const STEADY_AFTER: Duration = Duration::from_secs(10);
 /// clock.
 const MAX_AHEAD_MS: i64 = 30 * 24 * 3600 * 1000;
 
-/// What the clocks show at one moment, in milliseconds.
+/// The clocks' times at one moment, in milliseconds.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct ClockReading {
     /// This machine's monotonic clock.
@@ -50,13 +50,13 @@ impl TrustedTime {
 
 /// A time, and the monotonic clock at that moment.
 #[derive(Clone, Copy, Debug)]
-struct TimePoint {
-    time: i64,
-    steady: i64,
+pub(super) struct TimePoint {
+    pub time: i64,
+    pub steady: i64,
 }
 
 impl TimePoint {
-    const fn at(self, steady: i64) -> i64 {
+    pub(super) const fn at(self, steady: i64) -> i64 {
         self.time.saturating_add(steady.saturating_sub(self.steady))
     }
 }

@@ -3,7 +3,6 @@
 use super::conditions::Conditions;
 use super::consensus::{Consensus, Raft};
 use super::log_size::LogSize;
-use super::raft_id::node_id_of;
 use super::type_config::index_or_zero;
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver as _;
@@ -62,10 +61,10 @@ pub(super) async fn run(
 /// On the leader, an applied entry at which a follower has stopped for lack of space.
 fn refused_entry(consensus: &Consensus, conditions: &Conditions, raft: &Raft) -> Option<LogIndex> {
     let matched = raft.metrics().borrow_watched().replication.clone()?;
-    let waiting = matched.into_iter().filter(|(id, _)| conditions.waits_for_space(node_id_of(*id)));
+    let waiting = matched.into_iter().filter(|(id, _)| conditions.waits_for_space(id.node_id()));
     let next = waiting.map(|(id, matched)| {
         // A new leader may not have matched any entry.
-        let applied = conditions.position_of(node_id_of(id)).unwrap_or_default().applied;
+        let applied = conditions.position_of(id.node_id()).unwrap_or_default().applied;
         index_or_zero(matched).max(applied) + 1
     });
     next.filter(|index| *index <= consensus.applied.index()).max()
@@ -119,7 +118,7 @@ fn purge_upto(
         let lost = log_size.index_with_tail(log_size.snapshot_lag()).unwrap_or_default();
         for (id, matched) in matched.iter().filter(|(id, _)| live.contains(id)) {
             let matched = index_or_zero(*matched);
-            if matched >= lost && !conditions.waits_for_space(node_id_of(*id)) {
+            if matched >= lost && !conditions.waits_for_space(id.node_id()) {
                 upto = upto.min(matched);
             }
         }

@@ -1,18 +1,17 @@
 //! The servers' clocks, free disk space and lag, which they report with every ping. They decide
 //! what time entries get, what may be written and who serves clients.
 
-use super::clock::{Clock, ClockReading, TrustedTime};
+use super::clock::{Clock, ClockReading, TimePoint, TrustedTime};
 use super::consensus::Consensus;
 use super::intake::{Intake, Shortage};
 use super::lag::{Lag, LagMeter, REPORT_AGE};
 use super::log_size::LogSize;
-use super::raft_id::node_id_of;
 use parking_lot::Mutex;
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_os::clock::{now_ms, steady};
 use rustchat_store::Lifecycle;
 use rustchat_store::disk::{Disk, DiskSpace};
-use rustchat_wire::peer::{PeerReport, Position, Standing};
+use rustchat_wire::peer::{PeerPosition, PeerReport, Standing};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -32,8 +31,8 @@ struct LastReport {
     at: i64,
     disk_space: DiskSpace,
     file_space: Option<u64>,
-    /// The server's clock, and [`steady`] at that moment, in milliseconds.
-    clock: Option<(i64, i64)>,
+    /// The server's clock.
+    clock: Option<TimePoint>,
 }
 
 /// Keeps the reports of the other servers.
@@ -74,7 +73,7 @@ impl Conditions {
         }
     }
 
-    /// What may be written to this server's own disk.
+    /// The space on this server's own disk.
     pub(super) fn own_disk_space(&self) -> DiskSpace {
         if self.lacks_space() {
             return DiskSpace::Spent;
@@ -127,7 +126,7 @@ impl Conditions {
     /// This server's report to another one.
     pub(super) fn report(&self, to: NodeId, log_size: &LogSize) -> PeerReport {
         let standing = self.lag().standing;
-        let position = Position {
+        let position = PeerPosition {
             applied: self.consensus.applied.index(),
             bytes_ahead: self
                 .position_of(to)
@@ -154,7 +153,7 @@ impl Conditions {
     }
 
     /// The recent report of another server.
-    pub(super) fn position_of(&self, node_id: NodeId) -> Option<Position> {
+    pub(super) fn position_of(&self, node_id: NodeId) -> Option<PeerPosition> {
         self.lag.lock().position_of(node_id, Instant::now())
     }
 
@@ -181,11 +180,12 @@ impl Conditions {
         last.file_space = report.file_space;
         if let Some(took) = round_trip.filter(|took| *took <= MAX_ROUND_TRIP) {
             let back = i64::try_from(took.as_millis() / 2).unwrap_or_default();
-            last.clock = Some((signed(report.now_ms).saturating_add(back), at));
+            last.clock =
+                Some(TimePoint { time: signed(report.now_ms).saturating_add(back), steady: at });
         }
     }
 
-    /// What may be written to another server's disk. Without a recent report: everything.
+    /// The space on another server's disk. It counts as enough without a recent report.
     pub(super) fn disk_space_of(&self, node_id: NodeId) -> DiskSpace {
         self.report_within(node_id, MAX_AGE_MS).unwrap_or_default().disk_space
     }
@@ -204,14 +204,15 @@ impl Conditions {
     /// See [`majority`].
     fn disk_space_of_majority(&self) -> Option<DiskSpace> {
         let voters = voters(&self.consensus);
-        let live: BTreeSet<NodeId> = self.consensus.live().into_iter().map(node_id_of).collect();
+        let live: BTreeSet<NodeId> =
+            self.consensus.live().into_iter().map(RaftId::node_id).collect();
         let others = voters.intersection(&live);
         let others = others.filter(|node_id| **node_id != self.consensus.config.node_id);
         let levels = others.map(|node_id| self.disk_space_of(*node_id));
         majority(levels.chain([self.own_disk_space()]).collect(), voters.len())
     }
 
-    /// What may be written to the log, as last determined by `update_disk_space`.
+    /// The space for the log, as last determined by `update_disk_space`.
     pub(super) fn disk_space(&self) -> DiskSpace {
         DiskSpace::of_number(self.disk_space.load(Ordering::Relaxed))
     }
@@ -238,8 +239,8 @@ impl Conditions {
             let clocks = reports.iter().filter(|(node_id, _)| voters.contains(node_id));
             let fresh = clocks
                 .filter_map(|(_, last)| last.clock)
-                .filter(|(_, at)| steady - at <= MAX_AGE_MS);
-            fresh.map(|(time, at)| time.saturating_add(steady - at).saturating_sub(wall)).collect()
+                .filter(|clock| steady - clock.steady <= MAX_AGE_MS);
+            fresh.map(|clock| clock.at(steady).saturating_sub(wall)).collect()
         };
         let past = signed(self.consensus.applied.facts().time_ms);
         let reading = ClockReading { steady, wall, others, voters: voters.len(), past };
@@ -250,7 +251,7 @@ impl Conditions {
 /// Node IDs of the voters. Before there is a membership, those of `nodes.conf`.
 fn voters(consensus: &Consensus) -> BTreeSet<NodeId> {
     let members = consensus.membership();
-    let voters = members.iter().flat_map(|members| members.voter_ids().map(node_id_of));
+    let voters = members.iter().flat_map(|members| members.voter_ids().map(RaftId::node_id));
     let voters: BTreeSet<NodeId> = voters.collect();
     if !voters.is_empty() {
         return voters;

@@ -1,19 +1,7 @@
 //! The configuration of a node.
 
-use rustchat_chat::ids::{ClusterId, NodeId};
+use rustchat_chat::ids::{ClusterId, Format, NodeId, RaftId};
 use rustchat_wire::message::ServerAddress;
-
-/// A server of the cluster, as configured in `nodes.conf`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NodeConfig {
-    /// Node ID, 1 to 999.
-    pub node_id: NodeId,
-    pub host: String,
-    /// TCP port for the other servers.
-    pub peer: u16,
-    /// TCP port for clients. Not used here, only passed on.
-    pub client: u16,
-}
 
 #[derive(Clone, Debug)]
 pub struct RaftConfig {
@@ -24,15 +12,14 @@ pub struct RaftConfig {
     /// This server's node ID.
     pub node_id: NodeId,
     /// All servers, this one included.
-    pub nodes: Vec<NodeConfig>,
+    pub nodes: Vec<ServerAddress>,
     /// Address to listen on for the other servers.
     pub listen: std::net::SocketAddr,
     /// Mutual TLS between the servers; `None`: plain TCP.
     pub peers: Option<rustchat_net::tls::Peers>,
     /// Identifies the data directory: 16 random bytes, made with it.
     pub incarnation: [u8; 16],
-    /// This node's Raft ID: node ID + 1000 · g, where g is higher for each new data directory.
-    pub raft_id: u64,
+    pub raft_id: RaftId,
     /// Ask to be admitted as a learner under a new Raft ID.
     pub rejoin: bool,
     /// The node's data is in doubt: another server must accept it before the node takes part.
@@ -49,7 +36,7 @@ pub struct RaftConfig {
     /// Who may found the cluster if this node has no data.
     pub founders: Founders,
     /// Highest format of the state that this program knows.
-    pub format: u32,
+    pub format: Format,
 }
 
 /// Who may found the cluster when this node has no data.
@@ -67,12 +54,6 @@ pub enum Founders {
 impl RaftConfig {
     /// This server's address, according to its `nodes.conf`.
     pub(super) fn own_address(&self) -> Option<ServerAddress> {
-        let own = self.nodes.iter().find(|node| node.node_id == self.node_id)?;
-        Some(ServerAddress {
-            seat: own.node_id.0,
-            host: own.host.clone(),
-            client: own.client,
-            peer: own.peer,
-        })
+        self.nodes.iter().find(|node| node.node_id == self.node_id).cloned()
     }
 }

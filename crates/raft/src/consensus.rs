@@ -2,32 +2,24 @@
 //! handles from which that is read.
 
 use super::addresses;
-use super::config::{NodeConfig, RaftConfig};
+use super::config::RaftConfig;
+use super::election::LEASE;
 use super::election_state::ElectionState;
 use super::peers::Mesh;
-use super::raft_id::node_id_of;
 use super::state_machine::{Applied, StateMachine};
 use super::type_config::{RaftStoredMembership, TypeConfig};
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::{Instant as _, RaftMetrics, ServerState};
 use parking_lot::Mutex;
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_wire::code::Cause;
 use rustchat_wire::message::ServerAddress;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
 use tokio::sync::watch;
 
 pub(super) type Raft = openraft::Raft<TypeConfig, StateMachine>;
-
-/// openraft ticks every 100 ms, so a heartbeat is sent every 500 ms.
-pub(super) const HEARTBEAT_MS: u64 = 493;
-
-/// Leader lease: for how long after a leader's last request its followers elect no other. It only
-/// protects a leader from needless elections. No read or write relies on it, so it may end early.
-pub(super) const LEASE: Duration = Duration::from_millis(1500);
 
 /// Who leads, and so where proposals and reads go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,7 +51,7 @@ impl Consensus {
         Self {
             applied,
             elections: ElectionState::new(config.draining),
-            raft_id: AtomicU64::new(config.raft_id),
+            raft_id: AtomicU64::new(config.raft_id.0),
             admitted: AtomicBool::new(false),
             mesh: Mutex::new(None),
             raft: OnceLock::new(),
@@ -68,13 +60,13 @@ impl Consensus {
         }
     }
 
-    pub(super) fn raft_id(&self) -> u64 {
-        self.raft_id.load(Ordering::Relaxed)
+    pub(super) fn raft_id(&self) -> RaftId {
+        RaftId(self.raft_id.load(Ordering::Relaxed))
     }
 
     /// Sets the Raft ID under which the node was admitted.
-    pub(super) fn admit(&self, id: u64) {
-        self.raft_id.store(id, Ordering::Relaxed);
+    pub(super) fn admit(&self, id: RaftId) {
+        self.raft_id.store(id.0, Ordering::Relaxed);
         self.admitted.store(true, Ordering::Relaxed);
     }
 
@@ -137,8 +129,8 @@ impl Consensus {
             return if own && is_member { Leader::ThisNode } else { Leader::NotReady };
         }
         match metrics.current_leader {
-            Some(id) if id != self.raft_id() && self.hears_leader(node_id_of(id)) => {
-                Leader::Other(node_id_of(id))
+            Some(id) if id != self.raft_id() && self.hears_leader(id.node_id()) => {
+                Leader::Other(id.node_id())
             }
             _ => Leader::None,
         }
@@ -166,8 +158,8 @@ impl Consensus {
 
     /// The mesh, if it is connected with this member. The server with its node ID may have another
     /// Raft ID by now.
-    pub(super) fn mesh_to(&self, member: u64) -> Option<Mesh> {
-        self.mesh().filter(|mesh| mesh.raft_id(node_id_of(member)) == Some(member))
+    pub(super) fn mesh_to(&self, member: RaftId) -> Option<Mesh> {
+        self.mesh().filter(|mesh| mesh.raft_id(member.node_id()) == Some(member))
     }
 
     /// Whether the leader with this node ID is connected and has the lease.
@@ -191,15 +183,13 @@ impl Consensus {
         match self.elections.last_leader() {
             None => Cause::NoLeader,
             Some(node_id) if node_id == self.config.node_id => Cause::QuorumAckLost,
-            Some(node_id) if self.live().iter().any(|id| node_id_of(*id) == node_id) => {
-                Cause::Timeout
-            }
+            Some(node_id) if self.live().iter().any(|id| id.node_id() == node_id) => Cause::Timeout,
             Some(_) => Cause::ConnectionLost,
         }
     }
 
     /// Raft IDs of this node and of the connected servers.
-    pub(super) fn live(&self) -> BTreeSet<u64> {
+    pub(super) fn live(&self) -> BTreeSet<RaftId> {
         let mut live = BTreeSet::from([self.raft_id()]);
         if let Some(mesh) = self.mesh() {
             let peers = mesh.peers();
@@ -228,7 +218,7 @@ impl Consensus {
 
     /// All servers, this one included, with one element for each possible address, the most likely
     /// first.
-    pub(super) fn nodes(&self) -> Vec<NodeConfig> {
+    pub(super) fn nodes(&self) -> Vec<ServerAddress> {
         match self.membership() {
             Some(membership) => addresses::peer_addresses(membership.nodes(), &self.config.nodes),
             None => self.config.nodes.clone(),
@@ -249,7 +239,7 @@ impl Consensus {
         let own = self.config.own_address();
         let peers = self.mesh().map(|mesh| mesh.peers().borrow().clone()).unwrap_or_default();
         let peers = peers.into_iter().map(|(node_id, hello)| (node_id, hello.address));
-        let all = own.map(|own| (own.node_id(), own)).into_iter().chain(peers);
+        let all = own.map(|own| (own.node_id, own)).into_iter().chain(peers);
         all.filter(|(_, address)| !address.host.is_empty()).collect()
     }
 }

@@ -32,7 +32,7 @@ impl NodeContext {
         applied: Arc<Applied>,
     ) -> Self {
         let log_size = LogSize::new(config.snapshot_log_bytes, store.log_bytes(), store.bounds());
-        let events = Events::new(config.dir.as_deref());
+        let events = Events::new(config.node_id, config.dir.as_deref());
         let consensus = Arc::new(Consensus::new(config, applied));
         Self {
             events: Arc::new(events),

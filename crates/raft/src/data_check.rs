@@ -6,7 +6,7 @@ use super::errors::StopReason;
 use super::recovery;
 use super::stop::StopSignal;
 use super::type_config::index_after;
-use rustchat_chat::ids::{ClusterId, NodeId};
+use rustchat_chat::ids::{ClusterId, NodeId, RaftId};
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::peer::{PeerHello, REJOIN_HINT};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,7 +15,7 @@ use std::time::Duration;
 /// After this time the connected servers decide: the others may never come back.
 const REACHABLE_QUORUM_WAIT: Duration = Duration::from_secs(3);
 
-/// What the connected servers imply about this node's data.
+/// The owner of this node's data, as the connected servers imply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum DataOwner {
     /// The other servers belong to this cluster, the data to another one.
@@ -102,11 +102,11 @@ fn data_owner(
 }
 
 /// Whether this node is the only voter, and so can elect itself.
-async fn is_majority(store: &dyn Store, raft_id: u64) -> Result<bool, StoreError> {
+async fn is_majority(store: &dyn Store, raft_id: RaftId) -> Result<bool, StoreError> {
     let bounds = store.bounds();
     let entries = store.read(index_after(bounds.purged), index_after(bounds.last)).await?;
     let voters = recovery::membership(entries.iter(), &store.checkpoint())?.configs;
-    let voters: BTreeSet<u64> = voters.into_iter().flatten().collect();
+    let voters: BTreeSet<RaftId> = voters.into_iter().flatten().collect();
     Ok(voters == BTreeSet::from([raft_id]))
 }
 

@@ -1,11 +1,16 @@
 //! Decides when a node without a leader campaigns: only while a majority is connected. And when a
 //! leader without a majority lets others campaign. Pure.
 
-use super::consensus::LEASE;
+use rustchat_chat::ids::RaftId;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::Instant;
 
+/// openraft ticks every 100 ms, so a heartbeat is sent every 500 ms.
+pub(super) const HEARTBEAT_MS: u64 = 493;
+/// Leader lease: for how long after a leader's last request its followers elect no other. It only
+/// protects a leader from needless elections. No read or write relies on it, so it may end early.
+pub(super) const LEASE: Duration = Duration::from_millis(1500);
 /// Delay between the first campaigns of two connected voters, so that the first one is heard before
 /// the second one campaigns.
 const STAGGER: Duration = Duration::from_millis(15);
@@ -34,21 +39,27 @@ pub(super) fn withholds_heartbeats(unanswered: Duration, has_majority: bool) -> 
     (late.as_millis() / SILENT_PHASE.as_millis()).is_multiple_of(2)
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Candidacy {
+    pub term: u64,
+    pub candidate: RaftId,
+}
+
 /// The facts that decide whether to campaign.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ElectionView {
-    pub me: u64,
+    pub me: RaftId,
     /// The sets of voters; two while the membership changes.
-    pub configs: Vec<BTreeSet<u64>>,
+    pub configs: Vec<BTreeSet<RaftId>>,
     /// Raft IDs of the connected servers and of this node.
-    pub live: BTreeSet<u64>,
+    pub live: BTreeSet<RaftId>,
     /// A leader was heard within the lease, or this node leads.
     pub led: bool,
     /// This node is drained and lets the others campaign.
     pub drained: bool,
-    /// Term and Raft ID of the candidate (maybe this node) that got this node's vote, as long as
+    /// The candidate (maybe this node) that got this node's vote, as long as
     /// that candidate does not lead. It may be about to.
-    pub voted: Option<(u64, u64)>,
+    pub voted: Option<Candidacy>,
     /// This node has just refused a candidate whose log is behind its own.
     pub refused_candidate: bool,
 }
@@ -56,7 +67,7 @@ pub(super) struct ElectionView {
 impl ElectionView {
     /// Whether this node is a voter and connected with a majority of every set of voters.
     pub(super) fn majority(&self) -> bool {
-        let heard = |set: &BTreeSet<u64>| 2 * set.intersection(&self.live).count() > set.len();
+        let heard = |set: &BTreeSet<RaftId>| 2 * set.intersection(&self.live).count() > set.len();
         !self.configs.is_empty()
             && self.configs.iter().any(|set| set.contains(&self.me))
             && self.configs.iter().all(heard)
@@ -64,7 +75,7 @@ impl ElectionView {
 
     /// Number of connected voters with a lower Raft ID.
     fn rank(&self) -> u32 {
-        let voters: BTreeSet<u64> = self.configs.iter().flatten().copied().collect();
+        let voters: BTreeSet<RaftId> = self.configs.iter().flatten().copied().collect();
         let before = voters.intersection(&self.live).filter(|id| **id < self.me).count();
         u32::try_from(before).unwrap_or_default()
     }
@@ -80,15 +91,15 @@ pub(super) enum ElectionStep {
 
 /// Decides when to campaign.
 #[derive(Debug, Default)]
-pub(super) struct Elections {
+pub(super) struct ElectionTimer {
     allowed: bool,
     next: Option<Instant>,
-    voted: Option<(u64, u64)>,
+    voted: Option<Candidacy>,
     /// Number of terms in which this node has voted for itself since there last was a leader.
     rounds: u32,
 }
 
-impl Elections {
+impl ElectionTimer {
     /// Decides what to do. `chance` is a random number in 0..1 that spreads nodes which decide at
     /// the same moment.
     pub(super) fn on_view(
@@ -114,7 +125,7 @@ impl Elections {
             return steps;
         }
         let again = RETRY + RETRY.mul_f64(chance);
-        if just_voted && let Some((_, candidate)) = view.voted {
+        if just_voted && let Some(Candidacy { candidate, .. }) = view.voted {
             self.rounds += u32::from(candidate == view.me);
             let lost = self.rounds.saturating_sub(1).min(MAX_DOUBLINGS);
             self.next = Some(now + again * (1 << lost));
@@ -143,12 +154,16 @@ impl Elections {
 mod tests {
     use super::*;
 
+    fn vote(term: u64, candidate: u64) -> Option<Candidacy> {
+        Some(Candidacy { term, candidate: RaftId(candidate) })
+    }
+
     fn view(live: &[u64]) -> ElectionView {
-        let configs = vec![(1..=5).collect()];
+        let configs = vec![(1..=5).map(RaftId).collect()];
         ElectionView {
-            me: 1,
+            me: RaftId(1),
             configs,
-            live: live.iter().copied().collect(),
+            live: live.iter().copied().map(RaftId).collect(),
             ..ElectionView::default()
         }
     }
@@ -166,7 +181,7 @@ mod tests {
 
     #[test]
     fn a_drained_node_does_not_campaign_for_a_while() {
-        let mut elections = Elections::default();
+        let mut elections = ElectionTimer::default();
         let now = Instant::now();
         let drained = ElectionView { drained: true, ..view(&[1, 2, 3]) };
         assert_eq!(
@@ -184,17 +199,17 @@ mod tests {
 
     #[test]
     fn a_voter_gives_its_candidate_time_to_win() {
-        let mut elections = Elections::default();
+        let mut elections = ElectionTimer::default();
         let now = Instant::now();
         let led = ElectionView { led: true, ..view(&[1, 2, 3]) };
         elections.on_view(&led, now, 0.0);
         // This node has transferred leadership, and voted for node 3 in term 2.
-        let voted = ElectionView { voted: Some((2, 3)), ..view(&[1, 2, 3]) };
+        let voted = ElectionView { voted: vote(2, 3), ..view(&[1, 2, 3]) };
         assert_eq!(elections.on_view(&voted, now, 0.0), []);
         let later = now + RETRY.mul_f64(0.9);
         assert_eq!(elections.on_view(&voted, later, 0.0), [], "it waits, but not for ever");
         assert_eq!(elections.on_view(&voted, now + RETRY, 0.0), [ElectionStep::Elect]);
-        let next = ElectionView { voted: Some((3, 2)), ..view(&[1, 2, 3]) };
+        let next = ElectionView { voted: vote(3, 2), ..view(&[1, 2, 3]) };
         let later = now + 2 * RETRY;
         assert_eq!(
             elections.on_view(&next, later, 0.0),
@@ -207,11 +222,11 @@ mod tests {
     /// Two nodes campaign at the same moment, several times in a row.
     #[test]
     fn a_split_vote_is_followed_by_another_election_soon_and_the_next_ones_later() {
-        let mut elections = Elections::default();
+        let mut elections = ElectionTimer::default();
         let mut now = Instant::now();
         assert_eq!(elections.on_view(&view(&[1, 2, 3]), now, 0.0).len(), 2);
         for (term, factor) in (2..).zip([1, 2, 4, 8, 8]) {
-            let split = ElectionView { voted: Some((term, 1)), ..view(&[1, 2, 3]) };
+            let split = ElectionView { voted: vote(term, 1), ..view(&[1, 2, 3]) };
             assert_eq!(elections.on_view(&split, now, 0.0), [], "its votes may be on their way");
             now += RETRY * factor;
             let early = now - Duration::from_millis(1);
@@ -219,27 +234,27 @@ mod tests {
             assert_eq!(elections.on_view(&split, now, 0.0), [ElectionStep::Elect]);
         }
         elections.on_view(&ElectionView { led: true, ..view(&[1, 2, 3]) }, now, 0.0);
-        elections.on_view(&ElectionView { voted: Some((9, 1)), ..view(&[1, 2, 3]) }, now, 0.0);
+        elections.on_view(&ElectionView { voted: vote(9, 1), ..view(&[1, 2, 3]) }, now, 0.0);
         assert_eq!(elections.next(), Some(now + RETRY), "somebody led in between");
     }
 
     /// The others had not yet noticed that the leader is gone, when this node first asked.
     #[test]
     fn a_node_with_a_longer_log_than_a_candidate_asks_again_at_once() {
-        let mut elections = Elections::default();
+        let mut elections = ElectionTimer::default();
         let now = Instant::now();
         assert_eq!(elections.on_view(&view(&[1, 2, 3]), now, 0.0).len(), 2);
         assert_eq!(elections.on_view(&view(&[1, 2, 3]), now, 0.0), []);
         let refused = ElectionView { refused_candidate: true, ..view(&[1, 2, 3]) };
         assert_eq!(elections.on_view(&refused, now, 0.0), [ElectionStep::Elect]);
-        let voted = ElectionView { voted: Some((2, 3)), ..refused.clone() };
+        let voted = ElectionView { voted: vote(2, 3), ..refused.clone() };
         assert_eq!(elections.on_view(&voted, now, 0.0), [], "its own candidate may be winning");
         assert_eq!(elections.on_view(&ElectionView { led: true, ..refused }, now, 0.0), []);
     }
 
     #[test]
     fn an_election_starts_only_once_a_majority_is_connected() {
-        let mut elections = Elections::default();
+        let mut elections = ElectionTimer::default();
         let start = Instant::now();
         for ms in 0..20_000 {
             let now = start + Duration::from_millis(ms);
@@ -257,17 +272,17 @@ mod tests {
     #[test]
     fn a_follower_does_not_campaign_and_a_single_node_does_at_once() {
         let now = Instant::now();
-        let mut elections = Elections::default();
+        let mut elections = ElectionTimer::default();
         let led = ElectionView { led: true, ..view(&[1, 2, 3]) };
         assert_eq!(elections.on_view(&led, now, 0.0), [ElectionStep::Allow(true)]);
         assert_eq!(elections.next(), None);
-        let alone = ElectionView { configs: vec![BTreeSet::from([1])], ..view(&[1]) };
-        let mut elections = Elections::default();
+        let alone = ElectionView { configs: vec![BTreeSet::from([RaftId(1)])], ..view(&[1]) };
+        let mut elections = ElectionTimer::default();
         assert_eq!(
             elections.on_view(&alone, now, 0.9),
             [ElectionStep::Allow(true), ElectionStep::Elect]
         );
-        let learner = ElectionView { me: 9, ..view(&[1, 2, 3, 9]) };
-        assert_eq!(Elections::default().on_view(&learner, now, 0.0), []);
+        let learner = ElectionView { me: RaftId(9), ..view(&[1, 2, 3, 9]) };
+        assert_eq!(ElectionTimer::default().on_view(&learner, now, 0.0), []);
     }
 }

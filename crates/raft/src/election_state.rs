@@ -1,8 +1,8 @@
-//! What this node has lately seen and done in elections, beyond what openraft tells.
+//! This node's recent part in elections, beyond what openraft tells.
 
 use super::election::RETRY;
 use parking_lot::Mutex;
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::Notify;
@@ -12,8 +12,8 @@ use tokio::time::Instant;
 pub(super) struct ElectionState {
     leader_heard: Mutex<Option<Instant>>,
     last_leader: Mutex<Option<NodeId>>,
-    /// The Raft ID of the last candidate that got this node's vote, and when.
-    voted_for: Mutex<Option<(u64, Instant)>>,
+    /// The last candidate that got this node's vote, and when.
+    voted_for: Mutex<Option<(RaftId, Instant)>>,
     /// Requests for a pre-vote that wait for their answer.
     pre_votes: AtomicUsize,
     draining: AtomicBool,
@@ -63,13 +63,12 @@ impl ElectionState {
     }
 
     /// Records that this node gave its vote to this candidate.
-    pub(super) fn record_vote(&self, raft_id: u64) {
-        let now = Some((raft_id, Instant::now()));
-        *self.voted_for.lock() = now;
+    pub(super) fn record_vote(&self, raft_id: RaftId) {
+        *self.voted_for.lock() = Some((raft_id, Instant::now()));
     }
 
     /// Whether another candidate has just got this node's vote, and may be about to lead.
-    pub(super) fn expects_another(&self, raft_id: u64) -> bool {
+    pub(super) fn expects_another(&self, raft_id: RaftId) -> bool {
         let voted = *self.voted_for.lock();
         voted.is_some_and(|(id, at)| id != raft_id && at.elapsed() < RETRY)
     }

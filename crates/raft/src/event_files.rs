@@ -1,10 +1,10 @@
 //! The history on disk: one line of JSON per event, appended by a separate thread. Nothing depends
 //! on it, so events that cannot be written or read are skipped.
 
-use super::node_status::NodeEvent;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
-use rustchat_wire::code::{Cause, EventKind};
+use rustchat_wire::code::{Cause, Code, EventKind, KnownCode};
+use rustchat_wire::status::Event;
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
@@ -51,17 +51,17 @@ struct EventLine {
     same_leader: bool,
 }
 
-impl From<&NodeEvent> for EventLine {
-    fn from(event: &NodeEvent) -> Self {
+impl From<&Event> for EventLine {
+    fn from(event: &Event) -> Self {
         Self {
             id: event.id,
             at_ms: event.at_ms,
             term: event.term,
-            kind: event.kind.code().to_owned(),
+            kind: event.kind.to_string(),
             peer: event.peer,
             granted: event.granted,
-            cause: event.cause.map(|cause| cause.code().to_owned()),
-            took_ms: event.took.map(|took| u64::try_from(took.as_millis()).unwrap_or(u64::MAX)),
+            cause: event.cause.known().map(|cause| cause.code().to_owned()),
+            took_ms: event.took_ms,
             text: event.text.clone(),
             same_leader: event.same_leader,
         }
@@ -70,17 +70,17 @@ impl From<&NodeEvent> for EventLine {
 
 impl EventLine {
     /// `None` if a newer version wrote an event of an unknown kind.
-    fn event(self) -> Option<NodeEvent> {
-        let cause = |code: String| Cause::ALL.into_iter().find(|cause| cause.code() == code);
-        Some(NodeEvent {
+    fn event(self, node_id: NodeId) -> Option<Event> {
+        Some(Event {
             id: self.id,
             at_ms: self.at_ms,
+            node_id,
             term: self.term,
-            kind: EventKind::ALL.into_iter().find(|kind| kind.code() == self.kind)?,
+            kind: EventKind::parse(&self.kind)?.into(),
             peer: self.peer,
             granted: self.granted,
-            cause: self.cause.and_then(cause),
-            took: self.took_ms.map(Duration::from_millis),
+            cause: self.cause.as_deref().and_then(Cause::parse).map(Code::from).unwrap_or_default(),
+            took_ms: self.took_ms,
             text: self.text,
             same_leader: self.same_leader,
         })
@@ -89,15 +89,15 @@ impl EventLine {
 
 impl EventFiles {
     /// The events in `dir` that are not too old, oldest first.
-    pub(super) fn read(dir: &Path, now_ms: u64) -> Vec<NodeEvent> {
+    pub(super) fn read(node_id: NodeId, dir: &Path, now_ms: u64) -> Vec<Event> {
         let longest = u64::try_from(limits::EVENTS_TIME.as_millis()).unwrap_or(u64::MAX);
-        let mut events: Vec<NodeEvent> = Vec::new();
+        let mut events: Vec<Event> = Vec::new();
         for name in NAMES {
             for file in [older(dir, name), dir.join(name)] {
                 let text = read(&file).unwrap_or_default();
                 let lines = text.split(|byte| *byte == b'\n');
                 let lines = lines.filter_map(|line| serde_json::from_slice::<EventLine>(line).ok());
-                events.extend(lines.filter_map(EventLine::event));
+                events.extend(lines.filter_map(|line| line.event(node_id)));
             }
         }
         // Drops old events, and those whose ID is far in the future. IDs are derived from the time
@@ -120,8 +120,8 @@ impl EventFiles {
     }
 
     /// Queues an event to be written.
-    pub(super) fn write(&self, event: &NodeEvent) {
-        let file = usize::from(event.kind.is_detail());
+    pub(super) fn write(&self, event: &Event) {
+        let file = usize::from(is_detail(event));
         if let Ok(line) = serde_json::to_string(&EventLine::from(event)) {
             // A stalled disk must not delay an election.
             drop(self.writes.try_send(Write::Append(file, line)));
@@ -135,6 +135,11 @@ impl EventFiles {
             drop(tokio::time::timeout(CLOSE_TIMEOUT, reply_rx).await);
         }
     }
+}
+
+/// The details of elections are kept apart from the other events.
+pub(super) fn is_detail(event: &Event) -> bool {
+    event.kind.known().is_some_and(EventKind::is_detail)
 }
 
 fn older(dir: &Path, name: &str) -> PathBuf {
@@ -206,18 +211,14 @@ fn create(dir: &Path, path: &Path) -> io::Result<File> {
 mod tests {
     use super::*;
 
-    fn event(id: u64, at_ms: u64) -> NodeEvent {
-        NodeEvent {
+    fn event(id: u64, at_ms: u64) -> Event {
+        Event {
             id,
             at_ms,
             term: 1,
-            kind: EventKind::Elected,
-            peer: None,
-            granted: None,
-            cause: None,
-            took: None,
+            kind: EventKind::Elected.into(),
             text: "x".repeat(1000),
-            same_leader: false,
+            ..Event::default()
         }
     }
 
@@ -244,7 +245,7 @@ mod tests {
             }
         }
         assert!(bytes <= 2 * limits::EVENTS_FILE, "{bytes}");
-        let read = EventFiles::read(dir.path(), count);
+        let read = EventFiles::read(NodeId(1), dir.path(), count);
         assert_eq!(read.last().map(|event| event.id), Some(count));
     }
 
@@ -262,7 +263,8 @@ mod tests {
         text.extend([0xff, 0, b'\n']);
         fs::write(dir.path().join("events"), text).unwrap();
         fs::create_dir(dir.path().join("votes")).unwrap();
-        let ids: Vec<_> = EventFiles::read(dir.path(), now).iter().map(|event| event.id).collect();
+        let ids: Vec<_> =
+            EventFiles::read(NodeId(1), dir.path(), now).iter().map(|event| event.id).collect();
         assert_eq!(ids, [3]);
     }
 }

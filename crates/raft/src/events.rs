@@ -2,15 +2,17 @@
 //! pass, because openraft's metrics skip states. A bounded part of it stays in memory, and in files
 //! that outlive the process.
 
-use super::event_files::EventFiles;
-use super::node_status::NodeEvent;
+use super::event_files::{EventFiles, is_detail};
+use super::node_status::ElectionCauses;
+use super::timing::millis;
 use parking_lot::Mutex;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_os::clock::now_ms;
-use rustchat_wire::code::{Cause, EventKind};
+use rustchat_wire::code::{Cause, Code, EventKind};
 use rustchat_wire::raft::{AskVote, VoteAnswer};
-use std::collections::{BTreeMap, VecDeque};
+use rustchat_wire::status::Event;
+use std::collections::VecDeque;
 use std::path::Path;
 use std::time::Duration;
 
@@ -22,39 +24,30 @@ pub(super) struct Events {
 
 #[derive(Debug, Default)]
 struct EventLog {
+    node_id: NodeId,
     /// Ordinary events, and separately the requests and answers of elections, which may be many and
     /// must not push out the rest.
-    rings: [VecDeque<NodeEvent>; 2],
+    rings: [VecDeque<Event>; 2],
     last_id: u64,
     /// The newest term that this node campaigned for, and why.
     campaign: Option<(u64, Cause)>,
     /// The newest term in which this node asked for votes.
     asked: u64,
-    started: BTreeMap<Cause, u64>,
-    refused: BTreeMap<Cause, u64>,
+    causes: ElectionCauses,
 }
 
 #[derive(Debug)]
 pub(super) struct EventBuilder {
-    event: NodeEvent,
+    event: Event,
+    kind: EventKind,
+    /// The log line has it more exactly than the event.
+    took: Option<Duration>,
 }
 
 impl EventBuilder {
     /// An event in `term`, dated when it is recorded.
     pub(super) fn new(term: u64, kind: EventKind) -> Self {
-        let event = NodeEvent {
-            id: 0,
-            at_ms: 0,
-            term,
-            kind,
-            peer: None,
-            granted: None,
-            cause: None,
-            took: None,
-            text: String::new(),
-            same_leader: false,
-        };
-        Self { event }
+        Self { event: Event { term, ..Event::default() }, kind, took: None }
     }
 
     /// Sets the node ID of the other server.
@@ -68,13 +61,13 @@ impl EventBuilder {
         self
     }
 
-    pub(super) const fn cause(mut self, cause: Option<Cause>) -> Self {
-        self.event.cause = cause;
+    pub(super) fn cause(mut self, cause: Option<Cause>) -> Self {
+        self.event.cause = cause.map(Code::from).unwrap_or_default();
         self
     }
 
     pub(super) const fn took(mut self, took: Option<Duration>) -> Self {
-        self.event.took = took;
+        self.took = took;
         self
     }
 
@@ -86,7 +79,7 @@ impl EventBuilder {
 
     /// Whether the event announces a new leader.
     pub(super) const fn is_new_leader(&self) -> bool {
-        matches!(self.event.kind, EventKind::Elected | EventKind::NewLeader)
+        matches!(self.kind, EventKind::Elected | EventKind::NewLeader)
     }
 
     pub(super) fn text(mut self, text: impl Into<String>) -> Self {
@@ -97,14 +90,13 @@ impl EventBuilder {
 
 impl Events {
     /// Loads the history in `dir` and continues it there. Without `dir` it stays in memory only.
-    pub(super) fn new(dir: Option<&Path>) -> Self {
-        let Some(dir) = dir else { return Self::default() };
-        let mut log = EventLog::default();
-        for event in EventFiles::read(dir, now_ms()) {
+    pub(super) fn new(node_id: NodeId, dir: Option<&Path>) -> Self {
+        let mut log = EventLog { node_id, ..EventLog::default() };
+        for event in dir.into_iter().flat_map(|dir| EventFiles::read(node_id, dir, now_ms())) {
             log.last_id = log.last_id.max(event.id);
             log.push(event);
         }
-        Self { log: Mutex::new(log), files: EventFiles::open(dir) }
+        Self { log: Mutex::new(log), files: dir.and_then(EventFiles::open) }
     }
 
     /// Records an event that happens now. Drops the oldest one if there are too many.
@@ -157,30 +149,28 @@ impl Events {
         if log.asked < term {
             log.asked = term;
             let cause = log.campaign.filter(|(last, _)| *last == term).map(|(_, cause)| cause);
-            *log.started.entry(cause.unwrap_or(Cause::Timeout)).or_default() += 1;
+            *log.causes.started.entry(cause.unwrap_or(Cause::Timeout)).or_default() += 1;
         }
     }
 
     /// Counts a pre-vote that was refused to this node.
     pub(super) fn refused(&self, cause: Cause) {
-        *self.log.lock().refused.entry(cause).or_default() += 1;
+        *self.log.lock().causes.refused.entry(cause).or_default() += 1;
     }
 
-    /// Elections started and pre-votes refused, by cause.
-    pub(super) fn counts(&self) -> (BTreeMap<Cause, u64>, BTreeMap<Cause, u64>) {
-        let log = self.log.lock();
-        (log.started.clone(), log.refused.clone())
+    pub(super) fn causes(&self) -> ElectionCauses {
+        self.log.lock().causes.clone()
     }
 
     /// All events, oldest first.
-    pub(super) fn all(&self) -> Vec<NodeEvent> {
+    pub(super) fn all(&self) -> Vec<Event> {
         let mut all: Vec<_> = self.log.lock().rings.iter().flatten().cloned().collect();
         all.sort_by_key(|event| event.id);
         all
     }
 
     /// A page of the events after the one with this ID, oldest first. 0 returns the newest page.
-    pub(super) fn after(&self, id: u64) -> Vec<NodeEvent> {
+    pub(super) fn after(&self, id: u64) -> Vec<Event> {
         let mut all = self.all();
         let first = match id {
             0 => all.len().saturating_sub(limits::EVENTS_PAGE),
@@ -193,26 +183,33 @@ impl Events {
 }
 
 impl EventLog {
-    fn dated(&mut self, builder: EventBuilder) -> NodeEvent {
+    fn dated(&mut self, builder: EventBuilder) -> Event {
         let at_ms = now_ms();
         // Taken from the clock, so that IDs rise across restarts; this allows a thousand per
         // millisecond.
         self.last_id = (at_ms * 1000).max(self.last_id + 1);
-        let event = NodeEvent { id: self.last_id, at_ms, ..builder.event };
-        let NodeEvent { term, kind, peer, cause, took, text, .. } = &event;
+        let EventBuilder { event, kind, took } = builder;
+        let Event { term, peer, cause, text, .. } = &event;
         let peer = peer.map(|node_id| node_id.0);
-        let cause = cause.map(Cause::code);
+        let cause = cause.known().map(Cause::code);
         let took_s = took.map(|took| took.as_secs_f64());
         if kind.is_detail() {
             tracing::debug!(term, ?kind, peer, cause, took_s, "{text}");
         } else {
             tracing::info!(term, ?kind, peer, cause, took_s, "{text}");
         }
-        event
+        Event {
+            id: self.last_id,
+            at_ms,
+            node_id: self.node_id,
+            kind: kind.into(),
+            took_ms: took.map(millis),
+            ..event
+        }
     }
 
-    fn push(&mut self, event: NodeEvent) {
-        let ring = &mut self.rings[usize::from(event.kind.is_detail())];
+    fn push(&mut self, event: Event) {
+        let ring = &mut self.rings[usize::from(is_detail(&event))];
         if ring.len() >= limits::EVENTS {
             ring.pop_front();
         }
@@ -252,8 +249,9 @@ pub(super) const fn refusal_text(refusal: Option<Cause>) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rustchat_chat::ids::LogIndex;
+    use rustchat_chat::ids::{LogIndex, RaftId};
     use rustchat_wire::record::{LogId, Vote};
+    use std::collections::BTreeMap;
 
     #[test]
     fn the_ring_is_bounded_and_keeps_the_newest() {
@@ -291,7 +289,7 @@ mod tests {
     #[tokio::test]
     async fn the_history_outlives_the_process() {
         let dir = tempfile::tempdir().unwrap();
-        let events = Events::new(Some(dir.path()));
+        let events = Events::new(NodeId(1), Some(dir.path()));
         for kind in EventKind::ALL {
             let builder = EventBuilder::new(7, kind)
                 .peer(NodeId(2))
@@ -303,7 +301,7 @@ mod tests {
         events.written().await;
         let before = events.all();
         drop(events);
-        let events = Events::new(Some(dir.path()));
+        let events = Events::new(NodeId(1), Some(dir.path()));
         assert_eq!(events.all(), before);
         events.record(EventBuilder::new(8, EventKind::Started));
         assert!(events.all().last().unwrap().id > before.last().unwrap().id);
@@ -318,7 +316,7 @@ mod tests {
         events.asks_for_votes(5);
         events.asks_for_votes(6);
         assert_eq!(events.campaigned(5), Some(Cause::ConnectionLost));
-        let (started, _) = events.counts();
+        let started = events.causes().started;
         assert_eq!(started, BTreeMap::from([(Cause::ConnectionLost, 1), (Cause::Timeout, 1)]));
         assert_eq!(events.all().len(), 1);
         // That election failed. When a later leader is lost, a campaign for the same term is a new
@@ -330,7 +328,7 @@ mod tests {
 
     #[test]
     fn a_refusal_says_why() {
-        let vote = |term, node, committed| Vote { term, node, committed };
+        let vote = |term, node, committed| Vote { term, node: RaftId(node), committed };
         let id = |index| Some(LogId { term: 1, index: LogIndex(index) });
         let ask = AskVote { vote: vote(3, 1, false), last: id(5), transfer: false };
         let answer = |vote, last| VoteAnswer { vote, granted: false, last };

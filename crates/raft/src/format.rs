@@ -7,8 +7,8 @@ use super::batching::Proposals;
 use super::consensus::{Consensus, Leader};
 use super::machine::Machine;
 use super::peer_checks::PeerChecks;
-use super::raft_id::node_id_of;
 use bytes::Bytes;
+use rustchat_chat::ids::Format;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,14 +19,15 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The log items that raise the state to each format that this program knows. Format 1 has none:
 /// every state begins with it, and version 0.1.0 would stop at such an item.
 #[derive(Clone, Debug)]
-pub(super) struct FormatItems(BTreeMap<u32, Bytes>);
+pub(super) struct FormatItems(BTreeMap<Format, Bytes>);
 
 impl FormatItems {
-    pub(super) fn new(machine: &dyn Machine, highest: u32) -> Self {
-        Self((2..=highest).map(|format| (format, machine.format_item(format))).collect())
+    pub(super) fn new(machine: &dyn Machine, highest: Format) -> Self {
+        let formats = (2..=highest.0).map(Format);
+        Self(formats.map(|format| (format, machine.format_item(format))).collect())
     }
 
-    pub(super) fn get(&self, format: u32) -> Option<Bytes> {
+    pub(super) fn get(&self, format: Format) -> Option<Bytes> {
         self.0.get(&format).cloned()
     }
 }
@@ -34,7 +35,7 @@ impl FormatItems {
 /// The highest format that this node and the connected members know, learners too.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct CommonFormat {
-    pub format: u32,
+    pub format: Format,
     pub all_connected: bool,
 }
 
@@ -46,9 +47,8 @@ impl CommonFormat {
         let peers = peers.borrow();
         let mut common = Self { format: consensus.config.format, all_connected: true };
         for (id, _) in membership.nodes().filter(|(id, _)| **id != consensus.raft_id()) {
-            match peers.get(&node_id_of(*id)).filter(|hello| hello.raft_id == *id) {
-                // Version 0.1.0 reports no format.
-                Some(hello) => common.format = common.format.min(hello.format.max(1)),
+            match peers.get(&id.node_id()).filter(|hello| hello.raft_id == *id) {
+                Some(hello) => common.format = common.format.min(hello.format),
                 None => common.all_connected = false,
             }
         }
@@ -57,7 +57,7 @@ impl CommonFormat {
 }
 
 /// The format that the state is about to be raised to: all members are connected and know it.
-pub(super) fn upcoming(consensus: &Consensus) -> Option<u32> {
+pub(super) fn upcoming(consensus: &Consensus) -> Option<Format> {
     let current = consensus.applied.facts().format;
     if current >= consensus.config.format {
         return None;
@@ -80,7 +80,7 @@ pub(super) async fn raise(
         let facts = consensus.applied.facts();
         let term = consensus.applied.last().map(|id| id.term);
         if facts.format >= consensus.config.format {
-            peer_checks.set_next_format(0);
+            peer_checks.set_next_format(None);
             return;
         }
         let leads = consensus.leader() == Leader::ThisNode && facts.identity.is_some();
@@ -88,7 +88,7 @@ pub(super) async fn raise(
         let Some(format) = to_propose else {
             // The proposal is lost if a later term has begun without it.
             if proposed_in.is_none() || term > proposed_in {
-                peer_checks.set_next_format(0);
+                peer_checks.set_next_format(None);
                 proposed_in = None;
             }
             continue;
@@ -96,12 +96,12 @@ pub(super) async fn raise(
         if peer_checks.needed_format() < format {
             // From now on, servers that do not know the format are refused. The next round checks
             // the members again, since one may have just been admitted.
-            peer_checks.set_next_format(format);
+            peer_checks.set_next_format(Some(format));
             if let Some(mesh) = consensus.mesh() {
                 mesh.recheck();
             }
         } else if items.get(format).is_some_and(|item| submit.submit(item, 1).is_ok()) {
-            tracing::info!(format, "all servers know the new format of the data");
+            tracing::info!(format = format.0, "all servers know the new format of the data");
             proposed_in = term;
         }
     }

@@ -8,7 +8,7 @@ use super::format::{CommonFormat, FormatItems};
 use super::machine::Machine;
 use super::stop::StopSignal;
 use bytes::Bytes;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, Format};
 use rustchat_store::{Identity, Store};
 use std::sync::Arc;
 use std::time::Duration;
@@ -68,7 +68,7 @@ impl Founding {
         }
     }
 
-    fn items(&self, format: u32) -> impl Iterator<Item = Bytes> {
+    fn items(&self, format: Format) -> impl Iterator<Item = Bytes> {
         let first = std::iter::once(self.first.clone());
         first.chain(self.formats.get(format)).chain(self.further.iter().cloned())
     }

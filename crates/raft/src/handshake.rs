@@ -5,13 +5,12 @@ use super::consensus::Leader;
 use super::context::NodeContext;
 use super::errors::StopReason;
 use super::peers::{Accept, HelloStage, MakeHello};
-use super::raft_id::node_id_of;
 use super::{addresses, bootstrap};
 use openraft::async_runtime::watch::WatchReceiver as _;
-use rustchat_chat::ids::{ClusterId, LogIndex};
+use rustchat_chat::ids::{ClusterId, LogIndex, RaftId};
 use rustchat_store::Store;
 use rustchat_wire as wire;
-use rustchat_wire::peer::{HelloRefusal, PRESENCE, PeerHello, REJOIN_HINT, REQUESTS};
+use rustchat_wire::peer::{HelloRefusal, PeerFeatures, PeerHello, REJOIN_HINT};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,13 +31,11 @@ pub(super) fn hello(ctx: &Arc<NodeContext>) -> MakeHello {
     Arc::new(move |to_node_id| {
         let config = ctx.config();
         let (cluster, generation) = generation(&ctx);
-        let address = ctx.config().own_address().unwrap_or_default();
-        let (to_raft_id, acknowledged) =
-            ctx.peer_checks.acknowledged_by(to_node_id).unwrap_or_default();
+        let (to_raft_id, acknowledged) = ctx.peer_checks.acknowledged_by(to_node_id).unzip();
         PeerHello {
             min: wire::PEER_VERSION,
             max: wire::PEER_VERSION,
-            features: PRESENCE | REQUESTS,
+            features: PeerFeatures::PRESENCE | PeerFeatures::REQUESTS,
             format: config.format,
             // A node whose data is in doubt sends no cluster ID, since the data may belong to
             // another cluster. The others then check only the rest of the hello.
@@ -51,11 +48,11 @@ pub(super) fn hello(ctx: &Arc<NodeContext>) -> MakeHello {
             pristine: pristine(ctx.store.as_ref()),
             cluster_name: config.cluster_name.clone(),
             to_node_id,
-            acknowledged,
+            acknowledged: acknowledged.unwrap_or_default(),
             to_raft_id,
             rejoin: ctx.consensus.asks_admission(),
             refusal: None,
-            address,
+            address: config.own_address().unwrap_or_default(),
         }
     })
 }
@@ -94,14 +91,14 @@ pub(super) fn accept(ctx: &Arc<NodeContext>) -> Accept {
 /// from that of the cluster.
 fn knows_format(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
     let needed = ctx.peer_checks.needed_format();
-    if theirs.format.max(1) >= needed {
+    if theirs.format >= needed {
         return Ok(());
     }
     Err(format!(
         "server {} runs a version that is too old: the cluster's data has format {needed}, and it \
          knows formats up to {}. Install version {} there",
         theirs.node_id,
-        theirs.format.max(1),
+        theirs.format,
         env!("CARGO_PKG_VERSION")
     )
     .into())
@@ -113,8 +110,8 @@ fn knows_format(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusa
 fn check_generation(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
     let (cluster, generation) = generation(ctx);
     let node_id = theirs.node_id;
-    let known = generation != 0 && theirs.generation != 0;
-    if !known || cluster != theirs.cluster || generation == theirs.generation {
+    let both_have_one = generation != 0 && theirs.generation != 0;
+    if !both_have_one || cluster != theirs.cluster || generation == theirs.generation {
         return Ok(());
     }
     if generation > theirs.generation {
@@ -141,7 +138,7 @@ fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> 
         // Until the membership records an incarnation, the first one that was seen is expected.
         return match member.incarnation.or_else(|| ctx.peer_checks.seen_incarnation(theirs.raft_id))
         {
-            Some(known) if known != theirs.incarnation => Err(HelloRefusal::stale_data(format!(
+            Some(joined) if joined != theirs.incarnation => Err(HelloRefusal::stale_data(format!(
                 "the data directory of server {node_id} is not the one that it joined the cluster \
                  with: {REJOIN_HINT}"
             ))),
@@ -152,7 +149,7 @@ fn is_member(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> 
     if !ctx.consensus.membership_is_committed() {
         return Ok(());
     }
-    let newer = |(id, _): (&u64, _)| node_id_of(*id) == node_id && *id > theirs.raft_id;
+    let newer = |(id, _): (&RaftId, _)| id.node_id() == node_id && *id > theirs.raft_id;
     if membership.nodes().any(newer) {
         return Err(HelloRefusal::stale_data(format!(
             "server {node_id} was replaced by a newer data directory than this one: {REJOIN_HINT}"
@@ -183,7 +180,7 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
     let own = ctx.config().node_id;
     let others =
         || ctx.consensus.nodes().into_iter().filter(|node| node.node_id != own).collect::<Vec<_>>();
-    let mut known = others();
+    let mut nodes = others();
     let mut logged = BTreeSet::new();
     loop {
         // Peers are remembered only once there is a membership. Before that a server has
@@ -200,9 +197,9 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
             // Removed servers stay in the list for a while, so that they learn of their removal
             // when they connect.
             let now = others();
-            known.retain(|old| now.iter().all(|node| node.node_id != old.node_id));
-            known.extend(now);
-            mesh.set_nodes(known.clone());
+            nodes.retain(|old| now.iter().all(|node| node.node_id != old.node_id));
+            nodes.extend(now);
+            mesh.set_nodes(nodes.clone());
             forget = Some(Instant::now() + REMOVED_NOTICE_TIME);
             mesh.recheck();
         }
@@ -218,8 +215,8 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
                 if forget.is_some() =>
             {
                 forget = None;
-                known = others();
-                mesh.set_nodes(known.clone());
+                nodes = others();
+                mesh.set_nodes(nodes.clone());
             }
         }
     }
@@ -229,7 +226,7 @@ pub(super) async fn review(ctx: Arc<NodeContext>) {
 fn lost_entries(ctx: &NodeContext, theirs: &PeerHello) -> Result<(), HelloRefusal> {
     let last = ctx.store.bounds().last.map_or(LogIndex::ZERO, |id| id.index);
     // A server that has missed this one's admission remembers the data directory before it.
-    let is_outdated = (1..ctx.consensus.raft_id()).contains(&theirs.to_raft_id);
+    let is_outdated = theirs.to_raft_id.is_some_and(|id| id < ctx.consensus.raft_id());
     if theirs.acknowledged <= last || is_outdated || ctx.consensus.asks_admission() {
         return Ok(());
     }

@@ -9,7 +9,6 @@ use super::membership_requests::MembershipRequests;
 use super::peers::Handler;
 use super::presence::PresenceInbox;
 use super::quorum_read::QuorumReader;
-use super::raft_id::node_id_of;
 use super::requests::RequestInbox;
 use super::snapshot_space::SnapshotSpace;
 use super::snapshot_transfer::SnapshotReceiver;
@@ -196,7 +195,7 @@ impl Inbound {
             ctx.events.record(event.text(text));
             ctx.events.campaign(term + 1, Cause::Transfer, "asked to lead");
         } else {
-            let to = node_id_of(transfer.to);
+            let to = transfer.to.node_id();
             ctx.events
                 .record(event.text(format!("server {from} hands leadership over to server {to}")));
         }

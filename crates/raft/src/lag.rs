@@ -3,7 +3,7 @@
 //! while it is cut off from the leader, or leads itself. Sans-IO.
 
 use rustchat_chat::ids::{LogIndex, NodeId};
-use rustchat_wire::peer::{Position, Standing};
+use rustchat_wire::peer::{PeerPosition, Standing};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -40,7 +40,7 @@ pub(super) struct LagMeter {
 
 #[derive(Clone, Copy, Debug)]
 struct Report {
-    position: Position,
+    position: PeerPosition,
     at: Instant,
 }
 
@@ -51,7 +51,7 @@ struct Sample {
 }
 
 impl LagMeter {
-    pub(super) fn on_report(&mut self, from: NodeId, position: Position, now: Instant) {
+    pub(super) fn on_report(&mut self, from: NodeId, position: PeerPosition, now: Instant) {
         if self.position_of(from, now).is_none() {
             self.missed_upto = self.missed_upto.max(position.applied);
         }
@@ -64,8 +64,8 @@ impl LagMeter {
         }
     }
 
-    /// What another server has recently reported.
-    pub(super) fn position_of(&self, node_id: NodeId, now: Instant) -> Option<Position> {
+    /// The recent report of another server.
+    pub(super) fn position_of(&self, node_id: NodeId, now: Instant) -> Option<PeerPosition> {
         let report = self.reports.get(&node_id)?;
         (now - report.at <= REPORT_AGE).then_some(report.position)
     }
@@ -114,7 +114,7 @@ mod tests {
         fn ping(&mut self, leader: u64, bytes_ahead: u64, own: u64) -> Lag {
             self.now += PEER_PING;
             let position =
-                Position { applied: LogIndex(leader), bytes_ahead, ..Position::default() };
+                PeerPosition { applied: LogIndex(leader), bytes_ahead, ..PeerPosition::default() };
             self.meter.on_report(NodeId(1), position, self.now);
             self.meter.lag(LogIndex(own), self.now)
         }

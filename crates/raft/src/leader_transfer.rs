@@ -4,9 +4,9 @@
 use super::consensus::{Leader, Raft};
 use super::context::NodeContext;
 use super::events::EventBuilder;
-use super::raft_id::node_id_of;
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver as _;
+use rustchat_chat::ids::RaftId;
 use rustchat_store::disk::DiskSpace;
 use rustchat_wire::code::EventKind;
 use std::cmp::Reverse;
@@ -52,10 +52,10 @@ pub(super) async fn transfer_when_full(ctx: Arc<NodeContext>) {
         }
         let Some(raft) = ctx.consensus.raft() else { continue };
         let successor = next_leader(&ctx, raft, &BTreeSet::new());
-        let successor = successor
-            .filter(|id| ctx.conditions.disk_space_of(node_id_of(*id)) == DiskSpace::Enough);
+        let successor =
+            successor.filter(|id| ctx.conditions.disk_space_of(id.node_id()) == DiskSpace::Enough);
         let Some(to) = successor else { continue };
-        tracing::warn!(to = node_id_of(to).0, "the disk is nearly full: transferring leadership");
+        tracing::warn!(to = to.node_id().0, "the disk is nearly full: transferring leadership");
         if !transfer_to(&ctx, raft, to).await {
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
@@ -63,14 +63,14 @@ pub(super) async fn transfer_when_full(ctx: Arc<NodeContext>) {
 }
 
 /// Transfers leadership to one voter; false if it has not taken over in time.
-pub(super) async fn transfer_to(ctx: &NodeContext, raft: &Raft, to: u64) -> bool {
+pub(super) async fn transfer_to(ctx: &NodeContext, raft: &Raft, to: RaftId) -> bool {
     transfer_until(ctx, raft, to, Instant::now() + TRANSFER_TIMEOUT).await
 }
 
-async fn transfer_until(ctx: &NodeContext, raft: &Raft, to: u64, until: Instant) -> bool {
+async fn transfer_until(ctx: &NodeContext, raft: &Raft, to: RaftId, until: Instant) -> bool {
     let term = raft.metrics().borrow_watched().current_term;
-    let text = format!("this server hands leadership over to server {}", node_id_of(to));
-    let event = EventBuilder::new(term, EventKind::Transfer).peer(node_id_of(to)).text(text);
+    let text = format!("this server hands leadership over to server {}", to.node_id());
+    let event = EventBuilder::new(term, EventKind::Transfer).peer(to.node_id()).text(text);
     ctx.events.record(event);
     ctx.consensus.elections.record_transfer(term);
     if raft.trigger().transfer_leader(to).await.is_err() {
@@ -82,20 +82,24 @@ async fn transfer_until(ctx: &NodeContext, raft: &Raft, to: u64, until: Instant)
 
 /// The connected voter outside `asked` that should lead next: by free disk space, then by how much
 /// of the log it has. `None` if this node does not lead.
-pub(super) fn next_leader(ctx: &NodeContext, raft: &Raft, asked: &BTreeSet<u64>) -> Option<u64> {
+pub(super) fn next_leader(
+    ctx: &NodeContext,
+    raft: &Raft,
+    asked: &BTreeSet<RaftId>,
+) -> Option<RaftId> {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
     if metrics.state != ServerState::Leader {
         return None;
     }
     let live = ctx.consensus.live();
-    let voters: BTreeSet<u64> = metrics.membership_config.voter_ids().collect();
+    let voters: BTreeSet<RaftId> = metrics.membership_config.voter_ids().collect();
     let matched = metrics.replication.iter().flatten();
     matched
         .filter(|(id, _)| **id != ctx.consensus.raft_id() && !asked.contains(id))
         .filter(|(id, _)| live.contains(id) && voters.contains(id))
         .max_by_key(|(id, at)| {
-            let disk_space = ctx.conditions.disk_space_of(node_id_of(**id));
+            let disk_space = ctx.conditions.disk_space_of(id.node_id());
             (Reverse(disk_space), at.map(|at| at.index))
         })
         .map(|(id, _)| *id)

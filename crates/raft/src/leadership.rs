@@ -1,11 +1,13 @@
 //! The history of leadership: when and why a leader was lost, how long there was none, and how
 //! often the leader changed. Pure: every status and the time are passed in.
 
-use super::consensus::HEARTBEAT_MS;
+use super::election::HEARTBEAT_MS;
 use super::events::EventBuilder;
-use super::node_status::{ElectionCounts, LostLeader, NodeStatus, Role};
+use super::node_status::NodeStatus;
+use super::timing::millis;
 use rustchat_chat::ids::NodeId;
-use rustchat_wire::code::{Cause, EventKind};
+use rustchat_wire::code::{Cause, EventKind, Role};
+use rustchat_wire::status::{Elections, LastLeader};
 use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -47,7 +49,7 @@ pub(super) struct LeaderHistory {
     changes: u64,
     recent: VecDeque<Instant>,
     won: u64,
-    lost: Option<LostLeader>,
+    lost: Option<LastLeader>,
     /// The last term whose leadership was transferred.
     transferred_term: Option<u64>,
     led: bool,
@@ -67,7 +69,7 @@ impl LeaderHistory {
         status: &NodeStatus,
         facts: LeaderFacts,
         now: Instant,
-    ) -> (Vec<EventBuilder>, ElectionCounts) {
+    ) -> (Vec<EventBuilder>, Elections) {
         let mut events = Vec::new();
         let leads = status.role == Role::Leader;
         if self.led && !leads {
@@ -80,9 +82,9 @@ impl LeaderHistory {
         }
         // A leader without a majority does not count.
         let current = status.leader.filter(|node_id| *node_id != own || status.leads_with_quorum);
-        let known = current.map(|node_id| Tenure { node_id, term: status.term });
-        match (self.leader, known) {
-            (before, Some(new)) if before != known || self.since.is_some() => {
+        let tenure = current.map(|node_id| Tenure { node_id, term: status.term });
+        match (self.leader, tenure) {
+            (before, Some(new)) if before != tenure || self.since.is_some() => {
                 self.leader_found(own, before, new, facts, now, &mut events);
             }
             (Some(before), None) if self.since.is_none() => {
@@ -131,15 +133,19 @@ impl LeaderHistory {
             } else {
                 Cause::NewerTerm
             };
-            let lost_at_ms = facts.now_ms;
-            self.lost =
-                Some(LostLeader { node_id: old.node_id, term: old.term, lost_at_ms, cause });
+            self.lost = Some(LastLeader {
+                node_id: old.node_id,
+                term: old.term,
+                lost_at_ms: facts.now_ms,
+                cause: cause.into(),
+            });
         }
         if before.is_some() {
             self.changes += 1;
             // A requested transfer is no sign of trouble with disks or network.
             let lost = self
                 .lost
+                .as_ref()
                 .filter(|lost| before == Some(Tenure { node_id: lost.node_id, term: lost.term }));
             if lost.is_none_or(|lost| lost.cause != Cause::Transfer) {
                 self.recent.push_back(now);
@@ -185,9 +191,9 @@ impl LeaderHistory {
             _ if node_id == own => self.why_stepped_down(status),
             _ => facts.why,
         };
-        let ago = u64::try_from(silence.as_millis()).unwrap_or(u64::MAX);
+        let ago = millis(silence);
         let lost_at_ms = facts.now_ms.saturating_sub(ago);
-        self.lost = Some(LostLeader { node_id, term, lost_at_ms, cause });
+        self.lost = Some(LastLeader { node_id, term, lost_at_ms, cause: cause.into() });
         let text = if node_id == own {
             format!("no majority has answered this server for {ago} ms")
         } else if facts.has_ended {
@@ -210,16 +216,16 @@ impl LeaderHistory {
         }
     }
 
-    fn counts(&self, now: Instant) -> ElectionCounts {
+    fn counts(&self, now: Instant) -> Elections {
         let leaderless = self.since.map(|since| now.duration_since(since));
-        ElectionCounts {
+        Elections {
             won: self.won,
             changes: self.changes,
             changes_15m: self.recent.len() as u64,
-            leaderless,
-            leaderless_total: self.total + leaderless.unwrap_or_default(),
-            last_leader: self.lost,
-            ..ElectionCounts::default()
+            leaderless_ms: leaderless.map(millis),
+            leaderless_total_ms: millis(self.total + leaderless.unwrap_or_default()),
+            last_leader: self.lost.clone(),
+            ..Elections::default()
         }
     }
 }
@@ -235,8 +241,7 @@ mod tests {
     }
 
     fn leads(term: u64) -> NodeStatus {
-        let leads_with_quorum = true;
-        NodeStatus { role: Role::Leader, leads_with_quorum, ..follows(Some(OWN), term) }
+        NodeStatus { role: Role::Leader, leads_with_quorum: true, ..follows(Some(OWN), term) }
     }
 
     fn facts(silence_ms: u64) -> LeaderFacts {
@@ -257,14 +262,17 @@ mod tests {
         history.on_status(OWN, &follows(Some(NodeId(1)), 4), facts(0), at(0));
         let (events, counts) = history.on_status(OWN, &follows(None, 4), facts(1500), at(2000));
         let lost = counts.last_leader.unwrap();
-        assert_eq!((lost.node_id, lost.term, lost.cause), (NodeId(1), 4, Cause::ConnectionLost));
+        assert_eq!(
+            (lost.node_id, lost.term, lost.cause),
+            (NodeId(1), 4, Cause::ConnectionLost.into())
+        );
         assert_eq!(lost.lost_at_ms, 98_500);
-        assert_eq!(counts.leaderless, Some(Duration::from_millis(1500)));
+        assert_eq!(counts.leaderless_ms, Some(1500));
         assert_eq!(events.len(), 1);
         let (events, counts) = history.on_status(OWN, &leads(5), facts(0), at(2100));
         assert_eq!((counts.won, counts.changes, counts.changes_15m), (1, 1, 1));
-        assert_eq!(counts.leaderless, None);
-        assert_eq!(counts.leaderless_total, Duration::from_millis(1600));
+        assert_eq!(counts.leaderless_ms, None);
+        assert_eq!(counts.leaderless_total_ms, 1600);
         assert!(format!("{events:?}").contains("took: Some(1.6s)"), "{events:?}");
         let (_, counts) = history.on_status(OWN, &leads(5), facts(0), at(16 * 60 * 1000));
         assert_eq!((counts.changes, counts.changes_15m), (1, 0), "it was long ago");
@@ -279,7 +287,7 @@ mod tests {
             let ended = LeaderFacts { has_ended: true, ..facts(silence_ms) };
             let later = now + Duration::from_secs(2);
             let (_, counts) = history.on_status(OWN, &follows(None, 4), ended, later);
-            assert_eq!(counts.leaderless, Some(Duration::from_millis(leaderless_ms)));
+            assert_eq!(counts.leaderless_ms, Some(leaderless_ms));
         }
     }
 
@@ -291,8 +299,8 @@ mod tests {
         history.record_transfer(5);
         let (events, counts) = history.on_status(OWN, &follows(Some(NodeId(3)), 6), facts(0), now);
         assert!(format!("{events:?}").contains("Transfer"), "{events:?}");
-        assert_eq!(counts.last_leader.map(|lost| lost.cause), Some(Cause::Transfer));
-        assert_eq!(counts.leaderless_total, Duration::ZERO);
+        assert_eq!(counts.last_leader.and_then(|lost| lost.cause.known()), Some(Cause::Transfer));
+        assert_eq!(counts.leaderless_total_ms, 0);
         assert_eq!((counts.changes, counts.changes_15m), (1, 0), "nor does the cluster flap");
         // The same, with a moment without a leader in between.
         history.record_transfer(6);
@@ -311,9 +319,12 @@ mod tests {
         history.on_status(OWN, &leads(5), facts(0), now);
         let alone = NodeStatus { leads_with_quorum: false, ..leads(5) };
         let (_, counts) = history.on_status(OWN, &alone, facts(0), now);
-        assert_eq!(counts.last_leader.map(|lost| lost.cause), Some(Cause::QuorumAckLost));
+        assert_eq!(
+            counts.last_leader.and_then(|lost| lost.cause.known()),
+            Some(Cause::QuorumAckLost)
+        );
         let (events, counts) = history.on_status(OWN, &leads(5), facts(0), now);
-        assert_eq!((counts.leaderless, counts.changes), (None, 0), "the same leader again");
+        assert_eq!((counts.leaderless_ms, counts.changes), (None, 0), "the same leader again");
         assert!(format!("{events:?}").contains("same_leader: true"), "{events:?}");
     }
 }

@@ -50,7 +50,6 @@ mod peers;
 mod pipeline;
 mod presence;
 mod quorum_read;
-mod raft_id;
 mod requests;
 mod snapshot_space;
 mod snapshot_transfer;
@@ -62,17 +61,15 @@ mod tests;
 mod timing;
 mod type_config;
 
-pub use config::{Founders, NodeConfig, RaftConfig};
+pub use config::{Founders, RaftConfig};
 pub use errors::{ReadError, StartError, StopReason, SubmitError};
 pub use lag::Lag;
 pub use machine::{Committed, Machine};
 pub use node::Node;
-pub use node_status::{ElectionCounts, LostLeader, NodeEvent, NodeStatus, Role};
+pub use node_status::{ElectionCauses, NodeStatus};
 pub use peers::CallError;
 pub use presence::PresenceMessage;
-pub use raft_id::node_id_of;
 pub use requests::{PeerRequest, Topic};
-pub use rustchat_wire::code::{Cause, EventKind};
 pub use timing::TimingSummary;
 
 /// Log filter for openraft, which warns about ordinary events such as an unreachable peer.

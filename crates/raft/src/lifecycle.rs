@@ -2,10 +2,11 @@
 //! stops when it cannot continue.
 
 use super::config::{Founders, RaftConfig};
-use super::consensus::{Consensus, HEARTBEAT_MS, Raft};
+use super::consensus::{Consensus, Raft};
 use super::context::NodeContext;
+use super::election::HEARTBEAT_MS;
 use super::errors::{StartError, StopReason};
-use super::log_storage::LogStorage;
+use super::log_storage::{LogStorage, append_durably};
 use super::network::Network;
 use super::peers::{Handler, Mesh, MeshConfig};
 use super::state_machine::StateMachine;
@@ -15,7 +16,7 @@ use super::{bootstrap, handshake};
 use bytes::Bytes;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::{Config, SnapshotPolicy, StepDownPolicy};
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_net::dns::Resolver;
 use rustchat_store::{Identity, Store, StoreError};
 use rustchat_wire::peer::MessageKind;
@@ -23,7 +24,7 @@ use rustchat_wire::raft::{self, AdmitAnswer, Member, Payload};
 use rustchat_wire::record::{LogEntry, LogId};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 /// Pause before the other servers are asked again for admission.
@@ -131,10 +132,7 @@ async fn found_cluster(config: &RaftConfig, store: &dyn Store) -> Result<(), Sto
     tracing::info!("enough servers in nodes.conf are connected: the cluster is founded");
     let payload = Payload::Membership(bootstrap::first_membership(config)).encode();
     let entry = LogEntry { id: LogId { term: 0, index: LogIndex::ZERO }, payload };
-    let (reply_tx, reply_rx) = oneshot::channel();
-    let on_durable = Box::new(move |result| drop(reply_tx.send(result)));
-    store.append(vec![entry], on_durable).await?;
-    reply_rx.await.unwrap_or_else(|_| Err(StoreError::Io(std::io::Error::other("no answer"))))
+    append_durably(store, vec![entry]).await
 }
 
 /// Asks the other servers until the leader admits this data directory under a new Raft ID.
@@ -147,12 +145,11 @@ pub(super) async fn request_admission(
 ) -> Result<(), StoreError> {
     let Some(mesh) = consensus.mesh() else { return Ok(()) };
     let config = &consensus.config;
-    let own = config.nodes.iter().find(|node| node.node_id == config.node_id);
-    let Some(own) = own else { return Ok(()) };
+    let Some(own) = config.own_address() else { return Ok(()) };
     let request = raft::encode_admit(&Member {
-        raft_id: 0,
+        raft_id: RaftId::ZERO,
         node_id: own.node_id,
-        host: own.host.clone(),
+        host: own.host,
         peer: own.peer,
         client: own.client,
         incarnation: Some(config.incarnation),
@@ -163,13 +160,12 @@ pub(super) async fn request_admission(
         let hellos: Vec<_> = peers.borrow_and_update().values().cloned().collect();
         for hello in hellos {
             if let Some(id) = ask_admission(&mesh, hello.node_id, &request).await {
-                let cluster = hello.cluster;
                 let generation = hello.generation;
-                tracing::info!(id, generation, "admitted");
+                tracing::info!(id = id.0, generation, "admitted");
                 let stored = store.identity();
                 // Saved at once, because the state passes through earlier generations while it is
                 // replayed.
-                let cluster = stored.cluster.or(cluster);
+                let cluster = stored.cluster.or(hello.cluster);
                 let identity = Identity { raft_id: id, cluster, generation, ..stored };
                 store.save_identity(identity).await?;
                 consensus.admit(id);
@@ -180,7 +176,7 @@ pub(super) async fn request_admission(
     }
 }
 
-async fn ask_admission(mesh: &Mesh, node_id: NodeId, request: &Bytes) -> Option<u64> {
+async fn ask_admission(mesh: &Mesh, node_id: NodeId, request: &Bytes) -> Option<RaftId> {
     let ask = |node_id| mesh.call(node_id, MessageKind::Admit, request.clone(), ADMIT_TIME);
     let mut answer = AdmitAnswer::decode(ask(node_id).await.ok()?).ok()?;
     if let AdmitAnswer::Leader(leader) = answer {

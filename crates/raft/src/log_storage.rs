@@ -21,6 +21,7 @@ use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
 use std::sync::Arc;
+use tokio::sync::oneshot;
 
 /// Bytes of encoded entries that are read for one message to a follower; a single entry may be
 /// larger. It is small because several messages are in flight, each with a deadline.
@@ -138,6 +139,16 @@ impl LogStorage {
             .map_err(|error| self.stop.stop_for_store(undecodable_entry(index, &error)))?;
         Ok(type_config::entry(Entry { id: entry.id, payload }))
     }
+}
+
+/// Appends entries while openraft does not run, and waits until they are on the disk.
+pub(super) async fn append_durably(
+    store: &dyn LogStore,
+    entries: Vec<LogEntry>,
+) -> Result<(), StoreError> {
+    let (reply_tx, reply_rx) = oneshot::channel();
+    store.append(entries, Box::new(move |result| drop(reply_tx.send(result)))).await?;
+    reply_rx.await.unwrap_or_else(|_| Err(StoreError::Io(std::io::Error::other("no answer"))))
 }
 
 impl RaftLogReader<TypeConfig> for LogStorage {
@@ -261,7 +272,7 @@ mod tests {
     use crate::StopReason;
     use futures::FutureExt;
     use openraft::type_config::TypeConfigExt;
-    use rustchat_chat::ids::NodeId;
+    use rustchat_chat::ids::{NodeId, RaftId};
     use rustchat_store::memory::Memory;
     use rustchat_wire::record::{LogId, Vote};
 
@@ -302,7 +313,7 @@ mod tests {
         // Nothing is written when the store answers again, either: it may have been reopened by
         // then.
         store.set_unavailable(false);
-        let vote = type_config::vote(Vote { term: 2, node: 2, committed: false });
+        let vote = type_config::vote(Vote { term: 2, node: RaftId(2), committed: false });
         assert!(log.save_vote(&vote).await.is_err() && log.truncate_after(None).await.is_err());
         log.append([entry(4)], IOFlushed::noop()).await.unwrap();
         assert_eq!(store.bounds().last, Some(LogId { term: 1, index: LogIndex(0) }));

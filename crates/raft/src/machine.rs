@@ -1,8 +1,8 @@
-//! What a node needs from the application: a state machine that applies committed entries.
+//! The application's part of a node: a state machine that applies committed entries.
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, Format};
 use rustchat_store::StoreError;
 use rustchat_wire::record::{Checkpoint, LogId, Row};
 
@@ -44,10 +44,10 @@ pub trait Machine: Send + 'static {
     }
 
     /// The item that raises the state to this format.
-    fn format_item(&self, format: u32) -> Bytes;
+    fn format_item(&self, format: Format) -> Bytes;
 
     /// The format of the state.
-    fn format(&self) -> u32;
+    fn format(&self) -> Format;
 
     /// The cluster's ID and generation, once it is founded.
     fn identity(&self) -> Option<(ClusterId, u64)>;

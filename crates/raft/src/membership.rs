@@ -5,14 +5,13 @@
 
 use super::consensus::{Leader, Raft};
 use super::context::NodeContext;
-use super::membership_change::{CHANGE_TIME, MAX_LAG};
+use super::membership_change::{CHANGE_TIME, MAX_LAG, first_raft_id};
 use super::membership_requests::{MembershipRequest, MembershipRequests};
 use super::orders;
-use super::raft_id::{first_raft_id, node_id_of};
 use futures::FutureExt as _;
 use openraft::ChangeMembers;
 use openraft::async_runtime::watch::WatchReceiver as _;
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{LogIndex, RaftId};
 use rustchat_os::clock::now_ms;
 use rustchat_wire::raft::{AdmitAnswer, Member};
 use std::collections::{BTreeMap, BTreeSet};
@@ -71,18 +70,18 @@ impl MembershipTask {
         else {
             return AdmitAnswer::NotNow("this server is not running yet".into());
         };
-        let members: BTreeMap<u64, Member> =
+        let members: BTreeMap<RaftId, Member> =
             membership.nodes().map(|(id, node)| (*id, node.clone())).collect();
         let node_id = member.node_id;
         let configured = self.ctx.config().nodes.iter().any(|other| other.node_id == node_id);
-        if !configured && !members.keys().any(|id| node_id_of(*id) == node_id) {
+        if !configured && !members.keys().any(|id| id.node_id() == node_id) {
             return AdmitAnswer::NotNow(format!(
                 "server {node_id} is neither in nodes.conf nor a member: run `rustchat member add \
                  {node_id} {} --client {} --peer {}` on a member",
                 member.host, member.client, member.peer
             ));
         }
-        let node = Member { raft_id: 0, ..member.clone() };
+        let node = Member { raft_id: RaftId::ZERO, ..member.clone() };
         let (id, change) = match next_id(&members, &member, now_ms()) {
             NextId::Existing(id) => return AdmitAnswer::Admitted(id),
             NextId::New { id, manual_promotion } => {
@@ -120,7 +119,7 @@ impl MembershipTask {
     }
 
     /// The next change that is due, if any, and whether voters that it removes stay as learners.
-    fn due(&self, raft: &Raft) -> Option<(ChangeMembers<u64, Member>, bool)> {
+    fn due(&self, raft: &Raft) -> Option<(ChangeMembers<RaftId, Member>, bool)> {
         let metrics = raft.metrics();
         let metrics = metrics.borrow_watched();
         let membership = &metrics.membership_config;
@@ -133,7 +132,7 @@ impl MembershipTask {
             // A leader died between the two steps of a change: finish it.
             return Some((ChangeMembers::ReplaceAllVoters(voters.clone()), false));
         }
-        let unknown: BTreeMap<u64, Member> = membership
+        let unknown: BTreeMap<RaftId, Member> = membership
             .nodes()
             // A member that an administrator added gets its incarnation when its server is
             // admitted.
@@ -148,10 +147,10 @@ impl MembershipTask {
         }
         let last = LogIndex(metrics.last_log_index.unwrap_or_default());
         let matched = metrics.replication.as_ref()?;
-        let ready = |id: &u64| {
+        let ready = |id: &RaftId| {
             let index = matched.get(id).copied().flatten().map(|id| LogIndex(id.index));
             index.is_some_and(|index| index + MAX_LAG >= last)
-                && !self.ctx.conditions.lags(node_id_of(*id))
+                && !self.ctx.conditions.lags(id.node_id())
         };
         let learners = || membership.nodes().filter(|(id, _)| !voters.contains(id));
         let replaced = replaced(voters, &learners().map(|(id, _)| *id).collect());
@@ -163,14 +162,14 @@ impl MembershipTask {
         Some((ChangeMembers::ReplaceAllVoters(voters), false))
     }
 
-    fn incarnation(&self, id: u64) -> Option<[u8; 16]> {
+    fn incarnation(&self, id: RaftId) -> Option<[u8; 16]> {
         if id == self.ctx.consensus.raft_id() {
             return Some(self.ctx.config().incarnation);
         }
         let mesh = self.ctx.consensus.mesh()?;
         let peers = mesh.peers();
         let peers = peers.borrow();
-        let hello = peers.get(&node_id_of(id))?;
+        let hello = peers.get(&id.node_id())?;
         (hello.raft_id == id && !hello.rejoin).then_some(hello.incarnation)
     }
 }
@@ -179,16 +178,16 @@ impl MembershipTask {
 #[derive(Debug, PartialEq, Eq)]
 enum NextId {
     /// The directory was admitted before.
-    Existing(u64),
+    Existing(RaftId),
     /// An administrator added this member, and no server has used it yet.
-    Reserved(u64),
+    Reserved(RaftId),
     /// The next unused Raft ID of this node. `manual_promotion`: it stays a learner until an
     /// administrator promotes it.
-    New { id: u64, manual_promotion: bool },
+    New { id: RaftId, manual_promotion: bool },
 }
 
-fn next_id(members: &BTreeMap<u64, Member>, new: &Member, now_ms: u64) -> NextId {
-    let with_node_id = || members.iter().filter(|(id, _)| node_id_of(**id) == new.node_id);
+fn next_id(members: &BTreeMap<RaftId, Member>, new: &Member, now_ms: u64) -> NextId {
+    let with_node_id = || members.iter().filter(|(id, _)| id.node_id() == new.node_id);
     let same = |node: &Member| new.incarnation.is_some() && node.incarnation == new.incarnation;
     if let Some((id, _)) = with_node_id().find(|(_, node)| same(node)) {
         return NextId::Existing(*id);
@@ -197,7 +196,10 @@ fn next_id(members: &BTreeMap<u64, Member>, new: &Member, now_ms: u64) -> NextId
         Some((id, node)) if node.manual_promotion && node.incarnation.is_none() => {
             NextId::Reserved(*id)
         }
-        Some((id, node)) => NextId::New { id: id + 1000, manual_promotion: node.manual_promotion },
+        Some((id, node)) => NextId::New {
+            id: RaftId::new(new.node_id, id.ordinal() + 1),
+            manual_promotion: node.manual_promotion,
+        },
         None => {
             NextId::New { id: first_raft_id(new.node_id, members, now_ms), manual_promotion: false }
         }
@@ -205,17 +207,20 @@ fn next_id(members: &BTreeMap<u64, Member>, new: &Member, now_ms: u64) -> NextId
 }
 
 /// The voters after the first learner in `ready` that may vote has replaced its predecessors.
-fn promoted(voters: &BTreeSet<u64>, mut ready: impl Iterator<Item = u64>) -> Option<BTreeSet<u64>> {
-    let newer = |id: &u64| voters.iter().all(|v| node_id_of(*v) != node_id_of(*id) || v < id);
+fn promoted(
+    voters: &BTreeSet<RaftId>,
+    mut ready: impl Iterator<Item = RaftId>,
+) -> Option<BTreeSet<RaftId>> {
+    let newer = |id: &RaftId| voters.iter().all(|v| v.node_id() != id.node_id() || v < id);
     let id = ready.find(newer)?;
-    let stay = voters.iter().copied().filter(|v| node_id_of(*v) != node_id_of(id));
+    let stay = voters.iter().copied().filter(|v| v.node_id() != id.node_id());
     Some(stay.chain([id]).collect())
 }
 
 /// Learners that were replaced by a newer voter with the same node ID, and never come back. A
 /// learner without such a voter stays, so that its Raft ID is not reused.
-fn replaced(voters: &BTreeSet<u64>, learners: &BTreeSet<u64>) -> BTreeSet<u64> {
-    let newer = |id: &u64| voters.iter().any(|v| node_id_of(*v) == node_id_of(*id) && v > id);
+fn replaced(voters: &BTreeSet<RaftId>, learners: &BTreeSet<RaftId>) -> BTreeSet<RaftId> {
+    let newer = |id: &RaftId| voters.iter().any(|v| v.node_id() == id.node_id() && v > id);
     learners.iter().copied().filter(newer).collect()
 }
 
@@ -226,22 +231,24 @@ mod tests {
 
     const NOW: u64 = 1_800_000_000_000;
 
-    fn member(raft_id: u64, incarnation: u8) -> (u64, Member) {
+    fn ids(numbers: &[u64]) -> BTreeSet<RaftId> {
+        numbers.iter().copied().map(RaftId).collect()
+    }
+
+    fn member(number: u64, incarnation: u8) -> (RaftId, Member) {
+        let raft_id = RaftId(number);
         let incarnation = Some([incarnation; 16]);
-        (
-            raft_id,
-            Member { raft_id, node_id: node_id_of(raft_id), incarnation, ..Member::default() },
-        )
+        (raft_id, Member { raft_id, node_id: raft_id.node_id(), incarnation, ..Member::default() })
     }
 
     #[test]
     fn a_replacement_server_gets_the_next_raft_id_and_keeps_it() {
         let members = BTreeMap::from([member(1, 1), member(2, 2), member(1002, 3)]);
         let next = |raft_id, incarnation| next_id(&members, &member(raft_id, incarnation).1, NOW);
-        let new = |id| NextId::New { id, manual_promotion: false };
+        let new = |id| NextId::New { id: RaftId(id), manual_promotion: false };
         assert_eq!(next(1, 9), new(1001));
         assert_eq!(next(2, 9), new(2002));
-        assert_eq!(next(2, 3), NextId::Existing(1002));
+        assert_eq!(next(2, 3), NextId::Existing(RaftId(1002)));
         assert_eq!(next(3, 9), new(3 + 1000 * NOW));
         let later = BTreeMap::from([member(1 + 1000 * (NOW + 5), 1)]);
         let id = next_id(&later, &member(3, 9).1, NOW);
@@ -256,26 +263,29 @@ mod tests {
             incarnation,
             ..Member::default()
         };
-        let next = |old: Member| next_id(&[(7004, old)].into(), &member(4, 9).1, NOW);
-        assert_eq!(next(added(None)), NextId::Reserved(7004));
-        assert_eq!(next(added(Some([9; 16]))), NextId::Existing(7004));
-        assert_eq!(next(added(Some([8; 16]))), NextId::New { id: 8004, manual_promotion: true });
+        let next = |old: Member| next_id(&[(RaftId(7004), old)].into(), &member(4, 9).1, NOW);
+        assert_eq!(next(added(None)), NextId::Reserved(RaftId(7004)));
+        assert_eq!(next(added(Some([9; 16]))), NextId::Existing(RaftId(7004)));
+        assert_eq!(
+            next(added(Some([8; 16]))),
+            NextId::New { id: RaftId(8004), manual_promotion: true }
+        );
     }
 
     #[test]
     fn a_learner_is_removed_once_its_successor_votes() {
-        let voters = BTreeSet::from([1, 1002]);
-        let gone = |learners: &[u64]| replaced(&voters, &learners.iter().copied().collect());
-        assert_eq!(gone(&[2, 3]), BTreeSet::from([2]));
+        let voters = ids(&[1, 1002]);
+        let gone = |learners: &[u64]| replaced(&voters, &ids(learners));
+        assert_eq!(gone(&[2, 3]), ids(&[2]));
         assert_eq!(gone(&[2002, 3]), BTreeSet::new());
     }
 
     #[test]
     fn a_learner_takes_the_place_of_its_predecessor_and_no_other() {
-        let voters = BTreeSet::from([1, 2, 3]);
-        let after = promoted(&voters, [1002].into_iter());
-        assert_eq!(after, Some(BTreeSet::from([1, 3, 1002])));
-        assert_eq!(promoted(&BTreeSet::from([1, 3, 2002]), [1002].into_iter()), None);
+        let voters = ids(&[1, 2, 3]);
+        let after = promoted(&voters, [RaftId(1002)].into_iter());
+        assert_eq!(after, Some(ids(&[1, 3, 1002])));
+        assert_eq!(promoted(&ids(&[1, 3, 2002]), [RaftId(1002)].into_iter()), None);
         assert_eq!(promoted(&voters, std::iter::empty()), None);
     }
 }

@@ -1,12 +1,11 @@
 //! Carries out the membership changes that an administrator orders, and words the answers.
 
 use super::consensus::Raft;
-use super::raft_id::node_id_of;
 use super::type_config::TypeConfig;
 use openraft::ChangeMembers;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{ClientWriteError, RaftError};
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_wire::message::host_port;
 use rustchat_wire::raft::{Member, OrderAnswer};
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,10 +18,24 @@ pub(super) const MAX_LAG: u64 = 64;
 
 type ChangeError = RaftError<TypeConfig, ClientWriteError<TypeConfig>>;
 
+/// The Raft ID for a node ID without members. It may have had some, and Raft IDs must never be
+/// reused, but the log does not remember removed members. So its ordinal is the UNIX time in
+/// milliseconds, which `--rejoin`, counting up by one, never reaches. It is also higher than that
+/// of every member.
+pub(super) fn first_raft_id(
+    node_id: NodeId,
+    members: &BTreeMap<RaftId, Member>,
+    now_ms: u64,
+) -> RaftId {
+    let newest = members.keys().map(|id| id.ordinal()).max().unwrap_or(0);
+    RaftId::new(node_id, now_ms.max(newest + 1))
+}
+
 /// Adds a learner. It does not vote until an administrator promotes it (`manual_promotion`).
-pub(super) async fn add(raft: &Raft, id: u64, member: Member) -> OrderAnswer {
+pub(super) async fn add(raft: &Raft, id: RaftId, member: Member) -> OrderAnswer {
     let node_id = member.node_id;
-    let node = Member { raft_id: 0, incarnation: None, manual_promotion: true, ..member };
+    let node =
+        Member { raft_id: RaftId::ZERO, incarnation: None, manual_promotion: true, ..member };
     let text = format!(
         "server {node_id} is a learner: start it (with --rejoin, unless `rustchat setup add` made \
          its archive), then run `rustchat member promote {node_id}`"
@@ -44,7 +57,7 @@ pub(super) fn address_text(member: &Member, is_unchanged: bool) -> String {
 /// Changes the address of all members with one node ID; `text` is the answer on success.
 pub(super) async fn set_address(
     raft: &Raft,
-    nodes: BTreeMap<u64, Member>,
+    nodes: BTreeMap<RaftId, Member>,
     text: String,
 ) -> OrderAnswer {
     let change = raft.change_membership(ChangeMembers::SetNodes(nodes), true);
@@ -55,8 +68,8 @@ pub(super) async fn set_address(
 pub(super) async fn promote(
     raft: &Raft,
     node: Option<&Member>,
-    id: u64,
-    voters: BTreeSet<u64>,
+    id: RaftId,
+    voters: BTreeSet<RaftId>,
     text: String,
 ) -> OrderAnswer {
     let node = node.map(|node| Member { manual_promotion: false, ..node.clone() });
@@ -78,11 +91,11 @@ pub(super) async fn promote(
 pub(super) async fn remove(
     raft: &Raft,
     node_id: NodeId,
-    ids: Vec<u64>,
-    voters: BTreeSet<u64>,
+    ids: Vec<RaftId>,
+    voters: BTreeSet<RaftId>,
 ) -> OrderAnswer {
     let text = format!("server {node_id} is no longer a member");
-    let now: BTreeSet<u64> =
+    let now: BTreeSet<RaftId> =
         raft.metrics().borrow_watched().membership_config.voter_ids().collect();
     if voters != now {
         let change = raft.change_membership(ChangeMembers::ReplaceAllVoters(voters), false);
@@ -91,7 +104,7 @@ pub(super) async fn remove(
             return changed;
         }
     }
-    let left: BTreeSet<u64> = {
+    let left: BTreeSet<RaftId> = {
         let metrics = raft.metrics();
         let metrics = metrics.borrow_watched();
         let nodes = metrics.membership_config.nodes();
@@ -122,7 +135,7 @@ fn uncommitted(error: &ChangeError) -> OrderAnswer {
         RaftError::APIError(
             ClientWriteError::ForwardToLeader(to) | ClientWriteError::LogEntryDiscarded(to),
         ) => {
-            let next = to.leader_id.map(|id| format!(", to server {}", node_id_of(id)));
+            let next = to.leader_id.map(|id| format!(", to server {}", id.node_id()));
             OrderAnswer::Unknown(format!(
                 "leadership moved meanwhile{}, so the result is unknown: check \
                  `rustchat member list`, and repeat the command if needed",

@@ -4,7 +4,6 @@ use super::context::NodeContext;
 use super::events::{EventBuilder, refusal_cause, refusal_text};
 use super::peers::{CallError, Mesh, slowest_transit};
 use super::pipeline::{AppendResults, pipeline};
-use super::raft_id::node_id_of;
 use super::snapshot_transfer;
 use super::state_machine::{Snapshot, SnapshotData};
 use super::type_config::{self, RaftVote, TypeConfig, plain_id, plain_vote};
@@ -20,7 +19,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderError,
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_wire::WireError;
 use rustchat_wire::code::{Cause, EventKind};
 use rustchat_wire::peer::MessageKind;
@@ -52,15 +51,18 @@ impl Network {
 impl RaftNetworkFactory<TypeConfig> for Network {
     type Network = Peer;
 
-    async fn new_client(&mut self, target: u64, _: &Member) -> Peer {
-        let ctx = Arc::clone(&self.ctx);
-        let node_id = node_id_of(target);
-        Peer { ctx, target, node_id, kind: MessageKind::Append }
+    async fn new_client(&mut self, target: RaftId, _: &Member) -> Peer {
+        Peer {
+            ctx: Arc::clone(&self.ctx),
+            target,
+            node_id: target.node_id(),
+            kind: MessageKind::Append,
+        }
     }
 
     /// Heartbeats use the control lane, ahead of all entries. openraft sends both with
     /// `stream_append`, so they can only be distinguished by the client that sends them.
-    async fn new_heartbeat_client(&mut self, target: u64, node: &Member) -> Peer {
+    async fn new_heartbeat_client(&mut self, target: RaftId, node: &Member) -> Peer {
         Peer { kind: MessageKind::Heartbeat, ..self.new_client(target, node).await }
     }
 }
@@ -68,7 +70,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 /// The client for requests to one member.
 pub(super) struct Peer {
     ctx: Arc<NodeContext>,
-    target: u64,
+    target: RaftId,
     node_id: NodeId,
     /// The kind of its append messages: `Append` or `Heartbeat`.
     kind: MessageKind,

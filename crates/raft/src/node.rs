@@ -13,11 +13,10 @@ use super::founding::Founding;
 use super::inbound::Inbound;
 use super::machine::Machine;
 use super::membership_requests::MembershipRequests;
-use super::node_status::{NodeEvent, NodeStatus};
+use super::node_status::NodeStatus;
 use super::peers::{Handler, Mesh};
 use super::presence::PresenceInbox;
 use super::quorum_read::{self, QuorumReader};
-use super::raft_id::node_id_of;
 use super::requests::RequestInbox;
 use super::snapshot_source::SnapshotSource;
 use super::state_machine::StateMachine;
@@ -28,13 +27,14 @@ use super::{
     orders, status,
 };
 use bytes::Bytes;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_net::dns::Resolver;
 use rustchat_store::disk::DiskSpace;
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::code::EventKind;
 use rustchat_wire::raft::{OrderAnswer, Ordered};
 use rustchat_wire::record::{Checkpoint, Row};
+use rustchat_wire::status::Event;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -65,7 +65,7 @@ pub(super) struct NodeInner {
     token: CancellationToken,
 }
 
-/// What a node's main task needs besides the handle.
+/// The parts that a node's main task needs besides the handle.
 struct NodeParts {
     machine: StateMachine,
     founding: Founding,
@@ -204,7 +204,7 @@ impl Node {
         self.inner.ctx.conditions.time().now_ms()
     }
 
-    /// What may be written to the log: new messages only while a majority of the servers has enough
+    /// The space for the log: it takes new messages only while a majority of the servers has enough
     /// disk space.
     pub fn disk_space(&self) -> DiskSpace {
         self.inner.ctx.conditions.disk_space()
@@ -284,19 +284,19 @@ impl Node {
     /// waits for the snapshot.
     pub async fn yield_to(&self, node_id: NodeId) {
         let ctx = &self.inner.ctx;
-        let to = ctx.consensus.live().into_iter().find(|id| node_id_of(*id) == node_id);
+        let to = ctx.consensus.live().into_iter().find(|id| id.node_id() == node_id);
         if let Some((raft, to)) = ctx.consensus.raft().zip(to) {
             leader_transfer::transfer_to(ctx, raft, to).await;
         }
     }
 
     /// This node's Raft ID. It changes when the node is admitted with a new data directory.
-    pub fn raft_id(&self) -> u64 {
+    pub fn raft_id(&self) -> RaftId {
         self.inner.ctx.consensus.raft_id()
     }
 
     /// Raft IDs of this node and of the connected servers.
-    pub fn live(&self) -> BTreeSet<u64> {
+    pub fn live(&self) -> BTreeSet<RaftId> {
         self.inner.ctx.consensus.live()
     }
 
@@ -333,17 +333,17 @@ impl Node {
     }
 
     /// All stored events, oldest first. Their number is bounded.
-    pub fn events(&self) -> Vec<NodeEvent> {
+    pub fn events(&self) -> Vec<Event> {
         self.inner.ctx.events.all()
     }
 
     /// A page of the events after the one with this ID, oldest first. 0 returns the newest page.
-    pub fn events_after(&self, id: u64) -> Vec<NodeEvent> {
+    pub fn events_after(&self, id: u64) -> Vec<Event> {
         self.inner.ctx.events.after(id)
     }
 
     /// [`Self::events_after`] for the time after the node's end: it does not keep the store open.
-    pub fn event_pages(&self) -> impl Fn(u64) -> Vec<NodeEvent> + Send + Sync + use<> {
+    pub fn event_pages(&self) -> impl Fn(u64) -> Vec<Event> + Send + Sync + use<> {
         let events = Arc::clone(&self.inner.ctx.events);
         move |id| events.after(id)
     }

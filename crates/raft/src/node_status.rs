@@ -1,38 +1,14 @@
-//! What a node reports about itself: its status, and the events of its history.
+//! A node's view of itself and its cluster.
 
 use super::lag::Lag;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_store::disk::DiskSpace;
-use rustchat_wire::code::{self, Cause, EventKind};
+use rustchat_wire::code::{Cause, Role};
 use rustchat_wire::message::ServerAddress;
-use rustchat_wire::peer::Position;
+use rustchat_wire::peer::PeerPosition;
 use rustchat_wire::record::LogId;
-use rustchat_wire::status::{MemberView, PeerView};
+use rustchat_wire::status::{Elections, MemberView, PeerView};
 use std::collections::BTreeMap;
-use std::time::Duration;
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Role {
-    #[default]
-    Learner,
-    /// Follows a leader, or waits for a majority.
-    Follower,
-    PreCandidate,
-    Candidate,
-    Leader,
-}
-
-impl From<Role> for code::Role {
-    fn from(role: Role) -> Self {
-        match role {
-            Role::Learner => Self::Learner,
-            Role::Follower => Self::Follower,
-            Role::PreCandidate => Self::PreCandidate,
-            Role::Candidate => Self::Candidate,
-            Role::Leader => Self::Leader,
-        }
-    }
-}
 
 /// The node's status, as published by [`crate::Node::status`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -56,13 +32,14 @@ pub struct NodeStatus {
     pub live: u32,
     pub peers: Vec<PeerView>,
     pub lag: Lag,
-    /// What the connected servers report. Those of earlier releases are missing.
-    pub positions: BTreeMap<NodeId, Position>,
+    /// The reports of the connected servers. Those of earlier releases are missing.
+    pub positions: BTreeMap<NodeId, PeerPosition>,
     /// The effective membership, committed or not.
     pub members: Vec<MemberView>,
     /// Addresses that this server and the connected ones announce, by node ID.
     pub announced_addresses: BTreeMap<NodeId, ServerAddress>,
-    pub elections: ElectionCounts,
+    pub elections: Elections,
+    pub election_causes: ElectionCauses,
     /// Drained: the node accepts no new clients and does not lead.
     pub draining: bool,
     /// Bytes of the log since the last snapshot.
@@ -76,10 +53,10 @@ pub struct NodeStatus {
     pub heartbeat_age_ms: Option<u64>,
     /// Milliseconds since a majority answered; leader only.
     pub quorum_ack_age_ms: Option<u64>,
-    pub raft_id: u64,
+    pub raft_id: RaftId,
     /// The reason, if the node stops or has stopped.
     pub stopped: Option<String>,
-    /// What may be written, given the free disk space of a majority of the servers.
+    /// The free disk space of a majority of the servers.
     pub disk_space: DiskSpace,
     /// This server has no space for what it has missed.
     pub lacks_space: bool,
@@ -90,56 +67,11 @@ pub struct NodeStatus {
     pub log_ahead_s: Option<u64>,
 }
 
-/// Statistics about elections since the process started.
+/// Counts by cause since the node started.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ElectionCounts {
-    /// Elections that this node started, by cause.
+pub struct ElectionCauses {
+    /// Elections that this node started.
     pub started: BTreeMap<Cause, u64>,
-    /// Elections that this node won.
-    pub won: u64,
-    /// Pre-votes that other servers refused to this node, by cause.
+    /// Pre-votes that other servers refused to this node.
     pub refused: BTreeMap<Cause, u64>,
-    /// How often this node saw the leader change.
-    pub changes: u64,
-    /// Changes of the leader in the last 15 minutes, without leadership transfers.
-    pub changes_15m: u64,
-    /// How long there has been no leader; `None` if there is one.
-    pub leaderless: Option<Duration>,
-    /// Total time without a leader.
-    pub leaderless_total: Duration,
-    /// The previous leader.
-    pub last_leader: Option<LostLeader>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LostLeader {
-    /// The leader's node ID.
-    pub node_id: NodeId,
-    /// The term in which it led.
-    pub term: u64,
-    /// When it was lost, in milliseconds of UNIX time.
-    pub lost_at_ms: u64,
-    pub cause: Cause,
-}
-
-/// An event in a node's history.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NodeEvent {
-    /// Rises with every event, also across restarts of the process.
-    pub id: u64,
-    /// In milliseconds of UNIX time.
-    pub at_ms: u64,
-    pub term: u64,
-    pub kind: EventKind,
-    /// Node ID of the other server, if there is one.
-    pub peer: Option<NodeId>,
-    /// For an answer: whether the request was granted.
-    pub granted: Option<bool>,
-    pub cause: Option<Cause>,
-    /// For a new leader, the time without a leader; for an answer, its round trip.
-    pub took: Option<Duration>,
-    /// A description for people.
-    pub text: String,
-    /// For [`EventKind::NewLeader`]: it is the same leader as before, heard again.
-    pub same_leader: bool,
 }

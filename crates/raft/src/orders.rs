@@ -6,11 +6,10 @@ use super::consensus::{Leader, Raft};
 use super::context::NodeContext;
 use super::events::EventBuilder;
 use super::leader_transfer;
-use super::membership_change::{self, CHANGE_TIME, MAX_LAG};
+use super::membership_change::{self, CHANGE_TIME, MAX_LAG, first_raft_id};
 use super::membership_requests::MembershipRequests;
-use super::raft_id::{first_raft_id, node_id_of};
 use openraft::async_runtime::watch::WatchReceiver as _;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_chat::limits;
 use rustchat_os::clock::now_ms;
 use rustchat_store::disk::DiskSpace;
@@ -78,9 +77,8 @@ async fn ask(ctx: &NodeContext, node_id: NodeId, ordered: &Ordered) -> OrderAnsw
 /// server's sessions see it in the status.
 pub(super) async fn drain(ctx: &NodeContext, on: bool, dry_run: bool) -> OrderAnswer {
     let node_id = ctx.config().node_id;
-    let view = match MembershipView::settled(ctx).await {
-        Some(view) => view,
-        None => return OrderAnswer::NotNow("this server has not started yet".into()),
+    let Some(view) = MembershipView::settled(ctx).await else {
+        return OrderAnswer::NotNow("this server has not started yet".into());
     };
     if on
         && view.voters.contains(&view.own)
@@ -187,7 +185,7 @@ async fn settled_leader(ctx: &NodeContext) -> Leader {
     }
 }
 
-async fn transfer(ctx: &NodeContext, raft: &Raft, to: Option<u64>) -> OrderAnswer {
+async fn transfer(ctx: &NodeContext, raft: &Raft, to: Option<RaftId>) -> OrderAnswer {
     match transferred(ctx, raft, to).await {
         Ok((node_id, term)) => OrderAnswer::Done(format!("server {node_id} leads in term {term}")),
         Err(answer) => answer,
@@ -199,7 +197,7 @@ async fn transfer(ctx: &NodeContext, raft: &Raft, to: Option<u64>) -> OrderAnswe
 async fn transferred(
     ctx: &NodeContext,
     raft: &Raft,
-    to: Option<u64>,
+    to: Option<RaftId>,
 ) -> Result<(NodeId, u64), OrderAnswer> {
     let before = raft.metrics().borrow_watched().current_term;
     let given = match to {
@@ -224,10 +222,10 @@ async fn transferred(
     });
     match waited.await {
         Ok((id, term)) if to.is_none_or(|to| to == id) && id != ctx.consensus.raft_id() => {
-            Ok((node_id_of(id), term))
+            Ok((id.node_id(), term))
         }
         Ok((id, term)) => {
-            Err(OrderAnswer::NotNow(format!("server {} leads in term {term}", node_id_of(id))))
+            Err(OrderAnswer::NotNow(format!("server {} leads in term {term}", id.node_id())))
         }
         Err(_) if given => Err(OrderAnswer::Unknown("there is no leader yet".into())),
         Err(_) => Err(OrderAnswer::Unknown("that server does not lead yet".into())),
@@ -237,22 +235,22 @@ async fn transferred(
 /// The facts by which orders are checked.
 #[derive(Clone, Debug, Default)]
 struct MembershipView {
-    own: u64,
-    voters: BTreeSet<u64>,
-    members: BTreeMap<u64, Member>,
-    live: BTreeSet<u64>,
+    own: RaftId,
+    voters: BTreeSet<RaftId>,
+    members: BTreeMap<RaftId, Member>,
+    live: BTreeSet<RaftId>,
     last: LogIndex,
-    matched: BTreeMap<u64, LogIndex>,
+    matched: BTreeMap<RaftId, LogIndex>,
     /// Members whose disks are nearly full.
-    full: BTreeSet<u64>,
+    full: BTreeSet<RaftId>,
     /// Connected servers that are not up to date.
-    lagging: BTreeSet<u64>,
+    lagging: BTreeSet<RaftId>,
 }
 
-fn behind(raft_id: u64) -> String {
+fn behind(raft_id: RaftId) -> String {
     format!(
         "server {}, which is behind: wait until `rustchat status` no longer says so",
-        node_id_of(raft_id)
+        raft_id.node_id()
     )
 }
 
@@ -269,14 +267,10 @@ impl MembershipView {
         let metrics = ctx.consensus.metrics()?;
         let membership = &metrics.membership_config;
         let matched = metrics.replication.iter().flatten();
-        let full = |id: &u64| ctx.conditions.disk_space_of(node_id_of(*id)) != DiskSpace::Enough;
+        let full = |id: &RaftId| ctx.conditions.disk_space_of(id.node_id()) != DiskSpace::Enough;
         let live = ctx.consensus.live();
         Some(Self {
-            lagging: live
-                .iter()
-                .copied()
-                .filter(|id| ctx.conditions.lags(node_id_of(*id)))
-                .collect(),
+            lagging: live.iter().copied().filter(|id| ctx.conditions.lags(id.node_id())).collect(),
             full: membership.nodes().map(|(id, _)| *id).filter(full).collect(),
             own: ctx.consensus.raft_id(),
             voters: membership.voter_ids().collect(),
@@ -289,12 +283,12 @@ impl MembershipView {
         })
     }
 
-    fn raft_ids_of(&self, node_id: NodeId) -> Vec<u64> {
-        self.members.keys().copied().filter(|id| node_id_of(*id) == node_id).collect()
+    fn raft_ids_of(&self, node_id: NodeId) -> Vec<RaftId> {
+        self.members.keys().copied().filter(|id| id.node_id() == node_id).collect()
     }
 
     /// How many voters there would be, how many are needed, and how many are up.
-    fn majority_text(&self, voters: &BTreeSet<u64>, id: u64) -> String {
+    fn majority_text(&self, voters: &BTreeSet<RaftId>, id: RaftId) -> String {
         let live = voters.iter().filter(|voter| self.live.contains(voter) || **voter == id).count();
         let all = voters.len();
         let needed = voters.len() / 2 + 1;
@@ -302,7 +296,7 @@ impl MembershipView {
     }
 
     /// The Raft ID for a new member.
-    fn may_add(&self, member: &Member) -> Result<u64, String> {
+    fn may_add(&self, member: &Member) -> Result<RaftId, String> {
         let node_id = member.node_id;
         if !(1..=999).contains(&node_id.0) {
             return Err(format!("{node_id} is not a node ID: choose one from 1 to 999"));
@@ -315,7 +309,7 @@ impl MembershipView {
                 member.host
             ));
         }
-        let node_ids: BTreeSet<NodeId> = self.members.keys().map(|id| node_id_of(*id)).collect();
+        let node_ids: BTreeSet<NodeId> = self.members.keys().map(|id| id.node_id()).collect();
         if node_ids.len() >= limits::NODES {
             return Err(format!("a cluster has at most {} members", limits::NODES));
         }
@@ -337,9 +331,9 @@ impl MembershipView {
     }
 
     /// The members with this node ID, with their new address.
-    fn may_move(&self, to: &Member) -> Result<BTreeMap<u64, Member>, String> {
+    fn may_move(&self, to: &Member) -> Result<BTreeMap<RaftId, Member>, String> {
         let node_id = to.node_id;
-        let moved = |id: &u64| {
+        let moved = |id: &RaftId| {
             let old = self.members.get(id)?;
 
             Some((
@@ -347,7 +341,7 @@ impl MembershipView {
                 Member { host: to.host.clone(), peer: to.peer, client: to.client, ..old.clone() },
             ))
         };
-        let moved: BTreeMap<u64, Member> =
+        let moved: BTreeMap<RaftId, Member> =
             self.raft_ids_of(node_id).iter().filter_map(moved).collect();
         if moved.is_empty() {
             return Err(format!(
@@ -358,7 +352,7 @@ impl MembershipView {
         Ok(moved)
     }
 
-    fn may_promote(&self, node_id: NodeId) -> Result<(u64, BTreeSet<u64>), String> {
+    fn may_promote(&self, node_id: NodeId) -> Result<(RaftId, BTreeSet<RaftId>), String> {
         let id = self.raft_ids_of(node_id).into_iter().max();
         let id = id.ok_or_else(|| format!("there is no server {node_id}; add it first"))?;
         if self.voters.contains(&id) {
@@ -384,16 +378,16 @@ impl MembershipView {
         if self.lagging.contains(&id) {
             return Err(format!("cannot promote {}", behind(id)));
         }
-        let others = self.voters.iter().copied().filter(|voter| node_id_of(*voter) != node_id);
+        let others = self.voters.iter().copied().filter(|voter| voter.node_id() != node_id);
         Ok((id, others.chain([id]).collect()))
     }
 
-    fn may_remove(&self, node_id: NodeId) -> Result<(Vec<u64>, BTreeSet<u64>), String> {
+    fn may_remove(&self, node_id: NodeId) -> Result<(Vec<RaftId>, BTreeSet<RaftId>), String> {
         let ids = self.raft_ids_of(node_id);
         if ids.is_empty() {
             return Err(format!("there is no server {node_id}"));
         }
-        let left: BTreeSet<u64> =
+        let left: BTreeSet<RaftId> =
             self.voters.iter().copied().filter(|id| !ids.contains(id)).collect();
         if left.is_empty() {
             return Err(format!("server {node_id} is the only voter"));
@@ -405,9 +399,13 @@ impl MembershipView {
     }
 
     /// Checks that these voters commit new entries at once without this server.
-    fn has_majority_without(&self, node_id: NodeId, voters: &BTreeSet<u64>) -> Result<(), String> {
-        let others = voters.intersection(&self.live).filter(|id| node_id_of(**id) != node_id);
-        let (lagging, current): (Vec<u64>, Vec<u64>) =
+    fn has_majority_without(
+        &self,
+        node_id: NodeId,
+        voters: &BTreeSet<RaftId>,
+    ) -> Result<(), String> {
+        let others = voters.intersection(&self.live).filter(|id| id.node_id() != node_id);
+        let (lagging, current): (Vec<RaftId>, Vec<RaftId>) =
             others.partition(|id| self.lagging.contains(id));
         let live = lagging.len() + current.len();
         if 2 * live <= voters.len() {
@@ -424,7 +422,7 @@ impl MembershipView {
         }
     }
 
-    fn may_lead(&self, node_id: Option<NodeId>) -> Result<Option<u64>, String> {
+    fn may_lead(&self, node_id: Option<NodeId>) -> Result<Option<RaftId>, String> {
         let Some(node_id) = node_id else {
             let others = self.voters.iter().any(|id| *id != self.own && self.live.contains(id));
             let none = || "no other voter is up that could lead".to_owned();
@@ -454,22 +452,31 @@ impl MembershipView {
 mod tests {
     use super::*;
 
+    fn ids(numbers: &[u64]) -> BTreeSet<RaftId> {
+        numbers.iter().copied().map(RaftId).collect()
+    }
+
     /// Voters 1 to 3, of which 1 leads, and learner 4. The nodes in `live` are up.
     fn view(live: &[u64]) -> MembershipView {
-        let member = |id: u64| Member {
-            node_id: node_id_of(id),
+        let member = |id: RaftId| Member {
+            node_id: id.node_id(),
             host: format!("h{id}"),
             peer: 7201,
             client: 7101,
             ..Member::default()
         };
         MembershipView {
-            own: 1,
-            voters: [1, 2, 3].into(),
-            members: [1, 2, 3, 4].map(|id| (id, member(id))).into(),
-            live: live.iter().copied().collect(),
+            own: RaftId(1),
+            voters: ids(&[1, 2, 3]),
+            members: [1, 2, 3, 4].map(RaftId).map(|id| (id, member(id))).into(),
+            live: ids(live),
             last: LogIndex(1000),
-            matched: [(2, LogIndex(1000)), (3, LogIndex(990)), (4, LogIndex(500))].into(),
+            matched: [
+                (RaftId(2), LogIndex(1000)),
+                (RaftId(3), LogIndex(990)),
+                (RaftId(4), LogIndex(500)),
+            ]
+            .into(),
             full: BTreeSet::new(),
             lagging: BTreeSet::new(),
         }
@@ -478,19 +485,19 @@ mod tests {
     #[test]
     fn a_member_is_removed_only_if_a_majority_remains() {
         let left = |live: &[u64], node_id| view(live).may_remove(node_id).map(|(_, left)| left);
-        assert_eq!(left(&[1, 2, 3], NodeId(3)), Ok([1, 2].into()));
-        assert_eq!(left(&[1, 2], NodeId(3)), Ok([1, 2].into()), "the dead one may go");
+        assert_eq!(left(&[1, 2, 3], NodeId(3)), Ok(ids(&[1, 2])));
+        assert_eq!(left(&[1, 2], NodeId(3)), Ok(ids(&[1, 2])), "the dead one may go");
         assert!(left(&[1, 2], NodeId(2)).unwrap_err().contains("1 of 2 voters are up"));
         assert!(left(&[1, 2, 3], NodeId(9)).is_err());
-        assert_eq!(left(&[1, 2], NodeId(4)), Ok([1, 2, 3].into()), "a learner may always go");
-        let alone = MembershipView { voters: [1].into(), ..view(&[1]) };
+        assert_eq!(left(&[1, 2], NodeId(4)), Ok(ids(&[1, 2, 3])), "a learner may always go");
+        let alone = MembershipView { voters: ids(&[1]), ..view(&[1]) };
         assert!(alone.may_remove(NodeId(1)).unwrap_err().contains("only voter"));
     }
 
     #[test]
     fn no_order_makes_the_cluster_wait_for_a_server_that_is_behind() {
-        let mut view = MembershipView { lagging: [3, 4].into(), ..view(&[1, 2, 3, 4]) };
-        view.matched.insert(4, LogIndex(990));
+        let mut view = MembershipView { lagging: ids(&[3, 4]), ..view(&[1, 2, 3, 4]) };
+        view.matched.insert(RaftId(4), LogIndex(990));
         let refusals = [
             view.has_majority_without(NodeId(2), &view.voters).unwrap_err(),
             view.may_remove(NodeId(2)).unwrap_err(),
@@ -515,8 +522,8 @@ mod tests {
         assert!(view(&[1, 2, 3, 4]).may_promote(NodeId(3)).unwrap_err().contains("already"));
         assert!(view(&[1, 2, 3, 4]).may_promote(NodeId(5)).unwrap_err().contains("add it first"));
         let mut ready = view(&[1, 2, 3, 4]);
-        ready.matched.insert(4, LogIndex(990));
-        assert_eq!(ready.may_promote(NodeId(4)), Ok((4, [1, 2, 3, 4].into())));
+        ready.matched.insert(RaftId(4), LogIndex(990));
+        assert_eq!(ready.may_promote(NodeId(4)), Ok((RaftId(4), ids(&[1, 2, 3, 4]))));
     }
 
     #[test]
@@ -526,7 +533,7 @@ mod tests {
             view(&[1]).may_add(&Member { node_id, host, peer: 7201, ..Member::default() })
         };
         let id = new(NodeId(5), "h5").unwrap();
-        assert!(node_id_of(id) == NodeId(5) && id > 1_000_000, "{id}");
+        assert!(id.node_id() == NodeId(5) && id > RaftId(1_000_000), "{id}");
         assert!(new(NodeId(4), "h5").unwrap_err().contains("`rustchat member address 4 h5`"));
         assert!(new(NodeId(5), "h2").unwrap_err().contains("server 2 has that address"));
         assert!(new(NodeId(0), "h5").is_err() && new(NodeId(1000), "h5").is_err());
@@ -539,8 +546,8 @@ mod tests {
             view(&[1]).may_move(&Member { node_id, host, peer: 7201, ..Member::default() })
         };
         let moved = to(NodeId(3), "h9").unwrap();
-        assert_eq!(moved.keys().copied().collect::<Vec<_>>(), [3]);
-        assert_eq!((moved[&3].host.as_str(), moved[&3].client), ("h9", 0));
+        assert_eq!(moved.keys().copied().collect::<Vec<_>>(), [RaftId(3)]);
+        assert_eq!((moved[&RaftId(3)].host.as_str(), moved[&RaftId(3)].client), ("h9", 0));
         assert!(to(NodeId(3), "h3").is_ok(), "where it is already");
         assert!(to(NodeId(3), "h2").unwrap_err().contains("server 2 has that address"));
         assert!(to(NodeId(5), "h5").unwrap_err().contains("there is no server 5"));
@@ -548,11 +555,11 @@ mod tests {
 
     #[test]
     fn leadership_goes_to_a_voter_that_is_up() {
-        assert_eq!(view(&[1, 2]).may_lead(Some(NodeId(2))), Ok(Some(2)));
+        assert_eq!(view(&[1, 2]).may_lead(Some(NodeId(2))), Ok(Some(RaftId(2))));
         for (live, node_id) in [(&[1, 2][..], 3), (&[1, 2, 4], 4), (&[1, 2], 1), (&[1, 2], 7)] {
             assert!(view(live).may_lead(Some(NodeId(node_id))).is_err(), "{node_id}");
         }
-        let full = MembershipView { full: [2].into(), ..view(&[1, 2]) };
+        let full = MembershipView { full: ids(&[2]), ..view(&[1, 2]) };
         assert!(full.may_lead(Some(NodeId(2))).unwrap_err().contains("nearly full"));
         assert_eq!(view(&[1, 2]).may_lead(None), Ok(None));
         assert!(view(&[1]).may_lead(None).is_err());

@@ -1,13 +1,11 @@
-//! What this node remembers in order to check the hellos of the other servers.
+//! The facts that this node remembers in order to check the hellos of the other servers.
 
 use super::consensus::Consensus;
-use super::raft_id::node_id_of;
 use parking_lot::Mutex;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{Format, LogIndex, NodeId, RaftId};
 use rustchat_wire::peer::PeerHello;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -17,17 +15,17 @@ const REMOVED_PEER_TIME: Duration = Duration::from_secs(1);
 pub(super) struct PeerChecks {
     consensus: Arc<Consensus>,
     /// The highest committed index that each Raft ID has acknowledged to this node.
-    acknowledged: Mutex<BTreeMap<u64, LogIndex>>,
+    acknowledged: Mutex<BTreeMap<RaftId, LogIndex>>,
     seen_peers: Mutex<BTreeMap<NodeId, SeenPeer>>,
     membership_since: Mutex<Instant>,
-    /// The format that this leader is about to propose; 0: none.
-    next_format: AtomicU32,
+    /// The format that this leader is about to propose.
+    next_format: Mutex<Option<Format>>,
 }
 
 /// A data directory that was seen under a node ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct SeenPeer {
-    raft_id: u64,
+    raft_id: RaftId,
     incarnation: [u8; 16],
 }
 
@@ -38,7 +36,7 @@ impl PeerChecks {
             acknowledged: Mutex::default(),
             seen_peers: Mutex::default(),
             membership_since: Mutex::new(Instant::now()),
-            next_format: AtomicU32::new(0),
+            next_format: Mutex::default(),
         }
     }
 
@@ -53,18 +51,18 @@ impl PeerChecks {
     }
 
     /// Records that the peer with this Raft ID acknowledged the committed `index`.
-    pub(super) fn record_acknowledged(&self, raft_id: u64, index: LogIndex) {
+    pub(super) fn record_acknowledged(&self, raft_id: RaftId, index: LogIndex) {
         let mut all = self.acknowledged.lock();
-        let known = all.entry(raft_id).or_default();
-        *known = index.max(*known);
+        let highest = all.entry(raft_id).or_default();
+        *highest = index.max(*highest);
     }
 
     /// The Raft ID of the newest member with this node ID, and the highest committed index that it
     /// has acknowledged to this node.
-    pub(super) fn acknowledged_by(&self, node_id: NodeId) -> Option<(u64, LogIndex)> {
+    pub(super) fn acknowledged_by(&self, node_id: NodeId) -> Option<(RaftId, LogIndex)> {
         let membership = self.consensus.membership()?;
         let ids = membership.nodes().map(|(id, _)| *id);
-        let newest = ids.filter(|id| node_id_of(*id) == node_id).max()?;
+        let newest = ids.filter(|id| id.node_id() == node_id).max()?;
         Some((newest, *self.acknowledged.lock().get(&newest)?))
     }
 
@@ -74,28 +72,29 @@ impl PeerChecks {
         let mut seen = self.seen_peers.lock();
         for hello in peers.filter(|hello| !hello.rejoin) {
             let new = SeenPeer { raft_id: hello.raft_id, incarnation: hello.incarnation };
-            let known = seen.entry(hello.node_id).or_insert(new);
-            if known.raft_id < new.raft_id {
-                *known = new;
+            let recorded = seen.entry(hello.node_id).or_insert(new);
+            if recorded.raft_id < new.raft_id {
+                *recorded = new;
             }
         }
     }
 
     /// The incarnation of the data directory that was seen under a Raft ID.
-    pub(super) fn seen_incarnation(&self, raft_id: u64) -> Option<[u8; 16]> {
+    pub(super) fn seen_incarnation(&self, raft_id: RaftId) -> Option<[u8; 16]> {
         let seen = self.seen_peers.lock();
-        let seen = seen.get(&node_id_of(raft_id)).filter(|seen| seen.raft_id == raft_id)?;
+        let seen = seen.get(&raft_id.node_id()).filter(|seen| seen.raft_id == raft_id)?;
         Some(seen.incarnation)
     }
 
     /// The format that every connected server must support: that of the state, or the next one if
     /// this leader is about to propose it.
-    pub(super) fn needed_format(&self) -> u32 {
-        self.consensus.applied.facts().format.max(self.next_format.load(Ordering::Relaxed))
+    pub(super) fn needed_format(&self) -> Format {
+        let current = self.consensus.applied.facts().format;
+        self.next_format.lock().map_or(current, |next| next.max(current))
     }
 
-    /// Sets the format that this leader is about to propose; 0: none.
-    pub(super) fn set_next_format(&self, format: u32) {
-        self.next_format.store(format, Ordering::Relaxed);
+    /// Sets the format that this leader is about to propose.
+    pub(super) fn set_next_format(&self, format: Option<Format>) {
+        *self.next_format.lock() = format;
     }
 }

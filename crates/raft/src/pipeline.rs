@@ -81,7 +81,7 @@ struct PipelineState {
 }
 
 impl PipelineState {
-    /// What to report for an answer. The inner `None` skips it; the outer `None` ends the stream.
+    /// The report for an answer. The inner `None` skips it; the outer `None` ends the stream.
     fn on_answer(
         &mut self,
         answer: Result<PipelinedAnswer, RPCError<TypeConfig>>,
@@ -118,7 +118,7 @@ mod tests {
     use super::*;
     use crate::type_config;
     use futures::{FutureExt as _, stream};
-    use rustchat_chat::ids::LogIndex;
+    use rustchat_chat::ids::{LogIndex, RaftId};
     use rustchat_wire::raft::{Entry, Payload};
     use rustchat_wire::record::{LogId, Vote};
     use std::sync::atomic::AtomicUsize;
@@ -132,7 +132,7 @@ mod tests {
         let id_of = |index| LogId { term: 1, index: LogIndex(index) };
         let entry = |index| type_config::entry(Entry { id: id_of(index), payload: Payload::Blank });
         AppendEntriesRequest {
-            vote: type_config::vote(Vote { term: 1, node: 1, committed: true }),
+            vote: type_config::vote(Vote { term: 1, node: RaftId(1), committed: true }),
             prev_log_id: Some(id(prev)),
             entries: (prev + 1..=last).map(entry).collect(),
             leader_commit: None,

@@ -2,13 +2,13 @@
 //! loss of a majority, when the log is kept and continued, or after a restore from a backup, when
 //! there is no log.
 
+use super::log_storage::append_durably;
 use super::type_config::index_after;
 use bytes::Bytes;
 use rustchat_store::format::undecodable_entry;
 use rustchat_store::{Identity, Store, StoreError};
 use rustchat_wire::raft::{Batch, Member, Membership, Payload};
 use rustchat_wire::record::{Checkpoint, LogBounds, LogEntry, LogId, Row, Vote};
-use tokio::sync::oneshot;
 
 /// An incarnation that no data directory has. A server that connects with a Raft ID under which it
 /// is recorded is told to rejoin.
@@ -55,7 +55,7 @@ pub fn membership<'a>(
         return Ok(Membership::default());
     }
     Membership::decode(checkpoint.membership.clone())
-        .map_err(|why| StoreError::Corrupt(format!("the membership is unreadable: {why}")))
+        .map_err(|why| StoreError::corrupt(format!("the membership is unreadable: {why}")))
 }
 
 /// Makes the node the only voter of its cluster, in a new generation, which `items` announce to the
@@ -90,7 +90,7 @@ pub async fn recover(
     let batch = Payload::Batch(Batch { at_ms, items }.encode()).encode();
     let entries = vec![LogEntry { id: id(1), payload }, LogEntry { id: id(2), payload: batch }];
     store.save_vote(Vote { term, node: identity.raft_id, committed: false }).await?;
-    append(store, entries).await?;
+    append_durably(store, entries).await?;
     store.save_identity(Identity { generation, ..identity }).await?;
     Ok(Recovered { last, uncommitted, end: id(2) })
 }
@@ -125,7 +125,8 @@ pub async fn append_alone(store: &dyn Store, item: Bytes, at_ms: u64) -> Result<
     let term = store.vote().map_or(0, |vote| vote.term).max(last.term) + 1;
     store.save_vote(Vote { term, node: store.identity().raft_id, committed: false }).await?;
     let payload = Payload::Batch(Batch { at_ms, items: vec![item] }.encode()).encode();
-    append(store, vec![LogEntry { id: LogId { term, index: last.index + 1 }, payload }]).await
+    append_durably(store, vec![LogEntry { id: LogId { term, index: last.index + 1 }, payload }])
+        .await
 }
 
 /// A membership with one voter. The other members keep their addresses, but no data directory
@@ -139,12 +140,6 @@ fn sole_voter(old: Membership, own: &Identity) -> Membership {
         }
     });
     Membership { configs: vec![vec![own.raft_id]], members: members.collect() }
-}
-
-async fn append(store: &dyn Store, entries: Vec<LogEntry>) -> Result<(), StoreError> {
-    let (reply_tx, reply_rx) = oneshot::channel();
-    store.append(entries, Box::new(move |result| drop(reply_tx.send(result)))).await?;
-    reply_rx.await.unwrap_or_else(|_| Err(StoreError::Io(std::io::Error::other("no answer"))))
 }
 
 /// Finishes a restore, after the history was imported: installs `state` at `applied`, and makes

@@ -2,7 +2,7 @@
 //! other parts of it than the receiver needs.
 
 use async_trait::async_trait;
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{LogIndex, RaftId};
 use rustchat_chat::limits;
 use rustchat_store::{HistoryPin, Store, StoreError};
 use rustchat_wire::peer::export::ExportKey;
@@ -23,7 +23,7 @@ pub enum SourceError {
 #[async_trait]
 pub trait SnapshotSource: Send + Sync {
     /// The current snapshot for the member with this Raft ID.
-    async fn open(&self, target: u64) -> Result<OutgoingSnapshot, SourceError>;
+    async fn open(&self, target: RaftId) -> Result<OutgoingSnapshot, SourceError>;
 }
 
 pub struct OutgoingSnapshot {
@@ -39,7 +39,7 @@ pub struct ReceiverPosition {
     /// Whether its hash there equals this node's. `None` if it has applied nothing, or if this node
     /// has skipped that entry with a snapshot.
     pub has_same_hash: Option<bool>,
-    /// What it has of an interrupted transfer.
+    /// Its part of an interrupted transfer.
     pub unfinished: Option<SnapshotProgress>,
 }
 
@@ -55,7 +55,7 @@ impl ReceiverPosition {
     }
 }
 
-/// What the pages of a snapshot do to the receiver's history.
+/// The effect of a snapshot's pages on the receiver's history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
     Replace,
@@ -80,7 +80,7 @@ pub trait HistoryPages: Send {
     /// The next page; `None` after the last.
     async fn next(&mut self) -> Result<Option<Vec<Row>>, SourceError>;
 
-    /// What the receiver has with the pages so far; `None` if no other transfer can continue there.
+    /// The receiver's progress after these pages; `None` if no other transfer can continue there.
     fn progress(&self) -> Option<SnapshotProgress> {
         None
     }

@@ -4,7 +4,6 @@
 
 use super::context::NodeContext;
 use super::peers::{Mesh, slowest_transit};
-use super::raft_id::node_id_of;
 use super::snapshot_source::{
     HistoryPages, OutgoingSnapshot, ReceiverPosition, SourceError, Start, StoredHistory,
 };
@@ -12,7 +11,7 @@ use super::state_machine::{Snapshot, SnapshotData, stored_membership};
 use super::stop::StopSignal;
 use super::type_config::{self, RaftVote, plain_vote};
 use bytes::Bytes;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_chat::limits;
 use rustchat_store::disk::DiskSpace;
 use rustchat_store::{Store, StoreError};
@@ -35,12 +34,12 @@ const INSTALL_TIME: Duration = Duration::from_secs(60);
 /// Why the snapshot was not delivered. Nothing of it is visible to the receiver then.
 pub(super) async fn send(
     ctx: &Arc<NodeContext>,
-    target: u64,
+    target: RaftId,
     vote: RaftVote,
     data: SnapshotData,
 ) -> Result<RaftVote, String> {
     let mesh = ctx.consensus.mesh_to(target).ok_or("not connected")?;
-    let node_id = node_id_of(target);
+    let node_id = target.node_id();
     let on_error = |error| match error {
         SourceError::Store(error @ StoreError::Damaged(_)) => error.to_string(),
         SourceError::Store(error) => ctx.stop.stop_for_store(error).to_string(),

@@ -10,7 +10,7 @@ use futures::{Stream, TryStreamExt as _};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, alias};
 use parking_lot::Mutex as SyncMutex;
-use rustchat_chat::ids::{ClusterId, LogIndex};
+use rustchat_chat::ids::{ClusterId, Format, LogIndex};
 use rustchat_chat::limits;
 use rustchat_os::threads::spawn_blocking;
 use rustchat_store::{Store, StoreError};
@@ -56,7 +56,7 @@ pub(super) struct AppliedFacts {
     /// The cluster's ID and generation, once it is founded.
     pub identity: Option<(ClusterId, u64)>,
     /// The format of the state.
-    pub format: u32,
+    pub format: Format,
     /// The time of the last batch, in milliseconds of UNIX time. The next batch gets a later one.
     pub time_ms: u64,
 }
@@ -196,7 +196,7 @@ impl ApplyBatch {
             EntryPayload::Blank => {}
             EntryPayload::Normal(data) => {
                 let batch = Batch::decode(data.0.clone()).map_err(|e| {
-                    stop.stop_for_store(StoreError::Corrupt(format!(
+                    stop.stop_for_store(StoreError::corrupt(format!(
                         "log entry {} holds {e}",
                         id.index
                     )))
@@ -227,7 +227,7 @@ pub(super) fn stored_membership(
 ) -> io::Result<RaftStoredMembership> {
     let Some(id) = checkpoint.membership_id else { return Ok(RaftStoredMembership::default()) };
     let plain = Membership::decode(checkpoint.membership.clone()).map_err(|e| {
-        stop.stop_for_store(StoreError::Corrupt(format!("the membership in the state is {e}")))
+        stop.stop_for_store(StoreError::corrupt(format!("the membership in the state is {e}")))
     })?;
     let membership: RaftMembership = type_config::membership(&plain);
     Ok(RaftStoredMembership::new(Some(type_config::log_id(id)), membership))

@@ -1,23 +1,24 @@
 //! Keeps the node's status up to date, and records changes of the leader and of the membership as
 //! events.
 
-use super::consensus::{LEASE, Raft};
+use super::consensus::Raft;
 use super::context::NodeContext;
+use super::election::LEASE;
 use super::events::EventBuilder;
 use super::leadership::{LeaderFacts, LeaderHistory};
-use super::node_status::{ElectionCounts, NodeStatus, Role};
-use super::raft_id::node_id_of;
+use super::node_status::NodeStatus;
+use super::timing::millis;
 use super::type_config::{TypeConfig, index_or_zero};
 use openraft::alias::WatchReceiverOf;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::{Instant as _, RaftMetrics, ServerState};
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_chat::limits;
 use rustchat_os::clock::now_ms;
-use rustchat_wire::code::EventKind;
+use rustchat_wire::code::{EventKind, Role};
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::raft::Member;
-use rustchat_wire::status::{MemberView, PeerView};
+use rustchat_wire::status::{Elections, MemberView, PeerView};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -101,10 +102,14 @@ fn next_change<T: Send + Sync + 'static>(
 
 /// The node's current status.
 pub(super) fn current(ctx: &NodeContext) -> NodeStatus {
+    let live = ctx.consensus.live();
+    let position = |node_id| Some((node_id, ctx.conditions.position_of(node_id)?));
+    let time = ctx.conditions.time();
+    let log_ahead_s = ctx.consensus.applied.facts().time_ms.saturating_sub(time.now_ms()) / 1000;
     let mut status = NodeStatus {
         // Until the cluster is founded, the servers of `nodes.conf` count as voters.
         role: if ctx.config().rejoin { Role::Learner } else { Role::Follower },
-        vote: ctx.store.vote().filter(|v| v.term > 0).map(|v| node_id_of(v.node)),
+        vote: ctx.store.vote().filter(|v| v.term > 0).map(|v| v.node.node_id()),
         term: ctx.store.vote().map_or(0, |v| v.term),
         last: ctx.store.bounds().last,
         applied: ctx.consensus.applied.index(),
@@ -112,22 +117,18 @@ pub(super) fn current(ctx: &NodeContext) -> NodeStatus {
         raft_id: ctx.consensus.raft_id(),
         stopped: ctx.stop.reason().map(|reason| reason.to_string()),
         voters: u32::try_from(ctx.config().nodes.len()).unwrap_or_default(),
+        live: u32::try_from(live.len()).unwrap_or_default(),
+        peers: peers(ctx, &live),
+        positions: live.iter().filter_map(|id| position(id.node_id())).collect(),
+        announced_addresses: ctx.consensus.announced_addresses(),
+        draining: ctx.consensus.elections.draining(),
+        log_bytes: ctx.log_size.since_snapshot(),
+        lacks_space: ctx.conditions.lacks_space(),
+        disk_space: ctx.conditions.disk_space(),
+        clock_off_s: time.off.map(|ms| ms / 1000),
+        log_ahead_s: (log_ahead_s > limits::CLOCK_JUMP.as_secs()).then_some(log_ahead_s),
         ..NodeStatus::default()
     };
-    let live = ctx.consensus.live();
-    status.live = u32::try_from(live.len()).unwrap_or_default();
-    status.peers = peers(ctx, &live);
-    let position = |node_id| Some((node_id, ctx.conditions.position_of(node_id)?));
-    status.positions = live.iter().copied().map(node_id_of).filter_map(position).collect();
-    status.announced_addresses = ctx.consensus.announced_addresses();
-    status.draining = ctx.consensus.elections.draining();
-    status.log_bytes = ctx.log_size.since_snapshot();
-    status.lacks_space = ctx.conditions.lacks_space();
-    status.disk_space = ctx.conditions.disk_space();
-    let time = ctx.conditions.time();
-    status.clock_off_s = time.off.map(|ms| ms / 1000);
-    let ahead = ctx.consensus.applied.facts().time_ms.saturating_sub(time.now_ms());
-    status.log_ahead_s = Some(ahead / 1000).filter(|s| *s > limits::CLOCK_JUMP.as_secs());
     if let Some(metrics) = ctx.consensus.metrics() {
         running(ctx, &metrics, &mut status);
     }
@@ -135,17 +136,16 @@ pub(super) fn current(ctx: &NodeContext) -> NodeStatus {
 }
 
 /// The other servers, as the mesh sees them.
-fn peers(ctx: &NodeContext, live: &BTreeSet<u64>) -> Vec<PeerView> {
+fn peers(ctx: &NodeContext, live: &BTreeSet<RaftId>) -> Vec<PeerView> {
     let mesh = ctx.consensus.mesh();
     let refusals = mesh.as_ref().map(|mesh| mesh.refusals().borrow().clone()).unwrap_or_default();
-    let ms = |age: Duration| u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
     let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
     let view = |node_id: NodeId| {
         let health = mesh.as_ref().and_then(|mesh| mesh.health(node_id));
         PeerView {
-            seat: node_id.0,
-            live: live.iter().any(|id| node_id_of(*id) == node_id),
-            heard_ms: health.map(|health| ms(health.heard.elapsed())),
+            node_id,
+            live: live.iter().any(|id| id.node_id() == node_id),
+            heard_ms: health.map(|health| millis(health.heard.elapsed())),
             round_trip_us: health.and_then(|health| health.round_trip).map(us),
             matched: None,
             refusal: refusals.get(&node_id).map(|r| r.reason.text.clone()).unwrap_or_default(),
@@ -155,7 +155,7 @@ fn peers(ctx: &NodeContext, live: &BTreeSet<u64>) -> Vec<PeerView> {
     let members = ctx.consensus.membership();
     let member = |view: &PeerView| match &members {
         Some(members) if members.nodes().next().is_some() => {
-            view.live || members.nodes().any(|(id, _)| node_id_of(*id) == view.node_id())
+            view.live || members.nodes().any(|(id, _)| id.node_id() == view.node_id)
         }
         _ => true,
     };
@@ -173,7 +173,7 @@ fn running(ctx: &NodeContext, metrics: &RaftMetrics<TypeConfig>, status: &mut No
     // openraft's metrics are updated a moment after it has voted.
     let voted_since = status.term > metrics.current_term;
     status.term = status.term.max(metrics.current_term);
-    let voters: Vec<u64> = metrics.membership_config.voter_ids().collect();
+    let voters: Vec<RaftId> = metrics.membership_config.voter_ids().collect();
     if !voters.is_empty() {
         status.role = match metrics.state {
             // The node has voted in a newer term since openraft reported this state.
@@ -195,37 +195,36 @@ fn running(ctx: &NodeContext, metrics: &RaftMetrics<TypeConfig>, status: &mut No
         status.role = Role::PreCandidate;
     }
     for peer in &mut status.peers {
-        let matched = metrics.replication.as_ref().and_then(|all| {
-            let newest = all.iter().rfind(|(id, _)| node_id_of(**id) == peer.node_id())?;
-            newest.1.map(|id| id.index)
+        peer.matched = metrics.replication.as_ref().and_then(|all| {
+            let newest = all.iter().rfind(|(id, _)| id.node_id() == peer.node_id)?;
+            newest.1.map(|id| LogIndex(id.index))
         });
-        peer.matched = matched;
     }
-    let ms = |age: Duration| u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
     if status.role == Role::Leader {
         let age = if voters.len() == 1 {
             Some(Duration::ZERO)
         } else {
             metrics.last_quorum_acked.map(|at| at.elapsed())
         };
-        status.quorum_ack_age_ms = age.map(ms);
+        status.quorum_ack_age_ms = age.map(millis);
         status.leads_with_quorum = age.is_some_and(|age| age < LEASE);
         // A leader without a majority does not count.
         status.leader = status.leads_with_quorum.then_some(ctx.config().node_id);
     } else {
-        status.heartbeat_age_ms = ctx.consensus.elections.leader_silence().map(ms);
+        status.heartbeat_age_ms = ctx.consensus.elections.leader_silence().map(millis);
         let other = metrics.current_leader.filter(|id| *id != ctx.consensus.raft_id());
-        status.leader =
-            other.map(node_id_of).filter(|leader| ctx.consensus.has_lease(*leader) && !voted_since);
+        status.leader = other
+            .map(RaftId::node_id)
+            .filter(|leader| ctx.consensus.has_lease(*leader) && !voted_since);
     }
 }
 
 fn members(metrics: &RaftMetrics<TypeConfig>) -> Vec<MemberView> {
-    let voters: BTreeSet<u64> = metrics.membership_config.voter_ids().collect();
-    let view = |(id, node): (&u64, &Member)| MemberView {
+    let voters: BTreeSet<RaftId> = metrics.membership_config.voter_ids().collect();
+    let view = |(id, node): (&RaftId, &Member)| MemberView {
         raft_id: *id,
         server: ServerAddress {
-            seat: node.node_id.0,
+            node_id: node.node_id,
             host: node.host.clone(),
             client: node.client,
             peer: node.peer,
@@ -264,17 +263,16 @@ fn follow(ctx: &NodeContext, history: &mut LeaderHistory, now: &mut NodeStatus) 
     for event in changes {
         events.record(event);
     }
-    let (started, refused) = events.counts();
-    now.elections = ElectionCounts { started, refused, ..counts };
+    now.election_causes = events.causes();
+    now.elections = Elections { started: now.election_causes.started.values().sum(), ..counts };
 }
 
 /// Records changes of the membership.
 fn record_members(ctx: &NodeContext, before: &[MemberView], now: &NodeStatus) {
     let of = |members: &[MemberView], id| members.iter().find(|m| m.raft_id == id).cloned();
     let record = |member: &MemberView, what: &str| {
-        let text =
-            format!("server {} (Raft ID {}) {what}", member.server.node_id(), member.raft_id);
-        let event = EventBuilder::new(now.term, EventKind::Member).peer(member.server.node_id());
+        let text = format!("server {} (Raft ID {}) {what}", member.server.node_id, member.raft_id);
+        let event = EventBuilder::new(now.term, EventKind::Member).peer(member.server.node_id);
         ctx.events.record(event.text(text));
     };
     // Members that were known when this node started are not reported.

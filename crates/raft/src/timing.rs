@@ -13,6 +13,10 @@ const WINDOW: u64 = 10;
 /// The longest duration that can be recorded, in microseconds: ten minutes.
 const LONGEST: u64 = 600_000_000;
 
+pub(super) fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
 /// Recent durations, for the status.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TimingSummary {

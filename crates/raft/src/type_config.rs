@@ -7,7 +7,7 @@ use openraft::alias;
 use openraft::impls::leader_id_std;
 use openraft::raft::responder::Responder;
 use openraft::vote::RaftLeaderId;
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{LogIndex, RaftId};
 use rustchat_wire::raft::{Entry, Member, Membership, Payload};
 use rustchat_wire::record::{LogId, Vote};
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,12 +38,12 @@ pub(super) struct TypeConfig;
 impl openraft::RaftTypeConfig for TypeConfig {
     type D = LogData;
     type R = ();
-    type NodeId = u64;
+    type NodeId = RaftId;
     type Node = Member;
     type Term = u64;
-    type LeaderId = leader_id_std::LeaderId<u64, u64>;
+    type LeaderId = leader_id_std::LeaderId<u64, RaftId>;
     type Vote = openraft::Vote<Self::LeaderId>;
-    type Payload = openraft::EntryPayload<LogData, u64, Member>;
+    type Payload = openraft::EntryPayload<LogData, RaftId, Member>;
     type Entry = openraft::Entry<<Self::LeaderId as RaftLeaderId>::Committed, Self::Payload>;
     type Responder<T>
         = ProposalResponder<T>
@@ -78,7 +78,7 @@ impl<T: Send + 'static> Responder<TypeConfig, T> for ProposalResponder<T> {
 pub(super) type RaftLogId = alias::LogIdOf<TypeConfig>;
 pub(super) type RaftVote = alias::VoteOf<TypeConfig>;
 pub(super) type RaftEntry = alias::EntryOf<TypeConfig>;
-pub(super) type RaftMembership = openraft::Membership<u64, Member>;
+pub(super) type RaftMembership = openraft::Membership<RaftId, Member>;
 pub(super) type RaftStoredMembership = alias::StoredMembershipOf<TypeConfig>;
 pub(super) type RaftSnapshotMeta = alias::SnapshotMetaOf<TypeConfig>;
 
@@ -112,10 +112,13 @@ pub(super) fn plain_vote(vote: &RaftVote) -> Vote {
 /// rejects a voter that is not a member, so such a voter gets an empty, unreachable member, and the
 /// conversion cannot fail.
 pub(super) fn membership(m: &Membership) -> RaftMembership {
-    let configs: Vec<BTreeSet<u64>> =
+    let configs: Vec<BTreeSet<RaftId>> =
         m.configs.iter().map(|ids| ids.iter().copied().collect()).collect();
-    let mut nodes: BTreeMap<u64, Member> =
-        m.members.iter().map(|m| (m.raft_id, Member { raft_id: 0, ..m.clone() })).collect();
+    let mut nodes: BTreeMap<RaftId, Member> = m
+        .members
+        .iter()
+        .map(|m| (m.raft_id, Member { raft_id: RaftId::ZERO, ..m.clone() }))
+        .collect();
     for id in configs.iter().flatten() {
         nodes.entry(*id).or_default();
     }
@@ -123,7 +126,7 @@ pub(super) fn membership(m: &Membership) -> RaftMembership {
 }
 
 pub(super) fn plain_membership(m: &RaftMembership) -> Membership {
-    let member = |(id, node): (&u64, &Member)| Member { raft_id: *id, ..node.clone() };
+    let member = |(id, node): (&RaftId, &Member)| Member { raft_id: *id, ..node.clone() };
     Membership {
         configs: m.get_joint_config().iter().map(|ids| ids.iter().copied().collect()).collect(),
         members: m.nodes().map(member).collect(),

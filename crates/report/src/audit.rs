@@ -49,7 +49,7 @@ impl Record {
         Event {
             id: self.id,
             at_ms: self.at_ms,
-            seat: node_id.0,
+            node_id,
             kind: self.kind.event().into(),
             granted: Some(self.granted),
             text: self.text.clone(),

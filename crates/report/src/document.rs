@@ -47,13 +47,13 @@ pub fn document(
         "copies_after_upgrade": upgrade::fewer_copies(rows).map(|copies| copies.after),
         "elections": history.map(|s| elections(&s.elections, judgement)),
         "from": from.map(node_id),
-        "last_backup": summary::last_backup(rows).map(|(at_ms, from)| json!({
-            "at": time(at_ms),
-            "from": node_id(from),
+        "last_backup": summary::last_backup(rows).map(|backup| json!({
+            "at": time(backup.at_ms),
+            "from": node_id(backup.node_id),
         })),
         "last_leader": history.and_then(|s| s.elections.last_leader.as_ref()).map(|last| json!({
             "cause": last.cause.as_str(),
-            "id": node_id(last.node_id()),
+            "id": node_id(last.node_id),
             "lost_at": time(last.lost_at_ms),
             "term": last.term,
         })),
@@ -114,8 +114,8 @@ pub fn event(event: &Event) -> Value {
         "granted": event.granted,
         "id": event.id.to_string(),
         "kind": event.kind.as_str(),
-        "node": node_id(event.node_id()),
-        "peer": event.peer_id().map(node_id),
+        "node": node_id(event.node_id),
+        "peer": event.peer.map(node_id),
         "term": Some(event.term).filter(|term| *term > 0),
         "text": event.text,
         "took_seconds": event.took_ms.map(|ms| Duration::from_millis(ms).as_secs_f64()),
@@ -141,7 +141,7 @@ fn node(rows: &[NodeReport], index: usize, judgement: &Judgement) -> Value {
     {
         node.extend(raft);
         node.insert("gateways".to_owned(), gateways::document(rows, gateways::of(row)));
-        node.insert("moved_aside".to_owned(), json!(row.fresh().map(|_| &row.details.old_data)));
+        node.insert("moved_aside".to_owned(), json!(row.fresh().map(|s| &s.old_data)));
     }
     node
 }
@@ -157,19 +157,19 @@ fn process(row: &NodeReport, reasons: Option<&BTreeSet<Reason>>) -> Value {
         "clock_skew_seconds": s.and(row.skew_ms).map(signed_seconds),
         "cpu_seconds": load.and_then(|l| seconds(Some(l.cpu_ms))),
         "draining": s.map(|s| s.draining),
-        "error": row.error.as_ref().map(|(_, text)| text),
-        "error_code": row.error.as_ref().map(|(cause, _)| cause.code()),
-        "format": s.filter(|s| s.format > 0).map(|s| json!({
+        "error": row.error.as_ref().map(|error| &error.text),
+        "error_code": row.error.as_ref().map(|error| error.cause.code()),
+        "format": s.filter(|s| s.format.is_some()).map(|s| json!({
             "current": s.format,
-            "known": s.known_format,
+            "known": s.known_format.unwrap_or_default(),
             "since": Some(s.format_since_ms).filter(|at| *at > 0).map(time),
         })),
         "fsync_p99_seconds": load.and_then(|l| micros(l.fsync_p99_us)),
         "fsyncs": s.map(|s| s.fsyncs),
         "hash": s.filter(|s| !s.hash.is_empty()).map(|s| hex::encode(&s.hash)),
         "id": row.node_id.map(node_id),
-        "lag_bytes": s.and(row.details.lag_bytes),
-        "lag_seconds": s.and(seconds(row.details.lag_ms)),
+        "lag_bytes": s.and_then(|s| s.lag_bytes),
+        "lag_seconds": s.and_then(|s| seconds(s.lag_ms)),
         "messages_accepted": load.map(|l| l.accepted),
         "messages_delivered": load.map(|l| l.delivered),
         "reachable": s.is_some(),
@@ -198,10 +198,10 @@ fn raft(s: Option<&Status>, lag: Option<u64>) -> Value {
         "heartbeat_age_seconds": s.and_then(|s| seconds(s.heartbeat_age_ms)),
         "lag_entries": lag,
         "last_log": s.map(|s| json!({ "index": s.last_index, "term": s.last_term })),
-        "leader": s.and_then(|s| s.leader_id()).map(node_id),
+        "leader": s.and_then(|s| s.leader).map(node_id),
         "log_bytes": s.map(|s| s.load.log_bytes),
         "members": s.map(|s| s.members.iter().map(member).collect::<Vec<_>>()),
-        "peers": s.map(|s| s.links.iter().copied().map(NodeId).map(node_id).collect::<Vec<_>>()),
+        "peers": s.map(|s| s.links.iter().copied().map(node_id).collect::<Vec<_>>()),
         "quorum_ack_age_seconds": s.and_then(|s| seconds(s.quorum_ack_age_ms)),
         "raft_id": s.map(|s| s.raft_id.to_string()),
         "reachability": s.map(|s| s.peers.iter().map(peer).collect::<Vec<_>>()),
@@ -212,7 +212,7 @@ fn raft(s: Option<&Status>, lag: Option<u64>) -> Value {
             "index": s.snapshot_index,
         })),
         "term": s.map(|s| s.term),
-        "vote": s.and_then(|s| s.vote.map(NodeId)).map(node_id),
+        "vote": s.and_then(|s| s.vote).map(node_id),
         "voter": s.map(|s| s.role != Role::Learner),
     })
 }
@@ -220,7 +220,7 @@ fn raft(s: Option<&Status>, lag: Option<u64>) -> Value {
 fn peer(peer: &PeerView) -> Value {
     json!({
         "heard_seconds": seconds(peer.heard_ms),
-        "id": node_id(peer.node_id()),
+        "id": node_id(peer.node_id),
         "live": peer.live,
         "match": peer.matched,
         "refusal": Some(&peer.refusal).filter(|text| !text.is_empty()),
@@ -232,7 +232,7 @@ fn member(member: &MemberView) -> Value {
     json!({
         "addr": member.server.for_clients(),
         "held": member.held,
-        "id": node_id(member.server.node_id()),
+        "id": node_id(member.server.node_id),
         "raft_id": member.raft_id.to_string(),
         "voter": member.voter,
     })

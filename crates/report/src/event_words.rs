@@ -30,7 +30,7 @@ pub struct EventLine {
     pub term: u64,
     /// ID of the node that the line is about.
     pub node_id: NodeId,
-    /// What the node did: "was elected".
+    /// The node's action: "was elected".
     pub text: String,
     pub tone: LineTone,
 }
@@ -82,13 +82,13 @@ pub fn line(TimelineEntry { at_ms, event }: TimelineEntry<'_>) -> EventLine {
         _ if event.granted == Some(false) => LineTone::Bad,
         _ => LineTone::Plain,
     };
-    EventLine { at_ms, term: event.term, node_id: event.node_id(), text: words(event), tone }
+    EventLine { at_ms, term: event.term, node_id: event.node_id, text: words(event), tone }
 }
 
 /// Whether the other server in the event is the reporting one: a leader that loses or regains its
 /// majority.
 pub(crate) fn is_about_itself(event: &Event) -> bool {
-    event.peer_id() == Some(event.node_id())
+    event.peer == Some(event.node_id)
 }
 
 fn words(event: &Event) -> String {

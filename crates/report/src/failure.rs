@@ -1,5 +1,12 @@
 //! The causes of a failed request for a status.
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    pub cause: FailureCause,
+    /// For people.
+    pub text: String,
+}
+
 /// Why a node does not answer. The codes are stable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FailureCause {

@@ -5,7 +5,7 @@ use crate::format::time;
 use crate::reason::Reason;
 use rustchat_chat::text::printable;
 use rustchat_wire::code::{GatewayFault, GatewayKind, GatewayState};
-use rustchat_wire::status_details::GatewayStatus;
+use rustchat_wire::status::GatewayStatus;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -26,7 +26,7 @@ pub enum LineKind {
 
 /// Empty if they are unknown: the server does not serve, or is of a release that reports none.
 pub fn of(row: &NodeReport) -> &[GatewayStatus] {
-    if row.fresh().is_some() { &row.details.gateways } else { &[] }
+    row.fresh().map_or(&[], |status| &status.gateways)
 }
 
 /// Whether the gateway is not set, although at least as many servers have it as have not set it.

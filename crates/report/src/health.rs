@@ -46,7 +46,7 @@ pub fn live(silent: Duration) -> Vec<Check> {
 
 /// Whether clients should be directed to this node.
 pub fn ready(status: &Status) -> Vec<Check> {
-    let reports = |reason: Reason| status.reasons.iter().any(|code| code == reason.code());
+    let reports = |reason: Reason| reason.is_reported_by(status);
     let storage = !reports(Reason::StorageUnavailable) && status.role != Role::Down;
     let voter = status.role != Role::Learner && status.role != Role::Down;
     let mut checks = vec![
@@ -65,7 +65,7 @@ fn applied(status: &Status) -> Check {
     if Reason::Lagging.is_reported_by(status) {
         return Check::new("applied", false, &status.why);
     }
-    let backlog = status.commit_index().since(status.applied_index());
+    let backlog = status.commit.since(status.applied);
     let ok = !Reason::ApplyBacklog.is_reported_by(status);
     Check::new("applied", ok, format!("{backlog} behind the commit index"))
 }
@@ -75,7 +75,7 @@ fn history(status: &Status) -> Option<Check> {
     let shards = status.shards.as_ref().filter(|shards| shards.is_sharded())?;
     let own = shards.up().find(|server| server.raft_id == status.raft_id);
     let mut text = format!("holds {} of {SLOTS} slots", own.map_or(0, |own| own.held.len()));
-    if let last @ 1.. = shards.last_copies(status.seat).len() {
+    if let last @ 1.. = shards.last_copies(status.node_id).len() {
         text += &format!(", the last live copy of {last}");
     }
     Some(Check::new("history", true, text))
@@ -88,7 +88,7 @@ pub fn copies(status: &Status) -> Check {
 }
 
 fn leader(status: &Status) -> String {
-    match (status.leader_id(), status.elections.leaderless_ms) {
+    match (status.leader, status.elections.leaderless_ms) {
         (Some(node_id), _) => format!("n{node_id} in term {}", status.term),
         (None, Some(ms)) => format!("none for {:.1}s", Duration::from_millis(ms).as_secs_f64()),
         (None, None) => "none".to_owned(),

@@ -133,7 +133,7 @@ impl Judgement {
     pub fn lag(&self, rows: &[NodeReport], index: usize) -> Option<u64> {
         let leader = rows.get(self.leader?)?.fresh()?;
         let status = rows.get(index)?.fresh()?;
-        Some(leader.commit_index().since(status.applied_index()))
+        Some(leader.commit.since(status.applied))
     }
 }
 
@@ -212,8 +212,8 @@ fn live(statuses: &[&Status], newest: Option<&Status>) -> u32 {
 
 /// How long there has been no leader: the shortest time that any node reports.
 fn leaderless(statuses: &[&Status]) -> Duration {
-    let known = statuses.iter().filter(|s| s.role != Role::Down);
-    let shortest = known.filter_map(|s| s.elections.leaderless_ms).min();
+    let running = statuses.iter().filter(|s| s.role != Role::Down);
+    let shortest = running.filter_map(|s| s.elections.leaderless_ms).min();
     Duration::from_millis(shortest.unwrap_or(0))
 }
 
@@ -243,7 +243,7 @@ fn of_node(
     let members = newest.map(|s| s.members.as_slice()).unwrap_or_default();
     let Some(status) = row.fresh() else {
         let own: Vec<_> =
-            members.iter().filter(|m| row.node_id == Some(m.server.node_id())).collect();
+            members.iter().filter(|m| row.node_id == Some(m.server.node_id)).collect();
         // Without an ID it may be a removed server, unless a voter is missing.
         let missing = judgement.voters.is_none_or(|voters| judgement.live < voters);
         let unknown = row.node_id.is_none() && missing;
@@ -267,7 +267,7 @@ fn of_node(
     if !members.is_empty() && members.iter().all(|m| m.raft_id != status.raft_id) {
         reasons.insert(Reason::Stray);
     }
-    if row.details.gateways.iter().any(|gateway| gateways::is_missing(rows, gateway)) {
+    if status.gateways.iter().any(|gateway| gateways::is_missing(rows, gateway)) {
         reasons.insert(Reason::GatewayMissing);
     }
     let left = |until: u64| until.saturating_sub(status.now_ms);
@@ -286,7 +286,7 @@ fn of_node(
     if judgement.lag(rows, index).is_some_and(|lag| lag > LAG) {
         reasons.insert(Reason::Lagging);
     }
-    if status.commit_index().since(status.applied_index()) > LAG {
+    if status.commit.since(status.applied) > LAG {
         reasons.insert(Reason::ApplyBacklog);
     }
     if is_partly_cut(rows, status) {
@@ -308,12 +308,12 @@ fn compared(rows: &[NodeReport], status: &Status, reasons: &mut BTreeSet<Reason>
     if anybody(&|s| s.version != status.version) {
         reasons.insert(Reason::VersionSkew);
     }
-    if shards::sharded(rows).is_some_and(|all| shards::has_last_copy(all, status.node_id())) {
+    if shards::sharded(rows).is_some_and(|all| shards::has_last_copy(all, status.node_id)) {
         reasons.insert(Reason::LastCopy);
     }
     let same = |s: &Status| s.applied == status.applied && s.cluster == status.cluster;
-    let known = |s: &Status| !s.hash.is_empty() && !status.hash.is_empty();
-    if anybody(&|s| same(s) && known(s) && s.hash != status.hash) {
+    let has_hashes = |s: &Status| !s.hash.is_empty() && !status.hash.is_empty();
+    if anybody(&|s| same(s) && has_hashes(s) && s.hash != status.hash) {
         reasons.insert(Reason::Diverged);
     }
 }
@@ -330,9 +330,12 @@ fn is_skewed(rows: &[NodeReport], row: &NodeReport) -> bool {
 
 /// Whether the node has no connection to another node that answers.
 fn is_partly_cut(rows: &[NodeReport], status: &Status) -> bool {
-    let up =
-        rows.iter().filter_map(NodeReport::fresh).filter(|s| s.role != Role::Down).map(|s| s.seat);
+    let up = rows
+        .iter()
+        .filter_map(NodeReport::fresh)
+        .filter(|s| s.role != Role::Down)
+        .map(|s| s.node_id);
     let mut missing =
-        up.filter(|node_id| *node_id != status.seat && !status.links.contains(node_id));
+        up.filter(|node_id| *node_id != status.node_id && !status.links.contains(node_id));
     missing.next().is_some()
 }

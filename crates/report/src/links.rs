@@ -5,8 +5,7 @@
 use super::NodeReport;
 use rustchat_chat::text::printable;
 use rustchat_wire::code::{LinkConnection, LinkTrust};
-use rustchat_wire::status::{LinkView, Status};
-use rustchat_wire::status_details::LinkDetails;
+use rustchat_wire::status::{LinkView, Status, Undelivered};
 use std::time::Duration;
 
 /// A cluster that has sent no announcement for this long is silent.
@@ -101,22 +100,20 @@ impl LinkState {
 /// All links, in the order of the log.
 pub fn links(rows: &[NodeReport]) -> Vec<LinkState> {
     let fresh = || rows.iter().filter_map(NodeReport::fresh);
-    let reports = rows.iter().filter_map(|row| Some((row.fresh()?, &row.details.links)));
-    let newest = reports.max_by_key(|(s, _)| (s.generation, s.applied, s.term));
-    let Some((newest, details)) = newest else { return Vec::new() };
-    newest.clusters.iter().map(|view| link(newest, view, details, fresh())).collect()
+    let newest = fresh().max_by_key(|s| (s.generation, s.applied, s.term));
+    let Some(newest) = newest else { return Vec::new() };
+    newest.clusters.iter().map(|view| link(newest, view, fresh())).collect()
 }
 
 /// The links as seen by a single node.
 pub fn of_node(status: &Status) -> Vec<LinkState> {
     let alone = || std::iter::once(status);
-    status.clusters.iter().map(|view| link(status, view, &[], alone())).collect()
+    status.clusters.iter().map(|view| link(status, view, alone())).collect()
 }
 
 fn link<'a>(
     newest: &Status,
     view: &LinkView,
-    details: &[LinkDetails],
     all: impl Iterator<Item = &'a Status> + Clone,
 ) -> LinkState {
     let mut merged = view.clone();
@@ -143,11 +140,9 @@ fn link<'a>(
         _ => merged.taken_ms.map(Duration::from_millis),
     });
     let heard = Duration::from_millis(newest.now_ms.saturating_sub(view.heard_at_ms));
-    let details = details.iter().find(|details| details.cluster == view.cluster);
-    let refused = details.map_or(0, |details| details.refused);
-    let undelivered_ms = details.map_or(0, |details| details.undelivered_ms);
-    let since = Duration::from_millis(newest.now_ms.saturating_sub(undelivered_ms));
-    let has_undelivered = undelivered_ms > 0 && since < UNDELIVERED;
+    let Undelivered { refused, last_ms } = view.undelivered.unwrap_or_default();
+    let since = Duration::from_millis(newest.now_ms.saturating_sub(last_ms));
+    let has_undelivered = last_ms > 0 && since < UNDELIVERED;
     let state = state(&merged, heard);
     LinkState { state, view: merged, queued, oldest, heard, refused, has_undelivered }
 }

@@ -181,7 +181,9 @@ impl Reason {
         match self {
             Self::SplitView => "two servers lead in one term: stop one and report this bug",
             Self::Diverged => "two servers differ at one log index: run `rustchat verify`",
-            Self::PoisonEntry => "it cannot apply a log entry: see its log, and docs/operators.md",
+            Self::PoisonEntry => {
+                "it cannot apply a log entry: see its log, and docs/admin/damaged-data.md"
+            }
             Self::NotCreated => "start the other servers of the new cluster",
             Self::NoQuorum => "new messages wait: start the missing servers or their databases",
             Self::NoLeader => "new messages wait until a leader is elected",

@@ -7,9 +7,7 @@ use crate::columns::{Column, lay_out};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::{SLOTS, Slots};
 use rustchat_wire::code::Role;
-use rustchat_wire::placement;
-use rustchat_wire::shard_status::{HolderView, ShardStatus};
-use rustchat_wire::status::Status;
+use rustchat_wire::status::{HolderView, ShardStatus, Status};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -21,7 +19,7 @@ fn reporting(rows: &[NodeReport]) -> impl Iterator<Item = (&Status, &ShardStatus
 
 /// The authoritative view: the leader's, else that of the server with the most connections.
 pub(crate) fn newest(rows: &[NodeReport]) -> Option<&ShardStatus> {
-    let rank = |s: &Status| (s.generation, s.leader_id() == Some(s.node_id()), s.live, s.applied);
+    let rank = |s: &Status| (s.generation, s.leader == Some(s.node_id), s.live, s.applied);
     reporting(rows).max_by_key(|(s, _)| rank(s)).map(|(_, shards)| shards)
 }
 
@@ -34,7 +32,7 @@ pub fn is_settled(rows: &[NodeReport]) -> bool {
     let running: Vec<_> = running.collect();
     // The settings that a server has refused may call for another placement.
     let has_old_settings = running.iter().any(|s| Reason::ReloadFailed.is_reported_by(s));
-    !has_old_settings && placement::is_settled(&running)
+    !has_old_settings && rustchat_wire::status::is_settled(&running)
 }
 
 /// The reasons of the whole cluster.
@@ -96,7 +94,7 @@ fn unreadable(rows: &[NodeReport], shards: &ShardStatus) -> Vec<String> {
 
 /// Always false if only one copy is needed, because a last copy is no fault then.
 pub(super) fn has_last_copy(shards: &ShardStatus, node_id: NodeId) -> bool {
-    shards.needed_copies > 1 && !shards.last_copies(node_id.0).is_empty()
+    shards.needed_copies > 1 && !shards.last_copies(node_id).is_empty()
 }
 
 fn copies_differ(rows: &[NodeReport]) -> bool {
@@ -142,8 +140,7 @@ pub fn notes(rows: &[NodeReport]) -> Vec<String> {
     let awaited: BTreeSet<_> = reporting(rows).filter_map(|(_, own)| own.log_held_for).collect();
     for node_id in awaited {
         let keepers = reporting(rows).filter(|(_, own)| own.log_held_for == Some(node_id));
-        let names =
-            keepers.map(|(s, _)| format!("n{}", s.node_id())).collect::<Vec<_>>().join(", ");
+        let names = keepers.map(|(s, _)| format!("n{}", s.node_id)).collect::<Vec<_>>().join(", ");
         let is_up = shards.server(node_id).is_some_and(|server| server.is_up);
         let returns = if is_up { "has caught up" } else { "is back" };
         notes.push(format!(
@@ -152,7 +149,7 @@ pub fn notes(rows: &[NodeReport]) -> Vec<String> {
     }
     if copies_differ(rows) {
         let each =
-            reporting(rows).map(|(s, shards)| format!("{} on n{}", shards.copies, s.node_id()));
+            reporting(rows).map(|(s, shards)| format!("{} on n{}", shards.copies, s.node_id));
         let each = each.collect::<Vec<_>>().join(", ");
         notes.push(format!("copies: {each}; the highest applies, set the same on all"));
     }

@@ -2,7 +2,7 @@
 
 use rustchat_chat::space::UNLIMITED;
 use rustchat_chat::text::units;
-use rustchat_wire::space_status::SpaceStatus;
+use rustchat_wire::status::SpaceStatus;
 use serde_json::{Value, json};
 use std::time::Duration;
 

@@ -105,7 +105,7 @@ impl Story {
     pub fn add<'a>(&mut self, entries: impl IntoIterator<Item = TimelineEntry<'a>>, voters: u32) {
         let mut reporters = BTreeSet::new();
         for entry in entries {
-            let node_id = entry.event.node_id();
+            let node_id = entry.event.node_id;
             if self.last_ids.get(&node_id).is_none_or(|last| *last < entry.event.id) {
                 self.last_ids.insert(node_id, entry.event.id);
                 self.add_event(entry);
@@ -145,7 +145,7 @@ impl Story {
                 return;
             }
             Some(EventKind::Elected) => {
-                let attempt = self.end_attempt(event.node_id());
+                let attempt = self.end_attempt(event.node_id);
                 let won = attempt.filter(|attempt| attempt.position.term == event.term);
                 let took_ms = won.map(|attempt| event.at_ms.saturating_sub(attempt.began_ms));
                 line.text = event_words::elected(event, took_ms);
@@ -156,7 +156,7 @@ impl Story {
                 | EventKind::Stopping
                 | EventKind::Storage,
             ) => {
-                self.end_attempt(event.node_id());
+                self.end_attempt(event.node_id);
             }
             _ => {}
         }
@@ -165,19 +165,19 @@ impl Story {
 
     fn add_request(&mut self, entry: TimelineEntry<'_>, round: Round) {
         let event = entry.event;
-        let Some(peer) = event.peer_id() else { return };
-        let last = self.attempts.get_mut(&event.node_id());
+        let Some(peer) = event.peer else { return };
+        let last = self.attempts.get_mut(&event.node_id);
         if !last.is_some_and(|attempt| attempt.add_request(event.term, round, peer)) {
-            self.end_attempt(event.node_id());
+            self.end_attempt(event.node_id);
             let mut attempt = Attempt::new(entry, round);
             attempt.asked.insert(peer);
-            self.attempts.insert(event.node_id(), attempt);
+            self.attempts.insert(event.node_id, attempt);
         }
     }
 
     fn add_answer(&mut self, event: &Event, round: Round) {
-        if let Some(attempt) = self.attempts.get_mut(&event.node_id())
-            && let Some(peer) = event.peer_id()
+        if let Some(attempt) = self.attempts.get_mut(&event.node_id)
+            && let Some(peer) = event.peer
         {
             attempt.add_answer(event, round, peer);
         }

@@ -7,6 +7,7 @@ use super::timeline_tests::{T, answer, election, event, of, row};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
+use rustchat_chat::ids::NodeId;
 use rustchat_wire::code::{Cause, EventKind};
 use rustchat_wire::status::Event;
 
@@ -137,7 +138,7 @@ fn random_events(rng: &mut StdRng, node_id: u32) -> Vec<Event> {
         let kinds = if rng.random_bool(0.8) { &details[..] } else { &EventKind::ALL };
         Event {
             id,
-            peer: Some(rng.random_range(1..=3)),
+            peer: Some(NodeId(rng.random_range(1..=3))),
             granted: Some(rng.random_bool(0.3)),
             cause: (*Cause::ALL.choose(rng).unwrap()).into(),
             took_ms: Some(rng.random_range(0..4)),

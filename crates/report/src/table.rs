@@ -93,7 +93,7 @@ fn row(nodes: &[NodeReport], index: usize, judgement: &Judgement) -> Option<[Str
     Some(match node.fresh() {
         None => {
             let dash = || "–".to_owned();
-            let why = node.error.as_ref().map_or("no answer", |(_, text)| text);
+            let why = node.error.as_ref().map_or("no answer", |error| &error.text);
             let mut why = printable(why).into_owned();
             if judgement.of_node.get(&index).is_some_and(BTreeSet::is_empty)
                 && node.node_id.is_none()

@@ -5,25 +5,25 @@ use super::judge::{Judgement, Verdict, judge};
 use super::links::{LinkCondition, links};
 use super::reason::Reason;
 use super::table::table;
-use super::{FailureCause, NodeReport};
+use super::{Failure, FailureCause, NodeReport};
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, NodeId};
+use rustchat_chat::ids::{ClusterId, Format, LogIndex, NodeId, RaftId};
 use rustchat_wire::message::ServerAddress;
-use rustchat_wire::shard_status::ShardStatus;
-use rustchat_wire::status::{LinkView, MemberView, Status};
-use rustchat_wire::status_details::{GatewayProblem, GatewayStatus, LinkDetails};
+use rustchat_wire::status::{
+    GatewayProblem, GatewayStatus, LinkView, MemberView, ShardStatus, Status, Undelivered,
+};
 use std::time::Duration;
 
 fn up(node_id: u32, role: &str) -> NodeReport {
     let status = Status {
-        seat: node_id,
+        node_id: NodeId(node_id),
         role: role.into(),
         term: 4,
         last_term: 4,
-        last_index: 90,
-        commit: 90,
-        applied: 90,
-        leader: Some(2),
+        last_index: LogIndex(90),
+        commit: LogIndex(90),
+        applied: LogIndex(90),
+        leader: Some(NodeId(2)),
         cluster: ClusterId([7; 16]),
         cluster_name: "west".into(),
         generation: 1,
@@ -31,7 +31,7 @@ fn up(node_id: u32, role: &str) -> NodeReport {
         live: 3,
         version: "0.1.0".into(),
         hash: Bytes::from_static(&[1, 2]),
-        links: (1..=3).filter(|other| *other != node_id).collect(),
+        links: (1..=3).filter(|other| *other != node_id).map(NodeId).collect(),
         quorum_ack_age_ms: (role == "leader").then_some(200),
         servers: vec![ServerAddress::default()],
         ..Status::default()
@@ -48,7 +48,8 @@ fn up(node_id: u32, role: &str) -> NodeReport {
 
 fn down(node_id: u32) -> NodeReport {
     let addr = format!("127.0.0.1:710{node_id}");
-    let error = Some((FailureCause::Refused, "\u{1b}[31mConnection refused".into()));
+    let error =
+        Some(Failure { cause: FailureCause::Refused, text: "\u{1b}[31mConnection refused".into() });
     NodeReport { addr, node_id: Some(NodeId(node_id)), error, ..NodeReport::default() }
 }
 
@@ -97,7 +98,7 @@ fn the_verdict_follows_from_what_the_nodes_say() {
         ),
         (vec![down(1), down(2), down(3)], Verdict::Unreachable, &["voter_down"]),
         (
-            vec![up(1, f), up(2, l), change(up(3, f), |s| s.applied = 90 - 89)],
+            vec![up(1, f), up(2, l), change(up(3, f), |s| s.applied = LogIndex(90 - 89))],
             Verdict::Healthy,
             &[],
         ),
@@ -112,7 +113,7 @@ fn the_verdict_follows_from_what_the_nodes_say() {
             &["cluster_mismatch"],
         ),
         (
-            vec![up(1, f), up(2, l), change(up(3, f), |s| s.links = vec![2])],
+            vec![up(1, f), up(2, l), change(up(3, f), |s| s.links = vec![NodeId(2)])],
             Verdict::Degraded,
             &["partial_partition"],
         ),
@@ -212,10 +213,10 @@ fn linked(trust: &str, line: &str) -> Vec<NodeReport> {
 
 /// The linked cluster has turned down two messages, the last one this long ago.
 fn turned_down(ago_ms: u64) -> Vec<NodeReport> {
-    let details = LinkDetails { cluster: ClusterId([9; 16]), refused: 2, undelivered_ms: 1 };
     let mut rows = linked("trusted", "up");
     for row in &mut rows {
-        row.details.links = vec![details];
+        row.status.as_mut().unwrap().clusters[0].undelivered =
+            Some(Undelivered { refused: 2, last_ms: 1 });
         row.status.as_mut().unwrap().now_ms = 1 + ago_ms;
     }
     rows
@@ -224,8 +225,8 @@ fn turned_down(ago_ms: u64) -> Vec<NodeReport> {
 #[test]
 fn turned_down_messages_and_old_data_are_named_in_a_healthy_cluster() {
     let mut rows = turned_down(3_600_000);
-    rows[2] = change(rows[2].clone(), |s| s.format = 6);
-    rows[2].details.old_data = vec!["/data/3.damaged-1".to_owned()];
+    rows[2] = change(rows[2].clone(), |s| s.format = Some(Format(6)));
+    rows[2].status.as_mut().unwrap().old_data = vec!["/data/3.damaged-1".to_owned()];
     let text = table(&rows, &judge(&rows));
     for part in ["all is well", "turned down there: 2", "aside on n3: /data/3.damaged-1;"] {
         assert!(text.contains(part), "{part} is not in\n{text}");
@@ -245,13 +246,13 @@ fn link_state_comes_from_the_leader_and_progress_from_any_server() {
     assert_eq!((unknown.state, unknown.queued, unknown.oldest), (LinkCondition::Up, None, None));
     take(&mut rows[0], 4, 9000);
     take(&mut rows[2], 7, 2000);
-    let known = one(&rows);
-    assert_eq!((known.queued, known.oldest), (Some(2), Some(Duration::from_secs(2))));
+    let reported = one(&rows);
+    assert_eq!((reported.queued, reported.oldest), (Some(2), Some(Duration::from_secs(2))));
     take(&mut rows[2], 9, 2000);
     assert_eq!(one(&rows).oldest, Some(Duration::ZERO), "nothing waits");
     // The link's data comes from the node that has applied most.
     rows[1] = change(rows[1].clone(), |s| {
-        s.applied += 1;
+        s.applied = s.applied.next();
         s.clusters[0].exported = 20;
     });
     assert_eq!(one(&rows).queued, Some(11));
@@ -275,8 +276,8 @@ fn link_state_comes_from_the_leader_and_progress_from_any_server() {
 #[test]
 fn a_removed_server_that_is_still_listed_is_no_fault() {
     let member = |node_id: u32| MemberView {
-        raft_id: node_id.into(),
-        server: ServerAddress { seat: node_id, ..ServerAddress::default() },
+        raft_id: RaftId(node_id.into()),
+        server: ServerAddress { node_id: NodeId(node_id), ..ServerAddress::default() },
         voter: true,
         held: false,
     };
@@ -284,7 +285,7 @@ fn a_removed_server_that_is_still_listed_is_no_fault() {
         change(up(node_id, role), |s| {
             s.voters = voters;
             s.live = 2;
-            s.raft_id = node_id.into();
+            s.raft_id = RaftId(node_id.into());
             s.members = (1..=voters).map(member).collect();
         })
     };
@@ -297,9 +298,9 @@ fn a_removed_server_that_is_still_listed_is_no_fault() {
 
 /// Three voters that all report this placement.
 fn sharded(shards: &ShardStatus) -> Vec<NodeReport> {
-    let member = |raft_id| MemberView { raft_id, voter: true, ..MemberView::default() };
+    let member = |id| MemberView { raft_id: RaftId(id), voter: true, ..MemberView::default() };
     let report = |s: &mut Status| {
-        s.raft_id = s.seat.into();
+        s.raft_id = RaftId(s.node_id.0.into());
         s.members = (1..=3).map(member).collect();
         s.shards = Some(shards.clone());
     };
@@ -360,8 +361,8 @@ fn doubtful_settings_are_named_but_do_not_stop_a_rolling_restart() {
 /// The only member of a cluster, and an address of `nodes.conf` at which nothing answers.
 fn restored(reasons: &[&str]) -> Vec<NodeReport> {
     let only = change(up(2, "leader"), |s| {
-        let server = ServerAddress { seat: 2, ..ServerAddress::default() };
-        s.members = vec![MemberView { raft_id: 0, server, voter: true, held: false }];
+        let server = ServerAddress { node_id: NodeId(2), ..ServerAddress::default() };
+        s.members = vec![MemberView { raft_id: RaftId(0), server, voter: true, held: false }];
         s.voters = 1;
         s.reasons = reasons.iter().map(|code| (*code).to_owned()).collect();
     });
@@ -397,8 +398,8 @@ fn an_upgrade_that_lowers_the_copies_is_announced() {
     let old = |node_id, voters| change(up(node_id, "follower"), |s| s.voters = voters);
     let new = |node_id, format, copies, capacity| {
         change(old(node_id, 5), |s| {
-            s.format = format;
-            s.known_format = 6;
+            s.format = Some(Format(format));
+            s.known_format = Some(Format(6));
             s.shards = Some(ShardStatus { copies, capacity, ..ShardStatus::default() });
         })
     };
@@ -435,28 +436,28 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         Reason::ClusterMismatch => third(&|s| s.cluster = ClusterId([8; 16])),
         Reason::GenerationMismatch => third(&|s| s.generation = 2),
         Reason::Stray => {
-            let mut rows = third(&|s| s.raft_id = 77);
+            let mut rows = third(&|s| s.raft_id = RaftId(77));
             for row in &mut rows {
                 let member = |node_id: u32| MemberView {
-                    raft_id: node_id.into(),
-                    server: ServerAddress { seat: node_id, ..ServerAddress::default() },
+                    raft_id: RaftId(node_id.into()),
+                    server: ServerAddress { node_id: NodeId(node_id), ..ServerAddress::default() },
                     voter: true,
                     held: false,
                 };
                 let status = row.status.as_mut().unwrap();
                 status.members = (1..=3).map(member).collect();
-                if status.raft_id == 0 {
-                    status.raft_id = status.seat.into();
+                if status.raft_id == RaftId(0) {
+                    status.raft_id = RaftId(status.node_id.0.into());
                 }
             }
             rows
         }
-        Reason::PartialPartition => third(&|s| s.links = vec![2]),
+        Reason::PartialPartition => third(&|s| s.links = vec![NodeId(2)]),
         Reason::Lagging => {
-            let mut rows = third(&|s| s.applied = 10);
+            let mut rows = third(&|s| s.applied = LogIndex(10));
             rows[1] = change(rows[1].clone(), |s| {
-                s.commit = 5000;
-                s.applied = 5000;
+                s.commit = LogIndex(5000);
+                s.applied = LogIndex(5000);
             });
             rows
         }
@@ -529,7 +530,7 @@ fn every_reason_is_found_where_it_is_provoked_and_nowhere_else() {
 fn with_pages(states: [&str; 3]) -> Vec<NodeReport> {
     let mut rows = vec![up(1, "follower"), up(2, "leader"), up(3, "follower")];
     for (row, state) in rows.iter_mut().zip(states).filter(|(_, state)| !state.is_empty()) {
-        row.details.gateways.push(GatewayStatus {
+        row.status.as_mut().unwrap().gateways.push(GatewayStatus {
             kind: "web".into(),
             state: state.into(),
             listen: (state == "on").then(|| "0.0.0.0:443".to_owned()),
@@ -567,11 +568,11 @@ fn a_forgotten_gateway_is_reported_and_stops_no_rolling_restart() {
 fn a_problem_of_several_gateways_and_servers_is_one_printable_line() {
     let mut rows = with_pages(["on", "on", "off"]);
     for row in &mut rows[..2] {
-        let web = &mut row.details.gateways[0];
+        let web = &mut row.status.as_mut().unwrap().gateways[0];
         web.problems.push(GatewayProblem { cause: "newer".into(), text: "no key\u{1b}".into() });
         web.certificate_until_ms = Some(86_400_000);
         let irc = GatewayStatus { kind: "irc".into(), ..web.clone() };
-        row.details.gateways.push(irc);
+        row.status.as_mut().unwrap().gateways.push(irc);
     }
     let text = table(&rows, &judge(&rows));
     assert!(text.contains("\nweb, irc on n1, n2: no key"), "{text}");

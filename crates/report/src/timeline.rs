@@ -56,7 +56,7 @@ impl TimelineEntry<'_> {
             at_ms: self.at_ms,
             term: self.event.term,
             step: step(self.event.kind.known()),
-            node_id: self.event.node_id(),
+            node_id: self.event.node_id,
             id: self.event.id,
         }
     }
@@ -71,10 +71,10 @@ impl Timeline {
     /// Adds the events in a node's status; returns the new ones, oldest first.
     pub fn add_events(&mut self, row: &NodeReport) -> Vec<Event> {
         let Some(status) = row.fresh() else { return Vec::new() };
-        self.measure(status.node_id(), row);
+        self.measure(status.node_id, row);
         let mut new = Vec::new();
         for event in &status.events {
-            if self.events.insert((event.node_id(), event.id), event.clone()).is_none() {
+            if self.events.insert((event.node_id, event.id), event.clone()).is_none() {
                 new.push(event.clone());
             }
         }
@@ -90,7 +90,7 @@ impl Timeline {
 
     /// The time of an event by the local clock.
     pub fn at_ms(&self, event: &Event) -> u64 {
-        let clock = self.clocks.get(&event.node_id());
+        let clock = self.clocks.get(&event.node_id);
         // A difference within the measurement error is ignored: nodes on one machine share a clock.
         let skew =
             clock.filter(|c| c.skew_ms.unsigned_abs() > c.uncertainty_ms).map_or(0, |c| c.skew_ms);
@@ -159,6 +159,6 @@ fn step(kind: Option<EventKind>) -> u8 {
         EventKind::Elected,
         EventKind::NewLeader,
     ];
-    let index = ORDER.iter().position(|known| Some(*known) == kind).unwrap_or(ORDER.len());
+    let index = ORDER.iter().position(|step| Some(*step) == kind).unwrap_or(ORDER.len());
     u8::try_from(index).unwrap_or(u8::MAX)
 }

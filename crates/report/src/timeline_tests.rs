@@ -13,7 +13,7 @@ pub(super) fn event(node_id: u32, at_ms: u64, term: u64, kind: &str) -> Event {
     Event {
         id: at_ms * 1000 + u64::from(node_id),
         at_ms,
-        seat: node_id,
+        node_id: NodeId(node_id),
         term,
         kind: kind.into(),
         ..Event::default()
@@ -21,14 +21,14 @@ pub(super) fn event(node_id: u32, at_ms: u64, term: u64, kind: &str) -> Event {
 }
 
 pub(super) fn answer(mut e: Event, peer: u32, granted: bool, cause: &str) -> Event {
-    e.peer = Some(peer);
+    e.peer = Some(NodeId(peer));
     e.granted = Some(granted);
     e.cause = cause.into();
     e
 }
 
 pub(super) fn of(mut e: Event, peer: Option<u32>, cause: &str, took_ms: Option<u64>) -> Event {
-    e.peer = peer;
+    e.peer = peer.map(NodeId);
     e.cause = cause.into();
     e.took_ms = took_ms;
     e
@@ -41,7 +41,7 @@ pub(super) fn row(node_id: u32, events: Vec<Event>, skew_ms: i64) -> NodeReport 
         event.at_ms = event.at_ms.saturating_add_signed(skew_ms);
         event.id = event.at_ms * 1000 + n as u64;
     }
-    let status = Status { seat: node_id, events, ..Status::default() };
+    let status = Status { node_id: NodeId(node_id), events, ..Status::default() };
     NodeReport {
         node_id: Some(NodeId(node_id)),
         status: Some(Box::new(status)),

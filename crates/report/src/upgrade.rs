@@ -1,9 +1,9 @@
 //! Says what an upgrade that is not finished holds back, and what its end will change.
 
 use super::NodeReport;
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::feature::Feature;
+use rustchat_chat::ids::{ClusterId, Format};
 use rustchat_chat::limits;
-use rustchat_chat::state::SHARDS_FORMAT;
 
 /// The copies of each message before and after the upgrade that begins to shard the history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,8 +16,9 @@ pub(super) struct FewerCopies {
 /// server is restarted, since servers that cannot shard yet will get the default settings.
 pub(super) fn fewer_copies(rows: &[NodeReport]) -> Option<FewerCopies> {
     let running = || rows.iter().filter_map(NodeReport::fresh);
-    let is_pending = rows.iter().any(|r| r.fresh().is_none_or(|s| s.known_format < SHARDS_FORMAT));
-    if !is_pending || running().any(|s| s.format >= SHARDS_FORMAT) {
+    let can_shard = |format: Option<Format>| format.is_some_and(|f| f.supports(Feature::Shards));
+    let is_pending = rows.iter().any(|r| r.fresh().is_none_or(|s| !can_shard(s.known_format)));
+    if !is_pending || running().any(|s| can_shard(s.format)) {
         return None;
     }
     let now = running().filter(|s| s.cluster != ClusterId::default()).map(|s| s.voters).max()?;
@@ -53,7 +54,7 @@ pub(super) fn lines(rows: &[NodeReport]) -> Vec<String> {
 /// Whether a server that is down or outdated blocks the upgrade to the newest data format.
 fn is_held_back(rows: &[NodeReport]) -> bool {
     let fresh = || rows.iter().filter_map(NodeReport::fresh);
-    let known = fresh().map(|s| s.known_format).max().unwrap_or(0);
-    let is_missing = rows.iter().any(|node| node.fresh().is_none_or(|s| s.known_format < known));
-    is_missing && fresh().any(|s| s.format > 0 && s.format < known)
+    let newest = fresh().filter_map(|s| s.known_format).max();
+    let is_missing = rows.iter().any(|node| node.fresh().is_none_or(|s| s.known_format < newest));
+    is_missing && fresh().any(|s| s.format.is_some() && s.format < newest)
 }

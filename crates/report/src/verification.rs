@@ -90,7 +90,10 @@ impl fmt::Display for Verification {
             Verdict::Equal => write!(f, "equal: {same}"),
             Verdict::Incomplete => write!(f, "incomplete: {same}"),
             Verdict::Diverged if 2 * good > all && !self.has_tie => {
-                write!(f, "diverged: {same}; replace the data of the others (docs/operators.md)")
+                write!(
+                    f,
+                    "diverged: {same}; replace the data of the others (docs/admin/damaged-data.md)"
+                )
             }
             Verdict::Diverged => write!(
                 f,

@@ -4,11 +4,10 @@
 use super::gateway::GatewayReporter;
 use super::handle::ServerHandle;
 use rustchat_chat::limits;
-use rustchat_net::tls::{Identity, KeysError, PublicCertificate};
+use rustchat_net::tls::{KeysError, PublicCertificate, TlsIdentity};
 use rustchat_os::clock::now_ms;
 use std::sync::Arc;
 use tokio::time::sleep;
-use tokio_util::sync::CancellationToken;
 
 const DAY_MS: u64 = 24 * 3600 * 1000;
 /// The server warns from this many days before the certificate expires.
@@ -18,35 +17,32 @@ const EXPIRING_DAYS: u64 = 30;
 pub(super) async fn run(server: ServerHandle) {
     let Some(identity) = server.keys.clone() else { return };
     let alone = server.servers().len() == 1;
-    let watch = async {
-        let mut warned_days = None;
-        let mut failed = None;
-        loop {
-            let again = Arc::clone(&identity);
-            match rustchat_os::threads::spawn_blocking(move || renew_if_due(&again, alone)).await {
-                Ok(renewed) => report(renewed, &identity, &mut failed),
-                Err(why) => tracing::error!(%why, "cannot check the server's certificate"),
-            }
-            let keys = identity.keys();
-            let days_left = keys.until_ms.saturating_sub(now_ms()) / DAY_MS;
-            if days_left < EXPIRING_DAYS && warned_days != Some(days_left) {
-                warned_days = Some(days_left);
-                tracing::warn!(
-                    days = days_left,
-                    "the server's certificate expires on {}: run `rustchat keys renew {}` \
-                     on the machine with the cluster's key",
-                    keys.last_valid_day(),
-                    server.node_id
-                );
-            }
-            sleep(limits::KEYS_POLL_INTERVAL).await;
+    let mut warned_days = None;
+    let mut failed = None;
+    loop {
+        let again = Arc::clone(&identity);
+        match rustchat_os::threads::spawn_blocking(move || renew_if_due(&again, alone)).await {
+            Ok(renewed) => report(renewed, &identity, &mut failed),
+            Err(why) => tracing::error!(%why, "cannot check the server's certificate"),
         }
-    };
-    server.stop.run_until_cancelled(watch).await;
+        let keys = identity.keys();
+        let days_left = keys.until_ms.saturating_sub(now_ms()) / DAY_MS;
+        if days_left < EXPIRING_DAYS && warned_days != Some(days_left) {
+            warned_days = Some(days_left);
+            tracing::warn!(
+                days = days_left,
+                "the server's certificate expires on {}: run `rustchat keys renew {}` \
+                 on the machine with the cluster's key",
+                keys.last_valid_day(),
+                server.node_id
+            );
+        }
+        sleep(limits::KEYS_POLL_INTERVAL).await;
+    }
 }
 
 /// Renews the certificate if possible and loads a new one. Returns whether there was one.
-fn renew_if_due(identity: &Identity, alone: bool) -> Result<bool, KeysError> {
+fn renew_if_due(identity: &TlsIdentity, alone: bool) -> Result<bool, KeysError> {
     let renewed = identity.renew(alone, rustchat_os::clock::system_time());
     // Reload even if the renewal failed: an administrator may have put a new certificate there.
     let taken = identity.reload()?;
@@ -54,7 +50,7 @@ fn renew_if_due(identity: &Identity, alone: bool) -> Result<bool, KeysError> {
 }
 
 /// Logs the result; the same failure only once.
-fn report(renewed: Result<bool, KeysError>, identity: &Identity, failed: &mut Option<String>) {
+fn report(renewed: Result<bool, KeysError>, identity: &TlsIdentity, failed: &mut Option<String>) {
     match renewed {
         Ok(true) => {
             tracing::info!(
@@ -79,39 +75,35 @@ fn report(renewed: Result<bool, KeysError>, identity: &Identity, failed: &mut Op
 pub(super) async fn follow_public(
     certificate: Arc<PublicCertificate>,
     gateways: Arc<GatewayReporter>,
-    stop: CancellationToken,
 ) {
     let wording = certificate.wording();
-    let watch = async {
-        let mut failed = None;
-        let mut warned_on_day = None;
-        loop {
-            let again = Arc::clone(&certificate);
-            let loaded = rustchat_os::threads::spawn_blocking(move || {
-                again.load(rustchat_os::clock::system_time())
-            })
-            .await;
-            let loaded = match loaded {
-                Ok(loaded) => loaded.map_err(|why| why.to_string()),
-                Err(why) => Err(why.to_string()),
-            };
-            match &loaded {
-                Ok(true) => tracing::info!("{}", wording.renewed),
-                Err(why) if failed.as_ref() != Some(why) => {
-                    tracing::error!(why, "{}", wording.unusable);
-                }
-                _ => {}
+    let mut failed = None;
+    let mut warned_on_day = None;
+    loop {
+        let again = Arc::clone(&certificate);
+        let loaded = rustchat_os::threads::spawn_blocking(move || {
+            again.load(rustchat_os::clock::system_time())
+        })
+        .await;
+        let loaded = match loaded {
+            Ok(loaded) => loaded.map_err(|why| why.to_string()),
+            Err(why) => Err(why.to_string()),
+        };
+        match &loaded {
+            Ok(true) => tracing::info!("{}", wording.renewed),
+            Err(why) if failed.as_ref() != Some(why) => {
+                tracing::error!(why, "{}", wording.unusable);
             }
-            failed = loaded.err();
-            gateways.log_changes();
-            let today = now_ms() / DAY_MS;
-            if let Some(warning) = certificate.expiry_warning(now_ms() / 1000)
-                && warned_on_day.replace(today) != Some(today)
-            {
-                tracing::warn!("{warning}: renew it");
-            }
-            sleep(limits::KEYS_POLL_INTERVAL).await;
+            _ => {}
         }
-    };
-    stop.run_until_cancelled(watch).await;
+        failed = loaded.err();
+        gateways.log_changes();
+        let today = now_ms() / DAY_MS;
+        if let Some(warning) = certificate.expiry_warning(now_ms() / 1000)
+            && warned_on_day.replace(today) != Some(today)
+        {
+            tracing::warn!("{warning}: renew it");
+        }
+        sleep(limits::KEYS_POLL_INTERVAL).await;
+    }
 }

@@ -1,17 +1,18 @@
 //! The protocol of the client port: every connection begins as a session. One that is not for chat
 //! is then passed to the admin API, to a link or to the relay.
 
-use super::admin::{self, AdminServices};
 use super::federation::links::{self, RelayedDevice};
 use super::federation::relay::{self, Relay, RelayedClient};
-use super::listener::{Connection, Permits, Protocol};
+use super::listener::{Connection, Permits, Protocol, close};
 use super::session::task::{ChatSessions, HandedOff, SessionTask};
 use super::session::{Entrance, PeerKind};
+use crate::administration::access::serve_remote;
+use crate::administration::{AdminServices, Administration};
 use rustchat_federation::guest_access::distrusted;
 use rustchat_net::connection::ConnError;
 use rustchat_net::tls::Stream;
-use rustchat_wire::client::encode_server;
-use rustchat_wire::message::ServerMsg;
+use rustchat_wire::client::encode_reply;
+use rustchat_wire::message::Reply;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -21,6 +22,7 @@ const BUSY_RETRY_AFTER_MS: u32 = 100;
 
 pub(crate) struct ClientPort {
     pub chat: Arc<ChatSessions>,
+    pub administration: Option<Arc<dyn Administration>>,
     pub admin: Arc<AdminServices>,
     pub relay: Relay,
 }
@@ -34,10 +36,8 @@ impl Protocol for ClientPort {
 
     async fn reject(stream: Stream) -> Result<(), ConnError> {
         let Connection { mut reader, mut writer } = Connection::before_login(stream)?;
-        writer.push(&encode_server(&ServerMsg::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS }));
-        writer.finish().await?;
-        while reader.next().await?.is_some() {}
-        Ok(())
+        writer.push(&encode_reply(&Reply::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS }));
+        close(&mut reader, &mut writer).await
     }
 }
 
@@ -61,8 +61,10 @@ impl ClientPort {
                 Box::pin(relay::serve_guest(&self.relay, connection, challenge, permit)).await
             }
             PeerKind::Operator => {
+                let Some(administration) = self.administration.as_deref() else { return Ok(()) };
                 let admin = Arc::clone(&self.admin);
-                Box::pin(admin::serve_remote(admin, connection, challenge, peer, permit)).await
+                Box::pin(serve_remote(administration, admin, connection, challenge, peer, permit))
+                    .await
             }
             PeerKind::Cluster => {
                 let served =

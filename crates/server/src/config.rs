@@ -1,11 +1,11 @@
 //! A server's configuration, and why it may fail.
 
-use crate::web::WebConfig;
+use crate::web::config::WebConfig;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits;
 use rustchat_net::security::Security;
-use rustchat_net::tls::{Identity, PublicCertificate};
-use rustchat_raft::{Founders, NodeConfig, StartError, StopReason};
+use rustchat_net::tls::{PublicCertificate, TlsIdentity};
+use rustchat_raft::{Founders, StartError, StopReason};
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::code::GatewayKind;
 use rustchat_wire::message::ServerAddress;
@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// Where a server keeps its data.
+/// The store in which a server keeps its data.
 #[derive(Clone)]
 pub enum StoreSpec {
     /// In the data directory.
@@ -40,7 +40,7 @@ pub struct ServerConfig {
     pub first_commands: Vec<rustchat_chat::command::Command>,
     pub node_id: NodeId,
     /// All servers, including this one.
-    pub nodes: Vec<NodeConfig>,
+    pub nodes: Vec<ServerAddress>,
     pub client_listen: SocketAddr,
     pub peer_listen: SocketAddr,
     /// HTTP address for probes, metrics and admin commands; `None`: disabled.
@@ -58,7 +58,7 @@ pub struct ServerConfig {
     /// How long the audit trail is kept.
     pub audit_days: u32,
     /// This server's keys; `None`: connections are neither encrypted nor authenticated.
-    pub keys: Option<Arc<Identity>>,
+    pub keys: Option<Arc<TlsIdentity>>,
     /// UDP port for discovery, by clients and between clusters; `None`: disabled.
     pub discovery_port: Option<u16>,
     /// `host:port` of servers of other clusters that discovery does not find.
@@ -83,17 +83,6 @@ pub struct ServerConfig {
 }
 
 impl ServerConfig {
-    /// The servers in `nodes.conf`.
-    pub(crate) fn addresses(&self) -> Vec<ServerAddress> {
-        let address = |node: &NodeConfig| ServerAddress {
-            seat: node.node_id.0,
-            host: node.host.clone(),
-            client: node.client,
-            peer: node.peer,
-        };
-        self.nodes.iter().map(address).collect()
-    }
-
     /// How the servers prove their identity on their client ports.
     pub(crate) fn security(&self) -> Security {
         let key = self.keys.as_ref().map(|identity| identity.keys().fingerprint);

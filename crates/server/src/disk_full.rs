@@ -2,8 +2,8 @@
 
 use parking_lot::Mutex;
 use rustchat_chat::ids::DeviceId;
-use rustchat_chat::messages::{Body, KIND_DELETION};
-use rustchat_wire::message::ServerMsg;
+use rustchat_chat::messages::{Body, BodyKind};
+use rustchat_wire::message::Reply;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -22,7 +22,7 @@ const TEXT: &str = "the servers' disks are nearly full: delete messages with fil
 
 /// Deletions pass although the disks are full.
 pub(crate) fn has_deletion(bodies: &[Body]) -> bool {
-    bodies.iter().any(|body| body.kind == KIND_DELETION && body.is_change())
+    bodies.iter().any(|body| body.kind == BodyKind::Deletion && body.is_change())
 }
 
 /// The devices that were told the reason, and when.
@@ -32,7 +32,7 @@ pub(crate) struct DiskFullNotices(Mutex<BTreeMap<DeviceId, Instant>>);
 impl DiskFullNotices {
     /// Answers a device that wants to send. Only `GoAway` carries a text, so each device gets it
     /// once. It then reconnects to read, and gets `Busy` whenever it sends.
-    pub(crate) fn answer(&self, device: DeviceId, now: Instant) -> ServerMsg {
+    pub(crate) fn answer(&self, device: DeviceId, now: Instant) -> Reply {
         let mut notified = self.0.lock();
         let is_notified =
             notified.get(&device).is_some_and(|at| now.duration_since(*at) < REPEAT_AFTER);
@@ -40,10 +40,10 @@ impl DiskFullNotices {
             notified.retain(|_, at| now.duration_since(*at) < REPEAT_AFTER);
         }
         if is_notified || notified.len() >= DEVICES {
-            return ServerMsg::Busy { retry_after_ms: RESEND_AFTER_MS };
+            return Reply::Busy { retry_after_ms: RESEND_AFTER_MS };
         }
         notified.insert(device, now);
-        ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text: TEXT.to_owned() }
+        Reply::GoAway { retry_after_ms: RETRY_AFTER_MS, text: TEXT.to_owned() }
     }
 }
 
@@ -59,7 +59,7 @@ mod tests {
         let gets_reason = |device: u32, at| {
             let mut id = [0; 16];
             id[..4].copy_from_slice(&device.to_be_bytes());
-            matches!(notified.answer(DeviceId(id), at), ServerMsg::GoAway { .. })
+            matches!(notified.answer(DeviceId(id), at), Reply::GoAway { .. })
         };
         assert!(gets_reason(0, now) && !gets_reason(0, now) && gets_reason(0, now + REPEAT_AFTER));
         assert_eq!((1..10_000).filter(|device| gets_reason(*device, now)).count(), DEVICES - 1);

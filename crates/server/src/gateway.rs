@@ -17,14 +17,14 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct GatewayAddress {
+pub struct GatewayAddress {
     pub listen: SocketAddr,
     pub tls: GatewayTls,
 }
 
 /// The certificate that a gateway shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum GatewayTls {
+pub enum GatewayTls {
     /// The certificate in `tls_cert`.
     Public,
     /// The server's own, which clients must pin.

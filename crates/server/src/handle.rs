@@ -4,7 +4,7 @@
 use super::state_reader::StateReader;
 use rustchat_chat::ids::NodeId;
 use rustchat_net::security::Security;
-use rustchat_net::tls::{Identity, NodeKeys};
+use rustchat_net::tls::{NodeKeys, TlsIdentity};
 use rustchat_os::background;
 use rustchat_raft::{Node, NodeStatus};
 use rustchat_store::{Store, StoreError};
@@ -15,7 +15,7 @@ use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 
 #[derive(Clone)]
-pub(crate) struct ServerHandle {
+pub struct ServerHandle {
     pub node: Node,
     pub state: StateReader,
     pub store: Arc<dyn Store>,
@@ -24,22 +24,22 @@ pub(crate) struct ServerHandle {
     pub node_id: NodeId,
     pub cluster_name: String,
     /// This server's keys, if connections are encrypted.
-    pub keys: Option<Arc<Identity>>,
+    pub keys: Option<Arc<TlsIdentity>>,
     /// The servers from `nodes.conf`.
     pub configured_servers: Vec<ServerAddress>,
 }
 
 impl ServerHandle {
     /// The members of the cluster or, before there are any, the servers from `nodes.conf`.
-    pub(crate) fn servers(&self) -> Vec<ServerAddress> {
+    pub fn servers(&self) -> Vec<ServerAddress> {
         let status = self.node.status();
         let status = status.borrow();
         servers(&self.configured_servers, &status.members, &status.announced_addresses)
     }
 
     /// The address of the server with this node ID.
-    pub(crate) fn address(&self, node_id: NodeId) -> Option<ServerAddress> {
-        self.servers().into_iter().find(|server| server.node_id() == node_id)
+    pub fn address(&self, node_id: NodeId) -> Option<ServerAddress> {
+        self.servers().into_iter().find(|server| server.node_id == node_id)
     }
 
     /// The keys with the latest certificate.
@@ -48,12 +48,20 @@ impl ServerHandle {
     }
 
     /// How the other servers prove their identity on their client ports.
-    pub(crate) fn security(&self) -> Security {
+    pub fn security(&self) -> Security {
         self.current_keys().map_or(Security::PLAIN, |keys| Security::of(Some(keys.fingerprint)))
     }
 
-    pub(crate) fn node_status(&self) -> NodeStatus {
+    pub fn node_status(&self) -> NodeStatus {
         self.node.status().borrow().clone()
+    }
+
+    /// Drops `work` when the server stops.
+    pub(crate) fn until_stop<F: Future>(
+        &self,
+        work: F,
+    ) -> impl Future<Output = Option<F::Output>> + use<F> {
+        self.stop.clone().run_until_cancelled_owned(work)
     }
 
     /// Runs `work` in the background until the server stops. If it ends with an error of the store,
@@ -63,7 +71,7 @@ impl ServerHandle {
         name: &str,
         work: impl Future<Output = Option<StoreError>> + Send + 'static,
     ) {
-        let work = self.stop.clone().run_until_cancelled_owned(work);
+        let work = self.until_stop(work);
         match background::run(name, work).await.map(Option::flatten) {
             Ok(None) => {}
             Ok(Some(error)) => self.node.stop_for_store(error),
@@ -86,24 +94,18 @@ fn servers(
     if members.is_empty() {
         return configured.to_vec();
     }
-    let mut servers: Vec<ServerAddress> = Vec::new();
-    for member in members {
-        let node_id = member.server.node_id();
-        if servers.iter().all(|server| server.node_id() != node_id) {
-            // The newest member with this node ID.
-            let newest = members.iter().rfind(|other| other.server.node_id() == node_id);
-            let logged = newest.map_or(&member.server, |newest| &newest.server);
-            servers.push(announced_addresses.get(&node_id).unwrap_or(logged).clone());
-        }
+    let mut servers = BTreeMap::new();
+    // Of two members with one node ID, the newer one comes later.
+    for MemberView { server, .. } in members {
+        servers.insert(server.node_id, announced_addresses.get(&server.node_id).unwrap_or(server));
     }
-    servers.sort_by_key(|server| server.node_id());
-    servers
+    servers.into_values().cloned().collect()
 }
 
 /// The part of a node's status that is sent to clients.
 pub(super) fn cluster_state(status: &NodeStatus) -> ClusterState {
     ClusterState {
-        leader: status.leader.map(|leader| leader.0),
+        leader: status.leader,
         term: status.term,
         live: status.live,
         voters: status.voters,

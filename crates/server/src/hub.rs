@@ -67,7 +67,7 @@ pub(crate) struct SessionEvents {
     pub events: Vec<SessionEvent>,
 }
 
-/// What the hub and a session share.
+/// The queue that the hub and a session share.
 #[derive(Debug, Default)]
 struct SessionQueue {
     behind: AtomicBool,
@@ -84,17 +84,9 @@ struct SessionQueue {
 }
 
 impl SessionQueue {
-    fn lock(&self) -> MutexGuard<'_, VecDeque<SessionEvents>> {
-        self.queue.lock()
-    }
-
-    fn presence(&self) -> MutexGuard<'_, Option<Box<PresenceNews>>> {
-        self.presence.lock()
-    }
-
     /// Returns false if the queue is full.
     fn push(&self, delivery: SessionEvents) -> bool {
-        let mut queue = self.lock();
+        let mut queue = self.queue.lock();
         let has_capacity = queue.len() < limits::SESSION_EVENTS;
         if has_capacity {
             queue.push_back(delivery);
@@ -104,7 +96,7 @@ impl SessionQueue {
 
     /// An empty queue holds no memory.
     fn pop(&self) -> Option<SessionEvents> {
-        let mut queue = self.lock();
+        let mut queue = self.queue.lock();
         let delivery = queue.pop_front();
         if queue.is_empty() {
             *queue = VecDeque::new();
@@ -113,6 +105,7 @@ impl SessionQueue {
     }
 }
 
+#[derive(Default)]
 struct SessionEntry {
     session_queue: Arc<SessionQueue>,
     device: Option<DeviceId>,
@@ -155,13 +148,8 @@ impl Hub {
         let mut tables = self.lock();
         tables.last += 1;
         let id = tables.last;
-        let entry = SessionEntry {
-            session_queue: Arc::clone(&session_queue),
-            device: None,
-            user: None,
-            epoch: None,
-            newest: 0,
-        };
+        let entry =
+            SessionEntry { session_queue: Arc::clone(&session_queue), ..Default::default() };
         tables.sessions.insert(id, entry);
         drop(tables);
         Mailbox { id, session_queue, hub: self.clone() }
@@ -178,34 +166,20 @@ impl Hub {
         let mut tables = self.lock();
         let mut by_session: BTreeMap<SessionId, Vec<SessionEvent>> = BTreeMap::new();
         for (audience, event) in events {
+            let deliver = |id: &SessionId| by_session.entry(*id).or_default().push(event.clone());
+            if let Audience::Attached(device, epoch) = audience {
+                tables.end_older_sessions(device, epoch);
+            }
             match audience {
                 Audience::Device(device) => {
-                    if let Some(id) = tables.devices.get(&device) {
-                        by_session.entry(*id).or_default().push(event);
-                    }
+                    tables.devices.get(&device).into_iter().for_each(deliver)
                 }
-                Audience::LoggingIn(device) => {
-                    for id in tables.logging_in.get(&device).into_iter().flatten() {
-                        by_session.entry(*id).or_default().push(event.clone());
-                    }
-                }
-                Audience::Attached(device, epoch) => {
-                    tables.end_older_sessions(device, epoch);
-                    for id in tables.logging_in.get(&device).into_iter().flatten() {
-                        by_session.entry(*id).or_default().push(event.clone());
-                    }
+                Audience::LoggingIn(device) | Audience::Attached(device, _) => {
+                    tables.logging_in.get(&device).into_iter().flatten().for_each(deliver);
                 }
                 Audience::Revoked(device, epoch) => tables.revoke(device, epoch),
-                Audience::Watchers => {
-                    for id in &tables.watchers {
-                        by_session.entry(*id).or_default().push(event.clone());
-                    }
-                }
-                Audience::Users(users) => {
-                    for id in tables.sessions_of(&users) {
-                        by_session.entry(id).or_default().push(event.clone());
-                    }
-                }
+                Audience::Watchers => tables.watchers.iter().for_each(deliver),
+                Audience::Users(users) => tables.sessions_of(&users).iter().for_each(deliver),
             }
         }
         for (id, events) in by_session {
@@ -328,7 +302,7 @@ impl SessionEntry {
     }
 
     fn queue_presence(&self, add: impl Fn(&mut PresenceNews)) {
-        if let Some(updates) = self.session_queue.presence().as_mut() {
+        if let Some(updates) = self.session_queue.presence.lock().as_mut() {
             add(updates);
             self.session_queue.wake.notify_one();
         }
@@ -346,7 +320,8 @@ impl SessionEntry {
             let length = posted.push.as_ref().map_or(0, Bytes::len);
             // One push always fits, so that large entries do not all have to be read from the
             // store.
-            let fits = queued + bytes == 0 || queued + bytes + length <= QUEUE;
+            let fits =
+                queued + bytes == 0 || queued + bytes + length <= limits::SESSION_QUEUE_BYTES;
             if own || !fits {
                 posted.push = None;
             } else {
@@ -361,8 +336,6 @@ impl SessionEntry {
         self.session_queue.wake.notify_one();
     }
 }
-
-const QUEUE: usize = limits::SESSION_QUEUE_BYTES;
 
 impl Mailbox {
     /// The session is logging in as this device, and gets the events of the device's logins.
@@ -432,13 +405,13 @@ impl Mailbox {
     /// Returns true, once, if deliveries were dropped and the queue is empty by now. Read the state
     /// after this call: later changes arrive as deliveries.
     pub(crate) fn take_behind(&self) -> bool {
-        self.session_queue.lock().is_empty()
+        self.session_queue.queue.lock().is_empty()
             && self.session_queue.behind.swap(false, Ordering::AcqRel)
     }
 
     /// Subscribes the session to presence updates, or unsubscribes it.
     pub(crate) fn watch_presence(&self, is_subscribed: bool) {
-        *self.session_queue.presence() = is_subscribed.then(Box::default);
+        *self.session_queue.presence.lock() = is_subscribed.then(Box::default);
     }
 
     /// Adds the session to [`Audience::Watchers`].
@@ -448,7 +421,7 @@ impl Mailbox {
 
     /// Takes the presence updates since the last call.
     pub(crate) fn take_presence(&self) -> Option<PresenceNews> {
-        let mut updates = self.session_queue.presence();
+        let mut updates = self.session_queue.presence.lock();
         let updates = updates.as_mut().filter(|updates| !updates.is_empty())?;
         Some(std::mem::take(&mut **updates))
     }

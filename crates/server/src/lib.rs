@@ -10,17 +10,22 @@
 //! presence: who is online and who is writing, beside the log
 //! shards: which part of the history this server holds; history: reads all of it
 //! repair: replaces damaged history with the copies of other servers
-//! admin: probes, metrics and admin commands over HTTP
+//! administration: hands the connections of operators to the crate `rustchat-admin`
 //! ```
 //!
-//! [`backup`] and [`stopped_store`] also work on the data of a server that does not run.
+//! [`stopped_store`] works on the data of a server that does not run.
 
-pub mod admin;
+pub mod administration;
 pub mod audit;
-pub mod backup;
+pub mod gather;
+pub mod history;
+pub mod integrity;
 #[cfg(feature = "simulation")]
 pub mod probe;
+pub mod retention;
+pub mod shards;
 pub mod stopped_store;
+pub mod succession;
 pub mod web;
 
 mod bind;
@@ -31,34 +36,25 @@ mod disk_full;
 mod federation;
 mod files;
 mod gateway;
-mod gather;
 mod handle;
-mod history;
 mod hooks;
 mod hub;
-mod integrity;
 mod irc;
-mod last_backup;
 mod listener;
 mod liveness;
 mod login_limits;
-mod old_data;
 mod open_store;
 mod placement;
 mod presence;
-mod process;
 mod propose;
 mod read_limit;
 mod read_markers;
-mod readiness;
+mod recent_sends;
 mod repair;
 mod replica;
-mod retention;
 mod run;
 mod search;
 mod session;
-mod shard_status;
-mod shards;
 mod shares;
 mod state_reader;
 mod status;
@@ -76,8 +72,10 @@ pub mod mongo;
 
 pub use config::{ServeError, ServerConfig, ShardSettings, StoreSpec};
 pub use gateway::GatewayCheck;
+pub use handle::ServerHandle;
 pub use hub::Hub;
 pub use liveness::Liveness;
+pub use login_limits::passwords::{hash_password, is_usual_hash};
 pub use replica::Replica;
 pub use run::run;
 pub use state_reader::StateReader;

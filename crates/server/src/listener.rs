@@ -10,6 +10,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -81,6 +82,17 @@ impl Connection {
         let (reader, writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
         Ok(Self { reader, writer })
     }
+}
+
+/// Sends what is left, then waits for the client to close: closing while it still sends would reset
+/// the connection and lose the last message.
+pub(crate) async fn close(
+    reader: &mut FrameReader<impl AsyncRead + Unpin>,
+    writer: &mut FrameWriter<impl AsyncWrite + Unpin>,
+) -> Result<(), ConnError> {
+    writer.finish().await?;
+    while reader.next().await?.is_some() {}
+    Ok(())
 }
 
 /// Permits that a session holds.

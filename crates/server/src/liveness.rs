@@ -16,7 +16,7 @@ pub struct Liveness {
     pub at: Option<Instant>,
     /// The node's status; `None` while the server waits for its database.
     pub node: Option<NodeStatus>,
-    /// What the server waits for before it can serve.
+    /// The reason why the server cannot serve yet.
     pub unavailable: Option<String>,
 }
 
@@ -31,12 +31,9 @@ fn record(liveness: &watch::Sender<Liveness>, node: Option<NodeStatus>) {
 /// Sends a keepalive whenever the node's main loop responds.
 pub(super) async fn follow(server: ServerHandle, liveness: watch::Sender<Liveness>) {
     let mut beats = server.node.beats();
-    let watch = async {
-        while beats.changed().await.is_ok() {
-            record(&liveness, Some(server.node_status()));
-        }
-    };
-    server.stop.run_until_cancelled(watch).await;
+    while beats.changed().await.is_ok() {
+        record(&liveness, Some(server.node_status()));
+    }
 }
 
 /// Does `work` while no node runs, and sends keepalives meanwhile.

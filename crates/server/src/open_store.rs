@@ -43,7 +43,7 @@ impl From<ServeError> for Unopened {
 impl From<StoreError> for Unopened {
     fn from(error: StoreError) -> Self {
         match error {
-            StoreError::Corrupt(why) => Self::Corrupt(why),
+            StoreError::Corrupt(why) => Self::Corrupt(why.to_string()),
             other => Self::Other(other.into()),
         }
     }
@@ -116,16 +116,15 @@ pub(super) async fn wait_until_dispensable(
         from: restore a backup with `rustchat backup restore`";
     const WAITING: &str = "the damaged data stays until the other servers have a leader: start \
         them. If a majority is lost for good, see `rustchat recover --help`";
-    let servers = config.addresses();
+    let servers = &config.nodes;
     if servers.len() == 1 {
         return Err(ServeError::Data(ALONE.to_owned()));
     }
     let has_leader = |other: &Status| {
-        other.leader_id().is_some_and(|leader| leader != config.node_id)
-            && 2 * other.live > other.voters
+        other.leader.is_some_and(|leader| leader != config.node_id) && 2 * other.live > other.voters
     };
     let wait = async {
-        while !statuses_of_others(&servers, config.node_id, config.security())
+        while !statuses_of_others(servers, config.node_id, config.security())
             .await
             .iter()
             .any(has_leader)
@@ -208,7 +207,7 @@ fn open_embedded(config: &ServerConfig, rejoin: bool) -> Result<(Embedded, bool)
     };
     let fresh = !dir.join("identity").exists();
     match open(config.cluster) {
-        Err(StoreError::Corrupt(why)) => Err(Unopened::Corrupt(why)),
+        Err(StoreError::Corrupt(why)) => Err(Unopened::Corrupt(why.to_string())),
         Err(StoreError::NotOurs(_)) if rejoin && config.cluster.is_some() => {
             Ok((open(None).map_err(|why| explained(dir, why))?, false))
         }

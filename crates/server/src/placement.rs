@@ -2,7 +2,8 @@
 //! Pure.
 
 use rustchat_chat::ids::{LogIndex, NodeId};
-use rustchat_raft::{NodeStatus, Role};
+use rustchat_raft::NodeStatus;
+use rustchat_wire::code::Role;
 use rustchat_wire::peer::Standing;
 use rustchat_wire::status::{MemberView, PeerView};
 
@@ -81,20 +82,20 @@ impl Placement {
         }
         let last_index = status.last.map_or(LogIndex::ZERO, |id| id.index);
         let able = |peer: &&PeerView| {
-            let standing = status.positions.get(&peer.node_id()).map(|other| other.standing);
-            let is_close = peer.matched.map(LogIndex).is_some_and(|matched| match standing {
+            let standing = status.positions.get(&peer.node_id).map(|other| other.standing);
+            let is_close = peer.matched.is_some_and(|matched| match standing {
                 Some(Standing::Current) => true,
                 // Its acknowledgement is newer than its last ping.
                 Some(Standing::CatchingUp) => matched >= status.commit,
                 Some(Standing::Behind) => false,
                 None => matched + LAG_ENTRIES >= last_index,
             });
-            let member = |m: &&MemberView| m.server.node_id() == peer.node_id();
+            let member = |m: &&MemberView| m.server.node_id == peer.node_id;
             let votes = status.members.iter().filter(member).any(|m| m.voter);
             let belongs = votes || status.members.is_empty();
             peer.live && belongs && is_close
         };
-        let able: Vec<NodeId> = status.peers.iter().filter(able).map(|p| p.node_id()).collect();
+        let able: Vec<NodeId> = status.peers.iter().filter(able).map(|p| p.node_id).collect();
         let after = able.iter().filter(|s| **s > self.last).min();
         match after.or_else(|| able.iter().min()) {
             Some(&next) => {
@@ -109,7 +110,7 @@ impl Placement {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rustchat_wire::peer::Position;
+    use rustchat_wire::peer::PeerPosition;
     use rustchat_wire::record::LogId;
     use std::collections::BTreeMap;
 
@@ -122,9 +123,9 @@ mod tests {
             peers: followers
                 .iter()
                 .map(|&(node_id, live, matched)| PeerView {
-                    seat: node_id,
+                    node_id: NodeId(node_id),
                     live,
-                    matched,
+                    matched: matched.map(LogIndex),
                     ..PeerView::default()
                 })
                 .collect(),
@@ -180,7 +181,9 @@ mod tests {
         let mut status = leader(&[(2, true, Some(4_999)), (3, true, Some(4_999))]);
         status.commit = LogIndex(5_000);
         for standing in [Standing::CatchingUp, Standing::Behind] {
-            status.positions.insert(NodeId(3), Position { standing, ..Position::default() });
+            status
+                .positions
+                .insert(NodeId(3), PeerPosition { standing, ..PeerPosition::default() });
             assert_eq!(spread(&mut Placement::default(), &status, 4), BTreeMap::from([(2, 4)]));
         }
     }
@@ -190,9 +193,11 @@ mod tests {
         let placed = |status: &NodeStatus| Placement::default().choose(true, NodeId(1), status);
         let mut status = leader(&[]);
         status.lag.standing = Standing::Behind;
-        status.positions.insert(NodeId(2), Position::default());
+        status.positions.insert(NodeId(2), PeerPosition::default());
         assert_eq!(placed(&status), Destination::Here);
-        status.positions.insert(NodeId(3), Position { serves: true, ..Position::default() });
+        status
+            .positions
+            .insert(NodeId(3), PeerPosition { serves: true, ..PeerPosition::default() });
         assert_eq!(placed(&status), Destination::Elsewhere);
         assert_eq!(placed(&NodeStatus { leader: None, ..status }), Destination::Here);
     }

@@ -3,6 +3,7 @@
 use crate::handle::ServerHandle;
 use rustchat_chat::command::{AccountCommand, Command};
 use rustchat_chat::state::State;
+use rustchat_raft::SubmitError;
 use rustchat_wire::log;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -13,16 +14,20 @@ const SUBMISSIONS: u32 = 10;
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 impl ServerHandle {
+    /// Submits a command once. The log may lose it.
+    pub(crate) fn submit(&self, command: &Command) -> Result<(), SubmitError> {
+        self.node.submit(log::encode_command(command), messages(command))
+    }
+
     /// Submits `commands` until `outcome` finds their result, so a repeat must be harmless. It
     /// looks before each submission and after each apply. `None` after `limit`: the commands may
     /// still take effect.
-    pub(crate) async fn propose_until<T>(
+    pub async fn propose_until<T>(
         &self,
         commands: &[Command],
         limit: Duration,
         outcome: impl Fn(&State) -> Option<T>,
     ) -> Option<T> {
-        let submit = |command| self.node.submit(log::encode_command(command), messages(command));
         let mut submit_at = Instant::now();
         let end = submit_at + limit;
         loop {
@@ -34,7 +39,8 @@ impl ServerHandle {
                 return found;
             }
             if now >= submit_at {
-                let is_queued = commands.iter().try_for_each(submit).is_ok();
+                let is_queued =
+                    commands.iter().try_for_each(|command| self.submit(command)).is_ok();
                 submit_at = now + if is_queued { limit / SUBMISSIONS } else { RETRY_INTERVAL };
             }
             self.node.wait_applied(next, submit_at.min(end) - now).await;
@@ -47,6 +53,9 @@ const fn messages(command: &Command) -> usize {
     match command {
         Command::Account(AccountCommand::HookPost(post)) => post.bodies.len(),
         Command::Account(AccountCommand::AddUsers(add)) => add.users.len(),
+        Command::Send(send) => send.bodies.len(),
+        Command::Import(import) => import.items.len(),
+        Command::Marks(advances) if !advances.is_empty() => advances.len(),
         _ => 1,
     }
 }

@@ -7,7 +7,6 @@ use parking_lot::Mutex;
 use rustchat_chat::command::Command;
 use rustchat_chat::limits;
 use rustchat_os::clock;
-use rustchat_wire::log;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -98,20 +97,17 @@ impl ReadLimit {
 
 /// Keeps the limit, and the time of an idle log, up to date while the server has a leader.
 pub(super) async fn run(server: ServerHandle, limit: ReadLimit) {
-    let watch = async {
-        let mut next_stamp = Instant::now();
-        loop {
-            if server.cluster_state().leader.is_some() {
-                let now_ms = server.node.now_ms();
-                limit.on_leader(now_ms);
-                if Instant::now() >= next_stamp && stamp_idle_log(&server, now_ms) {
-                    next_stamp = Instant::now() + STAMP_PAUSE;
-                }
+    let mut next_stamp = Instant::now();
+    loop {
+        if server.cluster_state().leader.is_some() {
+            let now_ms = server.node.now_ms();
+            limit.on_leader(now_ms);
+            if Instant::now() >= next_stamp && stamp_idle_log(&server, now_ms) {
+                next_stamp = Instant::now() + STAMP_PAUSE;
             }
-            sleep(INTERVAL).await;
         }
-    };
-    server.stop.run_until_cancelled(watch).await;
+        sleep(INTERVAL).await;
+    }
 }
 
 /// If the log is idle, submits a command without an effect, which all releases know. Followers do
@@ -120,7 +116,7 @@ fn stamp_idle_log(server: &ServerHandle, now_ms: u64) -> bool {
     let entry_ms = server.state.read(|r| r.state.meta().last_at_ms);
     Duration::from_millis(now_ms.saturating_sub(entry_ms)) >= limits::IDLE_LOG
         && server.state.identity().is_some()
-        && server.node.submit(log::encode_command(&Command::Marks(Vec::new())), 1).is_ok()
+        && server.submit(&Command::Marks(Vec::new())).is_ok()
 }
 
 #[cfg(test)]

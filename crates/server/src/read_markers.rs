@@ -99,8 +99,8 @@ impl ReadMarkers {
     fn forget_applied(&mut self, state: &StateReader) {
         state.read(|r| {
             self.pending.retain(|(conversation, user), mark| {
-                let known = r.state.markers(*user, *conversation);
-                known.is_some_and(|m| m.delivered < mark.delivered || m.read < mark.read)
+                let applied = r.state.markers(*user, *conversation);
+                applied.is_some_and(|m| m.delivered < mark.delivered || m.read < mark.read)
             });
         });
     }

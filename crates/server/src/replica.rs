@@ -4,6 +4,7 @@
 mod poison;
 pub(super) mod quarantine;
 
+use super::config::ServerConfig;
 use super::history::push_subjects;
 use super::hub::{Audience, Hub, Posted, SessionEvent};
 use super::integrity::digest;
@@ -14,18 +15,17 @@ use bytes::Bytes;
 use rustchat_chat::changes::Applied;
 use rustchat_chat::command::Command;
 use rustchat_chat::event::Event;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, Seq, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, Format, LogIndex, Seq, UserId};
 use rustchat_chat::messages::Run;
 use rustchat_chat::messages::visibility::Visibility;
 use rustchat_chat::rows::Write;
 use rustchat_chat::shards::Slots;
 use rustchat_chat::state::State;
-use rustchat_net::tls::NodeKeys;
 use rustchat_os::background;
 use rustchat_raft::{Committed, Machine};
 use rustchat_store::record::{Checkpoint, Row, Table};
 use rustchat_store::{Store, StoreError, format, shards};
-use rustchat_wire::message::ServerMsg;
+use rustchat_wire::message::Reply;
 use rustchat_wire::{client, log, stored};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -78,25 +78,17 @@ impl Replica {
         Ok((replica, reader))
     }
 
-    /// Sets the cluster's ID, if this server founds it.
-    pub(crate) fn set_founding_id(&mut self, cluster: ClusterId) {
-        self.founding = cluster;
-    }
-
-    /// Sets the commands that follow the founding, if this server founds the cluster.
-    pub(crate) fn set_first_commands(&mut self, commands: &[Command]) {
-        self.first_items = commands.iter().map(log::encode_command).collect();
-    }
-
-    /// Uses the creation time of the server's keys as a lower bound for the current time: the
-    /// cluster is younger than they are. It reveals a wrong clock until the log has a time.
-    pub(crate) fn with_earliest_time(self, keys: Option<Arc<NodeKeys>>) -> Self {
-        let past_ms = keys.map_or(0, |keys| keys.made_ms());
-        Self { past_ms, ..self }
+    /// Takes the settings for founding a cluster, and a lower bound for the time.
+    pub(crate) fn configure(&mut self, config: &ServerConfig) {
+        self.founding = config.founding_id.unwrap_or(self.founding);
+        self.first_items = config.first_commands.iter().map(log::encode_command).collect();
+        // The cluster is younger than the keys, which reveals a wrong clock until the log has a
+        // time.
+        self.past_ms = config.keys.as_ref().map_or(0, |identity| identity.keys().made_ms());
     }
 
     /// Applies one entry to the state. Nothing is written or published yet.
-    fn step(&mut self, entry: &Committed) -> Result<AppliedEntry, StoreError> {
+    fn step(&mut self, entry: &Committed) -> Result<EntryEffects, StoreError> {
         let index = entry.id.index;
         let commands = decode(index, &entry.items, &self.reader.integrity)?;
         let mut notifications = Vec::new();
@@ -142,7 +134,7 @@ impl Replica {
         }
         // Filtered after hashing, because the hash must be the same on all servers.
         shards::retain_slots(stored_slots, &mut writes, &mut rows);
-        Ok(AppliedEntry { index, writes, rows, notifications, with_subjects, linked })
+        Ok(EntryEffects { index, writes, rows, notifications, with_subjects, linked })
     }
 
     /// Reports an inconsistent state to the simulation, if one runs.
@@ -174,15 +166,14 @@ impl Replica {
             };
             posted.oldest_subject = subjects.values().min().copied();
             if Visibility::All.redact(&mut runs, &subjects) {
-                posted.push =
-                    Some(client::encode_server(&ServerMsg::Push { runs, index: index.0 }));
+                posted.push = Some(client::encode_reply(&Reply::Push { runs, index }));
             }
         }
     }
 }
 
 /// The result of applying an entry.
-struct AppliedEntry {
+struct EntryEffects {
     index: LogIndex,
     writes: Vec<Write>,
     rows: Vec<Row>,
@@ -263,19 +254,18 @@ impl Machine for Replica {
 
     fn founding_item(&self) -> Bytes {
         let cluster = self.founding;
-        let name = self.cluster_name.clone();
-        log::encode_command(&Command::InitCluster { cluster, name })
+        log::encode_command(&Command::InitCluster { cluster, name: self.cluster_name.clone() })
     }
 
     fn first_items(&self) -> Vec<Bytes> {
         self.first_items.clone()
     }
 
-    fn format_item(&self, format: u32) -> Bytes {
+    fn format_item(&self, format: Format) -> Bytes {
         log::encode_command(&Command::SetFormat(format))
     }
 
-    fn format(&self) -> u32 {
+    fn format(&self) -> Format {
         self.reader.read(|r| r.state.meta().format)
     }
 
@@ -357,8 +347,8 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
         let notification = match event {
             Event::Posted { conversation, runs } => SessionEvent::Posted(Posted {
                 conversation,
-                first_seq: runs.first().map_or(Seq::ZERO, Run::first),
-                last_seq: runs.last().map_or(Seq::ZERO, Run::last),
+                first_seq: runs.first().map_or(Seq::ZERO, |run| run.first_seq),
+                last_seq: runs.last().map_or(Seq::ZERO, Run::last_seq),
                 // In a copy of a room, the client learns the seqs of its own messages from the
                 // push.
                 only: if state.is_copy(conversation) {
@@ -448,7 +438,7 @@ mod tests {
         replica.apply(vec![entry(1, 1, vec![found])]).await.unwrap();
         let before = (replica.checkpoint(), replica.state_rows());
         // A field of a newer command, a broken one, none at all, and a newer format.
-        let newer = log::encode_command(&Command::SetFormat(u32::MAX));
+        let newer = log::encode_command(&Command::SetFormat(Format(u32::MAX)));
         for bad in [&[0xba, 0x06, 0x00][..], &[0x0a, 0xff], &[], &newer[..]] {
             let stopped = replica.apply(vec![entry(2, 2, vec![Bytes::copy_from_slice(bad)])]).await;
             let is_damage = matches!(stopped, Err(StoreError::Corrupt(_)));

@@ -1,25 +1,23 @@
 //! Runs a server: opens its store and serves clients with a Raft node on it. While the database is
 //! unavailable the server waits, then serves again in the same process and on the same port.
 
-use super::admin::{self, AdminServices};
+use super::administration::{AdminState, Administration, ServerPhase, http};
 use super::audit::{self, Audit};
 use super::bind::bind;
 use super::client_port::ClientPort;
 use super::config::{ServeError, ServerConfig};
 use super::federation::discovery::{self, DiscoveryConfig};
-use super::federation::links::{self, Federation};
+use super::federation::links;
 use super::federation::relay::Relay;
 use super::files::{Downloads, Uploads};
 use super::gateway::{GatewayReporter, Gateways};
 use super::handle::ServerHandle;
 use super::history::{self, History};
 use super::hub::Hub;
-use super::last_backup::LastBackup;
 use super::listener::{self, ClientListener};
 use super::liveness::{self, Liveness};
 use super::login_limits::PendingLogins;
 use super::login_limits::passwords::HashQueue;
-use super::old_data::{self, OldData};
 use super::open_store::{OpenedStore, open, open_replacement, wait_until_dispensable};
 use super::presence::{self, Presence};
 use super::read_limit::{self, ReadLimit};
@@ -27,7 +25,6 @@ use super::read_markers::MarkerQueue;
 use super::replica::{self, Replica};
 use super::search::Searches;
 use super::session::SessionContext;
-use super::session::passwords::PasswordChecks;
 use super::session::queries::Queries;
 use super::session::services::SessionServices;
 use super::session::task::ChatSessions;
@@ -35,18 +32,23 @@ use super::shards::{self, Shards};
 use super::state_reader::StateReader;
 use super::status::{self, MessageCounts, StatusReporter};
 use super::unavailable::Responder;
+use super::web::urls::WebUrls;
 use super::{certificate_renewal, gather, hooks, integrity, irc, repair, retention, watchers, web};
+use crate::administration::AdminServices;
+use crate::federation::handle::Federation;
+use crate::status::last_backup::LastBackup;
+use crate::status::old_data::{self, OldData};
 use parking_lot::Mutex;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{Format, LogIndex, NodeId};
 use rustchat_chat::limits;
-use rustchat_chat::state::FORMAT;
 use rustchat_net::socket::TcpListener;
-use rustchat_net::tls::{self, Identity};
+use rustchat_net::tls::{self, TlsIdentity};
 use rustchat_os::task_thread::TaskThread;
-use rustchat_raft::{EventKind, Node, RaftConfig, StopReason};
+use rustchat_raft::{Node, NodeStatus, RaftConfig, StopReason};
 use rustchat_report::reason::Reason;
 use rustchat_store::{Store, StoreError};
-use rustchat_wire::message::CERTIFIES;
+use rustchat_wire::code::EventKind;
+use rustchat_wire::message::ServerFeatures;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -61,12 +63,13 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 /// Runs a server until `stop` is cancelled, or until it fails permanently. `ready` is signalled
 /// once it listens and its node runs, with or without a leader. From then on neither an unavailable
 /// database nor a full disk ends the server: it waits and serves again. `liveness` gets its
-/// keepalives.
+/// keepalives. Without an `administration`, it answers no probes and no admin commands.
 ///
 /// # Errors
 /// See [`ServeError`]. Nothing is left running then, and the store is closed.
 pub async fn run(
     config: ServerConfig,
+    administration: Option<Arc<dyn Administration>>,
     stop: CancellationToken,
     ready: oneshot::Sender<()>,
     liveness: watch::Sender<Liveness>,
@@ -89,11 +92,19 @@ pub async fn run(
         }
     };
     let listener = ClientListener::new(clients).with_tls(secured);
-    let (phase, phases) = watch::channel(admin::ServerPhase::default());
+    let (phase, phases) = watch::channel(ServerPhase::default());
     let done = CancellationToken::new();
-    let admin = open_admin(&config, admin, phases, liveness.subscribe(), done.clone());
+    let admin = open_admin(
+        &config,
+        administration.clone(),
+        admin,
+        phases,
+        liveness.subscribe(),
+        done.clone(),
+    );
     let mut supervisor = Supervisor {
         config,
+        administration,
         consensus,
         stop,
         listener,
@@ -153,25 +164,28 @@ async fn listeners(
 /// HTTP connections have ended.
 fn open_admin(
     config: &ServerConfig,
+    administration: Option<Arc<dyn Administration>>,
     listener: Option<TcpListener>,
-    now: watch::Receiver<admin::ServerPhase>,
+    phase: watch::Receiver<ServerPhase>,
     liveness: watch::Receiver<Liveness>,
     stop: CancellationToken,
 ) -> impl Future<Output = ()> + use<> {
     let tasks = TaskTracker::new();
-    if let Some(listener) = listener {
-        let own = config.addresses().into_iter().find(|server| server.node_id() == config.node_id);
+    if let (Some(administration), Some(listener)) = (administration, listener) {
+        let own = config.nodes.iter().find(|server| server.node_id == config.node_id);
         let client = own.map(|own| own.for_clients()).unwrap_or_default();
-        let state = admin::AdminState::new(now, liveness, client, config.security());
-        if let Some(address) = config.admin_listen
-            && let Some(local) = admin::bind_loopback(address)
-        {
-            tasks.spawn(admin::serve(ClientListener::new(local), state.clone(), stop.clone()));
+        let state = AdminState::new(phase, liveness, client, config.security());
+        let loopback = config.admin_listen.and_then(http::bind_loopback);
+        for listener in loopback.into_iter().chain([listener]).map(ClientListener::new) {
+            tasks.spawn(http::serve(
+                Arc::clone(&administration),
+                listener,
+                state.clone(),
+                stop.clone(),
+            ));
         }
-        tasks.spawn(admin::serve(ClientListener::new(listener), state, stop.clone()));
-        tasks.spawn(async move {
-            stop.run_until_cancelled(admin::run_upkeep()).await;
-        });
+        let upkeep = async move { administration.run_with_port().await };
+        tasks.spawn(stop.run_until_cancelled_owned(upkeep));
     }
     tasks.close();
     async move { tasks.wait().await }
@@ -179,12 +193,13 @@ fn open_admin(
 
 struct Supervisor {
     config: ServerConfig,
+    administration: Option<Arc<dyn Administration>>,
     /// Runs Raft, the connections between the servers, and apply. No load of clients delays them.
     consensus: TaskThread,
     stop: CancellationToken,
     listener: ClientListener,
     gateways: Gateways<ClientListener>,
-    phase: watch::Sender<admin::ServerPhase>,
+    phase: watch::Sender<ServerPhase>,
     /// Signalled once.
     ready: Option<oneshot::Sender<()>>,
     liveness: watch::Sender<Liveness>,
@@ -307,12 +322,8 @@ impl Supervisor {
         self.is_corrupt = matches!(loaded, Err(StoreError::Corrupt(_)));
         self.refused = self.is_corrupt;
         let (mut replica, state) = loaded?;
-        replica.set_first_commands(&self.config.first_commands);
-        if let Some(cluster) = self.config.founding_id {
-            replica.set_founding_id(cluster);
-        }
-        let keys = self.config.keys.as_ref().map(|keys| keys.keys());
-        Ok((replica.with_earliest_time(keys), state))
+        replica.configure(&self.config);
+        Ok((replica, state))
     }
 
     /// Serves until the node stops or the server is stopped.
@@ -339,7 +350,7 @@ impl Supervisor {
             node_id: self.config.node_id,
             cluster_name: self.config.cluster_name.clone(),
             keys: self.config.keys.clone(),
-            configured_servers: self.config.addresses(),
+            configured_servers: self.config.nodes.clone(),
         };
         let tasks = TaskTracker::new();
         tasks.spawn(replica::quarantine::run(server.clone(), poison_entries));
@@ -368,7 +379,7 @@ impl Supervisor {
             reason = node.stopping() => Some(reason),
         };
         let outage = match &reason {
-            Some(_) if server.state.integrity.poison().is_some() => Some(Reason::PoisonEntry),
+            Some(_) if server.state.is_poisoned() => Some(Reason::PoisonEntry),
             Some(StopReason::Unavailable(_)) => Some(Reason::StorageUnavailable),
             Some(StopReason::Disk(_)) if server.store.ran_out_of_space() => Some(Reason::DiskFull),
             _ => None,
@@ -380,8 +391,8 @@ impl Supervisor {
             self.responder = Some(Responder::open(self.listener.clone(), outage, last, events));
         }
         self.phase.send_replace(match &self.responder {
-            Some(responder) => admin::ServerPhase::Unavailable(responder.last_known()),
-            None => admin::ServerPhase::Starting,
+            Some(responder) => ServerPhase::Unavailable(responder.last_known()),
+            None => ServerPhase::Starting,
         });
         self.draining = node.status().borrow().draining;
         self.is_corrupt = matches!(&reason, Some(StopReason::Corrupt(_)));
@@ -423,7 +434,7 @@ impl Supervisor {
             resumes: self.responder.is_some(),
             dir: config.local_dir().map(Path::to_path_buf),
             founders: config.founders,
-            format: FORMAT,
+            format: Format::CURRENT,
         }
     }
 
@@ -443,7 +454,7 @@ impl Supervisor {
             History::new(Arc::clone(&server.store), server.state.clone(), server.node.clone());
         let shards = Arc::new(Shards::new(server.clone(), config.shards.clone()));
         let audit = Arc::new(Audit::new(config.data.join(audit::DIRECTORY), config.audit_days));
-        let passwords = Arc::new(PasswordChecks::new(hash_queue));
+        let passwords = Arc::new(hash_queue);
         let old_data = Arc::new(OldData::of(config));
         let markers = Arc::<MarkerQueue>::default();
         let counts = Arc::<MessageCounts>::default();
@@ -451,7 +462,7 @@ impl Supervisor {
         let presence = Presence::default();
         let pending_logins = PendingLogins::default();
         let read_limit = ReadLimit::default();
-        let web_urls = Arc::new(web::WebUrls::new(server.clone(), config, gateways.web));
+        let web_urls = Arc::new(WebUrls::new(server.clone(), config, gateways.web));
         let (uploads, submit_uploads) = Uploads::start(server.clone(), config.file_rate);
         tasks.spawn(submit_uploads);
         let (downloads, read_parts) = Downloads::start(server.stop.clone());
@@ -476,6 +487,7 @@ impl Supervisor {
             public_certificates: config.public_certificates(),
             gateways: Arc::new(GatewayReporter::new(server.clone(), config, Arc::clone(&web_urls))),
             web_urls: Arc::clone(&web_urls),
+            irc_gateway: gateways.irc,
             started: self.started,
             founders: config.founders,
             reload_failed: config.reload_failed.clone(),
@@ -499,14 +511,17 @@ impl Supervisor {
             placement: Mutex::default(),
             reporter: Arc::clone(&reporter),
             federation: Arc::clone(&federation),
-            irc_gateway: gateways.irc,
             uploads: uploads.clone(),
         });
         let context = SessionContext {
             cluster_name: config.cluster_name.clone(),
             node_id: config.node_id,
             servers: server.configured_servers.clone(),
-            features: if config.keys.is_some() { CERTIFIES } else { 0 },
+            features: if config.keys.is_some() {
+                ServerFeatures::CERTIFIES
+            } else {
+                ServerFeatures::empty()
+            },
             state: server.state.clone(),
             presence: presence.clone(),
             read_limit: read_limit.clone(),
@@ -534,6 +549,7 @@ impl Supervisor {
         });
         let client_port = Arc::new(ClientPort {
             chat: Arc::clone(&chat),
+            administration: self.administration.clone(),
             admin: Arc::clone(&admin),
             relay: Relay {
                 federation: Arc::clone(&federation),
@@ -545,7 +561,7 @@ impl Supervisor {
             },
         });
 
-        self.phase.send_replace(admin::ServerPhase::Serving(admin));
+        self.phase.send_replace(ServerPhase::Serving(Arc::clone(&admin)));
         tasks.spawn(listener::accept(
             client_port,
             self.listener.clone(),
@@ -572,34 +588,38 @@ impl Supervisor {
             tasks.spawn(web::accept(config, chat, web_urls, listener, tasks.clone()));
         }
         tasks.spawn(links::pull_all(Arc::clone(&federation), tasks.clone()));
-        tasks.spawn(watchers::marks(server.clone(), markers));
+        tasks.spawn(server.until_stop(watchers::marks(server.clone(), markers)));
         tasks.spawn(retention::run(server.clone(), history.clone()));
         tasks.spawn(shards::run(Arc::clone(&shards), history.clone()));
         tasks.spawn(repair::run(server.clone(), history.clone()));
         tasks.spawn(history::serve(server.clone(), history));
         tasks.spawn(gather::run(shards));
         tasks.spawn(presence::run(server.clone(), presence, hub));
-        tasks.spawn(liveness::follow(server.clone(), self.liveness.clone()));
-        tasks.spawn(watchers::cluster(server.clone(), cluster_state_sender));
-        tasks.spawn(read_limit::run(server.clone(), read_limit));
-        tasks.spawn(certificate_renewal::run(server.clone()));
+        tasks.spawn(server.until_stop(liveness::follow(server.clone(), self.liveness.clone())));
+        tasks.spawn(server.until_stop(watchers::cluster(server.clone(), cluster_state_sender)));
+        tasks.spawn(server.until_stop(read_limit::run(server.clone(), read_limit)));
+        tasks.spawn(server.until_stop(certificate_renewal::run(server.clone())));
         for certificate in config.public_certificates() {
             let gateways = Arc::clone(&reporter.gateways);
-            let stop = server.stop.clone();
-            tasks.spawn(certificate_renewal::follow_public(certificate, gateways, stop));
+            tasks.spawn(
+                server.until_stop(certificate_renewal::follow_public(certificate, gateways)),
+            );
         }
         tasks.spawn(audit::run(server.clone(), audit));
-        tasks.spawn(old_data::watch(server.clone(), old_data));
-        tasks.spawn(admin::spread_backup_notes(Arc::clone(&reporter)));
-        tasks.spawn(integrity::watch(server.clone()));
-        tasks.spawn(watchers::disk(Arc::clone(&reporter)));
-        tasks.spawn(watchers::dismissal(server.clone(), dismissal_sender));
+        tasks.spawn(server.until_stop(old_data::watch(old_data)));
+        if let Some(administration) = self.administration.clone() {
+            let work = async move { administration.run_with_node(&admin).await };
+            tasks.spawn(server.until_stop(work));
+        }
+        tasks.spawn(server.until_stop(integrity::watch(server.clone())));
+        tasks.spawn(server.until_stop(watchers::disk(Arc::clone(&reporter))));
+        tasks.spawn(server.until_stop(watchers::dismissal(server.clone(), dismissal_sender)));
         let discovery_config = DiscoveryConfig {
             port: config.discovery_port,
             addresses: config.links.clone(),
             trust_new: config.trust_new_links,
         };
-        tasks.spawn(discovery::run(federation, discovery_config));
+        tasks.spawn(server.until_stop(discovery::run(federation, discovery_config)));
         if let Some(port) = config.discovery_port {
             tasks.spawn(watchers::discovery(server.clone(), port));
         }
@@ -640,11 +660,7 @@ impl Running {
 /// The leader after a node has stopped: the one it followed, or the one it transferred leadership
 /// to.
 fn leader_after(node: &Node, own: NodeId) -> Option<NodeId> {
-    let (leader, term) = {
-        let status = node.status();
-        let status = status.borrow();
-        (status.leader, status.term)
-    };
+    let NodeStatus { leader, term, .. } = *node.status().borrow();
     let given = || {
         let events = node.events();
         let last = events.iter().rev().find(|event| event.kind == EventKind::Transfer)?;
@@ -655,8 +671,8 @@ fn leader_after(node: &Node, own: NodeId) -> Option<NodeId> {
 
 /// Creates a TLS endpoint from the server's keys, if it has any.
 fn tls<T>(
-    keys: Option<&Arc<Identity>>,
-    make: impl FnOnce(&Arc<Identity>) -> std::io::Result<T>,
+    keys: Option<&Arc<TlsIdentity>>,
+    make: impl FnOnce(&Arc<TlsIdentity>) -> std::io::Result<T>,
 ) -> Result<Option<T>, ServeError> {
     let made = keys.map(make).transpose();
     made.map_err(|error| ServeError::Failed(format!("TLS cannot be set up: {error}")))

@@ -1,9 +1,11 @@
 //! The state in memory, which the replica writes and all tasks read.
 
-use super::history::RecentSends;
 use super::integrity::findings::Integrity;
+use crate::recent_sends::RecentSends;
 use parking_lot::RwLock;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ClusterId, LogIndex};
+use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
 use std::sync::Arc;
 use tokio::sync::{Notify, watch};
@@ -30,7 +32,8 @@ pub struct StateReader {
 
 impl StateReader {
     /// A reader of a state that no longer changes.
-    pub fn fixed(state: State, applied: LogIndex) -> Self {
+    #[cfg(test)]
+    pub(crate) fn fixed(state: State, applied: LogIndex) -> Self {
         let inner = Arc::new(RwLock::new(AppliedState { state, applied }));
         Self { inner, ..Self::default() }
     }
@@ -45,6 +48,19 @@ impl StateReader {
             let meta = r.state.meta();
             (meta.cluster != ClusterId::default()).then_some((meta.cluster, meta.generation))
         })
+    }
+
+    pub fn supports(&self, feature: Feature) -> bool {
+        self.read(|r| r.state.supports(feature))
+    }
+
+    pub fn require(&self, feature: Feature) -> Result<(), Refusal> {
+        self.read(|r| r.state.require(feature))
+    }
+
+    /// Whether apply has stopped at an entry that it cannot apply.
+    pub fn is_poisoned(&self) -> bool {
+        self.integrity.poison().is_some()
     }
 
     /// Changes after an entry that concerns another cluster is in the store.

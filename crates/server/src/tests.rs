@@ -6,18 +6,18 @@ use super::{Liveness, ServeError, ServerConfig, StoreSpec, run};
 use bytes::Bytes;
 use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, NodeId, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, NodeId, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::{Reader, Writer, frames};
 use rustchat_net::socket;
-use rustchat_raft::NodeConfig;
 use rustchat_store::Store;
 use rustchat_store::memory::Memory;
-use rustchat_wire::client::{decode_server, encode_client};
+use rustchat_wire::client::{decode_reply, encode_request};
 use rustchat_wire::message::{
-    ClientMsg, Credentials, Cursor, Fetch, Hello, MarkEntry, Purpose, Ready, SendRun, ServerMsg,
+    ClientFeatures, Credentials, Cursor, Fetch, Hello, MarkEntry, Purpose, Ready, Reply, Request,
+    SendRun, ServerAddress,
 };
 use rustchat_wire::stored;
 use std::net::SocketAddr;
@@ -40,7 +40,7 @@ struct Running {
 /// The server with node ID `node_id` in a cluster of `n`. `own` gives each test its own addresses.
 fn config(own: u8, node_id: u8, n: u8, store: Arc<dyn Store>) -> ServerConfig {
     let address = |port| SocketAddr::from(([127, 94, own, node_id], port));
-    let nodes = (1..=n).map(|node_id| NodeConfig {
+    let nodes = (1..=n).map(|node_id| ServerAddress {
         node_id: NodeId(node_id.into()),
         host: format!("127.94.{own}.{node_id}"),
         peer: 24_201,
@@ -88,7 +88,7 @@ async fn launch(config: ServerConfig) -> Running {
     let stopped = stop.clone();
     let end = tokio::spawn(async move {
         let config = ServerConfig { data: data.path().to_owned(), ..config };
-        Box::pin(run(config, stopped, ready, beat)).await
+        Box::pin(run(config, None, stopped, ready, beat)).await
     });
     timeout(DEADLINE, is_ready).await.expect("ready in time").expect("a server that starts");
     Running { address, stop, end, pulse: liveness }
@@ -118,18 +118,18 @@ impl RawClient {
         Self { reader, writer }
     }
 
-    async fn send(&mut self, message: &ClientMsg) {
-        self.writer.push(&encode_client(message));
+    async fn send(&mut self, message: &Request) {
+        self.writer.push(&encode_request(message));
         timeout(DEADLINE, self.writer.flush_all()).await.expect("a server that reads").unwrap();
     }
 
-    async fn receive(&mut self) -> Option<ServerMsg> {
+    async fn receive(&mut self) -> Option<Reply> {
         let frame = timeout(DEADLINE, self.reader.next()).await.expect("an answer in time");
-        frame.unwrap().map(|frame| decode_server(frame).unwrap())
+        frame.unwrap().map(|frame| decode_reply(frame).unwrap())
     }
 
     /// The first message that `select` accepts. Others are skipped.
-    async fn find<T>(&mut self, mut select: impl FnMut(ServerMsg) -> Option<T>) -> T {
+    async fn find<T>(&mut self, mut select: impl FnMut(Reply) -> Option<T>) -> T {
         loop {
             let message = self.receive().await.expect("not the end of the connection");
             if let Some(found) = select(message) {
@@ -144,10 +144,10 @@ async fn welcomed(server: &Running, device: u8) -> RawClient {
     let until = Instant::now() + DEADLINE;
     loop {
         let mut wire = RawClient::open(server).await;
-        wire.send(&ClientMsg::Hello(Hello {
+        wire.send(&Request::Hello(Hello {
             min: 1,
             max: 1,
-            features: 0,
+            features: ClientFeatures::empty(),
             purpose: Purpose::Chat,
             device: Some(DeviceId([device; 16])),
             placed: false,
@@ -156,7 +156,7 @@ async fn welcomed(server: &Running, device: u8) -> RawClient {
         }))
         .await;
         match wire.receive().await {
-            Some(ServerMsg::Welcome(_)) => return wire,
+            Some(Reply::Welcome(_)) => return wire,
             other => assert!(Instant::now() < until, "no leader in time: {other:?}"),
         }
     }
@@ -170,36 +170,36 @@ fn credentials(name: &str, password: &str) -> Credentials {
 
 async fn authenticated(wire: &mut RawClient) -> (UserId, Bytes) {
     wire.find(|message| match message {
-        ServerMsg::Authenticated { user, token, .. } => Some((user, token)),
-        ServerMsg::Refused { refusal, .. } => panic!("{refusal}"),
+        Reply::Authenticated { user, token, .. } => Some((user, token)),
+        Reply::SessionRefused { refusal, .. } => panic!("{refusal}"),
         _ => None,
     })
     .await
 }
 
 async fn resumed(wire: &mut RawClient) -> Ready {
-    wire.send(&ClientMsg::Resume { cursor: Cursor::default(), have: Vec::new() }).await;
-    wire.find(|m| if let ServerMsg::Ready(ready) = m { Some(ready) } else { None }).await
+    wire.send(&Request::Resume { cursor: Cursor::default(), have: Vec::new() }).await;
+    wire.find(|m| if let Reply::Ready(ready) = m { Some(ready) } else { None }).await
 }
 
 async fn registered(server: &Running, name: &str, device: u8) -> (RawClient, UserId, Bytes) {
     let mut wire = welcomed(server, device).await;
-    wire.send(&ClientMsg::Register(credentials(name, "secret"))).await;
+    wire.send(&Request::Register(credentials(name, "secret"))).await;
     let (user, token) = authenticated(&mut wire).await;
     resumed(&mut wire).await;
     (wire, user, token)
 }
 
-fn messages(first_number: u64, to: UserId, bodies: Vec<Body>) -> ClientMsg {
+fn messages(first_number: u64, to: UserId, bodies: Vec<Body>) -> Request {
     let run = SendRun { group: 0, first_number, to: Target::User(to), bodies };
-    ClientMsg::Send { runs: vec![run], confirmed: first_number - 1 }
+    Request::Send { runs: vec![run], confirmed: first_number - 1 }
 }
 
 /// Waits until every number up to `upto` is acknowledged.
 async fn acked(wire: &mut RawClient, upto: u64) -> Vec<Outcome> {
     let mut outcomes = Vec::new();
     wire.find(|message| {
-        let ServerMsg::Ack(ack) = message else { return None };
+        let Reply::Ack(ack) = message else { return None };
         outcomes.extend(ack.outcomes.iter().map(|run| run.outcome));
         (ack.upto >= upto).then_some(())
     })
@@ -209,14 +209,14 @@ async fn acked(wire: &mut RawClient, upto: u64) -> Vec<Outcome> {
 
 /// Reads pushes up to `upto`. Their seqs must be consecutive.
 async fn pushed(wire: &mut RawClient, after: u64, upto: u64) -> ConversationId {
-    let mut last = after;
+    let mut last = Seq(after);
     wire.find(|message| {
-        let ServerMsg::Push { runs, .. } = message else { return None };
+        let Reply::Push { runs, .. } = message else { return None };
         for run in &runs {
             assert_eq!(run.first_seq, last + 1);
             last = run.last_seq();
         }
-        (last >= upto).then(|| runs[0].conversation)
+        (last >= Seq(upto)).then(|| runs[0].conversation)
     })
     .await
 }
@@ -233,30 +233,35 @@ async fn two_people_talk_and_every_repeat_is_answered_alike() {
     alice.send(&hello).await;
     assert_eq!(acked(&mut alice, 2).await, first, "a repeat is the same message");
     // Bob has read it, and Alice is told so.
-    let mark = MarkEntry { conversation, user: None, delivered: 2, read: 2 };
-    bob.send(&ClientMsg::Mark(vec![mark])).await;
-    let marks = alice.find(|m| if let ServerMsg::Marked(m) = m { Some(m) } else { None }).await;
+    let mark = MarkEntry { conversation, user: None, delivered: Seq(2), read: Seq(2) };
+    bob.send(&Request::Mark(vec![mark])).await;
+    let marks = alice.find(|m| if let Reply::Marked(m) = m { Some(m) } else { None }).await;
     assert_eq!(marks, [MarkEntry { user: Some(bob_id), ..mark }]);
     // A new connection with her token replaces the older one.
     let mut again = welcomed(&server, 1).await;
-    again
-        .send(&ClientMsg::Token { name: "alice".to_owned(), token, signature: Bytes::new() })
-        .await;
+    again.send(&Request::Token { name: "alice".to_owned(), token, signature: Bytes::new() }).await;
     authenticated(&mut again).await;
     assert_eq!(resumed(&mut again).await.sends, [(0, 2)]);
-    alice.find(|m| matches!(m, ServerMsg::GoAway { .. }).then_some(())).await;
+    alice.find(|m| matches!(m, Reply::GoAway { .. }).then_some(())).await;
     assert_eq!(alice.receive().await, None);
     again.send(&hello).await;
     assert_eq!(acked(&mut again, 2).await, first);
-    let fetch = Fetch { request: 7, conversation, from: 2, to: 9, current: true };
-    again.send(&ClientMsg::Fetch(fetch)).await;
+    let fetch = Fetch {
+        request: 7,
+        conversation,
+        from: Seq(2),
+        to: Seq(9),
+        current: true,
+        with_changes: false,
+    };
+    again.send(&Request::Fetch(fetch)).await;
     let (request, to, runs) = again
         .find(|message| match message {
-            ServerMsg::History { request, to, runs, .. } => Some((request, to, runs)),
+            Reply::History { request, to, runs, .. } => Some((request, to, runs)),
             _ => None,
         })
         .await;
-    assert_eq!((request, to, runs[0].first_seq, runs.len()), (7, 2, 2, 1));
+    assert_eq!((request, to, runs[0].first_seq, runs.len()), (7, Seq(2), Seq(2), 1));
     server.stop().await;
 }
 
@@ -266,25 +271,25 @@ async fn names_passwords_and_lookups_are_judged() {
     let server = start(2).await;
     let (mut alice, alice_id, _) = registered(&server, "alice", 1).await;
     let refused = |m| match m {
-        ServerMsg::Refused { refusal, request, .. } => Some((refusal, request)),
+        Reply::SessionRefused { refusal, .. } => Some((refusal, None)),
+        Reply::RequestRefused { refusal, request, .. } => Some((refusal, Some(request))),
         _ => None,
     };
     let mut other = welcomed(&server, 9).await;
-    other.send(&ClientMsg::Register(credentials("alice", "x"))).await;
+    other.send(&Request::Register(credentials("alice", "x"))).await;
     assert_eq!(other.find(refused).await.0, Refusal::NameTaken);
-    other.send(&ClientMsg::Register(credentials("1alice", "x"))).await;
+    other.send(&Request::Register(credentials("1alice", "x"))).await;
     assert_eq!(other.find(refused).await.0, Refusal::NameInvalid);
     for name in ["alice", "nobody"] {
-        other.send(&ClientMsg::Login(credentials(name, "wrong"))).await;
+        other.send(&Request::Login(credentials(name, "wrong"))).await;
         assert_eq!(other.find(refused).await.0, Refusal::BadCredentials);
     }
-    other.send(&ClientMsg::Login(credentials("Alice", "secret"))).await;
+    other.send(&Request::Login(credentials("Alice", "secret"))).await;
     assert_eq!(authenticated(&mut other).await.0, alice_id);
-    alice.send(&ClientMsg::Lookup { request: 3, name: "nobody".to_owned() }).await;
-    assert_eq!(alice.find(refused).await, (Refusal::NoSuchUser, 3));
-    alice.send(&ClientMsg::Lookup { request: 4, name: "alice".to_owned() }).await;
-    let found =
-        alice.find(|m| if let ServerMsg::Found { user, .. } = m { Some(user) } else { None });
+    alice.send(&Request::Lookup { request: 3, name: "nobody".to_owned() }).await;
+    assert_eq!(alice.find(refused).await, (Refusal::NoSuchUser, Some(3)));
+    alice.send(&Request::Lookup { request: 4, name: "alice".to_owned() }).await;
+    let found = alice.find(|m| if let Reply::Found { user, .. } = m { Some(user) } else { None });
     assert_eq!(found.await, alice_id);
     server.stop().await;
 }
@@ -296,7 +301,7 @@ async fn a_reader_that_stops_delays_nobody_and_gets_everything_when_it_goes_on()
     let (mut alice, ..) = registered(&server, "alice", 1).await;
     let (mut slow, bob_id, _) = registered(&server, "bob", 2).await;
     let mut fast = welcomed(&server, 3).await;
-    fast.send(&ClientMsg::Login(credentials("bob", "secret"))).await;
+    fast.send(&Request::Login(credentials("bob", "secret"))).await;
     authenticated(&mut fast).await;
     resumed(&mut fast).await;
     // Far more than the sockets and the session can buffer.
@@ -329,8 +334,8 @@ async fn frames_before_login_are_limited_and_shutdown_is_announced() {
         let device = None;
         let min = 1;
         let max = 1;
-        let features = 0;
-        ClientMsg::Hello(Hello {
+        let features = ClientFeatures::empty();
+        Request::Hello(Hello {
             min,
             max,
             features,
@@ -342,13 +347,13 @@ async fn frames_before_login_are_limited_and_shutdown_is_announced() {
         })
     };
     asker.send(&hello(Purpose::Status)).await;
-    let status = asker.find(|m| if let ServerMsg::Status(s) = m { Some(s) } else { None }).await;
-    assert_eq!((status.seat, status.role.as_str(), status.sessions), (1, "leader", 1));
+    let status = asker.find(|m| if let Reply::Status(s) = m { Some(s) } else { None }).await;
+    assert_eq!((status.node_id, status.role.as_str(), status.sessions), (NodeId(1), "leader", 1));
     asker.send(&hello(Purpose::Where)).await;
-    let leads = asker.find(|m| if let ServerMsg::Where(w) = m { Some(w.leader) } else { None });
-    assert_eq!(leads.await.map(|leader| leader.seat), Some(1));
+    let leads = asker.find(|m| if let Reply::Where(w) = m { Some(w.leader) } else { None });
+    assert_eq!(leads.await.map(|leader| leader.node_id), Some(NodeId(1)));
     server.stop().await;
-    alice.find(|m| matches!(m, ServerMsg::GoAway { .. }).then_some(())).await;
+    alice.find(|m| matches!(m, Reply::GoAway { .. }).then_some(())).await;
     assert_eq!(alice.receive().await, None);
 }
 
@@ -358,7 +363,7 @@ async fn tokens_are_in_no_row() {
     let server = launch(config(6, 1, 1, Arc::clone(&store))).await;
     let (_alice, _, registered_token) = registered(&server, "alice", 1).await;
     let mut other = welcomed(&server, 2).await;
-    other.send(&ClientMsg::Login(credentials("alice", "secret"))).await;
+    other.send(&Request::Login(credentials("alice", "secret"))).await;
     let (_, login_token) = authenticated(&mut other).await;
     assert_eq!((registered_token.len(), login_token.len()), (32, 32));
     let rows = store.load().await.unwrap();

@@ -2,21 +2,20 @@
 //! without a node. It reports the server's status, its events and the last known leader, and sends
 //! all other clients to another server.
 
-use super::listener::ClientListener;
+use super::listener::{ClientListener, close};
 use super::login_limits::PendingLogins;
-use super::status::event;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::{ConnError, frames};
 use rustchat_net::socket::TcpStream;
 use rustchat_os::clock::now_ms;
-use rustchat_raft::NodeEvent;
 use rustchat_report::reason::Reason;
 use rustchat_wire as wire;
-use rustchat_wire::client::{decode_client, encode_server};
+use rustchat_wire::client::{decode_request, encode_reply};
 use rustchat_wire::code::Role;
-use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Status, Where};
+use rustchat_wire::message::{Hello, Purpose, Reply, Request, Status, Where};
+use rustchat_wire::status::Event;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -26,11 +25,11 @@ use tokio_util::task::TaskTracker;
 const RETRY_AFTER_MS: u32 = 300;
 
 /// Returns a page of the ended node's events after an ID.
-pub(crate) type EventPages = Arc<dyn Fn(u64) -> Vec<NodeEvent> + Send + Sync>;
+pub(crate) type EventPages = Arc<dyn Fn(u64) -> Vec<Event> + Send + Sync>;
 
 /// The status and the events of a server without a node. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct LastKnown {
+pub struct LastKnown {
     pub status: watch::Receiver<Status>,
     pub events: EventPages,
 }
@@ -41,8 +40,7 @@ impl LastKnown {
         let mut status = self.status.borrow().clone();
         status.now_ms = now_ms();
         if let Some(after) = events_after {
-            let node_id = status.node_id();
-            status.events = (self.events)(after).iter().map(|one| event(node_id, one)).collect();
+            status.events = (self.events)(after);
         }
         status
     }
@@ -51,7 +49,7 @@ impl LastKnown {
 /// The running responder. Its tasks end with [`Responder::close`], or when it is dropped.
 pub(super) struct Responder {
     status: watch::Sender<Status>,
-    known: LastKnown,
+    last_known: LastKnown,
     stop: CancellationToken,
     tasks: TaskTracker,
 }
@@ -65,21 +63,16 @@ impl Responder {
         events: EventPages,
     ) -> Self {
         let status = watch::Sender::new(without_node(reason, last));
-        let known = LastKnown { status: status.subscribe(), events };
+        let last_known = LastKnown { status: status.subscribe(), events };
         let stop = CancellationToken::new();
         let tasks = TaskTracker::new();
-        let serve = serve(listener, known.clone(), stop.clone(), tasks.clone());
-        tasks.spawn({
-            let stop = stop.clone();
-            async move {
-                stop.run_until_cancelled(serve).await;
-            }
-        });
-        Self { status, known, stop, tasks }
+        let serve = serve(listener, last_known.clone(), stop.clone(), tasks.clone());
+        tasks.spawn(stop.clone().run_until_cancelled_owned(serve));
+        Self { status, last_known, stop, tasks }
     }
 
     pub(super) fn last_known(&self) -> LastKnown {
-        self.known.clone()
+        self.last_known.clone()
     }
 
     /// Whether the node has stopped at a log entry that it cannot apply.
@@ -94,7 +87,7 @@ impl Responder {
 
     /// Sets the last known leader.
     pub(super) fn set_leader(&self, leader: Option<NodeId>) {
-        self.status.send_modify(|status| status.leader = leader.map(|leader| leader.0));
+        self.status.send_modify(|status| status.leader = leader);
     }
 
     /// Stops answering.
@@ -112,10 +105,11 @@ impl Drop for Responder {
 }
 
 /// The status of a server without a node, derived from its last one.
-fn without_node(reason: Reason, last: Status) -> Status {
+fn without_node(reason: Reason, mut last: Status) -> Status {
+    last.clusters.iter_mut().for_each(|link| link.undelivered = None);
     Status {
         role: Role::Down.into(),
-        leader: last.leader.filter(|leader| *leader != last.seat),
+        leader: last.leader.filter(|leader| *leader != last.node_id),
         sessions: 0,
         live: 0,
         links: Vec::new(),
@@ -124,13 +118,20 @@ fn without_node(reason: Reason, last: Status) -> Status {
         quorum_ack_age_ms: None,
         ready: Some(false),
         reasons: vec![reason.code().to_owned()],
+        lag_ms: None,
+        lag_bytes: None,
+        old_data: Vec::new(),
+        last_backup: None,
+        irc: None,
+        web_urls: Vec::new(),
+        gateways: Vec::new(),
         ..last
     }
 }
 
 async fn serve(
     listener: ClientListener,
-    known: LastKnown,
+    last_known: LastKnown,
     stop: CancellationToken,
     tasks: TaskTracker,
 ) {
@@ -139,11 +140,11 @@ async fn serve(
         let (stream, peer) = listener.accept().await;
         // Clients over the limit get no answer, and find another server.
         let Some(permit) = pending_logins.acquire(peer.ip()) else { continue };
-        let known = known.clone();
+        let last_known = last_known.clone();
         let stop = stop.clone();
         let listener = listener.clone();
         tasks.spawn(async move {
-            let answered = permit.run(receive(listener, stream, known));
+            let answered = permit.run(receive(listener, stream, last_known));
             match stop.run_until_cancelled(answered).await {
                 Some(Ok(Err(error))) => {
                     tracing::debug!(%peer, %error, "a client's connection ended");
@@ -158,39 +159,36 @@ async fn serve(
 async fn receive(
     listener: ClientListener,
     stream: TcpStream,
-    known: LastKnown,
+    last_known: LastKnown,
 ) -> Result<(), ConnError> {
     let stream = listener.handshake(stream).await?;
     let (mut reader, mut writer) = frames(stream, limits::FRAME_BEFORE_LOGIN)?;
     while let Some(frame) = reader.next().await? {
-        let message = decode_client(frame)?;
+        let message = decode_request(frame)?;
         let events_after = match &message {
-            ClientMsg::Hello(hello) => hello.events_after,
+            Request::Hello(hello) => hello.events_after,
             _ => None,
         };
-        let answer = answer(&message, &known.status(events_after));
-        writer.push(&encode_server(&answer));
-        if matches!(answer, ServerMsg::GoAway { .. } | ServerMsg::Refused { .. }) {
-            writer.finish().await?;
-            // Closing while the client still sends would reset the connection and lose the answer.
-            while reader.next().await?.is_some() {}
-            return Ok(());
+        let answer = answer(&message, &last_known.status(events_after));
+        writer.push(&encode_reply(&answer));
+        if matches!(answer, Reply::GoAway { .. } | Reply::SessionRefused { .. }) {
+            return close(&mut reader, &mut writer).await;
         }
         writer.flush_all().await?;
     }
     Ok(())
 }
 
-fn answer(message: &ClientMsg, status: &Status) -> ServerMsg {
+fn answer(message: &Request, status: &Status) -> Reply {
     match message {
-        ClientMsg::Ping(token) => ServerMsg::Pong(*token),
-        ClientMsg::Hello(hello) => on_hello(hello, status),
+        Request::Ping(token) => Reply::Pong(*token),
+        Request::Hello(hello) => on_hello(hello, status),
         _ => unavailable(status),
     }
 }
 
-fn on_hello(hello: &Hello, status: &Status) -> ServerMsg {
-    let refused = |refusal, text| ServerMsg::Refused { request: 0, refusal, text };
+fn on_hello(hello: &Hello, status: &Status) -> Reply {
+    let refused = |refusal, text| Reply::SessionRefused { refusal, text };
     if hello.min > wire::VERSION || hello.max < wire::VERSION {
         let text = format!("this server speaks version {} of the protocol", wire::VERSION);
         return refused(Refusal::Version, text);
@@ -202,7 +200,7 @@ fn on_hello(hello: &Hello, status: &Status) -> ServerMsg {
         return refused(Refusal::WrongCluster, text);
     }
     match hello.purpose {
-        Purpose::Status => ServerMsg::Status(Box::new(status.clone())),
+        Purpose::Status => Reply::Status(Box::new(status.clone())),
         Purpose::Where => leader_hint(status).unwrap_or_else(|| unavailable(status)),
         Purpose::Link => {
             let text = "this server has no links to other clusters";
@@ -213,10 +211,9 @@ fn on_hello(hello: &Hello, status: &Status) -> ServerMsg {
 }
 
 /// The last known leader. It still leads, or knows who does.
-fn leader_hint(status: &Status) -> Option<ServerMsg> {
-    let leader =
-        status.servers.iter().find(|server| Some(server.node_id()) == status.leader_id())?;
-    Some(ServerMsg::Where(Where {
+fn leader_hint(status: &Status) -> Option<Reply> {
+    let leader = status.servers.iter().find(|server| Some(server.node_id) == status.leader)?;
+    Some(Reply::Where(Where {
         cluster: status.cluster,
         cluster_name: status.cluster_name.clone(),
         leader: Some(leader.clone()),
@@ -226,24 +223,23 @@ fn leader_hint(status: &Status) -> Option<ServerMsg> {
     }))
 }
 
-fn unavailable(status: &Status) -> ServerMsg {
+fn unavailable(status: &Status) -> Reply {
     let text = format!("this server cannot serve clients now: {}", status.why);
-    ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text }
+    Reply::GoAway { retry_after_ms: RETRY_AFTER_MS, text }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_wire::message::ClientFeatures;
     use rustchat_wire::message::ServerAddress;
 
     fn hello(purpose: Purpose) -> Hello {
         let min = wire::VERSION;
-        let max = wire::VERSION;
-        let features = 0;
         Hello {
             min,
-            max,
-            features,
+            max: wire::VERSION,
+            features: ClientFeatures::empty(),
             purpose,
             device: None,
             placed: false,
@@ -253,13 +249,13 @@ mod tests {
     }
 
     fn status(leader: Option<NodeId>) -> Status {
-        let servers =
-            (1..=3).map(|node_id| ServerAddress { seat: node_id, ..ServerAddress::default() });
+        let servers = (1..=3)
+            .map(|node_id| ServerAddress { node_id: NodeId(node_id), ..ServerAddress::default() });
         without_node(
             Reason::StorageUnavailable,
             Status {
-                seat: 1,
-                leader: leader.map(|leader| leader.0),
+                node_id: NodeId(1),
+                leader,
                 servers: servers.collect(),
                 cluster: ClusterId([7; 16]),
                 term: 4,
@@ -273,39 +269,38 @@ mod tests {
     fn status_requests_are_answered_and_chat_clients_are_turned_away() {
         let status = status(Some(NodeId(2)));
         let ask = |purpose| on_hello(&hello(purpose), &status);
-        let ServerMsg::Status(reported) = ask(Purpose::Status) else { panic!("no status") };
+        let Reply::Status(reported) = ask(Purpose::Status) else { panic!("no status") };
         assert_eq!((reported.role.as_str(), reported.ready), ("down", Some(false)));
         assert_eq!(reported.reasons, [Reason::StorageUnavailable.code()]);
-        let ServerMsg::Where(reported) = ask(Purpose::Where) else { panic!("not where") };
-        assert_eq!(reported.leader.map(|leader| leader.seat), Some(2));
-        let away =
-            |m: &ServerMsg| matches!(m, ServerMsg::GoAway { text, .. } if text.contains("away"));
+        let Reply::Where(reported) = ask(Purpose::Where) else { panic!("not where") };
+        assert_eq!(reported.leader.map(|leader| leader.node_id), Some(NodeId(2)));
+        let away = |m: &Reply| matches!(m, Reply::GoAway { text, .. } if text.contains("away"));
         assert!(away(&ask(Purpose::Chat)));
         let guest = Hello { cluster: Some(ClusterId([9; 16])), ..hello(Purpose::Visit) };
         assert!(away(&on_hello(&guest, &status)));
-        assert!(away(&answer(&ClientMsg::Mark(Vec::new()), &status)));
-        assert!(matches!(ask(Purpose::Link), ServerMsg::Refused { .. }));
+        assert!(away(&answer(&Request::Mark(Vec::new()), &status)));
+        assert!(matches!(ask(Purpose::Link), Reply::SessionRefused { .. }));
     }
 
     #[test]
     fn the_last_status_has_the_present_time() {
         let before = now_ms();
         let status = watch::channel(status(None)).1;
-        let known = LastKnown { status, events: Arc::new(|_| Vec::new()) };
-        assert!(known.status(None).now_ms >= before);
+        let last_known = LastKnown { status, events: Arc::new(|_| Vec::new()) };
+        assert!(last_known.status(None).now_ms >= before);
     }
 
     #[test]
     fn a_former_leader_does_not_claim_to_lead() {
         let status = status(Some(NodeId(1)));
         assert_eq!(status.leader, None);
-        assert!(matches!(on_hello(&hello(Purpose::Where), &status), ServerMsg::GoAway { .. }));
+        assert!(matches!(on_hello(&hello(Purpose::Where), &status), Reply::GoAway { .. }));
     }
 
     #[test]
     fn other_clusters_and_versions_are_told_so() {
         let wrong = |hello: &Hello| match on_hello(hello, &status(None)) {
-            ServerMsg::Refused { refusal, .. } => refusal,
+            Reply::SessionRefused { refusal, .. } => refusal,
             other => panic!("{other:?}"),
         };
         let other = Some(ClusterId([9; 16]));

@@ -1,17 +1,16 @@
 //! Background tasks of a server: they submit markers, answer discovery requests, record disk
 //! trouble, and notify sessions of drains, of lag and of a new leader.
 
-use super::backup::succession::is_copy;
 use super::handle::{ServerHandle, cluster_state};
 use super::placement::Dismissal;
 use super::read_markers::MarkerQueue;
 use super::status::{self, StatusReporter};
+use crate::succession::is_copy;
 use rustchat_chat::command::Command;
 use rustchat_chat::limits;
 use rustchat_net::discovery::answer::{self, Announcement};
-use rustchat_raft::EventKind;
 use rustchat_report::reason::Reason;
-use rustchat_wire::log;
+use rustchat_wire::code::EventKind;
 use rustchat_wire::message::ClusterState;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,31 +28,26 @@ const DISK_REASONS: [Reason; 3] = [Reason::DiskFull, Reason::DiskLow, Reason::Sl
 /// Submits markers when they are due. It pauses after each time, so that later ones go together.
 pub(super) async fn marks(server: ServerHandle, markers: Arc<MarkerQueue>) {
     let MarkerQueue { pending, wake } = &*markers;
-    let watch = async {
-        loop {
-            let due = pending.lock().due(Instant::now(), &server.state);
-            let submitted = !due.is_empty();
-            for advances in due {
-                let messages = advances.len();
-                let item = log::encode_command(&Command::Marks(advances));
-                if let Err(error) = server.node.submit(item, messages) {
-                    tracing::debug!(%error, "read markers will be submitted again");
-                }
+    loop {
+        let due = pending.lock().due(Instant::now(), &server.state);
+        let submitted = !due.is_empty();
+        for advances in due {
+            if let Err(error) = server.submit(&Command::Marks(advances)) {
+                tracing::debug!(%error, "read markers will be submitted again");
             }
-            let next = pending.lock().next(Instant::now());
-            match next {
-                _ if submitted => sleep(limits::MARKS_INTERVAL).await,
-                None => wake.notified().await,
-                Some(next) => {
-                    tokio::select! {
-                        () = wake.notified() => {}
-                        () = sleep_until(next) => {}
-                    }
+        }
+        let next = pending.lock().next(Instant::now());
+        match next {
+            _ if submitted => sleep(limits::MARKS_INTERVAL).await,
+            None => wake.notified().await,
+            Some(next) => {
+                tokio::select! {
+                    () = wake.notified() => {}
+                    () = sleep_until(next) => {}
                 }
             }
         }
-    };
-    server.stop.run_until_cancelled(watch).await;
+    }
 }
 
 /// Answers UDP discovery requests while this server leads.
@@ -76,23 +70,18 @@ pub(super) async fn discovery(server: ServerHandle, port: u16) {
 
 /// Records in the event history when disk trouble begins and when it is over.
 pub(super) async fn disk(reporter: Arc<StatusReporter>) {
-    let watch = async {
-        let mut troubles = DiskProblems::default();
-        loop {
-            sleep(DISK_POLL_INTERVAL).await;
-            let codes = status::current(&reporter).reasons;
-            let now =
-                DISK_REASONS.into_iter().filter(|r| codes.iter().any(|code| code == r.code()));
-            for (reason, begins) in troubles.on_check(now.collect(), Instant::now()) {
-                let code = reason.code();
-                let advice = reason.advice();
-                let text =
-                    if begins { format!("{code}: {advice}") } else { format!("{code} is over") };
-                reporter.server.node.record_event(EventKind::Disk, !begins, text);
-            }
+    let mut troubles = DiskProblems::default();
+    loop {
+        sleep(DISK_POLL_INTERVAL).await;
+        let status = status::current(&reporter);
+        let now = DISK_REASONS.into_iter().filter(|reason| reason.is_reported_by(&status));
+        for (reason, begins) in troubles.on_check(now.collect(), Instant::now()) {
+            let code = reason.code();
+            let advice = reason.advice();
+            let text = if begins { format!("{code}: {advice}") } else { format!("{code} is over") };
+            reporter.server.node.record_event(EventKind::Disk, !begins, text);
         }
-    };
-    reporter.server.stop.run_until_cancelled(watch).await;
+    }
 }
 
 /// Current disk trouble, and when each kind was last seen.
@@ -121,13 +110,12 @@ pub(super) async fn dismissal(server: ServerHandle, now: watch::Sender<Option<Di
     let mut status = server.node.status();
     loop {
         let why = Dismissal::of(&status.borrow_and_update());
-        let is_new = now.send_if_modified(|known| std::mem::replace(known, why) != why);
+        let is_new = now.send_if_modified(|sent| std::mem::replace(sent, why) != why);
         if is_new && why == Some(Dismissal::Behind) {
             tracing::warn!("this server is behind the others, and sends its clients to them");
         }
-        tokio::select! {
-            () = server.stop.cancelled() => return,
-            changed = status.changed() => if changed.is_err() { return },
+        if status.changed().await.is_err() {
+            return;
         }
     }
 }
@@ -135,12 +123,12 @@ pub(super) async fn dismissal(server: ServerHandle, now: watch::Sender<Option<Di
 /// Tells the sessions when the leader changes, and logs the cluster's ID once it is founded.
 pub(super) async fn cluster(server: ServerHandle, now: watch::Sender<ClusterState>) {
     let mut status = server.node.status();
-    let mut known = server.state.identity().is_some() || server.node.knows_cluster_id();
+    let mut is_founded = server.state.identity().is_some() || server.node.knows_cluster_id();
     loop {
         let state = cluster_state(&status.borrow_and_update());
-        now.send_if_modified(|known| std::mem::replace(known, state) != state);
-        if !known && let Some((cluster, _)) = server.state.identity() {
-            known = true;
+        now.send_if_modified(|sent| std::mem::replace(sent, state) != state);
+        if !is_founded && let Some((cluster, _)) = server.state.identity() {
+            is_founded = true;
             tracing::info!(
                 name = server.cluster_name,
                 id = %cluster,
@@ -148,9 +136,8 @@ pub(super) async fn cluster(server: ServerHandle, now: watch::Sender<ClusterStat
                  no server ever founds a second one",
             );
         }
-        tokio::select! {
-            () = server.stop.cancelled() => return,
-            changed = status.changed() => if changed.is_err() { return },
+        if status.changed().await.is_err() {
+            return;
         }
     }
 }

@@ -9,41 +9,41 @@ use rustchat_store::{NO_MONGODB, Store, StoreError};
 use std::future::{Ready, ready};
 use std::sync::Arc;
 
-type Refusal<T> = Ready<Result<T, StoreError>>;
+type Unsupported<T> = Ready<Result<T, StoreError>>;
 
 fn refusal() -> StoreError {
     StoreError::NotOurs(NO_MONGODB.to_owned())
 }
 
-pub fn open(_: &DatabaseLocation) -> Refusal<Arc<dyn Store>> {
+pub fn open(_: &DatabaseLocation) -> Unsupported<Arc<dyn Store>> {
     ready(Err(refusal()))
 }
 
-pub fn reopen(_: &DatabaseLocation) -> Refusal<Arc<dyn Store>> {
+pub fn reopen(_: &DatabaseLocation) -> Unsupported<Arc<dyn Store>> {
     ready(Err(refusal()))
 }
 
-pub fn is_empty(_: &DatabaseLocation) -> Refusal<bool> {
+pub fn is_empty(_: &DatabaseLocation) -> Unsupported<bool> {
     ready(Err(refusal()))
 }
 
-pub fn move_aside(_: &DatabaseLocation) -> Refusal<Option<String>> {
+pub fn move_aside(_: &DatabaseLocation) -> Unsupported<Option<String>> {
     ready(Err(refusal()))
 }
 
-pub fn copy_aside(_: &DatabaseLocation) -> Refusal<String> {
+pub fn copy_aside(_: &DatabaseLocation) -> Unsupported<String> {
     ready(Err(refusal()))
 }
 
-pub fn list_aside(_: &DatabaseLocation) -> Refusal<Vec<String>> {
+pub fn list_aside(_: &DatabaseLocation) -> Unsupported<Vec<String>> {
     ready(Err(refusal()))
 }
 
-pub fn disk_space(_: &DatabaseLocation) -> Refusal<Option<DatabaseSpace>> {
+pub fn disk_space(_: &DatabaseLocation) -> Unsupported<Option<DatabaseSpace>> {
     ready(Err(refusal()))
 }
 
-pub fn remove(_: &DatabaseLocation) -> Refusal<()> {
+pub fn remove(_: &DatabaseLocation) -> Unsupported<()> {
     ready(Err(refusal()))
 }
 

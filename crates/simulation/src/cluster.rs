@@ -5,6 +5,7 @@ use crate::http;
 use crate::machines::{self, Machine};
 use crate::model::Site;
 use crate::plan::ClusterPlan;
+use crate::wait::until;
 use bytes::Bytes;
 use futures::FutureExt;
 use futures::future::join3;
@@ -13,13 +14,14 @@ use rustchat_chat::ids::{ClusterId, ConversationId, NodeId, Seq, SeqRange};
 use rustchat_chat::rows::Write;
 use rustchat_chat::shards::ShardMap;
 use rustchat_net::security::Security;
-use rustchat_net::tls::{self, Fingerprint, Identity};
+use rustchat_net::tls::{self, Fingerprint, TlsIdentity};
 use rustchat_os::clock::system_time;
-use rustchat_raft::{Founders, NodeConfig};
+use rustchat_raft::Founders;
 use rustchat_server::{ServeError, ServerConfig, ShardSettings, StoreSpec};
 use rustchat_store::disk::Disk;
 use rustchat_store::memory::Memory;
 use rustchat_store::{Lifecycle, LogStore, StateStore};
+use rustchat_wire::message::ServerAddress;
 use rustchat_wire::stored;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
@@ -105,7 +107,7 @@ pub(crate) struct Server {
     /// Its disk was told to fail.
     pub is_failing: Cell<bool>,
     /// The servers in its `nodes.conf` when it started.
-    pub configured: RefCell<Vec<NodeConfig>>,
+    pub configured: RefCell<Vec<ServerAddress>>,
     applied_before_crashes: Cell<u64>,
     /// The last entry that it must know after any crash.
     pub settled: Cell<u64>,
@@ -258,7 +260,9 @@ impl Cluster {
         server.machine.spawn(async move {
             note!("starts{}", if config.rejoin { " with --rejoin" } else { "" });
             let (ready, _) = oneshot::channel();
-            let run = rustchat_server::run(config, stop, ready, watch::Sender::default());
+            let admin = Arc::new(rustchat_admin::Admin);
+            let run =
+                rustchat_server::run(config, Some(admin), stop, ready, watch::Sender::default());
             let result = tokio::select! {
                 result = Box::pin(run) => result,
                 (never, ..) = join3(server.run_disk(&disk), disk.sync_idle_log(), server.settle()) => never,
@@ -284,7 +288,7 @@ impl Cluster {
             if !file.exists() {
                 tls::make_node(directory, server.id, false, system_time()).unwrap();
             }
-            Identity::load(&file, server.id).unwrap()
+            TlsIdentity::load(&file, server.id).unwrap()
         });
         let is_founded = self.is_founded.get();
         ServerConfig {
@@ -334,9 +338,9 @@ impl Cluster {
 }
 
 impl Server {
-    pub(crate) fn node(&self) -> NodeConfig {
+    pub(crate) fn node(&self) -> ServerAddress {
         let host = self.machine.ip.to_string();
-        NodeConfig { node_id: self.id, host, peer: PEER_PORT, client: CLIENT_PORT }
+        ServerAddress { node_id: self.id, host, peer: PEER_PORT, client: CLIENT_PORT }
     }
 
     pub(crate) fn address(&self) -> String {
@@ -468,8 +472,7 @@ impl Server {
     pub(crate) async fn stop(&self) {
         self.process.borrow().iter().for_each(CancellationToken::cancel);
         let problem = || format!("{} does not stop", self.machine.name);
-        crate::world::until(Duration::from_secs(60), async || self.is_running().then(problem))
-            .await;
+        until(Duration::from_secs(60), async || self.is_running().then(problem)).await;
     }
 
     /// Ends the process at once. What it had not synced may be lost.

@@ -2,14 +2,14 @@
 
 pub(crate) mod bandwidth;
 pub(crate) mod lossy;
+pub(crate) mod steps;
 
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
-use rustchat_os::simulation::{self, Clocks};
+use rustchat_os::simulation::Clocks;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 use tokio::runtime::{self, Handle};
 use tokio::sync::{Notify, oneshot};
@@ -18,8 +18,6 @@ use turmoil::Sim;
 
 /// The wall clock at the start: a day in 2030.
 const EPOCH: Duration = Duration::from_secs(1_900_000_000);
-/// Segments in flight on a connection, and connections that wait to be accepted.
-const TCP_CAPACITY: usize = 512;
 
 pub(crate) struct Machine {
     pub name: String,
@@ -40,8 +38,6 @@ struct Boot {
 }
 
 type Order = Box<dyn FnOnce(&mut Sim<'static>)>;
-
-static STEPS: AtomicU64 = AtomicU64::new(0);
 
 thread_local! {
     static STEP_BEGIN: Cell<Duration> = Cell::default();
@@ -72,38 +68,6 @@ fn clocks() -> Clocks {
     let steady = now();
     let right = SystemTime::UNIX_EPOCH + EPOCH + steady;
     Clocks { wall: if skew_ms < 0 { right - skew } else { right + skew }, steady }
-}
-
-/// Runs the simulation until the process ends. Packets move once each `tick`.
-pub(crate) fn run(seed: u64, tick: Duration, story: impl Future<Output = ()> + 'static) -> ! {
-    simulation::activate(clocks);
-    rustchat_net::socket::pace_writes(bandwidth::pace);
-    let mut sim = turmoil::Builder::new()
-        .rng_seed(seed)
-        .tick_duration(tick)
-        .simulation_duration(Duration::MAX)
-        .min_message_latency(Duration::ZERO)
-        .max_message_latency(tick * 2)
-        .tcp_capacity(TCP_CAPACITY)
-        .enable_random_order()
-        .build();
-    Machine::add(&mut sim, String::new(), [10, 0, 0, 1].into()).spawn(story);
-    loop {
-        STEP_BEGIN.set(sim.elapsed());
-        for order in ORDERS.take() {
-            order(&mut sim);
-        }
-        pass_open_directions(&sim);
-        lossy::step(&sim);
-        bandwidth::step();
-        sim.step().unwrap();
-        STEPS.fetch_add(1, Ordering::Relaxed);
-    }
-}
-
-/// The steps so far, for any thread.
-pub(crate) fn steps() -> u64 {
-    STEPS.load(Ordering::Relaxed)
 }
 
 /// Runs `order` between two steps, outside every machine.

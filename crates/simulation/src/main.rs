@@ -20,16 +20,21 @@ mod trace;
 mod chance;
 
 mod audit;
+mod causes;
 mod cluster;
+mod device;
 mod faults;
 mod http;
 mod machines;
 mod model;
 mod observer;
+mod orders;
 mod plan;
 mod reader;
 mod runner;
 mod story;
+mod summary;
+mod wait;
 mod workload;
 mod world;
 

@@ -1,13 +1,13 @@
 //! Tells the model each entry that a server applies: the order of the messages, and the names and
 //! limits that were in force. Who may see what, the model works out by itself.
 
+use crate::causes::cause_of;
 use crate::model::{Account, Cut, Entry, Id, Kind, Limits, Message, Opened, Person, Site, Token};
-use crate::workload::cause_of;
 use crate::world::World;
 use crate::{machines, trace};
 use rustchat_chat::command::{AccountCommand, Command, RoomAction};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
-use rustchat_chat::messages::{self, Body, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::rows::Write;
 use rustchat_chat::space::{Retention, SpaceCommand};
 use rustchat_chat::state::State;
@@ -56,8 +56,8 @@ fn on_applied(world: &World, applied: &AppliedEntry<'_>) {
         }
         entry.messages.iter().for_each(|message| note!("applies {message:?}"));
         for Cut { conversation, upto, .. } in &entry.cuts {
-            let known = model.at(site).conversations.get(conversation);
-            if known.is_some_and(|known| !known.is_cut(*upto, u64::MAX)) {
+            let messages = model.at(site).conversations.get(conversation);
+            if messages.is_some_and(|messages| !messages.is_cut(*upto, u64::MAX)) {
                 note!("applies a cut up to c{conversation}#{upto}");
             }
         }
@@ -119,11 +119,11 @@ fn entry(applied: &AppliedEntry<'_>) -> Entry {
 }
 
 fn withdrawn(state: &State, command: &Command) -> Vec<MessageId> {
-    let user = |device| state.device(device).map(|known| known.row.user);
+    let user = |device| state.device(device).map(|device| device.row.user);
     match command {
         Command::Account(AccountCommand::Erase(erase)) => erase.messages.clone(),
         Command::Send(send) => {
-            let deletions = send.bodies.iter().filter(|body| body.kind == message::KIND_DELETION);
+            let deletions = send.bodies.iter().filter(|body| body.kind == BodyKind::Deletion);
             let messages = deletions.filter_map(|body| body.refers_to);
             messages.filter(|id| user(id.device) == user(send.device)).collect()
         }
@@ -141,10 +141,9 @@ fn person(state: &State, user: UserId) -> Option<Person> {
 fn accounts(state: &State) -> BTreeMap<Person, Account> {
     let existing = state.local_users().filter(|user| state.exists(user.id));
     let accounts = existing.filter_map(|user| {
-        let name = user.name.to_string();
         let marks = user.profile.unread_marks.iter();
         let account = Account {
-            name,
+            name: user.name.to_string(),
             is_active: user.is_active(),
             is_deleted: false,
             profile: [user.profile.full_name.clone(), user.profile.away.clone()],
@@ -192,24 +191,24 @@ pub(crate) fn messages(run: &Run) -> impl Iterator<Item = Message> {
         id: model_id(run.id(offset)),
         sender: None,
         kind: kind(body),
-        text: String::from_utf8_lossy(&body.data).into_owned(),
+        text: String::from_utf8_lossy(body.data()).into_owned(),
         refers_to: body.refers_to.map(model_id),
     })
 }
 
 pub(crate) fn token_of(body: &Body) -> Option<Token> {
-    Token::of(&String::from_utf8_lossy(&body.data))
+    Token::of(&String::from_utf8_lossy(body.data()))
 }
 
 fn kind(body: &Body) -> Kind {
     match body.kind {
-        message::KIND_TEXT => Kind::Text,
-        message::KIND_NOTE => Kind::Note,
-        message::KIND_EDIT => Kind::Edit,
-        message::KIND_DELETION => Kind::Deletion,
-        message::KIND_REACTION => Kind::Reaction,
-        message::KIND_DELETED => Kind::Tombstone,
-        other => fail!("the model does not know messages of kind {other}"),
+        BodyKind::Text => Kind::Text,
+        BodyKind::Note => Kind::Note,
+        BodyKind::Edit => Kind::Edit,
+        BodyKind::Deletion => Kind::Deletion,
+        BodyKind::Reaction => Kind::Reaction,
+        BodyKind::Deleted => Kind::Tombstone,
+        other => fail!("the model does not know messages of kind {other:?}"),
     }
 }
 

@@ -1,11 +1,13 @@
 //! A seed's choices, made before the run begins.
 
-mod areas;
+pub(crate) mod areas;
+mod faults;
+mod operations;
+
+pub(crate) use faults::{Fault, Nuisance};
+pub(crate) use operations::{AdminOp, FileOp, IrcOp, UserOp};
 
 use crate::chance::Mix;
-use crate::faults::Fault;
-use crate::faults::elections::Nuisance;
-use crate::workload::{AdminOp, FileOp, IrcOp, UserOp};
 use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use std::time::Duration;
@@ -77,11 +79,9 @@ fn millis(rng: &mut impl Rng, choices: &[u64]) -> Duration {
 }
 
 impl Plan {
-    pub(crate) fn new(seed: u64, rng: &mut impl Rng) -> Self {
+    /// The plan of a seed that belongs to none of the [`areas`].
+    fn new(rng: &mut impl Rng) -> Self {
         use Focus::{Everything, Links, Storage};
-        if let Some(plan) = areas::plan(seed, rng) {
-            return plan;
-        }
         let plan = Self::any(rng);
         match one_of(rng, &[Everything, Everything, Everything, Everything, Storage, Links]) {
             Everything if rng.random_ratio(1, 16) => plan.for_elections(rng),

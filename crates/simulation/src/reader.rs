@@ -3,12 +3,12 @@
 use crate::model::{Floor, Kind, Message, Person, Sight, Site};
 use crate::world::World;
 use crate::{observer, trace};
+use rustchat_chat::files::FileInfo;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
+use rustchat_chat::messages::Run;
+use rustchat_client_core::export::transcript::ExportFormat;
 use rustchat_client_core::export::{ExportRequest, export};
-use rustchat_client_core::{
-    Client, ClientError, ConversationId, FileError, FileInfo, Run, SearchError, SearchPart,
-    SearchQuery,
-};
-use rustchat_report::transcript::Format;
+use rustchat_client_core::{Client, ClientError, FileError, SearchError, SearchPart, SearchQuery};
 
 /// The sender of what stands in for lost messages.
 const LOST: &str = "(lost)";
@@ -45,20 +45,20 @@ impl Reader {
         let history = model.at(self.site);
         let person = self.person;
         for got in observer::messages(run) {
-            let Some(known) = history.message(got.conversation, got.seq) else {
+            let Some(applied) = history.message(got.conversation, got.seq) else {
                 fail!("{path}: {person} got {got:?}, which was never applied");
             };
             let problem = if run.sender_name == LOST {
-                (!history.losses.affect(known))
+                (!history.losses.affect(applied))
                     .then_some("it is lost, although enough disks survived")
             } else if run.is_placeholder() {
                 let is_cut = history.conversations[&got.conversation].is_cut(got.seq, u64::MAX);
                 (!is_cut).then_some("retention has not removed it")
             } else {
-                difference(&got, known, model.sight(self.site, person, known, self.floor))
+                difference(&got, applied, model.sight(self.site, person, applied, self.floor))
             };
             if let Some(problem) = problem {
-                fail!("{path}: {person} got {got:?} for {known:?}: {problem}");
+                fail!("{path}: {person} got {got:?} for {applied:?}: {problem}");
             }
         }
     }
@@ -74,20 +74,22 @@ impl Reader {
     ) -> Result<Vec<Run>, ClientError> {
         let reader = if is_current { self.up_to_date() } else { self };
         let id = ConversationId(conversation);
-        let mut runs = client.history_with_changes(id, from, to, is_current).await?;
+        let seqs = SeqRange::new(Seq(from), Seq(to));
+        let mut runs = client.history_with_changes(id, seqs, is_current).await?;
         if reader.is_outdated() {
             return Err(ClientError::Closed);
         }
         runs.iter().for_each(|run| reader.check_run("history", run));
-        runs.retain(|run| run.first_seq <= to);
+        runs.retain(|run| run.first_seq <= seqs.to);
         ensure!(
-            runs.first().is_some_and(|run| run.first_seq == from)
+            runs.first().is_some_and(|run| run.first_seq == seqs.from)
                 || !reader.is_owed(conversation, from),
             "history: {} gets a page without c{conversation}#{from}",
             self.person
         );
         for pair in runs.windows(2) {
-            let (last, next) = (pair[0].last_seq(), pair[1].first_seq);
+            let last = pair[0].last_seq();
+            let next = pair[1].first_seq;
             ensure!(next == last + 1, "history: c{conversation}#{next} follows #{last}");
         }
         Ok(runs)
@@ -174,13 +176,12 @@ impl Reader {
         client: &Client,
         conversation: String,
     ) -> Result<String, String> {
-        let own_name = self.person.to_string();
         let request = ExportRequest {
             conversation,
-            own_name,
+            own_name: self.person.to_string(),
             from_ms: 0,
             to_ms: u64::MAX,
-            format: Format::Json,
+            format: ExportFormat::Json,
         };
         let mut output = Vec::new();
         let result = export(client, &request, &mut output).await;
@@ -212,12 +213,12 @@ async fn fetch_file(
     }
 }
 
-fn difference(got: &Message, known: &Message, sight: Sight) -> Option<&'static str> {
-    if got.id != known.id {
+fn difference(got: &Message, applied: &Message, sight: Sight) -> Option<&'static str> {
+    if got.id != applied.id {
         return Some("it is another message");
     }
     let is_same =
-        (got.kind, &got.text, got.refers_to) == (known.kind, &known.text, known.refers_to);
+        (got.kind, &got.text, got.refers_to) == (applied.kind, &applied.text, applied.refers_to);
     match sight {
         Sight::Shown if !is_same => Some("they may see it"),
         _ if got.kind == Kind::Tombstone => None,

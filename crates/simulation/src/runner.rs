@@ -1,6 +1,7 @@
 //! Runs each seed in a process of its own, because randomness and some caches belong to a process.
 
 use crate::story;
+use crate::summary::Summary;
 use libtest_mimic::{Arguments, Failed, Trial};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read, Seek};
@@ -14,32 +15,6 @@ const USAGE: &str = "usage: tests/simulate FIRST LAST [--until-failure]";
 const FIXED_SEEDS: &str = include_str!("../seeds.txt");
 /// So many of the fixed seeds run twice.
 const REPEATED: usize = 2;
-
-/// The last line of a seed's process.
-#[derive(Default)]
-pub(crate) struct Summary {
-    pub hash: String,
-    pub simulated: Duration,
-    pub processor: Duration,
-    /// The operations whose commands were applied.
-    pub causes: BTreeSet<String>,
-}
-
-impl Summary {
-    pub(crate) fn print(&self) {
-        let causes = Vec::from_iter(self.causes.iter().map(String::as_str)).join(" ");
-        let simulated = self.simulated.as_millis();
-        println!("{} {simulated} {} {causes}", self.hash, self.processor.as_millis());
-    }
-
-    fn parse(line: &str) -> Option<Self> {
-        let mut words = line.split_whitespace();
-        let hash = words.next()?.to_owned();
-        let simulated = Duration::from_millis(words.next()?.parse().ok()?);
-        let processor = Duration::from_millis(words.next()?.parse().ok()?);
-        Some(Self { hash, simulated, processor, causes: words.map(str::to_owned).collect() })
-    }
-}
 
 struct Outcome {
     seed: u64,

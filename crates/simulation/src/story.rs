@@ -3,10 +3,11 @@
 
 use crate::audit::{self, health, progress, watch};
 use crate::cluster::Cluster;
-use crate::machines::{self, Machine};
+use crate::machines::{Machine, steps};
 use crate::model::Site;
-use crate::plan::Plan;
-use crate::world::{World, until};
+use crate::plan::{Nuisance, Plan, areas};
+use crate::wait::until;
+use crate::world::World;
 use crate::{faults, observer, trace, workload};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
@@ -26,16 +27,16 @@ pub(crate) fn run(seed: u64) -> ! {
     // A new thread has drawn nothing yet. Unoptimised futures need a large stack.
     let thread = std::thread::Builder::new().stack_size(64 << 20).spawn(move || {
         trace::begin(seed);
-        let plan = Plan::new(seed, &mut StdRng::seed_from_u64(seed));
+        let plan = areas::plan_of(seed, &mut StdRng::seed_from_u64(seed));
         note!("{plan:?}");
-        machines::run(seed, plan.tick, tell(plan))
+        steps::run(seed, plan.tick, tell(plan))
     });
     thread.unwrap();
     loop {
-        let before = machines::steps();
+        let before = steps::count();
         #[expect(clippy::disallowed_methods, reason = "a deadline would need a clock")]
         std::thread::sleep(STEP_LIMIT);
-        if machines::steps() == before {
+        if steps::count() == before {
             eprintln!("Seed {seed}: step {before} never ends: a task spins, or blocks the thread");
             std::process::exit(1);
         }
@@ -94,7 +95,7 @@ async fn set_up(plan: Plan) -> &'static World {
         spawn_local(watch::copies(world, cluster));
     }
     // A lossy network leaves no server healthy.
-    if !world.plan.nuisances.contains(&faults::elections::Nuisance::BadNetwork) {
+    if !world.plan.nuisances.contains(&Nuisance::BadNetwork) {
         for device in &world.devices {
             spawn_local(progress::of_device(world, device));
         }

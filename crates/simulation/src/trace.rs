@@ -2,7 +2,7 @@
 //! identifies the run.
 
 use crate::machines;
-use crate::runner::Summary;
+use crate::summary::Summary;
 use rustix::time::{ClockId, clock_gettime};
 use std::cell::RefCell;
 use std::collections::BTreeSet;

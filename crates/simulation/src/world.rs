@@ -1,10 +1,10 @@
 //! The state that the parts of a run share.
 
 use crate::cluster::Cluster;
+use crate::device::Device;
 use crate::machines::Machine;
 use crate::model::{Model, Site};
 use crate::plan::Plan;
-use crate::workload::Device;
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -84,15 +84,5 @@ impl World {
     /// Waits this long, or until the round ends.
     pub(crate) async fn last(&self, time: Duration) {
         drop(timeout(time, self.is_active.subscribe().wait_for(|is_active| !is_active)).await);
-    }
-}
-
-/// Waits until `problem` finds none, and fails with the last one after `limit`.
-pub(crate) async fn until(limit: Duration, mut problem: impl AsyncFnMut() -> Option<String>) {
-    let begin = tokio::time::Instant::now();
-    while let Some(problem) = problem().await {
-        ensure!(begin.elapsed() < limit, "after {limit:?}: {problem}");
-        sleep((begin.elapsed() / 5).clamp(Duration::from_millis(400), Duration::from_secs(5)))
-            .await;
     }
 }

@@ -3,12 +3,12 @@
 //! are written.
 
 use super::db::Db;
+use super::documents::FieldReader;
 use super::fence;
-use super::fields::{
-    self, APPLIED, CLUSTER, FieldReader, INCOMING_STATE, WRITTEN, bytes, int, log_id,
-};
+use super::fields::{self, APPLIED, CLUSTER, INCOMING_STATE, WRITTEN, bytes, int, log_id};
 use super::lease::{Lease, epoch_of, taken_over};
 use mongodb::bson::{Bson, Document, doc};
+use rustchat_chat::ids::Format;
 use rustchat_store::record::{Checkpoint, Row, Table};
 use rustchat_store::{StoreError, format};
 
@@ -66,7 +66,7 @@ fn row_document(row: &Row) -> Document {
 
 fn row(collection: &str, document: &Document) -> Result<Row, StoreError> {
     let read = FieldReader { collection, document };
-    let table = Table::from_number(read.small("table")?).ok_or_else(|| read.bad("table"))?;
+    let table = Table::from_number(read.get("table")?).ok_or_else(|| read.bad("table"))?;
     Ok(Row { table, key: read.bytes("key")?, value: read.bytes("value")? })
 }
 
@@ -98,7 +98,7 @@ pub(super) fn checkpoint_fields(checkpoint: &Checkpoint) -> Document {
 pub(super) async fn check_format(db: &Db) -> Result<(), StoreError> {
     let cluster = db.one(CLUSTER, doc! {}, doc! {}).await?.unwrap_or_default();
     let written = fields::number(&cluster, "format").unwrap_or(0);
-    format::check(u32::try_from(written).unwrap_or(u32::MAX))?;
+    format::check(u32::try_from(written).map_or(Format::MAX, Format))?;
     let applied = db.one(APPLIED, doc! { "_id": ID }, doc! {}).await?.unwrap_or_default();
     let staged = match applied.get_str("install") {
         Ok(_) => db.one(INCOMING_STATE, doc! { "_id": int(0) }, doc! {}).await?,
@@ -122,10 +122,10 @@ pub(super) async fn read(db: &Db) -> Result<Applied, StoreError> {
     };
     let read = FieldReader { collection: APPLIED, document: &document };
     let checkpoint = Checkpoint {
-        applied: read.log_id("applied")?,
-        hash: read.hex("hash")?,
+        applied: read.get("applied")?,
+        hash: read.get("hash")?,
         membership: read.bytes("membership")?,
-        membership_id: read.log_id("membership_at")?,
+        membership_id: read.get("membership_at")?,
     };
     let newer = |field| if read.has(field) { read.list(field) } else { Ok(&[][..]) };
     let pending = [read.list(PENDING)?, newer(PENDING_ROOMS)?, newer(PENDING_SHARDS)?];

@@ -3,7 +3,8 @@
 
 use super::DatabaseLocation;
 use super::db::{Db, database_name};
-use super::fields::{self, FieldReader, NODE, NODE_KEY, flag};
+use super::documents::FieldReader;
+use super::fields::{self, NODE, NODE_KEY, flag};
 use super::owner::{self, ASIDE};
 use mongodb::bson::doc;
 use rustchat_store::StoreError;

@@ -181,8 +181,9 @@ impl StateWriter {
             for (write, row) in histories(step) {
                 let Write::History { conversation: of, runs } = write else { continue };
                 let (Some(first), Some(last)) = (runs.first(), runs.last()) else { continue };
-                if *of == conversation && last.last() >= seqs.from && first.first() <= seqs.to {
-                    values.push((first.first(), row.value.clone()));
+                if *of == conversation && last.last_seq() >= seqs.from && first.first_seq <= seqs.to
+                {
+                    values.push((first.first_seq, row.value.clone()));
                 }
             }
         }
@@ -260,7 +261,7 @@ impl StateWriter {
 fn histories(step: &StateChange) -> impl Iterator<Item = (&Write, &Row)> {
     step.writes.iter().filter_map(|write| {
         let Write::History { conversation, runs } = write else { return None };
-        let key = stored::history_key(*conversation, runs.first()?.first());
+        let key = stored::history_key(*conversation, runs.first()?.first_seq);
         let row = step.rows.iter().find(|row| row.table == Table::History && row.key == key)?;
         Some((write, row))
     })

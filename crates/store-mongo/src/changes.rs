@@ -2,15 +2,15 @@
 //! none transfers a text, and each answer is small enough for one attempt on a slow connection.
 
 use super::db::Db;
-use super::exports::{self, WRITTEN_IDS};
+use super::documents::exports::{self, WRITTEN_IDS};
+use super::documents::{FieldReader, messages};
 use super::fence::PORTION;
-use super::fields::{CHUNK, EXPORTS, FieldReader, MESSAGES, int, ints};
-use super::messages;
+use super::fields::{CHUNK, EXPORTS, MESSAGES, int, ints};
 use super::validity::ValidRange;
 use bytes::Bytes;
 use mongodb::bson::{Document, doc};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
-use rustchat_chat::messages::{KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use rustchat_chat::messages::BodyKind;
 use rustchat_store::{ChangePosition, HistoryPosition, Lookup, StoreError};
 use rustchat_wire::stored;
 use std::collections::BTreeMap;
@@ -38,9 +38,9 @@ fn names<'a>(ids: impl IntoIterator<Item = &'a MessageId>) -> Vec<String> {
 fn position_of(document: &Document, field: &str) -> Result<ChangePosition, StoreError> {
     let read = FieldReader { collection: MESSAGES, document };
     Ok(ChangePosition {
-        message: read.id(field, MessageId::parse)?,
-        conversation: read.id("conversation", ConversationId::parse)?,
-        seq: read.seq("seq")?,
+        message: read.get(field)?,
+        conversation: read.get("conversation")?,
+        seq: read.get("seq")?,
     })
 }
 
@@ -52,7 +52,7 @@ impl Changes<'_> {
             Lookup::EditsAfter(changes) => self.edits_with_text(changes).await,
             Lookup::DeletionBefore(changes) => self.last_deletions(changes).await,
             Lookup::Written(ids) => self.written(ids).await,
-            Lookup::Reactions(ids) => self.of_kind(KIND_REACTION, ids, None).await,
+            Lookup::Reactions(ids) => self.of_kind(BodyKind::Reaction, ids, None).await,
         }
     }
 
@@ -73,11 +73,11 @@ impl Changes<'_> {
     /// All bodies of one kind that refer to these messages, in one conversation or in any.
     pub(super) async fn of_kind(
         self,
-        kind: u32,
+        kind: BodyKind,
         ids: &[MessageId],
         within: Option<ConversationId>,
     ) -> Result<Vec<ChangePosition>, StoreError> {
-        let kind = int(kind.into());
+        let kind = int(kind.code().into());
         let start = messages::key(within.unwrap_or(ConversationId(0)), Seq::ZERO);
         let end = messages::key(within.unwrap_or(ConversationId(u64::MAX)), Seq::MAX);
         let mut names = names(ids);
@@ -120,7 +120,7 @@ impl Changes<'_> {
         }
         let mut all = Vec::new();
         for (conversation, ids) in by_conversation {
-            all.extend(self.of_kind(KIND_EDIT, &ids, Some(conversation)).await?);
+            all.extend(self.of_kind(BodyKind::Edit, &ids, Some(conversation)).await?);
         }
         Ok(all)
     }
@@ -131,7 +131,7 @@ impl Changes<'_> {
         changes: &[ChangePosition],
     ) -> Result<Vec<ChangePosition>, StoreError> {
         let mut all = Vec::new();
-        let kind = int(KIND_DELETION.into());
+        let kind = int(BodyKind::Deletion.code().into());
         for changes in changes.chunks(IDS_PER_QUERY) {
             let ids = names(changes.iter().map(|change| &change.message));
             let end =

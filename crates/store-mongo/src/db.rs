@@ -44,7 +44,7 @@ pub(super) struct Db {
     pub(super) database: Database,
     /// Whether this process has used the database before, in which case a refused login counts as
     /// temporary.
-    known: AtomicBool,
+    was_reached: AtomicBool,
     pub(super) pace: Throughput,
     /// One permit. Chunks that are read side by side would fill a slow connection, and the lease
     /// and the log would time out behind them.
@@ -118,7 +118,7 @@ impl Db {
         Ok(Self {
             client,
             database,
-            known: AtomicBool::new(false),
+            was_reached: AtomicBool::new(false),
             pace: Throughput::default(),
             chunk_reads: Semaphore::new(1),
             abandoned_at: Mutex::new(Instant::now()),
@@ -132,12 +132,12 @@ impl Db {
 
     /// Records that this process has used the database: from now on a refused login counts as
     /// temporary.
-    pub(super) fn set_known(&self) {
-        self.known.store(true, Ordering::Relaxed);
+    pub(super) fn set_reached(&self) {
+        self.was_reached.store(true, Ordering::Relaxed);
     }
 
-    pub(super) fn is_known(&self) -> bool {
-        self.known.load(Ordering::Relaxed)
+    pub(super) fn was_reached(&self) -> bool {
+        self.was_reached.load(Ordering::Relaxed)
     }
 
     pub(super) fn name(&self) -> &str {
@@ -181,7 +181,7 @@ impl Db {
             }
             if start.elapsed() + wait >= STORE_TIMEOUT {
                 if let Some(error) = refused
-                    && !self.is_known()
+                    && !self.was_reached()
                 {
                     return Err(error);
                 }
@@ -395,7 +395,7 @@ fn chunks(documents: Vec<Document>) -> Result<Vec<Vec<Document>>, StoreError> {
 }
 
 fn unencodable(error: impl std::fmt::Display) -> StoreError {
-    StoreError::Corrupt(format!("a document cannot be encoded: {error}"))
+    StoreError::corrupt(format!("a document cannot be encoded: {error}"))
 }
 
 /// Positions of the documents or statements that failed because of a duplicate key.

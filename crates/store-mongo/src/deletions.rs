@@ -1,14 +1,14 @@
 //! Removes the content of deleted messages from their documents. The other fields stay, such as
 //! whether a message was read.
 
+use super::documents::{exports, messages};
+use super::fence;
 use super::fields::{EXPORTS, MESSAGES};
 use super::flush::Flush;
-use super::{exports, fence, messages};
 use mongodb::bson::{Document, doc};
 use rustchat_chat::messages::Body;
 use rustchat_store::record::Table;
-use rustchat_store::tables::unreadable;
-use rustchat_store::{Cleared, StoreError};
+use rustchat_store::{Cleared, StoreError, unreadable};
 use rustchat_wire::stored;
 
 /// Messages that one command changes.

@@ -1,11 +1,8 @@
 //! Names of collections, and conversions between plain values and document fields. Numbers are
 //! 64-bit integers, IDs and names strings, times dates.
 
-use bytes::Bytes;
 use mongodb::bson::spec::BinarySubtype;
 use mongodb::bson::{Binary, Bson, DateTime, Document, doc};
-use rustchat_chat::ids::{LogIndex, Seq};
-use rustchat_store::StoreError;
 use rustchat_store::record::LogId;
 
 /// The node itself: the owner, the vote and the log's bounds.
@@ -80,10 +77,6 @@ pub(super) fn ints(numbers: &[u64]) -> Vec<Bson> {
     numbers.iter().map(|number| int(*number)).collect()
 }
 
-pub(super) fn seqs(seqs: &[Seq]) -> Vec<Bson> {
-    seqs.iter().map(|seq| int(seq.0)).collect()
-}
-
 /// Converts milliseconds of UNIX time.
 pub(super) fn date(ms: u64) -> Bson {
     Bson::DateTime(DateTime::from_millis(ms.cast_signed()))
@@ -100,7 +93,7 @@ pub(super) fn number(document: &Document, field: &str) -> Option<u64> {
 }
 
 /// Reads a number; servers answer with any of three types.
-fn number_of(value: &Bson) -> Option<u64> {
+pub(super) fn number_of(value: &Bson) -> Option<u64> {
     match value {
         Bson::Int64(n) => Some(n.cast_unsigned()),
         Bson::Int32(n) => u64::try_from(*n).ok(),
@@ -135,104 +128,4 @@ pub(super) fn log_id(id: Option<LogId>) -> Bson {
     id.map_or(Bson::Null, |id| {
         Bson::Document(doc! { "term": int(id.term), "index": int(id.index.0) })
     })
-}
-
-/// Reads fields of a document, with errors that name the document.
-pub(super) struct FieldReader<'a> {
-    pub collection: &'a str,
-    pub document: &'a Document,
-}
-
-impl FieldReader<'_> {
-    /// The error for a field that is missing or has the wrong type.
-    pub(super) fn bad(&self, field: &str) -> StoreError {
-        let id = self.document.get("_id").map_or_else(|| "?".to_owned(), ToString::to_string);
-        StoreError::corrupt(format!(
-            "document {id} of collection {} has no readable {field}",
-            self.collection
-        ))
-    }
-
-    /// A text that earlier versions did not write.
-    pub(super) fn text_or_empty(&self, field: &str) -> Result<String, StoreError> {
-        Ok(if self.has(field) { self.text(field)?.to_owned() } else { String::new() })
-    }
-
-    /// Whether the field exists and is not null; older versions did not write all fields.
-    pub(super) fn has(&self, field: &str) -> bool {
-        !matches!(self.document.get(field), None | Some(Bson::Null))
-    }
-
-    pub(super) fn text(&self, field: &str) -> Result<&str, StoreError> {
-        self.document.get_str(field).map_err(|_| self.bad(field))
-    }
-
-    pub(super) fn number(&self, field: &str) -> Result<u64, StoreError> {
-        number(self.document, field).ok_or_else(|| self.bad(field))
-    }
-
-    pub(super) fn seq(&self, field: &str) -> Result<Seq, StoreError> {
-        self.number(field).map(Seq)
-    }
-
-    pub(super) fn seqs(&self, field: &str) -> Result<Vec<Seq>, StoreError> {
-        Ok(self.numbers(field)?.into_iter().map(Seq).collect())
-    }
-
-    pub(super) fn log_index(&self, field: &str) -> Result<LogIndex, StoreError> {
-        self.number(field).map(LogIndex)
-    }
-
-    pub(super) fn small<T: TryFrom<u64>>(&self, field: &str) -> Result<T, StoreError> {
-        T::try_from(self.number(field)?).map_err(|_| self.bad(field))
-    }
-
-    pub(super) fn flag(&self, field: &str) -> Result<bool, StoreError> {
-        self.document.get_bool(field).map_err(|_| self.bad(field))
-    }
-
-    pub(super) fn date(&self, field: &str) -> Result<u64, StoreError> {
-        let date = self.document.get_datetime(field).map_err(|_| self.bad(field))?;
-        Ok(date.timestamp_millis().cast_unsigned())
-    }
-
-    pub(super) fn bytes(&self, field: &str) -> Result<Bytes, StoreError> {
-        let bytes = self.document.get_binary_generic(field).map_err(|_| self.bad(field))?;
-        Ok(Bytes::copy_from_slice(bytes))
-    }
-
-    /// Reads a field with hexadecimal digits of a fixed length.
-    pub(super) fn hex<const N: usize>(&self, field: &str) -> Result<[u8; N], StoreError> {
-        let bytes = hex::decode(self.text(field)?).map_err(|_| self.bad(field))?;
-        bytes.try_into().map_err(|_| self.bad(field))
-    }
-
-    /// Reads a field with an ID, which `parse` converts.
-    pub(super) fn id<T>(
-        &self,
-        field: &str,
-        parse: impl FnOnce(&str) -> Option<T>,
-    ) -> Result<T, StoreError> {
-        parse(self.text(field)?).ok_or_else(|| self.bad(field))
-    }
-
-    pub(super) fn log_id(&self, field: &str) -> Result<Option<LogId>, StoreError> {
-        match self.document.get(field) {
-            None | Some(Bson::Null) => Ok(None),
-            Some(Bson::Document(document)) => {
-                let part = |name| number(document, name).ok_or_else(|| self.bad(field));
-                Ok(Some(LogId { term: part("term")?, index: LogIndex(part("index")?) }))
-            }
-            Some(_) => Err(self.bad(field)),
-        }
-    }
-
-    pub(super) fn list(&self, field: &str) -> Result<&[Bson], StoreError> {
-        self.document.get_array(field).map(Vec::as_slice).map_err(|_| self.bad(field))
-    }
-
-    pub(super) fn numbers(&self, field: &str) -> Result<Vec<u64>, StoreError> {
-        let numbers = self.list(field)?.iter().map(number_of).collect::<Option<_>>();
-        numbers.ok_or_else(|| self.bad(field))
-    }
 }

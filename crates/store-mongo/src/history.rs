@@ -3,9 +3,9 @@
 
 use super::changes::{Changes, IDS_PER_QUERY};
 use super::db::Db;
-use super::exports;
+use super::documents::exports;
+use super::documents::messages::{self, MessagePosition};
 use super::fields::{EXPORTS, MESSAGES, chunk_size, int};
-use super::messages::{self, MessagePosition};
 use super::store::Mongo;
 use super::validity::{ValidRange, may_be_partial, retry_if_corrupt};
 use async_trait::async_trait;
@@ -13,13 +13,15 @@ use bytes::Bytes;
 use mongodb::bson::{Document, doc};
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, SeqRange};
 use rustchat_chat::links::LinkNumber;
-use rustchat_chat::messages::{KIND_DELETION, KIND_EDIT, Run};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::rows::SentIndex;
 use rustchat_chat::search::Pattern;
 use rustchat_store::damage::{Damage, KnownDamage};
 use rustchat_store::record::{Row, Table};
-use rustchat_store::tables::{self, NewestMatches};
-use rustchat_store::{ChangePosition, HistoryPosition, HistoryStore, Lookup, Matches, StoreError};
+use rustchat_store::tables::NewestMatches;
+use rustchat_store::{
+    ChangePosition, HistoryPosition, HistoryStore, Lookup, Matches, StoreError, unreadable,
+};
 use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::stored;
 use tokio::time::Instant;
@@ -66,12 +68,12 @@ impl HistoryStore for Mongo {
         let mut matches = NewestMatches::new(seqs, max_bytes);
         let mut space = String::new();
         for (_, value) in &newer {
-            matches.add(filter.find(value, &mut space).map_err(tables::unreadable)?);
+            matches.add(filter.find(value, &mut space).map_err(unreadable)?);
         }
         // The first message is in the backlog or, if it is older, in the database.
         let mut at_ms = match newer.first() {
             Some((_, value)) => {
-                let (runs, _) = stored::decode_runs(value.clone()).map_err(tables::unreadable)?;
+                let (runs, _) = stored::decode_runs(value.clone()).map_err(unreadable)?;
                 runs.first().map_or(0, |run| run.at_ms)
             }
             None => 0,
@@ -136,7 +138,7 @@ impl HistoryStore for Mongo {
 
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
         let Some(changes) = self.all_changes().await? else { return Ok(Vec::new()) };
-        let mut all = self.damage.check(changes.of_kind(KIND_EDIT, messages, None).await)?;
+        let mut all = self.damage.check(changes.of_kind(BodyKind::Edit, messages, None).await)?;
         all.extend(self.damage.check(changes.written(messages).await)?);
         Ok(all)
     }
@@ -145,8 +147,9 @@ impl HistoryStore for Mongo {
         let (flushed, mut all) = self.flush.state.deletions(messages);
         if let Some(flushed) = flushed {
             all.extend(
-                self.damage
-                    .check(self.changes(flushed).of_kind(KIND_DELETION, messages, None).await)?,
+                self.damage.check(
+                    self.changes(flushed).of_kind(BodyKind::Deletion, messages, None).await,
+                )?,
             );
         }
         Ok(all)

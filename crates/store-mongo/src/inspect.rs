@@ -2,7 +2,8 @@
 
 use super::applied::{self, Applied};
 use super::db::{Db, database_name};
-use super::fields::{self, FieldReader, NODE, NODE_KEY};
+use super::documents::FieldReader;
+use super::fields::{self, NODE, NODE_KEY};
 use super::validity::ValidRange;
 use super::{DatabaseLocation, flush, log_queue, owner, snapshots, state};
 use mongodb::bson::{Document, doc};
@@ -11,8 +12,7 @@ use rustchat_chat::limits::STORE_LEASE_RENEWAL;
 use rustchat_chat::rows::Write;
 use rustchat_store::check::{StoppedStore, StoreSummary};
 use rustchat_store::record::{LogEntry, Row};
-use rustchat_store::tables::unreadable;
-use rustchat_store::{SnapshotPage, StoreError};
+use rustchat_store::{SnapshotPage, StoreError, unreadable};
 use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::stored;
 use std::collections::BTreeMap;
@@ -94,14 +94,14 @@ async fn read(
     let to = bounds.last.map_or(LogIndex::ZERO, |id| id.index + 1);
     let (entries, broken) = match log_queue::read_entries(db, from, to.max(from)).await {
         Ok(entries) => (entries, None),
-        Err(StoreError::Corrupt(why)) => (Vec::new(), Some(why)),
+        Err(StoreError::Corrupt(why)) => (Vec::new(), Some(why.to_string())),
         Err(other) => return Err(other),
     };
     let head = StoreSummary {
         identity: owner::identity(node)?,
         bounds,
         vote,
-        committed: FieldReader { collection: NODE, document: node }.log_id("committed")?,
+        committed: FieldReader { collection: NODE, document: node }.get("committed")?,
         checkpoint: state.checkpoint.clone(),
         broken,
     };

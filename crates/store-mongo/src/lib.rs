@@ -8,7 +8,6 @@
 //! and `flush` writes the state in the background. Start at [`open`]; `log`, `state`, `history`,
 //! `snapshots` and `upkeep` implement the traits of those names.
 
-mod accounts;
 mod applied;
 mod aside;
 mod backlog;
@@ -19,27 +18,20 @@ mod directory;
 mod disk;
 mod documents;
 mod errors;
-mod exports;
 mod fence;
 mod fields;
-mod files;
 mod flush;
 mod history;
 mod inspect;
 mod lease;
-mod links;
 mod log;
 mod log_cache;
 mod log_queue;
-mod messages;
 mod owner;
 mod primary;
 mod read;
-mod rooms;
 mod schema;
-mod shards;
 mod snapshots;
-mod space;
 mod state;
 mod store;
 #[cfg(test)]
@@ -62,6 +54,7 @@ use async_trait::async_trait;
 use backlog::StateWriter;
 use db::{Db, database_name};
 use directory::Directory;
+use documents::to_document;
 use fields::{int, log_id};
 use flush::Flush;
 use lease::{BootTime, FatalError, Lease};
@@ -73,7 +66,7 @@ use rustchat_store::damage::{Damage, KnownDamage};
 use rustchat_store::disk::Disk;
 use rustchat_store::received::Received;
 use rustchat_store::record::LogId;
-use rustchat_store::{Identity, Lifecycle, Store, StoreError, Upkeep, tables};
+use rustchat_store::{Identity, Lifecycle, Store, StoreError, Upkeep, unreadable};
 use rustchat_wire::stored;
 use std::sync::Arc;
 use store::{Importing, Mongo};
@@ -103,7 +96,7 @@ pub async fn reopen(location: &DatabaseLocation) -> Result<Arc<dyn Store>, Store
     let name = database_name(location);
     let db = Db::parse(&location.url).await.and_then(|options| Db::new(options, &name));
     let db = db.map_err(|error| StoreError::Unavailable(error.to_string()))?;
-    db.set_known();
+    db.set_reached();
     Ok(Arc::new(open_with(db, location).await?))
 }
 
@@ -112,18 +105,18 @@ async fn open_with(db: Db, location: &DatabaseLocation) -> Result<Mongo, StoreEr
     let asked = BootTime::now();
     let node = owner::claim(&db, location.node_id, location.cluster).await?;
     let store = Mongo::start(Arc::clone(&db), &node, asked).await?;
-    db.set_known();
+    db.set_reached();
     Ok(store)
 }
 
 impl Mongo {
     /// Starts the store that the node's document describes, claimed at time `asked`.
     async fn start(db: Arc<Db>, node: &Document, asked: BootTime) -> Result<Self, StoreError> {
-        let read = fields::FieldReader { collection: fields::NODE, document: node };
+        let read = documents::FieldReader { collection: fields::NODE, document: node };
         let epoch = read.number("epoch")?;
         let fatal = FatalError::new();
         let lease = Arc::new(Lease::new(epoch, asked));
-        let committed = Arc::new(Mutex::new(read.log_id("committed")?));
+        let committed = Arc::new(Mutex::new(read.get("committed")?));
         let closed = CancellationToken::new();
         let tasks = TaskTracker::new();
         // The lease must be renewed from here on, however long the rest takes.
@@ -199,7 +192,7 @@ async fn resume(
                 }
             }
             for row in &found.pending {
-                let write = stored::write_of(row).map_err(tables::unreadable)?;
+                let write = stored::write_of(row).map_err(unreadable)?;
                 names.learn(&write);
                 if let Write::Mark(cursor) = &write {
                     // The messages up to this cursor may not be marked as read yet.
@@ -232,7 +225,7 @@ impl Lifecycle for Mongo {
     }
 
     async fn save_identity(&self, identity: Identity) -> Result<(), StoreError> {
-        self.log.save_fields(owner::identity_fields(&identity)).await?;
+        self.log.save_fields(to_document(&identity)).await?;
         *self.identity.lock() = identity;
         Ok(())
     }

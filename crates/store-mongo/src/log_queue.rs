@@ -2,7 +2,8 @@
 //! with votes, truncations and purges.
 
 use super::db::Db;
-use super::fields::{FieldReader, LOG, NODE, int, log_id};
+use super::documents::{FieldReader, to_document};
+use super::fields::{LOG, NODE, int, log_id};
 use super::lease::{FatalError, Lease};
 use super::log_cache::{Append, LogCache, Op};
 use super::writer::{self, Writer};
@@ -30,22 +31,8 @@ pub(super) struct Log {
 /// Reads the vote and the log's bounds from the node's document.
 pub(super) fn read_head(node: &Document) -> Result<(Option<Vote>, LogBounds), StoreError> {
     let read = FieldReader { collection: NODE, document: node };
-    let vote = match node.get_document("vote") {
-        Ok(document) => {
-            let read = FieldReader { collection: NODE, document };
-            Some(Vote {
-                term: read.number("term")?,
-                node: read.number("node")?,
-                committed: document.get_bool("committed").map_err(|_| read.bad("vote"))?,
-            })
-        }
-        Err(_) => None,
-    };
-    Ok((vote, LogBounds { purged: read.log_id("purged")?, last: read.log_id("last")? }))
-}
-
-fn write_vote(vote: &Vote) -> Document {
-    doc! { "term": int(vote.term), "node": int(vote.node), "committed": vote.committed }
+    let vote = if node.get_document("vote").is_ok() { read.get("vote")? } else { None };
+    Ok((vote, LogBounds { purged: read.get("purged")?, last: read.get("last")? }))
 }
 
 /// Opens the log that the node's document describes, and deletes entries outside its bounds.
@@ -100,14 +87,13 @@ pub(super) async fn first(db: &Db, bounds: LogBounds) -> Result<LogIndex, StoreE
     }
     let lowest = db.one(LOG, doc! {}, doc! { "_id": 1 }).await?;
     lowest.map_or(Ok(LogIndex::ZERO), |document| {
-        FieldReader { collection: LOG, document: &document }.log_index("_id")
+        FieldReader { collection: LOG, document: &document }.get("_id")
     })
 }
 
 fn missing(index: LogIndex) -> StoreError {
-    StoreError::Corrupt(format!(
-        "entry {index} of the log is missing in the database, or differs from what was \
-         acknowledged; bring this server back with `rustchat serve --rejoin`"
+    StoreError::needs_rejoin(format!(
+        "entry {index} of the log is missing in the database, or differs from what was acknowledged"
     ))
 }
 
@@ -128,7 +114,7 @@ fn entries(found: &[Document], from: LogIndex, to: LogIndex) -> Result<Vec<LogEn
     let mut entries = Vec::with_capacity(found.len());
     for (document, index) in found.iter().zip(from.through(LogIndex::MAX)) {
         let read = FieldReader { collection: LOG, document };
-        let id = LogId { term: read.number("term")?, index: read.log_index("_id")? };
+        let id = LogId { term: read.number("term")?, index: read.get("_id")? };
         if id.index != index {
             return Err(missing(index));
         }
@@ -205,8 +191,11 @@ impl Log {
             recent.log_bytes += entry.payload.len() as u64;
             recent.remember(entry.clone());
         }
-        let cuts = recent.cuts;
-        permit.send(Op::Append(Append { entries, on_durable: vec![on_durable], cuts }));
+        permit.send(Op::Append(Append {
+            entries,
+            on_durable: vec![on_durable],
+            cuts: recent.cuts,
+        }));
         Ok(())
     }
 
@@ -236,7 +225,7 @@ impl Log {
     pub(super) async fn save_vote(&self, vote: Vote) -> Result<(), StoreError> {
         self.set(|recent| {
             recent.vote = Some(vote);
-            Some((doc! { "vote": write_vote(&vote) }, None))
+            Some((doc! { "vote": to_document(&vote) }, None))
         })
         .await
     }

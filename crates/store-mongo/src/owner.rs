@@ -12,7 +12,8 @@
 //! release. It takes that over at once, with a new epoch, so its late writes are refused too.
 
 use super::db::Db;
-use super::fields::{self, FieldReader, NODE, NODE_KEY, int};
+use super::documents::{FieldReader, to_document};
+use super::fields::{self, NODE, NODE_KEY, int};
 use mongodb::bson::{DateTime, Document, doc};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits::{STORE_CLAIM_WATCH, STORE_LEASE_RENEWAL};
@@ -35,7 +36,7 @@ fn random_token() -> String {
 
 /// The process that owns the database.
 #[derive(Debug)]
-struct Holder {
+struct OwningProcess {
     host: String,
     boot: String,
     /// The PID namespace, outside of which the PID means nothing.
@@ -73,7 +74,7 @@ fn ended(exists: bool, now: &str, then: &str) -> bool {
     !exists || (!now.is_empty() && now != then)
 }
 
-impl Holder {
+impl OwningProcess {
     fn me() -> Self {
         let namespace = std::fs::read_link("/proc/self/ns/pid");
         let pid = std::process::id();
@@ -163,7 +164,7 @@ pub(super) async fn claim(
     node_id: NodeId,
     cluster: Option<ClusterId>,
 ) -> Result<Document, StoreError> {
-    let me = Holder::me();
+    let me = OwningProcess::me();
     let mut watch = OwnerWatch::default();
     loop {
         let Some(found) = db.one(NODE, doc! { "_id": NODE_KEY }, doc! {}).await? else {
@@ -181,7 +182,7 @@ pub(super) async fn claim(
             return Ok(found);
         }
         // Only when reopening: otherwise another store of this process may still use its claim.
-        let is_given_up = db.is_known() && is_this_process(holder);
+        let is_given_up = db.was_reached() && is_this_process(holder);
         let free = fields::flag(&found, "released") || is_given_up || me.knows_ended(holder);
         if !free {
             match watch.observe((epoch, beat), Instant::now()) {
@@ -219,7 +220,7 @@ fn in_use(db: &Db, holder: &Document) -> StoreError {
     ))
 }
 
-fn fresh(node_id: NodeId, epoch: u64, me: &Holder) -> Document {
+fn fresh(node_id: NodeId, epoch: u64, me: &OwningProcess) -> Document {
     let identity = Identity::fresh(node_id);
     let mut document = doc! {
         "_id": NODE_KEY, "format": int(FORMAT), "epoch": int(epoch), "beat": int(0), "released": false,
@@ -227,19 +228,8 @@ fn fresh(node_id: NodeId, epoch: u64, me: &Holder) -> Document {
         // Unused, but 0.1.0 requires it.
         "acknowledged": {},
     };
-    document.extend(identity_fields(&identity));
+    document.extend(to_document(&identity));
     document
-}
-
-/// The fields that store the identity.
-pub(super) fn identity_fields(identity: &Identity) -> Document {
-    doc! {
-        "cluster": identity.cluster.map(|cluster| cluster.to_string()),
-        "generation": int(identity.generation),
-        "seat": int(identity.node_id.0.into()),
-        "raft_id": int(identity.raft_id),
-        "incarnation": hex::encode(identity.incarnation),
-    }
 }
 
 /// Reads the identity from the node's document.
@@ -247,18 +237,7 @@ pub(super) fn identity_fields(identity: &Identity) -> Document {
 /// # Errors
 /// `Corrupt` if a field is missing or unreadable.
 pub(super) fn identity(document: &Document) -> Result<Identity, StoreError> {
-    let read = FieldReader { collection: NODE, document };
-    let cluster = match document.get_str("cluster") {
-        Ok(_) => Some(read.id("cluster", ClusterId::parse)?),
-        Err(_) => None,
-    };
-    Ok(Identity {
-        cluster,
-        generation: read.number("generation")?,
-        node_id: NodeId(read.small("seat")?),
-        raft_id: read.number("raft_id")?,
-        incarnation: read.hex("incarnation")?,
-    })
+    FieldReader { collection: NODE, document }.all()
 }
 
 /// Refuses a database whose collections a newer program has laid out.

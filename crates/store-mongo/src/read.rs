@@ -31,7 +31,7 @@ struct Portion {
     is_last: bool,
 }
 
-/// Where a read continues: at this value of the ordering field, without the documents already seen.
+/// A read continues at this value of the ordering field, without the documents already seen.
 /// They are remembered by `_id`, not counted, because documents may be deleted meanwhile.
 #[derive(Default)]
 struct ResumePoint {

@@ -1,7 +1,7 @@
 //! Creates the indexes for every query, made by the server or by people.
 
 use super::db::Db;
-use super::exports::WRITTEN_IDS;
+use super::documents::exports::WRITTEN_IDS;
 use super::fields::{EXPORTS, MESSAGES};
 use mongodb::bson::{Document, doc};
 use rustchat_store::StoreError;

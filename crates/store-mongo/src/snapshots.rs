@@ -6,6 +6,8 @@
 use super::applied::{self, Install, Installing};
 use super::db::Db;
 use super::directory::Directory;
+use super::documents::{exports, messages};
+use super::fence;
 use super::fields::{
     EXPORTS, HASHES, INCOMING, INCOMING_EXPORTS, INCOMING_STATE, MESSAGES, SMALL, WRITTEN, int,
 };
@@ -13,15 +15,13 @@ use super::flush::{self, Flush};
 use super::history::{MESSAGE_BYTES, body_bytes, export_bytes};
 use super::store::{Import, Importing, Mongo};
 use super::validity::{ValidRange, may_be_partial, retry_if_corrupt};
-use super::{exports, fence, messages};
 use async_trait::async_trait;
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::rows::Write;
 use rustchat_store::changes::changes_in_rows;
 use rustchat_store::record::{Checkpoint, Row};
-use rustchat_store::tables::unreadable;
-use rustchat_store::{SnapshotPage, SnapshotStore, StoreError};
+use rustchat_store::{SnapshotPage, SnapshotStore, StoreError, unreadable};
 use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::stored;
 use std::collections::BTreeMap;

@@ -1,7 +1,8 @@
 //! The applied state of the MongoDB store.
 
 use super::db::Db;
-use super::fields::{FieldReader, HASHES, int};
+use super::documents::FieldReader;
+use super::fields::{HASHES, int};
 use super::store::Mongo;
 use super::validity::ValidRange;
 use async_trait::async_trait;
@@ -68,5 +69,5 @@ pub(super) async fn hash_at(
     let Some(document) = found.filter(|document| valid.includes(document)) else {
         return Ok(None);
     };
-    FieldReader { collection: HASHES, document: &document }.hex("hash").map(Some)
+    FieldReader { collection: HASHES, document: &document }.get("hash").map(Some)
 }

@@ -1,10 +1,11 @@
 //! Stores messages that were copied from other servers, and deletes those that retention has
 //! removed or that other servers hold now.
 
+use super::documents::{exports, messages};
+use super::fence;
 use super::fields::{EXPORTS, MESSAGES, WRITTEN, int, number};
 use super::flush::{Flush, messages_in};
 use super::store::Mongo;
-use super::{exports, fence, messages};
 use async_trait::async_trait;
 use mongodb::bson::doc;
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};

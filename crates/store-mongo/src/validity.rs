@@ -2,10 +2,14 @@
 //! incomplete rows.
 
 use super::db::Db;
-use super::fields::{CONVERSATIONS, FILES, FieldReader, ROOMS, WRITTEN, int};
-use super::{fence, files, messages, shards, space};
+use super::documents::{FieldReader, messages, shards};
+use super::fields::{CONVERSATIONS, FILES, NODE, NODE_KEY, ROOMS, SHARDS, WRITTEN, int};
+use super::{fence, owner};
 use mongodb::bson::{Document, doc};
+use rustchat_chat::files::Shelf;
 use rustchat_chat::ids::{LogIndex, SeqRange};
+use rustchat_chat::shards::{ShardMap, Slots};
+use rustchat_chat::space::HistorySpace;
 use rustchat_store::StoreError;
 
 /// Selects the valid documents of history.
@@ -59,7 +63,7 @@ pub(super) async fn may_be_partial(db: &Db, documents: &[Document]) -> Result<bo
         return Ok(false);
     };
     let seqs = SeqRange::new(last.first, last.seq);
-    if !shards::complete_slots(db).await?.overlaps(last.conversation, seqs) {
+    if !complete_slots(db).await?.overlaps(last.conversation, seqs) {
         return Ok(true);
     }
     for collection in [CONVERSATIONS, ROOMS, FILES] {
@@ -67,13 +71,23 @@ pub(super) async fn may_be_partial(db: &Db, documents: &[Document]) -> Result<bo
         if let Some(document) = &db.one(collection, id, doc! {}).await? {
             let read = FieldReader { collection, document };
             let removed_upto = match collection {
-                FILES => files::read(&read)?.removed_upto,
-                _ => space::read_history(&read)?.removed_upto,
+                FILES => read.all::<Shelf>()?.removed_upto,
+                _ => read.get::<Option<HistorySpace>>("space")?.unwrap_or_default().removed_upto,
             };
             return Ok(last.seq <= removed_upto);
         }
     }
     Ok(false)
+}
+
+/// The slots of which the database must have every message.
+async fn complete_slots(db: &Db) -> Result<Slots, StoreError> {
+    let Some(document) = &db.one(SHARDS, doc! { "_id": shards::ID }, doc! {}).await? else {
+        return Ok(Slots::ALL);
+    };
+    let map: ShardMap = FieldReader { collection: SHARDS, document }.all()?;
+    let node = db.one(NODE, doc! { "_id": NODE_KEY }, doc! {}).await?.unwrap_or_default();
+    Ok(map.held_by(owner::identity(&node)?.raft_id) - map.incomplete)
 }
 
 /// Retries a read once if it reports damage: it may have seen a partly copied row, in a slot that

@@ -7,12 +7,12 @@
 use super::changes::{self, Change, ChangeKind};
 use super::history_row::HistoryRow;
 use super::record::{Row, Table};
-use super::tables::{self, Tables, unreadable};
-use super::{ChangePosition, HistoryPosition, Lookup, StoreError};
+use super::tables::{self, Tables};
+use super::{ChangePosition, HistoryPosition, Lookup, StoreError, unreadable};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::links::{Export, LinkNumber};
-use rustchat_chat::messages::{KIND_DELETION, KIND_REACTION, Run};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::rows::{SentIndex, Write};
 use rustchat_wire::{history_filter, stored};
 use std::ops::{Bound, ControlFlow};
@@ -30,17 +30,17 @@ const LAST: HistoryPosition =
 
 /// The rows of one kind in one of the two tables.
 #[derive(Clone, Copy)]
-struct Index {
+struct ChangeIndex {
     table: Table,
     kind: &'static [u8],
 }
 
-const EDITS_AND_EXPORTS: Index = Index { table: Table::Edits, kind: EDIT };
-const EDITS: Index = Index { table: Table::Changes, kind: EDIT };
-const DELETIONS: Index = Index { table: Table::Changes, kind: DELETION };
-const REACTIONS: Index = Index { table: Table::Changes, kind: REACTION };
+const EDITS_AND_EXPORTS: ChangeIndex = ChangeIndex { table: Table::Edits, kind: EDIT };
+const EDITS: ChangeIndex = ChangeIndex { table: Table::Changes, kind: EDIT };
+const DELETIONS: ChangeIndex = ChangeIndex { table: Table::Changes, kind: DELETION };
+const REACTIONS: ChangeIndex = ChangeIndex { table: Table::Changes, kind: REACTION };
 
-impl Index {
+impl ChangeIndex {
     fn key(self, message: &MessageId, position: HistoryPosition) -> Bytes {
         let key = stored::edits_key(message, position.conversation, position.seq);
         match self.table {
@@ -102,7 +102,7 @@ pub(super) fn rows(
 ) -> [Row; 2] {
     [Table::Edits, Table::Changes].map(|table| Row {
         table,
-        key: Index { table, kind }.key(message, position),
+        key: ChangeIndex { table, kind }.key(message, position),
         value: Bytes::from_static(kind),
     })
 }
@@ -116,7 +116,7 @@ pub(super) fn reaction_row(message: &MessageId, position: HistoryPosition) -> Ro
 /// The index rows of the reactions in these runs.
 pub(super) fn reaction_rows(runs: &[Run]) -> impl Iterator<Item = Row> + '_ {
     runs.iter().flat_map(|run| {
-        let reactions = run.messages().filter(|(_, body)| body.kind == KIND_REACTION);
+        let reactions = run.messages().filter(|(_, body)| body.kind == BodyKind::Reaction);
         reactions.filter_map(move |(seq, body)| {
             Some(reaction_row(
                 &body.refers_to?,
@@ -291,7 +291,7 @@ impl HistoryRow {
     /// messages that it changes.
     pub(super) fn keys(&self) -> Vec<(Table, Bytes)> {
         let mut keys = vec![
-            (Table::History, stored::history_key(self.conversation, self.first)),
+            (Table::History, self.key()),
             (Table::HistoryIndex, stored::history_index_key(self.index, self.conversation)),
         ];
         for run in &self.runs {
@@ -300,11 +300,11 @@ impl HistoryRow {
             for (seq, body) in run.messages().filter(|(_, body)| body.is_change()) {
                 let Some(message) = body.refers_to else { continue };
                 let position = HistoryPosition { conversation: run.conversation, seq };
-                let kind = if body.kind == KIND_DELETION { DELETION } else { EDIT };
+                let kind = if body.kind == BodyKind::Deletion { DELETION } else { EDIT };
                 let rows = rows(kind, &message, position);
                 keys.extend(rows.map(|row| (row.table, row.key)));
                 // A tombstone may have been a reaction.
-                if body.kind == KIND_REACTION || body.is_deleted() {
+                if body.kind == BodyKind::Reaction || body.is_deleted() {
                     let row = reaction_row(&message, position);
                     keys.push((row.table, row.key));
                 }

@@ -1,10 +1,9 @@
 //! Finds the edits and deletions among messages.
 
-use super::StoreError;
 use super::record::{Row, Table};
-use super::tables::unreadable;
+use super::{StoreError, unreadable};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
-use rustchat_chat::messages::{KIND_DELETION, KIND_EDIT, Run};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::rows::Write;
 use rustchat_wire::stored;
 use std::collections::BTreeMap;
@@ -58,28 +57,23 @@ pub fn of_kind(changes: &[Change], kind: ChangeKind) -> impl Iterator<Item = &Ch
 pub(super) fn changes<'a>(runs: impl IntoIterator<Item = &'a Run>) -> Vec<Change> {
     let mut all = Vec::new();
     for run in runs {
-        let conversation = run.conversation;
-        let sender = run.sender;
-        let in_room = !run.sender_name.is_empty();
+        let in_room = run.is_in_room();
         for (body, offset) in run.bodies.iter().zip(0..) {
             let (kind, message) = match (body.kind, body.refers_to) {
-                (KIND_EDIT, Some(message)) => (ChangeKind::Edit, message),
-                (KIND_DELETION, Some(message)) => (ChangeKind::Deletion, message),
+                (BodyKind::Edit, Some(message)) => (ChangeKind::Edit, message),
+                (BodyKind::Deletion, Some(message)) => (ChangeKind::Deletion, message),
                 _ if in_room && body.is_deleted() => (ChangeKind::Deleted, run.id(offset)),
                 _ => continue,
             };
-            let id = run.id(offset);
-            let seq = run.first() + offset;
-            let removed_upto = Seq::ZERO;
             all.push(Change {
-                id,
+                id: run.id(offset),
                 kind,
-                conversation,
-                seq,
-                sender,
+                conversation: run.conversation,
+                seq: run.first_seq + offset,
+                sender: run.sender,
                 in_room,
                 message,
-                removed_upto,
+                removed_upto: Seq::ZERO,
             });
         }
     }

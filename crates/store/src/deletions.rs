@@ -5,29 +5,28 @@
 
 mod draft;
 pub(crate) mod exports;
-mod known;
 mod postponed;
+mod set;
 
 pub use postponed::{carry_out_postponed, without_deleted};
 
 use super::changes::Change;
-use super::damage::or_postpone;
+use super::damage::{Damage, unless_damaged};
 use super::history_row::HistoryRow;
-use super::record::{Row, Table};
-use super::tables::unreadable;
-use super::{Cleared, HistoryStore, StoreError, UpkeepStore, change_index};
+use super::record::Row;
+use super::{Cleared, HistoryStore, StoreError, UpkeepStore, change_index, unreadable};
 use bytes::Bytes;
-use draft::Draft;
-use known::KnownDeletions;
+use draft::DraftRows;
 use rustchat_chat::ids::{LogIndex, MessageId, Seq, SeqRange};
 use rustchat_chat::messages::Run;
 use rustchat_chat::rows::Write;
 use rustchat_chat::shards::Slots;
 use rustchat_wire::stored;
+use set::DeletionSet;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Removes from rows the content of messages that this store has deletions for, and returns the
-/// rows that change. See [`KnownDeletions::clear`] for `removed_upto`.
+/// rows that change. See [`DeletionSet::clear`] for `removed_upto`.
 ///
 /// # Errors
 /// The store cannot be read.
@@ -41,13 +40,13 @@ pub(super) async fn clear_copies(
         let bodies = run.bodies.iter().zip(0..);
         for (body, offset) in bodies.filter(|(body, _)| body.has_content() || body.has_reason()) {
             ids.insert(run.id(offset));
-            ids.extend(known::edited(body));
+            ids.extend(set::edited(body));
         }
     }
     if ids.is_empty() {
         return Ok(Vec::new());
     }
-    let mut deletions = KnownDeletions::default();
+    let mut deletions = DeletionSet::default();
     deletions.read(store, store.deletions(&Vec::from_iter(ids)).await?).await?;
     Ok(rows.iter_mut().filter_map(|row| deletions.clear(row, removed_upto, |_, _| {})).collect())
 }
@@ -71,7 +70,7 @@ pub async fn clear_deleted(
     for value in values {
         let row = HistoryRow::decode(value.clone())?;
         if !row.touches(complete) {
-            by_key.insert(stored::history_key(row.conversation, row.first), value);
+            by_key.insert(row.key(), value);
             rows.push(row);
         }
     }
@@ -89,9 +88,7 @@ pub async fn clear_deleted(
 /// # Errors
 /// The store or a row cannot be read.
 pub async fn keeps_deleted_text(store: &dyn UpkeepStore, rows: &[Row]) -> Result<bool, StoreError> {
-    let rows = rows.iter().filter(|row| row.table == Table::History);
-    let rows = rows.map(|row| HistoryRow::decode(row.value.clone()));
-    let mut rows = rows.collect::<Result<Vec<_>, _>>()?;
+    let mut rows = HistoryRow::among(rows)?;
     // A deletion reaches the exports first, or at the same time.
     let entries: Vec<_> = rows.iter().filter_map(tombstones).collect();
     if !cleared_exports(store, &entries).await?.is_empty() {
@@ -171,6 +168,24 @@ pub async fn carry_out(
     Ok((rows, cleared.into_values().collect()))
 }
 
+/// Leaves deletions that have met damage to the repair, and returns `None` then. The caller holds
+/// the lock on old rows.
+pub(crate) async fn or_postpone<T>(
+    store: &dyn HistoryStore,
+    cleared: Result<T, StoreError>,
+) -> Result<Option<T>, StoreError> {
+    let cleared = unless_damaged(cleared)?;
+    if cleared.is_none() {
+        set_unreliable(store).await?;
+    }
+    Ok(cleared)
+}
+
+pub(crate) async fn set_unreliable(store: &dyn HistoryStore) -> Result<(), StoreError> {
+    store.damage().note(Damage::Unreliable);
+    store.save_damage().await
+}
+
 /// The rows that change, among the `new` ones that have these changes and in the store.
 async fn cleared_by(
     store: &dyn HistoryStore,
@@ -178,8 +193,8 @@ async fn cleared_by(
     new: &[Row],
 ) -> Result<Vec<Cleared>, StoreError> {
     // An edit may arrive after the deletion of its message, from another device.
-    let earlier = KnownDeletions::before(store, changes).await?;
-    let mut draft = Draft::new(store, earlier);
+    let earlier = DeletionSet::before(store, changes).await?;
+    let mut draft = DraftRows::new(store, earlier);
     draft.delete(changes, new).await?;
     draft.finish().await
 }
@@ -194,7 +209,7 @@ pub(super) async fn cleared_by_snapshot(
     changes: &[Change],
     removed: &[MessageId],
 ) -> Result<Vec<Cleared>, StoreError> {
-    let mut draft = Draft::new(store, KnownDeletions::default());
+    let mut draft = DraftRows::new(store, DeletionSet::default());
     draft.delete(changes, &[]).await?;
     draft.clear_written(removed);
     draft.finish().await
@@ -209,7 +224,7 @@ pub(super) async fn cleared_exports(
     store: &dyn HistoryStore,
     entries: &[(LogIndex, Vec<MessageId>)],
 ) -> Result<Vec<Cleared>, StoreError> {
-    let mut draft = Draft::new(store, KnownDeletions::default());
+    let mut draft = DraftRows::new(store, DeletionSet::default());
     for (index, ids) in entries {
         draft.clear_exports(*index, ids);
         draft.clear_written(ids);

@@ -10,7 +10,8 @@ use std::time::Duration;
 /// Bounds of the reserve, in bytes; between them it is a twentieth of the disk. The minimum covers
 /// what is still written while messages are refused: the log until its next purge, the tables'
 /// journal, and tables being merged. More than the maximum is never needed.
-const RESERVE: (u64, u64) = (64 << 20, 1 << 30);
+const MIN_RESERVE: u64 = 64 << 20;
+const MAX_RESERVE: u64 = 1 << 30;
 /// The reserve is at most this fraction (a quarter) of the disk, so that small disks stay usable.
 const SMALL: u64 = 4;
 /// The most bytes of the spare file: enough to rewrite a file of long values.
@@ -20,7 +21,8 @@ pub const COPIES_ON_DISK: u64 = 3;
 /// With more free space than this many reserves, the disk is checked less often.
 const PLENTY: u64 = 4;
 /// Check intervals with plenty of free space and with little.
-const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(500), Duration::from_millis(20));
+const SLOW_POLL: Duration = Duration::from_millis(500);
+const FAST_POLL: Duration = Duration::from_millis(20);
 
 /// Size and free space of a disk, in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -30,7 +32,7 @@ pub struct Disk {
     pub total: u64,
 }
 
-/// What may still be written to a disk. The numbers are part of the protocol between servers.
+/// The writes that a disk still takes. The numbers are part of the protocol between servers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum DiskSpace {
     #[default]
@@ -66,7 +68,7 @@ impl Disk {
 
     /// Bytes that new messages must leave free.
     pub fn reserve(&self) -> u64 {
-        (self.total / 20).clamp(RESERVE.0, RESERVE.1).min(self.total / SMALL)
+        (self.total / 20).clamp(MIN_RESERVE, MAX_RESERVE).min(self.total / SMALL)
     }
 
     /// Bytes that files may take. They leave twice the reserve free, so texts outlast them.
@@ -159,7 +161,7 @@ impl SeenDisk {
     /// Measures once and returns the time until the next measurement.
     fn refresh(&self, path: &Path) -> Duration {
         let Some(disk) = Disk::of(path).filter(|disk| disk.total > 0) else {
-            return POLL_INTERVAL.0;
+            return SLOW_POLL;
         };
         let before = DiskSpace::of_number(self.space.load(Ordering::Relaxed) as u32);
         self.free.store(disk.free, Ordering::Relaxed);
@@ -167,7 +169,7 @@ impl SeenDisk {
         let space = disk.space(before);
         self.space.store(space as u64, Ordering::Relaxed);
         self.was_spent.fetch_or(space == DiskSpace::Spent, Ordering::Relaxed);
-        if disk.free > PLENTY * disk.reserve() { POLL_INTERVAL.0 } else { POLL_INTERVAL.1 }
+        if disk.free > PLENTY * disk.reserve() { SLOW_POLL } else { FAST_POLL }
     }
 }
 

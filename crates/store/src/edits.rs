@@ -1,12 +1,11 @@
 //! Finds the last edit and the reactions of a message. Each has a seq of its own in the history,
 //! but people look for the message that it changes.
 
-use super::tables::unreadable;
-use super::{HistoryStore, Lookup, StoreError, clear_deleted};
+use super::{HistoryStore, Lookup, StoreError, clear_deleted, unreadable};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
-use rustchat_chat::messages::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::shards::Slots;
 use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::stored;
@@ -52,7 +51,7 @@ pub async fn with_last_texts(
 }
 
 fn is_edit(run: &Run) -> bool {
-    run.bodies.iter().any(|body| body.kind == KIND_EDIT)
+    run.bodies.iter().any(|body| body.kind == BodyKind::Edit)
 }
 
 /// The message itself or, for an edit, the one that it changes.
@@ -82,7 +81,8 @@ async fn last_text(
     } else {
         Some(found)
     };
-    let is_text = |run: &Run| run.id(0) == id && run.bodies.iter().all(|b| b.kind == KIND_TEXT);
+    let is_text =
+        |run: &Run| run.id(0) == id && run.bodies.iter().all(|b| b.kind == BodyKind::Text);
     let Some(mut message) = message.filter(is_text) else { return Ok(None) };
     let edit = last_edit(store, &message, seqs).await?;
     if let (Some(edit), Some(body)) = (edit, message.bodies.first_mut()) {
@@ -138,14 +138,15 @@ pub async fn reactions(
         let last = later.iter().copied().take_while(|seq| *seq < first + NEARBY).last();
         let runs =
             stored_runs(store, conversation, SeqRange::new(first, last.unwrap_or(first))).await?;
-        let read_upto = runs.last().map_or(first, Run::last).max(first);
+        let read_upto = runs.last().map_or(first, Run::last_seq).max(first);
         let (read, rest) = seqs.split_at(seqs.partition_point(|seq| *seq <= read_upto));
         all.extend(read.iter().filter_map(|seq| alone(&runs, *seq)));
         seqs = rest;
     }
     // Deleted reactions are tombstones, and version 0.1.0 accepted bodies of any length.
-    let is_reaction =
-        |body: &Body| body.kind == KIND_REACTION && body.data.len() <= limits::REACTION_BYTES;
+    let is_reaction = |body: &Body| {
+        body.kind == BodyKind::Reaction && body.data().len() <= limits::REACTION_BYTES
+    };
     all.retain(|run| run.bodies.iter().all(is_reaction));
     Ok(all)
 }
@@ -181,7 +182,9 @@ async fn stored_runs(
 /// value in memory.
 fn alone(runs: &[Run], seq: Seq) -> Option<Run> {
     let run = runs.iter().find(|run| run.seqs().contains(seq))?;
-    let mut alone = run.part(usize::try_from(seq.since(run.first())).ok()?, 1);
-    alone.bodies.iter_mut().for_each(|body| body.data = Bytes::copy_from_slice(&body.data));
+    let mut alone = run.part(usize::try_from(seq.since(run.first_seq)).ok()?, 1);
+    for body in &mut alone.bodies {
+        *body = body.with_data(Bytes::copy_from_slice(body.data()));
+    }
     Some(alone)
 }

@@ -1,6 +1,7 @@
 //! The errors of all stores.
 
 use super::files;
+use rustchat_wire::WireError;
 
 const REJOIN_ADVICE: &str = "; bring this server back with `rustchat serve --rejoin`";
 
@@ -14,7 +15,7 @@ pub enum StoreError {
     /// The store holds less than this node acknowledged, or different data: the node must not vote
     /// (exit code 65) and is restored with `serve --rejoin`.
     #[error("{0}")]
-    Corrupt(String),
+    Corrupt(Corruption),
     /// A part of the history cannot be read. The node continues: see [`crate::damage`].
     #[error(
         "the history is damaged: {0}. A running server repairs it from the other servers: see \
@@ -32,16 +33,28 @@ pub enum StoreError {
     Unavailable(String),
 }
 
+/// The advice is apart from the cause, because it is wrong for damage that a repair can mend.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{cause}{}", advice.unwrap_or_default())]
+pub struct Corruption {
+    cause: String,
+    advice: Option<&'static str>,
+}
+
 impl StoreError {
-    /// [`StoreError::Corrupt`] with its advice.
-    pub fn corrupt(what: impl std::fmt::Display) -> Self {
-        Self::Corrupt(format!("{what}{REJOIN_ADVICE}"))
+    pub fn corrupt(cause: impl Into<String>) -> Self {
+        Self::Corrupt(Corruption { cause: cause.into(), advice: None })
+    }
+
+    /// Like [`StoreError::corrupt`], with the advice to rejoin the cluster.
+    pub fn needs_rejoin(cause: impl Into<String>) -> Self {
+        Self::Corrupt(Corruption { cause: cause.into(), advice: Some(REJOIN_ADVICE) })
     }
 
     /// For an error that concerns only the history, which a node does not need to vote.
     pub fn in_history(self) -> Self {
         match self {
-            Self::Corrupt(text) => Self::Damaged(text.replace(REJOIN_ADVICE, "")),
+            Self::Corrupt(corruption) => Self::Damaged(corruption.cause),
             other => other,
         }
     }
@@ -62,12 +75,18 @@ impl StoreError {
     }
 }
 
+/// Converts a decoding error: a row that cannot be decoded means a corrupt store.
+#[expect(clippy::needless_pass_by_value, reason = "used with map_err")]
+pub fn unreadable(error: WireError) -> StoreError {
+    StoreError::needs_rejoin(format!("the state on disk holds {error}"))
+}
+
 impl Clone for StoreError {
     /// An I/O error keeps only its kind and text.
     fn clone(&self) -> Self {
         match self {
             Self::Io(error) => Self::Io(std::io::Error::new(error.kind(), error.to_string())),
-            Self::Corrupt(text) => Self::Corrupt(text.clone()),
+            Self::Corrupt(corruption) => Self::Corrupt(corruption.clone()),
             Self::Damaged(text) => Self::Damaged(text.clone()),
             Self::NewerFormat(text) => Self::NewerFormat(text.clone()),
             Self::NotOurs(text) => Self::NotOurs(text.clone()),
@@ -79,5 +98,21 @@ impl Clone for StoreError {
 impl From<std::io::Error> for StoreError {
     fn from(error: std::io::Error) -> Self {
         Self::Io(error)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn damage_in_the_history_needs_no_rejoin() {
+        let error = StoreError::needs_rejoin("a row is cut off");
+        assert_eq!(
+            error.to_string(),
+            "a row is cut off; bring this server back with `rustchat serve --rejoin`"
+        );
+        let StoreError::Damaged(cause) = error.in_history() else { panic!("it is still fatal") };
+        assert_eq!(cause, "a row is cut off");
     }
 }

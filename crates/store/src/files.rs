@@ -14,7 +14,7 @@ const OWN: &str = "rustchat";
 /// An I/O error with the operation and the path that failed.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {action} {}: {error}", path.display())]
-struct FileError {
+struct PathError {
     action: &'static str,
     path: PathBuf,
     error: io::Error,
@@ -26,10 +26,10 @@ pub(crate) fn with_path(action: &'static str, path: &Path, error: io::Error) -> 
     if file_error_of(&error).is_some() {
         return error;
     }
-    io::Error::new(error.kind(), FileError { action, path: path.to_owned(), error })
+    io::Error::new(error.kind(), PathError { action, path: path.to_owned(), error })
 }
 
-fn file_error_of(error: &io::Error) -> Option<&FileError> {
+fn file_error_of(error: &io::Error) -> Option<&PathError> {
     error.get_ref()?.downcast_ref()
 }
 

@@ -5,25 +5,25 @@ use super::StoreError;
 use super::record::{Row, Table};
 use bytes::Bytes;
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::LogIndex;
-use rustchat_chat::state::FORMAT;
+use rustchat_chat::ids::{Format, LogIndex};
 use rustchat_wire::{WireError, log, stored};
 
 /// Refuses a state of a newer format.
-pub fn check(format: u32) -> Result<(), StoreError> {
-    if format <= FORMAT {
+pub fn check(format: Format) -> Result<(), StoreError> {
+    if format <= Format::CURRENT {
         return Ok(());
     }
     Err(StoreError::NewerFormat(format!(
-        "the state has format {format}, and this program knows formats up to {FORMAT}: run the \
-         newer program"
+        "the state has format {format}, and this program knows formats up to {}: run the \
+         newer program",
+        Format::CURRENT
     )))
 }
 
 /// Like [`check`], for rows of a state.
 pub fn check_rows(rows: &[Row]) -> Result<(), StoreError> {
     let meta = rows.iter().find(|row| row.table == Table::Meta);
-    check(meta.and_then(|meta| stored::format_in(meta.value.clone())).unwrap_or(0))
+    meta.and_then(|meta| stored::format_in(meta.value.clone())).map_or(Ok(()), check)
 }
 
 /// The error for a log entry that cannot be decoded.
@@ -33,7 +33,7 @@ pub fn undecodable_entry(index: LogIndex, error: &WireError) -> StoreError {
             "entry {index} of the log holds {error}: it was written by a newer program. Install \
              the version that the other servers run"
         )),
-        _ => StoreError::Corrupt(format!("entry {index} of the log holds {error}: it is damaged")),
+        _ => StoreError::corrupt(format!("entry {index} of the log holds {error}: it is damaged")),
     }
 }
 
@@ -47,11 +47,12 @@ pub fn decode_command(index: LogIndex, item: Bytes) -> Result<Command, StoreErro
 pub fn check_entry(index: LogIndex, commands: &[Command]) -> Result<(), StoreError> {
     for command in commands {
         if let Command::SetFormat(format) = *command
-            && format > FORMAT
+            && format > Format::CURRENT
         {
             return Err(StoreError::NewerFormat(format!(
                 "entry {index} of the log begins format {format} of the state, and this program \
-                 knows formats up to {FORMAT}: install the version that the other servers run"
+                 knows formats up to {}: install the version that the other servers run",
+                Format::CURRENT
             )));
         }
     }

@@ -12,7 +12,6 @@ use rustchat_chat::rows::SentIndex;
 use rustchat_wire::history_filter::HistoryFilter;
 use tokio::time::Instant;
 
-/// Where a message is in the history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct HistoryPosition {
     pub conversation: ConversationId,
@@ -47,7 +46,7 @@ impl ChangePosition {
     }
 }
 
-/// What [`HistoryStore::look_up`] finds. The results have any order.
+/// A question for [`HistoryStore::look_up`]. The results have any order.
 #[derive(Debug)]
 pub enum Lookup {
     /// These messages.

@@ -1,7 +1,7 @@
 //! A decoded row of the history.
 
-use super::tables::unreadable;
-use super::{HistoryPosition, StoreError};
+use super::record::{Row, Table};
+use super::{StoreError, unreadable};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, LogIndex, Seq, SeqRange};
 use rustchat_chat::messages::Run;
@@ -20,8 +20,8 @@ pub(super) struct HistoryRow {
 
 /// First and last seq of consecutive runs.
 pub(super) fn seqs_of(runs: &[Run]) -> SeqRange {
-    let from = runs.first().map_or(Seq::FIRST, Run::first);
-    SeqRange::new(from, runs.last().map_or(Seq::ZERO, Run::last))
+    let from = runs.first().map_or(Seq::FIRST, |run| run.first_seq);
+    SeqRange::new(from, runs.last().map_or(Seq::ZERO, Run::last_seq))
 }
 
 impl HistoryRow {
@@ -37,12 +37,22 @@ impl HistoryRow {
         page.into_iter().map(|(_, value)| Self::decode(value)).collect()
     }
 
-    pub(super) fn touches(&self, slots: Slots) -> bool {
-        slots.overlaps(self.conversation, SeqRange::new(self.first, self.last))
+    /// Decodes the history among these rows.
+    pub(super) fn among(rows: &[Row]) -> Result<Vec<Self>, StoreError> {
+        let history = rows.iter().filter(|row| row.table == Table::History);
+        history.map(|row| Self::decode(row.value.clone())).collect()
     }
 
-    /// The position of the first message.
-    pub(crate) const fn position(&self) -> HistoryPosition {
-        HistoryPosition { conversation: self.conversation, seq: self.first }
+    pub(super) fn key(&self) -> Bytes {
+        stored::history_key(self.conversation, self.first)
+    }
+
+    pub(super) fn to_row(&self) -> Row {
+        let value = stored::encode_runs(&self.runs, self.index);
+        Row { table: Table::History, key: self.key(), value }
+    }
+
+    pub(super) fn touches(&self, slots: Slots) -> bool {
+        slots.overlaps(self.conversation, SeqRange::new(self.first, self.last))
     }
 }

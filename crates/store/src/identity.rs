@@ -1,6 +1,6 @@
 //! Which cluster and node a store belongs to.
 
-use rustchat_chat::ids::{ClusterId, NodeId};
+use rustchat_chat::ids::{ClusterId, NodeId, RaftId};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
@@ -11,7 +11,7 @@ pub struct Identity {
     /// The node ID in `nodes.conf`.
     pub node_id: NodeId,
     /// The server's Raft ID: node ID + 1000 · g, where g rises each time it rejoins with new data.
-    pub raft_id: u64,
+    pub raft_id: RaftId,
     /// Random, chosen when the store is created: distinguishes it from a copied or emptied one.
     pub incarnation: [u8; 16],
 }
@@ -23,7 +23,7 @@ impl Identity {
             cluster: None,
             generation: 0,
             node_id,
-            raft_id: u64::from(node_id.0),
+            raft_id: RaftId::new(node_id, 0),
             incarnation: rand::random(),
         }
     }

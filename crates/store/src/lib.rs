@@ -27,31 +27,36 @@ pub mod location;
 mod log;
 #[cfg(any(test, feature = "testing"))]
 pub mod memory;
+mod pages;
 mod poller;
 pub mod received;
+pub mod repair;
 mod retention;
 #[cfg(any(test, feature = "testing"))]
 pub mod samples;
 pub mod shards;
 mod snapshots;
 mod state;
+mod store;
 pub mod tables;
 pub mod transfer;
 mod upkeep;
 
 pub use deletions::{clear_deleted, keeps_deleted_text};
 pub use edits::{is_edit_of, last_edit, reactions, with_last_texts};
-pub use error::StoreError;
+pub use error::{Corruption, StoreError, unreadable};
 pub use history::{ChangePosition, HistoryPosition, HistoryStore, Lookup, Matches};
 pub use identity::Identity;
 pub use late_writes::Recheck;
 pub use lifecycle::Lifecycle;
 pub use location::NO_MONGODB;
 pub use log::{LogStore, OnDurable, follows};
+pub use pages::{readable_page, reliable_page};
 pub use retention::{Removals, Sweeper};
 pub use rustchat_wire::record;
 pub use snapshots::{SnapshotPage, SnapshotStore};
 pub use state::StateStore;
+pub use store::Store;
 pub use upkeep::{Cleared, Extent, HistoryPin, Remains, Removal, Upkeep, UpkeepStore};
 
 /// Brings all methods into scope, for a backend that is not behind `dyn Store`.
@@ -60,15 +65,4 @@ pub mod prelude {
         HistoryStore as _, Lifecycle as _, LogStore as _, SnapshotStore as _, StateStore as _,
         UpkeepStore as _,
     };
-}
-
-/// The whole storage of one server. All methods may be called concurrently.
-pub trait Store:
-    LogStore + StateStore + HistoryStore + SnapshotStore + UpkeepStore + Lifecycle
-{
-}
-
-impl<T> Store for T where
-    T: LogStore + StateStore + HistoryStore + SnapshotStore + UpkeepStore + Lifecycle
-{
 }

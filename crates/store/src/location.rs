@@ -4,7 +4,7 @@ use crate::disk::Disk;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use std::path::PathBuf;
 
-/// Where a node's database is, and which node it belongs to.
+/// A database, and the node that it belongs to.
 #[derive(Clone, Debug)]
 pub struct DatabaseLocation {
     /// A `mongodb://…` URL, with or without a database name.

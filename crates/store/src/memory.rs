@@ -7,10 +7,13 @@ mod damage;
 mod history;
 mod lifecycle;
 mod log;
+mod log_file;
 mod restart;
 mod snapshots;
 mod space;
 mod state;
+mod state_tables;
+mod sync_queue;
 mod syncs;
 #[cfg(test)]
 mod tests;
@@ -22,17 +25,17 @@ use super::record::{Row, Table};
 use super::tables::{Peek, Tables, Visit, visit_all};
 use super::{Identity, StoreError, Upkeep};
 use bytes::Bytes;
-use log::Log;
+use log_file::MemoryLog;
 use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::ids::{LogIndex, NodeId};
 use space::Space;
-use state::State;
+use state_tables::{MemoryState, Rows, TableData};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::Bound;
 use std::sync::Arc;
-use syncs::Syncs;
+use sync_queue::Syncs;
 use tokio::sync::Notify;
 
 /// A store in memory. Dropping it loses everything; see [`Memory::reopen`].
@@ -45,21 +48,13 @@ pub struct Memory {
     damage: KnownDamage,
 }
 
-type Rows = BTreeMap<Bytes, Bytes>;
-
-#[derive(Clone, Default)]
-struct Data {
-    tables: BTreeMap<Table, Rows>,
-    hashes: BTreeMap<LogIndex, [u8; 32]>,
-}
-
 struct Inner {
     identity: Identity,
-    log: Log,
-    state: State,
+    log: MemoryLog,
+    state: MemoryState,
     space: Space,
     /// The imported history of a snapshot, and whether it replaces the existing one.
-    import: Option<(Data, bool)>,
+    import: Option<(TableData, bool)>,
     syncs: Syncs,
     faults: Faults,
     /// Rows that queries have read.
@@ -85,10 +80,15 @@ struct Faults {
 impl Memory {
     /// An empty store for this node ID.
     pub fn new(node_id: NodeId) -> Self {
-        Self::with(Identity::fresh(node_id), Log::default(), State::default(), Space::default())
+        Self::with(
+            Identity::fresh(node_id),
+            MemoryLog::default(),
+            MemoryState::default(),
+            Space::default(),
+        )
     }
 
-    fn with(identity: Identity, log: Log, state: State, space: Space) -> Self {
+    fn with(identity: Identity, log: MemoryLog, state: MemoryState, space: Space) -> Self {
         let mut inner = Inner {
             identity,
             log,
@@ -161,6 +161,20 @@ impl Memory {
         self.lock().faults.taken_over = taken_over;
     }
 
+    /// Gives the disk a size, which outlasts a restart. Later writes use it up, and those that do
+    /// not fit fail.
+    pub fn set_size(&self, bytes: u64) {
+        let mut inner = self.lock();
+        inner.space.set_size(bytes);
+        inner.recount_space();
+    }
+
+    /// Lets other programs take or return space, until at most so much is free. They keep it across
+    /// a restart.
+    pub fn set_free_bytes(&self, free: u64) {
+        self.lock().space.set_free_bytes(free);
+    }
+
     fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock()
     }
@@ -178,6 +192,16 @@ impl Memory {
             }
             changed.await;
         }
+    }
+}
+
+impl Inner {
+    /// Frees the space of what was removed or overwritten.
+    fn recount_space(&mut self) {
+        self.space.recount(|| {
+            let imported = self.import.as_ref().map_or(0, |(data, _)| data.bytes());
+            self.log.stored_bytes() + self.state.data.bytes() + imported
+        });
     }
 }
 

@@ -1,33 +1,29 @@
 //! Finds what a snapshot deletes in the history and exports that its receiver has already.
 
 use super::changes::{Change, ChangeKind};
-use super::damage::or_postpone;
+use super::deletions::or_postpone;
 use super::record::{Row, Table};
-use super::tables::unreadable;
-use super::{Cleared, HistoryStore, StoreError, deletions, format};
-use parking_lot::{Mutex, MutexGuard};
+use super::{Cleared, HistoryStore, StoreError, deletions, format, unreadable};
+use parking_lot::Mutex;
 use rustchat_chat::ids::{MessageId, Seq};
-use rustchat_chat::rows::Write;
+use rustchat_chat::rows::{Sent, Unplaced, Write};
 use rustchat_chat::state::State;
 use rustchat_wire::stored;
+use std::ops::Range;
 
 /// The deletions in a snapshot that is being received. Its own history has no deleted content.
 #[derive(Debug, Default)]
 pub struct Received(Mutex<Option<Vec<Change>>>);
 
 impl Received {
-    fn lock(&self) -> MutexGuard<'_, Option<Vec<Change>>> {
-        self.0.lock()
-    }
-
     /// Begins a snapshot, which has `all` of the history or adds to the earlier one.
     pub fn begin(&self, all: bool) {
-        *self.lock() = (!all).then(Vec::new);
+        *self.0.lock() = (!all).then(Vec::new);
     }
 
     pub fn add(&self, changes: &[Change]) {
-        if let Some(known) = &mut *self.lock() {
-            known.extend(changes.iter().filter(|change| change.kind != ChangeKind::Edit));
+        if let Some(deletions) = &mut *self.0.lock() {
+            deletions.extend(changes.iter().filter(|change| change.kind != ChangeKind::Edit));
         }
     }
 
@@ -39,7 +35,7 @@ impl Received {
         state: &[Row],
     ) -> Result<Vec<Cleared>, StoreError> {
         format::check_rows(state)?;
-        let Some(changes) = self.lock().take() else { return Ok(Vec::new()) };
+        let Some(changes) = self.0.lock().take() else { return Ok(Vec::new()) };
         let removed = sequenced_and_cut(store, state).await?;
         let cleared = deletions::cleared_by_snapshot(store, &changes, &removed).await;
         Ok(or_postpone(store, cleared).await?.unwrap_or_default())
@@ -69,19 +65,26 @@ async fn sequenced_and_cut(
     }
     for write in old.rows() {
         let Write::Sent(sent) = write else { continue };
+        let Sent { device, group, .. } = sent;
         let origin = old.meta().cluster;
-        let device = sent.device;
-        let group = sent.group;
-        let has_seq = |number: &u64| {
-            let mut left = new.sent(device, group).into_iter().flat_map(|now| now.unplaced.iter());
-            !left.any(|one| (one.first_number..one.first_number + one.count).contains(number))
-        };
-        for one in sent.unplaced.iter().filter(|one| one.refusal.is_none()) {
-            if Some(new.removed_upto(one.room)) > old.last_seq(one.room) {
-                let numbers = (one.first_number..one.first_number + one.count).filter(has_seq);
-                ids.extend(numbers.map(|number| MessageId { origin, device, group, number }));
+        for unplaced in sent.unplaced.iter().filter(|unplaced| unplaced.refusal.is_none()) {
+            // The messages got their seqs behind the room's old end.
+            let may_be_cut = Some(new.removed_upto(unplaced.room)) > old.last_seq(unplaced.room);
+            if may_be_cut {
+                let waiting =
+                    numbers(unplaced).map(|number| MessageId { origin, device, group, number });
+                ids.extend(waiting.filter(|id| !waits_for_seq(&new, id)));
             }
         }
     }
     Ok(ids)
+}
+
+fn waits_for_seq(state: &State, id: &MessageId) -> bool {
+    let Some(sent) = state.sent(id.device, id.group) else { return false };
+    sent.unplaced.iter().any(|unplaced| numbers(unplaced).contains(&id.number))
+}
+
+const fn numbers(unplaced: &Unplaced) -> Range<u64> {
+    unplaced.first_number..unplaced.first_number + unplaced.count
 }

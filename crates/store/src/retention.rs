@@ -1,14 +1,17 @@
 //! Removes the messages that retention has cut off. Each server does this in the background, so a
 //! store may still have some of them. Only the state says which messages exist.
 
-use super::damage::{readable_page, unless_damaged};
+use super::damage::unless_damaged;
 use super::history_row::HistoryRow;
+use super::pages::readable_page;
 use super::record::{Row, Table};
-use super::tables::unreadable;
-use super::{Cleared, Extent, Remains, Removal, StoreError, UpkeepStore, deletions, shards};
+use super::{
+    Cleared, Extent, Remains, Removal, StoreError, UpkeepStore, deletions, shards, unreadable,
+};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange};
-use rustchat_chat::messages::{KIND_EDIT, Run};
-use rustchat_chat::state::{SAFEGUARDS_FORMAT, State};
+use rustchat_chat::messages::{BodyKind, Run};
+use rustchat_chat::state::State;
 use rustchat_os::background;
 use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,7 +56,7 @@ impl Removals {
         Self {
             has_messages: cuts.keys().any(|id| !id.is_shelf()),
             cuts,
-            hides_edits: state.meta().format < SAFEGUARDS_FORMAT,
+            hides_edits: !state.supports(Feature::StrictChanges),
         }
     }
 
@@ -68,7 +71,7 @@ impl Removals {
         }
         let mut is_new = false;
         for (id, cut) in Self::of(&state).cuts {
-            is_new |= self.cuts.insert(id, cut).is_none_or(|known| known.upto < cut.upto);
+            is_new |= self.cuts.insert(id, cut).is_none_or(|earlier| earlier.upto < cut.upto);
         }
         Ok(is_new)
     }
@@ -106,13 +109,15 @@ impl Removals {
         }
         let Some(cut) = self.cut_of(&row) else { return Ok(Some(row)) };
         let (mut runs, index) = stored::decode_runs(row.value).map_err(unreadable)?;
-        if runs.last().is_none_or(|run| run.last() <= cut.upto) {
+        if runs.last().is_none_or(|run| run.last_seq() <= cut.upto) {
             return Ok(None);
         }
         clear_upto(&mut runs, cut.upto);
         if self.hides_edits {
             let bodies = runs.iter_mut().flat_map(|run| &mut run.bodies);
-            bodies.filter(|body| body.kind == KIND_EDIT).for_each(|body| *body = body.deleted());
+            for edit in bodies.filter(|body| body.kind == BodyKind::Edit) {
+                *edit = edit.deleted();
+            }
         }
         Ok(Some(Row { value: stored::encode_runs(&runs, index), ..row }))
     }
@@ -122,7 +127,7 @@ impl Removals {
 fn clear_upto(runs: &mut [Run], upto: Seq) -> BTreeSet<u64> {
     let mut seqs = BTreeSet::new();
     for run in runs {
-        let removed = run.first().through(upto);
+        let removed = run.first_seq.through(upto);
         for (body, seq) in run.bodies.iter_mut().zip(removed) {
             if body.has_content() {
                 *body = body.deleted();
@@ -207,7 +212,7 @@ impl Sweeper {
             None => (SeqRange::new(Seq::FIRST, cut.upto), 1),
         };
         let mut swept = seqs.to;
-        let mut whole = seqs.to;
+        let mut dropped_upto = seqs.to;
         let mut keys = Vec::new();
         let mut cleared = Vec::new();
         let mut exported = Vec::new();
@@ -223,22 +228,21 @@ impl Sweeper {
                 exported.push((index, ids_upto(&row.runs, cut.upto)));
             }
             if last <= cut.upto {
-                whole = last;
+                dropped_upto = last;
                 keys.extend(row.keys());
             } else {
-                whole = first.previous();
+                // The row also has later messages, so it stays and only loses content.
+                dropped_upto = first.previous();
                 let positions = clear_upto(&mut row.runs, cut.upto);
                 if positions.is_empty() {
                     continue;
                 }
-                let key = stored::history_key(id, first);
-                let value = stored::encode_runs(&row.runs, index);
-                cleared.push(Cleared { row: Row { table: Table::History, key, value }, positions });
+                cleared.push(Cleared { row: row.to_row(), positions });
             }
             self.last_entry = self.last_entry.max(Some(index));
         }
         cleared.extend(deletions::cleared_exports(store, &exported).await?);
-        store.remove(Removal { extent: Extent::Upto(id, whole), keys, cleared }).await?;
+        store.remove(Removal { extent: Extent::Upto(id, dropped_upto), keys, cleared }).await?;
         Ok(swept)
     }
 
@@ -250,25 +254,25 @@ impl Sweeper {
         cut: Cut,
     ) -> Result<(), StoreError> {
         let next = cut.upto.next();
-        let mut whole = cut.upto;
+        let mut dropped_upto = cut.upto;
         if !cut.is_total
             && let Some((first, _)) = store.history(id, SeqRange::new(next, next), 1).await?.pop()
         {
-            whole = first.previous();
+            dropped_upto = first.previous();
         }
-        let Remains { keys, mut messages } = store.remains(id, whole).await?;
+        let Remains { keys, mut messages } = store.remains(id, dropped_upto).await?;
         self.last_entry = self.last_entry.max(messages.iter().map(|(index, _)| *index).max());
         if !cut.is_exported {
             messages.clear();
         }
         let cleared = deletions::cleared_exports(store, &messages).await?;
-        store.remove(Removal { extent: Extent::Upto(id, whole), keys, cleared }).await
+        store.remove(Removal { extent: Extent::Upto(id, dropped_upto), keys, cleared }).await
     }
 }
 
 fn ids_upto(runs: &[Run], upto: Seq) -> Vec<MessageId> {
     let ids = runs.iter().flat_map(|run| {
-        run.first().through(run.last().min(upto)).map(|seq| run.id(seq.since(run.first())))
+        run.first_seq.through(run.last_seq().min(upto)).map(|seq| run.id(seq.since(run.first_seq)))
     });
     ids.collect()
 }

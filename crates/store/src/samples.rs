@@ -15,18 +15,19 @@ use rustchat_chat::command::{
     AddRemoteUser, Advance, ChangeRoom, Command, Import, ObserveCluster, Register, Requester,
     RoomAction, RoomSetting, Send, SessionRef, Target, TrustCluster,
 };
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{
-    ChangeId, ClusterId, ConversationId, DeviceId, LogIndex, LoginId, MessageId, Seq, SeqRange,
-    UserId,
+    ChangeId, ClusterId, ConversationId, DeviceId, Format, LogIndex, LoginId, MessageId, Seq,
+    SeqRange, UserId,
 };
 use rustchat_chat::links::{
-    Export, KNOWS_EDITS, KNOWS_ROOMS, LinkNumber, Messages, RoomExport, RoomUpdate, SharedSettings,
+    Export, LinkFeatures, LinkNumber, Messages, RoomExport, RoomUpdate, SharedSettings,
 };
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::name::RoomName;
 use rustchat_chat::rows::{Meta, RoomRole, Write};
 use rustchat_chat::space::{Adjustment, HistoryAdjustment, Retention, SpaceCommand};
-use rustchat_chat::state::{EDITS_FORMAT, FORMAT, ROOMS_FORMAT, State};
+use rustchat_chat::state::State;
 use rustchat_wire::stored;
 use std::ops::Bound;
 use std::sync::mpsc;
@@ -107,9 +108,13 @@ impl Default for Sample {
 
 impl Sample {
     pub fn new() -> Self {
-        let state = State::default();
-        let checkpoint = Checkpoint::default();
-        Self { state, checkpoint, term: 1, number: 0, changes: 0 }
+        Self {
+            state: State::default(),
+            checkpoint: Checkpoint::default(),
+            term: 1,
+            number: 0,
+            changes: 0,
+        }
     }
 
     /// The first entry: initializes the cluster and registers `alice` (1) and `bob` (2).
@@ -225,7 +230,7 @@ impl Sample {
         let topic = RoomAction::Set { setting: topic, version: 0 };
         let join = RoomAction::SetRole { user: user(2), role: RoomRole::Member };
         let commands = [
-            Command::SetFormat(ROOMS_FORMAT),
+            Command::SetFormat(Feature::Rooms.since()),
             self.change_room(1, room, create),
             self.change_room(2, room, join),
             self.change_room(1, room, topic),
@@ -302,7 +307,7 @@ impl Sample {
         let written = self.say(Target::Conversation(self.copy_id()), vec![body.clone()]);
         let run = Run {
             conversation: ConversationId(7),
-            first_seq: self.number,
+            first_seq: Seq(self.number),
             at_ms: 900,
             sender: user(1),
             sender_name: "alice".to_owned(),
@@ -326,9 +331,9 @@ impl Sample {
     /// An entry after which both clusters know rooms, edits and deletions.
     fn upgrade(&mut self) -> SampleEntry {
         let cluster = EAST_ID;
-        let features = KNOWS_ROOMS | KNOWS_EDITS;
+        let features = LinkFeatures::ROOMS | LinkFeatures::EDITS;
         let announcement = Command::SetLinkFeatures { cluster, features };
-        self.step(&[Command::SetFormat(EDITS_FORMAT), announcement])
+        self.step(&[Command::SetFormat(Feature::Edits.since()), announcement])
     }
 
     /// The ID of alice's message with this number.
@@ -376,7 +381,7 @@ impl Sample {
         steps
     }
 
-    /// Where the first messages with [`SECRET`] are, and their numbers.
+    /// The locations of the first messages with [`SECRET`], and their numbers.
     fn secret_targets(&self) -> [(Target, u64); 3] {
         let room = self.room_id().expect("a room");
         [(Target::User(user(2)), 1), (Target::User(CAROL), 3), (Target::Conversation(room), 5)]
@@ -409,7 +414,7 @@ impl Sample {
         let room = self.room_id();
         let retention = Retention { max_age_s: u64::MAX, max_bytes: 9 };
         self.step(&[
-            Command::SetFormat(rustchat_chat::state::ADMIN_FORMAT),
+            Command::SetFormat(Feature::Retention.since()),
             Command::Space(SpaceCommand::Adjust(cut)),
             Command::Space(SpaceCommand::SetRetention { settings: 0, room, retention }),
             Command::Space(SpaceCommand::SetQuota { settings: 1, user: Some(user(2)), quota: 5 }),
@@ -439,19 +444,18 @@ impl Sample {
         self.checkpoint.applied = Some(LogId { term: self.term, index });
         self.checkpoint.hash = stored::next_hash(&self.checkpoint.hash, &rows);
         let checkpoint = self.checkpoint.clone();
-        let writes = applied.writes;
         SampleEntry {
             commands: commands.to_vec(),
             entry: entry(self.term, index.0),
             checkpoint,
-            writes,
+            writes: applied.writes,
             rows,
         }
     }
 
     /// The row of the cluster in the next format, and a row that only that format has.
     pub fn newer_rows(&self) -> Vec<Row> {
-        let meta = Meta { format: FORMAT + 1, ..self.state.meta().clone() };
+        let meta = Meta { format: Format(Format::CURRENT.0 + 1), ..self.state.meta().clone() };
         let mut rows = stored::rows(LogIndex::ZERO, &Write::Meta(meta));
         rows.push(Row { table: Table::Users, key: "new".into(), value: "new".into() });
         rows
@@ -483,15 +487,15 @@ pub async fn take_all(store: &dyn Store, steps: Vec<SampleEntry>) {
 pub fn texts(page: Vec<(Seq, Bytes)>) -> Vec<(u64, String)> {
     let runs = page.into_iter().flat_map(|(first, value)| {
         let runs = stored::decode_runs(value).expect("a history value").0;
-        assert_eq!(runs[0].first(), first);
+        assert_eq!(runs[0].first_seq, first);
         runs
     });
     runs.flat_map(|run| {
-        let first = run.first_seq;
+        let first = run.first_seq.0;
         run.bodies
             .into_iter()
             .zip(first..)
-            .map(|(body, seq)| (seq, String::from_utf8(body.data.to_vec()).expect("text")))
+            .map(|(body, seq)| (seq, String::from_utf8(body.data().to_vec()).expect("text")))
     })
     .collect()
 }

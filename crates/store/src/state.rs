@@ -12,9 +12,14 @@ pub trait StateStore: Send + Sync + 'static {
     /// The checkpoint: how far the state has applied the log.
     fn checkpoint(&self) -> Checkpoint;
 
+    /// The index of the checkpoint; 0 before the first entry.
+    fn checkpoint_index(&self) -> LogIndex {
+        self.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index)
+    }
+
     /// The entries up to this index are applied and survive a crash, in the state or the log.
     fn durably_applied(&self) -> LogIndex {
-        self.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index)
+        self.checkpoint_index()
     }
 
     /// Writes the rows of one or more entries, then the checkpoint. Idempotent, and atomic as seen

@@ -3,7 +3,7 @@
 
 use super::damage::unless_damaged;
 use super::record::{Row, Table};
-use super::{Matches, Remains, SnapshotPage, StoreError};
+use super::{Matches, Remains, SnapshotPage, StoreError, unreadable};
 use bytes::Bytes;
 use rustchat_chat::ids::{
     ClusterId, ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, SeqRange,
@@ -23,7 +23,7 @@ pub(super) type Visit<'a> = &'a mut dyn FnMut(Bytes, Bytes) -> Result<ControlFlo
 /// Called for each value that is searched.
 pub(super) type Peek<'a> = &'a mut dyn FnMut(&[u8]) -> Result<(), StoreError>;
 
-/// What a match costs in memory in addition to its text, in bytes.
+/// The memory that a match takes in addition to its text, in bytes.
 const MATCH_COST: usize = 256;
 
 /// Ordered tables of rows.
@@ -93,12 +93,6 @@ pub const fn is_small(table: Table) -> bool {
     )
 }
 
-/// Converts a decoding error: a row that cannot be decoded means a corrupt store.
-#[expect(clippy::needless_pass_by_value, reason = "used with map_err")]
-pub fn unreadable(error: WireError) -> StoreError {
-    StoreError::corrupt(format!("the state on disk holds {error}"))
-}
-
 /// See [`crate::StateStore::load`].
 pub(super) fn load(tables: &dyn Tables) -> Result<Vec<Write>, StoreError> {
     let mut writes = Vec::new();
@@ -127,7 +121,7 @@ pub(super) fn history(
     let key = |seq| stored::history_key(conversation, seq);
     if let Some((found, value)) = tables.last(Table::History, key(Seq::ZERO), key(from))? {
         let (runs, _) = stored::decode_runs(value.clone()).map_err(unreadable)?;
-        if runs.last().is_some_and(|run| run.last() >= from) {
+        if runs.last().is_some_and(|run| run.last_seq() >= from) {
             bytes += value.len();
             page.push((first_seq(&found)?, value));
         }
@@ -166,13 +160,13 @@ impl NewestMatches {
     /// Adds matches. The same message may come several times.
     pub fn add(&mut self, found: Vec<Run>) {
         let size =
-            |run: &Run| run.bodies.iter().map(|body| body.data.len()).sum::<usize>() + MATCH_COST;
+            |run: &Run| run.bodies.iter().map(|body| body.data().len()).sum::<usize>() + MATCH_COST;
         for run in found {
-            if !self.searched.contains(run.first()) {
+            if !self.searched.contains(run.first_seq) {
                 continue;
             }
             self.bytes += size(&run);
-            if let Some(same) = self.runs.insert(run.first(), run) {
+            if let Some(same) = self.runs.insert(run.first_seq, run) {
                 self.bytes -= size(&same);
             }
         }
@@ -216,7 +210,7 @@ pub(super) fn find(
         return Ok(matches.finish(0));
     };
     let (runs, _) = stored::decode_runs(value).map_err(unreadable)?;
-    let at = runs.iter().find(|run| run.last() >= from);
+    let at = runs.iter().find(|run| run.last_seq() >= from);
     let at_ms = at.map_or(0, |run| run.at_ms);
     let mut space = String::new();
     tables.peek(Table::History, key(begin), key(to), &mut |value| {
@@ -358,9 +352,8 @@ pub(super) fn remains(
             // These tables find an export without the origin.
             let origin = ClusterId::default();
             let id = |number| MessageId { origin, device: sent.device, group: sent.group, number };
-            remains
-                .messages
-                .push((index, (sent.first_number..=sent.last_number).map(id).collect()));
+            let ids = (sent.first_number..=sent.last_number).map(id).collect();
+            remains.messages.push((index, ids));
             remains.keys.push((Table::SentIndex, key));
         }
         Ok(ControlFlow::Continue(()))

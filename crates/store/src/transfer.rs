@@ -6,8 +6,7 @@
 use super::changes::{ChangeKind, changes_in_rows};
 use super::damage::unless_damaged;
 use super::record::{Row, Table};
-use super::tables::unreadable;
-use super::{Store, StoreError};
+use super::{Store, StoreError, unreadable};
 use rustchat_chat::ids::{LogIndex, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::state::State;
@@ -15,7 +14,7 @@ use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::raft::SnapshotProgress;
 use rustchat_wire::{WireError, stored};
 
-/// Where the `new` snapshot continues, for a receiver that has got as far as `earlier`. `None` if it
+/// The start of the `new` snapshot, for a receiver that has got as far as `earlier`. `None` if it
 /// must start over. The history must be pinned. See also [`may_have_cut_exports`].
 ///
 /// # Errors

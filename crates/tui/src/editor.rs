@@ -2,8 +2,7 @@
 //! of sent texts.
 
 use super::cells;
-use rustchat_chat::text::colours;
-use rustchat_chat::text::printable;
+use rustchat_chat::text::{colours, printable};
 use std::borrow::Cow;
 use std::ops::Range;
 use unicode_segmentation::{GraphemeCursor, UnicodeSegmentation};
@@ -42,7 +41,7 @@ pub(crate) enum Edit {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Change {
+enum ChangeKind {
     Typing,
     Other,
 }
@@ -72,7 +71,7 @@ pub(crate) struct Editor {
     pasted: Range<usize>,
     /// Earlier values of the three fields above.
     undo: Vec<(String, usize, Range<usize>)>,
-    last: Option<Change>,
+    last: Option<ChangeKind>,
     history: Vec<String>,
     /// Index of the history text that is shown, and the draft that it replaced.
     recalled: Option<(usize, String)>,
@@ -112,7 +111,7 @@ impl Editor {
 
     /// Replaces the text. Undo brings it back.
     pub(crate) fn set(&mut self, text: &str) {
-        self.remember(Change::Other);
+        self.remember(ChangeKind::Other);
         text.clone_into(&mut self.text);
         self.cursor = self.text.len();
         self.pasted = 0..0;
@@ -198,7 +197,7 @@ impl Editor {
         if c.is_whitespace() {
             self.last = None;
         }
-        self.remember(Change::Typing);
+        self.remember(ChangeKind::Typing);
         self.splice(self.cursor..self.cursor, c.encode_utf8(&mut [0; 4]));
     }
 
@@ -208,7 +207,7 @@ impl Editor {
         if !self.text.is_char_boundary(start) {
             return;
         }
-        self.remember(Change::Other);
+        self.remember(ChangeKind::Other);
         self.splice(start..self.cursor, text);
     }
 
@@ -235,7 +234,7 @@ impl Editor {
     /// Inserts text that counts as typed. Line ends are normalized, and control characters except
     /// tabs are dropped.
     pub(crate) fn insert_text(&mut self, text: &str) {
-        self.remember(Change::Other);
+        self.remember(ChangeKind::Other);
         let text = colours::strip(text).replace("\r\n", "\n").replace('\r', "\n");
         let text: String =
             text.chars().filter(|c| !c.is_control() || matches!(c, '\n' | '\t')).collect();
@@ -390,14 +389,14 @@ impl Editor {
         if from >= to {
             return String::new();
         }
-        self.remember(Change::Other);
+        self.remember(ChangeKind::Other);
         let removed = self.text[from..to].to_owned();
         self.splice(from..to, "");
         removed
     }
 
-    fn remember(&mut self, change: Change) {
-        if change == Change::Other || self.last != Some(Change::Typing) {
+    fn remember(&mut self, change: ChangeKind) {
+        if change == ChangeKind::Other || self.last != Some(ChangeKind::Typing) {
             self.undo.push((self.text.clone(), self.cursor, self.pasted.clone()));
             if self.undo.len() > UNDO {
                 self.undo.remove(0);

@@ -251,12 +251,12 @@ impl Keymap {
         if let Some(own) = self.own.iter().find(|own| own.chord == chord) {
             return Err(format!("{key:?} is the same key as {:?} above; leave one out", own.name));
         }
-        let known = NAMES.iter().find(|(name, _)| *name == action).map(|(_, action)| *action);
-        if known.is_none() && !action.is_empty() {
+        let named = NAMES.iter().find(|(name, _)| *name == action).map(|(_, action)| *action);
+        if named.is_none() && !action.is_empty() {
             let names: Vec<_> = NAMES.iter().map(|(name, _)| *name).collect();
             return Err(format!("no action {action:?}; there are {}", names.join(", ")));
         }
-        self.own.push(CustomKey { name, chord, action: known });
+        self.own.push(CustomKey { name, chord, action: named });
         Ok(())
     }
 
@@ -396,9 +396,10 @@ mod tests {
         }
         let names: BTreeSet<_> = NAMES.iter().map(|(name, _)| *name).collect();
         assert_eq!(names.len(), NAMES.len());
-        let page: BTreeSet<_> = include_str!("../../../docs/chat.md").split_whitespace().collect();
+        let page: BTreeSet<_> =
+            include_str!("../../../docs/reference/chat-settings.md").split_whitespace().collect();
         let missing: Vec<_> = names.difference(&page).collect();
-        assert!(missing.is_empty(), "not in docs/chat.md: {missing:?}");
+        assert!(missing.is_empty(), "not in docs/reference/chat-settings.md: {missing:?}");
     }
 
     #[test]

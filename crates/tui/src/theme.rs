@@ -6,7 +6,7 @@ use rustchat_chat::ids::UserId;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// What a piece of text is, which decides its style.
+/// The meaning of a piece of text, which decides its style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
     /// Ordinary text.
@@ -116,9 +116,9 @@ impl Theme {
         env: impl Fn(&str) -> Option<String>,
     ) -> anyhow::Result<Self> {
         let name = Self::pick(name, &env);
-        let Some((_, text)) = FILES.iter().find(|(known, _)| *known == name) else {
-            let known = FILES.map(|(known, _)| known).join(", ");
-            anyhow::bail!("no theme {name:?}; choose one of {known}");
+        let Some((_, text)) = FILES.iter().find(|(theme, _)| *theme == name) else {
+            let names = FILES.map(|(name, _)| name).join(", ");
+            anyhow::bail!("no theme {name:?}; choose one of {names}");
         };
         let mut theme = Self::parse(text)?;
         if !is_utf8(env) {

@@ -114,11 +114,11 @@ mod tests {
     use rustchat_chat::command::{
         AccountCommand, AddToken, ChangeRoom, Command, HookPost, Requester, RoomAction,
     };
-    use rustchat_chat::ids::{ChangeId, ConversationId};
+    use rustchat_chat::ids::{ChangeId, ConversationId, Format};
     use rustchat_chat::messages::Body;
     use rustchat_chat::refusal::Refusal;
     use rustchat_chat::scripts::{CLUSTER, device, seeds, user};
-    use rustchat_chat::state::{FORMAT, State};
+    use rustchat_chat::state::State;
 
     const OPS: ConversationId = ConversationId(1);
     /// The number of the bot, and of its hook's device.
@@ -142,7 +142,7 @@ mod tests {
         };
         let commands = [
             Command::InitCluster { cluster: CLUSTER, name: "west".into() },
-            Command::SetFormat(FORMAT),
+            Command::SetFormat(Format::CURRENT),
             Command::ChangeRoom(ChangeRoom { by, change, room: OPS, action }),
             Command::Account(AccountCommand::AddBot { name: "alerts".into(), after: 0 }),
             Command::Account(AccountCommand::AddToken(token)),

@@ -8,7 +8,7 @@ pub fn kept_bytes(file_bytes: usize) -> usize {
     PARSED_BYTES.max(file_bytes)
 }
 
-/// What matters of an HTTP request.
+/// The relevant parts of an HTTP request.
 #[derive(Default)]
 pub struct Request {
     /// The beginning of the body.

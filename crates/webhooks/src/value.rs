@@ -16,7 +16,7 @@ const VALUES: usize = 150_000;
 const DEPTH: usize = 64;
 /// Whitespace and punctuation between the tokens of JSON.
 const SEPARATORS: [char; 6] = [' ', '\t', '\r', '\n', ',', ':'];
-/// What follows the host in Alertmanager's link to itself.
+/// The text after the host in Alertmanager's link to itself.
 const ALERTMANAGER_PAGE: &str = "/#/alerts?receiver=";
 /// The lists that Slack also accepts as strings of JSON.
 pub(super) const SLACK_LISTS: [&str; 2] = ["blocks", "attachments"];

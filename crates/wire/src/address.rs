@@ -1,4 +1,4 @@
-//! Where a server listens.
+//! The host and the ports of a server.
 
 use rustchat_chat::ids::NodeId;
 
@@ -6,7 +6,7 @@ use rustchat_chat::ids::NodeId;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServerAddress {
     /// Its node ID in `nodes.conf`.
-    pub seat: u32,
+    pub node_id: NodeId,
     /// Host name or address.
     pub host: String,
     /// TCP port for clients.
@@ -16,10 +16,6 @@ pub struct ServerAddress {
 }
 
 impl ServerAddress {
-    pub const fn node_id(&self) -> NodeId {
-        NodeId(self.seat)
-    }
-
     /// The address for clients, as `host:port`.
     pub fn for_clients(&self) -> String {
         host_port(&self.host, self.client)

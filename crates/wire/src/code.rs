@@ -2,7 +2,6 @@
 //! texts never change.
 
 use std::fmt;
-use std::ops::Deref;
 
 /// A code as it was sent. Codes of newer versions keep their text, so that they are shown as sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,14 +22,14 @@ pub trait KnownCode: Copy + PartialEq + 'static {
 impl<T: KnownCode> Code<T> {
     pub fn as_str(&self) -> &str {
         match self {
-            Self::Known(known) => known.text(),
+            Self::Known(code) => code.text(),
             Self::Unknown(text) => text,
         }
     }
 
     pub fn known(&self) -> Option<T> {
         match self {
-            Self::Known(known) => Some(*known),
+            Self::Known(code) => Some(*code),
             Self::Unknown(_) => None,
         }
     }
@@ -53,48 +52,9 @@ impl<T: KnownCode> PartialEq<T> for Code<T> {
     }
 }
 
-// `Status::role` was a `String` in version 0.1.0. With the following, most uses of it still compile.
-impl<T: KnownCode> Deref for Code<T> {
-    type Target = str;
-
-    fn deref(&self) -> &str {
-        self.as_str()
-    }
-}
-
-impl<T: KnownCode> AsRef<str> for Code<T> {
-    fn as_ref(&self) -> &str {
-        self.as_str()
-    }
-}
-
-impl<T: KnownCode> From<Code<T>> for String {
-    fn from(code: Code<T>) -> Self {
-        code.as_str().to_owned()
-    }
-}
-
-impl<T: KnownCode> PartialEq<str> for Code<T> {
-    fn eq(&self, other: &str) -> bool {
-        self.as_str() == other
-    }
-}
-
-impl<T: KnownCode> PartialEq<&str> for Code<T> {
-    fn eq(&self, other: &&str) -> bool {
-        self.as_str() == *other
-    }
-}
-
-impl<T: KnownCode> PartialEq<String> for Code<T> {
-    fn eq(&self, other: &String) -> bool {
-        self.as_str() == other
-    }
-}
-
 impl<T: KnownCode> From<T> for Code<T> {
-    fn from(known: T) -> Self {
-        Self::Known(known)
+    fn from(code: T) -> Self {
+        Self::Known(code)
     }
 }
 
@@ -141,19 +101,21 @@ macro_rules! codes {
             }
 
             fn parse(text: &str) -> Option<Self> {
-                Self::ALL.into_iter().find(|known| known.code() == text)
+                Self::ALL.into_iter().find(|code| code.code() == text)
             }
         }
     };
 }
 
 codes! {
-    /// What a server does in its cluster.
+    /// A server's part in its cluster.
+    #[derive(Default)]
     Role {
         Follower = "follower",
         PreCandidate = "precandidate",
         Candidate = "candidate",
         Leader = "leader",
+        #[default]
         Learner = "learner",
         /// The server waits for its database and does not take part in Raft.
         Down = "down",
@@ -195,7 +157,7 @@ codes! {
 }
 
 codes! {
-    /// What an event is about. "This node" is the one that reports it.
+    /// The subject of an event. "This node" is the one that reports it.
     EventKind {
         /// This node campaigns: no leader was heard within the election timeout, or a majority
         /// connected without having one.
@@ -292,7 +254,7 @@ codes! {
 }
 
 codes! {
-    /// What the administrators of this cluster have decided about another one.
+    /// The decision of this cluster's administrators about another one.
     LinkTrust {
         Seen = "seen",
         Trusted = "trusted",

@@ -11,7 +11,7 @@ use rustchat_chat::limits;
 
 /// The sender of a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
+pub enum Asker {
     /// A client that looks for a server.
     Client,
     /// Another cluster.
@@ -25,10 +25,10 @@ pub struct Question {
     pub version: u32,
     /// Random; repeated in the answer.
     pub nonce: [u8; 16],
-    pub purpose: Purpose,
+    pub purpose: Asker,
 }
 
-conversion!(numbers Purpose, "purpose" { Client = 1, Cluster = 2 });
+conversion!(numbers Asker, "purpose" { Client = 1, Cluster = 2 });
 conversion!(struct Question = pb::Question {
     version,
     purpose: _,
@@ -125,9 +125,8 @@ pub fn decode_answer<Signer>(
     }
     let leader: ServerAddress = required::from_pb(a.leader, "leader")?;
     let signed = datagram.len().checked_sub(SIGNATURE).map(|length| datagram.split_at(length));
-    let signer = signed.and_then(|(text, last)| {
-        verify(text, leader.node_id(), last.strip_prefix(&SIGNATURE_HEAD)?)
-    });
+    let signer = signed
+        .and_then(|(text, last)| verify(text, leader.node_id, last.strip_prefix(&SIGNATURE_HEAD)?));
     Ok(Answer {
         version: a.version,
         nonce: fixed::from_pb(a.nonce, "nonce")?,

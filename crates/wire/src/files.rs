@@ -9,9 +9,6 @@ use rustchat_chat::files::{FileInfo, FileRefusal, UploadId};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::refusal::Refusal;
 
-/// Feature bit of a welcome: the server supports the requests about files.
-pub const HAS_FILES: u64 = 1024;
-
 /// The next bytes of an upload; none, to begin it or to learn how far it is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UploadPart {
@@ -79,38 +76,22 @@ conversion!(struct GuestFileRange = pb::GuestFileRange {
     length,
 });
 conversion!(struct FilePart = pb::FilePart { info: _, data });
-
-// Not by the macro, since the type may get further fields.
-impl Convert<pb::FileInfo> for FileInfo {
-    fn to_pb(&self) -> pb::FileInfo {
-        let Self { size, width, height, .. } = *self;
-        let sha256 = fixed::to_pb(&self.sha256);
-        pb::FileInfo { name: self.name.clone(), size, sha256, width, height }
-    }
-
-    fn from_pb(file: pb::FileInfo) -> Result<Self, WireError> {
-        let mut info = Self::default();
-        info.name = file.name;
-        info.size = file.size;
-        info.sha256 = fixed::from_pb(file.sha256, "hash")?;
-        info.width = file.width;
-        info.height = file.height;
-        Ok(info)
-    }
-}
+conversion!(struct FileInfo = pb::FileInfo { name, size, sha256: fixed("hash"), width, height });
 
 impl Convert<pb::UploadRefused> for FileRefusal {
     fn to_pb(&self) -> pb::UploadRefused {
         let (code, limit) = match *self {
             Self::Other(refusal) => (refusal.code(), 0),
+            Self::Invalid => (101, 0),
             Self::TooLarge { limit } => (102, limit),
             Self::ClusterFull { limit } => (103, limit),
             Self::TooMany => (104, 0),
             Self::OverQuota { limit } => (105, limit),
             Self::NoDiskSpace => (106, 0),
-            _ => (101, 0),
         };
-        pb::UploadRefused { request: 0, code, limit, text: self.to_string() }
+        // Refusals that share a code also share its text.
+        let text = Refusal::from_code(code).map_or(*self, Self::Other).to_string();
+        pb::UploadRefused { request: 0, code, limit, text }
     }
 
     fn from_pb(refused: pb::UploadRefused) -> Result<Self, WireError> {

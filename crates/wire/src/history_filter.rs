@@ -4,7 +4,7 @@ use super::{WireError, convert, pb, stored};
 use bytes::{Buf, Bytes};
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use rustchat_chat::ids::UserId;
-use rustchat_chat::messages::{Body, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::search::Pattern;
 
 /// Field numbers from `proto/types.proto`.
@@ -23,7 +23,7 @@ mod field {
     pub(super) const REFERS_TO: u32 = 3;
 }
 
-/// What to look for in the history. Only texts match, also those of edits.
+/// The conditions of a search in the history. Only texts match, also those of edits.
 #[derive(Clone, Debug, Default)]
 pub struct HistoryFilter {
     pattern: Pattern,
@@ -65,13 +65,13 @@ impl HistoryFilter {
         let bodies = std::mem::take(&mut run.bodies);
         let found = (0..)
             .zip(&bodies)
-            .filter(|(_, body)| is_text(body.kind.into(), body.refers_to.is_some()))
-            .filter(|(_, body)| self.pattern.matches(&body.data, scratch));
+            .filter(|(_, body)| is_text(body.kind, body.refers_to.is_some()))
+            .filter(|(_, body)| self.pattern.matches(body.data(), scratch));
         let alone = found.map(|(offset, body)| Run {
             first_seq: run.first_seq + offset,
             first_number: run.first_number + offset,
             // A slice would keep the whole value in memory.
-            bodies: vec![Body { data: Bytes::copy_from_slice(&body.data), ..body.clone() }],
+            bodies: vec![body.with_data(Bytes::copy_from_slice(body.data()))],
             ..run.clone()
         });
         alone.collect()
@@ -119,13 +119,13 @@ impl HistoryFilter {
                 _ => {}
             }
         }
-        Some(is_text(kind, refers) && self.pattern.matches(data, scratch))
+        Some(is_text(kind_of(kind), refers) && self.pattern.matches(data, scratch))
     }
 }
 
 /// False if an encoded `Runs` has neither an edit nor a reaction.
 pub fn may_have_subjects(runs: &[u8]) -> bool {
-    let is_kind = |kind| kind == u64::from(KIND_EDIT) || kind == u64::from(KIND_REACTION);
+    let is_kind = |kind| matches!(kind_of(kind), BodyKind::Edit | BodyKind::Reaction);
     has_kind(runs, &[field::RUNS, field::BODIES], &is_kind) != Some(false)
 }
 
@@ -147,8 +147,12 @@ fn has_kind(mut message: &[u8], path: &[u32], is_kind: &impl Fn(u64) -> bool) ->
 }
 
 /// Whether the body is a text, or the new text of the message that it refers to.
-fn is_text(kind: u64, refers: bool) -> bool {
-    kind == u64::from(KIND_TEXT) || (kind == u64::from(KIND_EDIT) && refers)
+fn is_text(kind: BodyKind, refers: bool) -> bool {
+    kind == BodyKind::Text || (kind == BodyKind::Edit && refers)
+}
+
+fn kind_of(varint: u64) -> BodyKind {
+    BodyKind::from_code(u32::try_from(varint).unwrap_or(u32::MAX))
 }
 
 /// The value of an encoded field.
@@ -185,6 +189,7 @@ mod tests {
     use crate::stored::encode_runs;
     use rand::Rng;
     use rustchat_chat::ids::{LogIndex, Seq};
+    use rustchat_chat::messages::Body;
     use rustchat_chat::scripts::seeds;
 
     const WORDS: [&str; 6] = ["disk", "Disk full", "the RÉSUMÉ", "resume", "日本", ""];
@@ -198,11 +203,12 @@ mod tests {
             let first_seq = random::seq(rng);
             let mut runs = random::runs(rng, conversation, first_seq);
             for body in runs.iter_mut().flat_map(|run| &mut run.bodies) {
-                body.kind = rng.random_range(0..4);
-                body.data = Bytes::from_static(WORDS[rng.random_range(0..WORDS.len())].as_bytes());
+                body.kind = BodyKind::from_code(rng.random_range(0..4));
+                *body = body.with_data(WORDS[rng.random_range(0..WORDS.len())]);
             }
             let value = encode_runs(&runs, LogIndex(7));
-            let has_edit = runs.iter().flat_map(|run| &run.bodies).any(|b| b.kind == KIND_EDIT);
+            let has_edit =
+                runs.iter().flat_map(|run| &run.bodies).any(|b| b.kind == BodyKind::Edit);
             assert_eq!(may_have_subjects(&value), has_edit);
             let sender = rng.random_bool(0.5).then(|| runs[rng.random_range(0..runs.len())].sender);
             let words = [WORDS[rng.random_range(0..WORDS.len() - 1)].to_owned()];
@@ -231,7 +237,7 @@ mod tests {
             let all = HistoryFilter::default().find(&value, &mut scratch).unwrap();
             for (at, run) in all.iter().enumerate() {
                 assert_eq!(run.bodies[0], Body::text(format!("message {at}")));
-                assert_eq!(run.first_seq, 5 + at as u64);
+                assert_eq!(run.first_seq, Seq(5) + at as u64);
             }
             let ids = runs.iter().flat_map(|run| (0..run.count()).map(|k| run.id(k)));
             assert!(ids.eq(all.iter().map(|run| run.id(0))));

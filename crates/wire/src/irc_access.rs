@@ -29,6 +29,17 @@ pub struct IrcAccess {
     pub tokens: Vec<(DeviceId, String)>,
 }
 
+/// How IRC clients connect to one server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IrcServer {
+    pub host: String,
+    pub port: u16,
+    pub tls: bool,
+    /// SHA-256 of the server's certificate if clients must pin it, else empty.
+    pub fingerprint: Vec<u8>,
+}
+
+conversion!(struct IrcServer = pb::IrcServer { host, port: narrow("port"), tls, fingerprint: _ });
 conversion!(struct NewToken = pb::NewToken {
     device: _,
     token_hash: fixed("token hash"),

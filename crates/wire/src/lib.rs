@@ -5,7 +5,6 @@
 //! the rows of a store. [`client`], [`discovery`], [`link`], [`log`] and [`peer`] each have the
 //! codec for the file of that name in `proto/`.
 
-pub mod additions;
 pub mod certificate;
 pub mod client;
 pub mod code;
@@ -14,19 +13,16 @@ pub mod files;
 pub mod framing;
 pub mod history_filter;
 pub mod invitation;
+pub mod javascript;
 pub mod link;
 pub mod log;
 pub mod message;
 pub mod peer;
-pub mod placement;
 pub mod presence;
 pub mod proof;
 pub mod raft;
 pub mod record;
-pub mod shard_status;
-pub mod space_status;
 pub mod status;
-pub mod status_details;
 pub mod stored;
 pub mod web;
 

@@ -1,8 +1,8 @@
 //! Presence updates (who is online, who is writing) for clients, other servers and other clusters.
 //! None of it is stored.
 
-use super::{WireError, convert, pb};
-use bytes::Bytes;
+use crate::convert::conversion;
+use crate::pb;
 use rustchat_chat::ids::{ConversationId, UserId};
 use std::collections::{BTreeMap, BTreeSet};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -67,15 +67,7 @@ pub fn checksum(user: UserId) -> u64 {
     xxh3_64_with_seed(&user.cluster.0, user.number)
 }
 
-impl PeerPresence {
-    pub fn encode(&self) -> Bytes {
-        convert::encode::<pb::PeerPresence>(self)
-    }
-
-    pub fn decode(payload: Bytes) -> Result<Self, WireError> {
-        convert::decode::<pb::PeerPresence, _>(payload)
-    }
-}
+conversion!(bytes PeerPresence = pb::PeerPresence);
 
 #[cfg(test)]
 mod tests {

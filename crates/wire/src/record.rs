@@ -5,7 +5,7 @@ use crate::convert::with::{copied, fixed_or_zero};
 use crate::convert::{Convert, conversion};
 use crate::{WireError, pb};
 use bytes::Bytes;
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{LogIndex, RaftId};
 
 /// Identifies a log entry. Each term has only one leader, so term and index are enough.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -37,7 +37,7 @@ pub struct LogBounds {
 pub struct Vote {
     pub term: u64,
     /// Raft ID of the candidate that got the vote.
-    pub node: u64,
+    pub node: RaftId,
     /// True once a majority granted it: that node is the term's leader.
     pub committed: bool,
 }
@@ -137,7 +137,7 @@ pub struct Row {
 }
 
 conversion!(struct LogId = pb::LogId { term, index: _ });
-conversion!(struct Vote = pb::Vote { term, node, committed as granted_by_quorum });
+conversion!(struct Vote = pb::Vote { term, node: _, committed as granted_by_quorum });
 conversion!(struct Checkpoint = pb::AppliedMark {
     applied as term + index: _,
     hash: fixed_or_zero("hash"),

@@ -5,7 +5,9 @@ use crate::convert::with::fixed_or_zero;
 use crate::convert::{self, Convert, decode, encode};
 use crate::{WireError, pb};
 use bytes::{BufMut, Bytes, BytesMut};
-use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, UserId};
+use rustchat_chat::ids::{
+    ConversationId, DeviceId, Format, Group, LogIndex, MessageId, Seq, UserId,
+};
 use rustchat_chat::links::{ChainHash, Export, LinkNumber};
 use rustchat_chat::messages::Run;
 use rustchat_chat::rows::{self, SentIndex, Write};
@@ -125,12 +127,12 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
 }
 
 /// The format in a value of [`Table::Meta`], even if its other fields are of a newer version.
-pub fn format_in(meta: Bytes) -> Option<u32> {
-    convert::read::<pb::MetaRow>(meta).ok().map(|meta| meta.format)
+pub fn format_in(meta: Bytes) -> Option<Format> {
+    convert::read::<pb::MetaRow>(meta).ok().map(|meta| Format(meta.format))
 }
 
 fn history_rows(index: LogIndex, conversation: ConversationId, runs: &[Run]) -> Vec<Row> {
-    let first_seq = runs.first().map_or(Seq::ZERO, Run::first);
+    let first_seq = runs.first().map_or(Seq::ZERO, |run| run.first_seq);
     let key = history_key(conversation, first_seq);
     vec![
         Row { table: Table::History, key, value: encode_runs(runs, index) },
@@ -149,10 +151,10 @@ fn history_index_row(index: LogIndex, conversation: ConversationId, first: u64) 
 fn dense(conversation: ConversationId, first_seq: Seq, runs: &[Run]) -> Result<(), WireError> {
     let mut next = first_seq;
     for run in runs {
-        if run.conversation != conversation || run.first() != next {
+        if run.conversation != conversation || run.first_seq != next {
             return Err(WireError::Field("history value"));
         }
-        next = run.last().next();
+        next = run.last_seq().next();
     }
     if runs.is_empty() { Err(WireError::Field("history value")) } else { Ok(()) }
 }

@@ -2,9 +2,10 @@
 //! decoder panic or allocate much more than their size.
 
 mod format_1;
+mod released_encodings;
 
 use super::client::{
-    Page, decode_client, decode_server, encode_client, encode_history, encode_push, encode_server,
+    Page, decode_reply, decode_request, encode_history, encode_push, encode_reply, encode_request,
     for_older_client,
 };
 use super::convert::Convert;
@@ -13,7 +14,7 @@ use super::link::{
     encode_answer as encode_link_answer, encode_ask,
 };
 use super::log::{decode_command, encode_command};
-use super::message::{ClientMsg, SendRun, ServerMsg};
+use super::message::{Reply, Request, SendRun};
 use super::record::{Row, Table};
 use super::status::Event;
 use super::stored::{
@@ -27,7 +28,7 @@ use rand::rngs::StdRng;
 use rustchat_chat::command::{Command, Send, Target};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, Seq};
 use rustchat_chat::limits;
-use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::scripts::{log, seeds};
 use rustchat_chat::state::State;
 use std::collections::BTreeMap;
@@ -36,10 +37,10 @@ use std::collections::BTreeMap;
 #[ignore = "slow: tests/all"]
 fn all_messages_round_trip() {
     seeds(5000, |rng| {
-        let message = random::client_msg(rng);
-        assert_eq!(decode_client(encode_client(&message)), Ok(message));
-        let message = random::server_msg(rng);
-        assert_eq!(decode_server(encode_server(&message)), Ok(message));
+        let message = random::request(rng);
+        assert_eq!(decode_request(encode_request(&message)), Ok(message));
+        let message = random::reply(rng);
+        assert_eq!(decode_reply(encode_reply(&message)), Ok(message));
         let ask = random::link_ask(rng);
         assert_eq!(decode_ask(encode_ask(&ask)), Ok(ask));
         let answer = random::link_answer(rng);
@@ -57,15 +58,15 @@ fn all_messages_round_trip() {
 fn older_clients_get_changes_as_texts_with_the_same_seqs() {
     seeds(500, |rng| {
         let runs: Vec<Run> = (0..3).map(|_| random::run(rng)).collect();
-        let push = ServerMsg::Push { runs: runs.clone(), index: 7 };
-        let seen = decode_server(for_older_client(encode_server(&push)));
+        let push = Reply::Push { runs: runs.clone(), index: LogIndex(7) };
+        let seen = decode_reply(for_older_client(encode_reply(&push)));
         let in_words = |body: &Body| body.in_words().map_or(body.clone(), Body::text);
         let translated = |run: &Run| {
             let bodies = run.bodies.iter().map(in_words).collect();
             Run { bodies, ..run.clone() }
         };
         let runs = runs.iter().map(translated).collect();
-        assert_eq!(seen, Ok(ServerMsg::Push { runs, index: 7 }));
+        assert_eq!(seen, Ok(Reply::Push { runs, index: LogIndex(7) }));
     });
 }
 
@@ -81,8 +82,8 @@ fn version_0_1_0_tells_only_by_the_text_that_the_leader_is_the_same() {
 }
 
 fn decode_all(bytes: &Bytes) {
-    drop(decode_client(bytes.clone()));
-    drop(decode_server(bytes.clone()));
+    drop(decode_request(bytes.clone()));
+    drop(decode_reply(bytes.clone()));
     drop(decode_ask(bytes.clone()));
     drop(decode_link_answer(bytes.clone()));
     drop(decode_command(bytes.clone()));
@@ -115,8 +116,8 @@ fn no_damaged_message_makes_a_reader_panic() {
         let bytes = match rng.random_range(0..6) {
             4 => encode_ask(&random::link_ask(rng)),
             5 => encode_link_answer(&random::link_answer(rng)),
-            0 => encode_client(&random::client_msg(rng)),
-            1 => encode_server(&random::server_msg(rng)),
+            0 => encode_request(&random::request(rng)),
+            1 => encode_reply(&random::reply(rng)),
             2 => encode_command(&random::command(rng)),
             _ => rows(LogIndex(7), &random::write(rng))[0].value.clone(),
         };
@@ -140,20 +141,20 @@ fn no_damaged_message_makes_a_reader_panic() {
 fn unknown_messages_are_distinguished_from_damaged_ones() {
     // Field 100 with a value of one byte: a message of a newer protocol.
     let newer = Bytes::from_static(&[0xa2, 0x06, 0x01, 0x00]);
-    assert_eq!(decode_client(newer.clone()), Err(WireError::Unknown("client message")));
-    assert_eq!(decode_server(newer.clone()), Err(WireError::Unknown("server message")));
+    assert_eq!(decode_request(newer.clone()), Err(WireError::Unknown("client message")));
+    assert_eq!(decode_reply(newer.clone()), Err(WireError::Unknown("server message")));
     assert_eq!(decode_command(newer.clone()), Err(WireError::Unknown("command")));
     assert_eq!(decode_ask(newer.clone()), Err(WireError::Unknown("ask")));
     assert_eq!(decode_link_answer(newer.clone()), Err(WireError::Unknown("answer")));
     // Beside a known field, it is ignored.
-    let mut ping = encode_client(&ClientMsg::Ping(7)).to_vec();
+    let mut ping = encode_request(&Request::Ping(7)).to_vec();
     ping.extend_from_slice(&newer);
-    assert_eq!(decode_client(ping.into()), Ok(ClientMsg::Ping(7)));
+    assert_eq!(decode_request(ping.into()), Ok(Request::Ping(7)));
     let mut relayed = encode_link_answer(&LinkAnswer::Relayed).to_vec();
     relayed.extend_from_slice(&newer);
     assert_eq!(decode_link_answer(relayed.into()), Ok(LinkAnswer::Relayed));
     let damaged = Bytes::from_static(&[0x0a, 0x7f]);
-    assert!(matches!(decode_client(damaged), Err(WireError::Malformed(_))));
+    assert!(matches!(decode_request(damaged), Err(WireError::Malformed(_))));
 }
 
 #[test]
@@ -161,7 +162,7 @@ fn lengths_and_counts_are_checked() {
     let hello = |device: &'static [u8], purpose| {
         let hello = pb::Hello { device: device.into(), purpose, ..pb::Hello::default() };
         let frame = Some(pb::client_frame::Frame::Hello(hello));
-        decode_client(convert::write(&pb::ClientFrame { frame }))
+        decode_request(convert::write(&pb::ClientFrame { frame }))
     };
     assert!(hello(&[1; 16], 1).is_ok());
     assert_eq!(hello(&[1; 15], 1), Err(WireError::Field("device id")));
@@ -173,7 +174,7 @@ fn lengths_and_counts_are_checked() {
         let bodies = vec![Body::text("x"); count];
         let to = Target::Conversation(ConversationId(1));
         let runs = vec![SendRun { group, first_number, to, bodies }];
-        decode_client(encode_client(&ClientMsg::Send { runs, confirmed: 0 }))
+        decode_request(encode_request(&Request::Send { runs, confirmed: 0 }))
     };
     let window = limits::WINDOW_MESSAGES as usize;
     assert!(send(0, 1, window).is_ok());
@@ -186,14 +187,14 @@ fn lengths_and_counts_are_checked() {
 #[test]
 fn bodies_are_not_copied() {
     let data = Bytes::from(vec![b'x'; 1000]);
-    let bodies = vec![Body { kind: 1, data, refers_to: None }];
+    let bodies = vec![Body::new(BodyKind::Text, data, None)];
     let to = Target::Conversation(ConversationId(1));
     let device = DeviceId::default();
     let send = Send { device, epoch: 0, group: 0, first_number: 1, confirmed: 0, to, bodies };
     let encoded = encode_command(&Command::Send(send));
     let inside = encoded.as_ptr_range();
     let Ok(Command::Send(send)) = decode_command(encoded.clone()) else { panic!() };
-    assert!(inside.contains(&send.bodies[0].data.as_ptr()), "the body was copied");
+    assert!(inside.contains(&send.bodies[0].data().as_ptr()), "the body was copied");
 }
 
 /// Some history values as stored, and the runs in them.
@@ -204,7 +205,7 @@ fn stored(rng: &mut StdRng, conversation: ConversationId) -> (Vec<(Seq, Bytes)>,
     for index in 0..rng.random_range(1..6) {
         let runs = random::runs(rng, conversation, next);
         values.push((next, encode_runs(&runs, LogIndex(index))));
-        next = runs.last().unwrap().last().next();
+        next = runs.last().unwrap().last_seq().next();
         all.extend(runs);
     }
     (values, all)
@@ -230,25 +231,25 @@ fn stored_values_are_handed_on_as_they_are() {
         let conversation = random::conversation(rng);
         let (values, all) = stored(rng, conversation);
         for (_, value) in &values {
-            let (runs, LogIndex(index)) = decode_runs(value.clone()).unwrap();
-            assert_eq!(decode_server(encode_push(value)), Ok(ServerMsg::Push { runs, index }));
+            let (runs, index) = decode_runs(value.clone()).unwrap();
+            assert_eq!(decode_reply(encode_push(value)), Ok(Reply::Push { runs, index }));
         }
         // As a store returns them: the first value contains `from`, and the last one contains `to`
         // or fills the page.
-        let first = all[0].first_seq;
-        let last = all.last().unwrap().last_seq();
+        let Seq(first) = all[0].first_seq;
+        let Seq(last) = all.last().unwrap().last_seq();
         let from = rng.random_range(first..=values.get(1).map_or(last, |(Seq(next), _)| next - 1));
         let to = rng.random_range(values.last().unwrap().0.0.max(from)..=last + 3);
         let page = Page { request: 9, conversation, from: Seq(from), to: Seq(to) };
-        let decoded = decode_server(encode_history(page, &values).unwrap());
-        let Ok(ServerMsg::History { request: 9, conversation: c, from: f, to: t, runs }) = decoded
+        let decoded = decode_reply(encode_history(page, &values).unwrap());
+        let Ok(Reply::History { request: 9, conversation: c, from: f, to: t, runs }) = decoded
         else {
             panic!("{decoded:?}")
         };
-        assert_eq!((c, f, t), (conversation, from, to.min(last)));
+        assert_eq!((c, f.0, t.0), (conversation, from, to.min(last)));
         let cut = all.iter().cloned().filter_map(|run| super::client::cut(run, page.from, page.to));
         assert_eq!(messages(&runs), messages(&cut.collect::<Vec<_>>()));
-        let seqs = runs.iter().flat_map(|run| run.first_seq..=run.last_seq());
+        let seqs = runs.iter().flat_map(|run| run.first_seq.0..=run.last_seq().0);
         assert!(seqs.eq(from..=to.min(last)), "{from}..={to} of {first}..={last}");
     });
 }
@@ -256,11 +257,11 @@ fn stored_values_are_handed_on_as_they_are() {
 #[test]
 fn an_empty_page_covers_what_was_asked() {
     let page = Page { request: 1, conversation: ConversationId(5), from: Seq(3), to: Seq(8) };
-    let Ok(ServerMsg::History { to, runs, .. }) = decode_server(encode_history(page, &[]).unwrap())
+    let Ok(Reply::History { to, runs, .. }) = decode_reply(encode_history(page, &[]).unwrap())
     else {
         panic!()
     };
-    assert_eq!((to, runs), (8, vec![]));
+    assert_eq!((to, runs), (Seq(8), vec![]));
 }
 
 #[test]

@@ -54,7 +54,7 @@ fn count(mut bytes: &[u8], path: &[u32]) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::message::ClientMsg;
+    use crate::message::Request;
     use crate::{client, link, random};
     use bytes::Bytes;
     use prost::Message;
@@ -128,8 +128,8 @@ mod tests {
         let files = Files::decode(DESCRIPTORS).unwrap().files;
         let types: Vec<_> = files.into_iter().flat_map(|file| file.types).collect();
         let frames: [(&str, Decode); 4] = [
-            ("ClientFrame", |bytes| client::decode_client(bytes).err()),
-            ("ServerFrame", |bytes| client::decode_server(bytes).err()),
+            ("ClientFrame", |bytes| client::decode_request(bytes).err()),
+            ("ServerFrame", |bytes| client::decode_reply(bytes).err()),
             ("LinkAsk", |bytes| link::decode_ask(bytes).err()),
             ("LinkAnswer", |bytes| link::decode_answer(bytes).err()),
         ];
@@ -150,10 +150,10 @@ mod tests {
     #[test]
     fn counts_match_the_contents() {
         seeds(500, |rng| {
-            let message = random::client_msg(rng);
-            let bytes = client::encode_client(&message);
+            let message = random::request(rng);
+            let bytes = client::encode_request(&message);
             let (runs, bodies) = match &message {
-                ClientMsg::Send { runs, .. } => {
+                Request::Send { runs, .. } => {
                     (runs.len(), runs.iter().map(|run| run.bodies.len()).sum())
                 }
                 _ => (0, 0),

@@ -1,9 +1,6 @@
-//! Device links, which log a browser in without the password, and the feature bit of the page.
+//! Device links, which log a browser in without the password.
 
-use crate::message::PublicKey;
-
-/// Feature bit of a welcome: the server names the URLs of the page, and accepts links.
-pub const HAS_WEB: u64 = 2048;
+use crate::certificate::PublicKey;
 
 /// A login with a link that another device of the user has made.
 #[derive(Clone, PartialEq, Eq)]

@@ -5,10 +5,10 @@ use crate::cli::connection::error::Error;
 use crate::cli::connection::http::{self, Endpoint};
 use crate::cli::outcome::{Failure, Kind};
 use crate::cli::shared_args::AdminArgs;
+use rustchat_admin_api::cluster::AuditQuery;
+use rustchat_admin_api::{AUDIT, Empty, Request};
 use rustchat_chat::ids::NodeId;
 use rustchat_report::audit::{Page, Record};
-use rustchat_server::admin::api::cluster::AuditQuery;
-use rustchat_server::admin::api::{AUDIT, Empty, Request};
 use rustchat_wire::status::Status;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -43,15 +43,15 @@ impl AuditReader {
         mut take: impl FnMut(Record),
     ) -> Result<(), Failure> {
         loop {
-            let after = self.read.get(&server.node_id()).copied().unwrap_or(self.start);
-            let query = AuditQuery { node: Some(server.node_id()), after };
+            let after = self.read.get(&server.node_id).copied().unwrap_or(self.start);
+            let query = AuditQuery { node: Some(server.node_id), after };
             let page = self.page(&Request::get(AUDIT, &query)).await?;
             if page.cluster != server.cluster.to_string() {
                 let text = "the server on this machine belongs to another cluster: add --operator";
                 return Err(Failure::text(Kind::Auth, text));
             }
             let last = page.records.last().map_or(after, |record| record.id);
-            self.read.insert(server.node_id(), last);
+            self.read.insert(server.node_id, last);
             page.records.into_iter().for_each(&mut take);
             if !page.more || last <= after {
                 return Ok(());

@@ -10,10 +10,10 @@ use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::shared_args::{AdminArgs, SeekArgs, TargetArgs};
 use crate::{config, telemetry};
 use clap::{Arg, Args};
-use rustchat_server::admin::api::cluster::{OrderKind, OrderRequest};
-use rustchat_tui::dash::admin::{Action, ActionRunner};
+use rustchat_admin_api::cluster::{OrderKind, OrderRequest};
+use rustchat_tui::dash::admin::{ActionRunner, ClusterAction};
 use rustchat_tui::dash::record::{Round, read_all};
-use rustchat_tui::dash::{self, Model, Setup, view};
+use rustchat_tui::dash::{self, Dashboard, Setup, view};
 use std::fs::File;
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -98,18 +98,18 @@ async fn admin(mut to: AdminArgs) -> Result<ActionRunner, Failure> {
     }))
 }
 
-fn order(action: Action) -> OrderRequest {
+fn order(action: ClusterAction) -> OrderRequest {
     let kind = match action {
-        Action::Transfer(_) => OrderKind::Transfer,
-        Action::Drain(_) => OrderKind::Drain,
-        Action::Undrain(_) => OrderKind::Undrain,
-        Action::Promote(_) => OrderKind::Promote,
-        Action::Remove(_) => OrderKind::Remove,
+        ClusterAction::Transfer(_) => OrderKind::Transfer,
+        ClusterAction::Drain(_) => OrderKind::Drain,
+        ClusterAction::Undrain(_) => OrderKind::Undrain,
+        ClusterAction::Promote(_) => OrderKind::Promote,
+        ClusterAction::Remove(_) => OrderKind::Remove,
     };
     OrderRequest::new(kind, action.node_id())
 }
 
-fn print(model: &Model) -> Outcome {
+fn print(model: &Dashboard) -> Outcome {
     let columns = std::env::var("COLUMNS").ok().and_then(|text| text.parse().ok());
     let text = view::plain(model, columns.unwrap_or(COLUMNS));
     writeln!(output(), "{}", text.trim_end())?;

@@ -113,7 +113,7 @@ pub(crate) async fn run(args: &EventsArgs) -> Outcome {
     }
     let silent: Vec<_> = rows.iter().filter(|row| row.fresh().is_none()).collect();
     for row in &silent {
-        let why = row.error.as_ref().map_or("no answer", |(cause, _)| cause.code());
+        let why = row.error.as_ref().map_or("no answer", |failure| failure.cause.code());
         warn(&format!("{} does not answer ({why})", row.name()));
     }
     Ok(match silent.len() {
@@ -156,11 +156,11 @@ async fn follow(
         };
         let mut new: BTreeSet<(NodeId, u64)> = BTreeSet::new();
         for row in rows {
-            new.extend(timeline.add_events(&row).iter().map(|event| (event.node_id(), event.id)));
+            new.extend(timeline.add_events(&row).iter().map(|event| (event.node_id, event.id)));
             learn(&mut node_ids, &row);
         }
         let mut entries = timeline.entries();
-        entries.retain(|entry| new.contains(&(entry.event.node_id(), entry.event.id)));
+        entries.retain(|entry| new.contains(&(entry.event.node_id, entry.event.id)));
         if !printer.print(entries, &records, &timeline)? {
             return Ok(End::Done);
         }
@@ -170,10 +170,10 @@ async fn follow(
 /// Adds new members to the servers that are polled.
 fn learn(node_ids: &mut BTreeMap<String, Option<NodeId>>, row: &NodeReport) {
     let Some(status) = row.fresh() else { return };
-    node_ids.insert(row.addr.clone(), Some(status.node_id()));
+    node_ids.insert(row.addr.clone(), Some(status.node_id));
     for server in &status.servers {
-        if !node_ids.values().any(|node_id| *node_id == Some(server.node_id())) {
-            node_ids.insert(server.for_clients(), Some(server.node_id()));
+        if !node_ids.values().any(|node_id| *node_id == Some(server.node_id)) {
+            node_ids.insert(server.for_clients(), Some(server.node_id));
         }
     }
 }
@@ -222,17 +222,17 @@ impl AuditTrail {
             let Some(reader) = &mut self.reader else { break };
             let take = |record: Record| {
                 if selects(&printer.kinds, Some(record.kind.event())) {
-                    all.push((record.event(server.node_id()), record));
+                    all.push((record.event(server.node_id), record));
                 }
             };
             let Err(why) = reader.read(server, take).await else { continue };
             match (why.kind, self.is_required) {
                 (Kind::Auth, true) => return Err(why),
                 (Kind::Auth, false) => self.reader = None,
-                (_, true) if self.missing.insert(server.node_id()) => {
+                (_, true) if self.missing.insert(server.node_id) => {
                     warn(&format!(
                         "the audit trail of server {} is missing: {why}",
-                        server.node_id()
+                        server.node_id
                     ));
                 }
                 _ => {}
@@ -334,6 +334,6 @@ fn line(entry: &TimelineEntry<'_>) -> String {
     let day = at.get(..10).unwrap_or_default();
     let clock = event_text::clock(entry.at_ms);
     let what = event_text::event_text(event);
-    let text = format!("{day}T{clock}Z  {term:<5} n{:<3} {what}", event.node_id());
+    let text = format!("{day}T{clock}Z  {term:<5} n{:<3} {what}", event.node_id);
     printable(text.trim_end()).into_owned()
 }

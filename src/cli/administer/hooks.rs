@@ -8,11 +8,11 @@ use crate::cli::outcome::{End, Outcome};
 use crate::cli::shared_args::CallArgs;
 use clap::Subcommand;
 use rand::distr::{Alphanumeric, SampleString};
+use rustchat_admin_api::hooks::{AddRequest, HookAdded, HookEntry, HookRequest};
+use rustchat_admin_api::{Empty, HOOKS, Request};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_report::columns::{Column, lay_out};
-use rustchat_server::admin::api::hooks::{AddRequest, HookAdded, HookEntry, HookRequest};
-use rustchat_server::admin::api::{Empty, HOOKS, Request};
 use rustchat_webhooks::secret::Credential;
 
 /// Length of a bot's token in letters and digits: more than 200 bits.
@@ -38,10 +38,7 @@ pub enum HookCommand {
         call: CallArgs,
     },
     /// List the webhooks
-    List {
-        #[command(flatten)]
-        call: CallArgs,
-    },
+    List(CallArgs),
     /// Make a webhook's URL invalid; its messages stay
     Revoke {
         /// Its name, or its ID as `list` shows it
@@ -99,7 +96,7 @@ pub(crate) async fn hook(command: &HookCommand) -> Outcome {
             added.fields.advice.lines().for_each(warn);
             Ok(End::Done)
         }
-        HookCommand::List { call } => {
+        HookCommand::List(call) => {
             let list = ask(&call.admin, &Request::get(HOOKS, &Empty {})).await?.fields;
             let if_empty = "there are no hooks; `rustchat hook add ROOM --name NAME` creates one";
             print_list(call.json, &list, table, if_empty)

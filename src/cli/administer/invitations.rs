@@ -8,13 +8,11 @@ use crate::cli::console::qr_code::qr_code;
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::shared_args::CallArgs;
 use clap::{Args, Subcommand, value_parser};
+use rustchat_admin_api::users::{InvitationEntry, InviteRequest, Invited, RevokeRequest};
+use rustchat_admin_api::{Answer, Empty, INVITATIONS, REVOKE_INVITATION, Request, TYPED_ADD};
 use rustchat_chat::limits;
 use rustchat_chat::text::units::{duration, in_words};
 use rustchat_report::columns::{Column, lay_out};
-use rustchat_server::admin::api::users::{InvitationEntry, InviteRequest, Invited, RevokeRequest};
-use rustchat_server::admin::api::{
-    Answer, Empty, INVITATIONS, REVOKE_INVITATION, Request, TYPED_ADD,
-};
 use rustchat_wire::invitation;
 use serde_json::json;
 use std::io::Write;

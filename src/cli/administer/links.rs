@@ -1,6 +1,6 @@
 //! `rustchat link`: lists other clusters, and says which ones this cluster trusts.
 
-use super::survey::{no_answer, survey};
+use super::survey::{SurveyArgs, no_answer, survey};
 use crate::cli::connection::api::{done, execute, fetch, read};
 use crate::cli::connection::http;
 use crate::cli::console::json::{print_done, print_json};
@@ -9,26 +9,20 @@ use crate::cli::console::prompt::{ask_line, can_ask};
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::shared_args::{CONNECTION, CallArgs, TargetArgs};
 use clap::{Arg, Subcommand};
+use rustchat_admin_api::cluster::{LinkAction, LinkRequest};
+use rustchat_admin_api::{Empty, LINKS, Request};
 use rustchat_chat::text::printable;
 use rustchat_net::tls::Fingerprint;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_report::links::{LinkState, links};
 use rustchat_report::{NodeReport, document};
-use rustchat_server::admin::api::cluster::{LinkAction, LinkRequest};
-use rustchat_server::admin::api::{Empty, LINKS, Request};
 use serde_json::json;
 use std::time::Duration;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum LinkCommand {
     /// List the other clusters on the network, which are trusted, and the state of their links
-    List {
-        #[command(flatten)]
-        target: TargetArgs,
-        /// Print one JSON document
-        #[arg(long)]
-        json: bool,
-    },
+    List(SurveyArgs),
     /// Trust another cluster; once it trusts this one too, their users can write to each other
     #[command(mut_arg("fingerprint", key_of_the_other))]
     #[command(mut_arg("server_fingerprint", |arg| arg.hide(false).help_heading(CONNECTION)))]
@@ -67,7 +61,7 @@ fn key_of_the_other(fingerprint: Arg) -> Arg {
 /// has compared the key.
 pub(crate) async fn link(command: &LinkCommand) -> Outcome {
     let (order, who, name, call) = match command {
-        LinkCommand::List { target, json } => return list(target, *json).await,
+        LinkCommand::List(args) => return list(&args.target, args.json).await,
         LinkCommand::Trust { who, name, call } => (LinkAction::Trust, who, name.clone(), call),
         LinkCommand::Distrust { who, call } => (LinkAction::Distrust, who, None, call),
         LinkCommand::Resume { who, call } => (LinkAction::Resume, who, None, call),

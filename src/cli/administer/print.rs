@@ -3,8 +3,8 @@
 use crate::cli::console::json::{json_text, print};
 use crate::cli::console::output::deliver_lines;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use rustchat_admin_api::{Answer, Entry, List};
 use rustchat_chat::text::printable;
-use rustchat_server::admin::api::{Answer, Entry, List};
 use serde_json::{Value, json};
 use std::io::{self, Write};
 use std::path::PathBuf;

@@ -5,8 +5,8 @@ use crate::cli::console::json::print;
 use crate::cli::outcome::Outcome;
 use crate::cli::shared_args::CallArgs;
 use clap::Args;
-use rustchat_server::admin::api::users::{self, PolicyRequest};
-use rustchat_server::admin::api::{Empty, REGISTRATION, Request};
+use rustchat_admin_api::users::{self, PolicyRequest};
+use rustchat_admin_api::{Empty, REGISTRATION, Request};
 use serde_json::{Map, Value};
 
 #[derive(Clone, Debug, Args)]

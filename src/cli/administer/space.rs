@@ -7,15 +7,15 @@ use crate::cli::console::prompt::{can_ask, confirm};
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::shared_args::CallArgs;
 use clap::{ArgGroup, Args, Subcommand};
+use rustchat_admin_api::space::{
+    Limit, QuotaRequest, RetentionRequest, RoomUsage, Usage, UsageQuery, UserUsage,
+};
+use rustchat_admin_api::{Empty, Entry, QUOTAS, RETENTION, Request, SCRUB};
 use rustchat_chat::limits;
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::text::units;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_report::space::{age, size};
-use rustchat_server::admin::api::space::{
-    Limit, QuotaRequest, RetentionRequest, RoomUsage, Usage, UsageQuery, UserUsage,
-};
-use rustchat_server::admin::api::{Empty, Entry, QUOTAS, RETENTION, Request, SCRUB};
 use std::num::NonZeroU64;
 
 const DAY_S: u64 = 86_400;
@@ -70,10 +70,7 @@ enum RetentionCommand {
         call: CallArgs,
     },
     /// Rewrite one server's files without deleted and removed text now, instead of within a day
-    Scrub {
-        #[command(flatten)]
-        call: CallArgs,
-    },
+    Scrub(CallArgs),
 }
 
 #[derive(Clone, Debug, Args)]
@@ -155,7 +152,7 @@ pub(crate) async fn retention(args: &RetentionArgs) -> Outcome {
             };
             execute(call, RETENTION, &request).await
         }
-        RetentionCommand::Scrub { call } => {
+        RetentionCommand::Scrub(call) => {
             // A scrub reads as much as a backup, so it gets the same time limit.
             let document =
                 fetch(&call.admin, &Request::post(SCRUB, &Empty {}), limits::BACKUP_TIME).await?;

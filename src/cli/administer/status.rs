@@ -182,8 +182,7 @@ fn is_reached(goal: Goal, rows: &[NodeReport], judgement: &Judgement) -> bool {
                 .iter()
                 .filter(|row| row.fresh().is_none_or(|status| status.role != Role::Learner));
             judgement.voters.is_some_and(|voters| judgement.live == voters)
-                && voters
-                    .all(|row| row.fresh().is_some_and(|status| status.applied_index() >= index))
+                && voters.all(|row| row.fresh().is_some_and(|status| status.applied >= index))
         }
     }
 }

@@ -3,6 +3,7 @@
 use crate::cli::console::output::print_lines;
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::shared_args::TargetArgs;
+use clap::Args;
 use rustchat_chat::text::printable;
 use rustchat_net::survey::ask_all;
 use rustchat_report::NodeReport;
@@ -19,8 +20,17 @@ pub(super) async fn survey(args: &TargetArgs) -> Result<Vec<NodeReport>, Failure
 
 pub(super) fn no_answer(rows: &[NodeReport]) -> Outcome {
     for row in rows {
-        let why = row.error.as_ref().map_or("no answer", |(_, text)| text.as_str());
+        let why = row.error.as_ref().map_or("no answer", |failure| failure.text.as_str());
         print_lines(&format!("{}: {}", printable(&row.addr), printable(why)))?;
     }
     Ok(End::NoAnswer)
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct SurveyArgs {
+    #[command(flatten)]
+    pub target: TargetArgs,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
 }

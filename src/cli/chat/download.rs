@@ -1,7 +1,7 @@
 //! `rustchat download MESSAGE-ID`: saves the file of a message.
 
 use super::args::message_id;
-use super::session::{self, ScriptClient, with_client};
+use super::session::{self, Offline, ScriptClient, with_client};
 use crate::cli::console::output::{output, print_lines};
 use crate::cli::machine::reserve::Reserve;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
@@ -10,8 +10,8 @@ use clap::Args;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::text::printable_json;
 use rustchat_chat::text::units::duration;
-use rustchat_client_core::{Client, Download, StartOptions};
-use rustchat_report::message_object::FileObject;
+use rustchat_client_core::export::message_object::FileObject;
+use rustchat_client_core::{Client, Download};
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -63,8 +63,7 @@ pub(crate) async fn run(args: &DownloadArgs) -> Outcome {
 }
 
 async fn log_in_and_fetch(args: &DownloadArgs, started: &mut Option<Client>) -> Outcome {
-    let options = StartOptions::new().read_in_outage(true);
-    let mut session = ScriptClient::start_as(&args.connect, &options, started).await?;
+    let mut session = ScriptClient::start_reader(Offline::Wait, &args.connect, started).await?;
     let client = session.client.clone();
     session.ignoring_events(fetch(&client, args)).await?
 }

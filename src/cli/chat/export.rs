@@ -1,7 +1,7 @@
 //! `rustchat export CONVERSATION`: writes a conversation as a timeline for a post-mortem.
 
 use super::recipient::full_name;
-use super::session::{ScriptClient, with_client};
+use super::session::{Offline, ScriptClient, with_client};
 use crate::cli::console::output::{output, warn};
 use crate::cli::machine::archive::already_exists;
 use crate::cli::machine::reserve::Reserve;
@@ -9,12 +9,12 @@ use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::shared_args::ConnectArgs;
 use clap::{Args, ValueEnum};
 use jiff::tz::TimeZone;
+use rustchat_client_core::export::transcript::ExportFormat;
 use rustchat_client_core::export::{
     ExportError, ExportRequest, export, export_to, export_with_files,
 };
-use rustchat_client_core::{Client, StartOptions, point_in_time};
+use rustchat_client_core::{Client, point_in_time};
 use rustchat_os::clock::now_ms;
-use rustchat_report::transcript::Format;
 use std::io;
 use std::path::PathBuf;
 
@@ -67,10 +67,10 @@ pub(crate) async fn run(args: &ExportArgs) -> Outcome {
         return Err(Failure::usage("--since must be earlier than --until"));
     }
     let format = match args.format {
-        _ if args.json => Format::Json,
-        FormatName::Markdown => Format::Markdown,
-        FormatName::Json => Format::Json,
-        FormatName::Text => Format::Text,
+        _ if args.json => ExportFormat::Json,
+        FormatName::Markdown => ExportFormat::Markdown,
+        FormatName::Json => ExportFormat::Json,
+        FormatName::Text => ExportFormat::Text,
     };
     let request = ExportRequest { conversation, own_name: String::new(), from_ms, to_ms, format };
     let reserve = args.files.as_deref().map(Reserve::if_beside_server).unwrap_or_default();
@@ -94,8 +94,7 @@ fn time(option: &str, text: Option<&str>) -> Result<Option<u64>, Failure> {
 }
 
 async fn write(args: &ExportArgs, request: ExportRequest, started: &mut Option<Client>) -> Outcome {
-    let options = StartOptions::new().read_in_outage(true);
-    let mut session = ScriptClient::start_as(&args.connect, &options, started).await?;
+    let mut session = ScriptClient::start_reader(Offline::Wait, &args.connect, started).await?;
     let request = ExportRequest { own_name: session.name.clone(), ..request };
     let client = session.client.clone();
     let writing = async {

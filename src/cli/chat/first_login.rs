@@ -29,7 +29,8 @@ const SPARE_LOGIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Remembers a user who is logged in on this machine. Errors are only logged: the next chat asks
 /// for the name.
 pub(super) fn remember(state: &Path, user: &str, name: &str) {
-    let is_known = Device::look(state, name).is_ok_and(|all| all.iter().any(|device| device.known));
+    let is_known =
+        Device::list(state, name).is_ok_and(|all| all.iter().any(|device| device.has_token));
     if !is_known || last_user(state).as_deref() == Some(user) {
         return;
     }
@@ -147,8 +148,8 @@ async fn enroll(config: &ClientConfig) -> Result<(), ClientError> {
 /// Explains the password prompt: the user may have logged in on this machine before.
 pub(super) fn why_a_password(config: &ClientConfig) -> String {
     let name = &config.account.name;
-    let devices = config.state_dir.as_ref().map(|state| Device::look(state, name));
-    let is_in_use = devices.and_then(Result::ok).is_some_and(|all| all.iter().any(|d| d.held));
+    let devices = config.state_dir.as_ref().map(|state| Device::list(state, name));
+    let is_in_use = devices.and_then(Result::ok).is_some_and(|all| all.iter().any(|d| d.is_held));
     match (is_in_use, config.account.register) {
         (true, _) => format!(
             "{name} is chatting in other windows on this machine. One more needs the password once"

@@ -5,7 +5,7 @@ use rustchat_chat::ids::MessageId;
 use rustchat_chat::messages::Run;
 use rustchat_chat::text::time::rfc3339;
 use rustchat_chat::text::{colours, printable, printable_json};
-use rustchat_report::message_object::{FileObject, MessageObject, note_of, text_of};
+use rustchat_client_core::export::message_object::{FileObject, MessageObject, note_of, text_of};
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
@@ -49,7 +49,7 @@ pub(super) fn print(
             id: run.id(offset).to_string(),
             note,
             room: room.as_deref(),
-            seq: run.first() + offset,
+            seq: run.first_seq + offset,
             text: words.as_deref().or(text_of(body)),
             to: &to,
             ..MessageObject::default()

@@ -11,7 +11,7 @@ use jiff::tz::TimeZone;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::search::Pattern;
-use rustchat_client_core::{Client, ClientError, SearchPart, SearchQuery, StartOptions};
+use rustchat_client_core::{Client, ClientError, SearchPart, SearchQuery};
 use rustchat_os::clock::now_ms;
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -52,8 +52,7 @@ async fn search(
     json: bool,
     started: &mut Option<Client>,
 ) -> Outcome {
-    let options = StartOptions::new().read_in_outage(true);
-    let mut session = ScriptClient::start_or(Offline::UseSaved, connect, &options, started).await?;
+    let mut session = ScriptClient::start_reader(Offline::UseSaved, connect, started).await?;
     if let Some(saved) = &session.saved {
         return search_saved(&session, saved, &query, json);
     }
@@ -97,7 +96,7 @@ fn search_saved(session: &ScriptClient, saved: &[Run], query: &SearchQuery, json
     let mut found = saved.iter().filter(|run| {
         let conversation = session.addressee(run.conversation, session.me);
         query.selects(&session.sender(run), &conversation, run.at_ms)
-            && run.bodies.iter().any(|body| pattern.matches(&body.data, &mut scratch))
+            && run.bodies.iter().any(|body| pattern.matches(body.data(), &mut scratch))
     });
     let shown: Vec<_> = found.by_ref().take(query.limit as usize).collect();
     let mut out = output();

@@ -11,11 +11,11 @@ use rustchat_chat::ids::{ConversationId, MessageId, UserId};
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::Kind as ConversationKind;
+use rustchat_client_core::export::message_object::{FileObject, naming_files};
 use rustchat_client_core::{
-    Client, ClientConfig, ClientError, ClientEvent, Connection, ConversationInfo, FileError,
-    StartOptions,
+    Client, ClientConfig, ClientError, ClientEvent, Connection, FileError, StartOptions,
 };
-use rustchat_report::message_object::{FileObject, naming_files};
+use rustchat_wire::message::ConversationInfo;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::pin::pin;
@@ -62,37 +62,37 @@ pub(super) struct ScriptClient {
 }
 
 impl Drop for ScriptClient {
-    /// A command may end on the outcome of its last message before it has read that event.
+    /// A command may end on the outcome of its last message before it has read its warning.
     fn drop(&mut self) {
-        self.print_warnings();
+        self.events.close();
+        while let Some(event) = self.next_deferred().or_else(|| self.events.try_recv().ok()) {
+            if let ClientEvent::Warning(text) = event {
+                self.warn_once(&text);
+            }
+        }
     }
 }
 
 impl ScriptClient {
-    /// Connects and logs in, without a time limit. Asks for a password if one is needed.
-    pub(super) async fn start(args: &ChatArgs) -> Result<Self, Failure> {
-        Self::start_client(args, &mut None).await
-    }
-
-    /// Like [`ScriptClient::start`]. Stores the client in `started` before it is logged in, since
-    /// it accepts messages already.
-    pub(super) async fn start_client(
+    /// Connects and logs in, without a time limit. Asks for a password if one is needed. Stores the
+    /// client in `started` before it is logged in, since it accepts messages already.
+    pub(super) async fn start(
         args: &ChatArgs,
         started: &mut Option<Client>,
     ) -> Result<Self, Failure> {
-        Self::start_as(&args.connect, &options(args), started).await
+        Self::start_or(Offline::Wait, &args.connect, &options(args), started).await
     }
 
-    /// Like [`ScriptClient::start_client`], for other commands than `chat`.
-    pub(super) async fn start_as(
+    /// Like [`ScriptClient::start`], for a command that only reads, and so works without a majority.
+    pub(super) async fn start_reader(
+        offline: Offline,
         connect: &ConnectArgs,
-        options: &StartOptions,
         started: &mut Option<Client>,
     ) -> Result<Self, Failure> {
-        Self::start_or(Offline::Wait, connect, options, started).await
+        Self::start_or(offline, connect, &StartOptions::new().read_in_outage(true), started).await
     }
 
-    pub(super) async fn start_or(
+    async fn start_or(
         offline: Offline,
         connect: &ConnectArgs,
         options: &StartOptions,
@@ -156,6 +156,7 @@ impl ScriptClient {
                 ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone()),
                 ClientEvent::Connection(connection) => session.on_connection(connection),
                 ClientEvent::Restored { backup, .. } => warn_restored(*backup),
+                ClientEvent::Warning(text) => session.warn_once(text),
                 ClientEvent::Cluster(state) => has_majority = state.live > state.voters / 2,
                 _ => {}
             }
@@ -214,6 +215,19 @@ impl ScriptClient {
             self.on_event(event)?;
         }
         Ok(event)
+    }
+
+    /// Closes the client. The warning about the last message may still be on its way.
+    pub(super) async fn close(mut self) {
+        let closed = self.client.clone().close();
+        let warned = async {
+            while let Some(event) = self.events.recv().await {
+                if let ClientEvent::Warning(text) = event {
+                    self.warn_once(&text);
+                }
+            }
+        };
+        tokio::join!(closed, warned);
     }
 
     fn defer(&mut self, event: ClientEvent) {
@@ -284,7 +298,7 @@ impl ScriptClient {
                 self.has_leader.send_replace(state.leader.is_some());
             }
             ClientEvent::Restored { backup, .. } if self.live => warn_restored(*backup),
-            ClientEvent::Committed { .. } => self.print_warnings(),
+            ClientEvent::Warning(text) => self.warn_once(text),
             _ => {}
         }
         Ok(())
@@ -299,12 +313,14 @@ impl ScriptClient {
     /// Reports a connection problem on standard error, once until the client is connected again.
     fn warn_connection(&mut self, connection: &Connection) {
         match connection {
-            Connection::Ready { seat, cluster, via, .. } => {
+            Connection::Ready { node_id, cluster, via, .. } => {
                 self.is_outage_reported = false;
                 if self.client.is_read_only() {
-                    warn(&format!("no majority: reading from server {seat}, which may be behind"));
+                    warn(&format!(
+                        "no majority: reading from server {node_id}, which may be behind"
+                    ));
                 } else if let Some(via) = via {
-                    warn(&format!("{cluster} via {} n{}", via.cluster, via.node_id()));
+                    warn(&format!("{cluster} via {} n{}", via.cluster, via.node_id));
                 }
             }
             Connection::Away { home, via, .. } if !self.is_outage_reported => {
@@ -314,24 +330,19 @@ impl ScriptClient {
                      answers"
                 ));
             }
-            Connection::Waiting { why, .. } => {
-                if !self.is_outage_reported {
-                    self.is_outage_reported = true;
-                    warn(&format!("{why}; trying again"));
-                    self.warned.insert(why.clone());
-                }
-                // The reason for which a server without a leader refuses may follow another.
-                self.print_warnings();
+            Connection::Waiting { why, .. } if !self.is_outage_reported => {
+                self.is_outage_reported = true;
+                warn(&format!("{why}; trying again"));
+                // The same reason may follow as a warning.
+                self.warned.insert(why.clone());
             }
             _ => {}
         }
     }
 
-    fn print_warnings(&mut self) {
-        for text in self.client.take_warnings() {
-            if self.warned.insert(text.clone()) {
-                warn(&format!("warning: {text}"));
-            }
+    fn warn_once(&mut self, text: &str) {
+        if self.warned.insert(text.to_owned()) {
+            warn(&format!("warning: {text}"));
         }
     }
 
@@ -340,7 +351,7 @@ impl ScriptClient {
         let info = self.conversations.get(&run.conversation);
         let member = info.and_then(|info| info.members.iter().find(|m| m.user == run.sender));
         match member {
-            _ if !run.sender_name.is_empty() => run.sender_name.clone(),
+            _ if run.is_in_room() => run.sender_name.clone(),
             Some(member) => member.name.clone(),
             None if run.sender == self.me => self.name.clone(),
             None if self.room(run.conversation).is_some() => String::new(),
@@ -375,7 +386,7 @@ fn bytes_of(event: &ClientEvent) -> usize {
         _ => &[],
     };
     size_of_val(event)
-        + bodies.iter().map(|body| size_of_val(body) + body.data.len()).sum::<usize>()
+        + bodies.iter().map(|body| size_of_val(body) + body.data().len()).sum::<usize>()
 }
 
 fn room_name(info: &ConversationInfo) -> Option<String> {
@@ -385,7 +396,8 @@ fn room_name(info: &ConversationInfo) -> Option<String> {
 /// Start with unread messages, or with `--all` where the same command last stopped.
 fn options(args: &ChatArgs) -> StartOptions {
     let only_reads = args.tail.is_some() && !args.pipe;
-    let options = StartOptions::new().read_in_outage(only_reads);
+    let follows_outbox = args.file.is_some() || args.delete.is_some();
+    let options = StartOptions::new().read_in_outage(only_reads).report_waiting(follows_outbox);
     if !args.all {
         return options;
     }

@@ -10,10 +10,11 @@ use crate::cli::console::output::{output, reader_closed};
 use crate::cli::console::signals::Signals;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_chat::ids::{ConversationId, Seq};
-use rustchat_chat::messages::{KIND_NOTE, Run};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::RoomRole;
-use rustchat_client_core::{Client, ClientError, ClientEvent, ConversationInfo};
+use rustchat_client_core::{Client, ClientError, ClientEvent};
+use rustchat_wire::message::ConversationInfo;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::pin::pin;
@@ -48,7 +49,7 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
     let mut signals = Signals::new()?;
     let mut time_is_up = pin!(session::time_is_up(args.within));
     let mut session = tokio::select! {
-        session = ScriptClient::start(args) => session?,
+        session = async { ScriptClient::start(args, &mut None).await } => session?,
         () = signals.next() => return Ok(End::Done),
         () = reader_closed(), if !args.pipe => return Ok(End::Done),
         time = &mut time_is_up => {
@@ -77,8 +78,7 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
     };
     // Mark the last printed messages as read, too.
     let marked = timeout(FLUSH_TIMEOUT, printing.end(&client)).await;
-    drop(session);
-    client.close().await;
+    session.close().await;
     match marked {
         Ok(Err(failure)) => result.and(Err(failure)),
         _ => result,
@@ -158,7 +158,8 @@ async fn enter(client: Client, name: Option<String>) -> Failure {
 struct Selection {
     /// `None` for all.
     name: Option<String>,
-    /// The conversation with that name. After a rename it stays selected until another one has the name.
+    /// The conversation with that name. After a rename it stays selected until another one has
+    /// the name.
     id: Option<ConversationId>,
     /// The user has left this room, or was removed from it.
     left: Option<String>,
@@ -198,10 +199,10 @@ async fn print_all(
         let mut events_left = BATCH_EVENTS;
         while let Some(next) = event.take() {
             match next {
-                ClientEvent::Restored { began_ms, had: positions, .. } => {
+                ClientEvent::Restored { began_ms, positions, .. } => {
                     before = PrintedBeforeRestore::new(
                         began_ms,
-                        &positions,
+                        positions,
                         &std::mem::take(&mut printed),
                     );
                     selection.id = None;
@@ -210,12 +211,12 @@ async fn print_all(
                 ClientEvent::Conversation(info) => selection.learn(session, &info),
                 ClientEvent::Messages(run) if selection.takes(run.conversation) => {
                     let conversation = run.conversation;
-                    let mut last = run.last();
+                    let mut last = run.last_seq();
                     // A bot that read its own messages could answer them forever.
                     let is_hidden = args.pipe && run.sender == session.me;
                     if !is_hidden && let Some(mut run) = before.new_in(run) {
                         remaining -= limit(&mut run, remaining);
-                        last = run.last();
+                        last = run.last_seq();
                         describe_and_print(&mut text, session, &run, args.json).await?;
                     }
                     printed.insert(conversation, last);
@@ -247,7 +248,7 @@ async fn print_all(
 fn limit(run: &mut Run, most: u64) -> u64 {
     let mut count = 0;
     let next = run.bodies.iter().position(|body| {
-        count += u64::from(body.kind != KIND_NOTE && !body.is_change());
+        count += u64::from(body.kind != BodyKind::Note && !body.is_change());
         count > most
     });
     run.bodies.truncate(next.unwrap_or(usize::MAX));
@@ -303,11 +304,9 @@ struct PrintedBeforeRestore {
 impl PrintedBeforeRestore {
     fn new(
         began_ms: u64,
-        positions: &BTreeMap<ConversationId, u64>,
+        mut positions: BTreeMap<ConversationId, Seq>,
         printed: &BTreeMap<ConversationId, Seq>,
     ) -> Self {
-        let mut positions: BTreeMap<_, _> =
-            positions.iter().map(|(id, seq)| (*id, Seq(*seq))).collect();
         for (id, seq) in printed {
             let position = positions.entry(*id).or_default();
             *position = (*position).max(*seq);
@@ -318,10 +317,10 @@ impl PrintedBeforeRestore {
     /// The part of a run that was not printed yet, if any.
     fn new_in(&self, mut run: Run) -> Option<Run> {
         let printed_upto = self.positions.get(&run.conversation).copied().unwrap_or_default();
-        if run.at_ms >= self.began_ms || printed_upto < run.first() {
+        if run.at_ms >= self.began_ms || printed_upto < run.first_seq {
             return Some(run);
         }
-        let repeated = printed_upto.next().since(run.first()).min(run.count());
+        let repeated = printed_upto.next().since(run.first_seq).min(run.count());
         run.bodies.drain(..usize::try_from(repeated).unwrap_or(usize::MAX));
         run.first_seq += repeated;
         run.first_number += repeated;
@@ -334,8 +333,8 @@ fn mark_read(client: &Client, printed: &BTreeMap<ConversationId, Seq>) -> Result
     if printed.is_empty() {
         return Ok(());
     }
-    client.save_positions(&printed.iter().map(|(id, seq)| (*id, seq.0)).collect())?;
-    printed.iter().for_each(|(id, seq)| client.mark(*id, seq.0, seq.0));
+    client.save_positions(printed)?;
+    printed.iter().for_each(|(id, seq)| client.mark(*id, *seq, *seq));
     Ok(())
 }
 

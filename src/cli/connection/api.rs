@@ -6,8 +6,10 @@ use super::login;
 use crate::cli::console::json::print_done;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::shared_args::{AdminArgs, CallArgs};
-use rustchat_server::admin::api::cluster::OrderRequest;
-use rustchat_server::admin::api::{self, Answer, Empty, Entry, List, Page, Request, ResultCode};
+use rustchat_admin_api::cluster::OrderRequest;
+use rustchat_admin_api::{
+    Answer, Empty, Entry, List, METRICS, ORDERS, Page, REGISTRATION, Request, ResultCode,
+};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -62,7 +64,7 @@ pub(crate) async fn send_order(
 ) -> Result<String, Failure> {
     let mut moved_at = None;
     loop {
-        let document = fetch(admin, &Request::post(api::ORDERS, order), http::ANSWER).await?;
+        let document = fetch(admin, &Request::post(ORDERS, order), http::ANSWER).await?;
         let answer = read(&document);
         if answer.moving {
             on_progress(&answer.text);
@@ -131,7 +133,7 @@ pub(crate) async fn log_in(admin: &AdminArgs) -> Result<(), Failure> {
     if admin.operator.is_none() {
         return Ok(());
     }
-    match ask::<Empty>(admin, &Request::get(api::REGISTRATION, &Empty {})).await {
+    match ask::<Empty>(admin, &Request::get(REGISTRATION, &Empty {})).await {
         Err(why) if why.kind == Kind::NoAnswer => Err(Failure { kind: Kind::Again, ..why }),
         answer => answer.map(drop),
     }
@@ -141,7 +143,7 @@ pub(crate) async fn log_in(admin: &AdminArgs) -> Result<(), Failure> {
 pub(crate) async fn metrics(admin: &AdminArgs) -> Result<Vec<String>, Failure> {
     let mut all = Vec::new();
     for endpoint in endpoints(admin).await? {
-        let page = http::page(&endpoint, api::METRICS).await;
+        let page = http::page(&endpoint, METRICS).await;
         all.push(page.map_err(|error| Failure::text(Kind::Again, format!("{endpoint}: {error}")))?);
     }
     Ok(all)

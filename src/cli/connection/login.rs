@@ -13,7 +13,7 @@ use rustchat_net::admin::{Connection, Greeted, LoginError};
 use rustchat_net::dns as names;
 use rustchat_net::security::Security;
 use rustchat_net::tls::{Fingerprint, KeyChanged};
-use rustchat_wire::message::{ClientMsg, Credentials, Welcome};
+use rustchat_wire::message::{Credentials, Request, Welcome};
 use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 use std::sync::OnceLock;
@@ -123,7 +123,7 @@ impl OperatorLogin {
     ) -> Result<Connection, LoginError> {
         let credentials = Credentials { name: self.name.clone(), password, ..Default::default() };
         let greeted = Greeted::connect(address, Security::of(key)).await?;
-        greeted.log_in(&ClientMsg::Login(credentials)).await
+        greeted.log_in(&Request::Login(credentials)).await
     }
 
     async fn ask_password(&self) -> Result<String, Failure> {

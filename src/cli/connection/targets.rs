@@ -6,7 +6,6 @@ use crate::cli::outcome::{Failure, Kind};
 use crate::cli::shared_args::{AdminArgs, SeekArgs, TargetArgs, TrustArgs};
 use crate::config;
 use rustchat_client_core::security::Pins;
-use rustchat_client_core::status;
 use rustchat_net::security::Security;
 use rustchat_net::tls::{self, Fingerprint, KeysError};
 use rustchat_wire::message::host_port;
@@ -135,7 +134,9 @@ pub(crate) async fn find_targets(
         return Ok((target.addresses()?, target.security()?));
     }
     let security = target.trust.security().expecting(known_key(seek.cluster.as_deref()));
-    let found = status::discover(seek.discovery, seek.cluster.as_deref(), security).await?;
+    let found =
+        rustchat_client_core::discover_servers(seek.discovery, seek.cluster.as_deref(), security)
+            .await?;
     if !found.is_empty() {
         return Ok((found, security));
     }

@@ -2,8 +2,8 @@
 
 use super::output::{print_lines, print_text};
 use crate::cli::outcome::{End, Outcome};
+use rustchat_admin_api::Answer;
 use rustchat_chat::text::printable_json;
-use rustchat_server::admin::api::Answer;
 use serde::Serialize;
 use serde_json::Value;
 use std::io;

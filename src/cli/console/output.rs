@@ -110,3 +110,8 @@ pub(crate) fn print_text(text: &str) -> Outcome {
     print_lines(text)?;
     Ok(End::Done)
 }
+
+pub(crate) fn print_line(line: &str) -> Outcome {
+    writeln!(output(), "{}", printable(line))?;
+    Ok(End::Done)
+}

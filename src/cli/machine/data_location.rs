@@ -236,10 +236,12 @@ pub(crate) fn node_id_at(location: &DataLocation) -> Result<NodeId, Failure> {
     }
 }
 
-pub(crate) async fn open_stopped(
+/// Opens a stopped server's store for `work`, and closes it also after a failure.
+pub(crate) async fn with_store<T>(
     location: &DataLocation,
     node_id: NodeId,
-) -> Result<Arc<dyn Store>, Failure> {
+    work: impl AsyncFnOnce(Arc<dyn Store>) -> Result<T, Failure>,
+) -> Result<T, Failure> {
     let store: Arc<dyn Store> = match location {
         DataLocation::Directory(dir) => {
             let dir = dir.clone();
@@ -251,5 +253,9 @@ pub(crate) async fn open_stopped(
             mongo::open(&database).await.map_err(refused)?
         }
     };
-    Ok(store)
+    let result = work(Arc::clone(&store)).await;
+    let closed = store.close().await;
+    let value = result?;
+    closed?;
+    Ok(value)
 }

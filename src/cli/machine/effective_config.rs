@@ -196,7 +196,7 @@ impl Effective {
             return Err(web.origin.error(format!(
                 "\"web\" needs a certificate that browsers accept, except on loopback: set \
                  tls_cert and tls_key, or run `rustchat keys web` and copy its {} into {}",
-                tls::web_authority::SERVER_FILE,
+                tls::WEB_FILE,
                 self.keys.value.display()
             )));
         }

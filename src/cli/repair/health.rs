@@ -40,7 +40,7 @@ pub(crate) async fn health(args: &HealthArgs) -> Outcome {
     };
     let row = ask(address, args.within, None, target.security()?).await;
     let Some(status) = row.fresh() else {
-        let why = row.error.as_ref().map_or("no answer", |(_, text)| text.as_str());
+        let why = row.error.as_ref().map_or("no answer", |failure| failure.text.as_str());
         let check = Check::new("answer", false, format!("{}: {why}", row.addr));
         print_checks(&[check], args.json)?;
         return Ok(End::NoAnswer);

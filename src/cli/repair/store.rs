@@ -1,5 +1,4 @@
-//! `rustchat store check`: inspects the data directory or database of a stopped server. Decodes the
-//! log entries here, since the store does not know their format.
+//! `rustchat store check`: inspects the data directory or database of a stopped server.
 
 use crate::cli::console::json::print_json_line;
 use crate::cli::console::output::output;
@@ -7,13 +6,10 @@ use crate::cli::machine::data_location::DataLocationArgs;
 use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use clap::{Args, Subcommand};
-use rustchat_chat::command::Command;
+use rustchat_backup::recovery::entries::commands;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::text::units::size_in_words;
 use rustchat_store::check::{self, Replay, Report};
-use rustchat_store::record::LogEntry;
-use rustchat_store::{StoreError, format};
-use rustchat_wire::raft::{Batch, Payload};
 use serde_json::{Value, json};
 use std::io::{self, BufWriter, Write};
 use std::path::PathBuf;
@@ -66,20 +62,6 @@ pub(crate) fn run(command: &StoreCommand) -> Outcome {
         None => Ok(End::Done),
         Some(what) => Err(Failure::text(Kind::Data, what)),
     }
-}
-
-/// The time and the commands of a log entry; no commands if it is one of Raft's own entries.
-pub(crate) fn commands(entry: &LogEntry) -> Result<(u64, Vec<Command>), StoreError> {
-    let index = entry.id.index;
-    let wrong = |why| format::undecodable_entry(index, &why);
-    let Payload::Batch(batch) = Payload::decode(entry.payload.clone()).map_err(wrong)? else {
-        return Ok((0, Vec::new()));
-    };
-    let batch = Batch::decode(batch).map_err(wrong)?;
-    let commands = batch.items.into_iter().map(|item| format::decode_command(index, item));
-    let commands = commands.collect::<Result<Vec<_>, _>>()?;
-    format::check_entry(index, &commands)?;
-    Ok((batch.at_ms, commands))
 }
 
 /// The indexes of the first and the last entry.

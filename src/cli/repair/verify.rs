@@ -4,10 +4,10 @@ use crate::cli::connection::api::{done, fetch};
 use crate::cli::console::json::print;
 use crate::cli::outcome::{End, Outcome};
 use crate::cli::shared_args::CallArgs;
+use rustchat_admin_api::cluster::Verified;
+use rustchat_admin_api::{Empty, Request, VERIFY};
 use rustchat_chat::limits;
 use rustchat_report::verification::Verdict;
-use rustchat_server::admin::api::cluster::Verified;
-use rustchat_server::admin::api::{Empty, Request, VERIFY};
 
 pub(crate) async fn verify(args: &CallArgs) -> Outcome {
     // Verification reads as much as a backup, so it gets the same time limit.

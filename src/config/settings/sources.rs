@@ -8,7 +8,7 @@ pub const DEFAULT_FILE: &str = "/etc/rustchat/rustchat.toml";
 /// The variable with the path of the configuration file.
 pub(super) const FILE_VARIABLE: &str = "RUSTCHAT_CONFIG";
 
-/// Where settings are read from.
+/// The flags, variables and files that hold settings.
 #[derive(Clone, Debug, Default)]
 pub struct Sources {
     /// The configuration file named by a flag.

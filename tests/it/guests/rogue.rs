@@ -7,15 +7,15 @@ use bytes::Bytes;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{ClusterId, NodeId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::links::{Link, LinkNumber};
+use rustchat_chat::links::{Link, LinkFeatures, LinkNumber};
 use rustchat_chat::name::UserName;
 use rustchat_federation::{LocalCluster, LocalIdentity, dial};
 use rustchat_net::connection::{Reader, Writer, frames, into_stream};
-use rustchat_net::tls::{self, Fingerprint, Identity, NodeKeys, Stream};
-use rustchat_wire::client::{decode_client, encode_server};
+use rustchat_net::tls::{self, Fingerprint, NodeKeys, Stream, TlsIdentity};
+use rustchat_wire::client::{decode_request, encode_reply};
 use rustchat_wire::link::{LinkAnswer, LinkAsk};
 use rustchat_wire::message::{
-    ClientMsg, DeviceCertificate, Purpose, ServerAddress, ServerMsg, Welcome, Where,
+    DeviceCertificate, Purpose, Reply, Request, ServerAddress, Welcome, Where,
 };
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -41,7 +41,7 @@ pub struct Seen {
 }
 
 struct Keys {
-    identity: Arc<Identity>,
+    identity: Arc<TlsIdentity>,
     west: ClusterId,
     east: (String, Fingerprint, ClusterId),
     own: SocketAddr,
@@ -73,7 +73,7 @@ impl Rogue {
         let host: Ipv4Addr = west.elsewhere(1);
         let listener = runtime.block_on(TcpListener::bind((host, 7101))).unwrap();
         let keys = Arc::new(Keys {
-            identity: Identity::load(&file, NodeId(1)).unwrap(),
+            identity: TlsIdentity::load(&file, NodeId(1)).unwrap(),
             west: id_of(west),
             east: (east.address(1).to_string(), east.fingerprint().parse().unwrap(), id_of(east)),
             own: listener.local_addr().unwrap(),
@@ -122,20 +122,20 @@ impl Rogue {
     }
 
     /// Opens a relay for a user without any guest, logs in over it, and returns the answer.
-    pub fn logs_in(&self, user: UserId, hello: ClientMsg, login: ClientMsg) -> ServerMsg {
+    pub fn logs_in(&self, user: UserId, hello: Request, login: Request) -> Reply {
         let keys = Arc::clone(&self.keys);
         self.runtime.block_on(async move {
             let outer = keys.way(user).await.unwrap();
             let inner = tls::connect_within(outer, keys.east.1).await.unwrap();
             let (mut reader, mut writer) = frames(inner, limits::FRAME_SERVER).unwrap();
             for message in [hello, login] {
-                writer.push(&rustchat_wire::client::encode_client(&message));
+                writer.push(&rustchat_wire::client::encode_request(&message));
             }
             writer.flush_all().await.unwrap();
             loop {
                 let frame = reader.next().await.unwrap().expect("an answer");
-                match rustchat_wire::client::decode_server(frame).unwrap() {
-                    ServerMsg::Welcome(_) | ServerMsg::Cluster(_) => {}
+                match rustchat_wire::client::decode_reply(frame).unwrap() {
+                    Reply::Welcome(_) | Reply::Cluster(_) => {}
                     answer => return answer,
                 }
             }
@@ -159,9 +159,9 @@ async fn serve(keys: &Arc<Keys>, stream: TcpStream) -> Option<()> {
     let tls = tls::Server::new(&keys.identity).ok()?;
     let (mut reader, mut writer) =
         frames(tls.accept(stream).await.ok()?, limits::FRAME_CLIENT).ok()?;
-    let ClientMsg::Hello(hello) = next(&mut reader).await?.0 else { return None };
+    let Request::Hello(hello) = next(&mut reader).await?.0 else { return None };
     let host = keys.own.ip().to_string();
-    let own = ServerAddress { seat: 1, host, client: keys.own.port(), peer: 0 };
+    let own = ServerAddress { node_id: NodeId(1), host, client: keys.own.port(), peer: 0 };
     if hello.purpose == Purpose::Where {
         let found = Where {
             cluster: keys.west,
@@ -171,23 +171,23 @@ async fn serve(keys: &Arc<Keys>, stream: TcpStream) -> Option<()> {
             term: 1,
             generation: 1,
         };
-        return say(&mut writer, &ServerMsg::Where(found)).await;
+        return say(&mut writer, &Reply::Where(found)).await;
     }
     let welcome = Welcome {
         version: 1,
         cluster: keys.west,
         cluster_name: "west".to_owned(),
         generation: 1,
-        seat: 1,
+        node_id: NodeId(1),
         challenge: [5; 32],
         ..Welcome::default()
     };
-    say(&mut writer, &ServerMsg::Welcome(welcome)).await?;
+    say(&mut writer, &Reply::Welcome(welcome)).await?;
     let (message, visit) = next(&mut reader).await?;
-    let ClientMsg::Visit { certificate, signature } = message else { return None };
+    let Request::Visit { certificate, signature } = message else { return None };
     let home = keys.way(certificate.user).await?;
     *keys.seen.lock().unwrap() = Seen { visit, certificate, signature, ..Seen::default() };
-    say(&mut writer, &ServerMsg::Visiting).await?;
+    say(&mut writer, &Reply::Visiting).await?;
     let guest = into_stream(reader, writer).await.ok()?;
     let (from, back) = guest.split();
     let (answers, to) = home.split();
@@ -198,14 +198,14 @@ async fn serve(keys: &Arc<Keys>, stream: TcpStream) -> Option<()> {
     Some(())
 }
 
-async fn next(reader: &mut Reader) -> Option<(ClientMsg, Vec<u8>)> {
+async fn next(reader: &mut Reader) -> Option<(Request, Vec<u8>)> {
     let frame = reader.next().await.ok()??;
     let bytes = frame.to_vec();
-    Some((decode_client(frame).ok()?, bytes))
+    Some((decode_request(frame).ok()?, bytes))
 }
 
-async fn say(writer: &mut Writer, message: &ServerMsg) -> Option<()> {
-    writer.push(&encode_server(message));
+async fn say(writer: &mut Writer, message: &Reply) -> Option<()> {
+    writer.push(&encode_reply(message));
     writer.flush_all().await.ok()
 }
 
@@ -241,7 +241,7 @@ impl LocalCluster for Keys {
             name: "west".to_owned(),
             generation: 1,
             node_id: NodeId(1),
-            features: 0,
+            features: LinkFeatures::empty(),
         })
     }
     fn keys(&self) -> Option<Arc<NodeKeys>> {

@@ -9,10 +9,9 @@ use super::runtime::block_on_thread;
 use super::stores::Stores;
 use crate::support::subnet::Subnet;
 use crate::support::wait::wait_until;
-use rustchat_chat::ids::NodeId;
-use rustchat_chat::state::FORMAT;
-use rustchat_client_core::security::Security;
-use rustchat_client_core::status::status;
+use rustchat_chat::ids::{Format, NodeId};
+use rustchat_net::security::Security;
+use rustchat_net::status::status;
 use rustchat_net::survey::ask_all;
 use rustchat_net::tls;
 use rustchat_os::clock::now_ms;
@@ -472,7 +471,7 @@ impl Cluster {
     /// Waits until all servers have raised the format of their state to the newest.
     #[track_caller]
     pub fn newest_format(&self) {
-        let is_raised = |node: &NodeStatus| node.json["format"]["current"] == FORMAT;
+        let is_raised = |node: &NodeStatus| node.json["format"]["current"] == Format::CURRENT.0;
         wait_until(LEADER, "the format is raised", || {
             self.status().iter().all(is_raised).then_some(())
         });

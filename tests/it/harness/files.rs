@@ -7,8 +7,8 @@ use rand::rngs::StdRng;
 use rand::{RngCore, SeedableRng};
 use rustchat_chat::ids::{DeviceId, MessageId};
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::additions::{Notice, Request};
 use rustchat_wire::files::FileRange;
+use rustchat_wire::message::{Reply, Request};
 use std::net::SocketAddr;
 
 /// Bytes that do not compress, and that differ for each size.
@@ -59,7 +59,7 @@ impl Raw {
         let message = MessageId::parse(message).unwrap();
         let range = FileRange { message, offset, length: length.try_into().unwrap() };
         match self.ask(&Request::File { request: 1, range })? {
-            Notice::File { part, .. } => Ok(part.data),
+            Reply::File { part, .. } => Ok(part.data),
             other => panic!("{other:?}"),
         }
     }

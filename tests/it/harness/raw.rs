@@ -6,18 +6,15 @@ use super::nonblocking::{NonblockingClient, connect_from};
 use crate::support::wait::wait_until;
 use bytes::Bytes;
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::additions::{Notice, Request, ServerFrame};
-use rustchat_wire::client::{
-    decode_server, decode_server_frame, encode_added_request, encode_client,
-};
+use rustchat_wire::client::{decode_reply, encode_request};
 use rustchat_wire::framing::{Decoder, encode_frame};
 use rustchat_wire::message::{
-    Ack, Challenge, ClientMsg, Credentials, Cursor, Hello, PublicKey, Purpose, Ready, SendRun,
-    ServerMsg,
+    Ack, Challenge, ClientFeatures, Credentials, Cursor, Hello, PublicKey, Purpose, Ready, Reply,
+    Request, SendRun,
 };
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
@@ -53,22 +50,22 @@ impl Raw {
     /// does not know the leader yet.
     #[track_caller]
     pub fn connect(address: SocketAddr, device: DeviceId) -> Self {
-        Self::connect_with(address, device, 0)
+        Self::connect_with(address, device, ClientFeatures::empty())
     }
 
     /// The same as a client with these feature bits.
     #[track_caller]
-    pub fn connect_with(address: SocketAddr, device: DeviceId, features: u64) -> Self {
+    pub fn connect_with(address: SocketAddr, device: DeviceId, features: ClientFeatures) -> Self {
         wait_until(ANSWER, &format!("{address} says welcome"), || {
             let mut raw = Self::try_open(address, device).ok()?;
             raw.hello_with(true, features);
             match raw.receive() {
-                ServerMsg::Welcome(welcome) => {
+                Reply::Welcome(welcome) => {
                     raw.challenge = (welcome.cluster, welcome.challenge);
                     raw.generation = welcome.generation;
                     Some(raw)
                 }
-                ServerMsg::GoAway { .. } => None,
+                Reply::GoAway { .. } => None,
                 other => panic!("{address} answered the hello with {other:?}"),
             }
         })
@@ -116,11 +113,11 @@ impl Raw {
 
     /// Sends the hello. `placed` is set as after a redirect.
     pub fn hello(&mut self, placed: bool) {
-        self.hello_with(placed, 0);
+        self.hello_with(placed, ClientFeatures::empty());
     }
 
-    fn hello_with(&mut self, placed: bool, features: u64) {
-        self.send(&ClientMsg::Hello(Hello {
+    fn hello_with(&mut self, placed: bool, features: ClientFeatures) {
+        self.send(&Request::Hello(Hello {
             min: 1,
             max: 1,
             features,
@@ -135,7 +132,7 @@ impl Raw {
     pub fn register(&mut self, name: &str, password: &str) {
         let name = name.to_owned();
         let password = password.to_owned();
-        self.send(&ClientMsg::Register(Credentials {
+        self.send(&Request::Register(Credentials {
             name,
             password,
             key: self.key,
@@ -148,7 +145,7 @@ impl Raw {
     pub fn login(&mut self, name: &str, password: &str) {
         let name = name.to_owned();
         let password = password.to_owned();
-        self.send(&ClientMsg::Login(Credentials {
+        self.send(&Request::Login(Credentials {
             name,
             password,
             key: self.key,
@@ -161,14 +158,14 @@ impl Raw {
     pub fn token_login(&mut self, name: &str, token: Bytes) {
         let name = name.to_owned();
         let signature = self.signature.clone();
-        self.send(&ClientMsg::Token { name, token, signature });
+        self.send(&Request::Token { name, token, signature });
         self.authenticated();
     }
 
     fn authenticated(&mut self) {
         let (user, token) = self.until("the login", |message| match message {
-            ServerMsg::Authenticated { user, token, .. } => Some((user, token)),
-            ServerMsg::Refused { refusal, .. } => panic!("the login was refused: {refusal}"),
+            Reply::Authenticated { user, token, .. } => Some((user, token)),
+            Reply::SessionRefused { refusal, .. } => panic!("the login was refused: {refusal}"),
             _ => None,
         });
         self.user = user;
@@ -178,12 +175,12 @@ impl Raw {
     }
 
     /// Starts delivery. Returns the messages before `Ready`, and `Ready` itself.
-    pub fn resume(&mut self, have: Vec<(ConversationId, u64)>) -> (Vec<ServerMsg>, Ready) {
-        self.send(&ClientMsg::Resume { cursor: Cursor::default(), have });
+    pub fn resume(&mut self, have: Vec<(ConversationId, Seq)>) -> (Vec<Reply>, Ready) {
+        self.send(&Request::Resume { cursor: Cursor::default(), have });
         let mut before = Vec::new();
         loop {
             match self.receive() {
-                ServerMsg::Ready(ready) => return (before, ready),
+                Reply::Ready(ready) => return (before, ready),
                 other => before.push(other),
             }
         }
@@ -193,28 +190,28 @@ impl Raw {
     pub fn say(&mut self, to: Target, first_number: u64, texts: &[&str]) {
         let bodies = texts.iter().map(|t| Body::text(*t)).collect();
         let runs = vec![SendRun { group: 0, first_number, to, bodies }];
-        self.send(&ClientMsg::Send { runs, confirmed: 0 });
+        self.send(&Request::Send { runs, confirmed: 0 });
     }
 
     /// The next acknowledgement that covers `number`. Other messages are skipped.
     pub fn ack(&mut self, number: u64) -> Ack {
         self.until("an acknowledgement", |message| match message {
-            ServerMsg::Ack(ack) if ack.upto >= number => Some(ack),
+            Reply::Ack(ack) if ack.upto >= number => Some(ack),
             _ => None,
         })
     }
 
     /// The ID of the user with this name.
     pub fn lookup(&mut self, name: &str) -> UserId {
-        self.send(&ClientMsg::Lookup { request: 77, name: name.to_owned() });
+        self.send(&Request::Lookup { request: 77, name: name.to_owned() });
         self.until("the answer to a lookup", |message| match message {
-            ServerMsg::Found { user, request: 77, .. } => Some(user),
+            Reply::Found { user, request: 77, .. } => Some(user),
             _ => None,
         })
     }
 
     /// Reads until `pick` accepts a message.
-    pub fn until<T>(&mut self, what: &str, mut pick: impl FnMut(ServerMsg) -> Option<T>) -> T {
+    pub fn until<T>(&mut self, what: &str, mut pick: impl FnMut(Reply) -> Option<T>) -> T {
         let end = Instant::now() + ANSWER;
         while Instant::now() < end {
             if let Some(found) = pick(self.receive()) {
@@ -224,45 +221,45 @@ impl Raw {
         panic!("{what} did not come within {ANSWER:?}")
     }
 
-    pub fn send(&mut self, message: &ClientMsg) {
+    pub fn send(&mut self, message: &Request) {
         self.try_send(message).unwrap();
     }
 
     /// Sends messages in one write, so that the server reads them together.
-    pub fn send_together(&mut self, messages: impl Iterator<Item = ClientMsg>) {
-        let frames = messages.flat_map(|message| encode_frame(&encode_client(&message)));
+    pub fn send_together(&mut self, messages: impl Iterator<Item = Request>) {
+        let frames = messages.flat_map(|message| encode_frame(&encode_request(&message)));
         self.stream.write_all(&frames.collect::<Vec<u8>>()).unwrap();
     }
 
-    pub fn try_send(&mut self, message: &ClientMsg) -> std::io::Result<()> {
-        self.stream.write_all(&encode_frame(&encode_client(message)))
+    pub fn try_send(&mut self, message: &Request) -> std::io::Result<()> {
+        self.stream.write_all(&encode_frame(&encode_request(message)))
     }
 
     /// Reads one message. Panics if none arrives in time.
-    pub fn receive(&mut self) -> ServerMsg {
+    pub fn receive(&mut self) -> Reply {
         self.try_receive().unwrap_or_else(|e| panic!("nothing was received: {e}"))
     }
 
-    pub fn try_receive(&mut self) -> std::io::Result<ServerMsg> {
+    pub fn try_receive(&mut self) -> std::io::Result<Reply> {
         loop {
-            let message = decode_server(self.next_frame()?).expect("a valid message");
-            self.is_answered |= !matches!(message, ServerMsg::Cluster(_));
+            let message = decode_basic_reply(self.next_frame()?);
+            self.is_answered |= !matches!(message, Reply::Cluster(_));
             if self.is_answered {
                 return Ok(message);
             }
         }
     }
 
-    /// Sends a request, and returns the next notice or refusal.
-    pub fn ask(&mut self, request: &Request) -> Result<Notice, Refusal> {
-        self.stream.write_all(&encode_frame(&encode_added_request(request))).unwrap();
+    /// Sends a request about a file, and returns its answer.
+    pub fn ask(&mut self, request: &Request) -> Result<Reply, Refusal> {
+        self.send(request);
         loop {
-            match decode_server_frame(self.next_frame().unwrap()).unwrap() {
-                ServerFrame::Added(notice) => return Ok(notice),
-                ServerFrame::Released(ServerMsg::Refused { refusal, .. }) => {
+            match decode_reply(self.next_frame().unwrap()).unwrap() {
+                Reply::RequestRefused { refusal, .. } | Reply::SessionRefused { refusal, .. } => {
                     return Err(refusal);
                 }
-                ServerFrame::Released(_) => {}
+                reply if must_be_asked_for(&reply) => return Ok(reply),
+                _ => {}
             }
         }
     }
@@ -280,4 +277,27 @@ impl Raw {
             self.decoder.feed(&buffer[..count]);
         }
     }
+}
+
+/// Clients before version 0.3.0 cannot decode these replies.
+const fn must_be_asked_for(reply: &Reply) -> bool {
+    matches!(
+        reply,
+        Reply::Details(_)
+            | Reply::People { .. }
+            | Reply::DeviceNames { .. }
+            | Reply::IrcServers { .. }
+            | Reply::Uploaded { .. }
+            | Reply::UploadRefused { .. }
+            | Reply::File { .. }
+            | Reply::WebUrls { .. }
+    )
+}
+
+/// Panics at a warning, and at a reply that an older client cannot decode.
+pub fn decode_basic_reply(frame: Bytes) -> Reply {
+    let reply = decode_reply(frame).expect("a valid message");
+    let is_unasked = must_be_asked_for(&reply) || matches!(reply, Reply::Warning { .. });
+    assert!(!is_unasked, "the client has not asked for {reply:?}");
+    reply
 }

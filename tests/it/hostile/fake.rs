@@ -4,16 +4,18 @@
 use crate::harness::program;
 use crate::support::hostile::{attacks, texts};
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{
+    ClusterId, ConversationId, DeviceId, LogIndex, NodeId, RaftId, Seq, UserId,
+};
 use rustchat_chat::limits;
-use rustchat_chat::messages::{Body, KIND_TEXT, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::{Kind, RoomRole};
-use rustchat_wire::client::{decode_client, encode_server};
+use rustchat_wire::client::{decode_request, encode_reply};
 use rustchat_wire::framing::{Decoder, encode_frame};
 use rustchat_wire::message::{
-    ChangePassword, ClientMsg, ClusterState, ConversationInfo, Cursor, HAS_SEARCH, Matches, Member,
-    Purpose, Ready, RoomInfo, ServerAddress, ServerMsg, Status, Welcome, Where,
+    ChangePassword, ClusterState, ConversationInfo, Cursor, Matches, Member, Purpose, Ready, Reply,
+    Request, RoomInfo, ServerAddress, ServerFeatures, Status, Welcome, Where,
 };
 use rustchat_wire::status::{Elections, Event, LastLeader, MemberView, PeerView};
 use std::io::{Read, Write};
@@ -123,9 +125,9 @@ fn serve(mut stream: TcpStream, behaviour: Behaviour, own: SocketAddr) -> std::i
     let mut buffer = [0; 16 * 1024];
     loop {
         while let Some(frame) = decoder.next().map_err(std::io::Error::other)? {
-            let message = decode_client(frame).map_err(std::io::Error::other)?;
+            let message = decode_request(frame).map_err(std::io::Error::other)?;
             for answer in answers(&message, behaviour, own) {
-                stream.write_all(&encode_frame(&encode_server(&answer)))?;
+                stream.write_all(&encode_frame(&encode_reply(&answer)))?;
             }
         }
         match stream.read(&mut buffer)? {
@@ -135,78 +137,79 @@ fn serve(mut stream: TcpStream, behaviour: Behaviour, own: SocketAddr) -> std::i
     }
 }
 
-fn answers(message: &ClientMsg, behaviour: Behaviour, own: SocketAddr) -> Vec<ServerMsg> {
+fn answers(message: &Request, behaviour: Behaviour, own: SocketAddr) -> Vec<Reply> {
     match message {
-        ClientMsg::Hello(hello) => match (hello.purpose, behaviour) {
+        Request::Hello(hello) => match (hello.purpose, behaviour) {
             (Purpose::Status, Behaviour::GoAway) => vec![go_away()],
-            (Purpose::Status, Behaviour::Refuse) => vec![refused(0, Refusal::Protocol)],
+            (Purpose::Status, Behaviour::Refuse) => vec![session_refused(Refusal::Protocol)],
             (Purpose::Status, _) => {
                 let mut status = status(own);
                 status.members.truncate(if behaviour == Behaviour::Alone { 1 } else { usize::MAX });
-                vec![ServerMsg::Status(Box::new(status))]
+                vec![Reply::Status(Box::new(status))]
             }
-            (Purpose::Where, Behaviour::Refuse) => vec![refused(0, Refusal::Overloaded)],
-            (Purpose::Where, _) => vec![ServerMsg::Where(whereabouts(behaviour, own))],
+            (Purpose::Where, Behaviour::Refuse) => vec![session_refused(Refusal::Overloaded)],
+            (Purpose::Where, _) => vec![Reply::Where(whereabouts(behaviour, own))],
             (_, Behaviour::GoAway) => vec![go_away()],
             (_, Behaviour::Redirect | Behaviour::Elsewhere) => {
-                vec![ServerMsg::Redirect(server(2, POISON, 7101))]
+                vec![Reply::Redirect(server(2, POISON, 7101))]
             }
-            (_, _) => vec![ServerMsg::Welcome(welcome(own))],
+            (_, _) => vec![Reply::Welcome(welcome(own))],
         },
-        ClientMsg::Register(_) | ClientMsg::Login(_) | ClientMsg::Token { .. } => {
+        Request::Register(_) | Request::Login(_) | Request::Token { .. } => {
             let token = Bytes::from_static(&[7; 32]);
-            vec![ServerMsg::Authenticated { user: user(1), name: POISON.to_owned(), token }]
+            vec![Reply::Authenticated { user: user(1), name: POISON.to_owned(), token }]
         }
-        ClientMsg::Resume { .. } => flow(),
-        ClientMsg::Lookup { request, .. }
-        | ClientMsg::Devices { request }
-        | ClientMsg::NewToken { request, .. }
-        | ClientMsg::IrcAccess { request }
-        | ClientMsg::Revoke { request, .. }
-        | ClientMsg::Certify { request }
-        | ClientMsg::ChangeRoom { request, .. }
-        | ClientMsg::Rooms { request, .. }
-        | ClientMsg::Members { request, .. }
-        | ClientMsg::FetchMessage { request, .. }
-        | ClientMsg::ChangePassword(ChangePassword { request, .. }) => {
+        Request::Resume { .. } => flow(),
+        Request::Lookup { request, .. }
+        | Request::Devices { request }
+        | Request::NewToken { request, .. }
+        | Request::IrcAccess { request }
+        | Request::Revoke { request, .. }
+        | Request::Certify { request }
+        | Request::ChangeRoom { request, .. }
+        | Request::Rooms { request, .. }
+        | Request::Members { request, .. }
+        | Request::FetchMessage { request, .. }
+        | Request::ChangePassword(ChangePassword { request, .. }) => {
             vec![refused(*request, Refusal::NoSuchUser)]
         }
-        ClientMsg::Fetch(fetch) => {
-            let run = |seq: u64| Run { first_seq: seq, ..messages()[seq as usize - 1].clone() };
-            vec![ServerMsg::History {
+        Request::Fetch(fetch) => {
+            let run = |seq: Seq| Run { first_seq: seq, ..messages()[seq.0 as usize - 1].clone() };
+            vec![Reply::History {
                 request: fetch.request,
                 conversation: fetch.conversation,
                 from: fetch.from,
                 to: fetch.to,
-                runs: (fetch.from..=fetch.to).map(run).collect(),
+                runs: fetch.from.through(fetch.to).map(run).collect(),
             }]
         }
-        ClientMsg::Search(search) => {
+        Request::Search(search) => {
             let request = search.request;
             let searched = 1;
             let found = Matches { request, runs: messages(), back_to_ms: 0, searched };
-            let end = ServerMsg::Searched { request, searched, more: false };
-            vec![ServerMsg::Matches(found), end]
+            let end = Reply::Searched { request, searched, more: false };
+            vec![Reply::Matches(found), end]
         }
-        ClientMsg::Ping(token) => vec![ServerMsg::Pong(*token)],
-        ClientMsg::Send { .. }
-        | ClientMsg::Mark(_)
-        | ClientMsg::SetPresence { .. }
-        | ClientMsg::Writing(_)
-        | ClientMsg::StopSearch { .. }
-        | ClientMsg::Visit { .. } => Vec::new(),
+        Request::Ping(token) => vec![Reply::Pong(*token)],
+        Request::Send { .. }
+        | Request::Mark(_)
+        | Request::SetPresence { .. }
+        | Request::Writing(_)
+        | Request::StopSearch { .. }
+        | Request::Visit { .. } => Vec::new(),
+        other => panic!("the welcome does not offer {other:?}"),
     }
 }
 
 /// The messages after a login: the conversations, then one message for each attack.
-fn flow() -> Vec<ServerMsg> {
+fn flow() -> Vec<Reply> {
     let runs = messages();
-    let last_seq = runs.len() as u64;
+    let last_seq = Seq(runs.len() as u64);
     let member = |number: u64, name: &str| Member {
         user: user(number),
         name: name.to_owned(),
-        delivered: 0,
-        read: 0,
+        delivered: Seq::ZERO,
+        read: Seq::ZERO,
         role: RoomRole::None,
     };
     let room =
@@ -222,18 +225,18 @@ fn flow() -> Vec<ServerMsg> {
     };
     let both = vec![member(1, "alice"), member(2, POISON)];
     vec![
-        ServerMsg::Conversations(vec![
+        Reply::Conversations(vec![
             talk(1, Kind::Direct, both, last_seq),
-            talk(2, Kind::Room, vec![member(1, "alice"), member(3, POISON)], 0),
+            talk(2, Kind::Room, vec![member(1, "alice"), member(3, POISON)], Seq::ZERO),
         ]),
-        ServerMsg::Ready(Ready {
+        Reply::Ready(Ready {
             sends: vec![(0, 0)],
             window: 64,
             window_bytes: 1 << 20,
             cursor: Cursor { cluster: CLUSTER, generation: 1, positions: Vec::new() },
         }),
-        ServerMsg::Push { runs, index: 9 },
-        ServerMsg::Cluster(state()),
+        Reply::Push { runs, index: LogIndex(9) },
+        Reply::Cluster(state()),
     ]
 }
 
@@ -241,7 +244,7 @@ fn flow() -> Vec<ServerMsg> {
 pub fn messages() -> Vec<Run> {
     let run = |(seq, attack): (u64, crate::support::hostile::Attack)| Run {
         conversation: ConversationId::new(0, 1),
-        first_seq: seq,
+        first_seq: Seq(seq),
         at_ms: 1_795_442_520_000,
         sender: user(2),
         sender_name: String::new(),
@@ -249,7 +252,7 @@ pub fn messages() -> Vec<Run> {
         device: DeviceId([9; 16]),
         group: 0,
         first_number: seq,
-        bodies: vec![Body { kind: KIND_TEXT, data: attack.bytes.into(), refers_to: None }],
+        bodies: vec![Body::new(BodyKind::Text, attack.bytes, None)],
     };
     (1..).zip(attacks()).map(run).collect()
 }
@@ -261,19 +264,23 @@ fn user(number: u64) -> UserId {
 }
 
 fn server(node_id: u32, host: &str, client: u16) -> ServerAddress {
-    ServerAddress { seat: node_id, host: host.to_owned(), client, peer: 0 }
+    ServerAddress { node_id: NodeId(node_id), host: host.to_owned(), client, peer: 0 }
 }
 
 fn state() -> ClusterState {
-    ClusterState { leader: Some(1), term: 3, live: 1, voters: 1 }
+    ClusterState { leader: Some(NodeId(1)), term: 3, live: 1, voters: 1 }
 }
 
-fn go_away() -> ServerMsg {
-    ServerMsg::GoAway { retry_after_ms: 60_000, text: POISON.to_owned() }
+fn go_away() -> Reply {
+    Reply::GoAway { retry_after_ms: 60_000, text: POISON.to_owned() }
 }
 
-fn refused(request: u32, refusal: Refusal) -> ServerMsg {
-    ServerMsg::Refused { request, refusal, text: POISON.to_owned() }
+fn session_refused(refusal: Refusal) -> Reply {
+    Reply::SessionRefused { refusal, text: POISON.to_owned() }
+}
+
+fn refused(request: u32, refusal: Refusal) -> Reply {
+    Reply::RequestRefused { request, refusal, text: POISON.to_owned() }
 }
 
 fn welcome(own: SocketAddr) -> Welcome {
@@ -282,8 +289,8 @@ fn welcome(own: SocketAddr) -> Welcome {
         cluster: CLUSTER,
         cluster_name: POISON.to_owned(),
         generation: 1,
-        seat: 1,
-        features: HAS_SEARCH,
+        node_id: NodeId(1),
+        features: ServerFeatures::SEARCH,
         servers: vec![server(1, &own.ip().to_string(), own.port()), server(2, POISON, 7101)],
         state: state(),
         ..Welcome::default()
@@ -321,10 +328,10 @@ fn status(own: SocketAddr) -> Status {
     let event = |(id, (text, kind)): (u64, (String, &str))| Event {
         id,
         at_ms: now_ms - 60_000 + id,
-        seat: 1,
+        node_id: NodeId(1),
         term: 3,
         kind: kind.into(),
-        peer: Some(2),
+        peer: Some(NodeId(2)),
         granted: Some(id % 2 == 0),
         cause: text.clone().into(),
         took_ms: Some(12),
@@ -333,15 +340,19 @@ fn status(own: SocketAddr) -> Status {
     };
     let own_address = server(1, &own.ip().to_string(), own.port());
     let member = |(n, host): (u32, String)| MemberView {
-        raft_id: u64::from(n),
+        raft_id: RaftId(n.into()),
         server: server(n, &host, 7101),
         voter: true,
         held: n % 2 == 0,
     };
-    let peer = |(n, refusal): (u32, String)| PeerView { seat: n, refusal, ..PeerView::default() };
-    let last = LastLeader { seat: 2, term: 2, lost_at_ms: now_ms, cause: POISON.into() };
+    let peer = |(n, refusal): (u32, String)| PeerView {
+        node_id: NodeId(n),
+        refusal,
+        ..PeerView::default()
+    };
+    let last = LastLeader { node_id: NodeId(2), term: 2, lost_at_ms: now_ms, cause: POISON.into() };
     Status {
-        seat: 1,
+        node_id: NodeId(1),
         role: format!("leader{POISON}").into(),
         term: 3,
         cluster: CLUSTER,
@@ -352,7 +363,7 @@ fn status(own: SocketAddr) -> Status {
         live: 1,
         store: POISON.to_owned(),
         version: POISON.to_owned(),
-        raft_id: 1,
+        raft_id: RaftId(1),
         ready: Some(false),
         reasons: vec!["storage_unavailable".to_owned(), POISON.to_owned()],
         why: POISON.to_owned(),

@@ -10,7 +10,7 @@ use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::Write as Row;
 use rustchat_chat::state::State;
-use rustchat_wire::message::{ClientMsg, Credentials, ServerMsg};
+use rustchat_wire::message::{Credentials, Reply, Request};
 
 /// Case and surrounding spaces make no difference: these are all the same user.
 const SAME: [&str; 5] = ["ALICE", "Alice", "aLiCe", "alice\n", " alice\u{3000}"];
@@ -70,15 +70,15 @@ fn a_server_registers_nobody_who_looks_like_somebody_else() {
         let mut raw = Raw::connect(cluster.address(1), DeviceId([2; 16]));
         let name = name.to_owned();
         let password = password.to_owned();
-        raw.send(&ClientMsg::Register(Credentials {
+        raw.send(&Request::Register(Credentials {
             name,
             password,
             key: None,
             invite: String::new(),
         }));
         raw.until("the refusal", |message| match message {
-            ServerMsg::Refused { refusal, .. } => Some(refusal),
-            ServerMsg::Authenticated { name, .. } => panic!("{name:?} was let in"),
+            Reply::SessionRefused { refusal, .. } => Some(refusal),
+            Reply::Authenticated { name, .. } => panic!("{name:?} was let in"),
             _ => None,
         })
     };
@@ -90,10 +90,10 @@ fn a_server_registers_nobody_who_looks_like_somebody_else() {
     }
     alice.resume(Vec::new());
     for name in NAMES {
-        alice.send(&ClientMsg::Lookup { request: 5, name: (*name).to_owned() });
+        alice.send(&Request::Lookup { request: 5, name: (*name).to_owned() });
         alice.until("no such user", |message| match message {
-            ServerMsg::Refused { request: 5, .. } => Some(()),
-            ServerMsg::Found { name, .. } => panic!("{name:?} was found"),
+            Reply::RequestRefused { request: 5, .. } => Some(()),
+            Reply::Found { name, .. } => panic!("{name:?} was found"),
             _ => None,
         });
     }

@@ -8,8 +8,8 @@ use crate::support::terminal;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
-use rustchat_chat::messages::{Body, KIND_TEXT};
-use rustchat_wire::message::{ClientMsg, SendRun};
+use rustchat_chat::messages::{Body, BodyKind};
+use rustchat_wire::message::{Request, SendRun};
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::ops::Range;
@@ -33,13 +33,10 @@ fn send_all(cluster: &Cluster, to: &[&str]) -> Vec<Vec<u8>> {
     let all: Vec<_> = attacks().into_iter().enumerate().map(marked).collect();
     let mut first_number = 1;
     for (some, to) in to.iter().flat_map(|to| all.chunks(TOGETHER).map(move |some| (some, *to))) {
-        let body = |data: &Vec<u8>| {
-            let data = data.clone().into();
-            Body { kind: KIND_TEXT, data, refers_to: None }
-        };
+        let body = |data: &Vec<u8>| Body::new(BodyKind::Text, data.clone(), None);
         let bodies = some.iter().map(body).collect();
         let runs = vec![SendRun { group: 0, first_number, to, bodies }];
-        mallory.send(&ClientMsg::Send { runs, confirmed: first_number - 1 });
+        mallory.send(&Request::Send { runs, confirmed: first_number - 1 });
         first_number += some.len() as u64;
         mallory.ack(first_number - 1);
     }

@@ -5,7 +5,7 @@ use super::fake::{Behaviour, Fake, PLAIN, POISON, messages, rustchat};
 use super::{Running, SOON, only_own};
 use crate::harness::{Terminal, signal, texts, wait_until};
 use crate::support::{subnet::Subnet, terminal};
-use rustchat_chat::ids::ClusterId;
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits;
 use rustchat_net::discovery::datagram::{Answer, decode_question, encode_answer};
 use rustchat_wire::message::ServerAddress;
@@ -270,7 +270,8 @@ fn answer(home: &Path) {
     socket.bind(&all.into()).unwrap();
     let socket: UdpSocket = socket.into();
     socket.set_read_timeout(Some(SOON)).unwrap();
-    let leader = ServerAddress { seat: 1, host: POISON.to_owned(), client: 7101, peer: 0 };
+    let leader =
+        ServerAddress { node_id: NodeId(1), host: POISON.to_owned(), client: 7101, peer: 0 };
     let answering = std::thread::spawn(move || {
         let mut buffer = [0; 2048];
         while let Ok((count, from)) = socket.recv_from(&mut buffer) {

@@ -125,7 +125,11 @@ impl Site {
         for node_id in node_ids {
             self.shows(*node_id, "health", "[+]leader");
         }
-        self.shows(node_ids[0], "status", &format!("format: {}", rustchat_chat::state::FORMAT));
+        self.shows(
+            node_ids[0],
+            "status",
+            &format!("format: {}", rustchat_chat::ids::Format::CURRENT),
+        );
     }
 
     fn spawn(&mut self, node_id: u32, mut serve: Command) {

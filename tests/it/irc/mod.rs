@@ -71,6 +71,8 @@ fn pins_full_names_and_away_texts_of_the_chat_are_shown() {
     screen.wait_for(LEADER, "you are away");
     screen.keys("/pin\r");
     irc.expect(" NOTICE #ops :pinned a message");
+    screen.keys("/mentionall on\r");
+    irc.expect(" NOTICE #ops :allowed every member to use @all");
     irc.ask("WHOIS alice", " * :Alice Ng");
     irc.expect(" 301 alice alice :at lunch");
 }

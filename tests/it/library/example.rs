@@ -1,4 +1,4 @@
-//! The library's example, as docs/library.md runs it.
+//! The library's example, as docs/reference/library.md runs it.
 
 use crate::harness::{Cluster, Guard, PROGRAM, ends, signal, wait_until};
 use std::path::Path;

@@ -3,7 +3,7 @@
 use crate::harness::{Cluster, noise};
 use rustchat::client::{
     Account, Body, Client, ClientConfig, ClientEvent, Connection, FileError, FileRefusal, Finding,
-    MessageId, NewFile, Security, WaitingFile, Withdrawal,
+    KIND_TEXT, MessageId, NewFile, Security, WaitingFile, Withdrawal,
 };
 use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
@@ -41,7 +41,7 @@ impl Program {
     async fn next(&mut self) -> ClientEvent {
         let event = timeout(SOON, self.events.recv()).await.unwrap().unwrap();
         match &event {
-            ClientEvent::Queued(message) => assert!(message.body.upload().is_none()),
+            ClientEvent::Queued(message) => assert_eq!(message.body.kind, KIND_TEXT),
             ClientEvent::Connection(Connection::Failed(why)) => panic!("{why}"),
             _ => {}
         }

@@ -7,15 +7,15 @@ use crate::rooms::create;
 use ring::digest::{SHA256, digest};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, DeviceId, MessageId, NodeId, Seq, UserId};
-use rustchat_chat::links::{Export, KNOWS_ROOMS, RoomExport};
+use rustchat_chat::links::{Export, LinkFeatures, RoomExport};
 use rustchat_net::connection::{Reader, Writer, frames};
-use rustchat_net::tls::{Identity, connect, node_file};
-use rustchat_wire::client::{decode_server, encode_client};
+use rustchat_net::tls::{TlsIdentity, connect, node_file};
+use rustchat_wire::client::{decode_reply, encode_request};
 use rustchat_wire::files::{FilePart, FileRange, GuestFileRange};
 use rustchat_wire::link::{
     LinkAnswer, LinkAsk, LinkHello, LinkReason, Pull, decode_answer, encode_ask, signed,
 };
-use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg, Welcome};
+use rustchat_wire::message::{ClientFeatures, Hello, Purpose, Reply, Request, Welcome};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -37,10 +37,10 @@ impl LinkClient {
             let stream = TcpStream::connect(address).await.unwrap();
             let stream = connect(stream, None).await.unwrap();
             let (mut reader, mut writer) = frames(stream, 1 << 20).unwrap();
-            writer.push(&encode_client(&ClientMsg::Hello(Hello {
+            writer.push(&encode_request(&Request::Hello(Hello {
                 min: 1,
                 max: 1,
-                features: 0,
+                features: ClientFeatures::empty(),
                 purpose: Purpose::Link,
                 device: None,
                 placed: true,
@@ -49,7 +49,7 @@ impl LinkClient {
             })));
             writer.flush_all().await.unwrap();
             let payload = reader.next().await.unwrap().unwrap();
-            let ServerMsg::Welcome(met) = decode_server(payload).unwrap() else { panic!() };
+            let Reply::Welcome(met) = decode_reply(payload).unwrap() else { panic!() };
             (reader, writer, met)
         });
         Self { runtime, reader, writer, met }
@@ -84,7 +84,8 @@ impl LinkClient {
 
 fn hello(cluster: ClusterId, keys: &Peer, text: &[u8]) -> LinkAsk {
     let identity =
-        Identity::load(&node_file(&keys.home.path().join("keys"), NodeId(1)), NodeId(1)).unwrap();
+        TlsIdentity::load(&node_file(&keys.home.path().join("keys"), NodeId(1)), NodeId(1))
+            .unwrap();
     let signature = bytes::Bytes::copy_from_slice(&identity.keys().hint.sign(text));
     let name = "rogue".to_owned();
     LinkAsk::Hello(LinkHello {
@@ -93,7 +94,7 @@ fn hello(cluster: ClusterId, keys: &Peer, text: &[u8]) -> LinkAsk {
         cluster,
         name,
         generation: 1,
-        features: 0,
+        features: LinkFeatures::empty(),
         node_id: NodeId(1),
         signature,
     })
@@ -174,7 +175,7 @@ fn a_cluster_gets_only_the_files_of_messages_that_it_was_sent() {
     let mut asker = LinkClient::meet(west.address(1));
     let text = signed(asker.met.cluster, &asker.met.challenge, rogue.id);
     let LinkAsk::Hello(plain) = hello(rogue.id, &rogue, &text) else { panic!() };
-    asker.ask(&LinkAsk::Hello(LinkHello { features: KNOWS_ROOMS, ..plain })).unwrap();
+    asker.ask(&LinkAsk::Hello(LinkHello { features: LinkFeatures::ROOMS, ..plain })).unwrap();
     wait_until(SOON, "the rogue is invited", || {
         asker.ask(&pull(0, [0; 32])).unwrap();
         west.rustchat(&["rooms", "role", "ops", "*@rogue", "member"]).status.success().then_some(())

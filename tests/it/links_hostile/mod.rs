@@ -7,7 +7,7 @@ mod peer;
 use crate::harness::{ChatProcess, Cluster, Person, PrintedMessage, Raw, wait_until};
 use peer::{Act, Peer, refused};
 use rustchat_chat::ids::{ClusterId, DeviceId, UserId};
-use rustchat_chat::links::{Export, MarkedMessage, Marks, Messages};
+use rustchat_chat::links::{Export, LinkFeatures, MarkedMessage, Marks, Messages};
 use rustchat_chat::messages::Body;
 use rustchat_wire::link::{Exports, LinkAnswer, LinkReason};
 use serde_json::Value;
@@ -187,7 +187,7 @@ fn gaps_replays_and_nonsense_import_nothing() {
         exports(2, 7, vec![one.clone()], 9),
         exports(2, 1, vec![one; 3], 2),
         exports(u64::MAX, 1, vec![], u64::MAX),
-        LinkAnswer::Hello { version: 1, features: 0 },
+        LinkAnswer::Hello { version: 1, features: LinkFeatures::empty() },
         refused(LinkReason::Unknown),
     ];
     for (count, answer) in (1..).zip(wrong) {

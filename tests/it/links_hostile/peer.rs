@@ -3,17 +3,17 @@
 
 use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::ids::{ClusterId, DeviceId, NodeId, UserId};
-use rustchat_chat::links::{ChainHash, Export, Messages, chain_hash};
+use rustchat_chat::links::{ChainHash, Export, LinkFeatures, Messages, chain_hash};
 use rustchat_chat::messages::Body;
 use rustchat_net::connection::{FrameReader, Reader};
 use rustchat_net::tls::{
-    Fingerprint, Identity, Server, WriteHalf, make_keys, make_node, node_file,
+    Fingerprint, Server, TlsIdentity, WriteHalf, make_keys, make_node, node_file,
 };
-use rustchat_wire::client::{decode_client, encode_server};
+use rustchat_wire::client::{decode_request, encode_reply};
 use rustchat_wire::link::{
     Exports, LinkAnswer, LinkAsk, LinkReason, LinkRefused, Pull, decode_ask, encode_answer,
 };
-use rustchat_wire::message::{ClientMsg, ClusterState, ServerMsg, Welcome};
+use rustchat_wire::message::{ClusterState, Reply, Request, ServerFeatures, Welcome};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -77,7 +77,7 @@ impl Peer {
         let now = SystemTime::now();
         let key = make_keys(&dir, name, now).unwrap();
         make_node(&dir, NodeId(1), false, now).unwrap();
-        let identity = Identity::load(&node_file(&dir, NodeId(1)), NodeId(1)).unwrap();
+        let identity = TlsIdentity::load(&node_file(&dir, NodeId(1)), NodeId(1)).unwrap();
         let server = Server::new(&identity).unwrap();
         let told = Arc::new(Mutex::new(PeerState {
             act: Act::Honest,
@@ -185,25 +185,25 @@ async fn talk(
     let stream = server.accept(stream).await.ok()?;
     let (read, mut writer) = stream.split();
     let mut reader = FrameReader::new(read, 1 << 20);
-    let ClientMsg::Hello(_) = decode_client(reader.next().await.ok()??).ok()? else { return None };
-    let welcome = ServerMsg::Welcome(Welcome {
+    let Request::Hello(_) = decode_request(reader.next().await.ok()??).ok()? else { return None };
+    let welcome = Reply::Welcome(Welcome {
         version: 1,
-        features: 0,
+        features: ServerFeatures::empty(),
         cluster: id,
         cluster_name: name.to_owned(),
         generation: lock(told).generation,
-        seat: 1,
+        node_id: NodeId(1),
         servers: Vec::new(),
         state: ClusterState::default(),
         began_ms: 0,
         former: Vec::new(),
         challenge: rand::random(),
     });
-    send(&mut writer, &encode_server(&welcome)).await?;
+    send(&mut writer, &encode_reply(&welcome)).await?;
     while let Some(payload) = reader.next().await.ok()? {
         match decode_ask(payload).ok()? {
             LinkAsk::Hello(_) => {
-                let hello = LinkAnswer::Hello { version: 1, features: 0 };
+                let hello = LinkAnswer::Hello { version: 1, features: LinkFeatures::empty() };
                 send(&mut writer, &encode_answer(&hello)).await?;
             }
             LinkAsk::Pull(pull) => answer(&pull, told, &mut reader, &mut writer).await?,

@@ -39,7 +39,12 @@ impl Rogue {
         make_keys(dir.path(), "hosts", now).unwrap();
         make_node(dir.path(), NodeId(1), false, now).unwrap();
         let text = std::fs::read_to_string(node_file(dir.path(), NodeId(1))).unwrap();
-        let leader = ServerAddress { seat: 1, host: address.to_owned(), client: 7101, peer: 7201 };
+        let leader = ServerAddress {
+            node_id: NodeId(1),
+            host: address.to_owned(),
+            client: 7101,
+            peer: 7201,
+        };
         let answer = Answer {
             version: 1,
             nonce: [0; 16],

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::VERSION;
-use rustchat_wire::message::{ClientMsg, Credentials, Hello, Purpose, ServerMsg};
+use rustchat_wire::message::{ClientFeatures, Credentials, Hello, Purpose, Reply, Request};
 use serde_json::Value;
 use std::fs::{self, File, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -218,9 +218,9 @@ fn a_disabled_operator_is_refused_and_an_older_client_can_read_why() {
     let mut older = Raw::connect(cluster.address(1), DeviceId([1; 16]));
     let name = "alice".to_owned();
     let password = "the password of alice".to_owned();
-    older.send(&ClientMsg::Login(Credentials { name, password, ..Credentials::default() }));
+    older.send(&Request::Login(Credentials { name, password, ..Credentials::default() }));
     let answer = older.until("the refusal", |message| match message {
-        ServerMsg::Refused { refusal, text, .. } => Some((refusal, text)),
+        Reply::SessionRefused { refusal, text } => Some((refusal, text)),
         _ => None,
     });
     assert_eq!(answer, (Refusal::BadCredentials, why.clone()));
@@ -234,21 +234,21 @@ fn a_flood_of_false_servers_is_refused_and_counted_across_a_restart() {
     cluster.healthy();
     for _ in 0..50 {
         let mut raw = Raw::open(cluster.address(1), DeviceId([1; 16]));
-        raw.send(&ClientMsg::Hello(Hello {
+        raw.send(&Request::Hello(Hello {
             min: VERSION,
             max: VERSION,
-            features: 0,
+            features: ClientFeatures::empty(),
             purpose: Purpose::Admin,
             device: None,
             placed: false,
             cluster: None,
             events_after: None,
         }));
-        raw.until("the welcome", |message| matches!(message, ServerMsg::Welcome(_)).then_some(()));
+        raw.until("the welcome", |message| matches!(message, Reply::Welcome(_)).then_some(()));
         let signature = vec![7; rustchat_net::tls::SIGNATURE_BYTES].into();
-        raw.send(&ClientMsg::Token { name: "1".to_owned(), token: Bytes::new(), signature });
+        raw.send(&Request::Token { name: "1".to_owned(), token: Bytes::new(), signature });
         let answer = raw.receive();
-        assert!(matches!(answer, ServerMsg::Refused { .. }), "{answer:?}");
+        assert!(matches!(answer, Reply::SessionRefused { .. }), "{answer:?}");
     }
     cluster.signal(1, "TERM");
     cluster.node(1).ended(SOON);

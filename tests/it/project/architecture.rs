@@ -1,7 +1,7 @@
 //! Cargo enforces the edges between the crates. These tests keep the edges as documented, the domain
 //! pure, and the tests honest.
 
-use super::{File, files, none, read, sources};
+use super::{File, files, imports, none, read, sources};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl File {
@@ -51,6 +51,40 @@ fn the_crates_depend_on_each_other_as_architecture_md_says() {
         let used: BTreeSet<_> = crates.filter(|name| *name != "testing").collect();
         assert_eq!(used, documented, "what {name} uses");
     }
+}
+
+#[test]
+fn no_files_of_a_crate_import_each_other_in_a_circle() {
+    let crates = dependencies("dependencies").into_keys().map(|name| format!("crates/{name}/src"));
+    let mut broken = Vec::new();
+    for dir in crates.chain(["src".to_owned()]) {
+        let mut code = BTreeMap::new();
+        // The binary is a crate of its own.
+        for file in files(&dir, ".rs").iter().filter(|file| file.name != "src/main.rs") {
+            let lines: Vec<_> = file.shipped().map(|(_, line)| line).collect();
+            code.insert(file.name[dir.len() + 1..].to_owned(), lines.join("\n"));
+        }
+        broken.extend(imports::circular(&code).iter().map(|import| format!("{dir}: {import}")));
+    }
+    none("imports in a circle: move what both files need into a third one", broken);
+}
+
+/// Its types are frozen, and so would be whatever used them.
+#[test]
+fn nothing_imports_the_adapter_but_its_exports_and_its_tests() {
+    let allowed = ["crates/client/", "src/lib.rs", "src/released_paths", "tests/it/library/"];
+    let mut others = sources();
+    others.retain(|file| !allowed.iter().any(|start| file.name.starts_with(start)));
+    let mut broken = uses_of(&others, &["rustchat_client::", "released_paths"]);
+    others.retain(|file| file.name.starts_with("src/"));
+    let exports = ["crate::client", "crate::chat", "crate::wire", "crate::tls", "crate::report"];
+    broken.extend(uses_of(&others, &exports));
+    for (name, used) in ["dependencies", "dev-dependencies"].into_iter().flat_map(dependencies) {
+        if used.contains("rustchat-client") {
+            broken.push(format!("crates/{name}/Cargo.toml"));
+        }
+    }
+    none("use rustchat-client-core instead", broken);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod architecture;
 mod documents;
+mod imports;
 mod planted;
 mod printed;
 mod quick;

@@ -6,7 +6,10 @@ use crate::edits::change;
 use crate::harness::{Cluster, PROGRAM, Person, Stores, block_on, ends, noise};
 use crate::offline::start;
 use crate::rooms;
-use rustchat_client_core::{MessageId, Pin, Seq, StartOptions};
+use rustchat_chat::command::Attribute;
+use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::rows::Pin;
+use rustchat_client_core::StartOptions;
 use serde_json::Value;
 use std::path::Path;
 
@@ -27,8 +30,9 @@ fn write_history(cluster: &Cluster, erin: &Person, frank: &Person) {
         let (client, _events) = start(cluster, &laptop, &StartOptions::new());
         let ops = client.join_room("#ops").await.unwrap();
         let pin = Pin { message: MessageId::parse(&sent[0].id).unwrap(), seq: Seq(sent[0].seq) };
-        client.set_pinned(ops, pin, true).await.unwrap();
-        client.name_device(client.device(), "laptop").await.unwrap();
+        client.set_attribute(Attribute::Pin { room: ops, pin, on: true }).await.unwrap();
+        let name = Attribute::DeviceName { device: client.device(), name: "laptop".to_owned() };
+        client.set_attribute(name).await.unwrap();
         client.close().await;
     });
 }

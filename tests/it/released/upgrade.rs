@@ -2,7 +2,7 @@
 
 use super::{SOON, all_take_part, releases, replace};
 use crate::harness::{Cluster, PROGRAM, ends, texts, wait_until};
-use rustchat_chat::state::FORMAT;
+use rustchat_chat::ids::Format;
 use std::path::Path;
 use std::process::Command;
 
@@ -16,7 +16,12 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
         cluster.node_ids().into_iter().for_each(|node_id| cluster.node(node_id).runs_on(&old));
         cluster.start_all();
         cluster.leader();
-        let raises_format = cluster.status_of(3).unwrap().known_format < FORMAT;
+        // The first release reports no format.
+        let raises_format = cluster
+            .status_of(3)
+            .unwrap()
+            .known_format
+            .is_none_or(|format| format < Format::CURRENT);
         let alice = cluster.person("alice").with_program(&old);
         let bob = cluster.person("bob");
         alice.register();
@@ -79,7 +84,8 @@ fn servers_are_upgraded_one_by_one_while_people_write_and_one_goes_back() {
 }
 
 fn shows_both_versions(cluster: &Cluster, raises_format: bool) {
-    let new = format!("on n3; {} (up to format {FORMAT}) on n1, n2", env!("CARGO_PKG_VERSION"));
+    let format = Format::CURRENT;
+    let new = format!("on n3; {} (up to format {format}) on n1, n2", env!("CARGO_PKG_VERSION"));
     wait_until(SOON, "status shows each server's version", || {
         let (text, _) = texts(&cluster.rustchat(&["status"]));
         (text.contains(&new) && text.contains("\nupgrade: ") == raises_format).then_some(())
@@ -87,12 +93,13 @@ fn shows_both_versions(cluster: &Cluster, raises_format: bool) {
 }
 
 fn shows_the_raised_format(cluster: &Cluster) {
+    let format = Format::CURRENT;
     wait_until(SOON, "status shows the raised format, and when it began", || {
         let all = cluster.status();
         let since = all[0].json["format"]["since"].as_str()?;
         let (text, _) = texts(&cluster.rustchat(&["status"]));
-        let everywhere = all.iter().all(|node| node.json["format"]["current"] == FORMAT);
-        (everywhere && text.contains(&format!("format: {FORMAT} since {since}"))).then_some(())
+        let everywhere = all.iter().all(|node| node.json["format"]["current"] == format.0);
+        (everywhere && text.contains(&format!("format: {format} since {since}"))).then_some(())
     });
 }
 

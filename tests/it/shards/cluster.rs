@@ -2,9 +2,9 @@
 
 use super::SOON;
 use crate::harness::{Cluster, Setup, ends, wait_until};
-use rustchat_chat::ids::{ConversationId, Seq};
+use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::shards::{Slots, slot_of};
-use rustchat_wire::shard_status::{HolderView, ShardStatus};
+use rustchat_wire::status::{HolderView, ShardStatus};
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
@@ -12,7 +12,7 @@ use std::ops::{Deref, DerefMut};
 pub type Settings<'a> = &'a [(&'a str, &'a str)];
 
 /// The messages in a store, by conversation and seq, as `store check --dump` describes them.
-pub type Stored = BTreeMap<(ConversationId, u64), String>;
+pub type Stored = BTreeMap<(ConversationId, Seq), String>;
 
 pub struct Sharded {
     cluster: Cluster,
@@ -118,7 +118,7 @@ impl Sharded {
     /// A server's part of the history.
     pub fn part(&self, node_id: u32) -> HolderView {
         wait_until(SOON, "the plan has the server", || {
-            self.map().servers.into_iter().find(|server| server.node_id == node_id)
+            self.map().servers.into_iter().find(|server| server.node_id == NodeId(node_id))
         })
     }
 
@@ -126,7 +126,7 @@ impl Sharded {
     pub fn holders(&self, conversation: ConversationId, seq: u64) -> Vec<u32> {
         let servers = self.map().servers;
         let slot = slot_of(conversation, Seq(seq));
-        servers.iter().filter(|one| one.held.contains(slot)).map(|one| one.node_id).collect()
+        servers.iter().filter(|one| one.held.contains(slot)).map(|one| one.node_id.0).collect()
     }
 
     /// Waits until all running servers are ready and agree on a plan for their settings, and each
@@ -136,14 +136,15 @@ impl Sharded {
         let running = self.running();
         let copies = running.iter().map(|id| self.setting(*id, "copies").unwrap_or(3)).max();
         let is_placed = |one: &HolderView| {
-            let capacity = self.setting(one.node_id, "capacity").unwrap_or(1);
+            let capacity = self.setting(one.node_id.0, "capacity").unwrap_or(1);
             one.capacity == capacity && one.held == one.wanted && one.is_up && !one.is_away
         };
         let view = |node_id: &u32| {
             let status = self.status_of(*node_id).filter(|status| status.ready == Some(true))?;
             let view = status.shards.filter(|view| Some(view.planned_copies) == copies)?;
-            let are_placed = running.iter().all(|id| view.server(*id).is_some_and(is_placed));
-            (are_placed && view.server(*node_id)?.raft_id == status.raft_id).then_some(view)
+            let are_placed =
+                running.iter().all(|id| view.server(NodeId(*id)).is_some_and(is_placed));
+            (are_placed && view.server(NodeId(*node_id))?.raft_id == status.raft_id).then_some(view)
         };
         wait_until(SOON, "the history lies where it is planned", || {
             let mut views: Vec<_> = running.iter().map(view).collect::<Option<_>>()?;

@@ -3,11 +3,11 @@
 use super::cluster::Stored;
 use super::{History, SOON, Sharded};
 use crate::harness::wait_until;
-use rustchat_chat::ids::Seq;
+use rustchat_chat::ids::{NodeId, Seq, SeqRange};
 use rustchat_chat::limits;
-use rustchat_chat::messages::KIND_DELETION;
+use rustchat_chat::messages::BodyKind;
 use rustchat_chat::shards::{Slots, slot_of};
-use rustchat_wire::shard_status::ShardStatus;
+use rustchat_wire::status::ShardStatus;
 use serde_json::Value;
 
 /// Asserts that each store has every message of its slots, no deleted text, and no other texts.
@@ -17,7 +17,7 @@ pub fn assert_as_planned(cluster: &mut Sharded, history: &History) {
     let map = dropped(cluster);
     cluster.same_state();
     for (node_id, stored) in cluster.stop_and_dump_all() {
-        let held_slots = map.server(node_id).unwrap().held;
+        let held_slots = map.server(NodeId(node_id)).unwrap().held;
         assert_complete(node_id, &stored, held_slots, history);
         assert_eq!(
             count_surplus(&stored, held_slots, history),
@@ -33,7 +33,7 @@ pub fn dropped(cluster: &Sharded) -> ShardStatus {
     wait_until(SOON, "the released slots are dropped", || {
         let map = cluster.settled();
         let is_done =
-            map.up().all(|one| has_dropped(&cluster.log(one.node_id), map.version, one.held));
+            map.up().all(|one| has_dropped(&cluster.log(one.node_id.0), map.version, one.held));
         is_done.then_some(map)
     })
 }
@@ -48,13 +48,13 @@ fn has_dropped(log: &str, plan: u64, remaining: Slots) -> bool {
 fn assert_complete(node_id: u32, stored: &Stored, held_slots: Slots, history: &History) {
     for (key, (_, body)) in &history.messages {
         let expected = match body.kind {
-            KIND_DELETION => "deletes",
-            _ => std::str::from_utf8(&body.data).unwrap(),
+            BodyKind::Deletion => "deletes",
+            _ => std::str::from_utf8(body.data()).unwrap(),
         };
         match stored.get(key) {
             Some(content) => assert!(content.contains(expected), "{key:?} on {node_id}: {content}"),
             None => {
-                assert!(!held_slots.contains(slot_of(key.0, Seq(key.1))), "{node_id} lacks {key:?}")
+                assert!(!held_slots.contains(slot_of(key.0, key.1)), "{node_id} lacks {key:?}")
             }
         }
     }
@@ -65,11 +65,11 @@ fn count_surplus(stored: &Stored, held_slots: Slots, history: &History) -> usize
     // A row that crosses the border of a range belongs to both slots.
     let row = 2 * limits::ENTRY_MESSAGES as u64;
     let texts = stored.iter().filter(|(_, content)| content.starts_with("text "));
-    let is_kept = |&(room, seq): &(_, u64)| {
-        let near = (seq.saturating_sub(row).max(1), seq + row);
+    let is_kept = |&(room, seq): &(_, Seq)| {
+        let near = SeqRange::new(seq.saturating_sub(row).max(Seq::FIRST), seq + row);
         let is_removed =
             history.rooms.contains(&room) && !history.messages.contains_key(&(room, seq));
-        held_slots.touches(room, near) && !is_removed
+        held_slots.overlaps(room, near) && !is_removed
     };
     texts.filter(|(key, _)| !is_kept(key)).count()
 }

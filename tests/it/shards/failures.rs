@@ -5,7 +5,7 @@ use super::cluster::Settings;
 use super::disks::assert_as_planned;
 use super::{History, SOON, Sharded};
 use crate::harness::{Cluster, texts, wait_until};
-use rustchat_chat::ids::Seq;
+use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::{Slots, slot_of};
 
 pub const SHORT_LOG: Settings = &[("snapshot_log_bytes", "32KiB")];
@@ -58,7 +58,7 @@ fn the_log_waits_for_a_holder_that_is_down_and_then_has_the_only_copy() {
     let held_for = |cluster: &Sharded| Some(cluster.status_of(3)?.shards?.log_held_for);
     cluster.kill(1);
     outgrow_the_log(&cluster, &mut history, 3);
-    wait_until(SOON, "the log is held", || held_for(&cluster).filter(|id| *id == Some(1)));
+    wait_until(SOON, "the log is held", || held_for(&cluster).filter(|id| *id == Some(NodeId(1))));
     // A restarted server has not heard how far the holder is.
     cluster.kill(3);
     cluster.up(3);
@@ -112,8 +112,7 @@ fn a_loss_of_all_copies_is_reported_and_costs_no_other_message() {
         served.retain(|_, (_, body)| body.has_content());
         assert!(first.keys().any(|key| !served.contains_key(key)), "messages were lost");
         for (key, message) in &history.messages {
-            let may_be_lost =
-                earlier.contains_key(key) && lost.contains(slot_of(key.0, Seq(key.1)));
+            let may_be_lost = earlier.contains_key(key) && lost.contains(slot_of(key.0, key.1));
             let is_right = served.get(key).map_or(may_be_lost, |served| served == message);
             assert!(is_right, "{key:?} at server {node_id}: {:?}", served.get(key));
         }

@@ -6,18 +6,16 @@ use crate::harness::{Cluster, Raw, wait_until};
 use bytes::Bytes;
 use rustchat_chat::command::{RoomAction, Target};
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, Seq};
 use rustchat_chat::limits;
-use rustchat_chat::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE};
-use rustchat_wire::message::{
-    ClientMsg, Credentials, Cursor, EDITS, Fetch, ROOMS, SendRun, ServerMsg,
-};
+use rustchat_chat::messages::{Body, BodyKind};
+use rustchat_wire::message::{ClientFeatures, Credentials, Cursor, Fetch, Reply, Request, SendRun};
 use std::collections::BTreeMap;
 
 const DEVICE: DeviceId = DeviceId([0xa1; 16]);
 
 /// Messages by conversation and seq, without the notes of rooms.
-pub type Messages = BTreeMap<(ConversationId, u64), (MessageId, Body)>;
+pub type Messages = BTreeMap<(ConversationId, Seq), (MessageId, Body)>;
 
 pub struct History {
     /// The conversations; `fill` names them `r000`, `r001` and so on.
@@ -36,13 +34,12 @@ impl History {
         let password = "the password of alice".to_owned();
         let own = Credentials { name, password, ..Credentials::default() };
         // A registration whose connection was lost may have succeeded.
-        let mut tries =
-            [ClientMsg::Register(own.clone()), ClientMsg::Login(own)].into_iter().cycle();
+        let mut tries = [Request::Register(own.clone()), Request::Login(own)].into_iter().cycle();
         let (origin, token) = wait_until(SOON, "alice registers", || {
             let mut raw = Raw::connect(cluster.address(node_id), DEVICE);
             raw.try_send(&tries.next()?).ok()?;
             loop {
-                if let ServerMsg::Authenticated { token, .. } = answer(&mut raw)? {
+                if let Reply::Authenticated { token, .. } = answer(&mut raw)? {
                     return Some((raw.challenge.0, token));
                 }
             }
@@ -59,18 +56,19 @@ impl History {
             for &request in requests {
                 let name = format!("r{:03}", request - 1);
                 let action = RoomAction::Create { name, topic: String::new(), private: false };
-                raw.send(&ClientMsg::ChangeRoom { request, room: ConversationId(0), action });
+                raw.send(&Request::ChangeRoom { request, room: ConversationId(0), action });
             }
             for _ in requests {
                 raw.until("a new room", |message| match message {
-                    ServerMsg::Refused { refusal, .. } => panic!("no room: {refusal}"),
-                    other => matches!(other, ServerMsg::Done { .. }).then_some(()),
+                    Reply::RequestRefused { refusal, .. }
+                    | Reply::SessionRefused { refusal, .. } => panic!("no room: {refusal}"),
+                    other => matches!(other, Reply::Done { .. }).then_some(()),
                 });
             }
         }
-        raw.send(&ClientMsg::Rooms { request: 1, search: String::new(), after: String::new() });
+        raw.send(&Request::Rooms { request: 1, search: String::new(), after: String::new() });
         history.rooms = raw.until("the list of rooms", |message| match message {
-            ServerMsg::RoomList { rooms, .. } => Some(rooms.iter().map(|room| room.id).collect()),
+            Reply::RoomList { rooms, .. } => Some(rooms.iter().map(|room| room.id).collect()),
             _ => None,
         });
         history.write(cluster, node_id, each);
@@ -80,30 +78,33 @@ impl History {
     /// A session of alice on exactly this server. It replaces her previous one.
     #[track_caller]
     pub fn connect(&self, cluster: &Cluster, node_id: u32) -> Raw {
-        self.connect_with(cluster, node_id, ROOMS | EDITS)
+        self.connect_with(cluster, node_id, ClientFeatures::ROOMS | ClientFeatures::EDITS)
     }
 
     /// The same as a client with these feature bits.
     #[track_caller]
-    pub fn connect_with(&self, cluster: &Cluster, node_id: u32, features: u64) -> Raw {
+    pub fn connect_with(&self, cluster: &Cluster, node_id: u32, features: ClientFeatures) -> Raw {
         wait_until(SOON, &format!("alice logs in at server {node_id}"), || {
             let mut raw = Raw::connect_with(cluster.address(node_id), DEVICE, features);
             let name = "alice".to_owned();
             let token = self.token.clone();
-            raw.try_send(&ClientMsg::Token { name, token, signature: Bytes::new() }).ok()?;
-            while !matches!(answer(&mut raw)?, ServerMsg::Authenticated { .. }) {}
+            raw.try_send(&Request::Token { name, token, signature: Bytes::new() }).ok()?;
+            while !matches!(answer(&mut raw)?, Reply::Authenticated { .. }) {}
             let have = self.rooms.iter().map(|room| (*room, self.last_seq(*room))).collect();
             let cluster = raw.challenge.0;
             let generation = raw.generation;
             let cursor = Cursor { cluster, generation, positions: Vec::new() };
-            raw.try_send(&ClientMsg::Resume { cursor, have }).ok()?;
-            while !matches!(answer(&mut raw)?, ServerMsg::Ready(_)) {}
+            raw.try_send(&Request::Resume { cursor, have }).ok()?;
+            while !matches!(answer(&mut raw)?, Reply::Ready(_)) {}
             Some(raw)
         })
     }
 
-    pub fn last_seq(&self, room: ConversationId) -> u64 {
-        self.messages.range((room, 0)..=(room, u64::MAX)).next_back().map_or(0, |(key, _)| key.1)
+    pub fn last_seq(&self, room: ConversationId) -> Seq {
+        self.messages
+            .range((room, Seq::ZERO)..=(room, Seq::MAX))
+            .next_back()
+            .map_or(Seq::ZERO, |(key, _)| key.1)
     }
 
     /// Writes `each` more messages to every room.
@@ -128,7 +129,7 @@ impl History {
     /// Deletes the oldest remaining text of every room.
     pub fn delete_oldest(&mut self, cluster: &Cluster, node_id: u32) {
         let deletion = |room: &ConversationId| {
-            let mut all = self.messages.range((*room, 0)..=(*room, u64::MAX));
+            let mut all = self.messages.range((*room, Seq::ZERO)..=(*room, Seq::MAX));
             let (_, (id, _)) = all.find(|(_, (_, body))| body.has_content())?;
             Some((Target::Conversation(*room), Body::deletion(*id)))
         };
@@ -159,9 +160,9 @@ impl History {
             runs.push(SendRun { group: 0, first_number: next, to: run[0].0, bodies });
             next += run.len() as u64;
         }
-        raw.try_send(&ClientMsg::Send { runs, confirmed }).ok()?;
+        raw.try_send(&Request::Send { runs, confirmed }).ok()?;
         while self.sent + 1 < next {
-            let ServerMsg::Ack(ack) = answer(raw)? else { continue };
+            let Reply::Ack(ack) = answer(raw)? else { continue };
             for run in ack.outcomes {
                 let Outcome::Committed { conversation, first_seq, .. } = run.outcome else {
                     panic!("not committed: {run:?}");
@@ -175,10 +176,10 @@ impl History {
         Some(())
     }
 
-    fn record(&mut self, (room, seq): (ConversationId, u64), body: Body) {
-        if body.kind == KIND_DELETION {
-            for (_, (id, earlier)) in self.messages.range_mut((room, 0)..(room, seq)) {
-                let is_edit = earlier.kind == KIND_EDIT && earlier.refers_to == body.refers_to;
+    fn record(&mut self, (room, seq): (ConversationId, Seq), body: Body) {
+        if body.kind == BodyKind::Deletion {
+            for (_, (id, earlier)) in self.messages.range_mut((room, Seq::ZERO)..(room, seq)) {
+                let is_edit = earlier.kind == BodyKind::Edit && earlier.refers_to == body.refers_to;
                 if Some(*id) == body.refers_to || is_edit {
                     *earlier = earlier.deleted();
                 }
@@ -224,20 +225,23 @@ impl History {
 }
 
 /// Reads a conversation up to a seq. `None` if the server asks to try again.
-pub fn fetch(raw: &mut Raw, conversation: ConversationId, to: u64) -> Option<Messages> {
-    let mut from = 1;
+pub fn fetch(raw: &mut Raw, conversation: ConversationId, to: Seq) -> Option<Messages> {
+    let mut from = Seq::FIRST;
     let mut all = Messages::new();
     while from <= to {
-        let fetch = Fetch { request: 1, conversation, from, to, current: false };
-        raw.try_send(&ClientMsg::Fetch(fetch)).ok()?;
+        let fetch =
+            Fetch { request: 1, conversation, from, to, current: false, with_changes: false };
+        raw.try_send(&Request::Fetch(fetch)).ok()?;
         let runs = loop {
-            if let ServerMsg::History { runs, .. } = answer(raw)? {
+            if let Reply::History { runs, .. } = answer(raw)? {
                 break runs;
             }
         };
         from = runs.last().map_or(to, |run| run.last_seq()) + 1;
         for run in runs {
-            for (body, n) in run.bodies.iter().zip(0..).filter(|(body, _)| body.kind != KIND_NOTE) {
+            for (body, n) in
+                run.bodies.iter().zip(0..).filter(|(body, _)| body.kind != BodyKind::Note)
+            {
                 let twice =
                     all.insert((conversation, run.first_seq + n), (run.id(n), body.clone()));
                 assert_eq!(twice, None, "served twice");
@@ -248,11 +252,14 @@ pub fn fetch(raw: &mut Raw, conversation: ConversationId, to: u64) -> Option<Mes
 }
 
 /// The next message, unless the server refuses a request or ends the session.
-fn answer(raw: &mut Raw) -> Option<ServerMsg> {
+fn answer(raw: &mut Raw) -> Option<Reply> {
     match raw.try_receive() {
         failure @ (Err(_)
         | Ok(
-            ServerMsg::Refused { .. } | ServerMsg::Busy { .. } | ServerMsg::GoAway { .. },
+            Reply::RequestRefused { .. }
+            | Reply::SessionRefused { .. }
+            | Reply::Busy { .. }
+            | Reply::GoAway { .. },
         )) => {
             eprintln!("alice got {failure:?}");
             None

@@ -3,6 +3,7 @@
 use super::{History, SOON, Sharded};
 use crate::harness::{Cluster, Flow, wait_until};
 use crate::operators::get;
+use rustchat_chat::ids::NodeId;
 use serde_json::{Value, json};
 use std::fs::{File, read_to_string};
 
@@ -118,7 +119,7 @@ fn a_server_that_is_only_cut_off_from_the_asked_one_is_not_called_down() {
     cluster.make_leader(1);
     cluster.paths().link(2, 3, Flow::Swallow);
     wait_until(SOON, "the connection ends", || {
-        cluster.status_of(3).filter(|status| !status.links.contains(&2))
+        cluster.status_of(3).filter(|status| !status.links.contains(&NodeId(2)))
     });
     let asked = cluster.admin(3).to_string();
     let remove = ["member", "remove", "2", "--yes", "--admin", &asked];

@@ -7,11 +7,11 @@ use crate::harness::{Raw, ends, texts, wait_until};
 use crate::irc::socket::{Irc, privmsg_texts};
 use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ConversationId, DeviceId, MessageId};
+use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::shards::RANGE_MESSAGES;
-use rustchat_wire::message::{ACCOUNTS, ClientMsg, Cursor, EDITS, Fetch, ROOMS, Search, ServerMsg};
+use rustchat_wire::message::{ClientFeatures, Cursor, Fetch, Reply, Request, Search};
 use std::net::SocketAddr;
 
 /// The servers 1 and 2 share the history, and [`EMPTY`] has none of it.
@@ -24,11 +24,15 @@ const CAPS: &str = "batch draft/chathistory draft/read-marker server-time";
 fn new_device(cluster: &Sharded, history: &History) -> Raw {
     let address = cluster.address(EMPTY);
     let device = DeviceId(rand::random());
-    let mut raw = Raw::connect_with(address, device, ROOMS | EDITS | ACCOUNTS);
+    let mut raw = Raw::connect_with(
+        address,
+        device,
+        ClientFeatures::ROOMS | ClientFeatures::EDITS | ClientFeatures::ACCOUNTS,
+    );
     raw.login("alice", PASSWORD);
     let cursor = Cursor { cluster: raw.challenge.0, generation: 1, positions: Vec::new() };
-    let have = history.rooms.iter().map(|room| (*room, 0)).collect();
-    raw.send(&ClientMsg::Resume { cursor, have });
+    let have = history.rooms.iter().map(|room| (*room, Seq::ZERO)).collect();
+    raw.send(&Request::Resume { cursor, have });
     raw
 }
 
@@ -49,11 +53,11 @@ fn room_at(cluster: &Sharded, history: &History, node_id: u32) -> (ConversationI
 }
 
 /// The pushes of a room up to a seq, which must have no gap.
-fn pushed(raw: &mut Raw, room: ConversationId, upto: u64) -> Vec<Run> {
+fn pushed(raw: &mut Raw, room: ConversationId, upto: Seq) -> Vec<Run> {
     let mut all = Vec::new();
-    let mut next = 1;
+    let mut next = Seq::FIRST;
     raw.until("the pushes of a room", |message| {
-        let ServerMsg::Push { runs, .. } = message else { return None };
+        let Reply::Push { runs, .. } = message else { return None };
         for run in runs.into_iter().filter(|run| run.conversation == room) {
             assert_eq!(run.first_seq, next);
             next = run.last_seq() + 1;
@@ -65,34 +69,36 @@ fn pushed(raw: &mut Raw, room: ConversationId, upto: u64) -> Vec<Run> {
 }
 
 /// The answer to a fetch or a search.
-fn ask(raw: &mut Raw, request: &ClientMsg) -> Result<Vec<Run>, Refusal> {
+fn ask(raw: &mut Raw, request: &Request) -> Result<Vec<Run>, Refusal> {
     raw.send(request);
     let mut found = Vec::new();
     loop {
         match raw.receive() {
-            ServerMsg::Matches(matches) => found.extend(matches.runs),
-            ServerMsg::Searched { .. } => return Ok(found),
-            ServerMsg::History { runs, .. } => return Ok(runs),
-            ServerMsg::Refused { refusal, .. } => return Err(refusal),
+            Reply::Matches(matches) => found.extend(matches.runs),
+            Reply::Searched { .. } => return Ok(found),
+            Reply::History { runs, .. } => return Ok(runs),
+            Reply::RequestRefused { refusal, .. } | Reply::SessionRefused { refusal, .. } => {
+                return Err(refusal);
+            }
             _ => {}
         }
     }
 }
 
-fn search(raw: &mut Raw, words: &str) -> Vec<(u64, Body)> {
+fn search(raw: &mut Raw, words: &str) -> Vec<(Seq, Body)> {
     let search = Search { request: 1, words: vec![words.to_owned()], ..Search::default() };
-    let found = ask(raw, &ClientMsg::Search(search)).unwrap();
+    let found = ask(raw, &Request::Search(search)).unwrap();
     found.into_iter().map(|run| (run.first_seq, run.bodies[0].clone())).collect()
 }
 
-const fn by_id(conversation: ConversationId, message: MessageId) -> ClientMsg {
-    ClientMsg::FetchMessage { request: 1, conversation, message }
+const fn by_id(conversation: ConversationId, message: MessageId) -> Request {
+    Request::FetchMessage { request: 1, conversation, message, with_changes: false }
 }
 
 /// Sends a room's first text again, as a client does that has missed its acknowledgement.
 fn resend(cluster: &Sharded, history: &History, room: ConversationId) -> Outcome {
     let mut raw = history.connect(cluster, EMPTY);
-    let number = history.messages[&(room, 2)].0.number;
+    let number = history.messages[&(room, Seq(2))].0.number;
     raw.say(Target::Conversation(room), number, &["again"]);
     raw.ack(number).outcomes[0].outcome
 }
@@ -108,7 +114,7 @@ fn a_server_without_history_serves_a_room_of_several_ranges() {
     let at = history.rooms.iter().position(is_split).unwrap();
     let room = history.rooms[at];
     let to = Target::Conversation(history.rooms[at]);
-    let (id, first) = history.messages[&(room, 2)].clone();
+    let (id, first) = history.messages[&(room, Seq(2))].clone();
     history.send(&cluster, 1, &vec![(to, Body::text("x")); RANGE_MESSAGES as usize]);
     history.send(&cluster, 1, &[(to, Body::edit("Résumé", id)), (to, Body::text("resume"))]);
     let irc = restart_with_irc(&mut cluster);
@@ -119,13 +125,16 @@ fn a_server_without_history_serves_a_room_of_several_ranges() {
     pushed(&mut raw, room, last);
     assert_eq!(
         search(&mut raw, "resume"),
-        [(last, Body::text("resume")), (2, Body::text("Résumé"))]
+        [(last, Body::text("resume")), (Seq(2), Body::text("Résumé"))]
     );
     assert_eq!(search(&mut raw, "message").len(), 31, "all but the edited one");
     assert_eq!(ask(&mut raw, &by_id(room, id)).unwrap()[0].bodies, [first]);
     let unknown = MessageId { number: 1 << 40, ..id };
     assert_eq!(ask(&mut raw, &by_id(room, unknown)), Err(Refusal::NoSuchMessage));
-    assert!(matches!(resend(&cluster, &history, room), Outcome::Committed { first_seq: 2, .. }));
+    assert!(matches!(
+        resend(&cluster, &history, room),
+        Outcome::Committed { first_seq: Seq(2), .. }
+    ));
 
     let mut irc = Irc::log_in(irc, "alice", PASSWORD, CAPS);
     irc.expect(" 376 ");
@@ -155,12 +164,23 @@ fn a_server_without_the_messages_hides_the_changes_of_hidden_and_deleted_ones() 
     let mut lines = irc.until(" 376 ");
     irc.send("CHATHISTORY LATEST #board * 10");
     lines.extend(irc.until("BATCH -"));
-    let mut raw = Raw::connect_with(cluster.address(EMPTY), DeviceId([9; 16]), ROOMS | EDITS);
+    let mut raw = Raw::connect_with(
+        cluster.address(EMPTY),
+        DeviceId([9; 16]),
+        ClientFeatures::ROOMS | ClientFeatures::EDITS,
+    );
     raw.login("bob", "the password of bob");
     raw.resume(vec![]);
     let conversation = ConversationId::parse(deletion["conversation"].as_str().unwrap()).unwrap();
-    let all = Fetch { request: 1, conversation, from: 1, to: 100, current: false };
-    let runs = ask(&mut raw, &ClientMsg::Fetch(all)).unwrap();
+    let all = Fetch {
+        request: 1,
+        conversation,
+        from: Seq(1),
+        to: Seq(100),
+        current: false,
+        with_changes: false,
+    };
+    let runs = ask(&mut raw, &Request::Fetch(all)).unwrap();
     for seen in [format!("{lines:?}"), format!("{runs:?}")] {
         assert!(seen.contains("hello") && !seen.contains("secret"), "{seen}");
     }
@@ -174,7 +194,8 @@ fn pages_are_whole_while_slots_move_and_when_a_holder_freezes_or_dies() {
     let history = History::fill(&cluster, 16, 3);
     // Reads without the retries of `History::check`.
     let check = |raw: &mut Raw| {
-        let pages = history.rooms.iter().flat_map(|room| fetch(raw, *room, 4).expect("a page"));
+        let pages =
+            history.rooms.iter().flat_map(|room| fetch(raw, *room, Seq(4)).expect("a page"));
         assert_eq!(history.messages, pages.collect());
     };
     let mut raw = history.connect(&cluster, 1);
@@ -219,21 +240,31 @@ fn without_a_holder_clients_stay_write_and_catch_up_later() {
         "FAIL MARKREAD INTERNAL",
     );
     irc.ask("PING here", "PONG");
-    assert!(matches!(resend(&cluster, &history, down), Outcome::Committed { first_seq: 2, .. }));
-    let page = Fetch { request: 1, conversation: down, from: 1, to: 3, current: false };
+    assert!(matches!(
+        resend(&cluster, &history, down),
+        Outcome::Committed { first_seq: Seq(2), .. }
+    ));
+    let page = Fetch {
+        request: 1,
+        conversation: down,
+        from: Seq(1),
+        to: Seq(3),
+        current: false,
+        with_changes: false,
+    };
     let mut older = history.connect(&cluster, EMPTY);
-    assert_eq!(ask(&mut older, &ClientMsg::Fetch(page)), Err(Refusal::Overloaded));
+    assert_eq!(ask(&mut older, &Request::Fetch(page)), Err(Refusal::Overloaded));
 
     let mut raw = new_device(&cluster, &history);
-    pushed(&mut raw, up, 3);
-    let unknown = MessageId { number: 1 << 40, ..history.messages[&(down, 2)].0 };
-    for request in [ClientMsg::Fetch(page), by_id(down, unknown)] {
+    pushed(&mut raw, up, Seq(3));
+    let unknown = MessageId { number: 1 << 40, ..history.messages[&(down, Seq(2))].0 };
+    for request in [Request::Fetch(page), by_id(down, unknown)] {
         assert_eq!(ask(&mut raw, &request), Err(Refusal::HistoryUnavailable));
     }
     raw.say(Target::Conversation(down), 1, &["meanwhile"]);
-    assert!(matches!(raw.ack(1).outcomes[0].outcome, Outcome::Committed { first_seq: 4, .. }));
+    assert!(matches!(raw.ack(1).outcomes[0].outcome, Outcome::Committed { first_seq: Seq(4), .. }));
     cluster.up(1);
-    pushed(&mut raw, down, 3);
+    pushed(&mut raw, down, Seq(3));
 }
 
 #[test]
@@ -243,7 +274,7 @@ fn lost_messages_get_stand_ins_that_hide_no_others() {
     let mut history = History::fill(&cluster, 16, 2);
     let (room, name) = room_at(&cluster, &history, 1);
     // Every server stores an edit, so it outlives the messages around it.
-    let edit = Body::edit("edited", history.messages[&(room, 2)].0);
+    let edit = Body::edit("edited", history.messages[&(room, Seq(2))].0);
     history.send(&cluster, 2, &[(Target::Conversation(room), edit)]);
     history.write_to(&cluster, 2, &[room], 600);
     cluster.same_state();
@@ -254,13 +285,13 @@ fn lost_messages_get_stand_ins_that_hide_no_others() {
     history.send(&cluster, 2, &[(Target::Conversation(room), Body::text("afterwards"))]);
 
     let mut raw = new_device(&cluster, &history);
-    let runs = pushed(&mut raw, room, 605);
+    let runs = pushed(&mut raw, room, Seq(605));
     assert!(runs.is_sorted_by_key(|run| run.at_ms) && !runs.iter().any(Run::is_placeholder));
     let stored = runs.iter().filter(|run| run.sender_name != "(lost)");
-    assert_eq!(stored.map(|run| run.first_seq).collect::<Vec<_>>(), [4, 605]);
-    assert_eq!(search(&mut raw, "afterwards"), [(605, Body::text("afterwards"))]);
+    assert_eq!(stored.map(|run| run.first_seq).collect::<Vec<_>>(), [Seq(4), Seq(605)]);
+    assert_eq!(search(&mut raw, "afterwards"), [(Seq(605), Body::text("afterwards"))]);
     // Only server 2 remembers the seq of this message.
-    let lost = by_id(room, history.messages[&(room, 2)].0);
+    let lost = by_id(room, history.messages[&(room, Seq(2))].0);
     for raw in [&mut raw, &mut history.connect(&cluster, 2)] {
         assert_eq!(ask(raw, &lost), Err(Refusal::NoSuchMessage));
     }
@@ -297,7 +328,7 @@ fn a_page_brings_changes_that_another_server_holds() {
     let at = history.rooms.iter().position(is_split).unwrap();
     let room = history.rooms[at];
     let to = Target::Conversation(history.rooms[at]);
-    let id = history.messages[&(room, 2)].0;
+    let id = history.messages[&(room, Seq(2))].0;
     let filler = |count| vec![(to, Body::text("x")); count];
     // In entries of their own: every server stores a row that has an edit.
     for bodies in [

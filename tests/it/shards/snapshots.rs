@@ -3,7 +3,7 @@
 
 use super::{History, SOON, Sharded};
 use crate::harness::{Stores, over_every_store, wait_until};
-use rustchat_chat::ids::Seq;
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::shards::slot_of;
 
 over_every_store! {
@@ -23,7 +23,7 @@ fn has_logged(cluster: &Sharded, node_id: u32, message: &str, about: u32) -> boo
 pub fn caught_up(cluster: &Sharded) {
     wait_until(SOON, "all servers have caught up", || {
         let all = cluster.running().into_iter().map(|id| Some(cluster.status_of(id)?.applied));
-        let all: Vec<u64> = all.collect::<Option<_>>()?;
+        let all: Vec<LogIndex> = all.collect::<Option<_>>()?;
         (all.iter().min() == all.iter().max()).then_some(())
     });
 }
@@ -66,7 +66,7 @@ fn a_leader_gathers_what_it_does_not_hold(stores: Stores) {
         let held_slots = cluster.part(node_id).held;
         let stored = cluster.stop_and_dump(node_id);
         for (key, _) in history.messages.iter().filter(|(_, (_, body))| body.has_content()) {
-            let is_held = held_slots.contains(slot_of(key.0, Seq(key.1)));
+            let is_held = held_slots.contains(slot_of(key.0, key.1));
             assert_eq!(stored.contains_key(key), is_held, "{key:?} on server {node_id}");
         }
     }

@@ -1,12 +1,12 @@
 //! As much of HTTP and of WebSockets as the scenarios need.
 
-use crate::harness::{LEADER, wait_until};
+use crate::harness::{LEADER, decode_basic_reply, wait_until};
 use bytes::Bytes;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
-use rustchat_wire::client::{decode_server, encode_client};
+use rustchat_wire::client::encode_request;
 use rustchat_wire::framing::{Decoder, encode_frame};
-use rustchat_wire::message::{ClientMsg, Hello, Purpose, ServerMsg};
+use rustchat_wire::message::{ClientFeatures, Hello, Purpose, Reply, Request};
 use rustls::crypto::ring::default_provider;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
@@ -126,15 +126,15 @@ impl Socket {
     pub fn welcomed(address: SocketAddr, headers: &str, device: DeviceId) -> Self {
         let mut socket = Self::of_page(address, headers);
         let answer = socket.hello(Purpose::Chat, device);
-        assert!(matches!(answer, Some(ServerMsg::Welcome(_))), "{answer:?}");
+        assert!(matches!(answer, Some(Reply::Welcome(_))), "{answer:?}");
         socket
     }
 
-    pub fn hello(&mut self, purpose: Purpose, device: DeviceId) -> Option<ServerMsg> {
-        self.ask(&ClientMsg::Hello(Hello {
+    pub fn hello(&mut self, purpose: Purpose, device: DeviceId) -> Option<Reply> {
+        self.ask(&Request::Hello(Hello {
             min: 1,
             max: 1,
-            features: 0,
+            features: ClientFeatures::empty(),
             purpose,
             device: Some(device),
             placed: true,
@@ -143,8 +143,8 @@ impl Socket {
         }))
     }
 
-    pub fn ask(&mut self, message: &ClientMsg) -> Option<ServerMsg> {
-        self.send(&encode_frame(&encode_client(message)));
+    pub fn ask(&mut self, message: &Request) -> Option<Reply> {
+        self.send(&encode_frame(&encode_request(message)));
         self.receive()
     }
 
@@ -162,10 +162,10 @@ impl Socket {
     }
 
     /// The next message but for news of the cluster; `None` if the server has closed the socket.
-    pub fn receive(&mut self) -> Option<ServerMsg> {
+    pub fn receive(&mut self) -> Option<Reply> {
         loop {
-            match self.decoder.next().unwrap().map(|frame| decode_server(frame).unwrap()) {
-                Some(ServerMsg::Cluster(_)) => {}
+            match self.decoder.next().unwrap().map(decode_basic_reply) {
+                Some(Reply::Cluster(_)) => {}
                 Some(message) => return Some(message),
                 None => {
                     let bytes = self.next_binary()?;

@@ -3,7 +3,7 @@
 use super::browser::get_and_stay;
 use super::{alice, assert_logged_in, forwarded, single};
 use crate::harness::nonblocking::allow_files;
-use rustchat_wire::message::{ClientMsg, Credentials};
+use rustchat_wire::message::{Credentials, Request};
 
 const VISITORS: u8 = 200;
 /// What a browser opens for the files.
@@ -16,7 +16,7 @@ fn all_get_the_page_and_log_in(options: &[&str], address_of: fn(u8) -> String) {
         let files = [(); CONNECTIONS].map(|()| get_and_stay(server, "/icon.svg", ""));
         assert!(files.iter().all(|(response, _)| response.status == 200));
         let credentials = Credentials { name: format!("user{number}"), ..alice("a long password") };
-        for request in [ClientMsg::Register(credentials.clone()), ClientMsg::Login(credentials)] {
+        for request in [Request::Register(credentials.clone()), Request::Login(credentials)] {
             assert_logged_in(forwarded(server, &address_of(number), number).ask(&request));
         }
         files

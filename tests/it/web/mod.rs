@@ -12,10 +12,9 @@ use flate2::read::GzDecoder;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::additions::Request;
-use rustchat_wire::client::{encode_added_request, encode_client};
+use rustchat_wire::client::encode_request;
 use rustchat_wire::framing::encode_frame;
-use rustchat_wire::message::{ClientMsg, Credentials, Purpose, ServerMsg};
+use rustchat_wire::message::{Credentials, Purpose, Reply, Request};
 use rustchat_wire::web::Pairing;
 use serde_json::Value;
 use std::net::SocketAddr;
@@ -52,13 +51,13 @@ fn alice(password: &str) -> Credentials {
 }
 
 #[track_caller]
-fn assert_logged_in(answer: Option<ServerMsg>) {
-    assert!(matches!(answer, Some(ServerMsg::Authenticated { .. })), "{answer:?}");
+fn assert_logged_in(answer: Option<Reply>) {
+    assert!(matches!(answer, Some(Reply::Authenticated { .. })), "{answer:?}");
 }
 
 #[track_caller]
-fn refusal(answer: Option<ServerMsg>) -> Refusal {
-    let Some(ServerMsg::Refused { refusal, .. }) = answer else { panic!("{answer:?}") };
+fn refusal(answer: Option<Reply>) -> Refusal {
+    let Some(Reply::SessionRefused { refusal, .. }) = answer else { panic!("{answer:?}") };
     refusal
 }
 
@@ -111,10 +110,10 @@ fn the_limits_before_the_login_are_those_of_the_client_port() {
     let (_cluster, address) = single(&[]);
     let mut silent = Socket::of_page(address, "");
     let mut large = Socket::welcomed(address, "", DEVICE);
-    let login = ClientMsg::Login(alice(&"x".repeat(limits::FRAME_BEFORE_LOGIN)));
-    large.send(&encode_frame(&encode_client(&login))[..4]);
+    let login = Request::Login(alice(&"x".repeat(limits::FRAME_BEFORE_LOGIN)));
+    large.send(&encode_frame(&encode_request(&login))[..4]);
     assert_eq!(large.receive(), None, "the length is enough");
-    assert!(matches!(silent.receive(), Some(ServerMsg::GoAway { .. })));
+    assert!(matches!(silent.receive(), Some(Reply::GoAway { .. })));
     assert_eq!(silent.receive(), None);
 }
 
@@ -162,15 +161,15 @@ fn registered_from(cluster: &Cluster) -> String {
 #[ignore = "slow: tests/all"]
 fn behind_a_trusted_proxy_limits_and_audit_have_the_real_address() {
     let (cluster, address) = single(&["--web-proxies", "127.0.0.0/8"]);
-    let register = ClientMsg::Register(alice("a long password"));
+    let register = Request::Register(alice("a long password"));
     assert_logged_in(forwarded(address, "192.0.2.1", 1).ask(&register));
     assert!(registered_from(&cluster).starts_with("192.0.2.1"));
     // The delay must outlast the next login, even on a busy machine.
     wait_until(ROUND, "the guesses are delayed", || {
-        let answer = forwarded(address, "192.0.2.2", 2).ask(&ClientMsg::Login(alice("a guess")));
-        matches!(answer, Some(ServerMsg::Busy { retry_after_ms: 1500.. })).then_some(())
+        let answer = forwarded(address, "192.0.2.2", 2).ask(&Request::Login(alice("a guess")));
+        matches!(answer, Some(Reply::Busy { retry_after_ms: 1500.. })).then_some(())
     });
-    let login = ClientMsg::Login(alice("a long password"));
+    let login = Request::Login(alice("a long password"));
     assert_logged_in(forwarded(address, "192.0.2.3", 3).ask(&login));
 }
 
@@ -178,7 +177,7 @@ fn behind_a_trusted_proxy_limits_and_audit_have_the_real_address() {
 #[ignore = "slow: tests/all"]
 fn without_trusted_proxies_their_header_is_ignored() {
     let (cluster, address) = single(&[]);
-    let register = ClientMsg::Register(alice("a long password"));
+    let register = Request::Register(alice("a long password"));
     assert_logged_in(forwarded(address, "192.0.2.1", 1).ask(&register));
     assert!(registered_from(&cluster).starts_with("127."));
 }
@@ -213,11 +212,7 @@ fn the_link_of_devices_add_logs_one_browser_in() {
     let bytes = BASE64_URL_SAFE_NO_PAD.decode(code).unwrap();
     let (device, secret) = bytes.split_first_chunk().unwrap();
     let pair = Request::Pair(Pairing { secret: secret.try_into().unwrap(), key: None });
-    let log_in = || {
-        let mut socket = Socket::welcomed(address, "", DeviceId(*device));
-        socket.send(&encode_frame(&encode_added_request(&pair)));
-        socket.receive()
-    };
+    let log_in = || Socket::welcomed(address, "", DeviceId(*device)).ask(&pair);
     assert_logged_in(log_in());
     assert_eq!(refusal(log_in()), Refusal::UnknownDevice);
 }

@@ -115,7 +115,7 @@ test("messages that a new session pushes again are counted and announced once", 
 
 test("a room alerts as its user has chosen", () => {
   const room = new Room(numbered("line", 3));
-  const alerts = [Notify.NOTHING, Notify.MENTIONS, Notify.EVERYTHING].map((notify) => {
+  const alerts = [Notify.NOTHING, Notify.MENTIONS, Notify.ALL].map((notify) => {
     room.beginSession({ notify, unread: 3n });
     room.model.onFrame({ details: { conversation: 1n, mentions: [2n] } });
     return room.conversation.alerts;
@@ -207,7 +207,7 @@ test("a range that the server does not have yet is read as its end", () => {
 });
 
 test("a deleted note of an administrator does not end the history", () => {
-  const note = { ...runOf(2n, ADMINISTRATOR, { kind: Kind.TOMBSTONE, data: ZEROS }), group: 65535 };
+  const note = { ...runOf(2n, ADMINISTRATOR, { kind: Kind.DELETED, data: ZEROS }), group: 65535 };
   assert.equal(messagesOf([note])[0].isPlaceholder, false);
 });
 

@@ -16,7 +16,7 @@ process.env.TZ = "Europe/Berlin";
 const NOW_MS = Date.parse("2026-12-24T13:00+01:00");
 const ZEROS = new Uint8Array(16);
 const [ALICE, BOB] = [1n, 2n].map((number) => ({ cluster: ZEROS, number }));
-const KINDS = { ...Kind, OWN: Kind.TEXT, UNKNOWN: 99 };
+const KINDS = { ...Kind, OWN: Kind.TEXT, TOMBSTONE: Kind.DELETED, UNKNOWN: 99 };
 
 function matches(names) {
   const found = rank(...names);

@@ -1,4 +1,4 @@
-// What the page uses of the cluster. A device has one session, so one tab holds a lock and the
+// The page's access to the cluster. A device has one session, so one tab holds a lock and the
 // connection, and serves the others over a channel. A tab that becomes visible takes the lock from
 // a hidden one, which the browser may freeze at any time.
 
@@ -167,7 +167,7 @@ export class Client {
       try {
         return await this.request(frame);
       } catch (error) {
-        if (hasCode(error, Code.OVERLOADED, Code.HOLDERS_DOWN, Code.UNREACHABLE)) {
+        if (hasCode(error, Code.OVERLOADED, Code.HISTORY_UNAVAILABLE, Code.UNREACHABLE)) {
           onDelay(error);
           await pause(backoffMs(failures, LONGEST_RETRY_MS), signal);
           continue;

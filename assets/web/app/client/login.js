@@ -38,8 +38,8 @@ export async function newDevice() {
  * @returns {Promise<Device>}
  */
 export async function deviceFor(credentials) {
-  const known = await storage.load("device");
-  if (known && credentials?.kind !== "link") return known;
+  const storedDevice = await storage.load("device");
+  if (storedDevice && credentials?.kind !== "link") return storedDevice;
   const fresh = await newDevice();
   if (credentials?.kind === "link") return { ...fresh, id: credentials.device };
   return storage.change((stored) => (stored.device ??= fresh));

@@ -1,6 +1,7 @@
 // The rules of the outbox, without I/O. A message gets the device's next number before it is first
 // sent, and keeps it until it has an outcome. Servers accept each number once.
 
+import { LIMITS } from "../generated.js";
 import { hex, toUtf8 } from "../protocol/bytes.js";
 import { Code, Kind, Refusal } from "../protocol/codes.js";
 
@@ -13,7 +14,7 @@ import { Code, Kind, Refusal } from "../protocol/codes.js";
 /** Messages in flight. Even the longest ones stay within the server's window. */
 const WINDOW = 32;
 /** Half of that window, which leaves room for the IDs of files. */
-const WIDEST = { messages: 2048, bytes: 512 * 1024 };
+const WIDEST = { messages: LIMITS.windowMessages / 2, bytes: LIMITS.windowBytes / 2 };
 
 /**
  * A message that is sent only if the user asks for it again.

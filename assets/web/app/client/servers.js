@@ -1,7 +1,7 @@
 // Finds a server that answers, among all that this page has heard of.
 
+import { CLIENT_FEATURES, Feature, PURPOSE_CHAT, VERSION } from "../generated.js";
 import { hex } from "../protocol/bytes.js";
-import { CLIENT_FEATURES, Feature, PURPOSE_CHAT, VERSION } from "../protocol/codes.js";
 import { Connection } from "../protocol/connection.js";
 import * as storage from "./storage.js";
 import { pause } from "./time.js";
@@ -69,11 +69,11 @@ export class Servers {
    * @param {Device} device
    */
   async learn({ urls, complete }, device) {
-    const known = this.urls;
-    this.urls = [...new Set([location.origin, ...urls, ...(complete ? [] : known)])];
-    if (this.urls.join() === known.join()) return;
+    const previous = this.urls;
+    this.urls = [...new Set([location.origin, ...urls, ...(complete ? [] : previous)])];
+    if (this.urls.join() === previous.join()) return;
     await storage.save("urls", this.urls);
-    for (const url of this.urls) if (!known.includes(url)) void isReachable(url, device);
+    for (const url of this.urls) if (!previous.includes(url)) void isReachable(url, device);
   }
 
   /**

@@ -1,7 +1,8 @@
 // One connection, from the server's welcome to its end.
 
+import { WARNING } from "../generated.js";
 import { hex } from "../protocol/bytes.js";
-import { Code, Feature, Refusal, WARNING, disconnected } from "../protocol/codes.js";
+import { Code, Feature, Refusal, disconnected } from "../protocol/codes.js";
 import { Keepalive } from "./keepalive.js";
 import { logIn, newDevice } from "./login.js";
 import { resume } from "./outbox.js";
@@ -31,7 +32,7 @@ export class Session {
   isReady = false;
   /** When the server lost its leader, by `performance.now()`. @type {number | undefined} */
   leaderlessSince;
-  /** What this page has seen of the log. @type {Cursor | undefined} */
+  /** This page's position in the log. @type {Cursor | undefined} */
   cursor;
   /** Missing in a read-only session. @type {Sender | undefined} */
   sender;

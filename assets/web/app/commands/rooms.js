@@ -11,9 +11,9 @@ import { parseNewRoom } from "./new-room.js";
 /** @type {Record<string, number>} */
 const ROLES = { owner: Role.OWNER, moderator: Role.MODERATOR, member: Role.MEMBER };
 /** @type {Record<string, number>} */
-const LEVELS = { all: Notify.EVERYTHING, mentions: Notify.MENTIONS, none: Notify.NOTHING };
+const LEVELS = { all: Notify.ALL, mentions: Notify.MENTIONS, none: Notify.NOTHING };
 const LEVELS_IN_WORDS = {
-  [Notify.EVERYTHING]: "every message",
+  [Notify.ALL]: "every message",
   [Notify.MENTIONS]: "mentions only",
   [Notify.NOTHING]: "nothing",
 };
@@ -22,11 +22,11 @@ const LEVELS_IN_WORDS = {
 export async function joined(context, name) {
   const { chat } = context;
   const title = roomTitle(name);
-  const known = findConversation(context, title);
-  if (known && !known.isInvitation) return known;
+  const existing = findConversation(context, title);
+  if (existing && !existing.isInvitation) return existing;
   const search = title.slice(1);
   const { roomList } = await chat.client.request({ rooms: { search } });
-  const id = known?.id ?? roomList?.rooms.find((room) => room.title === search)?.id;
+  const id = existing?.id ?? roomList?.rooms.find((room) => room.title === search)?.id;
   if (!id) throw new Error(`no room ${title} is open to you: /rooms lists them, /create makes one`);
   await chat.join(id);
   return roomNamed(context, title);

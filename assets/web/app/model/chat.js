@@ -295,8 +295,8 @@ export class Chat {
   #setOutbox(stored) {
     this.outbox = stored.filter(({ key }) => !this.#sent.has(key));
     const keys = new Set(stored.map(({ key }) => key));
-    for (const known of [this.#sent, this.uploads]) {
-      for (const key of known.keys()) if (!keys.has(key)) known.delete(key);
+    for (const byKey of [this.#sent, this.uploads]) {
+      for (const key of byKey.keys()) if (!keys.has(key)) byKey.delete(key);
     }
     this.onChange();
   }

@@ -10,7 +10,7 @@ import { isNews } from "./unread.js";
 /** @import { Timeline } from "./timeline.js" */
 
 /** This many unread messages are remembered one by one, so that a deletion uncounts them. */
-const MOST_KNOWN = 1000;
+const MOST_UNREAD_KEYS = 1000;
 
 export const DIRECT = "user-";
 
@@ -41,7 +41,7 @@ export class Conversation {
   /** Messages up to this seq cause no notification. */
   announced = 0n;
   /** The keys of unread messages that were pushed, by seq. @type {Map<bigint, string>} */
-  #known = new Map();
+  #unreadKeys = new Map();
   /** The number of other unread messages, and a seq that none of them is above. */
   #others = { count: 0, to: 0n };
   /** The server has counted the messages up to this seq. */
@@ -89,7 +89,8 @@ export class Conversation {
   /** @param {bigint} seq Retention has removed all messages up to this one. */
   onRemoved(seq) {
     if (seq > this.#removedTo) this.#removedTo = seq;
-    for (const known of this.#known.keys()) if (known <= seq) this.#known.delete(known);
+    for (const unreadSeq of this.#unreadKeys.keys())
+      if (unreadSeq <= seq) this.#unreadKeys.delete(unreadSeq);
   }
 
   get target() {
@@ -97,7 +98,9 @@ export class Conversation {
   }
 
   get unread() {
-    return this.#known.size + this.#others.count + Number(this.details?.unreadMark?.count ?? 0n);
+    return (
+      this.#unreadKeys.size + this.#others.count + Number(this.details?.unreadMark?.count ?? 0n)
+    );
   }
 
   /** The seq of the first unread text, or an earlier one while that is not known. */
@@ -105,7 +108,7 @@ export class Conversation {
     if (this.details?.unreadMark?.count) return this.details.unreadMark.first;
     if (this.unread === 0) return undefined;
     if (this.#others.count > 0) return this.read < this.firstSeq ? this.firstSeq : this.read + 1n;
-    return [...this.#known.keys()].reduce((first, seq) => (seq < first ? seq : first));
+    return [...this.#unreadKeys.keys()].reduce((first, seq) => (seq < first ? seq : first));
   }
 
   get mentions() {
@@ -125,7 +128,7 @@ export class Conversation {
 
   /** @param {bigint} seq */
   isAlert(seq) {
-    if (this.room?.notify === Notify.NOTHING || !this.#known.has(seq)) return false;
+    if (this.room?.notify === Notify.NOTHING || !this.#unreadKeys.has(seq)) return false;
     return this.room?.notify !== Notify.MENTIONS || Boolean(this.details?.mentions.includes(seq));
   }
 
@@ -147,7 +150,10 @@ export class Conversation {
     if (room) {
       this.#countedTo = lastSeq;
       this.markRead(stored);
-      this.#others = { count: Math.max(Number(room.unread) - this.#known.size, 0), to: lastSeq };
+      this.#others = {
+        count: Math.max(Number(room.unread) - this.#unreadKeys.size, 0),
+        to: lastSeq,
+      };
     }
     this.markRead(stored);
     return stored;
@@ -156,7 +162,8 @@ export class Conversation {
   /** @param {bigint} seq */
   markRead(seq) {
     if (seq > this.read) this.read = seq;
-    for (const known of this.#known.keys()) if (known <= this.read) this.#known.delete(known);
+    for (const unreadSeq of this.#unreadKeys.keys())
+      if (unreadSeq <= this.read) this.#unreadKeys.delete(unreadSeq);
     this.#others.count = Math.max(
       Math.min(this.#others.count, Number(this.#others.to - this.read)),
       0,
@@ -175,18 +182,19 @@ export class Conversation {
       if (message.kind === Kind.TEXT) this.lastAtMs = message.atMs;
     }
     if (message.isPlaceholder) this.onRemoved(seq);
-    if (message.isDeleted) this.#known.delete(seq);
+    if (message.isDeleted) this.#unreadKeys.delete(seq);
     if (message.kind === Kind.DELETION && message.refersTo) {
       const deleted = messageKey(message.refersTo);
-      for (const [known, key] of this.#known) if (key === deleted) this.#known.delete(known);
+      for (const [unreadSeq, key] of this.#unreadKeys)
+        if (key === deleted) this.#unreadKeys.delete(unreadSeq);
     }
-    if (!isNews(message, me) || seq <= this.read || this.#known.has(seq)) return;
+    if (!isNews(message, me) || seq <= this.read || this.#unreadKeys.has(seq)) return;
     const isCounted = seq <= this.#countedTo;
     if (isCounted) this.#others.count = Math.max(this.#others.count - 1, 0);
-    this.#known.set(seq, message.key);
-    if (this.#known.size > MOST_KNOWN) {
-      const [oldest] = this.#known.keys();
-      this.#known.delete(oldest);
+    this.#unreadKeys.set(seq, message.key);
+    if (this.#unreadKeys.size > MOST_UNREAD_KEYS) {
+      const [oldest] = this.#unreadKeys.keys();
+      this.#unreadKeys.delete(oldest);
       this.#others = {
         count: this.#others.count + 1,
         to: oldest > this.#others.to ? oldest : this.#others.to,
@@ -197,7 +205,7 @@ export class Conversation {
   /** Forgets what is unread, before a new session reports it. */
   beginSession() {
     this.details = undefined;
-    this.#known.clear();
+    this.#unreadKeys.clear();
     this.#others = { count: 0, to: 0n };
   }
 }

@@ -7,7 +7,7 @@ import { editedText } from "../text/file-line.js";
 
 /** @import { MessageId, Run, UserId } from "../generated.js" */
 
-const CHANGES = [Kind.EDIT, Kind.DELETION, Kind.REACTION, Kind.TOMBSTONE];
+const CHANGES = [Kind.EDIT, Kind.DELETION, Kind.REACTION, Kind.DELETED];
 /** Asks for the picture of an emoji. Some keyboards send it, others do not. */
 const EMOJI_SELECTOR = "\ufe0f";
 /** The last 8 bytes of a placeholder's device, which follow the ID of its conversation. */
@@ -44,7 +44,7 @@ export class Message {
   }
 
   get isDeleted() {
-    return this.kind === Kind.TOMBSTONE;
+    return this.kind === Kind.DELETED;
   }
 
   get lastEdit() {
@@ -84,11 +84,11 @@ export class Message {
     if (change.kind === Kind.DELETION && (isByAuthor || isInRoom)) {
       this.changes.delete(targetKey);
       if (target === this) {
-        this.kind = Kind.TOMBSTONE;
+        this.kind = Kind.DELETED;
         this.written = "";
         this.changes.clear();
       }
-    } else if (change.kind === Kind.TOMBSTONE) {
+    } else if (change.kind === Kind.DELETED) {
       this.changes.delete(change.key);
     } else if (
       target === this &&

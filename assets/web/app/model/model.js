@@ -1,4 +1,4 @@
-// What one tab knows of the cluster. It is built from the frames of the session.
+// One tab's view of the cluster. It is built from the frames of the session.
 
 import { hex, messageKey, userKey } from "../protocol/bytes.js";
 import { Feature, Kind, Role } from "../protocol/codes.js";
@@ -64,9 +64,9 @@ export class Model {
 
   /** @param {string} key That of a direct conversation may be from before its first message. */
   find(key) {
-    const known = this.conversations.get(key);
-    const person = known ? undefined : this.people.byKey.get(key.replace(DIRECT, ""));
-    return person?.user && person.name ? this.direct(person.user, person.name) : known;
+    const existing = this.conversations.get(key);
+    const person = existing ? undefined : this.people.byKey.get(key.replace(DIRECT, ""));
+    return person?.user && person.name ? this.direct(person.user, person.name) : existing;
   }
 
   /** @param {bigint} id */

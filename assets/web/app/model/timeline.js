@@ -156,10 +156,10 @@ export class Timeline {
    */
   find(id) {
     const key = messageKey(id);
-    const known = this.messages.find((message) => message.key === key) ?? this.#detached.get(key);
-    if (!known) void this.#fetchDetached(id);
-    return typeof known === "object" && known.seq >= this.#conversation.firstSeq
-      ? known
+    const loaded = this.messages.find((message) => message.key === key) ?? this.#detached.get(key);
+    if (!loaded) void this.#fetchDetached(id);
+    return typeof loaded === "object" && loaded.seq >= this.#conversation.firstSeq
+      ? loaded
       : undefined;
   }
 
@@ -171,7 +171,7 @@ export class Timeline {
     this.#detached.set(key, "loading");
     const fetchMessage = { conversation: this.#conversation.id, message: id, withChanges: true };
     const answer = await this.#source.request({ fetchMessage }).catch(async (error) => {
-      if (!hasCode(error, Code.OVERLOADED, Code.HOLDERS_DOWN)) return undefined;
+      if (!hasCode(error, Code.OVERLOADED, Code.HISTORY_UNAVAILABLE)) return undefined;
       await pause(RETRY_MS);
       this.#detached.delete(key);
     });

@@ -1,5 +1,6 @@
 // Finds those whom a message addresses in vain. The servers themselves warn of an ignored @all.
 
+import { LIMITS } from "../generated.js";
 import { Code, Role, explain, hasCode } from "../protocol/codes.js";
 import { allMentions, isForAll } from "../text/mentions.js";
 import { findUser, guestNames, isPresent, loadMembers, userName } from "./members.js";
@@ -8,9 +9,6 @@ import { findUser, guestNames, isPresent, loadMembers, userName } from "./member
 /** @import { Chat } from "./chat.js" */
 /** @import { Conversation } from "./conversation.js" */
 /** @typedef {{text: string, invitees: string[]}} Untold */
-
-/** `ROOM_MENTIONS` in crates/chat/src/limits.rs. */
-const MOST_NAMES = 16;
 
 /**
  * The names that a text mentions, each once. `note:` and `@5pm` are none.
@@ -62,7 +60,7 @@ export function addsMention(chat, before, after) {
 export async function findUntold(chat, conversation, text) {
   const { title, isRoom } = conversation;
   const all = mentioned(chat, text).filter((name) => name !== "all" && name !== title);
-  const names = all.slice(0, MOST_NAMES);
+  const names = all.slice(0, LIMITS.mentions);
   const hasAll = (/** @type {Member[]} */ members) =>
     names.every((name) => members.some((member) => member.name === name));
   const members = isRoom && names.length > 0 ? await loadMembers(chat, conversation, hasAll) : [];
@@ -94,7 +92,8 @@ export async function findUntold(chat, conversation, text) {
       if (guest) sentences.push(`To tell ${guest}, write @${guest}.`);
     }
   }
-  if (all.length > MOST_NAMES) sentences.push(`Only the first ${MOST_NAMES} names are told.`);
+  if (all.length > LIMITS.mentions)
+    sentences.push(`Only the first ${LIMITS.mentions} names are told.`);
   const mayInvite = isRoom && (conversation.isModerator || !conversation.room?.private);
   if (outside.length > 0) {
     const verb = outside.length === 1 ? "is" : "are";

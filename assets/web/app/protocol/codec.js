@@ -97,9 +97,9 @@ function decodeMessage(name, bytes) {
   for (const reader = new Reader(bytes); reader.hasMore;) {
     const key = Number(reader.varint());
     const raw = reader.value(key & 7);
-    const known = MESSAGES[name].find(([number]) => number === key >>> 3);
-    if (!known) continue;
-    const [, field, type] = known;
+    const definition = MESSAGES[name].find(([number]) => number === key >>> 3);
+    if (!definition) continue;
+    const [, field, type] = definition;
     const list = message[field];
     for (const value of decodeValues(type, raw)) {
       if (Array.isArray(list)) list.push(value);

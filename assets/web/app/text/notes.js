@@ -1,22 +1,7 @@
 // Changes of a room in words. proto/types.proto lists the notes.
 // Cases: tests/shared/notes.json.
 
-/** @type {Record<string, string | undefined>} */
-const SETTINGS = {
-  "mention-all on": "allowed every member to use @all",
-  "mention-all off": "limited @all to moderators, if there are more than 20 members",
-  "private on": "made the room private",
-  "private off": "made the room public",
-  "moderated on": "allowed only moderators to write",
-  "moderated off": "allowed everybody to write",
-  "shared-history on": "let new members read the history from here on",
-  "shared-history off": "hid earlier messages from new members",
-  "default on": "made this a default room for new users",
-  "default off": "stopped adding new users to this room",
-  "archived on": "archived the room",
-  "archived off": "reopened the room",
-  "deleted on": "deleted the room",
-};
+import { SWITCHES } from "../generated.js";
 
 /** A line has at most this many sentences, the newest. */
 const MOST_SENTENCES = 6;
@@ -65,7 +50,8 @@ function sentenceOf(by, text) {
     case "renamed":
       return did(`renamed the room to #${rest}`);
     case "set":
-      return did(SETTINGS[rest] ?? `turned ${name} ${value}`);
+      if (rest === "deleted on") return did("deleted the room");
+      return did(SWITCHES[rest] ?? `turned ${name} ${value}`);
     case "pinned":
     case "unpinned":
       return did(`${word} a message`);

@@ -1,10 +1,9 @@
 // Reads what is typed into the search, as `rustchat search` does. Cases: tests/shared/search.json.
 
+import { LIMITS } from "../generated.js";
 import { toUtf8 } from "../protocol/bytes.js";
 import { pointInTime } from "./time.js";
 
-const MOST_WORDS = 16;
-const MOST_BYTES = 4096;
 /** A phrase, whose last quote may be missing, or a word. */
 const PART = /["“”„＂]([^"“”„＂]*)["“”„＂]?|\P{White_Space}+/gu;
 const CONDITION = /^(from|in|after|before)[:：](.*)/i;
@@ -28,7 +27,7 @@ function timeOf(key, value, nowMs) {
 
 /** @param {string[]} words */
 function checkWords(words) {
-  if (words.length > MOST_WORDS || toUtf8(words.join("")).length > MOST_BYTES) {
+  if (words.length > LIMITS.searchWords || toUtf8(words.join("")).length > LIMITS.searchBytes) {
     throw new Error("the search has too many words, or too long ones");
   }
   const nothing = words.find((word) => NOTHING.test(word));

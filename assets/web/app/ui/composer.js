@@ -17,7 +17,6 @@ import { iconButton } from "./widgets.js";
 /** @import { Message } from "../model/message.js" */
 /** @import { Navigation } from "./navigation.js" */
 
-const MOST_FILES = 8;
 const PASTES = ["insertFromPaste", "insertFromDrop"];
 
 /** @param {string} text */
@@ -43,7 +42,7 @@ export class Composer {
   #submitter;
   /** The input's value as the draft knows it. */
   #shown = "";
-  /** Where the input is being changed, if the browser has said so. @type {number | undefined} */
+  /** The offset of the pending change, if the browser has said so. @type {number | undefined} */
   #changedAt;
   #sizedFor = "";
   #toldAt = -Infinity;
@@ -114,8 +113,8 @@ export class Composer {
   attach(files, source) {
     const { isEdit, attached } = this.#drafts.current;
     if (isEdit) return warn("An edit cannot add a file. Finish it first.");
-    if (attached.length + files.length > MOST_FILES)
-      return warn(`Send at most ${MOST_FILES} files at a time.`);
+    if (attached.length + files.length > LIMITS.uploads)
+      return warn(`Send at most ${LIMITS.uploads} files at a time.`);
     for (const file of files)
       this.#drafts.attach({ name: safeName(file.name), size: file.size, source }, prepare(file));
     this.input.focus();

@@ -139,10 +139,10 @@ export class TimelineView {
         elements.push(other("new", () => h("h2", { class: "divider new" }, "New")));
       if (run.length > 1) {
         const key = `fold ${first.key}`;
-        const known = rows.get(key);
+        const drawnRow = rows.get(key);
         const fold =
-          known instanceof NoteFold
-            ? known
+          drawnRow instanceof NoteFold
+            ? drawnRow
             : new NoteFold(this.#unfolded, (row) => this.position.keep(row));
         fold.draw(model, this.#context.conversation, run);
         this.#rows.set(key, fold);
@@ -153,8 +153,9 @@ export class TimelineView {
       const continues =
         elements.length === 0 && isSameSender && first.atMs - before.atMs < GROUP_MS;
       for (const message of run) {
-        const known = rows.get(message.key);
-        const row = known instanceof MessageRow ? known : new MessageRow(this.#context, message);
+        const drawnRow = rows.get(message.key);
+        const row =
+          drawnRow instanceof MessageRow ? drawnRow : new MessageRow(this.#context, message);
         row.draw(model, message, continues);
         this.#rows.set(message.key, row);
         elements.push(row.element);

@@ -163,8 +163,8 @@ async fn through_other(plan: &Plan, address: &str) -> anyhow::Result<Report<Figu
             let count = left.min(BATCH).min(plan.window);
             window.acquire_many(u32::try_from(count)?).await?.forget();
             let line = |_| {
-                let text = stamped(plan.size, now_ns()).data;
-                [b"PRIVMSG ", to.as_bytes(), b" :", &text[..], b"\r\n"].concat()
+                let body = stamped(plan.size, now_ns());
+                [b"PRIVMSG ", to.as_bytes(), b" :", &body.data()[..], b"\r\n"].concat()
             };
             sender.send(&(0..count).map(line).collect::<Vec<_>>().concat()).await?;
             left -= count;

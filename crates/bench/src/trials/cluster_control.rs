@@ -81,7 +81,7 @@ pub(super) async fn leader(finding: &Finding) -> anyhow::Result<NodeId> {
         let leads =
             all.iter().filter(|node| node.role == Role::Leader).max_by_key(|node| node.term);
         if let Some(node) = leads.filter(|node| node.ready != Some(false)) {
-            return Ok(node.node_id());
+            return Ok(node.node_id);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
@@ -106,7 +106,7 @@ pub(super) async fn caught_up(finding: &Finding, node_id: NodeId) -> anyhow::Res
             if goal.is_none() {
                 goal = commit(finding).await;
             }
-            let has_applied = goal.is_some_and(|goal| node.applied_index() >= goal);
+            let has_applied = goal.is_some_and(|goal| node.applied >= goal);
             if has_applied && node.role == Role::Follower && node.ready == Some(true) {
                 return Ok(begin.elapsed());
             }
@@ -119,7 +119,7 @@ pub(super) async fn caught_up(finding: &Finding, node_id: NodeId) -> anyhow::Res
 /// The leader's commit index.
 async fn commit(finding: &Finding) -> Option<LogIndex> {
     let all = statuses_of(&finding.servers, finding.security).await;
-    all.iter().filter(|node| node.role == Role::Leader).map(Status::commit_index).max()
+    all.iter().filter(|node| node.role == Role::Leader).map(|node| node.commit).max()
 }
 
 /// Waits until the servers use hardly any processor time, because their deferred work is done, but

@@ -1,18 +1,11 @@
-//! The description of a file, and the line of a message that names it.
+//! The description of a file, and the body that sends it.
 
+use super::Attachment;
 use crate::ids::MessageId;
 use crate::limits;
-use crate::messages::{Body, KIND_TEXT};
+use crate::messages::{Body, BodyKind};
 use crate::text::printable;
 use crate::text::units::size_in_words;
-use std::borrow::Cow;
-
-/// Kind of the body that sends a complete upload: its [`UploadId`], then a caption. It is stored as
-/// a text. Chunks have this kind, too. The number spells `file`, since programs may use small ones
-/// for bodies of their own.
-pub const KIND_FILE: u32 = u32::from_be_bytes(*b"file");
-
-const LINE_START: &str = "[file: ";
 
 /// One upload of a device: 16 random bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -20,7 +13,6 @@ pub struct UploadId(pub [u8; 16]);
 
 /// A file as its sender describes it. Servers check only the size.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FileInfo {
     /// Comes from other people: see [`safe_name`].
     pub name: String,
@@ -48,73 +40,23 @@ impl FileInfo {
     /// The text of the file's message: the caption, and then a line that names the file, unless the
     /// caption ends with it.
     pub fn text_with(&self, caption: &str) -> String {
-        let line = format!("{LINE_START}{}, {}]", self.name, size_in_words(self.size));
-        ending_with(caption, &line).into_owned()
-    }
-}
-
-fn ending_with<'a>(caption: &'a str, line: &'a str) -> Cow<'a, str> {
-    match caption.rsplit('\n').next() {
-        Some(last) if last == line => caption.into(),
-        _ if caption.is_empty() => line.into(),
-        _ => format!("{caption}\n{line}").into(),
-    }
-}
-
-/// The text of a message after an edit. An edit replaces only the caption of a file, whether or not
-/// it repeats the line that names the file.
-pub fn edited_text<'a>(original: &'a str, edit: &'a str) -> Cow<'a, str> {
-    FileLine::of(original).map_or(Cow::Borrowed(edit), |file| ending_with(edit, file.line))
-}
-
-/// The text of a message that names a file. Anybody can type such a text: only the server knows
-/// whether a message has a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct FileLine<'a> {
-    /// The lines before it; may be empty.
-    pub caption: &'a str,
-    /// The whole last line.
-    pub line: &'a str,
-    pub name: &'a str,
-    /// Such as `1.2 MiB`.
-    pub size: &'a str,
-}
-
-impl<'a> FileLine<'a> {
-    pub fn of(text: &'a str) -> Option<Self> {
-        let inner = text.strip_suffix(']')?;
-        let start = inner.rfind('\n').map_or(0, |at| at + 1);
-        let (name, size) = inner.get(start..)?.strip_prefix(LINE_START)?.rsplit_once(", ")?;
-        let caption = text.get(..start.saturating_sub(1))?;
-        let line = text.get(start..)?;
-        crate::text::units::size(size).is_ok().then_some(Self { caption, line, name, size })
+        Attachment { name: self.name.clone(), size: size_in_words(self.size) }.text_with(caption)
     }
 }
 
 impl Body {
-    /// Gives this text the content that it has after an edit. The line that names a file stays.
-    pub fn apply_edit(&mut self, edit: &Self) {
-        self.data = match (std::str::from_utf8(&self.data), std::str::from_utf8(&edit.data)) {
-            (Ok(original), Ok(edit)) => edited_text(original, edit).into_owned().into(),
-            _ => edit.data.clone(),
-        };
-    }
-
     /// The body that sends a complete upload, with a text from [`FileInfo::text_with`].
-    #[doc(hidden)]
     pub fn of_upload(upload: UploadId, text: &str, refers_to: Option<MessageId>) -> Self {
-        Self { kind: KIND_FILE, data: [&upload.0, text.as_bytes()].concat().into(), refers_to }
+        Self::new(BodyKind::File, [&upload.0, text.as_bytes()].concat(), refers_to)
     }
 
     /// The upload that this body sends, and the rest as a text.
-    #[doc(hidden)]
     pub fn upload(&self) -> Option<(UploadId, Self)> {
-        if self.kind != KIND_FILE {
+        if self.kind != BodyKind::File {
             return None;
         }
-        let id = *self.data.first_chunk()?;
-        let text = Self { kind: KIND_TEXT, data: self.data.slice(id.len()..), ..*self };
+        let id = *self.data().first_chunk()?;
+        let text = Self::new(BodyKind::Text, self.data().slice(id.len()..), self.refers_to);
         Some((UploadId(id), text))
     }
 }
@@ -158,8 +100,12 @@ mod tests {
         for caption in ["", "see\nthis"] {
             let text = info.text_with(caption);
             assert_eq!(info.text_with(&text), text);
-            let expected = FileLine { caption, line, name: &info.name, size: "1.2 MiB" };
-            assert_eq!(FileLine::of(&text), Some(expected));
+            let mut body = Body::text(text);
+            assert_eq!(body.caption(), caption.as_bytes());
+            body.apply_edit(&Body::text("later"));
+            assert_eq!(body.caption(), b"later");
+            assert_eq!(body.file().unwrap().name, info.name);
+            assert_eq!(body.file().unwrap().to_string(), line);
         }
     }
 }

@@ -3,23 +3,25 @@
 //!
 //! ```text
 //! Begin, Chunks …   uploads  an upload gets a shelf: a row, and the history with the row's ID
-//! Send              posts    a body of KIND_FILE becomes a text that names the file
+//! Send              posts    a body of the kind File becomes a text with an attachment
 //! deletion, Expire  posts    the shelf's history is cut to its end; the next upload continues it
 //! ```
 
+mod attachment;
 mod description;
 mod posts;
 mod shelves;
 mod uploads;
 
-pub use description::{FileInfo, FileLine, KIND_FILE, UploadId, edited_text, safe_name};
+pub use attachment::Attachment;
+pub use description::{FileInfo, UploadId, safe_name};
 pub(crate) use shelves::Shelves;
 pub use shelves::{Shelf, StoredFile};
 
-use crate::command::{SessionRef, Target};
 use crate::ids::ConversationId;
 use crate::limits;
 use crate::refusal::Refusal;
+use crate::requester::{SessionRef, Target};
 use crate::text::units::size_in_words;
 use bytes::Bytes;
 use std::fmt;
@@ -46,7 +48,7 @@ impl FileLimits {
     }
 }
 
-/// No effect before [`crate::state::SAFEGUARDS_FORMAT`].
+/// No effect before [`crate::feature::Feature::Files`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileCommand {
     /// Reserves the space for a file. No effect if the upload is open already.
@@ -73,7 +75,6 @@ pub struct Upload {
 
 /// Why a file is not accepted. Limits are in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum FileRefusal {
     /// Its name is not allowed, or it is empty.
     Invalid,

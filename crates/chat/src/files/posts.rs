@@ -3,18 +3,19 @@
 use super::{Shelf, StoredFile};
 use crate::changes::Changes;
 use crate::command::Target;
+use crate::feature::Feature;
 use crate::ids::{ConversationId, DeviceId, MessageId, Seq, UserId};
 use crate::limits;
-use crate::links::KNOWS_EDITS;
-use crate::messages::{Body, KIND_DELETION, Run};
+use crate::links::LinkFeatures;
+use crate::messages::{Body, BodyKind, Run};
 use crate::rows::Meta;
-use crate::state::{DELETIONS_FORMAT, SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 use std::borrow::Cow;
 
 impl Meta {
     /// Whether the body sends an upload. In earlier formats its kind has no meaning.
-    pub(crate) const fn is_upload(&self, body: &Body) -> bool {
-        body.kind == super::KIND_FILE && self.format >= SAFEGUARDS_FORMAT
+    pub(crate) fn is_upload(&self, body: &Body) -> bool {
+        body.kind == BodyKind::File && self.format.supports(Feature::Files)
     }
 }
 
@@ -42,7 +43,7 @@ impl State {
         let max_age_s = self.meta.space.files.max_age_s;
         match file.message {
             None => {
-                let is_revoked = self.device(file.device).is_none_or(|known| known.row.revoked);
+                let is_revoked = self.device(file.device).is_none_or(|device| device.row.revoked);
                 is_revoked || age_s >= limits::UPLOAD_TIME.as_secs()
             }
             Some(_) if max_age_s > 0 && age_s >= max_age_s => true,
@@ -69,8 +70,8 @@ impl State {
         let (upload, caption) = body.upload()?;
         let shelf = self.shelves.upload(device, upload)?;
         let file = shelf.file.as_ref().filter(|file| file.info.size == shelf.stored())?;
-        let text = file.info.text_with(&String::from_utf8_lossy(&caption.data));
-        Some((shelf.id, Body { data: text.into(), ..caption }))
+        let text = file.info.text_with(&String::from_utf8_lossy(caption.data()));
+        Some((shelf.id, caption.with_data(text)))
     }
 
     /// Gives complete uploads the IDs of the new bodies that send them, and returns the bodies with
@@ -104,13 +105,13 @@ impl State {
         for (message, id) in own.map(|(message, id)| (*message, *id)).collect::<Vec<_>>() {
             self.edit_file(changes, id, |file| {
                 file.conversation = run.conversation;
-                file.seq = run.first() + (message.number - run.first_number);
+                file.seq = run.first_seq + (message.number - run.first_number);
             });
         }
         for (body, offset) in run.bodies.iter().zip(0..) {
             // The owner of a room may have deleted a message before it comes back.
             let deleted = match body.kind {
-                KIND_DELETION => body.refers_to,
+                BodyKind::Deletion => body.refers_to,
                 _ => body.is_deleted().then(|| run.id(offset)),
             };
             if let Some(message) = deleted {
@@ -128,7 +129,7 @@ impl State {
         to: Target,
         message: MessageId,
     ) -> Option<ConversationId> {
-        if self.meta.format < DELETIONS_FORMAT {
+        if !self.supports(Feature::FullDeletions) {
             return None;
         }
         let shelf = self.file_of(message)?;
@@ -138,8 +139,9 @@ impl State {
             Target::Conversation(named) => named == id || named == ConversationId::default(),
             Target::User(other) => self.direct(user, other) == Some(id),
         };
-        let depends_on_others =
-            self.is_copy(id) || self.remote_member(id).is_some() || !self.all_know(id, KNOWS_EDITS);
+        let depends_on_others = self.is_copy(id)
+            || self.remote_member(id).is_some()
+            || !self.all_know(id, LinkFeatures::EDITS);
         (is_meant && depends_on_others).then_some(shelf.id)
     }
 
@@ -152,7 +154,7 @@ impl State {
         bodies: &[Body],
     ) -> bool {
         let mut has_any = false;
-        for body in bodies.iter().filter(|body| body.kind == KIND_DELETION) {
+        for body in bodies.iter().filter(|body| body.kind == BodyKind::Deletion) {
             if let Some(shelf) = body.refers_to.and_then(|id| self.withdrawn_file(user, to, id)) {
                 self.edit_shelf(changes, shelf, Shelf::clear);
                 has_any = true;

@@ -1,12 +1,13 @@
 //! Accepts files, a chunk at a time. The state knows how far each upload is, so it can continue on
 //! any server.
 
-use super::{FileCommand, FileRefusal, KIND_FILE, Shelf, StoredFile, Upload, UploadId};
+use super::{FileCommand, FileRefusal, Shelf, StoredFile, Upload, UploadId};
 use crate::changes::Changes;
 use crate::command::SessionRef;
+use crate::feature::Feature;
 use crate::ids::{ConversationId, DeviceId, Group, Seq, UserId};
 use crate::limits;
-use crate::messages::{Body, Run};
+use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
 use crate::rows::{Device, SentIndex};
 use crate::space::counted_bytes;
@@ -14,7 +15,7 @@ use crate::state::State;
 use bytes::Bytes;
 use std::cmp::Reverse;
 
-/// What removing some open uploads would free.
+/// The space that removing some open uploads would free.
 #[derive(Clone, Copy, Default)]
 struct Freed {
     files: usize,
@@ -117,7 +118,7 @@ impl State {
 
     /// Returns the sender.
     fn check_upload(&self, upload: &Upload, freed: Freed) -> Result<UserId, FileRefusal> {
-        self.check_safeguards_format()?;
+        self.require(Feature::Files)?;
         let device = self.uploader(upload.by).ok_or(Refusal::UnknownDevice)?;
         let user = device.user;
         let quota = match device.hook() {
@@ -184,7 +185,7 @@ impl State {
         // Like a note, it is from no device.
         let run = Run {
             conversation: id,
-            first_seq: seq.0,
+            first_seq: seq,
             at_ms,
             sender: UserId { cluster: self.meta.cluster, number: 0 },
             sender_name: String::new(),
@@ -192,7 +193,7 @@ impl State {
             device: self.note_device(id),
             group: Group::MAX,
             first_number: seq.0,
-            bodies: vec![Body { kind: KIND_FILE, data: data.clone(), refers_to: None }],
+            bodies: vec![Body::new(BodyKind::File, data.clone(), None)],
         };
         changes.index.push(SentIndex::of(&run));
         changes.runs.entry(id).or_default().push(run);

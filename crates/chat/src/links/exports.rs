@@ -90,7 +90,7 @@ impl State {
     }
 
     pub(crate) fn owner(&self, device: DeviceId) -> Option<UserId> {
-        self.devices.get(&device).map(|known| known.row.user)
+        self.devices.get(&device).map(|device| device.row.user)
     }
 
     fn record_unread_run(&mut self, run: &Run) {
@@ -99,13 +99,13 @@ impl State {
         let trail = &mut direct.row.trail;
         if let Some(last) = trail.last_mut()
             && last.device == run.device
-            && last.first_seq + last.count == run.first()
+            && last.first_seq + last.count == run.first_seq
             && last.first_number + last.count == run.first_number
         {
             last.count += count;
             return;
         }
-        let first_seq = run.first();
+        let first_seq = run.first_seq;
         let device = run.device;
         let first_number = run.first_number;
         trail.push(UnseenRun { first_seq, count, device, first_number });
@@ -176,7 +176,7 @@ fn portions(bodies: &[Body]) -> impl Iterator<Item = &[Body]> {
     std::iter::from_fn(move || {
         let mut bytes = 0;
         let fits = |body: &&Body| {
-            bytes += body.data.len();
+            bytes += body.data().len();
             bytes <= limits::EXPORT_BYTES
         };
         let count = rest.iter().take(limits::EXPORT_MESSAGES).take_while(fits).count().max(1);

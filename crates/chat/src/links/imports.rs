@@ -5,10 +5,11 @@
 
 use crate::changes::Changes;
 use crate::command::{AddRemoteUser, Advance, Import};
+use crate::feature::Feature;
 use crate::ids::{ConversationId, DeviceId, UserId};
 use crate::limits;
 use crate::links::{
-    Export, KNOWS_ROOMS, Link, LinkNumber, MarkedMessage, Marks, Messages, RoomExport,
+    Export, Link, LinkFeatures, LinkNumber, MarkedMessage, Marks, Messages, RoomExport,
     RoomExportPosition, RoomUpdate, Stop, Trust, UnseenRun, chain_hash,
 };
 use crate::messages::sends::fits;
@@ -16,7 +17,7 @@ use crate::messages::{Body, Run};
 use crate::name::UserName;
 use crate::refusal::Refusal;
 use crate::rows::{self, Sent, User};
-use crate::state::{ADMIN_FORMAT, Device, ROOMS_FORMAT, SAFEGUARDS_FORMAT, State};
+use crate::state::{Device, State};
 
 /// Higher send numbers are invalid: no device can have counted this far.
 pub(crate) const LAST_NUMBER: u64 = 1 << 62;
@@ -111,7 +112,7 @@ impl State {
         if !has_recipient {
             return Err(Refusal::NoSuchUser);
         }
-        if self.meta.format >= SAFEGUARDS_FORMAT {
+        if self.supports(Feature::Undelivered) {
             let is_own = self.owner(messages.device) == Some(messages.sender);
             if is_own
                 && self.sent(messages.device, 0).is_some_and(|sent| sent.last_number >= last - 1)
@@ -125,8 +126,9 @@ impl State {
             }
         }
         self.add_user(changes, number, at_ms, messages.sender, &messages.name)?;
-        let known = self.add_device_of(changes, number, at_ms, messages.sender, messages.device)?;
-        let next = known.sent.get(&0).map_or(0, |sent| sent.last_number).saturating_add(1);
+        let device_state =
+            self.add_device_of(changes, number, at_ms, messages.sender, messages.device)?;
+        let next = device_state.sent.get(&0).map_or(0, |sent| sent.last_number).saturating_add(1);
         let repeated = next.saturating_sub(messages.first_number);
         if next >= last {
             // A repeat: the import was restarted from the first export.
@@ -134,15 +136,15 @@ impl State {
         }
         // Fail before the number counts as sent if the conversation cannot be created.
         let conversation = self.conversation_with(changes, number, messages.sender, messages.to)?;
-        let known = self.devices.get_mut(&messages.device).ok_or(Rejected)?;
+        let device_state = self.devices.get_mut(&messages.device).ok_or(Rejected)?;
         let fresh = Sent { device: messages.device, ..Sent::default() };
-        known.sent.entry(0).or_insert(fresh).last_number = last - 1;
+        device_state.sent.entry(0).or_insert(fresh).last_number = last - 1;
         changes.sent.insert((messages.device, 0));
         let bodies = messages.bodies.get(usize::try_from(repeated).unwrap_or(usize::MAX)..);
         let bodies = bodies.unwrap_or_default().iter();
         let bodies = bodies.map(|body| self.imported_body(messages.sender, body)).collect();
         let direct = self.conversations.get(&conversation).ok_or(Rejected)?;
-        let first_seq = direct.row.last_seq.next().0;
+        let first_seq = direct.row.last_seq.next();
         let run = Run {
             conversation,
             first_seq,
@@ -178,7 +180,7 @@ impl State {
         let Some(conversation) = conversation else {
             self.report_if_missing(changes, number, marks.writer);
             // A restore may have lost the conversation, and then no marker is missed.
-            let may_be_lost = self.meta.format >= SAFEGUARDS_FORMAT && self.meta.began_ms > 0;
+            let may_be_lost = self.supports(Feature::RestoredLinks) && self.meta.began_ms > 0;
             return if may_be_lost { Ok(()) } else { Err(Rejected) };
         };
         let direct = self.conversations.get(&conversation).ok_or(Rejected)?;
@@ -205,7 +207,7 @@ impl State {
         at_ms: u64,
         export: &RoomExport,
     ) -> Result<(), Rejected> {
-        if self.meta.format < ROOMS_FORMAT {
+        if !self.supports(Feature::Rooms) {
             return Err(Rejected);
         }
         let room = export.room;
@@ -220,7 +222,7 @@ impl State {
             return Ok(());
         }
         link.last_room_export = link.last_room_export.max(this_export);
-        link.features |= KNOWS_ROOMS;
+        link.features |= LinkFeatures::ROOMS;
         match &export.update {
             RoomUpdate::Settings(settings) => self.copy_settings(changes, number, room, settings),
             RoomUpdate::Posted { run, members, may_mention_all, is_relayed } => {
@@ -265,8 +267,9 @@ impl State {
     }
 
     /// Adds a user of another cluster, if new. Names must be valid and unique there. From
-    /// [`ADMIN_FORMAT`] on they may change. From [`SAFEGUARDS_FORMAT`] on, a deleted user may come
-    /// back, because a restore or a recovery of their cluster undoes deletions.
+    /// [`Feature::Administration`] on they may change. From [`Feature::RestoredLinks`] on, a
+    /// deleted user may come back, because a restore or a recovery of their cluster undoes
+    /// deletions.
     pub(crate) fn add_user(
         &mut self,
         changes: &mut Changes,
@@ -276,14 +279,14 @@ impl State {
         name: &str,
     ) -> Result<(), Rejected> {
         let name = UserName::exact(name).map_err(|_| Rejected)?;
-        let stays_deleted = !self.exists(id) && self.meta.format < SAFEGUARDS_FORMAT;
+        let stays_deleted = !self.exists(id) && !self.supports(Feature::RestoredLinks);
         let since_ms = match self.users.get(&id) {
-            Some(known) if known.name == name || stays_deleted => return Ok(()),
-            known => known.map(|known| known.registered_at_ms),
+            Some(existing) if existing.name == name || stays_deleted => return Ok(()),
+            existing => existing.map(|existing| existing.registered_at_ms),
         };
         let is_rename =
             since_ms.is_some() || self.remote_names.contains_key(&(id.cluster, name.clone()));
-        if id.number == 0 || (is_rename && self.meta.format < ADMIN_FORMAT) {
+        if id.number == 0 || (is_rename && !self.supports(Feature::Administration)) {
             return Err(Rejected);
         }
         if since_ms.is_none() {
@@ -306,7 +309,7 @@ impl State {
             self.count_row(number)?;
             self.insert_device(changes, rows::Device::without_login(id, user, at_ms));
         }
-        self.devices.get_mut(&id).filter(|known| known.row.user == user).ok_or(Rejected)
+        self.devices.get_mut(&id).filter(|device| device.row.user == user).ok_or(Rejected)
     }
 
     fn conversation_with(

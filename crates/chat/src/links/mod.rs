@@ -1,7 +1,9 @@
 //! Linked clusters: trust, exports and imports, and the rooms that they share.
 
+mod chain;
 pub(crate) mod exports;
 pub(crate) mod imports;
+mod items;
 mod link;
 mod relayed;
 mod remote_names;
@@ -10,4 +12,6 @@ mod shared_rooms;
 mod trust;
 mod undelivered;
 
+pub use chain::chain_hash;
+pub use items::*;
 pub use link::*;

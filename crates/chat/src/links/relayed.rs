@@ -8,10 +8,11 @@
 //! its seq. Once both are upgraded, the owner refers to such a message by its seq.
 
 use crate::changes::Changes;
+use crate::feature::Feature;
 use crate::ids::{ConversationId, DeviceId, Group, MessageId, Seq, UserId};
-use crate::links::{KNOWS_ALL_DELETIONS, Link, LinkNumber};
+use crate::links::{Link, LinkFeatures, LinkNumber};
 use crate::messages::{Body, Run};
-use crate::state::{DELETIONS_FORMAT, State};
+use crate::state::State;
 use std::ops::Range;
 
 /// In the ID of a message that was not relayed, these bytes of the device say how much higher its
@@ -22,7 +23,6 @@ const BY_SEQ: Group = Group::MAX - 1;
 
 impl MessageId {
     /// How the owner of a room refers to a guest's message that it has exported, but not relayed.
-    #[doc(hidden)]
     pub fn by_seq(seq: Seq) -> Self {
         Self { group: BY_SEQ, number: seq.0, ..Self::default() }
     }
@@ -37,10 +37,10 @@ impl State {
     /// Whether a message is of a third cluster for this link, which can follow changes of it.
     pub fn relays(&self, message: MessageId, to: LinkNumber) -> bool {
         let home = self.owner(message.device).and_then(|author| self.link_of(author));
-        self.meta.format >= DELETIONS_FORMAT
+        self.supports(Feature::FullDeletions)
             && message.group == 0
             && home.is_some_and(|home| home.number != to)
-            && self.links.get(&to).is_some_and(|link| link.knows(KNOWS_ALL_DELETIONS))
+            && self.links.get(&to).is_some_and(|link| link.knows(LinkFeatures::ALL_DELETIONS))
     }
 
     /// Whether this is a masked device of this owner. Its row has the owner's user number 0.
@@ -90,7 +90,7 @@ impl State {
     /// The device of messages that were not relayed, while a run for a copy begins at `owners_seq`
     /// in the owner's room.
     pub(crate) fn device_at_distance(&self, run: &Run, owners_seq: Seq) -> DeviceId {
-        let distance = owners_seq.0.wrapping_sub(run.first_seq) as u32;
+        let distance = owners_seq.0.wrapping_sub(run.first_seq.0) as u32;
         let mut device = self.note_device(run.conversation);
         device.0[DISTANCE].copy_from_slice(&distance.to_be_bytes());
         device
@@ -99,14 +99,14 @@ impl State {
     /// Replaces each [`MessageId::by_seq`] in such a run. If the distance has changed since the
     /// message arrived, the result is the ID of no message, rather than of another one.
     pub(crate) fn resolve_seqs(&self, run: &mut Run, owners_seq: Seq) {
-        if self.meta.format < DELETIONS_FORMAT {
+        if !self.supports(Feature::FullDeletions) {
             return;
         }
         let origin = self.meta.cluster;
         let device = self.device_at_distance(run, owners_seq);
         let references = run.bodies.iter_mut().filter_map(|body| body.refers_to.as_mut());
         for message in references.filter(|message| message.group == BY_SEQ) {
-            let number = run.first_seq.saturating_sub(owners_seq.since(Seq(message.number)));
+            let number = run.first_seq.saturating_sub(owners_seq.since(Seq(message.number))).0;
             *message = MessageId { origin, device, group: Group::MAX, number };
         }
     }

@@ -1,12 +1,13 @@
 //! Exports renames and deletions of users to linked clusters, and imports theirs.
 
 use crate::changes::Changes;
+use crate::feature::Feature;
 use crate::ids::{ConversationId, UserId};
 use crate::links::imports::Rejected;
-use crate::links::{KNOWS_RENAMES, LinkNumber, RoomUpdate, Trust};
+use crate::links::{LinkFeatures, LinkNumber, RoomUpdate, Trust};
 use crate::name::UserName;
 use crate::rows::{User, UserStatus};
-use crate::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 
 impl State {
     /// Exports a user's new name, or with `None` that they were deleted. Any cluster that is or was
@@ -18,7 +19,7 @@ impl State {
         name: Option<&UserName>,
     ) {
         let links = self.links().filter(|link| link.trust != Trust::Seen);
-        let links = links.filter(|link| link.features & KNOWS_RENAMES != 0);
+        let links = links.filter(|link| link.knows(LinkFeatures::RENAMES));
         for number in links.map(|link| link.number).collect::<Vec<_>>() {
             let name = name.map(ToString::to_string).unwrap_or_default();
             let update = RoomUpdate::Renamed { user, name };
@@ -34,7 +35,7 @@ impl State {
         id: UserId,
         name: &str,
     ) -> Result<(), Rejected> {
-        if self.meta.format < ADMIN_FORMAT || !self.link_owns_user(number, id) {
+        if !self.supports(Feature::Administration) || !self.link_owns_user(number, id) {
             return Err(Rejected);
         }
         let Some(user) = self.existing_user(id).cloned() else { return Ok(()) };
@@ -51,7 +52,7 @@ impl State {
     /// when a restored cluster gives the name of a user whom it has lost to a new one.
     pub(crate) fn name_remote_user(&mut self, changes: &mut Changes, user: User) {
         let ids = match self.link_of(user.id) {
-            Some(link) if self.meta.format >= SAFEGUARDS_FORMAT => link.ids().collect(),
+            Some(link) if self.supports(Feature::RestoredLinks) => link.ids().collect(),
             _ => vec![user.id.cluster],
         };
         for cluster in ids {

@@ -4,7 +4,8 @@
 use crate::changes::Changes;
 use crate::command::Send;
 use crate::event::{Event, Outcome};
-use crate::ids::{ChangeId, ConversationId, DeviceId, Group, MessageId, UserId};
+use crate::feature::Feature;
+use crate::ids::{ChangeId, ConversationId, DeviceId, Format, Group, MessageId, UserId};
 use crate::limits;
 use crate::links::exports::parts;
 use crate::links::imports::{LAST_NUMBER, Rejected};
@@ -14,12 +15,12 @@ use crate::messages::sends::{Batch, fits};
 use crate::messages::{Body, Run};
 use crate::name::{FullName, RoomName};
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::rooms::changes::{Author, check_topic};
-use crate::rooms::deletion::deletion_note;
 use crate::rooms::membership::check;
 use crate::rooms::note::Note;
 use crate::rows::{OriginalRoom, Room, RoomMember, RoomRole, Sent, Unplaced};
-use crate::state::{ADMIN_FORMAT, DELETIONS_FORMAT, SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 use std::ops::Range;
 
 impl State {
@@ -45,9 +46,9 @@ impl State {
         original: ConversationId,
         received: &SharedSettings,
     ) -> Result<(), Rejected> {
-        let known = self.copies.get(&(number, original)).copied();
+        let existing = self.copies.get(&(number, original)).copied();
         if received.name.is_empty() {
-            if let Some(id) = known {
+            if let Some(id) = existing {
                 self.end_copy(changes, id);
                 if received.archived {
                     self.discard_copy(changes, id);
@@ -58,12 +59,12 @@ impl State {
         let alias = self.links.get(&number).map_or("", |link| link.alias.as_str());
         let name = RoomName::exact(&format!("{}@{alias}", received.name)).map_err(|_| Rejected)?;
         check_topic(&received.topic).map_err(|_| Rejected)?;
-        let other = self.room_names.get(&name).copied().filter(|other| Some(*other) != known);
+        let other = self.room_names.get(&name).copied().filter(|other| Some(*other) != existing);
         if let Some(other) = other {
             // The owner was restored to a state without that room, and has reused its name.
             self.end_copy(changes, other);
         }
-        let id = match known {
+        let id = match existing {
             Some(id) => id,
             None => self.add_copy(number, original)?,
         };
@@ -76,9 +77,9 @@ impl State {
         let next = room.row.last_seq.next();
         let row = &mut room.row;
         row.topic.clone_from(&received.topic);
-        row.private = !received.is_open;
-        row.moderated = received.moderated;
-        row.archived = received.archived;
+        row.switches.set(Switch::Private, !received.is_open);
+        row.switches.set(Switch::Moderated, received.moderated);
+        row.switches.set(Switch::Archived, received.archived);
         row.shared_from = received.shared_history.then_some(row.shared_from.unwrap_or(next));
         changes.rooms.insert(id);
         changes.events.push(Event::RoomChanged { room: id });
@@ -88,7 +89,7 @@ impl State {
     /// Undoes the joins that the owner had not seen when it closed the room. It will refuse them,
     /// but only after the messages that were written meanwhile.
     fn remove_unconfirmed(&mut self, changes: &mut Changes, id: ConversationId) {
-        let Some(room) = self.room(id).filter(|room| !room.row.private) else { return };
+        let Some(room) = self.room(id).filter(|room| !room.row.is(Switch::Private)) else { return };
         let present = room.present().iter().filter_map(|user| room.member(*user));
         for member in present.filter(|member| member.is_unconfirmed).cloned().collect::<Vec<_>>() {
             let row = RoomMember { role: RoomRole::None, is_unconfirmed: false, ..member };
@@ -199,12 +200,7 @@ impl State {
         is_relayed: bool,
     ) -> Result<(), Rejected> {
         let at_ms = self.meta.last_at_ms;
-        let end = received.first_number.checked_add(received.count()).ok_or(Rejected)?;
-        let is_valid = received.first_number > 0
-            && end <= LAST_NUMBER
-            && (1..=limits::EXPORT_MESSAGES).contains(&received.bodies.len())
-            && received.bodies.iter().all(|body| fits(body) && is_short(body));
-        if !is_valid {
+        if !is_well_formed(received) {
             return Err(Rejected);
         }
         let is_note = received.bodies.iter().all(|body| self.meta.is_note(received, body));
@@ -214,12 +210,12 @@ impl State {
             // messages and imported them again.
             return Ok(());
         }
-        let is_relayed = is_relayed && !is_own && !is_note && self.meta.format >= DELETIONS_FORMAT;
+        let is_relayed = is_relayed && !is_own && !is_note && self.supports(Feature::FullDeletions);
         if is_relayed && self.was_relayed(number, received) {
             // The same. A deletion would not reach a second copy.
             return Ok(());
         }
-        let first_seq = self.rooms.get(&id).ok_or(Rejected)?.row.last_seq.next().0;
+        let first_seq = self.rooms.get(&id).ok_or(Rejected)?.row.last_seq.next();
         let alias = self.links.get(&number).map_or_else(String::new, |link| link.alias.clone());
         let mut run = Run {
             conversation: id,
@@ -242,18 +238,18 @@ impl State {
             run.origin = self.meta.cluster;
             run.device = self.note_device(id);
             run.group = Group::MAX;
-            run.first_number = first_seq;
-            if !is_note && self.meta.format >= SAFEGUARDS_FORMAT {
-                run.device = self.device_at_distance(&run, received.first());
+            run.first_number = first_seq.0;
+            if !is_note && self.supports(Feature::StrictChanges) {
+                run.device = self.device_at_distance(&run, received.first_seq);
             }
         }
         self.translate_references(number, &mut run.bodies);
-        self.refer_to_copied_notes(&mut run, received.first());
-        self.resolve_seqs(&mut run, received.first());
-        let is_allowed = may_mention_all && self.meta.format >= SAFEGUARDS_FORMAT;
+        self.refer_to_copied_notes(&mut run, received.first_seq);
+        self.resolve_seqs(&mut run, received.first_seq);
+        let is_allowed = may_mention_all && self.supports(Feature::StrictMentions);
         self.append_with_right(changes, run, is_allowed);
         // An older owner says it only by this note.
-        if is_note && received.bodies.contains(&deletion_note().body()) {
+        if is_note && received.bodies.contains(&Note::Deleted.body()) {
             self.discard_copy(changes, id);
         }
         Ok(())
@@ -269,7 +265,7 @@ impl State {
                 device: run.device,
                 first_number: run.first_number,
                 count: run.count(),
-                outcome: Outcome::committed(run.conversation, run.first(), run.at_ms),
+                outcome: Outcome::committed(run.conversation, run.first_seq, run.at_ms),
             }
         })
     }
@@ -304,9 +300,9 @@ impl State {
         device: DeviceId,
         received: &Run,
     ) -> bool {
-        let Some(known) = self.devices.get_mut(&device) else { return false };
+        let Some(device_state) = self.devices.get_mut(&device) else { return false };
         let fresh = Sent { device, ..Sent::default() };
-        let sent = known.sent.entry(0).or_insert(fresh);
+        let sent = device_state.sent.entry(0).or_insert(fresh);
         if received.first_number <= sent.last_number {
             return false;
         }
@@ -406,7 +402,7 @@ impl State {
             return Ok(());
         }
         check(room, Some(before), true, before, role)?;
-        if joins && room.row.private && before != RoomRole::Invited {
+        if joins && room.row.is(Switch::Private) && before != RoomRole::Invited {
             // An administrator here cannot replace the owner's invitation.
             return Err(Refusal::LocalOnly);
         }
@@ -415,7 +411,12 @@ impl State {
             is_open.then_some(()).ok_or(Refusal::NotLinked)?;
             self.join(changes, id, user, role, false)?;
             let is_uninvited = before != RoomRole::Invited;
-            self.set_unconfirmed(changes, id, user, is_uninvited && self.guards_rooms());
+            self.set_unconfirmed(
+                changes,
+                id,
+                user,
+                is_uninvited && self.supports(Feature::StrictRooms),
+            );
         } else {
             self.change_member(changes, id, user, role)?;
         }
@@ -439,14 +440,14 @@ impl State {
             return 0;
         };
         let new = Unplaced { room, first_number, count, at_ms, refusal: None };
-        let sent = self.devices.get_mut(&device).and_then(|known| known.sent.get_mut(&group));
+        let sent = self.devices.get_mut(&device).and_then(|device| device.sent.get_mut(&group));
         if !sent.is_some_and(|sent| sent.add_unplaced(new)) {
             return self.refuse(changes, send, first_number, count, Refusal::Unreachable);
         }
         self.advance_sent(send, first_number + count - 1, &[]);
         let mut run = Run {
             conversation: original.id,
-            first_seq: last_seq.next().0,
+            first_seq: last_seq.next(),
             at_ms,
             sender,
             sender_name: self.name_of(sender),
@@ -467,9 +468,10 @@ impl State {
 
     /// Records that the owner has placed local users' messages. False if they were not pending.
     fn take_unplaced(&mut self, changes: &mut Changes, id: ConversationId, received: &Run) -> bool {
-        let known = self.devices.get_mut(&received.device);
-        let known = known.filter(|known| known.row.user == received.sender && received.group == 0);
-        let sent = known.and_then(|known| known.sent.get_mut(&0));
+        let device = self.devices.get_mut(&received.device);
+        let device =
+            device.filter(|device| device.row.user == received.sender && received.group == 0);
+        let sent = device.and_then(|device| device.sent.get_mut(&0));
         let taken = sent.and_then(|s| s.take_unplaced(id, received.first_number, received.count()));
         if taken.is_some() {
             changes.sent.insert((received.device, 0));
@@ -488,7 +490,7 @@ impl State {
         count: u64,
         refusal: Refusal,
     ) -> bool {
-        let sent = self.devices.get_mut(&device).and_then(|known| known.sent.get_mut(&0));
+        let sent = self.devices.get_mut(&device).and_then(|device| device.sent.get_mut(&0));
         let was_pending =
             sent.is_some_and(|sent| sent.refuse_unplaced(id, first_number, count, refusal));
         if was_pending {
@@ -501,7 +503,7 @@ impl State {
 
     /// Counts messages of local users that another cluster has refused.
     pub(crate) fn count_refused(&mut self, number: LinkNumber, count: u64) {
-        if self.meta.format >= SAFEGUARDS_FORMAT
+        if self.supports(Feature::Undelivered)
             && let Some(link) = self.links.get_mut(&number)
         {
             link.refused = link.refused.saturating_add(count);
@@ -600,12 +602,12 @@ fn with_cluster(name: &str, alias: &str) -> String {
 }
 
 /// A body as the copy stores it: notes name people and rooms as local users see them.
-fn note_from(alias: &str, body: &Body, format: u32) -> Body {
+fn note_from(alias: &str, body: &Body, format: Format) -> Body {
     let name = |name: String| with_cluster(&name, alias);
     let reason = Note::reason(body).unwrap_or_default();
     // Older servers parse neither reasons nor voice notes, and all servers must store the same
     // bytes.
-    let (note, reason) = match format < ADMIN_FORMAT {
+    let (note, reason) = match !format.supports(Feature::Moderation) {
         true => (Note::of_whole(body).filter(|note| !matches!(note, Note::Voice(..))), ""),
         false => (Note::of(body), reason),
     };
@@ -623,4 +625,13 @@ fn note_from(alias: &str, body: &Body, format: u32) -> Body {
         note => note,
     };
     note.body_with(reason)
+}
+
+/// Whether another cluster's run keeps the limits that apply sets for its own.
+fn is_well_formed(received: &Run) -> bool {
+    let end = received.first_number.checked_add(received.count());
+    received.first_number > 0
+        && end.is_some_and(|end| end <= LAST_NUMBER)
+        && (1..=limits::EXPORT_MESSAGES).contains(&received.bodies.len())
+        && received.bodies.iter().all(|body| fits(body) && is_short(body))
 }

@@ -3,21 +3,24 @@
 
 use crate::changes::Changes;
 use crate::command::Target;
+use crate::feature::Feature;
 use crate::ids::{ChangeId, ConversationId, Seq, UserId};
 use crate::limits;
 use crate::links::exports::parts;
 use crate::links::imports::{LAST_NUMBER, Rejected};
-use crate::links::{Export, KNOWS_ROOMS, Link, LinkNumber, RoomExport, RoomUpdate, SharedSettings};
-use crate::messages::edits::Origin;
+use crate::links::{
+    Export, Link, LinkFeatures, LinkNumber, RoomExport, RoomUpdate, SharedSettings,
+};
+use crate::messages::edits::Sender;
 use crate::messages::sends::fits;
-use crate::messages::{Body, KIND_NOTE, Run};
+use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
-use crate::rooms::RoomState;
 use crate::rooms::changes::Author;
 use crate::rooms::membership::note;
 use crate::rooms::note::Note;
+use crate::rooms::{RoomState, Switch};
 use crate::rows::{RoomMember, RoomRole, Sent};
-use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 
 impl State {
     /// Invites, removes or bans a user of another cluster, or everybody there. The first invitation
@@ -84,7 +87,7 @@ impl State {
         if !link.is_open() {
             return Err(Refusal::NotLinked);
         }
-        if link.features & KNOWS_ROOMS == 0 {
+        if !link.knows(LinkFeatures::ROOMS) {
             return Err(Refusal::OldCluster);
         }
         if room.row.shared.contains(&link.number) {
@@ -207,8 +210,8 @@ impl State {
         let settings = SharedSettings {
             name: row.name.as_ref().map_or_else(String::new, |name| name.as_str().to_owned()),
             topic: row.topic.clone(),
-            moderated: row.moderated,
-            archived: row.archived,
+            moderated: row.is(Switch::Moderated),
+            archived: row.is(Switch::Archived),
             shared_history: row.shared_from.is_some(),
             is_open: is_open(room, link),
         };
@@ -224,7 +227,7 @@ impl State {
         };
         let shared = room.row.shared.clone();
         let members = room.size();
-        let may_mention_all = is_allowed && self.meta.format >= SAFEGUARDS_FORMAT;
+        let may_mention_all = is_allowed && self.supports(Feature::StrictMentions);
         for number in shared {
             let is_relayed = self.relays(run.id(0), number);
             for run in parts(run) {
@@ -277,14 +280,15 @@ impl State {
             && end <= LAST_NUMBER
             && received.group == 0
             && (1..=limits::EXPORT_MESSAGES).contains(&received.bodies.len())
-            && received.bodies.iter().all(|body| fits(body) && body.kind != KIND_NOTE);
+            && received.bodies.iter().all(|body| fits(body) && body.kind != BodyKind::Note);
         if !is_valid || !is_origin || !self.link_owns_user(number, received.sender) {
             return Err(Rejected);
         }
         self.add_user(changes, number, at_ms, received.sender, &received.sender_name)?;
-        let known = self.add_device_of(changes, number, at_ms, received.sender, received.device)?;
+        let device_state =
+            self.add_device_of(changes, number, at_ms, received.sender, received.device)?;
         let fresh = Sent { device: received.device, ..Sent::default() };
-        let sent = known.sent.entry(0).or_insert(fresh);
+        let sent = device_state.sent.entry(0).or_insert(fresh);
         if first <= sent.last_number {
             // A repeat: the other cluster has lost the first answer.
             self.refuse_written(changes, number, id, received, Refusal::Overtaken);
@@ -301,7 +305,7 @@ impl State {
         self.repeat_lost_join(changes, number, id, received);
         let resolved = self.may_post(received.sender, id).map(|()| id);
         let check = |(number, body): (u64, &Body)| {
-            let from = Origin { user: received.sender, device: received.device, number };
+            let from = Sender { user: received.sender, device: received.device, number };
             self.check_body(resolved, Target::Conversation(id), from, body).err()
         };
         let results: Vec<_> = (first..).zip(&received.bodies).map(check).collect();
@@ -329,7 +333,7 @@ impl State {
         let user = written.sender;
         let is_former = self.links.get(&number).is_some_and(|link| link.cluster != user.cluster);
         let is_unknown = self.rooms.get(&id).is_some_and(|room| room.member(user).is_none());
-        if self.meta.format >= SAFEGUARDS_FORMAT && is_former && is_unknown {
+        if self.supports(Feature::RestoredLinks) && is_former && is_unknown {
             // The other cluster ignores the answer to a change that it does not know.
             self.move_member(changes, number, id, user, true, ChangeId(written.device.0));
         }
@@ -344,7 +348,7 @@ impl State {
     ) {
         let run = Run {
             conversation: id,
-            first_seq: self.rooms.get(&id).map_or(Seq::FIRST, |room| room.row.last_seq.next()).0,
+            first_seq: self.rooms.get(&id).map_or(Seq::FIRST, |room| room.row.last_seq.next()),
             // As in direct conversations: when the message was written, but not in the future.
             at_ms: written.at_ms.min(at_ms),
             sender_name: self.name_of(written.sender),
@@ -387,8 +391,10 @@ impl State {
         let has_capacity = room.member(user).is_some() || self.member_rows() < limits::GUEST_ROWS;
         let is_allowed = match before {
             RoomRole::Banned => false,
-            RoomRole::None => joins && !room.row.archived && is_open(room, link) && has_capacity,
-            RoomRole::Invited => !joins || !room.row.archived,
+            RoomRole::None => {
+                joins && !room.row.is(Switch::Archived) && is_open(room, link) && has_capacity
+            }
+            RoomRole::Invited => !joins || !room.row.is(Switch::Archived),
             RoomRole::Member | RoomRole::Moderator | RoomRole::Owner => !joins,
         };
         let moved = match (is_allowed, joins) {

@@ -3,12 +3,13 @@
 
 use crate::changes::Changes;
 use crate::command::{ObserveCluster, TrustCluster};
+use crate::feature::Feature;
 use crate::ids::{ClusterId, UserId};
 use crate::limits;
-use crate::links::{Imported, Link, LinkNumber, Stop, Trust};
+use crate::links::{Imported, Link, LinkFeatures, LinkNumber, Stop, Trust};
 use crate::name::{EVERYBODY, UserName};
 use crate::rows::Meta;
-use crate::state::{ROOMS_FORMAT, SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 
 impl Meta {
     /// True for this cluster's present and former IDs, and for the zero ID that it has at first.
@@ -63,8 +64,9 @@ impl State {
         // Match only the current ID: a decision about a former one is out of date.
         let link = self.links().find(|link| link.cluster == *cluster && link.key == *key);
         let Some(number) = link.map(|link| link.number) else { return };
-        let known = |l: &&Link| l.number != number && l.key == *key && l.trust != Trust::Seen;
-        let earlier = self.links().find(known).map(|l| l.number);
+        let is_candidate =
+            |l: &&Link| l.number != number && l.key == *key && l.trust != Trust::Seen;
+        let earlier = self.links().find(is_candidate).map(|l| l.number);
         let used = |l: &Link| l.number != number && Some(l.number) != earlier && l.alias == *alias;
         let taken = *alias == self.meta.name || self.links().any(used);
         if !Link::is_alias(alias) || taken {
@@ -94,7 +96,7 @@ impl State {
         let Some(link) = self.links.get_mut(&to) else { return };
         link.former.push(link.cluster);
         let limit = match self.meta.format {
-            SAFEGUARDS_FORMAT.. => limits::FORMER_CLUSTERS,
+            format if format.supports(Feature::RestoredLinks) => limits::FORMER_CLUSTERS,
             _ => limits::FORMER_CLUSTERS_OF_OLD_PROGRAMS,
         };
         let excess = link.former.len().saturating_sub(limit);
@@ -111,13 +113,13 @@ impl State {
     /// Those of the former IDs that a trusted cluster reports which its row lacks and may get. It
     /// never gets an ID of this cluster, or of another known one.
     pub fn new_former_ids(&self, cluster: ClusterId, reported: &[ClusterId]) -> Vec<ClusterId> {
-        if self.meta.format < SAFEGUARDS_FORMAT {
+        if !self.supports(Feature::RestoredLinks) {
             return Vec::new();
         }
         let link = self.link(cluster).filter(|link| link.cluster == cluster && link.is_open());
         let Some(link) = link else { return Vec::new() };
         // The cluster itself may have been discovered under an earlier ID.
-        let is_itself = |known: &Link| known.trust == Trust::Seen && known.key == link.key;
+        let is_itself = |existing: &Link| existing.trust == Trust::Seen && existing.key == link.key;
         let mut new = Vec::new();
         for id in reported.iter().take(limits::FORMER_CLUSTERS) {
             let is_free = !self.is_own_cluster(*id) && self.link(*id).is_none_or(is_itself);
@@ -171,10 +173,10 @@ impl State {
         &mut self,
         changes: &mut Changes,
         cluster: ClusterId,
-        features: u64,
+        features: LinkFeatures,
     ) {
-        let is_ready = self.meta.format >= ROOMS_FORMAT;
-        let differs = |link: &&mut Link| is_ready && features & !link.features != 0;
+        let is_ready = self.supports(Feature::Rooms);
+        let differs = |link: &&mut Link| is_ready && !link.knows(features);
         if let Some(link) = self.link_mut(cluster).filter(differs) {
             link.features |= features;
             let number = link.number;
@@ -183,8 +185,9 @@ impl State {
     }
 
     pub(crate) fn distrust(&mut self, changes: &mut Changes, cluster: ClusterId) {
-        let known = |link: &&mut Link| !matches!(link.trust, Trust::Seen | Trust::Distrusted);
-        if let Some(link) = self.link_mut(cluster).filter(known) {
+        let is_candidate =
+            |link: &&mut Link| !matches!(link.trust, Trust::Seen | Trust::Distrusted);
+        if let Some(link) = self.link_mut(cluster).filter(is_candidate) {
             link.trust = Trust::Distrusted;
             let number = link.number;
             changes.link(number);
@@ -289,13 +292,13 @@ impl State {
 
     /// The cluster's own row, else a free one, else a new one.
     fn link_or_free(&mut self, cluster: ClusterId) -> Option<&mut Link> {
-        let known = self.link(cluster).map(|link| link.number);
+        let existing = self.link(cluster).map(|link| link.number);
         let free = || self.links.values().find(|link| link.is_free()).map(|link| link.number);
         let next = || {
             let has_capacity = self.links.len() < limits::LINKS;
             has_capacity.then(|| self.links.last_key_value().map_or(0, |(number, _)| *number) + 1)
         };
-        let number = known.or_else(free).or_else(next)?;
+        let number = existing.or_else(free).or_else(next)?;
         Some(self.links.entry(number).or_insert_with(|| Link { number, ..Link::default() }))
     }
 }

@@ -2,14 +2,13 @@
 //! sender's cluster answers the message with a notice in its conversation.
 
 use crate::changes::Changes;
+use crate::feature::Feature;
 use crate::ids::{ConversationId, Group, MessageId, UserId};
 use crate::links::imports::Rejected;
-use crate::links::{
-    KNOWS_RENAMES, KNOWS_TURNED_DOWN, LinkNumber, Messages, RoomUpdate, TurnedDown, UnseenRun,
-};
+use crate::links::{LinkFeatures, LinkNumber, Messages, RoomUpdate, TurnedDown, UnseenRun};
 use crate::messages::{Body, Run};
 use crate::refusal::Refusal;
-use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 
 impl State {
     /// Tells another cluster that these messages were not imported.
@@ -20,12 +19,12 @@ impl State {
         messages: &Messages,
         refusal: Refusal,
     ) {
-        if self.meta.format < SAFEGUARDS_FORMAT {
+        if !self.supports(Feature::Undelivered) {
             return;
         }
         let Some(link) = self.links.get_mut(&number) else { return };
         link.undelivered_ms = self.meta.last_at_ms;
-        if link.features & KNOWS_TURNED_DOWN != 0 {
+        if link.knows(LinkFeatures::TURNED_DOWN) {
             let Messages { to, origin, device, first_number, .. } = *messages;
             let count = messages.bodies.len() as u64;
             let turned_down = TurnedDown { to, origin, device, first_number, count, refusal };
@@ -43,8 +42,8 @@ impl State {
         number: LinkNumber,
         user: UserId,
     ) {
-        let has_renames = self.links.get(&number).is_some_and(|l| l.features & KNOWS_RENAMES != 0);
-        if self.meta.format >= SAFEGUARDS_FORMAT && has_renames && self.local_user(user).is_err() {
+        let has_renames = self.links.get(&number).is_some_and(|l| l.knows(LinkFeatures::RENAMES));
+        if self.supports(Feature::Undelivered) && has_renames && self.local_user(user).is_err() {
             let update = RoomUpdate::Renamed { user, name: String::new() };
             self.export_update(changes, number, ConversationId::default(), update);
         }
@@ -59,7 +58,7 @@ impl State {
         turned_down: &TurnedDown,
     ) -> Result<(), Rejected> {
         let TurnedDown { to, origin, device, first_number, refusal, .. } = *turned_down;
-        if self.meta.format < SAFEGUARDS_FORMAT || !self.link_owns_user(number, to) {
+        if !self.supports(Feature::Undelivered) || !self.link_owns_user(number, to) {
             return Err(Rejected);
         }
         // A restore may have lost the device or the conversation.
@@ -70,7 +69,7 @@ impl State {
         if count == 0 {
             return Ok(());
         }
-        let first_seq = direct.row.last_seq.next().0;
+        let first_seq = direct.row.last_seq.next();
         let link = self.links.get_mut(&number).ok_or(Rejected)?;
         link.refused = link.refused.saturating_add(count);
         link.undelivered_ms = self.meta.last_at_ms;
@@ -85,7 +84,7 @@ impl State {
             origin: self.meta.cluster,
             device: self.note_device(id),
             group: Group::MAX,
-            first_number: first_seq,
+            first_number: first_seq.0,
             bodies: vec![body],
         };
         self.append(changes, run);

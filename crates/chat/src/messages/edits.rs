@@ -1,18 +1,19 @@
 //! Permissions for edits, deletions and reactions. Each of these is a message that refers to a
 //! target message. The state does not hold the target, but knows whose device sent it.
 
+use crate::feature::Feature;
 use crate::ids::{ConversationId, DeviceId, Group, MessageId, Seq, UserId};
 use crate::limits;
-use crate::links::{KNOWS_ALL_DELETIONS, KNOWS_EDITS, Link};
-use crate::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, Run};
+use crate::links::{Link, LinkFeatures};
+use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
 use crate::rooms::note::Note;
 use crate::rows::{Meta, RoomRole};
-use crate::state::{DELETIONS_FORMAT, EDITS_FORMAT, SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 
 /// The sender of a body.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Origin {
+pub(crate) struct Sender {
     pub user: UserId,
     pub device: DeviceId,
     /// The body's send number.
@@ -21,14 +22,14 @@ pub(crate) struct Origin {
 
 impl Meta {
     /// Whether the body changes another message, which never counts as unread. Before
-    /// [`EDITS_FORMAT`] no body does.
+    /// [`Feature::Edits`] no body does.
     pub(crate) const fn is_change(&self, body: &Body) -> bool {
-        self.format >= EDITS_FORMAT && body.is_change()
+        self.format.supports(Feature::Edits) && body.is_change()
     }
 
-    /// Like [`Run::is_note`], but before [`SAFEGUARDS_FORMAT`] no tombstone is one.
+    /// Like [`Run::is_note`], but before [`Feature::StrictChanges`] no tombstone is one.
     pub(crate) fn is_note(&self, run: &Run, body: &Body) -> bool {
-        run.is_note(body) && (self.format >= SAFEGUARDS_FORMAT || !body.is_deleted())
+        run.is_note(body) && (self.format.supports(Feature::StrictChanges) || !body.is_deleted())
     }
 }
 
@@ -37,25 +38,25 @@ impl State {
     pub(crate) fn may_change(
         &self,
         id: ConversationId,
-        from: Origin,
+        from: Sender,
         body: &Body,
     ) -> Result<(), Refusal> {
         let Some(message) = body.changed() else { return Ok(()) };
-        if self.meta.format < EDITS_FORMAT {
+        if !self.supports(Feature::Edits) {
             return Ok(());
         }
-        if !self.all_know(id, KNOWS_EDITS) {
+        if !self.all_know(id, LinkFeatures::EDITS) {
             return Err(Refusal::NoEditsThere);
         }
         if message.group == Group::MAX && self.is_copy(id) {
             // Notes have such IDs, and third clusters' messages that were not relayed. No upgrade
             // would let a guest edit or delete those.
-            let is_final = body.kind != KIND_REACTION && self.meta.format >= DELETIONS_FORMAT;
+            let is_final = body.kind != BodyKind::Reaction && self.supports(Feature::FullDeletions);
             return Err(if is_final { Refusal::NotAuthor } else { Refusal::ThirdCluster });
         }
         let is_moderator =
             || self.rooms.get(&id).is_some_and(|room| room.role(from.user) >= RoomRole::Moderator);
-        if body.kind == KIND_DELETION && self.is_deletable_note(id, message) {
+        if body.kind == BodyKind::Deletion && self.is_deletable_note(id, message) {
             // The state does not know a note's author.
             return if is_moderator() { Ok(()) } else { Err(Refusal::NotAllowed) };
         }
@@ -64,10 +65,10 @@ impl State {
             return Err(Refusal::ThirdCluster);
         }
         match body.kind {
-            KIND_EDIT if author != from.user => Err(Refusal::NotAuthor),
-            KIND_DELETION if author != from.user && !is_moderator() => Err(Refusal::NotAuthor),
-            KIND_REACTION if !is_short(body) => Err(Refusal::BodySize),
-            KIND_EDIT | KIND_DELETION | KIND_REACTION => Ok(()),
+            BodyKind::Edit if author != from.user => Err(Refusal::NotAuthor),
+            BodyKind::Deletion if author != from.user && !is_moderator() => Err(Refusal::NotAuthor),
+            BodyKind::Reaction if !is_short(body) => Err(Refusal::BodySize),
+            BodyKind::Edit | BodyKind::Deletion | BodyKind::Reaction => Ok(()),
             // Only servers write the tombstone of a change.
             _ => Err(Refusal::Protocol),
         }
@@ -78,7 +79,7 @@ impl State {
         let Some(room) = self.rooms.get(&id) else { return false };
         // The rest of the device's ID is the generation, which may be an earlier one.
         let is_of_room = message.device.0.starts_with(&id.0.to_be_bytes());
-        self.meta.format >= SAFEGUARDS_FORMAT
+        self.supports(Feature::StrictChanges)
             && room.row.original.is_none()
             && message.group == Group::MAX
             && is_of_room
@@ -89,17 +90,17 @@ impl State {
     /// its own seqs. The run begins at `owners_seq` in the owner's room, and a note is as far before
     /// it in both.
     pub(crate) fn refer_to_copied_notes(&self, run: &mut Run, owners_seq: Seq) {
-        if self.meta.format < SAFEGUARDS_FORMAT {
+        if !self.supports(Feature::StrictChanges) {
             return;
         }
         let origin = self.meta.cluster;
         let device = self.note_device(run.conversation);
-        for body in run.bodies.iter_mut().filter(|body| body.kind == KIND_DELETION) {
+        for body in run.bodies.iter_mut().filter(|body| body.kind == BodyKind::Deletion) {
             let Some(note) = body.refers_to.as_mut().filter(|id| id.group == Group::MAX) else {
                 continue;
             };
             let distance = owners_seq.since(Seq(note.number));
-            let number = run.first_seq.saturating_sub(distance);
+            let number = run.first_seq.saturating_sub(distance).0;
             *note = MessageId { origin, device, group: Group::MAX, number };
         }
     }
@@ -108,11 +109,11 @@ impl State {
     /// or archived room, or with a deleted user.
     pub(crate) fn may_still_delete(&self, refusal: Refusal) -> bool {
         matches!(refusal, Refusal::NotAllowed | Refusal::NoSuchUser)
-            || (refusal == Refusal::Archived && self.meta.format >= SAFEGUARDS_FORMAT)
+            || (refusal == Refusal::Archived && self.supports(Feature::StrictChanges))
     }
 
     /// Whether all other clusters in a conversation have a feature, as far as they are linked here.
-    pub(crate) fn all_know(&self, id: ConversationId, feature: u64) -> bool {
+    pub(crate) fn all_know(&self, id: ConversationId, feature: LinkFeatures) -> bool {
         let knows = |link: &Link| link.knows(feature);
         if let Some(remote) = self.remote_member(id) {
             return self.link_of(remote).is_some_and(knows);
@@ -125,7 +126,7 @@ impl State {
 
     /// Whether deleting a deletion removes its reason on every server that has the conversation.
     pub fn can_delete_reasons(&self, id: ConversationId) -> bool {
-        self.meta.format >= DELETIONS_FORMAT && self.all_know(id, KNOWS_ALL_DELETIONS)
+        self.supports(Feature::FullDeletions) && self.all_know(id, LinkFeatures::ALL_DELETIONS)
     }
 
     /// Whether all clusters that share a room can follow a change of this author's message.
@@ -137,15 +138,15 @@ impl State {
 
     /// The user whose device has sent this message; `None` if no device has. `from` is the message
     /// being checked: of its device's messages, only earlier ones count as sent.
-    fn author(&self, from: Origin, message: MessageId) -> Option<UserId> {
-        let known = self.devices.get(&message.device)?;
+    fn author(&self, from: Sender, message: MessageId) -> Option<UserId> {
+        let device = self.devices.get(&message.device)?;
         let last = if message.device == from.device {
             from.number.saturating_sub(1)
         } else {
-            known.sent.get(&message.group).map_or(0, |sent| sent.last_number)
+            device.sent.get(&message.group).map_or(0, |sent| sent.last_number)
         };
         let is_sent = message.group == 0 && (1..=last).contains(&message.number);
-        is_sent.then_some(known.row.user)
+        is_sent.then_some(device.row.user)
     }
 
     /// The body to store for a message from a user of another cluster. A change that they may not
@@ -153,8 +154,8 @@ impl State {
     pub(crate) fn imported_body(&self, sender: UserId, body: &Body) -> Body {
         let is_own = |message: MessageId| self.owner(message.device) == Some(sender);
         let is_allowed = match body.kind {
-            KIND_EDIT | KIND_DELETION => body.refers_to.is_some_and(is_own),
-            KIND_REACTION => is_short(body),
+            BodyKind::Edit | BodyKind::Deletion => body.refers_to.is_some_and(is_own),
+            BodyKind::Reaction => is_short(body),
             _ => true,
         };
         if is_allowed || !self.meta.is_change(body) { body.clone() } else { body.deleted() }
@@ -164,15 +165,14 @@ impl State {
 impl Body {
     /// Whether a change of this kind has an effect on this stored body, which has the ID `id`.
     /// Deleting a message again counts as one: the text is gone.
-    #[doc(hidden)]
-    pub fn is_affected_by(&self, kind: u32, id: MessageId) -> bool {
-        let is_note = id.group == Group::MAX && self.kind == KIND_NOTE;
+    pub fn is_affected_by(&self, kind: BodyKind, id: MessageId) -> bool {
+        let is_note = id.group == Group::MAX && self.kind == BodyKind::Note;
         match kind {
-            KIND_DELETION if is_note => Note::has_free_text(self),
-            KIND_DELETION => self.has_content() || self.is_deleted(),
-            KIND_EDIT => self.has_content() && !self.is_change(),
+            BodyKind::Deletion if is_note => Note::has_free_text(self),
+            BodyKind::Deletion => self.has_content() || self.is_deleted(),
+            BodyKind::Edit => self.has_content() && !self.is_change(),
             // Only its holders know a reaction's message, and so who may see a reaction to it.
-            _ => self.has_content() && !(self.kind == KIND_REACTION && self.is_change()),
+            _ => self.has_content() && !(self.kind == BodyKind::Reaction && self.is_change()),
         }
     }
 }
@@ -180,6 +180,6 @@ impl Body {
 /// False for a reaction that is too long. A body that refers to no message is not a reaction,
 /// whatever its kind.
 pub(crate) fn is_short(body: &Body) -> bool {
-    let is_reaction = body.kind == KIND_REACTION && body.refers_to.is_some();
-    !is_reaction || body.data.len() <= limits::REACTION_BYTES
+    let is_reaction = body.kind == BodyKind::Reaction && body.refers_to.is_some();
+    !is_reaction || body.data().len() <= limits::REACTION_BYTES
 }

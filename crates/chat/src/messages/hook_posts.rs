@@ -5,8 +5,9 @@ use crate::changes::Changes;
 use crate::command::HookPost;
 use crate::ids::{ConversationId, DeviceId, UserId};
 use crate::messages::sends::fits;
-use crate::messages::{Body, KIND_NOTE};
+use crate::messages::{Body, BodyKind};
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::rows::{Device, RecentPost, RoomRole};
 use crate::state::State;
 
@@ -19,7 +20,7 @@ const REMEMBER_MS: u64 = 60_000;
 impl State {
     /// The hooks that are not revoked, each with its room.
     pub fn hooks(&self) -> impl Iterator<Item = (&Device, ConversationId)> {
-        let valid = self.devices.values().map(|known| &known.row).filter(|row| !row.revoked);
+        let valid = self.devices.values().map(|device| &device.row).filter(|row| !row.revoked);
         valid.filter_map(|row| Some((row, row.hook()?)))
     }
 
@@ -27,7 +28,7 @@ impl State {
     pub fn hook_room(&self, id: DeviceId, token_hash: [u8; 32]) -> Result<ConversationId, Refusal> {
         // `blake3::Hash` compares in constant time.
         let is_right = |row: &&Device| blake3::Hash::from_bytes(row.token_hash) == token_hash;
-        let row = self.device(id).map(|known| &known.row).filter(|row| !row.revoked);
+        let row = self.device(id).map(|device| &device.row).filter(|row| !row.revoked);
         let row = row.filter(is_right).ok_or(Refusal::UnknownDevice)?;
         let room = row.hook().ok_or(Refusal::UnknownDevice)?;
         self.active_user(row.user)?;
@@ -40,7 +41,7 @@ impl State {
         match self.room(id).filter(|room| room.row.name.is_some()) {
             None => Err(Refusal::NoSuchConversation),
             Some(room) if room.row.original.is_some() => Err(Refusal::LocalOnly),
-            Some(room) if room.row.archived => Err(Refusal::Archived),
+            Some(room) if room.row.is(Switch::Archived) => Err(Refusal::Archived),
             Some(room) if room.role(bot) == RoomRole::Banned => Err(Refusal::Banned),
             Some(_) => Ok(()),
         }
@@ -48,7 +49,7 @@ impl State {
 
     /// The posts that a hook remembers, oldest first.
     pub fn recent_posts(&self, hook: DeviceId) -> &[RecentPost] {
-        let token = self.device(hook).and_then(|known| known.row.token.as_ref());
+        let token = self.device(hook).and_then(|device| device.row.token.as_ref());
         token.map_or(&[], |token| &token.posts)
     }
 
@@ -58,12 +59,12 @@ impl State {
         if self.recent_posts(post.device).iter().any(|recent| recent.id == post.id) {
             return Some(Ok(()));
         }
-        let is_valid = |body: &Body| fits(body) && body.kind != KIND_NOTE && !body.is_change();
+        let is_valid = |body: &Body| fits(body) && body.kind != BodyKind::Note && !body.is_change();
         let has_text = !post.bodies.is_empty() && post.bodies.iter().all(is_valid);
         let refusal = self.hook_room(post.device, post.token_hash).err();
         let is_lost =
             |body: &Body| self.meta.is_upload(body) && self.sent_file(post.device, body).is_none();
-        let lost = post.bodies.iter().any(is_lost).then_some(Refusal::MessageLost);
+        let lost = post.bodies.iter().any(is_lost).then_some(Refusal::UploadGone);
         refusal.or((!has_text).then_some(Refusal::BodySize)).or(lost).map(Err)
     }
 
@@ -72,10 +73,10 @@ impl State {
             return;
         }
         let at_ms = self.meta.last_at_ms;
-        let Some(known) = self.devices.get_mut(&post.device) else { return };
-        let (Some(room), Some(token)) = (known.row.hook(), &mut known.row.token) else { return };
+        let Some(device) = self.devices.get_mut(&post.device) else { return };
+        let (Some(room), Some(token)) = (device.row.hook(), &mut device.row.token) else { return };
         let is_new = remember(&mut token.posts, post, at_ms);
-        known.row.seen_at_ms = at_ms;
+        device.row.seen_at_ms = at_ms;
         changes.devices.insert(post.device);
         if is_new {
             self.post_as(changes, post.device, room, &post.bodies);

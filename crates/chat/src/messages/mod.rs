@@ -4,8 +4,10 @@ mod body;
 pub(crate) mod edits;
 pub(crate) mod hook_posts;
 mod marks;
+mod run;
 pub mod send_numbers;
 pub(crate) mod sends;
 pub mod visibility;
 
-pub use body::*;
+pub use body::{Body, BodyKind};
+pub use run::Run;

@@ -3,9 +3,10 @@
 //! would drop the new messages as repeats. Other clients notice the loss and become new devices.
 
 use crate::changes::Changes;
+use crate::feature::Feature;
 use crate::ids::DeviceId;
 use crate::rows::{Sent, User};
-use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 
 /// Number of devices that a user's password logins over IRC rotate through. With a single one, two
 /// clients would keep disconnecting each other; a new one for each connection would grow the state.
@@ -29,9 +30,11 @@ impl State {
         if self.meta.began_ms == 0 {
             return;
         }
-        let Some(known) = self.device(device) else { return };
+        let Some(device_state) = self.device(device) else { return };
         let is_of_password = |user| password_devices(user).any(|id| id == device);
-        if known.row.token.is_some() || self.user(known.row.user).is_some_and(is_of_password) {
+        if device_state.row.token.is_some()
+            || self.user(device_state.row.user).is_some_and(is_of_password)
+        {
             self.skip_lost_numbers(changes, device);
         }
     }
@@ -42,11 +45,12 @@ impl State {
         let least = self.meta.began_ms;
         let group = 0;
         let last = self.sent(device, group).map_or(0, |sent| sent.last_number);
-        if self.meta.format < SAFEGUARDS_FORMAT || last >= least {
+        if !self.supports(Feature::SkippedSendNumbers) || last >= least {
             return;
         }
-        let Some(known) = self.devices.get_mut(&device) else { return };
-        known.sent.entry(group).or_insert(Sent { device, ..Sent::default() }).last_number = least;
+        let Some(device_state) = self.devices.get_mut(&device) else { return };
+        device_state.sent.entry(group).or_insert(Sent { device, ..Sent::default() }).last_number =
+            least;
         changes.sent.insert((device, group));
     }
 }

@@ -5,14 +5,15 @@
 use crate::changes::Changes;
 use crate::command::{Send, Target};
 use crate::event::{Event, Outcome};
+use crate::feature::Feature;
 use crate::ids::{ConversationId, DeviceId, Group, UserId};
 use crate::limits;
 use crate::links::Link;
-use crate::messages::edits::Origin;
-use crate::messages::{Body, KIND_DELETION, KIND_NOTE, Run};
+use crate::messages::edits::Sender;
+use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
 use crate::rows::{Conversation, MarkerPair, Sent, SentIndex};
-use crate::state::{ROOMS_FORMAT, State};
+use crate::state::State;
 
 /// The only valid group. Accepting others would let a device grow its state without bound.
 const ONLY_GROUP: Group = 0;
@@ -31,19 +32,19 @@ impl State {
     pub(crate) fn send(&mut self, changes: &mut Changes, at_ms: u64, send: &Send) {
         let device = send.device;
         let group = send.group;
-        let Some(known) = self.devices.get_mut(&device) else {
+        let Some(device_state) = self.devices.get_mut(&device) else {
             return refuse_unrecorded(changes, send, Refusal::UnknownDevice);
         };
-        if known.row.revoked || (send.epoch != 0 && send.epoch != known.row.epoch) {
+        if device_state.row.revoked || (send.epoch != 0 && send.epoch != device_state.row.epoch) {
             // Stale epoch: ignore it. The device's current session resends.
             return;
         }
         if group != ONLY_GROUP {
             return refuse_unrecorded(changes, send, Refusal::Protocol);
         }
-        let sender = known.row.user;
+        let sender = device_state.row.user;
         let fresh = Sent { device, group, ..Sent::default() };
-        let sent = known.sent.entry(group).or_insert(fresh);
+        let sent = device_state.sent.entry(group).or_insert(fresh);
         sent.refusals.retain(|(number, _)| *number > send.confirmed);
         changes.sent.insert((device, group));
         let next = sent.last_number.saturating_add(1);
@@ -77,7 +78,7 @@ impl State {
         let resolved = self.target_conversation(changes, sender, send.to);
         let mut quota = self.quota_left(sender);
         let check = |(number, body): (u64, &Body)| {
-            let from = Origin { user: sender, device: send.device, number };
+            let from = Sender { user: sender, device: send.device, number };
             let conversation = self.check_body(resolved, send.to, from, body)?;
             quota.take(body).map(|()| conversation)
         };
@@ -118,13 +119,14 @@ impl State {
         if bodies.is_empty() {
             return;
         }
-        let Some(known) = self.devices.get_mut(&device) else { return };
+        let Some(device_state) = self.devices.get_mut(&device) else { return };
         let group = ONLY_GROUP;
         let to = Target::Conversation(id);
-        let sent = known.sent.entry(group).or_insert(Sent { device, group, ..Sent::default() });
+        let sent =
+            device_state.sent.entry(group).or_insert(Sent { device, group, ..Sent::default() });
         let first_number = sent.last_number.saturating_add(1);
         changes.sent.insert((device, group));
-        let sender = known.row.user;
+        let sender = device_state.row.user;
         let bodies = &self.attach_files(changes, device, first_number, bodies);
         let at_ms = self.meta.last_at_ms;
         let batch = Batch { conversation: id, at_ms, sender, first_number, bodies };
@@ -147,10 +149,10 @@ impl State {
         &self,
         resolved: Result<ConversationId, Refusal>,
         to: Target,
-        from: Origin,
+        from: Sender,
         body: &Body,
     ) -> Result<ConversationId, Refusal> {
-        let is_deletion = body.kind == KIND_DELETION && self.meta.is_change(body);
+        let is_deletion = body.kind == BodyKind::Deletion && self.meta.is_change(body);
         let id = match (resolved, to) {
             (Err(refusal), Target::Conversation(id))
                 if is_deletion && self.may_still_delete(refusal) =>
@@ -164,9 +166,9 @@ impl State {
         }
         if self.meta.is_upload(body) {
             // The bodies of complete uploads have become texts.
-            return Err(Refusal::MessageLost);
+            return Err(Refusal::UploadGone);
         }
-        if body.kind == KIND_NOTE && self.rooms.contains_key(&id) {
+        if body.kind == BodyKind::Note && self.rooms.contains_key(&id) {
             // Only apply writes notes.
             return Err(Refusal::Protocol);
         }
@@ -184,7 +186,7 @@ impl State {
         let first_seq = last_seq.next();
         let run = Run {
             conversation,
-            first_seq: first_seq.0,
+            first_seq,
             at_ms,
             sender,
             sender_name: in_room.map_or_else(String::new, |_| self.name_of(sender)),
@@ -211,10 +213,10 @@ impl State {
         self.follow_files(changes, &run);
         let has_new_message = !run.bodies.iter().all(|body| self.meta.is_change(body));
         let Some(direct) = self.conversations.get_mut(&run.conversation) else { return };
-        let last_seq = run.last();
+        let last_seq = run.last_seq();
         direct.row.last_seq = last_seq;
         direct.row.space.bytes = direct.row.space.bytes.saturating_add(bytes);
-        if self.meta.format >= ROOMS_FORMAT && has_new_message {
+        if self.meta.format.supports(Feature::LastMessageTime) && has_new_message {
             direct.row.last_at_ms = self.meta.last_at_ms;
         }
         changes.conversations.insert(run.conversation);
@@ -222,7 +224,7 @@ impl State {
         // Senders have read their own messages, unless they have not read what came before. This
         // keeps their own messages from counting as unread.
         let before = direct.marks.get(&run.sender).copied().unwrap_or_default();
-        if before.read.next() >= run.first() {
+        if before.read.next() >= run.first_seq {
             let after = MarkerPair { delivered: before.delivered.max(last_seq), read: last_seq };
             direct.marks.insert(run.sender, after);
             changes.marks.insert((run.conversation, run.sender));
@@ -350,5 +352,5 @@ fn refuse_unrecorded(changes: &mut Changes, send: &Send, refusal: Refusal) {
 
 /// True if the body has a valid size.
 pub(crate) fn fits(body: &Body) -> bool {
-    (1..=limits::BODY_BYTES).contains(&body.data.len())
+    (1..=limits::BODY_BYTES).contains(&body.data().len())
 }

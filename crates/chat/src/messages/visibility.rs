@@ -7,6 +7,7 @@
 use crate::ids::{ConversationId, MessageId, Seq, UserId};
 use crate::messages::{Body, Run};
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::state::{Listed, State};
 use std::collections::BTreeMap;
 
@@ -111,7 +112,7 @@ impl State {
     /// The part of a conversation that a user may see.
     pub fn visibility(&self, user: UserId, id: ConversationId) -> Result<Visibility, Refusal> {
         let Some(listed) = self.listed(user, id) else {
-            let is_public = self.room(id).is_some_and(|room| !room.row.private);
+            let is_public = self.room(id).is_some_and(|room| !room.row.is(Switch::Private));
             return Err(if is_public { Refusal::NotMember } else { Refusal::NoSuchConversation });
         };
         let is_member = match listed {

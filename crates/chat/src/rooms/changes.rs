@@ -3,16 +3,17 @@
 use crate::changes::Changes;
 use crate::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
 use crate::event::Event;
+use crate::feature::Feature;
 use crate::ids::{ChangeId, ConversationId, DeviceId, Group, Seq, UserId};
 use crate::limits;
 use crate::messages::{Body, Run};
 use crate::name::RoomName;
 use crate::refusal::Refusal;
-use crate::rooms::RoomState;
 use crate::rooms::note::Note;
+use crate::rooms::{RoomState, Switch, Switches};
 use crate::rows::{Room, RoomMember, RoomRole};
 use crate::space::{HistorySpace, Retention};
-use crate::state::{ADMIN_FORMAT, ROOMS_FORMAT, State};
+use crate::state::State;
 use crate::users::account::emit_change_result;
 
 /// How many of the newest rooms are searched to detect a repeated `Create`. Repeats arrive within
@@ -29,19 +30,21 @@ pub(crate) struct Author {
 
 impl State {
     pub(crate) fn change_room(&mut self, changes: &mut Changes, request: &ChangeRoom) {
-        let (user, by) = match request.by {
-            Requester::User { user, by } if !self.is_superseded(by) => (Some(user), Some(by)),
-            Requester::User { .. } => return,
-            Requester::Operator => (None, None),
+        let change = request.change;
+        let Requester::User { user, by } = request.by else {
+            // An administrator reads the outcome in the state.
+            let author = Author { user: None, change };
+            return self.try_change_room(changes, author, request).unwrap_or_default();
         };
-        let allowed = match (user, by) {
-            (Some(user), Some(by)) => self.check_device(by, user),
-            _ => Ok(()),
-        };
-        let author = Author { user, change: request.change };
-        let result = allowed.and_then(|()| self.try_change_room(changes, author, request));
-        if let Some(by) = by {
-            emit_change_result(changes, by, request.change, result);
+        let author = Author { user: Some(user), change };
+        if is_remembered(&request.action) {
+            self.change_once(changes, user, by, change, |state, changes| {
+                state.try_change_room(changes, author, request)
+            });
+        } else if !self.is_superseded(by) {
+            let allowed = self.check_device(by, user);
+            let result = allowed.and_then(|()| self.try_change_room(changes, author, request));
+            emit_change_result(changes, by, change, result);
         }
     }
 
@@ -51,6 +54,11 @@ impl State {
             Requester::User { user, .. } => Some(user),
             Requester::Operator => None,
         };
+        if let Some(user) = user
+            && is_remembered(&request.action)
+        {
+            return self.remembers_change(user, request.change);
+        }
         let room = self.rooms.get(&request.room);
         match &request.action {
             RoomAction::Create { name, .. } => self.has_created(request.change, name),
@@ -80,12 +88,11 @@ impl State {
         author: Author,
         request: &ChangeRoom,
     ) -> Result<(), Refusal> {
-        if self.meta.format < ROOMS_FORMAT {
-            return Err(Refusal::NotUpgraded);
+        // A remembered action is logged as an attribute, and has the refusal of one.
+        if !is_remembered(&request.action) {
+            self.require(Feature::Rooms)?;
         }
-        if request.action.needs_admin_format() {
-            self.check_admin_format()?;
-        }
+        self.require(request.action.feature())?;
         let room = request.room;
         match &request.action {
             RoomAction::Create { name, topic, private } => {
@@ -104,8 +111,8 @@ impl State {
             RoomAction::SetVoice { user, on } => self.set_voice(changes, author, room, *user, *on),
             RoomAction::SetNotify(notify) => {
                 let user = author.user.ok_or(Refusal::NotMember)?;
-                let known = self.visible_room(author, room)?;
-                let member = known.present_member(user).ok_or(Refusal::NotMember)?;
+                let existing = self.visible_room(author, room)?;
+                let member = existing.present_member(user).ok_or(Refusal::NotMember)?;
                 let row = RoomMember { notify: *notify, ..member.clone() };
                 self.put_member(changes, row);
                 Ok(())
@@ -126,15 +133,16 @@ impl State {
         if self.has_created(author.change, name.as_str()) {
             return Ok(());
         }
-        if let Some(known) = self.room_named(&name) {
+        if let Some(existing) = self.room_named(&name) {
             // A client that lost its connection before the answer asks again.
-            let is_own = author.user.is_some_and(|user| known.role(user) == RoomRole::Owner);
-            let is_same = known.row.topic == topic && known.row.private == private;
+            let is_own = author.user.is_some_and(|user| existing.role(user) == RoomRole::Owner);
+            let is_same =
+                existing.row.topic == topic && existing.row.is(Switch::Private) == private;
             return if is_own && is_same { Ok(()) } else { Err(Refusal::RoomNameTaken) };
         }
         self.check_new_room(author.user, &name, private)?;
         self.release_former_name(changes, &name);
-        let creator = if self.guards_rooms() { author.user } else { None };
+        let creator = if self.supports(Feature::StrictRooms) { author.user } else { None };
         let empty = self.empty_room(changes, creator);
         let id = empty.id;
         let first = empty.last_seq.next();
@@ -143,7 +151,7 @@ impl State {
             created_by: author.change,
             creator,
             topic: topic.to_owned(),
-            private,
+            switches: Switches::default().with(Switch::Private, private),
             shared_from: (!private).then_some(first),
             created_at_ms: self.stamp(author).map_or(0, |(_, at_ms)| at_ms),
             topic_set: if topic.is_empty() { None } else { self.stamp(author) },
@@ -206,10 +214,10 @@ impl State {
         }
     }
 
-    /// The author and time of a room change. Rows have them from [`ADMIN_FORMAT`] on.
+    /// The author and time of a room change. Rows have them from [`Feature::Moderation`] on.
     fn stamp(&self, author: Author) -> Option<(UserId, u64)> {
         let user = author.user.unwrap_or(UserId { cluster: self.meta.cluster, number: 0 });
-        (self.meta.format >= ADMIN_FORMAT).then_some((user, self.meta.last_at_ms))
+        self.supports(Feature::Moderation).then_some((user, self.meta.last_at_ms))
     }
 
     /// Whether this change has already created a room, even one that was renamed since.
@@ -231,10 +239,10 @@ impl State {
     ) -> Result<(), Refusal> {
         let room = self.room_to_change(author, id, |row| match setting {
             RoomSetting::Topic(_) => role_for_topic(row),
-            RoomSetting::OpenTopic(_) => RoomRole::Moderator,
-            _ => RoomRole::Owner,
+            RoomSetting::Switch(switch, _) => switch.needed_role(),
+            RoomSetting::Name(_) => RoomRole::Owner,
         })?;
-        if author.user.is_some() && matches!(setting, RoomSetting::Default(_)) {
+        if author.user.is_some() && matches!(setting, RoomSetting::Switch(Switch::Default, _)) {
             return Err(Refusal::NotAllowed);
         }
         if is_set(&room.row, setting) {
@@ -273,15 +281,17 @@ impl State {
         id: ConversationId,
         setting: &RoomSetting,
     ) {
-        let is_guarded = self.guards_rooms();
+        let is_strict = self.supports(Feature::StrictRooms);
         match setting {
             RoomSetting::Name(name) => {
                 if let Ok(name) = RoomName::exact(name) {
                     self.release_former_name(changes, &name);
                 }
             }
-            RoomSetting::Private(true) if is_guarded => self.uninvite_everybody(changes, id),
-            RoomSetting::Private(false) if is_guarded => {
+            RoomSetting::Switch(Switch::Private, true) if is_strict => {
+                self.uninvite_everybody(changes, id)
+            }
+            RoomSetting::Switch(Switch::Private, false) if is_strict => {
                 // Copies move the start of the shared history only if it was not shared before.
                 self.edit_room(changes, id, |row| row.shared_from = None);
                 self.export_settings(changes, id);
@@ -293,9 +303,12 @@ impl State {
         let notes = self.edit_room(changes, id, |row| {
             row.version += 1;
             row.topic_set = stamp.or(row.topic_set);
-            set(row, setting, is_guarded)
+            set(row, setting, is_strict)
         });
-        self.export_settings(changes, id);
+        // A copy learns with each message whether its sender may mention everybody.
+        if !matches!(setting, RoomSetting::Switch(Switch::MentionAll, _)) {
+            self.export_settings(changes, id);
+        }
         for note in notes.unwrap_or_default() {
             self.add_note(changes, author, id, &note);
         }
@@ -304,11 +317,14 @@ impl State {
 
     /// Applies the stricter rules to the private rooms of earlier formats, once.
     pub(crate) fn close_private_rooms(&mut self, changes: &mut Changes) {
-        let is_own = |row: &&Room| row.private && row.name.is_some() && row.original.is_none();
+        let is_own =
+            |row: &&Room| row.is(Switch::Private) && row.name.is_some() && row.original.is_none();
         let missing = |row: &Room| match row.shared_from {
             // Only a public room shares its first note, so this one was made private later.
-            Some(Seq::FIRST) => Some((row.id, RoomSetting::Private(true))),
-            _ => row.default.then_some((row.id, RoomSetting::Default(false))),
+            Some(Seq::FIRST) => Some((row.id, RoomSetting::Switch(Switch::Private, true))),
+            _ => row
+                .is(Switch::Default)
+                .then_some((row.id, RoomSetting::Switch(Switch::Default, false))),
         };
         let open = self.rooms.values().map(|room| &*room.row).filter(is_own).filter_map(missing);
         let author = Author { user: None, change: ChangeId::default() };
@@ -356,7 +372,7 @@ impl State {
         let first_seq = room.row.last_seq.next();
         let run = Run {
             conversation: id,
-            first_seq: first_seq.0,
+            first_seq,
             at_ms: self.meta.last_at_ms,
             sender: author.user.unwrap_or(UserId { cluster, number: 0 }),
             sender_name: author.user.map_or_else(String::new, |user| self.name_of(user)),
@@ -376,6 +392,12 @@ impl State {
     }
 }
 
+/// Whether the requester's profile records the action. The room's version would do, but servers of
+/// all releases must write the same rows.
+const fn is_remembered(action: &RoomAction) -> bool {
+    matches!(action, RoomAction::Set { setting: RoomSetting::Switch(Switch::MentionAll, _), .. })
+}
+
 /// Validates a name for a room of this cluster.
 pub(crate) fn local_room_name(name: &str) -> Result<RoomName, Refusal> {
     let name = RoomName::exact(name).ok().filter(RoomName::is_local);
@@ -384,7 +406,7 @@ pub(crate) fn local_room_name(name: &str) -> Result<RoomName, Refusal> {
 
 /// The lowest role that may set a room's topic, and pin messages.
 pub(crate) const fn role_for_topic(row: &Room) -> RoomRole {
-    if row.open_topic { RoomRole::Member } else { RoomRole::Moderator }
+    if row.is(Switch::OpenTopic) { RoomRole::Member } else { RoomRole::Moderator }
 }
 
 pub(crate) fn check_topic(topic: &str) -> Result<(), Refusal> {
@@ -394,32 +416,30 @@ pub(crate) fn check_topic(topic: &str) -> Result<(), Refusal> {
 
 pub(crate) fn is_set(row: &Room, setting: &RoomSetting) -> bool {
     match setting {
-        RoomSetting::Name(name) => row.name.as_ref().is_some_and(|known| known.as_str() == name),
+        RoomSetting::Name(name) => {
+            row.name.as_ref().is_some_and(|existing| existing.as_str() == name)
+        }
         RoomSetting::Topic(topic) => row.topic == *topic,
-        RoomSetting::Private(on) => row.private == *on,
-        RoomSetting::Moderated(on) => row.moderated == *on,
-        RoomSetting::SharedHistory(on) => row.shared_from.is_some() == *on,
-        RoomSetting::Default(on) => row.default == *on,
-        RoomSetting::Archived(on) => row.archived == *on,
-        RoomSetting::OpenTopic(on) => row.open_topic == *on,
+        RoomSetting::Switch(switch, on) => row.is(*switch) == *on,
     }
 }
 
-/// Changes the row, and returns the notes about it. With `is_guarded`, a setting has the same
+/// Changes the row, and returns the notes about it. With `is_strict`, a setting has the same
 /// consequences as at the room's creation.
-pub(crate) fn set(row: &mut Room, setting: &RoomSetting, is_guarded: bool) -> Vec<Note> {
+pub(crate) fn set(row: &mut Room, setting: &RoomSetting, is_strict: bool) -> Vec<Note> {
     let mut implied = None;
     match setting {
-        RoomSetting::Name(_) if is_guarded => {
+        RoomSetting::Name(_) if is_strict => {
             row.former_names.extend(row.name.clone());
             row.former_names.drain(..row.former_names.len().saturating_sub(limits::FORMER_NAMES));
         }
-        RoomSetting::Topic(topic) if is_guarded => {
+        RoomSetting::Topic(topic) if is_strict => {
             row.topic_seq = if topic.is_empty() { Seq::ZERO } else { row.last_seq.next() };
         }
-        RoomSetting::Private(on) if is_guarded => {
-            set_one(row, &RoomSetting::SharedHistory(!on));
-            implied = (*on && row.default).then(|| set_one(row, &RoomSetting::Default(false)));
+        RoomSetting::Switch(Switch::Private, on) if is_strict => {
+            set_one(row, &RoomSetting::Switch(Switch::SharedHistory, !on));
+            implied = (*on && row.is(Switch::Default))
+                .then(|| set_one(row, &RoomSetting::Switch(Switch::Default, false)));
         }
         _ => {}
     }
@@ -427,7 +447,6 @@ pub(crate) fn set(row: &mut Room, setting: &RoomSetting, is_guarded: bool) -> Ve
 }
 
 fn set_one(row: &mut Room, setting: &RoomSetting) -> Note {
-    let switch = |name: &str, on: bool| Note::Set(name.to_owned(), on);
     match setting {
         RoomSetting::Name(name) => {
             row.name = RoomName::exact(name).ok();
@@ -437,30 +456,13 @@ fn set_one(row: &mut Room, setting: &RoomSetting) -> Note {
             row.topic.clone_from(topic);
             Note::Topic(topic.clone())
         }
-        RoomSetting::Private(on) => {
-            row.private = *on;
-            switch("private", *on)
-        }
-        RoomSetting::Moderated(on) => {
-            row.moderated = *on;
-            switch("moderated", *on)
-        }
-        RoomSetting::SharedHistory(on) => {
-            // Earlier messages stay hidden: they were meant for the members at that time.
-            row.shared_from = on.then_some(row.last_seq.next());
-            switch("shared-history", *on)
-        }
-        RoomSetting::Default(on) => {
-            row.default = *on;
-            switch("default", *on)
-        }
-        RoomSetting::Archived(on) => {
-            row.archived = *on;
-            switch("archived", *on)
-        }
-        RoomSetting::OpenTopic(on) => {
-            row.open_topic = *on;
-            switch("open-topic", *on)
+        RoomSetting::Switch(switch, on) => {
+            match switch {
+                // Earlier messages stay hidden: they were meant for the members at that time.
+                Switch::SharedHistory => row.shared_from = on.then_some(row.last_seq.next()),
+                _ => row.switches.set(*switch, *on),
+            }
+            Note::Switch(*switch, *on)
         }
     }
 }

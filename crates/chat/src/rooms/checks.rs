@@ -2,14 +2,15 @@
 //! Each limit that all users share has a smaller one per user, so that nobody can use it up.
 
 use crate::command::RoomSetting;
+use crate::feature::Feature;
 use crate::ids::{ConversationId, UserId};
 use crate::limits;
 use crate::name::RoomName;
 use crate::refusal::Refusal;
-use crate::rooms::RoomState;
 use crate::rooms::changes::{check_topic, is_set, local_room_name, set};
+use crate::rooms::{RoomState, Switch, Switches};
 use crate::rows::Room;
-use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 
 /// Why a room cannot be created or changed. Administrators are told more than the [`Refusal`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,26 +47,28 @@ impl From<Obstacle> for Refusal {
 }
 
 impl State {
-    /// Whether the stricter rules for rooms apply.
-    pub(crate) const fn guards_rooms(&self) -> bool {
-        self.meta.format >= SAFEGUARDS_FORMAT
-    }
-
     /// Whether the cluster has as many rooms as it may have.
     pub(crate) fn has_all_rooms(&self) -> bool {
-        let rooms = if self.guards_rooms() { self.room_names.len() } else { self.rooms.len() };
+        let rooms = if self.supports(Feature::StrictRooms) {
+            self.room_names.len()
+        } else {
+            self.rooms.len()
+        };
         rooms >= limits::ROOMS
     }
 
     /// The rows of members that count against [`limits::ROOM_ROWS`].
     pub const fn member_rows(&self) -> usize {
-        let freed = if self.guards_rooms() { self.room_index.ended_rows } else { 0 };
+        let freed =
+            if self.supports(Feature::StrictRooms) { self.room_index.ended_rows } else { 0 };
         self.room_index.rows.saturating_sub(freed)
     }
 
     /// The private room that had this name before it was renamed.
     pub fn private_room_once_named(&self, name: &RoomName) -> Option<&RoomState> {
-        self.rooms.get(self.room_index.former_names.get(name)?).filter(|room| room.row.private)
+        self.rooms
+            .get(self.room_index.former_names.get(name)?)
+            .filter(|room| room.row.is(Switch::Private))
     }
 
     /// Checks whether a user, or with `None` an administrator, can create a room.
@@ -75,7 +78,8 @@ impl State {
         name: &RoomName,
         private: bool,
     ) -> Result<(), Obstacle> {
-        self.check_name(user, &Room { private, ..Room::default() }, name)?;
+        let switches = Switches::default().with(Switch::Private, private);
+        self.check_name(user, &Room { switches, ..Room::default() }, name)?;
         if self.has_all_rooms() {
             return Err(Obstacle::Rooms);
         }
@@ -109,7 +113,7 @@ impl State {
         }
         let may_pass = |holder: &RoomState| {
             let is_insider = user.is_none_or(|user| holder.role(user).is_present());
-            holder.row.id == row.id || (row.private && is_insider)
+            holder.row.id == row.id || (row.is(Switch::Private) && is_insider)
         };
         match self.private_room_once_named(name) {
             Some(holder) if !may_pass(holder) => Err(Obstacle::FormerName(name.clone())),
@@ -130,15 +134,14 @@ impl State {
                 return self.check_name(user, row, &name);
             }
             RoomSetting::Topic(topic) => return check_topic(topic).map_err(Obstacle::Invalid),
-            RoomSetting::Default(true) if row.private && self.guards_rooms() => {
+            RoomSetting::Switch(Switch::Default, true)
+                if row.is(Switch::Private) && self.supports(Feature::StrictRooms) =>
+            {
                 return Err(Obstacle::PrivateDefault);
             }
-            RoomSetting::Default(on) => *on && !row.archived,
-            RoomSetting::Archived(on) => !on && row.default,
-            RoomSetting::Private(_)
-            | RoomSetting::Moderated(_)
-            | RoomSetting::SharedHistory(_)
-            | RoomSetting::OpenTopic(_) => false,
+            RoomSetting::Switch(Switch::Default, on) => *on && !row.is(Switch::Archived),
+            RoomSetting::Switch(Switch::Archived, on) => !on && row.is(Switch::Default),
+            RoomSetting::Switch(..) => false,
         };
         let is_full = self.default_rooms.len() >= limits::DEFAULT_ROOMS;
         if becomes_default && is_full { Err(Obstacle::DefaultRooms) } else { Ok(()) }
@@ -150,7 +153,7 @@ impl State {
         for setting in all {
             if !is_set(&row, setting) {
                 self.check_setting(None, &row, setting)?;
-                set(&mut row, setting, self.guards_rooms());
+                set(&mut row, setting, self.supports(Feature::StrictRooms));
             }
         }
         Ok(())
@@ -164,7 +167,7 @@ impl State {
         room: &RoomState,
         other: UserId,
     ) -> Result<Option<u32>, Refusal> {
-        let adds = self.guards_rooms() && room.member(other).is_none();
+        let adds = self.supports(Feature::StrictRooms) && room.member(other).is_none();
         match user.filter(|user| adds && *user != other).map(|user| user.number as u32) {
             Some(own) if self.room_index.added.of(own) >= limits::USER_ADDED_ROWS => {
                 Err(Refusal::RoomFull)

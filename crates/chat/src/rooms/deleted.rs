@@ -5,9 +5,10 @@
 use crate::changes::Changes;
 use crate::command::ResolveDeletions;
 use crate::event::Event;
+use crate::feature::Feature;
 use crate::ids::{ConversationId, Seq, SeqRange};
 use crate::limits;
-use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 
 impl State {
     /// The rooms with deletions whose messages still count, and the seqs among which these are.
@@ -24,7 +25,7 @@ impl State {
     }
 
     pub(crate) fn resolve_deletions(&mut self, changes: &mut Changes, found: &ResolveDeletions) {
-        if self.meta.format < SAFEGUARDS_FORMAT {
+        if !self.supports(Feature::StrictChanges) {
             return;
         }
         let Some(row) = self.room(found.room).map(|room| &room.row) else { return };

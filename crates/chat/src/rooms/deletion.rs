@@ -2,23 +2,21 @@
 //! also from its copies in other clusters.
 
 use crate::changes::Changes;
+use crate::feature::Feature;
 use crate::ids::{ChangeId, ConversationId, DeviceId};
 use crate::limits;
-use crate::links::{KNOWS_ALL_DELETIONS, RoomUpdate, SharedSettings};
+use crate::links::{LinkFeatures, RoomUpdate, SharedSettings};
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::rooms::changes::Author;
 use crate::rooms::note::Note;
 use crate::rows::{RoomMember, RoomRole};
 use crate::space::Retention;
-use crate::state::{DELETIONS_FORMAT, State};
+use crate::state::State;
 use std::collections::BTreeSet;
 
 /// No message is within these limits. The size also reaches those with a time in the future.
 const KEEP_NOTHING: Retention = Retention { max_age_s: 1, max_bytes: 1 };
-
-pub(crate) fn deletion_note() -> Note {
-    Note::Set("deleted".to_owned(), true)
-}
 
 impl State {
     /// The result of deleting a room, derived from the state; `None` while the room is there.
@@ -30,7 +28,7 @@ impl State {
         match self.room(id).map(|room| &room.row) {
             Some(row) if row.original.is_some() => Some(Err(Refusal::LocalOnly)),
             Some(row) if row.name.is_some() && row.created_by == created_by => {
-                self.check_safeguards_format().err().map(Err)
+                self.require(Feature::RoomDeletion).err().map(Err)
             }
             _ => Some(Ok(())),
         }
@@ -46,7 +44,7 @@ impl State {
             return;
         };
         let mut reserved = Vec::new();
-        if room.row.private {
+        if room.row.is(Switch::Private) {
             // A client that still uses the name must not create a public room with it.
             reserved.extend(room.row.former_names.iter().chain(&room.row.name).cloned());
             reserved.drain(..reserved.len().saturating_sub(limits::FORMER_NAMES));
@@ -58,7 +56,7 @@ impl State {
             self.revoke(changes, hook);
         }
         let author = Author { user: None, change: ChangeId::default() };
-        self.add_note(changes, author, id, &deletion_note());
+        self.add_note(changes, author, id, &Note::Deleted);
         for member in present {
             self.put_member(changes, RoomMember { role: RoomRole::None, voiced: false, ..member });
         }
@@ -67,7 +65,7 @@ impl State {
             row.former_names = reserved;
             // Without a creator, no new room continues this one's history.
             row.creator = None;
-            row.default = false;
+            row.switches.set(Switch::Default, false);
             row.topic = String::new();
             row.pins = Vec::new();
         });
@@ -77,12 +75,12 @@ impl State {
 
     /// Tells all clusters that ever had a guest in the room, since an ended copy keeps its history.
     fn export_deletion(&mut self, changes: &mut Changes, id: ConversationId) {
-        if self.meta.format < DELETIONS_FORMAT {
+        if !self.supports(Feature::FullDeletions) {
             return;
         }
         let members = self.room(id).into_iter().flat_map(|room| room.members());
         let homes = members.filter_map(|member| self.link_of(member.user));
-        let homes = homes.filter(|link| link.knows(KNOWS_ALL_DELETIONS));
+        let homes = homes.filter(|link| link.knows(LinkFeatures::ALL_DELETIONS));
         for number in homes.map(|link| link.number).collect::<BTreeSet<_>>() {
             let deleted = SharedSettings { archived: true, ..SharedSettings::default() };
             self.export_update(changes, number, id, RoomUpdate::Settings(deleted));
@@ -91,7 +89,7 @@ impl State {
 
     /// Lets retention remove the messages in the copy of a deleted room, and so their files.
     pub(crate) fn discard_copy(&mut self, changes: &mut Changes, id: ConversationId) {
-        if self.meta.format >= DELETIONS_FORMAT {
+        if self.supports(Feature::FullDeletions) {
             self.put_retention(changes, id, KEEP_NOTHING);
         }
     }
@@ -100,7 +98,7 @@ impl State {
     pub(crate) fn stop_discarding(&mut self, changes: &mut Changes, id: ConversationId) {
         let is_discarded =
             self.room(id).is_some_and(|room| room.row.space.retention == KEEP_NOTHING);
-        if is_discarded && self.meta.format >= DELETIONS_FORMAT {
+        if is_discarded && self.supports(Feature::FullDeletions) {
             self.put_retention(changes, id, Retention::default());
         }
     }

@@ -4,7 +4,7 @@ use crate::changes::Changes;
 use crate::ids::ConversationId;
 use crate::indexes::Step;
 use crate::links::LinkNumber;
-use crate::rooms::RoomState;
+use crate::rooms::{RoomState, Switch};
 use crate::rows::{Room, RoomMember, RoomRole};
 use crate::state::State;
 
@@ -46,7 +46,7 @@ impl State {
         for name in &row.former_names {
             step.map(&mut index.former_names, name.clone(), id);
         }
-        if row.default && !row.archived && !has_ended {
+        if row.is(Switch::Default) && !row.is(Switch::Archived) && !has_ended {
             step.set(&mut self.default_rooms, id);
         }
         if row.unresolved_deletions.is_some() {

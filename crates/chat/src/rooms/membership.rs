@@ -7,9 +7,9 @@ use crate::ids::{ChangeId, ConversationId, Seq, UserId};
 use crate::limits;
 use crate::links::Link;
 use crate::refusal::Refusal;
-use crate::rooms::RoomState;
 use crate::rooms::changes::Author;
 use crate::rooms::note::Note;
+use crate::rooms::{RoomState, Switch};
 use crate::rows::{RoomMember, RoomRole};
 use crate::state::State;
 
@@ -168,8 +168,8 @@ impl State {
         of_self: bool,
     ) -> Result<(), Refusal> {
         let room = self.rooms.get(&id).ok_or(Refusal::NoSuchConversation)?;
-        let known = room.member(user);
-        let has_row = known.is_some() || self.member_rows() < limits::ROOM_ROWS;
+        let earlier = room.member(user);
+        let has_row = earlier.is_some() || self.member_rows() < limits::ROOM_ROWS;
         if room.present().len() >= limits::ROOM_MEMBERS || !has_row {
             return Err(Refusal::RoomFull);
         }
@@ -180,7 +180,7 @@ impl State {
             room: id,
             user,
             role: if is_first { RoomRole::Owner } else { role },
-            notify: known.map_or_else(Default::default, |known| known.notify),
+            notify: earlier.map_or_else(Default::default, |earlier| earlier.notify),
             voiced: false,
             since: next,
             visible_from: room.row.shared_from.unwrap_or(next).min(next),
@@ -188,7 +188,7 @@ impl State {
             read: last,
             notes_read: room.row.notes,
             mentions: Box::default(),
-            changes: known.map_or_else(Default::default, |known| known.changes),
+            changes: earlier.map_or_else(Default::default, |earlier| earlier.changes),
             added_by: 0,
             is_unconfirmed: false,
         };
@@ -205,12 +205,12 @@ impl State {
         role: RoomRole,
     ) -> Result<(), Refusal> {
         let room = self.rooms.get(&id).ok_or(Refusal::NoSuchConversation)?;
-        let known = room.member(user).cloned();
-        if known.is_none() && self.member_rows() >= limits::ROOM_ROWS {
+        let earlier = room.member(user).cloned();
+        if earlier.is_none() && self.member_rows() >= limits::ROOM_ROWS {
             return Err(Refusal::RoomFull);
         }
         let fresh = || RoomMember { room: id, user, ..RoomMember::default() };
-        let row = known.unwrap_or_else(fresh);
+        let row = earlier.unwrap_or_else(fresh);
         let voiced = row.voiced && role.is_present();
         self.put_member(changes, RoomMember { role, voiced, is_unconfirmed: false, ..row });
         Ok(())
@@ -253,7 +253,7 @@ impl State {
             }
         } else if room.present().is_empty()
             && row.last_seq.since(Seq::ZERO) == row.notes
-            && !row.default
+            && !row.is(Switch::Default)
             && !self.has_hook(id)
         {
             self.end_room(changes, id);
@@ -277,7 +277,7 @@ impl State {
 impl RoomState {
     /// Whether a user may know that the room exists.
     pub fn is_visible_to(&self, user: UserId) -> bool {
-        !self.row.private || self.role(user) > RoomRole::None
+        !self.row.is(Switch::Private) || self.role(user) > RoomRole::None
     }
 }
 
@@ -290,7 +290,7 @@ pub(crate) fn check(
     before: RoomRole,
     role: RoomRole,
 ) -> Result<(), Refusal> {
-    if room.row.archived && role.is_present() && !before.is_present() {
+    if room.row.is(Switch::Archived) && role.is_present() && !before.is_present() {
         return Err(Refusal::Archived);
     }
     let Some(own) = own else { return Ok(()) };
@@ -310,7 +310,7 @@ pub(crate) fn check(
     let may = match role {
         // In a public room members may invite, since anyone can join.
         RoomRole::Invited if before != RoomRole::Banned => {
-            own >= RoomRole::Moderator || !room.row.private
+            own >= RoomRole::Moderator || !room.row.is(Switch::Private)
         }
         RoomRole::None | RoomRole::Banned => own >= RoomRole::Moderator && own > before,
         RoomRole::Member | RoomRole::Moderator => {

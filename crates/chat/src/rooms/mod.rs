@@ -7,9 +7,12 @@ pub(crate) mod deletion;
 mod index;
 pub(crate) mod membership;
 pub mod note;
+pub mod note_text;
 mod pins;
 mod posts;
 pub(crate) mod role;
 mod room_state;
+mod switch;
 
-pub use room_state::*;
+pub use room_state::{ListedRoom, RoomState};
+pub use switch::{Switch, Switches};

@@ -1,12 +1,12 @@
 //! Notes record changes of a room in its history, such as a join. A note is a body of kind
-//! [`KIND_NOTE`] with a text of a few words, such as `joined` or `role bob moderator`.
+//! [`BodyKind::Note`] with a text of a few words, such as `joined` or `role bob moderator`.
 
-use crate::messages::{Body, KIND_NOTE};
+use crate::messages::{Body, BodyKind};
+use crate::rooms::Switch;
 use crate::rooms::role::RoomRole;
-use bytes::Bytes;
 use std::fmt;
 
-/// What the sender of the note did. Users and rooms have the name that they had then.
+/// The action of the note's sender. Users and rooms have the name that they had then.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Note {
     Created,
@@ -23,8 +23,11 @@ pub enum Note {
     Topic(String),
     /// The new name, without the `#`.
     Renamed(String),
-    /// A setting was changed: its name and its new value.
-    Set(String, bool),
+    Switch(Switch, bool),
+    /// A switch of a newer version, by its word.
+    UnknownSwitch(String, bool),
+    /// An administrator deleted the room.
+    Deleted,
     /// The message that the body refers to was pinned. It is this many seqs before the note, in a
     /// copy of the room, too.
     Pinned(u64),
@@ -52,6 +55,10 @@ pub fn role_of_word(word: &str) -> Option<RoomRole> {
         .find(|role| role_word(*role) == word)
 }
 
+pub(super) const fn on_off(on: bool) -> &'static str {
+    if on { "on" } else { "off" }
+}
+
 impl fmt::Display for Note {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -63,10 +70,12 @@ impl fmt::Display for Note {
             Self::Banned(user) => write!(f, "banned {user}"),
             Self::Unbanned(user) => write!(f, "unbanned {user}"),
             Self::Role(user, role) => write!(f, "role {user} {}", role_word(*role)),
-            Self::Voice(user, on) => write!(f, "voice {user} {}", if *on { "on" } else { "off" }),
+            Self::Voice(user, on) => write!(f, "voice {user} {}", on_off(*on)),
             Self::Topic(text) => write!(f, "topic {text}"),
             Self::Renamed(name) => write!(f, "renamed {name}"),
-            Self::Set(setting, on) => write!(f, "set {setting} {}", if *on { "on" } else { "off" }),
+            Self::Switch(switch, on) => write!(f, "set {} {}", switch.word(), on_off(*on)),
+            Self::UnknownSwitch(word, on) => write!(f, "set {word} {}", on_off(*on)),
+            Self::Deleted => f.write_str("set deleted on"),
             Self::Pinned(distance) => write!(f, "pinned {distance}"),
             Self::Unpinned => f.write_str("unpinned"),
         }
@@ -75,7 +84,7 @@ impl fmt::Display for Note {
 
 impl Note {
     pub fn body(&self) -> Body {
-        Body { kind: KIND_NOTE, data: Bytes::from(self.to_string()), refers_to: None }
+        Body::new(BodyKind::Note, self.to_string(), None)
     }
 
     /// The body with the sender's reason in a second line, if there is one.
@@ -83,7 +92,7 @@ impl Note {
         if reason.is_empty() {
             return self.body();
         }
-        Body { data: Bytes::from(format!("{self}\n{reason}")), ..self.body() }
+        Body::new(BodyKind::Note, format!("{self}\n{reason}"), None)
     }
 
     /// Why somebody left or was removed, if the note says so.
@@ -103,11 +112,11 @@ impl Note {
 
     /// Reads a note; `None` for a body of another kind, and for notes of newer versions.
     pub fn of(body: &Body) -> Option<Self> {
-        if body.kind != KIND_NOTE {
+        if body.kind != BodyKind::Note {
             return None;
         }
-        let end = body.data.iter().position(|byte| *byte == b'\n').unwrap_or(body.data.len());
-        Self::of_whole(&Body { data: body.data.slice(..end), ..*body })
+        let end = body.data().iter().position(|byte| *byte == b'\n').unwrap_or(body.data().len());
+        Self::of_whole(&body.with_data(body.data().slice(..end)))
     }
 
     /// Reads a note that has no reason.
@@ -133,9 +142,13 @@ impl Note {
             }
             "topic" => Self::Topic(name),
             "renamed" => Self::Renamed(name),
+            "set" if rest == "deleted on" => Self::Deleted,
             "set" => {
                 let (setting, value) = rest.split_once(' ')?;
-                Self::Set(setting.to_owned(), value == "on")
+                match Switch::from_word(setting) {
+                    Some(switch) => Self::Switch(switch, value == "on"),
+                    None => Self::UnknownSwitch(setting.to_owned(), value == "on"),
+                }
             }
             "pinned" => Self::Pinned(rest.parse().ok()?),
             "unpinned" => Self::Unpinned,
@@ -145,7 +158,7 @@ impl Note {
 }
 
 fn note_text(body: &Body) -> Option<&str> {
-    if body.kind == KIND_NOTE { std::str::from_utf8(&body.data).ok() } else { None }
+    if body.kind == BodyKind::Note { std::str::from_utf8(body.data()).ok() } else { None }
 }
 
 #[cfg(test)]
@@ -168,7 +181,9 @@ mod tests {
             Note::Topic("the database is  down".to_owned()),
             Note::Topic(String::new()),
             Note::Renamed("ops".to_owned()),
-            Note::Set("private".to_owned(), true),
+            Note::Switch(Switch::Private, true),
+            Note::UnknownSwitch("painted".to_owned(), false),
+            Note::Deleted,
             Note::Pinned(12),
             Note::Unpinned,
         ];
@@ -181,7 +196,7 @@ mod tests {
             assert_eq!(Note::of(&note.body()), Some(note));
         }
         assert_eq!(Note::of(&Body::text("joined")), None, "only a text");
-        let newer = Body { kind: KIND_NOTE, ..Body::text("painted the wall") };
+        let newer = Body::new(BodyKind::Note, "painted the wall", None);
         assert_eq!(Note::of(&newer), None);
     }
 }

@@ -3,7 +3,7 @@
 use crate::changes::Changes;
 use crate::ids::{ChangeId, ConversationId, Seq, UserId};
 use crate::limits;
-use crate::messages::{Body, KIND_DELETION};
+use crate::messages::{Body, BodyKind};
 use crate::refusal::Refusal;
 use crate::rooms::RoomState;
 use crate::rooms::changes::{Author, role_for_topic};
@@ -26,10 +26,10 @@ impl State {
         if !room.shows(member, pin.seq) {
             return Err(Refusal::NoSuchMessage);
         }
-        if room.row.pins.iter().any(|known| known.message == pin.message) != on {
+        if room.row.pins.iter().any(|other| other.message == pin.message) != on {
             let distance = room.row.last_seq.next().since(pin.seq);
             let note = if on { Note::Pinned(distance) } else { Note::Unpinned };
-            let body = Body { refers_to: Some(pin.message), ..note.body() };
+            let body = note.body().referring_to(Some(pin.message));
             self.add_note_body(changes, author, id, body);
         }
         Ok(())
@@ -50,7 +50,7 @@ impl RoomState {
             // In a copy, the message may be from before the room was shared.
             Some(Note::Pinned(distance)) if distance < seq.0 => Some(seq.saturating_sub(distance)),
             Some(Note::Unpinned) => None,
-            _ if body.kind == KIND_DELETION => None,
+            _ if body.kind == BodyKind::Deletion => None,
             _ => return false,
         };
         let row = &mut self.row;

@@ -4,14 +4,16 @@
 use crate::changes::Changes;
 use crate::command::RoomSetting;
 use crate::event::Event;
-use crate::ids::{ChangeId, ConversationId, Seq, UserId};
+use crate::feature::Feature;
+use crate::ids::{ChangeId, ConversationId, Format, Seq, UserId};
 use crate::limits;
 use crate::links::Link;
-use crate::messages::{Body, KIND_DELETION, KIND_TEXT, Run};
+use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::rooms::changes::Author;
 use crate::rows::{RoomMember, RoomRole, SentIndex};
-use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 use crate::text::mentions::Mentions;
 
 impl State {
@@ -26,11 +28,11 @@ impl State {
             let is_visible = room.is_visible_to(user);
             return Err(if is_visible { Refusal::NotMember } else { Refusal::NoSuchConversation });
         }
-        if room.row.archived {
+        if room.row.is(Switch::Archived) {
             return Err(Refusal::Archived);
         }
         let is_voiced = || room.member(user).is_some_and(|member| member.voiced);
-        if room.row.moderated && role < RoomRole::Moderator && !is_voiced() {
+        if room.row.is(Switch::Moderated) && role < RoomRole::Moderator && !is_voiced() {
             return Err(Refusal::NotAllowed);
         }
         let owner = room.row.original.map(|original| original.link);
@@ -89,7 +91,7 @@ impl State {
 
     /// Whether a run deletes the note with the room's present topic, which then must go as well.
     fn deletes_topic(&self, run: &Run) -> bool {
-        let deletions = run.bodies.iter().filter(|body| body.kind == KIND_DELETION);
+        let deletions = run.bodies.iter().filter(|body| body.kind == BodyKind::Deletion);
         deletions.filter_map(|body| body.refers_to).any(|note| {
             self.is_deletable_note(run.conversation, note)
                 && self
@@ -102,10 +104,10 @@ impl State {
     /// room's owner knows that.
     fn has_right_to_all(&self, run: &Run) -> bool {
         let Some(room) = self.room(run.conversation) else { return false };
-        let is_hook = || self.device(run.device).is_some_and(|known| known.row.hook().is_some());
+        let is_hook = || self.device(run.device).is_some_and(|device| device.row.hook().is_some());
         room.role(run.sender) >= RoomRole::Moderator
-            || room.row.open_mentions
-            || (self.meta.format >= SAFEGUARDS_FORMAT && is_hook())
+            || room.row.is(Switch::MentionAll)
+            || (self.supports(Feature::StrictMentions) && is_hook())
     }
 
     /// Records who a message mentions: everybody, those whom it names, and the author of the
@@ -119,11 +121,12 @@ impl State {
         has_right: bool,
     ) {
         let id = run.conversation;
-        let is_current = self.meta.format >= SAFEGUARDS_FORMAT;
+        let is_current = self.supports(Feature::StrictMentions);
         let kept = if is_current { limits::KEPT_MENTIONS } else { limits::ROOM_MENTIONS };
         let mentions = Mentions::in_body(body, self.meta.format);
         let is_local = self.is_local(run.sender);
-        let answered = if is_current && body.kind == KIND_TEXT { body.refers_to } else { None };
+        let answered =
+            if is_current && body.kind == BodyKind::Text { body.refers_to } else { None };
         let author = answered.and_then(|message| self.owner(message.device));
         let author = author.filter(|author| self.is_local(*author));
         let Some(room) = self.rooms.get_mut(&id) else { return };
@@ -155,10 +158,10 @@ impl State {
         seq: Seq,
         body: &Body,
     ) {
-        if body.refers_to.is_none() || self.meta.format < SAFEGUARDS_FORMAT {
+        if body.refers_to.is_none() || !self.supports(Feature::StrictChanges) {
             return;
         }
-        if body.kind == KIND_DELETION {
+        if body.kind == BodyKind::Deletion {
             self.add_deletion(id, seq);
         }
         if self.rooms.get_mut(&id).is_some_and(|room| room.follow_pins(seq, body)) {
@@ -169,8 +172,8 @@ impl State {
 
 impl RoomMember {
     /// Earlier formats keep only unread mentions.
-    pub(crate) fn forget_read_mentions(&mut self, format: u32) {
-        if format < SAFEGUARDS_FORMAT {
+    pub(crate) fn forget_read_mentions(&mut self, format: Format) {
+        if !format.supports(Feature::StrictMentions) {
             self.mentions = self.mentions.iter().copied().filter(|seq| *seq > self.read).collect();
         }
     }

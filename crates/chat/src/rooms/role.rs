@@ -16,7 +16,6 @@ pub enum RoomRole {
 
 impl RoomRole {
     /// Whether the user is in the room and gets its messages.
-    #[doc(hidden)]
     pub const fn is_present(self) -> bool {
         matches!(self, Self::Member | Self::Moderator | Self::Owner)
     }

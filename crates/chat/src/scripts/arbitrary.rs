@@ -1,10 +1,10 @@
 //! Random values that follow no rule of the chat, for decoders and hostile imports.
 
-use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, UserId};
+use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, Seq, UserId};
 use crate::links::{
     Export, MarkedMessage, Marks, Messages, RoomExport, RoomUpdate, SharedSettings, TurnedDown,
 };
-use crate::messages::{Body, Run};
+use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
 use crate::rows::RoomRole;
 use bytes::Bytes;
@@ -58,13 +58,13 @@ pub fn message_id(rng: &mut StdRng) -> MessageId {
 
 pub fn body(rng: &mut StdRng) -> Body {
     let kind = if rng.random() { rng.random_range(0..8) } else { rng.random() };
-    Body { kind, data: blob(rng, 40), refers_to: some(rng, message_id) }
+    Body::new(BodyKind::from_code(kind), blob(rng, 40), some(rng, message_id))
 }
 
 pub fn run(rng: &mut StdRng) -> Run {
     Run {
         conversation: conversation(rng),
-        first_seq: number(rng),
+        first_seq: Seq(number(rng)),
         at_ms: number(rng),
         sender: user(rng),
         sender_name: text(rng),
@@ -77,7 +77,7 @@ pub fn run(rng: &mut StdRng) -> Run {
 }
 
 pub fn refusal(rng: &mut StdRng) -> Refusal {
-    let known: Vec<Refusal> = (1..=40).filter_map(Refusal::from_code).collect();
+    let known: Vec<Refusal> = (1..=40).filter_map(Refusal::from_stored_code).collect();
     known[rng.random_range(0..known.len())]
 }
 

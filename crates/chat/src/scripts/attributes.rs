@@ -2,8 +2,11 @@
 
 use super::rooms::{requester, room};
 use super::values::{CLUSTER, conversation, device};
-use crate::command::{Attribute, Command, ResolveDeletions, SetAttribute};
+use crate::command::{
+    Attribute, ChangeRoom, Command, ResolveDeletions, RoomAction, RoomSetting, SetAttribute,
+};
 use crate::ids::{ChangeId, MessageId, Seq, SeqRange};
+use crate::rooms::Switch;
 use crate::rows::{Pin, UnreadMark};
 use crate::state::State;
 use crate::users::irc::IrcProfile;
@@ -36,7 +39,11 @@ pub fn command(rng: &mut StdRng, state: &State) -> Command {
         }),
         4 => {
             let version = state.room(room).map_or(0, |room| room.row.version);
-            Attribute::OpenMentions { room, on, version }
+            let action =
+                RoomAction::Set { setting: RoomSetting::Switch(Switch::MentionAll, on), version };
+            let by = requester(rng, state);
+            let change = ChangeId(rng.random());
+            return Command::ChangeRoom(ChangeRoom { by, change, room, action });
         }
         5 => {
             let deleted = vec![SeqRange::new(seq, Seq(rng.random_range(0..last + 2)))];

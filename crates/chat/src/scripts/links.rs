@@ -5,15 +5,16 @@ use super::values::{body, device, mostly, user};
 use crate::command::{
     AddRemoteUser, Command, Import, ObserveCluster, Register, Send, Target, TrustCluster,
 };
-use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Group, LoginId, UserId};
+use crate::feature::Feature;
+use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Group, LoginId, Seq, UserId};
 use crate::links::{
-    Export, Imported, Link, MarkedMessage, Marks, Messages, RoomExport, RoomUpdate, SharedSettings,
-    Stop,
+    Export, Imported, Link, LinkFeatures, MarkedMessage, Marks, Messages, RoomExport, RoomUpdate,
+    SharedSettings, Stop,
 };
 use crate::messages::{Body, Run};
 use crate::refusal::Refusal;
 use crate::rows::RoomRole;
-use crate::state::{ROOMS_FORMAT, SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 use bytes::Bytes;
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -116,8 +117,11 @@ pub fn command(rng: &mut StdRng, state: &State) -> Command {
             let user = UserId { cluster: other(rng).0, number };
             Command::AddRemoteUser(AddRemoteUser { cluster, user, name: name_of(rng, number) })
         }
-        14..16 => Command::SetLinkFeatures { cluster, features: rng.random_range(0..64) },
-        16 if state.meta().format >= SAFEGUARDS_FORMAT => {
+        14..16 => Command::SetLinkFeatures {
+            cluster,
+            features: LinkFeatures::from_bits_retain(rng.random_range(0..64)),
+        },
+        16 if state.supports(Feature::RestoredLinks) => {
             Command::AddFormerIds { cluster, former: vec![other(rng).0, state.meta().cluster] }
         }
         _ => Command::Import(import(rng, state)),
@@ -152,7 +156,7 @@ pub fn export(rng: &mut StdRng, state: &State, link: &Link) -> Export {
     let theirs = UserId { cluster, number: rng.random_range(1..5) };
     let theirs = if rng.random_bool(0.95) { theirs } else { anyone(rng) };
     let ours = if rng.random_bool(0.95) { user(rng.random_range(1..5)) } else { anyone(rng) };
-    if state.meta().format >= ROOMS_FORMAT && rng.random_bool(0.4) {
+    if state.supports(Feature::Rooms) && rng.random_bool(0.4) {
         return Export::Room(room_export(rng, state, theirs, ours));
     }
     if rng.random_bool(0.3) {
@@ -251,7 +255,7 @@ fn run(rng: &mut StdRng, state: &State, sender: UserId) -> Run {
     let bodies = (0..rng.random_range(1..4)).map(|_| body(rng)).collect();
     Run {
         conversation: ConversationId::default(),
-        first_seq: 1,
+        first_seq: Seq(1),
         at_ms: state.meta().last_at_ms,
         sender,
         sender_name: name_of(rng, sender.number),

@@ -15,9 +15,9 @@ pub use values::{CLUSTER, device, referring, user};
 use crate::command::{
     AddDevice, Advance, Attach, Command, Register, RemoveDevice, Send, SetPassword, Target,
 };
-use crate::ids::{ChangeId, LoginId, Seq};
+use crate::ids::{ChangeId, Format, LoginId, Seq};
 use crate::rows::{Invitation, Registration};
-use crate::state::{FORMAT, State};
+use crate::state::State;
 use bytes::Bytes;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -69,7 +69,7 @@ pub fn log(rng: &mut StdRng, entries: usize) -> Vec<Entry> {
             commands.extend(links::first(rng));
         }
         if k == upgraded_at {
-            commands.push(Command::SetFormat(FORMAT));
+            commands.push(Command::SetFormat(Format::CURRENT));
         }
         for _ in 0..rng.random_range(1..6) {
             commands.push(command(rng, &state));
@@ -102,7 +102,7 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
             let count = rng.random_range(0..5);
             Command::Marks((0..count).map(|_| advance(rng, state)).collect())
         }
-        7 => Command::SetFormat(rng.random_range(0..FORMAT)),
+        7 => Command::SetFormat(Format(rng.random_range(0..Format::CURRENT.0))),
         8..10 => Command::Attach(attach(rng, state)),
         10 => Command::RemoveDevice(RemoveDevice {
             user: user(rng.random_range(0..6)),

@@ -4,6 +4,7 @@ use super::links;
 use super::values::{conversation, mostly, session, user};
 use crate::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting};
 use crate::ids::{ChangeId, ConversationId};
+use crate::rooms::Switch;
 use crate::rows::{Notify, RoomRole};
 use crate::state::State;
 use rand::Rng;
@@ -70,12 +71,12 @@ fn setting(rng: &mut StdRng) -> RoomSetting {
     match rng.random_range(0..10) {
         0 => RoomSetting::Name(any(rng, &NAMES).to_owned()),
         1 | 2 => RoomSetting::Topic(any(rng, &TOPICS).to_owned()),
-        3 => RoomSetting::Private(on),
-        4 => RoomSetting::Moderated(on),
-        5 => RoomSetting::SharedHistory(on),
-        6 | 7 => RoomSetting::Default(on),
-        8 => RoomSetting::OpenTopic(on),
-        _ => RoomSetting::Archived(rng.random_bool(0.3)),
+        3 => RoomSetting::Switch(Switch::Private, on),
+        4 => RoomSetting::Switch(Switch::Moderated, on),
+        5 => RoomSetting::Switch(Switch::SharedHistory, on),
+        6 | 7 => RoomSetting::Switch(Switch::Default, on),
+        8 => RoomSetting::Switch(Switch::OpenTopic, on),
+        _ => RoomSetting::Switch(Switch::Archived, rng.random_bool(0.3)),
     }
 }
 

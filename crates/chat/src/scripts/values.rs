@@ -3,7 +3,7 @@
 use crate::command::SessionRef;
 use crate::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
 use crate::limits;
-use crate::messages::{Body, KIND_NOTE, KIND_TEXT};
+use crate::messages::{Body, BodyKind};
 use crate::state::State;
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -65,6 +65,6 @@ pub(super) fn body(rng: &mut StdRng) -> Body {
         _ => vec![b'x'; rng.random_range(1..20)],
     };
     // Clients may send anything, also what looks like a note.
-    let kind = if rng.random_bool(0.03) { KIND_NOTE } else { KIND_TEXT };
-    Body { kind, data: data.into(), refers_to: None }
+    let kind = if rng.random_bool(0.03) { BodyKind::Note } else { BodyKind::Text };
+    Body::new(kind, data, None)
 }

@@ -1,8 +1,9 @@
 //! Applies the commands that change which servers hold which part of the history.
 
 use crate::changes::Changes;
+use crate::feature::Feature;
 use crate::shards::{ShardCommand, ShardMap};
-use crate::state::{SAFEGUARDS_FORMAT, SHARDS_FORMAT, State};
+use crate::state::State;
 
 impl State {
     pub const fn shards(&self) -> &ShardMap {
@@ -10,11 +11,11 @@ impl State {
     }
 
     pub(crate) fn change_shards(&mut self, changes: &mut Changes, command: &ShardCommand) {
-        let since = match command {
-            ShardCommand::Lose { .. } => SAFEGUARDS_FORMAT,
-            _ => SHARDS_FORMAT,
+        let feature = match command {
+            ShardCommand::Lose { .. } => Feature::RecordedLosses,
+            _ => Feature::Shards,
         };
-        if self.meta.format >= since {
+        if self.supports(feature) {
             self.shards.apply(command);
             // The counts do not include the restored messages.
             self.meta.space.is_partial |= matches!(command, ShardCommand::Complete { .. });

@@ -4,8 +4,9 @@
 mod changes;
 mod slots;
 
-pub use slots::{RANGE_MESSAGES, Slot, Slots, slot_of};
-pub use slots::{SLOTS, range_of, ranges};
+pub use slots::{RANGE_MESSAGES, SLOTS, Slot, Slots, range_of, ranges, slot_of};
+
+use crate::ids::RaftId;
 
 /// The row that records which servers hold which slots.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,7 +25,7 @@ pub struct ShardMap {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Holder {
     /// Identifies the data directory: an emptied server gets a new Raft ID, and holds nothing.
-    pub raft_id: u64,
+    pub raft_id: RaftId,
     pub capacity: u32,
     /// The server has been down for so long that others take over its slots.
     pub is_away: bool,
@@ -37,23 +38,24 @@ pub struct Holder {
     pub held: Slots,
 }
 
-/// No effect before [`crate::state::SHARDS_FORMAT`], or if `version` is not [`ShardMap::version`].
+/// No effect before [`crate::feature::Feature::Shards`], or if `version` is not
+/// [`ShardMap::version`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShardCommand {
     /// Replaces the servers. Their `held` is used only while the history is not sharded yet.
     Plan { version: u64, copies: u32, servers: Vec<Holder> },
     /// A server has durably copied these slots.
-    Hold { version: u64, raft_id: u64, slots: Slots },
+    Hold { version: u64, raft_id: RaftId, slots: Slots },
     /// Drops the surplus copies of these slots.
     Release { version: u64, slots: Slots },
     /// Sets [`Holder::leaving_until_ms`].
-    Leave { raft_id: u64, until_ms: u64 },
+    Leave { raft_id: RaftId, until_ms: u64 },
     /// After a recovery: only this server is left, and what it has is the whole history.
-    Collapse { raft_id: u64 },
+    Collapse { raft_id: RaftId },
     /// The messages that these slots had lost were put back from a backup.
     Complete { slots: Slots },
     /// No server has the messages that the holders of these slots missed while they were down. No
-    /// effect before [`crate::state::SAFEGUARDS_FORMAT`].
+    /// effect before [`crate::feature::Feature::RecordedLosses`].
     Lose { slots: Slots },
 }
 
@@ -62,18 +64,18 @@ impl ShardMap {
         !self.servers.is_empty()
     }
 
-    pub fn server(&self, raft_id: u64) -> Option<&Holder> {
+    pub fn server(&self, raft_id: RaftId) -> Option<&Holder> {
         self.servers.iter().find(|server| server.raft_id == raft_id)
     }
 
     /// The slots of which a server has every message.
-    pub fn held_by(&self, raft_id: u64) -> Slots {
+    pub fn held_by(&self, raft_id: RaftId) -> Slots {
         let otherwise = if self.is_sharded() { Slots::NONE } else { Slots::ALL };
         self.server(raft_id).map_or(otherwise, |server| server.held)
     }
 
     /// The slots whose new messages a server stores: those that it holds or copies.
-    pub fn stored_by(&self, raft_id: u64) -> Slots {
+    pub fn stored_by(&self, raft_id: RaftId) -> Slots {
         self.held_by(raft_id) | self.server(raft_id).map_or(Slots::NONE, |server| server.planned)
     }
 
@@ -92,7 +94,7 @@ impl ShardMap {
 
     /// The slots whose surplus copies can be dropped: all their planned copies are complete, and on
     /// servers that are `up`.
-    pub fn releasable(&self, up: impl Fn(u64) -> bool) -> Slots {
+    pub fn releasable(&self, up: impl Fn(RaftId) -> bool) -> Slots {
         let mut surplus = Slots::NONE;
         let mut waiting = Slots::NONE;
         for server in &self.servers {
@@ -159,7 +161,7 @@ impl ShardMap {
         }
     }
 
-    fn server_mut(&mut self, raft_id: u64) -> Option<&mut Holder> {
+    fn server_mut(&mut self, raft_id: RaftId) -> Option<&mut Holder> {
         self.servers.iter_mut().find(|server| server.raft_id == raft_id)
     }
 

@@ -41,7 +41,6 @@ pub fn ranges(seqs: SeqRange) -> impl Iterator<Item = SeqRange> {
 pub struct Slots(pub [u8; SLOTS / 8]);
 
 impl Slots {
-    #[doc(hidden)]
     pub const NONE: Self = Self([0; SLOTS / 8]);
     pub const ALL: Self = Self([u8::MAX; SLOTS / 8]);
 
@@ -68,11 +67,6 @@ impl Slots {
         bytes.flat_map(|(first, byte)| {
             (0..8).filter(move |bit| byte >> bit & 1 == 1).map(move |bit| first + bit)
         })
-    }
-
-    /// Like [`Self::overlaps`], with the first and the last seq as numbers.
-    pub fn touches(self, conversation: ConversationId, seqs: (u64, u64)) -> bool {
-        self.overlaps(conversation, SeqRange::new(Seq(seqs.0), Seq(seqs.1)))
     }
 
     /// Whether any of these messages lies in one of these slots.

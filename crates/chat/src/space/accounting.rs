@@ -4,14 +4,15 @@
 
 use crate::changes::Changes;
 use crate::event::Event;
-use crate::ids::{ConversationId, DeviceId, Seq, UserId};
-use crate::messages::{Body, KIND_DELETION, KIND_EDIT, Run};
+use crate::feature::Feature;
+use crate::ids::{ConversationId, DeviceId, Format, Seq, UserId};
+use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
 use crate::rows::MarkerPair;
 use crate::space::{
     Adjustment, HistoryAdjustment, HistorySpace, SpaceCommand, UNLIMITED, counted_bytes,
 };
-use crate::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 
 /// Bytes that a user may still send; `None`: no limit.
 pub(crate) struct QuotaLeft(Option<u64>);
@@ -87,7 +88,7 @@ impl State {
 
     /// Counts new messages for the cluster and their device. Returns their bytes.
     pub(crate) fn count_run(&mut self, changes: &mut Changes, run: &Run) -> u64 {
-        if self.meta.format < ADMIN_FORMAT {
+        if !self.supports(Feature::Retention) {
             return 0;
         }
         let mut bytes = 0;
@@ -95,7 +96,7 @@ impl State {
         for body in &run.bodies {
             bytes += counted_bytes(body);
             // An edit loses its text, too, if its message is deleted already.
-            space.deletions += u64::from(matches!(body.kind, KIND_DELETION | KIND_EDIT));
+            space.deletions += u64::from(matches!(body.kind, BodyKind::Deletion | BodyKind::Edit));
         }
         space.bytes = space.bytes.saturating_add(bytes);
         if run.group == 0 && self.count_device_bytes(run.device, bytes.cast_signed()).is_some() {
@@ -104,9 +105,9 @@ impl State {
         bytes
     }
 
-    /// On the upgrade to [`ADMIN_FORMAT`], records that existing messages are not counted yet.
-    pub(crate) const fn begin_counting(&mut self, format: u32) {
-        if self.meta.format < ADMIN_FORMAT && format >= ADMIN_FORMAT {
+    /// On the upgrade to [`Feature::Retention`], records that existing messages are not counted yet.
+    pub(crate) const fn begin_counting(&mut self, format: Format) {
+        if !self.supports(Feature::Retention) && format.supports(Feature::Retention) {
             self.meta.space.is_partial = self.meta.last_conversation > 0;
         }
     }
@@ -114,7 +115,7 @@ impl State {
     pub(crate) fn change_space(&mut self, changes: &mut Changes, command: &SpaceCommand) {
         let space = &mut self.meta.space;
         match command {
-            _ if self.meta.format < ADMIN_FORMAT => return,
+            _ if !self.meta.format.supports(Feature::Retention) => return,
             SpaceCommand::Adjust(adjustment) => return self.adjust(changes, adjustment),
             SpaceCommand::SetRetention { settings, .. }
             | SpaceCommand::SetQuota { settings, .. }
@@ -131,7 +132,9 @@ impl State {
                 room.row.space.retention = *retention;
                 changes.rooms.insert(*id);
             }
-            SpaceCommand::SetFileLimits { .. } if self.meta.format < SAFEGUARDS_FORMAT => return,
+            SpaceCommand::SetFileLimits { .. } if !self.meta.format.supports(Feature::Files) => {
+                return;
+            }
             SpaceCommand::SetFileLimits { limits, .. } => space.files = *limits,
             SpaceCommand::SetQuota { user: None, quota, .. } => space.quota = *quota,
             SpaceCommand::SetQuota { user: Some(id), quota, .. } => {

@@ -4,7 +4,7 @@ mod accounting;
 
 use crate::files::FileLimits;
 use crate::ids::{ClusterId, ConversationId, DeviceId, Group, Seq, SeqRange, UserId};
-use crate::messages::{Body, KIND_DELETION, Run};
+use crate::messages::{Body, BodyKind, Run};
 
 /// As a room's maximum age or a user's quota: no limit, whatever the cluster's is.
 pub const UNLIMITED: u64 = u64::MAX;
@@ -39,7 +39,8 @@ pub struct ClusterSpace {
     pub version: u64,
     /// Deletions whose bytes still count, because only the stores know their sizes.
     pub deletions: u64,
-    /// Messages from before [`crate::state::ADMIN_FORMAT`], or from a merged backup, are not counted yet.
+    /// Messages from before [`crate::feature::Feature::Retention`], or from a merged backup, are
+    /// not counted yet.
     pub is_partial: bool,
 }
 
@@ -78,7 +79,8 @@ pub struct LastRemoved {
     pub at_ms: u64,
 }
 
-/// No effect before [`crate::state::ADMIN_FORMAT`], or if `settings` is not [`ClusterSpace::settings`].
+/// No effect before [`crate::feature::Feature::Retention`], or if `settings` is not
+/// [`ClusterSpace::settings`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SpaceCommand {
     /// Sets the retention of a room, or of the cluster.
@@ -93,7 +95,7 @@ pub enum SpaceCommand {
         user: Option<UserId>,
         quota: u64,
     },
-    /// Proposed from [`crate::state::SAFEGUARDS_FORMAT`] on.
+    /// Proposed from [`crate::feature::Feature::Files`] on.
     SetFileLimits {
         settings: u64,
         limits: FileLimits,
@@ -131,11 +133,11 @@ pub struct DeviceAdjustment {
 
 /// The bytes charged for a body. Deletions are free, so that a user at their quota can free space.
 pub fn counted_bytes(body: &Body) -> u64 {
-    let is_deletion = body.kind == KIND_DELETION && body.is_change();
-    if (is_deletion || body.is_deleted()) && body.data == body.deleted().data {
+    let is_deletion = body.kind == BodyKind::Deletion && body.is_change();
+    if (is_deletion || body.is_deleted()) && body.data() == body.deleted().data() {
         return 0;
     }
-    body.data.len() as u64 + MESSAGE_OVERHEAD
+    body.data().len() as u64 + MESSAGE_OVERHEAD
 }
 
 /// Tombstones without a sender in place of removed messages, since clients wait for every seq.
@@ -148,7 +150,7 @@ pub fn placeholders(
     let body = Body::text("").deleted();
     Run {
         conversation,
-        first_seq: seqs.from.0,
+        first_seq: seqs.from,
         at_ms,
         sender: UserId { cluster, number: 0 },
         sender_name: String::new(),

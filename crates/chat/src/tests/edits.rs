@@ -4,19 +4,21 @@
 use super::founded;
 use crate::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting, Send, Target};
 use crate::event::{Event, Outcome};
-use crate::ids::{ChangeId, ConversationId, Group, MessageId, Seq};
+use crate::feature::Feature;
+use crate::ids::{ChangeId, ConversationId, Format, Group, MessageId, Seq};
 use crate::limits;
 use crate::messages::Body;
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::rows::RoomRole;
 use crate::scripts::{CLUSTER, device, user};
-use crate::state::{FORMAT, ROOMS_FORMAT, SHARDS_FORMAT, State};
+use crate::state::State;
 
 const ALICE: u8 = 1;
 const BOB: u8 = 2;
 
 /// Alice, Bob and Carol in a state of this format.
-fn at(format: u32) -> State {
+fn at(format: Format) -> State {
     let mut state = State::default();
     let (at_ms, commands) = founded();
     state.apply(at_ms, &commands);
@@ -54,7 +56,7 @@ fn post_to(state: &mut State, from: u8, to: Target, body: Body) -> Result<(), Re
 
 #[test]
 fn only_the_author_edits_and_deletes() {
-    let mut state = at(FORMAT);
+    let mut state = at(Format::CURRENT);
     assert_eq!(post(&mut state, ALICE, BOB, Body::text("helo")), Ok(()));
     let helo = message(ALICE, 1);
     let changes = [Body::edit("hello", helo), Body::deletion(helo)];
@@ -73,7 +75,7 @@ fn only_the_author_edits_and_deletes() {
 
 #[test]
 fn a_nonexistent_message_cannot_be_changed() {
-    let mut state = at(FORMAT);
+    let mut state = at(Format::CURRENT);
     let itself = message(ALICE, last_number(&state, ALICE) + 1);
     for missing in [itself, message(BOB, 1), message(9, 1)] {
         let result = post(&mut state, ALICE, BOB, Body::deletion(missing));
@@ -83,7 +85,7 @@ fn a_nonexistent_message_cannot_be_changed() {
 
 #[test]
 fn a_change_does_not_make_a_conversation_the_latest() {
-    let mut state = at(FORMAT);
+    let mut state = at(Format::CURRENT);
     let mut latest = |body| {
         assert_eq!(post(&mut state, ALICE, BOB, body), Ok(()));
         let id = state.direct(user(ALICE.into()), user(BOB.into())).unwrap();
@@ -99,17 +101,17 @@ fn a_change_does_not_make_a_conversation_the_latest() {
 /// Servers without support for the format treat such a body as an ordinary message.
 #[test]
 fn before_the_format_a_change_is_a_message_as_any_other() {
-    let mut state = at(ROOMS_FORMAT);
+    let mut state = at(Feature::Rooms.since());
     assert_eq!(post(&mut state, ALICE, BOB, Body::text("hello")), Ok(()));
     let forged = Body::edit("bye", message(ALICE, 1));
     assert_eq!(post(&mut state, BOB, ALICE, forged.clone()), Ok(()));
-    state.apply(0, &[Command::SetFormat(FORMAT)]);
+    state.apply(0, &[Command::SetFormat(Format::CURRENT)]);
     assert_eq!(post(&mut state, BOB, ALICE, forged), Err(Refusal::NotAuthor));
 }
 
 #[test]
 fn earlier_formats_delete_neither_notes_nor_messages_of_archived_rooms() {
-    let mut state = at(SHARDS_FORMAT);
+    let mut state = at(Feature::Shards.since());
     let room = ConversationId(1);
     let change = |state: &mut State, count: u8, action| {
         let by = Requester::Operator;
@@ -126,9 +128,13 @@ fn earlier_formats_delete_neither_notes_nor_messages_of_archived_rooms() {
         MessageId { device: state.note_device(room), group: Group::MAX, ..message(ALICE, 1) };
     let delete = |state: &mut State, id| post_to(state, ALICE, to, Body::deletion(id));
     assert_eq!(delete(&mut state, note), Err(Refusal::NoSuchMessage));
-    change(&mut state, 3, RoomAction::Set { setting: RoomSetting::Archived(true), version: 0 });
+    change(
+        &mut state,
+        3,
+        RoomAction::Set { setting: RoomSetting::Switch(Switch::Archived, true), version: 0 },
+    );
     assert_eq!(delete(&mut state, message(ALICE, 1)), Err(Refusal::Archived));
-    state.apply(0, &[Command::SetFormat(FORMAT)]);
+    state.apply(0, &[Command::SetFormat(Format::CURRENT)]);
     assert_eq!([note, message(ALICE, 1)].map(|id| delete(&mut state, id)), [Ok(()); 2]);
     let elsewhere = MessageId { device: state.note_device(ConversationId(2)), ..note };
     assert_eq!(delete(&mut state, elsewhere), Err(Refusal::NoSuchMessage));

@@ -2,12 +2,13 @@
 
 use crate::command::{Command, Register};
 use crate::event::Event;
-use crate::ids::LoginId;
+use crate::feature::Feature;
+use crate::ids::{Format, LoginId};
 use crate::limits;
 use crate::refusal::Refusal;
 use crate::rows::{Invitation, Registration};
 use crate::scripts::{CLUSTER, device, user};
-use crate::state::{FORMAT, SHARDS_FORMAT, State};
+use crate::state::State;
 use bytes::Bytes;
 
 fn register(number: u8, invite: Option<u8>) -> Command {
@@ -139,7 +140,7 @@ fn used_invitations_are_kept_until_they_expire_but_not_too_many() {
 
 #[test]
 fn a_label_passes_to_the_account_once_all_servers_know_labels() {
-    for (format, label) in [(SHARDS_FORMAT, ""), (FORMAT, "for 7")] {
+    for (format, label) in [(Feature::Shards.since(), ""), (Format::CURRENT, "for 7")] {
         let mut state = start();
         state.apply(2_000, &[Command::SetFormat(format), invitation(7, 9_000)]);
         assert_eq!(state.meta().invitations[0].label, label);

@@ -2,14 +2,15 @@
 
 use super::founded;
 use crate::command::{AccountCommand, Command};
-use crate::ids::{ConversationId, LogIndex, Seq};
+use crate::feature::Feature;
+use crate::ids::{ConversationId, Format, LogIndex, Seq};
 use crate::scripts::device;
-use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 use crate::users::irc::{REPLAY_GAPS, ReplayGap};
 
 const GAP: ReplayGap = ReplayGap { conversation: ConversationId(1), first: Seq(7) };
 
-fn in_format(format: u32) -> State {
+fn in_format(format: Format) -> State {
     let mut state = State::default();
     state.apply(0, &[founded().1, vec![Command::SetFormat(format)]].concat());
     state
@@ -29,20 +30,20 @@ fn replay(state: &mut State, index: u64, gaps: usize) -> (u64, usize) {
 
 #[test]
 fn a_position_moves_only_together_with_its_gaps() {
-    let mut state = in_format(SAFEGUARDS_FORMAT);
+    let mut state = in_format(Feature::IrcState.since());
     assert_eq!(replay(&mut state, 5, 1), (5, 1));
     assert_eq!(replay(&mut state, 4, 0), (5, 1));
     assert_eq!(replay(&mut state, 6, REPLAY_GAPS + 1), (5, 1));
     assert_eq!(replay(&mut state, 6, 0), (6, 0));
-    assert_eq!(replay(&mut in_format(SAFEGUARDS_FORMAT - 1), 5, 1), (0, 0));
+    assert_eq!(replay(&mut in_format(Format(5)), 5, 1), (0, 0));
 }
 
 #[test]
 fn only_the_end_of_the_last_connection_frees_a_device() {
     for (format, age, is_freed) in [
-        (SAFEGUARDS_FORMAT, 0, true),
-        (SAFEGUARDS_FORMAT, 1, false),
-        (SAFEGUARDS_FORMAT - 1, 0, false),
+        (Feature::IrcState.since(), 0, true),
+        (Feature::IrcState.since(), 1, false),
+        (Format(5), 0, false),
     ] {
         let mut state = in_format(format);
         let epoch = state.device(device(1)).unwrap().row.epoch - age;

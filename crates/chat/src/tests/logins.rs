@@ -3,7 +3,7 @@
 use super::founded;
 use crate::command::{AddDevice, Attach, Command, Send, Target};
 use crate::event::{Event, Outcome};
-use crate::ids::LoginId;
+use crate::ids::{LoginId, Seq};
 use crate::messages::Body;
 use crate::refusal::Refusal;
 use crate::scripts::{device, user};
@@ -99,7 +99,7 @@ fn sends_of_a_fenced_session_have_no_effect_or_outcome() {
             &events[0],
             Event::Outcome {
                 first_number: 2,
-                outcome: Outcome::Committed { first_seq: 2, .. },
+                outcome: Outcome::Committed { first_seq: Seq(2), .. },
                 ..
             }
         ),

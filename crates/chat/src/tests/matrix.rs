@@ -8,15 +8,16 @@ use crate::command::{
     SetAttribute, SetPassword, Target,
 };
 use crate::event::{Event, Outcome};
-use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, LoginId, Seq, UserId};
+use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Format, LoginId, Seq, UserId};
 use crate::messages::Body;
 use crate::refusal::Refusal::{
     self, DeviceTaken, NoSuchDevice, NotAllowed, NotMember, Overtaken, UnknownDevice,
 };
+use crate::rooms::Switch;
 use crate::rows::{Invitation, Registration, RoomRole};
 use crate::scripts::{CLUSTER, device, user};
 use crate::space::SpaceCommand;
-use crate::state::{FORMAT, State};
+use crate::state::State;
 use bytes::Bytes;
 
 /// The conversation of Alice and Bob.
@@ -98,6 +99,11 @@ enum Row {
     Account,
     Space,
     SetAttribute,
+    MentionAll,
+}
+
+fn mention_all() -> RoomAction {
+    RoomAction::Set { setting: RoomSetting::Switch(Switch::MentionAll, true), version: 0 }
 }
 
 /// The next row. Does not compile if a row is missing.
@@ -120,7 +126,8 @@ fn after(row: Row) -> Option<Row> {
         Row::Import => Row::Account,
         Row::Account => Row::Space,
         Row::Space => Row::SetAttribute,
-        Row::SetAttribute => return None,
+        Row::SetAttribute => Row::MentionAll,
+        Row::MentionAll => return None,
     })
 }
 
@@ -138,6 +145,7 @@ fn row(command: &Command) -> Row {
         Command::Send(_) => Row::Send,
         Command::Marks(_) => Row::Marks,
         Command::SetFormat(_) => Row::SetFormat,
+        Command::ChangeRoom(change) if change.action == mention_all() => Row::MentionAll,
         Command::ChangeRoom(_) => Row::ChangeRoom,
         Command::Account(_) => Row::Account,
         Command::Space(_) | Command::Shards(_) => Row::Space,
@@ -195,8 +203,9 @@ fn expected(row: Row) -> [Effect; 7] {
         Row::Send => {
             [unknown, Nothing, Nothing, Refused(NotMember), Changes, Changes, Refused(NotMember)]
         }
+        Row::SetAttribute => [unknown, unknown, Nothing, Changes, Changes, Changes, unknown],
         // Set the topic of Alice's room, and let its members mention everybody.
-        Row::ChangeRoom | Row::SetAttribute => {
+        Row::ChangeRoom | Row::MentionAll => {
             [unknown, unknown, Nothing, Refused(NotAllowed), Changes, Refused(NotAllowed), unknown]
         }
         // Markers belong to a user, not to a device, and only move forward. The session has checked
@@ -273,10 +282,16 @@ fn command(row: Row, actor: Actor) -> Command {
         }]),
         Row::Account => add_token(Requester::User { user, by }, change),
         Row::Space => Command::Space(SpaceCommand::SetQuota { settings: 0, user: None, quota: 1 }),
-        Row::SetFormat => Command::SetFormat(FORMAT),
+        Row::SetFormat => Command::SetFormat(Format::CURRENT),
         Row::ChangeRoom => set_topic(Requester::User { user, by }, change),
+        Row::MentionAll => Command::ChangeRoom(ChangeRoom {
+            by: Requester::User { user, by },
+            change,
+            room: ROOM,
+            action: mention_all(),
+        }),
         Row::SetAttribute => {
-            let attribute = Attribute::OpenMentions { room: ROOM, on: true, version: 0 };
+            let attribute = Attribute::Away("at lunch".to_owned());
             Command::SetAttribute(SetAttribute {
                 by: Requester::User { user, by },
                 change,
@@ -349,7 +364,7 @@ fn state() -> State {
             say(2, 1),
             Command::RemoveDevice(remove),
             Command::Attach(attach),
-            Command::SetFormat(FORMAT),
+            Command::SetFormat(Format::CURRENT),
             change_room(10, create),
             change_room(11, role(1, RoomRole::Owner)),
             change_room(12, role(2, RoomRole::Member)),

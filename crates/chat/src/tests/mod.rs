@@ -13,7 +13,7 @@ mod users;
 
 use crate::command::{Command, Register, Send, Target};
 use crate::event::{Event, Outcome};
-use crate::ids::{ConversationId, DeviceId, LoginId, UserId};
+use crate::ids::{ConversationId, DeviceId, LoginId, Seq, UserId};
 use crate::limits;
 use crate::messages::Body;
 use crate::refusal::Refusal;
@@ -210,7 +210,7 @@ impl Recorded {
                         for (k, body) in (0..).zip(&run.bodies) {
                             let message = (run.device, run.first_number + k, body.clone());
                             let before =
-                                self.posted.insert((conversation, run.first_seq + k), message);
+                                self.posted.insert((conversation, run.first_seq.0 + k), message);
                             assert_eq!(before, None, "a second message at one seq");
                         }
                     }
@@ -221,7 +221,7 @@ impl Recorded {
         }
     }
 
-    /// Where the send index locates a message.
+    /// The place of a message, by the send index.
     fn find(&self, device: DeviceId, number: u64) -> Option<(ConversationId, u64)> {
         let holds = |i: &&SentIndex| {
             i.device == device && (i.first_number..=i.last_number).contains(&number)
@@ -292,7 +292,7 @@ fn check(state: &State, senders: &[Sender], seen: &Recorded) {
         for (number, (to, body)) in (1..).zip(&sender.messages) {
             let found = seen.find(sender.device, number);
             match seen.outcomes.get(&(sender.device, number)) {
-                Some(Outcome::Committed { conversation, first_seq: seq, .. }) => {
+                Some(Outcome::Committed { conversation, first_seq: Seq(seq), .. }) => {
                     committed += 1;
                     let posted = seen.posted.get(&(*conversation, *seq));
                     assert_eq!(posted, Some(&(sender.device, number, body.clone())));
@@ -303,7 +303,7 @@ fn check(state: &State, senders: &[Sender], seen: &Recorded) {
                 Some(Outcome::Refused(refusal)) => {
                     let nobody = *to == Target::User(user(9));
                     let why = if nobody { Refusal::NoSuchUser } else { Refusal::BodySize };
-                    assert!(nobody || body.data.is_empty(), "{number} was refused");
+                    assert!(nobody || body.data().is_empty(), "{number} was refused");
                     assert_eq!((*refusal, found), (why, None));
                 }
                 Some(Outcome::Accepted { .. }) | None => panic!("{number} has no outcome"),

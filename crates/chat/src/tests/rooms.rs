@@ -11,14 +11,15 @@ use crate::command::{
     Target,
 };
 use crate::event::{Event, Outcome};
-use crate::ids::{ChangeId, ConversationId, LoginId, MessageId, Seq, UserId};
+use crate::feature::Feature;
+use crate::ids::{ChangeId, ConversationId, Format, LoginId, MessageId, Seq, UserId};
 use crate::limits;
-use crate::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_TEXT, Run};
+use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
-use crate::rooms::RoomState;
+use crate::rooms::{RoomState, Switch};
 use crate::rows::{RoomMember, RoomRole, Write};
 use crate::scripts::{self, CLUSTER, device, seeds, user};
-use crate::state::{FORMAT, SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 use crate::text::mentions::Mentions;
 use bytes::Bytes;
 use rand::Rng;
@@ -66,10 +67,10 @@ fn register(name: &str, number: u8) -> Command {
 
 impl World {
     fn new() -> Self {
-        Self::of_format(FORMAT)
+        Self::of_format(Format::CURRENT)
     }
 
-    fn of_format(format: u32) -> Self {
+    fn of_format(format: Format) -> Self {
         let mut world = Self::default();
         let found = Command::InitCluster { cluster: CLUSTER, name: "west".to_owned() };
         world.state.apply(1, &[found, Command::SetFormat(format)]);
@@ -101,35 +102,37 @@ impl World {
         let id = run.conversation;
         let room = self.state.room(id).unwrap();
         let lines = self.lines.entry(id).or_default();
-        for (seq, body) in (run.first_seq..).zip(&run.bodies) {
+        for (seq, body) in (run.first_seq.0..).zip(&run.bodies) {
             assert_eq!(seq, lines.len() as u64 + 1, "the seqs have a gap");
             let is_shared = room.row.shared_from.is_some_and(|from| from <= Seq(seq));
             lines.push(HistoryEntry {
-                is_quiet: body.kind == KIND_NOTE || body.is_change(),
+                is_quiet: body.kind == BodyKind::Note || body.is_change(),
                 is_shared,
             });
-            if body.kind == KIND_NOTE {
+            if body.kind == BodyKind::Note {
                 continue;
             }
             let then = before.room(id).unwrap();
             let role = then.role(run.sender);
-            let is_open = !then.row.archived || body.kind == KIND_DELETION;
+            let is_open = !then.row.is(Switch::Archived) || body.kind == BodyKind::Deletion;
             assert!(role.is_present() && is_open, "{role:?} wrote");
             let is_moderator = role >= RoomRole::Moderator;
-            let may_write = is_moderator || !then.row.moderated || body.kind == KIND_DELETION;
+            let may_write =
+                is_moderator || !then.row.is(Switch::Moderated) || body.kind == BodyKind::Deletion;
             assert!(may_write, "{role:?} wrote");
             let author = body.refers_to.and_then(|id| self.authors.get(&id));
             let is_own = author.is_none_or(|author| *author == run.sender);
             let may_change = match body.kind {
-                KIND_EDIT => is_own,
-                KIND_DELETION => is_own || is_moderator,
+                BodyKind::Edit => is_own,
+                BodyKind::Deletion => is_own || is_moderator,
                 _ => true,
             };
             assert!(may_change, "{role:?} changed a message of {author:?}");
-            self.authors.insert(run.id(seq - run.first_seq), run.sender);
+            self.authors.insert(run.id(seq - run.first_seq.0), run.sender);
             let mentions = Mentions::in_body(body, self.state.meta().format);
-            let is_reply = body.kind == KIND_TEXT && self.state.meta().format >= SAFEGUARDS_FORMAT;
-            let answered = body.refers_to.filter(|_| is_reply);
+            let is_reply =
+                body.kind == BodyKind::Text && self.state.supports(Feature::StrictMentions);
+            let answered = if is_reply { body.refers_to } else { None };
             let answered = answered.and_then(|id| self.state.owner(id.device));
             for member in room.present().iter() {
                 let name = &self.state.user(*member).unwrap().name;
@@ -147,8 +150,12 @@ impl World {
         assert!(present().map(|member| &member.user).eq(room.present().iter()));
         let has_owner = present().any(|member| member.role == RoomRole::Owner);
         assert_eq!(has_owner, present().next().is_some(), "nobody owns {:?}", room.row);
-        let is_guarded = self.state.guards_rooms();
-        assert!(!(is_guarded && room.row.private && room.row.default), "{:?}", room.row);
+        let is_strict = self.state.supports(Feature::StrictRooms);
+        assert!(
+            !(is_strict && room.row.is(Switch::Private) && room.row.is(Switch::Default)),
+            "{:?}",
+            room.row
+        );
         for member in present() {
             self.check_counts(room, member);
             let known = before.room(room.row.id);
@@ -183,11 +190,14 @@ impl World {
         let is_shared = |seq: u64| lines[usize::try_from(seq - 1).unwrap()].is_shared;
         assert!((member.visible_from.0..member.since.0).all(is_shared), "{member:?} sees too much");
         let Some(before) = before else { return };
-        assert!(!before.row.archived, "{member:?} joined an archived room");
+        assert!(!before.row.is(Switch::Archived), "{member:?} joined an archived room");
         if let Command::ChangeRoom(ChangeRoom { by: Requester::User { user, .. }, .. }) = command {
             assert_eq!(*user, member.user, "only administrators add others");
             let role = before.role(member.user);
-            assert!(role == RoomRole::Invited || (role == RoomRole::None && !before.row.private));
+            assert!(
+                role == RoomRole::Invited
+                    || (role == RoomRole::None && !before.row.is(Switch::Private))
+            );
         }
     }
 

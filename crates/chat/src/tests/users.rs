@@ -1,7 +1,7 @@
 //! User administration, tokens and hooks.
 
-mod additions;
 mod files;
+mod new_users;
 mod room_deletion;
 
 use super::{founded, loaded};
@@ -10,13 +10,15 @@ use crate::command::{
     RemoveDevice, Requester, RoomAction, RoomSetting, SessionRef, UserAction,
 };
 use crate::event::Event;
-use crate::ids::{ChangeId, ConversationId, DeviceId, LoginId};
+use crate::feature::Feature;
+use crate::ids::{ChangeId, ConversationId, DeviceId, Format, LoginId};
 use crate::messages::Body;
 use crate::messages::hook_posts::RECENT_POSTS;
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::rows::RoomRole;
 use crate::scripts::{self, device, seeds, user};
-use crate::state::{EDITS_FORMAT, FORMAT, SHARDS_FORMAT, State};
+use crate::state::State;
 use crate::users::tokens::USER_DEVICES;
 use rand::Rng;
 use rand::seq::IndexedRandom;
@@ -27,7 +29,7 @@ const BOT: u8 = 4;
 const WINDOW_MS: u64 = 300_000;
 
 /// Alice owns `#ops`; Bob and then Carol joined. The bot `alerts` has a hook there.
-fn team(format: u32) -> State {
+fn team(format: Format) -> State {
     let mut state = State::default();
     state.apply(0, &[founded().1, vec![Command::SetFormat(format)]].concat());
     in_room(
@@ -104,7 +106,7 @@ fn has_effect(state: &State, command: &AccountCommand) -> bool {
 
 #[test]
 fn nothing_changes_before_all_servers_know_the_format() {
-    let state = team(EDITS_FORMAT);
+    let state = team(Feature::Edits.since());
     assert!(state.free_name("nickserv").is_ok());
     assert_eq!(state.room(OPS).unwrap().row.created_at_ms, 0);
     seeds(500, |rng| assert!(!has_effect(&state, &scripts::accounts::command(rng, &state))));
@@ -114,7 +116,7 @@ fn nothing_changes_before_all_servers_know_the_format() {
 #[ignore = "slow: tests/all"]
 fn late_copies_change_nothing_and_locked_out_users_keep_no_way_in() {
     seeds(100, |rng| {
-        let mut state = team(FORMAT);
+        let mut state = team(Format::CURRENT);
         let mut applied = Vec::new();
         for _ in 0..80 {
             if rng.random_bool(0.3) {
@@ -147,7 +149,7 @@ fn check_locked_out(state: &State) {
 
 #[test]
 fn tokens_are_suspended_while_their_user_is_disabled() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     apply(&mut state, AccountCommand::AddToken(token(1, 11, None)));
     assert_eq!(log_in(&mut state, 11), Ok(()));
     change(&mut state, 1, UserAction::Disable).unwrap();
@@ -162,9 +164,9 @@ fn tokens_are_suspended_while_their_user_is_disabled() {
 fn a_link_becomes_an_ordinary_device_but_not_in_earlier_formats() {
     let reset = UserAction::ResetPassword { password_hash: "new".into(), keep_devices: false };
     for (format, action, is_revoked) in [
-        (FORMAT, reset, true),
-        (FORMAT, UserAction::Disable, true),
-        (SHARDS_FORMAT, UserAction::Disable, false),
+        (Format::CURRENT, reset, true),
+        (Format::CURRENT, UserAction::Disable, true),
+        (Feature::Shards.since(), UserAction::Disable, false),
     ] {
         let mut state = team(format);
         apply(&mut state, AccountCommand::AddToken(token(1, 11, None)));
@@ -186,7 +188,7 @@ fn a_link_becomes_an_ordinary_device_but_not_in_earlier_formats() {
 
 #[test]
 fn links_add_only_a_bounded_number_of_devices() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     let epoch = state.device(device(1)).unwrap().row.epoch;
     let by = Requester::User { user: user(1), by: SessionRef { device: device(1), epoch } };
     for number in 1..=2 * USER_DEVICES as u128 {
@@ -213,7 +215,7 @@ fn links_add_only_a_bounded_number_of_devices() {
 
 #[test]
 fn the_room_of_a_deleted_owner_goes_to_somebody_who_can_act() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     change(&mut state, 2, UserAction::Disable).unwrap();
     change(&mut state, 1, UserAction::Delete).unwrap();
     let roles = [1, 2, 3].map(|number| state.room(OPS).unwrap().role(user(number)));
@@ -230,7 +232,7 @@ fn the_room_of_a_deleted_owner_goes_to_somebody_who_can_act() {
 
 #[test]
 fn an_alert_is_posted_once_and_again_after_it_was_resolved() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     let firing = 1;
     let resolved = 2;
     let posts = [
@@ -257,7 +259,7 @@ fn an_alert_is_posted_once_and_again_after_it_was_resolved() {
 
 #[test]
 fn a_hook_only_posts_and_only_while_it_may() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     assert_eq!(log_in(&mut state, BOT), Err(Refusal::UnknownDevice));
     assert_eq!(state.hook_room(device(BOT), [0; 32]), Err(Refusal::UnknownDevice));
     assert_eq!(state.token_outcome(&token(1, 11, Some(OPS))), Some(Err(Refusal::NotBot)));
@@ -269,9 +271,12 @@ fn a_hook_only_posts_and_only_while_it_may() {
 
 #[test]
 fn a_voice_counts_in_a_moderated_room_until_its_member_leaves() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     let user = user(2);
-    in_room(&mut state, RoomAction::Set { setting: RoomSetting::Moderated(true), version: 0 });
+    in_room(
+        &mut state,
+        RoomAction::Set { setting: RoomSetting::Switch(Switch::Moderated, true), version: 0 },
+    );
     in_room(&mut state, RoomAction::SetVoice { user, on: true });
     assert_eq!(state.may_post(user, OPS), Ok(()));
     in_room(&mut state, RoomAction::Remove { user, reason: "spam".into() });
@@ -281,7 +286,7 @@ fn a_voice_counts_in_a_moderated_room_until_its_member_leaves() {
 
 #[test]
 fn a_token_creates_no_token_and_revokes_no_hook() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     let bot = user(BOT.into());
     apply(&mut state, AccountCommand::AddToken(token(BOT.into(), 11, None)));
     log_in(&mut state, 11).unwrap();
@@ -295,7 +300,7 @@ fn a_token_creates_no_token_and_revokes_no_hook() {
 
 #[test]
 fn a_room_with_a_hook_outlives_its_members() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     (1..=3).for_each(|number| change(&mut state, number, UserAction::Delete).unwrap());
     assert_eq!(post(&mut state, 1, 1, 1), Ok(true));
 }

@@ -1,10 +1,11 @@
 //! Finds who a message mentions: `@name` or `@name@cluster` outside of code and links, or `name:`
 //! at its start. Apply uses these rules, so they can change only with the format of the state.
 
+use crate::feature::Feature;
+use crate::ids::Format;
 use crate::limits;
-use crate::messages::{Body, KIND_TEXT};
+use crate::messages::{Body, BodyKind};
 use crate::name::{ALL, FullName, UserName};
-use crate::state::SAFEGUARDS_FORMAT;
 use crate::text::markup;
 use std::ops::Range;
 
@@ -96,7 +97,7 @@ fn address(text: &str) -> Option<Mention<'_>> {
     })
 }
 
-/// What follows each `@` of a text. In `bob@example.org` the `@` is part of an address.
+/// The word after each `@` of a text. In `bob@example.org` the `@` is part of an address.
 fn signs(text: &str) -> impl Iterator<Item = Mention<'_>> {
     let offsets = text.match_indices('@').map(|(at, _)| at);
     offsets.filter(|at| !text[..*at].ends_with(is_part)).map(|at| Mention::at(text, at))
@@ -115,16 +116,16 @@ pub struct Mentions {
 
 impl Mentions {
     /// Finds the mentions in a text body, by the rules of a format; other kinds have none.
-    pub fn in_body(body: &Body, format: u32) -> Self {
-        match std::str::from_utf8(&body.data) {
-            Ok(text) if body.kind == KIND_TEXT => Self::in_text(text, format),
+    pub fn in_body(body: &Body, format: Format) -> Self {
+        match std::str::from_utf8(body.data()) {
+            Ok(text) if body.kind == BodyKind::Text => Self::in_text(text, format),
             _ => Self::default(),
         }
     }
 
-    fn in_text(text: &str, format: u32) -> Self {
+    fn in_text(text: &str, format: Format) -> Self {
         let mut found = Self::default();
-        if format >= SAFEGUARDS_FORMAT {
+        if format.supports(Feature::StrictMentions) {
             find(text).iter().for_each(|mention| found.add(mention, mention.is_for_all()));
             return found;
         }
@@ -215,7 +216,6 @@ const fn is_letter(c: char) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::state::{FORMAT, SHARDS_FORMAT};
 
     #[test]
     fn code_links_paths_and_longer_words_mention_nobody() {
@@ -233,9 +233,9 @@ mod tests {
             "ben:8080 is closed",
             "@all@social.example posted it",
         ] {
-            let found = Mentions::in_text(text, FORMAT);
+            let found = Mentions::in_text(text, Format::CURRENT);
             assert!(!found.all && found.names_in("west", true).all(|name| name.as_str() == "all"));
-            let earlier = Mentions::in_text(text, SHARDS_FORMAT);
+            let earlier = Mentions::in_text(text, Feature::Shards.since());
             assert!(earlier.all || !earlier.names.is_empty(), "old logs need the old rule: {text}");
         }
     }
@@ -267,7 +267,7 @@ mod tests {
             ("note: that", &["note"], false),
         ];
         for (text, names, all) in cases {
-            let found = Mentions::in_text(text, FORMAT);
+            let found = Mentions::in_text(text, Format::CURRENT);
             let found_names: Vec<&str> = found.names.iter().map(UserName::as_str).collect();
             assert_eq!((found_names.as_slice(), found.all), (names, all), "{text}");
         }
@@ -286,7 +286,7 @@ mod tests {
             ("@@bob", &["bob"], &[]),
         ];
         for (text, west, east) in cases {
-            let found = Mentions::in_text(text, FORMAT);
+            let found = Mentions::in_text(text, Format::CURRENT);
             let names = |cluster, is_writers| {
                 let names = found.names_in(cluster, is_writers);
                 names.map(UserName::as_str).collect::<Vec<_>>()
@@ -298,7 +298,7 @@ mod tests {
     #[test]
     fn a_text_of_at_signs_stays_cheap_and_bounded() {
         let names: String = (0..2000).map(|n| format!("@u{n} ")).collect();
-        assert_eq!(Mentions::in_text(&names, FORMAT).names.len(), limits::ROOM_MENTIONS);
-        assert_eq!(Mentions::in_text(&"@".repeat(16_384), FORMAT), Mentions::default());
+        assert_eq!(Mentions::in_text(&names, Format::CURRENT).names.len(), limits::ROOM_MENTIONS);
+        assert_eq!(Mentions::in_text(&"@".repeat(16_384), Format::CURRENT), Mentions::default());
     }
 }

@@ -19,8 +19,8 @@ impl State {
         let owner = self
             .devices
             .get(&device)
-            .filter(|known| known.row.hook().is_none())
-            .map(|known| known.row.user);
+            .filter(|device| device.row.hook().is_none())
+            .map(|device| device.row.user);
         let result = match self.check_device(by, user) {
             Ok(()) if owner != Some(user) => Err(Refusal::NoSuchDevice),
             result => result,
@@ -70,14 +70,14 @@ impl State {
 
     /// True if a later login of the device has replaced the session. Its commands get no answer.
     pub(crate) fn is_superseded(&self, by: SessionRef) -> bool {
-        let known = self.devices.get(&by.device);
-        known.is_some_and(|known| !known.row.revoked && known.row.epoch != by.epoch)
+        let device = self.devices.get(&by.device);
+        device.is_some_and(|device| !device.row.revoked && device.row.epoch != by.epoch)
     }
 
     /// Checks that the session's device is not revoked and belongs to this user.
     pub(crate) fn check_device(&self, by: SessionRef, user: UserId) -> Result<(), Refusal> {
-        let known = self.devices.get(&by.device).filter(|known| !known.row.revoked);
-        let own = known.is_some_and(|known| known.row.user == user);
+        let device = self.devices.get(&by.device).filter(|device| !device.row.revoked);
+        let own = device.is_some_and(|device| device.row.user == user);
         own.then_some(()).ok_or(Refusal::UnknownDevice)
     }
 
@@ -92,13 +92,14 @@ impl State {
 
     /// Ends the device's session, and fences its commands.
     pub(crate) fn end_session(&mut self, changes: &mut Changes, device: DeviceId) {
-        let Some(known) = self.devices.get_mut(&device).filter(|known| !known.row.revoked) else {
+        let Some(device_state) = self.devices.get_mut(&device).filter(|device| !device.row.revoked)
+        else {
             return;
         };
-        known.row.session = LoginId::default();
-        known.row.epoch += 1;
+        device_state.row.session = LoginId::default();
+        device_state.row.epoch += 1;
         changes.devices.insert(device);
-        changes.events.push(Event::Revoked { device, epoch: known.row.epoch });
+        changes.events.push(Event::Revoked { device, epoch: device_state.row.epoch });
     }
 }
 

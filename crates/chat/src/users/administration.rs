@@ -4,18 +4,19 @@
 use crate::changes::Changes;
 use crate::command::{AccountCommand, ChangeUser, UserAction};
 use crate::event::Event;
+use crate::feature::Feature;
 use crate::ids::{ChangeId, DeviceId, UserId};
-use crate::links::{KNOWS_RENAMES, Link};
+use crate::links::{Link, LinkFeatures};
 use crate::name::UserName;
 use crate::refusal::Refusal;
 use crate::rooms::changes::Author;
 use crate::rows::{Account, RoomRole, User, UserStatus};
-use crate::state::{ADMIN_FORMAT, SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 use std::ops::Bound;
 
 impl State {
     pub(crate) fn apply_to_account(&mut self, changes: &mut Changes, command: &AccountCommand) {
-        if self.meta.format < ADMIN_FORMAT {
+        if !self.supports(Feature::Administration) {
             return;
         }
         match command {
@@ -41,12 +42,6 @@ impl State {
                 self.set_read_time(changes, *user, *conversation, *at_ms);
             }
         }
-    }
-
-    /// Fails until all servers support [`AccountCommand`]. Proposing one earlier would stop the
-    /// older servers.
-    pub const fn check_admin_format(&self) -> Result<(), Refusal> {
-        if self.meta.format < ADMIN_FORMAT { Err(Refusal::OldServers) } else { Ok(()) }
     }
 
     /// This cluster's users and bots, in order of their names. Excludes deleted users.
@@ -91,8 +86,8 @@ impl State {
     pub(crate) fn free_name(&self, name: &str) -> Result<UserName, Refusal> {
         let name = UserName::exact(name).map_err(|_| Refusal::NameInvalid)?;
         let is_reserved = match self.meta.format {
-            SAFEGUARDS_FORMAT.. => name.is_reserved(),
-            ADMIN_FORMAT.. => name.is_misleading(),
+            format if format.supports(Feature::StrictNames) => name.is_reserved(),
+            format if format.supports(Feature::Administration) => name.is_misleading(),
             _ => false,
         };
         if is_reserved || self.names.contains_key(&name) {
@@ -105,7 +100,7 @@ impl State {
     /// A linked cluster that does not support renames. It would drop the messages of a renamed
     /// user, and those of the next user with a name that became free.
     pub fn link_without_renames(&self) -> Option<&Link> {
-        self.links().find(|link| link.is_open() && link.features & KNOWS_RENAMES == 0)
+        self.links().find(|link| link.is_open() && !link.knows(LinkFeatures::RENAMES))
     }
 
     /// The change's result, derived from the state; `None` while it can still be applied.
@@ -124,14 +119,15 @@ impl State {
             UserAction::Rename(name) => user.name.as_str() == name,
             UserAction::ResetPassword { password_hash, .. } => user.password_hash == *password_hash,
             UserAction::Revoke(devices) => devices.iter().all(|id| {
-                self.device(*id).is_some_and(|known| known.row.user == user.id && known.row.revoked)
+                self.device(*id)
+                    .is_some_and(|device| device.row.user == user.id && device.row.revoked)
             }),
             UserAction::SetOperator(on) => user.account.operator == *on,
         }
     }
 
     fn check_user_change(&self, request: &ChangeUser) -> Result<(), Refusal> {
-        self.check_admin_format()?;
+        self.require(Feature::Administration)?;
         let user = self.local_user(request.user)?;
         if user.account.version != request.version {
             return Err(Refusal::UserChanged);
@@ -249,7 +245,7 @@ impl State {
 
     /// Revokes a user's devices, and removes their keys, labels and names.
     fn clear_devices(&mut self, changes: &mut Changes, user: UserId) {
-        for id in self.devices_of(user).map(|known| known.row.id).collect::<Vec<_>>() {
+        for id in self.devices_of(user).map(|device| device.row.id).collect::<Vec<_>>() {
             self.revoke(changes, id);
             self.edit_device(id, |row| {
                 row.key = bytes::Bytes::new();

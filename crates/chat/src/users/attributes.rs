@@ -1,17 +1,18 @@
 //! Sets attributes: the small facts about users, devices and rooms that [`Attribute`] lists. All
-//! need [`SAFEGUARDS_FORMAT`].
+//! need [`Feature::Attributes`].
 
 use crate::changes::Changes;
-use crate::command::{Attribute, Requester, SetAttribute};
+use crate::command::{Attribute, Requester, SessionRef, SetAttribute};
 use crate::event::{Event, ProfileText};
-use crate::ids::{ConversationId, DeviceId, Seq, UserId};
+use crate::feature::Feature;
+use crate::ids::{ChangeId, ConversationId, DeviceId, Seq, UserId};
 use crate::limits;
 use crate::refusal::Refusal;
-use crate::rooms::changes::{Author, check_topic};
-use crate::rooms::note::Note;
-use crate::rows::{Profile, RoomRole, UnreadMark};
-use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::rooms::changes::check_topic;
+use crate::rows::{Profile, UnreadMark};
+use crate::state::State;
 use crate::users::account::emit_change_result;
+use crate::users::irc::IrcProfile;
 use crate::users::tokens::check_label;
 
 impl Attribute {
@@ -20,8 +21,13 @@ impl Attribute {
         match self {
             Self::FullName(name) | Self::DeviceName { name, .. } => check_label(name),
             Self::Away(text) => check_topic(text),
-            Self::Irc(profile) => profile.check(),
-            Self::UnreadMark(_) | Self::Pin { .. } | Self::OpenMentions { .. } => Ok(()),
+            Self::Irc(irc)
+                if IrcProfile::is_word(&irc.nick) && IrcProfile::is_word(&irc.username) =>
+            {
+                check_label(&irc.real_name)
+            }
+            Self::Irc(_) => Err(Refusal::NameInvalid),
+            Self::UnreadMark(_) | Self::Pin { .. } => Ok(()),
         }
     }
 }
@@ -30,7 +36,11 @@ impl State {
     /// Whether this request of a user was applied.
     pub fn has_applied(&self, request: &SetAttribute) -> bool {
         let Requester::User { user, .. } = request.by else { return false };
-        self.user(user).is_some_and(|user| user.profile.changes.contains(&request.change))
+        self.remembers_change(user, request.change)
+    }
+
+    pub(crate) fn remembers_change(&self, user: UserId, change: ChangeId) -> bool {
+        self.user(user).is_some_and(|user| user.profile.changes.contains(&change))
     }
 
     /// The messages of a conversation that a user has marked as unread, if they can still read
@@ -43,59 +53,60 @@ impl State {
     }
 
     pub(crate) fn set_attribute(&mut self, changes: &mut Changes, request: &SetAttribute) {
-        let Requester::User { user, by } = request.by else {
-            // An administrator reads the outcome in the state.
-            return self.try_set_attribute(changes, None, request).unwrap_or_default();
-        };
+        let Requester::User { user, by } = request.by else { return };
+        self.change_once(changes, user, by, request.change, |state, changes| {
+            state.try_set_attribute(changes, user, &request.attribute)
+        });
+    }
+
+    /// Carries out a user's request and answers it. The profile remembers it, so that a delayed
+    /// duplicate cannot undo a later one.
+    pub(crate) fn change_once(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        by: SessionRef,
+        change: ChangeId,
+        carry_out: impl FnOnce(&mut Self, &mut Changes) -> Result<(), Refusal>,
+    ) {
         if self.is_superseded(by) {
             return;
         }
         let mut result = self.check_device(by, user);
-        if result.is_ok() && !self.has_applied(request) {
-            result = self.try_set_attribute(changes, Some(user), request);
+        if result.is_ok() && !self.remembers_change(user, change) {
+            result = carry_out(self, changes);
             if result.is_ok() {
                 self.edit_profile(changes, user, |profile| {
-                    limits::push(&mut profile.changes, request.change, limits::PROFILE_CHANGES);
+                    limits::push(&mut profile.changes, change, limits::PROFILE_CHANGES);
                 });
             }
         }
-        emit_change_result(changes, by, request.change, result);
+        emit_change_result(changes, by, change, result);
     }
 
     fn try_set_attribute(
         &mut self,
         changes: &mut Changes,
-        user: Option<UserId>,
-        request: &SetAttribute,
+        user: UserId,
+        attribute: &Attribute,
     ) -> Result<(), Refusal> {
-        self.check_safeguards_format()?;
-        request.attribute.check()?;
-        let author = Author { user, change: request.change };
-        match (&request.attribute, user) {
-            (&Attribute::OpenMentions { room, on, version }, _) => {
-                self.set_open_mentions(changes, author, room, on, version)
+        self.require(Feature::Attributes)?;
+        attribute.check()?;
+        match attribute {
+            Attribute::Pin { room, pin, on } => self.set_pin(changes, user, *room, *pin, *on)?,
+            Attribute::FullName(name) => {
+                self.set_profile_text(changes, user, ProfileText::FullName, name)
             }
-            (_, None) => Err(Refusal::NotAllowed),
-            (&Attribute::Pin { room, pin, on }, Some(user)) => {
-                self.set_pin(changes, user, room, pin, on)
+            Attribute::Away(text) => self.set_profile_text(changes, user, ProfileText::Away, text),
+            Attribute::Irc(irc) => {
+                self.edit_profile(changes, user, |profile| profile.irc.clone_from(irc))
             }
-            (Attribute::FullName(name), Some(user)) => {
-                self.set_profile_text(changes, user, ProfileText::FullName, name);
-                Ok(())
+            Attribute::DeviceName { device, name } => {
+                self.name_device(changes, user, *device, name)?
             }
-            (Attribute::Away(text), Some(user)) => {
-                self.set_profile_text(changes, user, ProfileText::Away, text);
-                Ok(())
-            }
-            (Attribute::Irc(irc), Some(user)) => {
-                self.edit_profile(changes, user, |profile| profile.irc.clone_from(irc));
-                Ok(())
-            }
-            (Attribute::DeviceName { device, name }, Some(user)) => {
-                self.name_device(changes, user, *device, name)
-            }
-            (Attribute::UnreadMark(mark), Some(user)) => self.mark_unread(changes, user, *mark),
+            Attribute::UnreadMark(mark) => self.mark_unread(changes, user, *mark)?,
         }
+        Ok(())
     }
 
     fn edit_profile(&mut self, changes: &mut Changes, id: UserId, edit: impl FnOnce(&mut Profile)) {
@@ -132,7 +143,7 @@ impl State {
             return;
         }
         changes.events.push(Event::PersonChanged { user });
-        if self.meta.format >= SAFEGUARDS_FORMAT {
+        if self.supports(Feature::Attributes) {
             let now_ms = self.meta.last_at_ms;
             self.edit_profile(changes, user, |profile| profile.changed_at_ms = now_ms);
         }
@@ -172,30 +183,6 @@ impl State {
             }
         });
         changes.details.insert((id, Some(user)));
-        Ok(())
-    }
-
-    fn set_open_mentions(
-        &mut self,
-        changes: &mut Changes,
-        author: Author,
-        id: ConversationId,
-        on: bool,
-        version: u64,
-    ) -> Result<(), Refusal> {
-        let room = self.room_to_change(author, id, |_| RoomRole::Owner)?;
-        if room.row.open_mentions == on {
-            return Ok(());
-        }
-        if room.row.version != version {
-            return Err(Refusal::RoomChanged);
-        }
-        self.edit_room(changes, id, |row| {
-            row.version += 1;
-            row.open_mentions = on;
-        });
-        self.add_note(changes, author, id, &Note::Set("mention-all".to_owned(), on));
-        changes.events.push(Event::RoomChanged { room: id });
         Ok(())
     }
 }

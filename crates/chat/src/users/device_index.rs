@@ -13,7 +13,7 @@ impl State {
         let id = row.id;
         self.index_device(id, Step::Remove);
         match self.devices.get_mut(&id) {
-            Some(known) => known.row = row,
+            Some(device) => device.row = row,
             None => drop(self.devices.insert(id, Device { row, sent: BTreeMap::new() })),
         }
         self.index_device(id, Step::Add);
@@ -22,8 +22,8 @@ impl State {
     /// Changes a device's row, and keeps the indexes up to date.
     pub(crate) fn edit_device(&mut self, id: DeviceId, edit: impl FnOnce(&mut rows::Device)) {
         self.index_device(id, Step::Remove);
-        if let Some(known) = self.devices.get_mut(&id) {
-            edit(&mut known.row);
+        if let Some(device) = self.devices.get_mut(&id) {
+            edit(&mut device.row);
         }
         self.index_device(id, Step::Add);
     }
@@ -47,20 +47,20 @@ impl State {
 
     /// Adds the send progress of a device, or replaces it.
     pub(crate) fn add_sent(&mut self, sent: Sent) {
-        let Some(known) = self.devices.get_mut(&sent.device) else { return };
-        let bytes = |known: &Device| known.sent.get(&0).map_or(0, |sent| sent.space.bytes);
-        let before = bytes(known);
-        known.sent.insert(sent.group, sent);
-        self.user_devices.entry(known.row.user).or_default().recount(before, bytes(known));
+        let Some(device) = self.devices.get_mut(&sent.device) else { return };
+        let bytes = |device: &Device| device.sent.get(&0).map_or(0, |sent| sent.space.bytes);
+        let before = bytes(device);
+        device.sent.insert(sent.group, sent);
+        self.user_devices.entry(device.row.user).or_default().recount(before, bytes(device));
     }
 
     /// Changes the bytes of a device's messages. Returns its progress; `None` if it has never sent.
     pub(crate) fn count_device_bytes(&mut self, id: DeviceId, by: i64) -> Option<&mut Sent> {
-        let known = self.devices.get_mut(&id)?;
-        let sent = known.sent.get_mut(&0)?;
+        let device = self.devices.get_mut(&id)?;
+        let sent = device.sent.get_mut(&0)?;
         let before = sent.space.bytes;
         sent.space.bytes = before.saturating_add_signed(by);
-        self.user_devices.entry(known.row.user).or_default().recount(before, sent.space.bytes);
+        self.user_devices.entry(device.row.user).or_default().recount(before, sent.space.bytes);
         Some(sent)
     }
 

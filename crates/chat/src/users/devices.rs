@@ -5,11 +5,12 @@
 use crate::changes::Changes;
 use crate::command::{AddDevice, Attach, Register};
 use crate::event::Event;
+use crate::feature::Feature;
 use crate::ids::{DeviceId, LogIndex, LoginId, UserId};
 use crate::name::UserName;
 use crate::refusal::Refusal;
 use crate::rows::{self, Account, User};
-use crate::state::{Device, SAFEGUARDS_FORMAT, State};
+use crate::state::{Device, State};
 use crate::users::irc::IrcDevice;
 
 /// A device as requested by a registration or by a login with the password or a link.
@@ -79,8 +80,8 @@ impl State {
     ) -> Result<(), Refusal> {
         let name = UserName::exact(&register.name).map_err(|_| Refusal::NameInvalid)?;
         if let Some(&owner) = self.names.get(&name) {
-            let known = self.devices.get(&register.device);
-            let repeated = known
+            let device = self.devices.get(&register.device);
+            let repeated = device
                 .is_some_and(|d| d.row.user == owner && d.row.token_hash == register.token_hash);
             return if repeated { Ok(()) } else { Err(Refusal::NameTaken) };
         }
@@ -124,8 +125,8 @@ impl State {
             token: None,
             name: String::new(),
         };
-        let known = self.devices.get(&id).map(|device| device.row.clone());
-        let (mut row, after) = known.map_or_else(|| (fresh(), 0), |row| (row, after));
+        let existing = self.devices.get(&id).map(|device| device.row.clone());
+        let (mut row, after) = existing.map_or_else(|| (fresh(), 0), |row| (row, after));
         if row.user != user || row.hook().is_some() {
             return Err(Refusal::DeviceTaken);
         }
@@ -133,7 +134,7 @@ impl State {
         row.token_hash = token_hash;
         row.revoked = false;
         row.key.clone_from(key);
-        if self.meta.format >= SAFEGUARDS_FORMAT {
+        if self.supports(Feature::PairingLinks) {
             // A link is a token until it is used. Its device may then do all that others may.
             row.token = None;
         }

@@ -4,12 +4,13 @@
 
 use crate::changes::Changes;
 use crate::command::{Erase, Target};
+use crate::feature::Feature;
 use crate::ids::{ConversationId, DeviceId, MessageId, UserId};
-use crate::links::KNOWS_EDITS;
+use crate::links::LinkFeatures;
 use crate::messages::Body;
 use crate::refusal::Refusal;
 use crate::rows::{Device, UserStatus};
-use crate::state::{DELETIONS_FORMAT, State};
+use crate::state::State;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl State {
@@ -17,7 +18,7 @@ impl State {
     pub fn conversations_ever_used_by(&self, user: UserId) -> BTreeSet<ConversationId> {
         let direct = self.conversations_of(user).map(|direct| direct.row.id);
         let rooms = self.rooms.values().filter(|room| room.member(user).is_some());
-        let hooks = self.devices_of(user).filter_map(|known| known.row.hook());
+        let hooks = self.devices_of(user).filter_map(|device| device.row.hook());
         direct.chain(rooms.map(|room| room.row.id)).chain(hooks).collect()
     }
 
@@ -30,14 +31,14 @@ impl State {
 
     /// Checks whether a user's messages in a conversation can be deleted from here.
     pub fn may_erase(&self, user: UserId, id: ConversationId) -> Result<(), Refusal> {
-        if !self.all_know(id, KNOWS_EDITS) {
+        if !self.all_know(id, LinkFeatures::EDITS) {
             return Err(Refusal::NoEditsThere);
         }
         match self.room(id) {
             // The cluster that owns the room decides, as for any deletion by a member.
             Some(_) if self.is_copy(id) => match self.may_post(user, id) {
                 Err(Refusal::NotAllowed) => Ok(()),
-                Err(Refusal::Archived) if self.meta.format >= DELETIONS_FORMAT => Ok(()),
+                Err(Refusal::Archived) if self.supports(Feature::FullDeletions) => Ok(()),
                 result => result,
             },
             Some(_) => Ok(()),
@@ -47,8 +48,8 @@ impl State {
 
     /// The command's result, derived from the state; `None` while it can still be applied.
     pub fn erase_outcome(&self, erase: &Erase) -> Option<Result<(), Refusal>> {
-        let known = self.device(erase.device).filter(|known| known.row.user == erase.user);
-        if known.is_some_and(|known| known.row.session.0 == erase.change.0) {
+        let device = self.device(erase.device).filter(|device| device.row.user == erase.user);
+        if device.is_some_and(|device| device.row.session.0 == erase.change.0) {
             return Some(Ok(()));
         }
         self.check_erase(erase).err().map(Err)
@@ -72,12 +73,13 @@ impl State {
         Some(count)
     }
 
-    /// What a user has written for other clusters' rooms, and no history has yet.
+    /// A user's messages for other clusters' rooms that no history has yet.
     pub fn unplaced_of(&self, user: UserId) -> BTreeMap<ConversationId, Vec<MessageId>> {
         let origin = self.meta.cluster;
         let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        let own = self.devices_of(user).filter(|known| Some(known.row.id) != self.eraser_of(user));
-        for sent in own.filter_map(|known| known.sent.get(&0)) {
+        let own =
+            self.devices_of(user).filter(|device| Some(device.row.id) != self.eraser_of(user));
+        for sent in own.filter_map(|device| device.sent.get(&0)) {
             let id = |number| MessageId { origin, device: sent.device, group: 0, number };
             for range in sent.unplaced.iter().filter(|range| range.refusal.is_none()) {
                 all.entry(range.room).or_default().extend(range.numbers().map(id));
@@ -102,7 +104,7 @@ impl State {
         if !erase.messages.iter().all(is_own) {
             return Err(Refusal::NotAuthor);
         }
-        if self.meta.format >= DELETIONS_FORMAT {
+        if self.supports(Feature::FullDeletions) {
             // The files go even where the texts must stay.
             return Ok(());
         }
@@ -117,8 +119,8 @@ impl State {
             let row = Device::without_login(erase.device, erase.user, self.meta.last_at_ms);
             self.insert_device(changes, Device { seen_at_ms: 0, ..row });
         }
-        let known = self.users.get_mut(&erase.user).zip(self.devices.get_mut(&erase.device));
-        let Some((user, device)) = known else { return };
+        let rows = self.users.get_mut(&erase.user).zip(self.devices.get_mut(&erase.device));
+        let Some((user, device)) = rows else { return };
         user.account.version = erase.version.saturating_add(1);
         // Records the request's ID as the device's login ID.
         device.row.session.0 = erase.change.0;

@@ -2,10 +2,11 @@
 //! consumed in the same step as the registration, so that it admits only one user.
 
 use crate::command::Register;
+use crate::feature::Feature;
 use crate::limits;
 use crate::refusal::Refusal;
 use crate::rows::{Invitation, Registration};
-use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 use crate::users::tokens::check_label;
 
 impl State {
@@ -16,12 +17,12 @@ impl State {
 
     pub(crate) fn invite(&mut self, at_ms: u64, invitation: &Invitation) {
         let has_label =
-            self.meta.format >= SAFEGUARDS_FORMAT && check_label(&invitation.label).is_ok();
+            self.supports(Feature::InvitationLabels) && check_label(&invitation.label).is_ok();
         let label = if has_label { invitation.label.clone() } else { String::new() };
         let all = &mut self.meta.invitations;
-        let known = all.iter().any(|other| other.code_hash == invitation.code_hash);
+        let is_repeated = all.iter().any(|other| other.code_hash == invitation.code_hash);
         let open = all.iter().filter(|other| !other.used).count();
-        if !known && open < limits::INVITATIONS && invitation.expires_at_ms > at_ms {
+        if !is_repeated && open < limits::INVITATIONS && invitation.expires_at_ms > at_ms {
             all.push(Invitation { used: false, label, ..*invitation });
         }
     }

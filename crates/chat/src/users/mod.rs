@@ -8,6 +8,7 @@ mod devices;
 mod erasure;
 mod invitations;
 pub mod irc;
+mod irc_replay;
 mod new_users;
 pub mod password;
 pub(crate) mod status;

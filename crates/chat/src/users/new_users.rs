@@ -2,6 +2,7 @@
 
 use crate::changes::Changes;
 use crate::command::AddUsers;
+use crate::feature::Feature;
 use crate::limits;
 use crate::name::UserName;
 use crate::refusal::Refusal;
@@ -16,8 +17,8 @@ impl State {
     pub fn add_users_outcome(&self, add: &AddUsers) -> Option<Result<(), Refusal>> {
         // The salt makes a hash unique to this command.
         let is_applied = add.users.iter().any(|new| {
-            let known = UserName::exact(&new.name).ok().and_then(|name| self.user_named(&name));
-            known.is_some_and(|user| {
+            let existing = UserName::exact(&new.name).ok().and_then(|name| self.user_named(&name));
+            existing.is_some_and(|user| {
                 user.id.number > add.after && user.password_hash == new.password_hash
             })
         });
@@ -25,7 +26,7 @@ impl State {
     }
 
     fn check_new_users(&self, add: &AddUsers) -> Result<(), Refusal> {
-        self.check_safeguards_format()?;
+        self.require(Feature::AddedUsers)?;
         if !(1..=limits::ADDED_USERS).contains(&add.users.len()) {
             return Err(Refusal::NotAllowed);
         }

@@ -2,10 +2,19 @@
 //! Follows the OpaqueString profile of RFC 8265 but rejects nothing, so that existing passwords
 //! stay usable.
 
+use crate::limits::PASSWORD_BYTES;
 use unicode_normalization::UnicodeNormalization;
 
 /// Some editors put this in front of a text. It is not part of the password.
 const BYTE_ORDER_MARK: char = '\u{feff}';
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("a password has 1 to {PASSWORD_BYTES} bytes")]
+pub struct WrongLength;
+
+pub fn check_length(password: &str) -> Result<(), WrongLength> {
+    if (1..=PASSWORD_BYTES).contains(&password.len()) { Ok(()) } else { Err(WrongLength) }
+}
 
 /// The normalized form that is sent and hashed: composed characters (NFC), plain spaces, no byte
 /// order mark and no trailing line break.

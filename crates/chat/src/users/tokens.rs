@@ -2,9 +2,10 @@
 
 use crate::changes::Changes;
 use crate::command::{AddToken, Requester};
+use crate::feature::Feature;
 use crate::refusal::Refusal;
 use crate::rows::{self, Token};
-use crate::state::{SAFEGUARDS_FORMAT, State};
+use crate::state::State;
 use crate::users::account::emit_change_result;
 
 /// Maximum length of a token's label, which must fit into a table column.
@@ -21,7 +22,7 @@ pub(crate) const USER_DEVICES: usize = 2 * USER_TOKENS_EVER;
 impl State {
     /// The command's result, derived from the state; `None` while it can still be applied.
     pub fn token_outcome(&self, add: &AddToken) -> Option<Result<(), Refusal>> {
-        match self.device(add.device).map(|known| &known.row) {
+        match self.device(add.device).map(|device| &device.row) {
             // A delayed duplicate of the command must not restore a revoked token.
             Some(row) if row.user == add.user && row.token_hash == add.token_hash => Some(Ok(())),
             Some(_) => Some(Err(Refusal::DeviceTaken)),
@@ -30,18 +31,18 @@ impl State {
     }
 
     fn check_token(&self, add: &AddToken) -> Result<(), Refusal> {
-        self.check_admin_format()?;
+        self.require(Feature::Tokens)?;
         let owned = self.user_devices.get(&add.user);
         if let Requester::User { by, .. } = add.by {
             self.check_device(by, add.user)?;
             // A stolen token must not create others, which would outlive its revocation.
-            if self.device(by.device).is_some_and(|known| known.row.token.is_some()) {
+            if self.device(by.device).is_some_and(|device| device.row.token.is_some()) {
                 return Err(Refusal::NotAllowed);
             }
             if owned.is_some_and(|owned| owned.tokens_ever >= USER_TOKENS_EVER) {
                 return Err(Refusal::TooManyTokens);
             }
-            let has_links = self.meta.format >= SAFEGUARDS_FORMAT;
+            let has_links = self.supports(Feature::PairingLinks);
             if has_links && owned.is_some_and(|owned| owned.all.len() >= USER_DEVICES) {
                 return Err(Refusal::TooManyTokens);
             }

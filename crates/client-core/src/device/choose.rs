@@ -2,12 +2,13 @@
 
 use super::files::{self, Durability, private_dir, read, read_json, replace};
 use super::home::ClusterChoice;
-use super::identity::Identity;
+use super::identity::StoredIdentity;
 use super::{Device, DeviceDirectory, OUTBOX, merge, random};
 use crate::ClientError;
 use crate::outbox::Outbox;
 use rustchat_chat::ids::{ClusterId, DeviceId};
 use rustchat_chat::limits;
+use rustchat_wire::message::DeviceCertificate;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
@@ -23,12 +24,12 @@ const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A device of this machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Found {
+pub struct DeviceSummary {
     pub dir: PathBuf,
     /// Another process holds the device. Its token and messages are unknown then.
-    pub held: bool,
+    pub is_held: bool,
     /// The device has a token.
-    pub known: bool,
+    pub has_token: bool,
     /// Number of messages without an outcome.
     pub unsent: u64,
 }
@@ -75,8 +76,9 @@ impl Device {
             cluster: identity.and_then(|i| ClusterId::parse(&i.cluster?)),
             token: files::read_token(&dir.join("token"))?,
             key: Some(files::read_key(&dir.join("key"))?),
-            certificate: read(&dir.join("certificate"))?.and_then(files::parse_certificate),
-            have: positions,
+            certificate: read(&dir.join("certificate"))?
+                .and_then(|bytes| DeviceCertificate::decode(bytes.into()).ok()),
+            positions,
             complete,
             start: None,
             positions_changed: false,
@@ -91,7 +93,7 @@ impl Device {
             // Send numbers belong to a device ID. Without the ID nobody can tell which messages
             // were sent.
             device.token = None;
-            device.have = BTreeMap::new();
+            device.positions = BTreeMap::new();
             device.complete = false;
             let outbox = outbox.orphan(device.id)?;
             device.save_identity()?;
@@ -112,15 +114,15 @@ impl Device {
         let (mut device, _) = Self::open(found).map_err(|why| failed(why.to_string()))?;
         device.set_delete_on_release(true);
         device.release();
-        device.left().map_or(Ok(()), |why| Err(failed(why.to_string())))
+        device.delete_error().map_or(Ok(()), |why| Err(failed(why.to_string())))
     }
 
     /// Lists the devices of `user` below `state` without taking any.
     ///
     /// # Errors
     /// The directories cannot be read.
-    pub fn look(state: &Path, user: &str) -> Result<Vec<Found>, ClientError> {
-        look(&state.join(user).join("devices")).map_err(|why| ClientError::State(why.to_string()))
+    pub fn list(state: &Path, user: &str) -> Result<Vec<DeviceSummary>, ClientError> {
+        list(&state.join(user).join("devices")).map_err(|why| ClientError::State(why.to_string()))
     }
 
     /// Leaves a cluster: from now on its free devices are used only if its ID is named.
@@ -146,7 +148,7 @@ impl Device {
 #[derive(Debug)]
 struct Candidate {
     directory: DeviceDirectory,
-    identity: Option<Identity>,
+    identity: Option<StoredIdentity>,
     /// Number of messages without an outcome.
     waiting: u64,
     reader: Option<String>,
@@ -159,9 +161,9 @@ impl Candidate {
         private_dir(dir).map_err(at)?;
         let path = dir.join("lock");
         let Some(lock) = lock(&path).map_err(|why| named(&path, &why))? else { return Ok(None) };
-        let identity = match read_json::<Identity>(&dir.join("device.json")).map_err(at)? {
+        let identity = match read_json::<StoredIdentity>(&dir.join("device.json")).map_err(at)? {
             None => read_json(&dir.join("device.bak")).map_err(at)?,
-            known => known,
+            identity => identity,
         };
         let reader = read(&dir.join(READER)).map_err(at)?;
         let reader = reader.and_then(|name| String::from_utf8(name).ok());
@@ -172,14 +174,14 @@ impl Candidate {
 
     /// Suitability for a process with this `reader`, or with none. Higher is better.
     fn suitability(&self, reader: Option<&str>) -> u32 {
-        let known = self.identity.as_ref().is_some_and(|identity| identity.cluster.is_some());
+        let has_cluster = self.identity.as_ref().is_some_and(|identity| identity.cluster.is_some());
         match (reader, self.reader.as_deref()) {
             (Some(reader), Some(own)) if reader == own => 6,
             // The device's own reader would lose its position.
             (Some(_), Some(_)) => 0,
             (None, _) if self.waiting > 0 => 5,
-            (_, None) if known => 4,
-            (_, Some(_)) if known => 3,
+            (_, None) if has_cluster => 4,
+            (_, Some(_)) if has_cluster => 3,
             (_, None) => 2,
             (_, Some(_)) => 1,
         }
@@ -229,7 +231,7 @@ fn take(
     let (mut device, outbox) = Device::open(chosen).map_err(at)?;
     for other in existing.iter().map(|n| devices.join(n.to_string())).filter(|other| *other != dir)
     {
-        if let Ok(Some(identity)) = read_json::<Identity>(&other.join("device.json"))
+        if let Ok(Some(identity)) = read_json::<StoredIdentity>(&other.join("device.json"))
             && identity.cluster.is_some()
             && identity.cluster == device.cluster.map(|cluster| cluster.to_string())
             && identity.generation == device.generation
@@ -242,7 +244,7 @@ fn take(
 }
 
 /// Lists the devices without taking any.
-fn look(devices: &Path) -> io::Result<Vec<Found>> {
+fn list(devices: &Path) -> io::Result<Vec<DeviceSummary>> {
     if !devices.is_dir() {
         return Ok(Vec::new());
     }
@@ -250,10 +252,10 @@ fn look(devices: &Path) -> io::Result<Vec<Found>> {
     let found = |n: u32| {
         let dir = devices.join(n.to_string());
         Ok(match Candidate::lock(&dir)? {
-            None => Found { dir, held: true, known: true, unsent: 0 },
+            None => DeviceSummary { dir, is_held: true, has_token: true, unsent: 0 },
             Some(found) => {
-                let known = files::read_token(&dir.join("token"))?.is_some();
-                Found { dir, held: false, known, unsent: found.waiting }
+                let has_token = files::read_token(&dir.join("token"))?.is_some();
+                DeviceSummary { dir, is_held: false, has_token, unsent: found.waiting }
             }
         })
     };

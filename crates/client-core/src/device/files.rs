@@ -2,10 +2,8 @@
 
 use crate::key::DeviceKey;
 use bytes::Bytes;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_os::files::{PRIVATE, sync_directory};
-use rustchat_wire::client::decode_server;
-use rustchat_wire::message::{DeviceCertificate, ServerMsg};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -37,21 +35,13 @@ pub(super) fn read_key(path: &Path) -> io::Result<DeviceKey> {
         return Ok(key);
     }
     let key = DeviceKey::generate()?;
-    replace(path, key.kept(), Durability::Synced)?;
+    replace(path, key.pkcs8(), Durability::Synced)?;
     Ok(key)
 }
 
-/// A certificate that cannot be parsed counts as missing.
-pub(super) fn parse_certificate(bytes: Vec<u8>) -> Option<DeviceCertificate> {
-    match decode_server(bytes.into()).ok()? {
-        ServerMsg::Certified { certificate, .. } => Some(certificate),
-        _ => None,
-    }
-}
-
 /// Reads the position in each conversation, and whether the file covers all conversations.
-pub(super) fn read_positions(path: &Path) -> io::Result<(BTreeMap<ConversationId, u64>, bool)> {
-    let rows = read_json::<BTreeMap<String, u64>>(path)?.unwrap_or_default();
+pub(super) fn read_positions(path: &Path) -> io::Result<(BTreeMap<ConversationId, Seq>, bool)> {
+    let rows = read_json::<BTreeMap<String, Seq>>(path)?.unwrap_or_default();
     let parse = |id: &str| u64::from_str_radix(id, 16).ok().map(ConversationId);
     let positions = rows.iter().filter_map(|(id, seq)| Some((parse(id)?, *seq))).collect();
     Ok((positions, rows.contains_key(COMPLETE)))
@@ -60,12 +50,12 @@ pub(super) fn read_positions(path: &Path) -> io::Result<(BTreeMap<ConversationId
 /// Writes what [`read_positions`] reads.
 pub(super) fn write_positions(
     path: &Path,
-    positions: &BTreeMap<ConversationId, u64>,
+    positions: &BTreeMap<ConversationId, Seq>,
     complete: bool,
 ) -> io::Result<()> {
     let rows = positions.iter().map(|(id, seq)| (id.to_string(), *seq));
-    let mark = complete.then(|| (COMPLETE.to_owned(), 1));
-    replace(path, &json(&rows.chain(mark).collect::<BTreeMap<String, u64>>()), Durability::Written)
+    let mark = complete.then(|| (COMPLETE.to_owned(), Seq::FIRST));
+    replace(path, &json(&rows.chain(mark).collect::<BTreeMap<String, Seq>>()), Durability::Written)
 }
 
 /// Reads a file; `None` if it does not exist.

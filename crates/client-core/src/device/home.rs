@@ -3,7 +3,7 @@
 
 use super::Device;
 use super::files::{Durability, json, read_json, replace};
-use super::identity::{ClusterBinding, Identity};
+use super::identity::{ClusterBinding, StoredIdentity};
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
 use std::io;
@@ -11,16 +11,17 @@ use std::path::Path;
 
 /// A cluster for which the user has a device.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Used {
+pub struct UsedCluster {
     pub cluster: ClusterId,
     pub name: String,
     /// `host:port` of its servers.
     pub servers: Vec<String>,
     former: Vec<String>,
-    aside: bool,
+    /// It is used only when it is named by its ID.
+    pub aside: bool,
 }
 
-impl Used {
+impl UsedCluster {
     /// Lists the clusters of the devices of `user` below `state`, in the order of the devices.
     /// Takes no device.
     pub fn all(state: &Path, user: &str) -> Vec<Self> {
@@ -29,7 +30,7 @@ impl Used {
 
     pub(super) fn below(devices: &Path) -> Vec<Self> {
         let files = (1..=limits::DEVICES).map(|n| devices.join(n.to_string()).join("device.json"));
-        let read = |file: &Path| read_json::<Identity>(file).ok().flatten();
+        let read = |file: &Path| read_json::<StoredIdentity>(file).ok().flatten();
         let read = files.filter(|file| file.exists()).filter_map(|file| read(&file));
         read.filter_map(|identity| {
             let ClusterBinding { cluster_name, former, servers, aside } = identity.binding;
@@ -56,20 +57,20 @@ impl Used {
 /// The cluster for which a device is chosen.
 pub(super) struct ClusterChoice<'a> {
     named: Option<&'a str>,
-    home: Option<Used>,
+    home: Option<UsedCluster>,
 }
 
 impl<'a> ClusterChoice<'a> {
     /// `named` is a name or an ID; `None` means the user's home cluster.
     pub(super) fn new(devices: &Path, named: Option<&'a str>) -> Self {
-        Self { named, home: Used::home(&Used::below(devices)).cloned() }
+        Self { named, home: UsedCluster::home(&UsedCluster::below(devices)).cloned() }
     }
 
     /// True if a device with this identity, which has this many waiting messages, may be used.
-    pub(super) fn fits(&self, identity: Option<&Identity>, waiting: u64) -> bool {
-        let known = identity.and_then(|identity| Some((identity, identity.cluster.as_ref()?)));
+    pub(super) fn fits(&self, identity: Option<&StoredIdentity>, waiting: u64) -> bool {
+        let bound = identity.and_then(|identity| Some((identity, identity.cluster.as_ref()?)));
         // Messages written before any cluster knew the device are meant for the home cluster.
-        let Some((identity, cluster)) = known else { return waiting == 0 || self.is_home() };
+        let Some((identity, cluster)) = bound else { return waiting == 0 || self.is_home() };
         match (self.named, &self.home) {
             (Some(named), _) => {
                 let by_name = identity.binding.cluster_name.as_deref() == Some(named);
@@ -98,13 +99,13 @@ impl ClusterBinding {
         cluster: ClusterId,
         name: &str,
         before: Option<ClusterId>,
-        all: &[Used],
+        all: &[UsedCluster],
     ) -> Self {
         match before.filter(|before| *before != cluster) {
             Some(before) => self.former.push(before.to_string()),
             None if before.is_none() => {
-                let home = Used::home(all);
-                let other = |home: &&Used| home.name == name && home.cluster != cluster;
+                let home = UsedCluster::home(all);
+                let other = |home: &&UsedCluster| home.name == name && home.cluster != cluster;
                 let home = home.filter(other).map(|home| home.cluster.to_string());
                 self.aside = home.is_some_and(|home| !self.former.contains(&home));
             }
@@ -119,7 +120,7 @@ impl Device {
     /// Sets the cluster that the device belongs to from now on.
     pub(super) fn bind_to(&mut self, cluster: ClusterId, name: &str) {
         let devices = self.directory.as_ref().and_then(|directory| directory.dir.parent());
-        let all = devices.map(Used::below).unwrap_or_default();
+        let all = devices.map(UsedCluster::below).unwrap_or_default();
         self.binding = std::mem::take(&mut self.binding).to(cluster, name, self.cluster, &all);
     }
 
@@ -127,7 +128,7 @@ impl Device {
     ///
     /// # Errors
     /// The file cannot be written.
-    pub fn keep_servers(&mut self, servers: &[String]) -> io::Result<()> {
+    pub fn save_servers(&mut self, servers: &[String]) -> io::Result<()> {
         if self.binding.servers == servers {
             return Ok(());
         }
@@ -135,9 +136,9 @@ impl Device {
         self.save_identity()
     }
 
-    /// Records that the next cluster of this new device replaces the cluster `known`.
-    pub fn follow(&mut self, known: ClusterId) {
-        self.binding.former.push(known.to_string());
+    /// Records that the next cluster of this new device replaces the cluster `former`.
+    pub fn follow(&mut self, former: ClusterId) {
+        self.binding.former.push(former.to_string());
     }
 
     /// True if the device is used only when its cluster is named by ID.
@@ -147,7 +148,7 @@ impl Device {
 
     pub(super) fn save_identity(&self) -> io::Result<()> {
         let Some(directory) = &self.directory else { return Ok(()) };
-        let identity = Identity {
+        let identity = StoredIdentity {
             device: self.id.to_string(),
             cluster: self.cluster.map(|c| c.to_string()),
             generation: self.generation,

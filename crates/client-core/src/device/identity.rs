@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Identity {
+pub(super) struct StoredIdentity {
     pub device: String,
     #[serde(default)]
     pub cluster: Option<String>,

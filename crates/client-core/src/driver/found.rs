@@ -7,7 +7,7 @@ use crate::{ClientError, ClientEvent};
 use rustchat_chat::text::printable;
 use rustchat_wire::message::ClusterState;
 
-impl Driver {
+impl<E> Driver<E> {
     pub(super) fn on_found(&mut self, found: FoundServer) {
         self.lasting_reason = None;
         match self.check_device(&found) {
@@ -17,7 +17,7 @@ impl Driver {
         }
         self.security = found.security;
         self.guest_pending = found.visit;
-        self.selector.found(self.now(), found.leader.node_id(), &found.servers);
+        self.selector.found(self.now(), found.leader.node_id, &found.servers);
         let reported: Vec<_> = found.servers.iter().map(address).collect();
         let (to, no_redirect) =
             self.reachability.route(found.asked, address(&found.leader), &reported);
@@ -62,24 +62,24 @@ impl Driver {
         let mut device = self.shared.device();
         if found.successor
             && device.cluster.is_none()
-            && let Some(known) = self.finder.home
+            && let Some(home) = self.finder.home
         {
-            device.follow(known);
+            device.follow(home);
         }
         if !found.needs_another(device.cluster) {
             return Ok(true);
         }
-        if device.is_kept() || self.session.has_unsent() {
-            let known = printable(&self.finder.known_name);
+        if device.is_persistent() || self.session.has_unsent() {
+            let own = printable(&self.finder.known_name);
             let other = printable(&found.name);
             return Err(ClientError::State(format!(
-                "this device belongs to cluster {known}, but the server to {other}: start \
+                "this device belongs to cluster {own}, but the server to {other}: start \
                  again with --cluster {}",
                 found.cluster
             )));
         }
         device.renew().map_err(state_failed)?;
-        self.session.renewed(device.id, device.key.clone());
+        self.session.replace_device(device.id, device.key.clone());
         drop(device);
         self.shared.restart_messages().map_err(outbox_failed)?;
         self.finder.bound = None;

@@ -8,7 +8,7 @@ use crate::server_finder::address;
 use crate::{ClientError, ClientEvent, Connection};
 use rustchat_net::dial::Conn;
 
-impl Driver {
+impl<E> Driver<E> {
     /// The credentials that this device shows to another cluster. `None` if it has no token,
     /// certificate or remembered key of its home cluster.
     fn guest_pass(&self) -> Option<GuestPass> {

@@ -1,32 +1,15 @@
 //! Reads from a server without a leader, if the program allows that. Only a search that finds no
 //! leader leads there, so an ordinary failover never does.
 
-use super::Driver;
+use super::{Driver, OutageReading};
+use crate::ClientEvent;
 use crate::server_finder::{FindError, Survivor, address};
-use std::collections::VecDeque;
 
 /// While a majority is up, an election gets this long before the client reads without a leader. In
 /// milliseconds.
 const ELECTION_MS: u64 = 3000;
 
-#[derive(Debug, Default)]
-pub(super) struct OutageReading {
-    is_allowed: bool,
-    /// The search was repeated with more servers since the client last waited.
-    has_widened: bool,
-    /// The servers that are asked before the client waits, the most recent state first.
-    untried: VecDeque<Survivor>,
-    /// The last warning since the client was connected.
-    warned: String,
-}
-
-impl OutageReading {
-    pub(super) fn new(is_allowed: bool) -> Self {
-        Self { is_allowed, ..Self::default() }
-    }
-}
-
-impl Driver {
+impl<E> Driver<E> {
     /// Repeats a search that found no leader, if it left out servers of the device's cluster: they
     /// may have a leader, or be the only survivors.
     pub(super) fn search_wider(&mut self, lost: &FindError) -> bool {
@@ -39,7 +22,7 @@ impl Driver {
         let own = survivors.iter().filter(|one| one.status.cluster == cluster);
         let reported = own.flat_map(|one| &one.status.servers).map(address);
         let is_wider =
-            self.outage.is_allowed && !self.outage.has_widened && self.finder.widen(reported);
+            self.options.reads_in_outage && !self.outage.has_widened && self.finder.widen(reported);
         if is_wider {
             self.outage.has_widened = true;
             self.find();
@@ -49,7 +32,8 @@ impl Driver {
 
     /// Chooses the servers for [`Driver::read_next`].
     pub(super) fn plan_reading(&mut self, survivors: Vec<Survivor>) {
-        let cluster = if self.outage.is_allowed { self.session.readable_cluster() } else { None };
+        let cluster =
+            if self.options.reads_in_outage { self.session.readable_cluster() } else { None };
         let is_of_use = |Survivor { status, .. }: &Survivor| {
             let leaderless_ms = status.elections.leaderless_ms.unwrap_or_default();
             let is_outage = status.live <= status.voters / 2 || leaderless_ms >= ELECTION_MS;
@@ -72,24 +56,26 @@ impl Driver {
         true
     }
 
-    /// Tells the program once why the last of the servers without a leader lets it read no more.
-    pub(super) fn warn_if_unreadable(&mut self, why: &str) {
+    /// Waits for the next attempt. Tells the program once why the last of the servers without a
+    /// leader lets it read no more.
+    pub(super) fn on_session_closed(&mut self, retry_ms: Option<u64>, why: String) {
         let is_last = self.session.asks_read_only && self.outage.untried.is_empty();
+        self.wait(retry_ms, why.clone());
         if is_last && self.outage.warned != why {
-            why.clone_into(&mut self.outage.warned);
-            self.shared.add_warning(why.to_owned());
+            self.outage.warned.clone_from(&why);
+            self.events.push(ClientEvent::Warning(why));
         }
     }
 
     /// Handles a failed attempt. After one as a guest, the next search prefers servers of the home
     /// cluster even if they have no leader.
     pub(super) const fn prefer_home(&mut self) {
-        self.finder.stays_home = self.outage.is_allowed && self.guest_pending;
+        self.finder.stays_home = self.options.reads_in_outage && self.guest_pending;
     }
 
     /// Handles a connection that has become ready.
     pub(super) fn end_outage_search(&mut self) {
-        self.outage = OutageReading::new(self.outage.is_allowed);
+        self.outage = OutageReading::default();
         self.shared.set_read_only(self.session.is_read_only);
     }
 

@@ -6,34 +6,40 @@ use crate::connecting::{LinkEvent, LinkState};
 use crate::outbox::RoomOutcome;
 use crate::server_finder::{FoundServer, address};
 use crate::{ClientError, ClientEvent, Connection};
+use rustchat_chat::messages::Run;
+use rustchat_wire::message::ClusterState;
 use std::time::Duration;
 use tokio::time::Instant;
 
-impl Driver {
-    /// Passes on an event, and learns from it which server leads.
+impl<E> Driver<E> {
+    /// Passes on an event, and acts on those that concern the client itself.
     pub(super) fn on_event(&mut self, event: ClientEvent) {
-        let cluster = match &event {
-            ClientEvent::Cluster(state) => Some(*state),
-            _ => None,
-        };
-        // A message for a room of another cluster comes back once that cluster has appended it to
-        // the room.
-        if let ClientEvent::Messages(run) = &event
-            && run.group == 0
-            && run.device == self.session.device()
-        {
-            let numbers = run.first_number..run.first_number + run.count();
-            let result = |number: u64| {
-                if numbers.contains(&number) { RoomOutcome::Appended } else { RoomOutcome::Unknown }
-            };
-            self.shared.queue().record_room_outcomes(result);
-        }
-        if let ClientEvent::Connection(Connection::Ready { .. }) = &event {
-            self.on_ready();
+        match &event {
+            ClientEvent::Cluster(state) => return self.on_cluster(*state),
+            ClientEvent::Connection(Connection::Ready { .. }) => self.on_ready(),
+            ClientEvent::Messages(run) if self.session.has_sent(run) => self.on_own_messages(run),
+            ClientEvent::Details(update) => {
+                update.clone().apply_to(&mut self.shared.details.lock());
+                if !self.options.reports_details {
+                    return;
+                }
+            }
+            _ => {}
         }
         self.events.push(event);
-        let Some(state) = cluster else { return };
-        self.selector.led_by(state.leader_id());
+    }
+
+    /// A message for a room of another cluster comes back once that cluster has appended it.
+    fn on_own_messages(&self, run: &Run) {
+        let numbers = run.first_number..run.first_number + run.count();
+        self.shared.queue().record_room_outcomes(|number| {
+            if numbers.contains(&number) { RoomOutcome::Appended } else { RoomOutcome::Unknown }
+        });
+    }
+
+    fn on_cluster(&mut self, state: ClusterState) {
+        self.events.push(ClientEvent::Cluster(state));
+        self.selector.led_by(state.leader);
         // A guest hears of its home cluster, but dials the servers of another.
         self.selector.set_all_up(state.live >= state.voters.max(1) && !self.guest_pending);
         // Guests do not search: the relaying server has no influence on the leader of their home

@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 /// Why a file cannot be sent, fetched or saved.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum FileError {
     /// As for a text, or for any other request.
     #[error(transparent)]

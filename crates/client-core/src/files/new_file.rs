@@ -73,7 +73,8 @@ impl NewFile {
         }
     }
 
-    /// Sends the file under this name, as [`safe_name`](crate::safe_name) returns it.
+    /// Sends the file under this name, as [`safe_name`](rustchat_chat::files::safe_name) returns
+    /// it.
     pub fn named(self, name: &str) -> Self {
         Self { name: name.to_owned(), ..self }
     }
@@ -89,20 +90,18 @@ impl NewFile {
 
     /// The write fails as [`ClientError::Closed`] if this is cancelled while the file is read.
     /// Unlike a write that is dropped, it leaves no doubt whether the file is in the outbox.
-    #[doc(hidden)]
     pub fn cancelled_by(self, cancel: CancellationToken) -> Self {
         Self { cancel, ..self }
     }
 
     /// Finds what is wrong with a path without reading it, so before there is a client.
-    #[doc(hidden)]
     pub fn check(&self) -> Result<(), FileError> {
         let Source::Path(path) = &self.source else { return Ok(()) };
-        let known = path.metadata().map_err(|why| FileError::reading(path, &why))?;
-        if known.is_dir() {
+        let metadata = path.metadata().map_err(|why| FileError::reading(path, &why))?;
+        if metadata.is_dir() {
             return Err(FileError::reading(path, &io::ErrorKind::IsADirectory.into()));
         }
-        if known.len() > limits::LARGEST_FILE { Err(TOO_LARGE) } else { Ok(()) }
+        if metadata.len() > limits::LARGEST_FILE { Err(TOO_LARGE) } else { Ok(()) }
     }
 
     /// Copies the file outside the async threads, until the client has `ended`.
@@ -172,11 +171,11 @@ impl NewFile {
         }
         let info = finish(&draft.file, &self.name, size).map_err(not_written)?;
         let text = info.text_with(&self.caption);
-        if Body::of_upload(draft.upload, &text, None).data.len() > limits::BODY_BYTES {
+        if Body::of_upload(draft.upload, &text, None).data().len() > limits::BODY_BYTES {
             return Err(FileError::CaptionTooLong);
         }
         spool.sync(&draft).map_err(not_written)?;
-        Ok(Copied { draft, info, text: Body { refers_to: self.reply_to, ..Body::text(text) } })
+        Ok(Copied { draft, info, text: Body::text(text).referring_to(self.reply_to) })
     }
 }
 

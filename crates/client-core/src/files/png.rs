@@ -121,7 +121,8 @@ impl<R: Read> WithoutPosition<R> {
         Some([&length.to_be_bytes()[..], &body, &crc32fast::hash(&body).to_be_bytes()].concat())
     }
 
-    /// The uncompressed form of a chunk: its type with the fields before the content, and the content.
+    /// The uncompressed form of a chunk: its type with the fields before the content, and the
+    /// content.
     fn unpack(&mut self, kind: [u8; 4], data: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
         if kind.eq_ignore_ascii_case(b"exif") {
             return Some((kind.to_vec(), data.to_vec()));

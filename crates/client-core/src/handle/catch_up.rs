@@ -5,7 +5,7 @@ use crate::ClientError;
 use crate::requests::Question;
 use futures::future::try_join_all;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
-use rustchat_chat::messages::{KIND_EDIT, KIND_NOTE, KIND_TEXT, Run};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -26,8 +26,7 @@ impl Client {
     /// # Errors
     /// The server is older than version 0.3.0, no answer in time, or the client has ended.
     pub async fn mentions(&self, limit: usize) -> Result<Vec<Run>, ClientError> {
-        let details = self.shared.feeds.details.borrow().clone();
-        let details = details.ok_or(ClientError::Refused(Refusal::OldServers))?;
+        let details = self.details().ok_or(ClientError::Refused(Refusal::OldServers))?;
         let mut rooms: Vec<_> = details.into_iter().map(|(id, it)| (id, it.mentions)).collect();
         let mut found: Vec<Run> = Vec::new();
         while !rooms.is_empty() {
@@ -36,7 +35,7 @@ impl Client {
                 newest.into_iter().map(|seq| self.text_at(*id, seq))
             });
             found.extend(try_join_all(next).await?.into_iter().flatten());
-            found.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first())));
+            found.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first_seq)));
             // A room with a mention that is too old has no others that are new enough.
             let too_old = found.split_off(limit.min(found.len()));
             let is_done = |id| too_old.iter().any(|run| run.conversation == id);
@@ -51,8 +50,7 @@ impl Client {
     /// # Errors
     /// No answer in time, or the client has ended.
     pub async fn pins(&self, room: ConversationId) -> Result<Vec<Run>, ClientError> {
-        let details =
-            self.shared.feeds.details.borrow().as_ref().and_then(|all| all.get(&room).cloned());
+        let details = self.shared.details.lock().as_ref().and_then(|all| all.get(&room).cloned());
         let pins = details.unwrap_or_default().pins.into_iter().rev();
         let texts =
             pins.map(async |pin| last_text(self.message_with_changes(room, pin.message).await));
@@ -77,22 +75,23 @@ impl Client {
             && ids.insert(parent)
         {
             match self.message(conversation, parent).await {
-                Ok(run) if run.first() < first.first() => first = run,
+                Ok(run) if run.first_seq < first.first_seq => first = run,
                 // The other replies to a message that is hidden or gone still belong together.
                 Ok(_) | Err(ClientError::Refused(Refusal::NoSuchMessage)) => break,
                 Err(error) => return Err(error),
             }
         }
-        let mut from = first.first().next();
+        let mut from = first.first_seq.next();
         let mut thread = vec![first];
         while thread.len() < THREAD_MESSAGES {
             let seqs = SeqRange::new(from, from.saturating_add(THREAD_STEP - 1));
             let page = self.read(conversation, seqs, false).await?;
             let Some(last) = page.last() else { break };
-            from = last.last().next();
+            from = last.last_seq().next();
             for run in &page {
                 for (offset, body) in run.bodies.iter().enumerate() {
-                    if body.kind != KIND_NOTE && body.refers_to.is_some_and(|id| ids.contains(&id))
+                    if body.kind != BodyKind::Note
+                        && body.refers_to.is_some_and(|id| ids.contains(&id))
                     {
                         ids.insert(run.id(offset as u64));
                         thread.push(run.part(offset, 1));
@@ -128,10 +127,10 @@ fn last_text(answer: Result<Vec<Run>, ClientError>) -> Result<Option<Run>, Clien
         )) => return Ok(None),
         answer => answer?,
     };
-    let edit = runs.iter().flat_map(|run| &run.bodies).rfind(|body| body.kind == KIND_EDIT);
+    let edit = runs.iter().flat_map(|run| &run.bodies).rfind(|body| body.kind == BodyKind::Edit);
     Ok(runs.first().and_then(|run| {
         let mut message = run.part(0, 1);
-        let body = message.bodies.first_mut().filter(|body| body.kind == KIND_TEXT)?;
+        let body = message.bodies.first_mut().filter(|body| body.kind == BodyKind::Text)?;
         if let Some(edit) = edit {
             body.apply_edit(edit);
         }

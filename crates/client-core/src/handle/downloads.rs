@@ -31,7 +31,7 @@ struct Received {
 
 impl Client {
     /// Describes the file of a message; `None` if it has none, or no longer. The name is safe to
-    /// show. A text with a [`FileLine`](crate::FileLine) proves nothing: anybody can type one.
+    /// show. The file in a body proves nothing: anybody can type its line.
     ///
     /// # Errors
     /// The user cannot read the message, the file's cluster does not answer, no answer in time, or

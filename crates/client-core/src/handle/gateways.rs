@@ -4,16 +4,13 @@ use super::Client;
 use crate::ClientError;
 use crate::requests::{Answer, Question};
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::additions::IrcServer;
-use rustchat_wire::message::{IrcAccess, NewToken};
+use rustchat_wire::message::{IrcAccess, IrcServer, NewToken};
 
 impl Client {
-    #[doc(hidden)]
     pub async fn add_token(&self, token: NewToken) -> Result<(), ClientError> {
         self.ask(Question::NewToken(token)).await.map(drop)
     }
 
-    #[doc(hidden)]
     pub async fn irc_access(&self) -> Result<IrcAccess, ClientError> {
         match self.ask(Question::IrcAccess).await? {
             Answer::IrcAccess(access) => Ok(access),
@@ -22,7 +19,6 @@ impl Client {
     }
 
     /// The addresses of the page for browsers, the one to give to people first.
-    #[doc(hidden)]
     pub async fn web_urls(&self) -> Result<Vec<String>, ClientError> {
         match self.ask(Question::WebUrls).await? {
             Answer::WebUrls(urls) => Ok(urls),
@@ -31,7 +27,6 @@ impl Client {
     }
 
     /// The servers that offer IRC, and the hosts of those that did not say.
-    #[doc(hidden)]
     pub async fn irc_servers(&self) -> Result<(Vec<IrcServer>, Vec<String>), ClientError> {
         match self.ask(Question::IrcServers).await? {
             Answer::IrcServers { servers, unknown } => Ok((servers, unknown)),

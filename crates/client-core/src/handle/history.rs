@@ -3,27 +3,26 @@
 use super::Client;
 use crate::ClientError;
 use crate::requests::{Answer, Question};
-use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
+use rustchat_chat::ids::{ConversationId, MessageId, SeqRange};
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 
 impl Client {
-    /// Returns the messages `from..=to` of a conversation. `current` makes it a quorum read.
+    /// Returns these messages of a conversation. `current` makes it a quorum read.
     ///
     /// # Errors
     /// The user is not in that conversation, no answer in time, or the client has ended.
     pub async fn history(
         &self,
         conversation: ConversationId,
-        from: u64,
-        to: u64,
+        seqs: SeqRange,
         current: bool,
     ) -> Result<Vec<Run>, ClientError> {
-        self.page(conversation, SeqRange::new(Seq(from), Seq(to)), current, false).await
+        self.page(conversation, seqs, current, false).await
     }
 
     /// Like [`Client::history`], followed by what is needed to show these messages as they are now:
-    /// the last edit and the reactions of each, if their seqs are above `to`. Deleted messages are
+    /// the last edit and the reactions of each, if their seqs are later. Deleted messages are
     /// tombstones in any page. Servers before version 0.3.0 send no later changes.
     ///
     /// # Errors
@@ -31,11 +30,10 @@ impl Client {
     pub async fn history_with_changes(
         &self,
         conversation: ConversationId,
-        from: u64,
-        to: u64,
+        seqs: SeqRange,
         current: bool,
     ) -> Result<Vec<Run>, ClientError> {
-        self.page(conversation, SeqRange::new(Seq(from), Seq(to)), current, true).await
+        self.page(conversation, seqs, current, true).await
     }
 
     /// Returns one message of a conversation, such as the one that another message replies to.
@@ -78,8 +76,8 @@ impl Client {
         let runs = self.ask_for_runs(question).await?;
         if let Some(recent) = &self.shared.recent {
             let (page, _changes) =
-                runs.split_at(runs.partition_point(|run| run.first() <= seqs.to));
-            recent.note_history(page);
+                runs.split_at(runs.partition_point(|run| run.first_seq <= seqs.to));
+            recent.record_history(page);
         }
         Ok(runs)
     }

@@ -20,9 +20,8 @@ const OWNER_TIME: Duration = Duration::from_secs(2);
 impl Client {
     /// The present owner of a name that `previous` had. That is still `previous` if no server
     /// answers, and for a renamed room whose name no other room has taken.
-    #[doc(hidden)]
     pub async fn present_owner(&self, name: &str, previous: Target) -> Result<Target, Refusal> {
-        if !self.shared.queue().is_open() {
+        if !self.shared.queue().is_accepting() {
             return Ok(previous);
         }
         match timeout(OWNER_TIME, self.questions.recipient(name, Some(previous))).await {
@@ -38,14 +37,13 @@ impl Client {
     }
 
     /// Lets messages to this name follow the room if it is renamed, until another room takes it.
-    #[doc(hidden)]
     pub fn follow_room(&self, name: &str, room: Target) {
         self.shared.queue().follow(name, room);
     }
 }
 
 const fn is_temporary(refusal: Refusal) -> bool {
-    matches!(refusal, Refusal::Overloaded | Refusal::Protocol | Refusal::NotUpgraded)
+    refusal.is_temporary() || matches!(refusal, Refusal::Protocol | Refusal::NotUpgraded)
 }
 
 /// Runs until the client ends.
@@ -91,8 +89,9 @@ pub(super) async fn run(questions: QuestionSender) {
                 let delay = if matches!(result, Some(Ok(_))) { Duration::ZERO } else { RETRY_DELAY };
                 due.insert(lookup.name.clone(), Some(Instant::now() + delay));
                 if let Some(result) = result {
-                    shared.queue().named(&lookup, result);
+                    shared.queue().on_lookup(&lookup, result);
                     shared.moved.notify_waiters();
+                    shared.wake.notify_one();
                 }
             }
             () = until(next) => {}

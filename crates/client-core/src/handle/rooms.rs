@@ -1,13 +1,14 @@
 //! Rooms: finding, creating, joining and changing them.
 
 use super::{Client, QuestionSender};
+use crate::ClientError;
 use crate::requests::{Answer, Question};
-use crate::{ClientError, ConversationInfo, Member};
 use rustchat_chat::command::{RoomAction, Target};
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::name::RoomName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::RoomRole;
+use rustchat_wire::message::{ConversationInfo, Member};
 
 impl QuestionSender {
     /// Finds the recipient of a message by name: `bob`, `bob@east` or `#room`. Joins the room if
@@ -33,9 +34,8 @@ impl QuestionSender {
         let room = self.room_named(&name).await?;
         let role = room.room.map_or(RoomRole::None, |room| room.role);
         if !role.is_present() && except != Some(Target::Conversation(room.id)) {
-            let user = UserId::default();
-            let role = RoomRole::Member;
-            match self.change_room(room.id, RoomAction::SetRole { user, role }).await {
+            let join = RoomAction::SetRole { user: UserId::default(), role: RoomRole::Member };
+            match self.change_room(room.id, join).await {
                 // Another client of this user has just joined the empty room, and owns it.
                 Ok(()) | Err(ClientError::Refused(Refusal::NotAllowed)) => {}
                 Err(error) => return Err(error),
@@ -127,9 +127,7 @@ impl Client {
         topic: &str,
         private: bool,
     ) -> Result<(), ClientError> {
-        let name = name.to_owned();
-        let topic = topic.to_owned();
-        let action = RoomAction::Create { name, topic, private };
+        let action = RoomAction::Create { name: name.to_owned(), topic: topic.to_owned(), private };
         self.questions.change_room(ConversationId::default(), action).await
     }
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 /// Deadline for the answer of a server.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Where a committed message is saved, as far as the servers have answered.
+/// The servers that have a committed message, as far as they have answered.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Saved {
     /// Index of its log entry.
@@ -29,7 +29,6 @@ pub struct Saved {
 impl Client {
     /// Finds out where a committed message is saved. Only the servers of the user's own cluster are
     /// asked, and only if the connection is to one of them.
-    #[doc(hidden)]
     pub async fn saved(&self, conversation: ConversationId, seq: Seq) -> Saved {
         let entry = self.shared.log_entries.get(conversation, seq);
         let Some(own) = self.served_by() else { return saved(entry, LogIndex::ZERO, &[]) };
@@ -37,7 +36,7 @@ impl Client {
         let asked = vec![own.address.clone()];
         let rows = survey::ask_all(asked, TIMEOUT, None, own.security).await;
         let applied = rows.iter().find(|row| row.addr == own.address).and_then(|row| row.fresh());
-        let applied = applied.map_or(LogIndex::MAX, Status::applied_index);
+        let applied = applied.map_or(LogIndex::MAX, |status| status.applied);
         let statuses = rows.iter().filter_map(|row| row.fresh());
         let statuses: Vec<_> = statuses.filter(|status| status.cluster == own.cluster).collect();
         saved(entry, applied, &statuses)
@@ -49,10 +48,10 @@ impl Client {
 fn saved(entry: Option<LogEntry>, applied: LogIndex, statuses: &[&Status]) -> Saved {
     let (index, at_most) = entry.map(|entry| (entry.index, entry.at_most)).unzip();
     let needed = index.unwrap_or(applied);
-    let up_to_date = statuses.iter().filter(|status| status.applied_index() >= needed);
-    let on: BTreeSet<NodeId> = up_to_date.map(|status| status.node_id()).collect();
+    let up_to_date = statuses.iter().filter(|status| status.applied >= needed);
+    let on: BTreeSet<NodeId> = up_to_date.map(|status| status.node_id).collect();
     let at_most = at_most.unwrap_or_default();
-    let last = statuses.iter().find(|status| !at_most && Some(status.last_log_index()) == index);
+    let last = statuses.iter().find(|status| !at_most && Some(status.last_index) == index);
     Saved {
         index,
         at_most,
@@ -69,9 +68,9 @@ mod tests {
     #[test]
     fn servers_that_have_applied_the_entry_have_the_message() {
         let server = |node_id, applied, last_index| Status {
-            seat: node_id,
-            applied,
-            last_index,
+            node_id: NodeId(node_id),
+            applied: LogIndex(applied),
+            last_index: LogIndex(last_index),
             last_term: 7,
             voters: 3,
             ..Status::default()
@@ -79,9 +78,9 @@ mod tests {
         let all = [server(1, 48, 50), server(2, 40, 48), server(3, 47, 47)];
         let all: Vec<&Status> = all.iter().collect();
         let entry = |at_most| Some(LogEntry { index: LogIndex(48), at_most });
-        let known = saved(entry(false), LogIndex(0), &all);
-        assert_eq!((known.on, known.servers, known.term), (vec![NodeId(1)], 3, Some(7)));
-        assert_eq!((known.index, known.at_most), (Some(LogIndex(48)), false));
+        let exact = saved(entry(false), LogIndex(0), &all);
+        assert_eq!((exact.on, exact.servers, exact.term), (vec![NodeId(1)], 3, Some(7)));
+        assert_eq!((exact.index, exact.at_most), (Some(LogIndex(48)), false));
         assert_eq!(
             saved(entry(true), LogIndex(0), &all).term,
             None,

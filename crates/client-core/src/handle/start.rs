@@ -1,14 +1,14 @@
 //! Starts a client: takes its device, decides where messages begin, and spawns its tasks.
 
 use super::{Client, QuestionSender, lookup, uploads};
-use crate::device::{Device, Known};
+use crate::device::{Device, LastCluster};
 use crate::driver::Driver;
 use crate::event_queue::EventQueue;
 use crate::files::{Spool, free_copies};
 use crate::inbox::StartPositions;
 use crate::log_entries::LogEntries;
 use crate::presence::PresenceRequests;
-use crate::recent::Recent;
+use crate::recent::RecentCache;
 use crate::send_queue::SendQueue;
 use crate::server_finder::ServerFinder;
 use crate::shared::ClientShared;
@@ -18,7 +18,7 @@ use rustchat_chat::limits;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
-use tokio::sync::{Notify, Semaphore, mpsc, watch};
+use tokio::sync::{Notify, Semaphore, mpsc};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -48,6 +48,16 @@ impl Client {
         config: ClientConfig,
         options: &StartOptions,
     ) -> Result<(Self, mpsc::Receiver<ClientEvent>), ClientError> {
+        Self::start_converting(config, options, Some)
+    }
+
+    /// Like [`Client::start_with`], for a channel of another type. `convert` sees each event when
+    /// it happens, whether or not the program reads. Events that it leaves out take no space.
+    pub fn start_converting<E: Send + 'static>(
+        config: ClientConfig,
+        options: &StartOptions,
+        convert: impl FnMut(ClientEvent) -> Option<E> + Send + 'static,
+    ) -> Result<(Self, mpsc::Receiver<E>), ClientError> {
         let user = config.account.name.clone();
         let (mut device, outbox) = match &config.state_dir {
             Some(state) => {
@@ -59,13 +69,14 @@ impl Client {
         };
         let finder = ServerFinder::new(&config, device.cluster)?;
         let (positions, recent) = start_positions(&config, &mut device, options)?;
-        let is_persistent = device.is_kept();
+        let is_persistent = device.is_persistent();
         let presence = PresenceRequests { settings: Some(options.presence), writing: None };
         let (removed_copies, copies) = mpsc::channel(REMOVED_COPIES);
         let shared = Arc::new(ClientShared {
             recent,
             log_entries: LogEntries::default(),
-            feeds: crate::feeds::Feeds::default(),
+            details: Mutex::default(),
+            wants_people: AtomicBool::new(false),
             spool: Arc::new(Spool::open(device.spool_directory(), outbox.uploads())),
             removed_copies,
             start_positions: Mutex::new(positions),
@@ -74,8 +85,6 @@ impl Client {
             marks: Mutex::default(),
             server: Mutex::default(),
             presence_requests: Mutex::new(presence),
-            warnings: Mutex::default(),
-            presence: watch::Sender::default(),
             failure: Mutex::default(),
             wake: Notify::new(),
             moved: Notify::new(),
@@ -90,7 +99,7 @@ impl Client {
         let (asked, questions) = mpsc::channel(limits::CLIENT_REQUESTS);
         let tasks = TaskTracker::new();
         let end = Arc::new(shared.stop.clone().drop_guard());
-        let events = EventQueue::new(events, shared.recent.clone());
+        let events = EventQueue::new(events, Box::new(convert), shared.recent.clone());
         let driver = Driver::new(config, options, shared.clone(), finder, events, questions);
         tasks.spawn(driver.run());
         let turns = Arc::new(Semaphore::new(limits::CLIENT_REQUESTS));
@@ -111,9 +120,9 @@ fn start_positions(
     config: &ClientConfig,
     device: &mut Device,
     options: &StartOptions,
-) -> Result<(Option<StartPositions>, Option<Recent>), ClientError> {
+) -> Result<(Option<StartPositions>, Option<RecentCache>), ClientError> {
     if options.reader.is_some() {
-        return Ok((Some(device.places()), None));
+        return Ok((Some(device.start_positions()), None));
     }
     match options.recent {
         None => Ok((None, None)),
@@ -124,7 +133,7 @@ fn start_positions(
         }
         Some(true) => {
             let recent = device.open_recent(found_by(config, device));
-            let at = recent.as_ref().map(|recent| recent.events().1);
+            let at = recent.as_ref().map(RecentCache::positions);
             Ok((at.map(|at| StartPositions { at, complete: false }), recent))
         }
     }
@@ -135,11 +144,12 @@ fn start_positions(
 fn found_by(config: &ClientConfig, device: &Device) -> String {
     let Finding { servers, cluster, .. } = &config.finding;
     let state = config.state_dir.as_deref();
-    let known = state.and_then(|dir| Known::load(dir, &config.account.name)).unwrap_or_default();
-    let own = device.cluster.is_some_and(|id| id.to_string() == known.cluster);
-    let same = own && servers.iter().all(|server| known.servers.contains(server));
+    let last =
+        state.and_then(|dir| LastCluster::load(dir, &config.account.name)).unwrap_or_default();
+    let own = device.cluster.is_some_and(|id| id.to_string() == last.cluster);
+    let same = own && servers.iter().all(|server| last.servers.contains(server));
     let servers = if same { String::new() } else { servers.join(" ") };
-    let named = cluster.as_ref().filter(|name| !own || **name != known.name);
+    let named = cluster.as_ref().filter(|name| !own || **name != last.name);
     [servers, named.cloned().unwrap_or_default()].join(" ").trim().to_owned()
 }
 
@@ -151,6 +161,6 @@ async fn save_periodically(shared: Arc<ClientShared>) {
             () = tokio::time::sleep(SAVE_INTERVAL) => {}
         }
         let shared = shared.clone();
-        drop(rustchat_os::threads::spawn_blocking(move || shared.device().keep_up()).await);
+        drop(rustchat_os::threads::spawn_blocking(move || shared.device().save_changes()).await);
     }
 }

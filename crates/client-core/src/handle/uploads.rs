@@ -2,7 +2,7 @@
 
 use super::{Client, QuestionSender};
 use crate::files::{Destination, PartSize, Spool, blocking};
-use crate::outbox::Attachment;
+use crate::outbox::SpooledFile;
 use crate::requests::{Answer, Question};
 use crate::send_queue::DueUpload;
 use crate::waiting::{LocalId, Recipient, WaitingFile, WrittenFile};
@@ -42,7 +42,7 @@ impl Client {
         let copied = file.copy(self.shared.spool.clone(), &self.shared.ended).await?;
         let shared = self.shared.clone();
         let written = self.on_disk(move |queue| {
-            let file = Attachment::new(copied.draft.upload, copied.info.clone());
+            let file = SpooledFile::new(copied.draft.upload, copied.info.clone());
             let id = queue.write_file(to, copied.text, now_ms(), file)?;
             copied.draft.keep();
             shared.file_written.notify_one();
@@ -99,15 +99,18 @@ async fn upload(questions: &QuestionSender, due: &DueUpload) {
         Ok(()) => return,
         Err(FileError::Refused(refusal)) => refusal,
         Err(FileError::Client(ClientError::Refused(refusal))) => refusal.into(),
-        Err(FileError::CopyLost) => Refusal::MessageLost.into(),
-        Err(_) => Refusal::Overloaded.into(),
+        Err(FileError::CopyLost) => Refusal::CopyLost.into(),
+        Err(_) => return sleep(RETRY_DELAY).await,
     };
     // A session that a later login has replaced is unknown. If the device is, the client ends.
-    if matches!(refusal, FileRefusal::Other(Refusal::Overloaded | Refusal::UnknownDevice)) {
+    if let FileRefusal::Other(why) = refusal
+        && (why.is_temporary() || why == Refusal::UnknownDevice)
+    {
         return sleep(RETRY_DELAY).await;
     }
     questions.shared.queue().change().fail_file(due.id, refusal);
     questions.shared.moved.notify_waiters();
+    questions.shared.wake.notify_one();
 }
 
 /// Returns when the file is no longer the one that is due.
@@ -151,7 +154,7 @@ async fn send_parts(questions: &QuestionSender, due: &DueUpload) -> Result<(), F
 }
 
 /// The largest part that begins at this offset.
-async fn read(spool: &Arc<Spool>, file: &Attachment, offset: u64) -> Result<Bytes, FileError> {
+async fn read(spool: &Arc<Spool>, file: &SpooledFile, offset: u64) -> Result<Bytes, FileError> {
     let spool = spool.clone();
     let upload = file.upload;
     let range = offset..file.info.size.min(offset + FILE_PART);

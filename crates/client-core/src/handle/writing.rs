@@ -1,10 +1,9 @@
 //! Messages that are stored on disk until a server accepts them.
 
-use super::Client;
+use super::{Client, check_sizes};
 use crate::ClientError;
 use crate::send_queue::SendQueue;
 use crate::waiting::{LocalId, Recipient, WaitingMessage, WaitingState, Withdrawal};
-use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::name::{FullName, RoomName};
 use rustchat_chat::refusal::Refusal;
@@ -58,10 +57,7 @@ impl Client {
         bodies: Vec<Body>,
     ) -> Result<Vec<LocalId>, ClientError> {
         let to = folded(to.into())?;
-        let fits = |body: &Body| (1..=limits::BODY_BYTES).contains(&body.data.len());
-        if !bodies.iter().all(fits) {
-            return Err(ClientError::Refused(Refusal::BodySize));
-        }
+        check_sizes(&bodies)?;
         self.on_disk(move |queue| queue.write(&to, bodies, now_ms())).await
     }
 

@@ -1,4 +1,4 @@
-//! Where the outbox's journal is, so that earlier versions either understand it or cannot open it.
+//! Places the outbox's journal so that earlier versions either understand it or cannot open it.
 //!
 //! Without written messages the journal is the file `outbox`, in the format of 0.1.0 and 0.2.0.
 //! These versions rewrite that file and would drop written messages. So with those the journal is
@@ -9,9 +9,8 @@
 use super::record::Record;
 use crate::journal::{self, Journal};
 use rustchat_os::files::sync_directory;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 /// The journal, its location and whether it is up to date.
 #[derive(Debug)]
@@ -25,7 +24,7 @@ pub(super) struct OutboxFile {
 }
 
 /// The location of the journal while `path` is its guard.
-pub(crate) fn guarded(path: &Path) -> PathBuf {
+fn guarded(path: &Path) -> PathBuf {
     path.with_extension("journal")
 }
 

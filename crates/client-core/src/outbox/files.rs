@@ -3,22 +3,14 @@
 //!
 //! How far an upload is, is not recorded: the cluster says that to each process.
 
-use super::Outbox;
-use super::record::{Attachment, Record};
+use super::record::{Record, SpooledFile};
+use super::{Outbox, RemovedFile};
 use crate::FileError;
 use crate::waiting::{LocalId, Recipient, WaitingFile, WaitingMessage, WaitingState};
 use rustchat_chat::files::{FileRefusal, UploadId};
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use std::io;
-
-/// A file that has left the outbox.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct RemovedFile {
-    pub upload: UploadId,
-    /// It has no message, so the cluster may still keep space for it.
-    pub is_withdrawn: bool,
-}
 
 impl Outbox {
     /// Adds a message with a file. It is on disk when this returns.
@@ -27,14 +19,14 @@ impl Outbox {
         to: Recipient,
         body: Body,
         written_ms: u64,
-        file: Attachment,
+        file: SpooledFile,
     ) -> io::Result<LocalId> {
         let id = LocalId(self.last_id + 1);
         let message = WaitingMessage { id, to, body, written_ms, state: WaitingState::Held };
         self.commit(vec![Record::File(message, file)], true).map(|()| id)
     }
 
-    pub(crate) fn file(&self, id: LocalId) -> Option<&Attachment> {
+    pub(crate) fn file(&self, id: LocalId) -> Option<&SpooledFile> {
         self.files.get(&id)
     }
 
@@ -48,12 +40,12 @@ impl Outbox {
     }
 
     pub(crate) fn waiting_files(&self) -> Vec<WaitingFile> {
-        let describe = |(&id, file): (&LocalId, &Attachment)| {
+        let describe = |(&id, file): (&LocalId, &SpooledFile)| {
             let message = self.written.get(&id)?;
             let (stored, failure) = match message.state {
                 WaitingState::Held => (file.stored, None),
                 WaitingState::Sent { .. } | WaitingState::Accepted { .. } => (file.info.size, None),
-                WaitingState::Failed(Refusal::MessageLost) => (0, Some(FileError::CopyLost)),
+                WaitingState::Failed(Refusal::CopyLost) => (0, Some(FileError::CopyLost)),
                 WaitingState::Failed(why) => (0, Some(file.refusal.unwrap_or(why.into()).into())),
             };
             Some(WaitingFile {
@@ -76,7 +68,7 @@ impl Outbox {
         }
     }
 
-    /// Fails a held file. [`Refusal::MessageLost`] means that its copy is lost.
+    /// Fails a held file.
     pub(crate) fn fail_file(&mut self, id: LocalId, why: FileRefusal) {
         if self.held.contains(&id) {
             self.note_states(vec![Record::FileRefused(id, why)]);
@@ -92,11 +84,11 @@ impl Outbox {
     pub(super) fn body_to_send(&self, id: LocalId) -> Option<Body> {
         let body = &self.written.get(&id)?.body;
         let Some(file) = self.file(id) else { return Some(body.clone()) };
-        Some(Body::of_upload(file.upload, &String::from_utf8_lossy(&body.data), body.refers_to))
+        Some(Body::of_upload(file.upload, &String::from_utf8_lossy(body.data()), body.refers_to))
     }
 
     pub(super) fn refuse_file(&mut self, id: LocalId, why: FileRefusal) {
-        // `Refusal` cannot grow, so the message's state has the nearest one.
+        // The message's state has the nearest refusal of a text; the file keeps the exact one.
         let nearest = match why {
             FileRefusal::Other(refusal) => refusal,
             FileRefusal::Invalid | FileRefusal::TooLarge { .. } => Refusal::BodySize,

@@ -6,10 +6,9 @@ use bytes::{Buf, BufMut, Bytes};
 use rustchat_chat::command::Target;
 use rustchat_chat::files::{FileInfo, FileRefusal, UploadId};
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, MessageId, UserId};
-use rustchat_chat::messages::Body;
+use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::additions::{Notice, ServerFrame};
-use rustchat_wire::client::{decode_server_frame, encode_notice};
+use rustchat_wire::client::{decode_file_refusal, encode_file_refusal};
 
 /// The records of the file `unsent` of 0.2.0 have their kind plus this in the outbox.
 const UNSENT_KINDS: u8 = 16;
@@ -42,14 +41,14 @@ pub(super) enum Record {
     /// No message has this ID any more, and none gets it.
     Gone(LocalId),
     /// A message with a file was written, and is held. One record, so neither is there alone.
-    File(WaitingMessage, Attachment),
+    File(WaitingMessage, SpooledFile),
     /// The file of a held message was refused.
     FileRefused(LocalId, FileRefusal),
 }
 
 /// The file of a written message.
 #[derive(Clone, Debug)]
-pub(crate) struct Attachment {
+pub(crate) struct SpooledFile {
     pub upload: UploadId,
     pub info: FileInfo,
     /// Bytes that the cluster has confirmed since the message's state last changed.
@@ -57,7 +56,7 @@ pub(crate) struct Attachment {
     pub refusal: Option<FileRefusal>,
 }
 
-impl Attachment {
+impl SpooledFile {
     pub(crate) const fn new(upload: UploadId, info: FileInfo) -> Self {
         Self { upload, info, stored: 0, refusal: None }
     }
@@ -86,13 +85,12 @@ impl Record {
             }
             Self::File(message, file) => {
                 out.put_u8(6);
-                put_attachment(out, file);
+                put_file(out, file);
                 put_written(out, message);
             }
             Self::FileRefused(id, refusal) => {
                 put_head(out, 7, id.0);
-                let notice = Notice::UploadRefused { request: 0, refusal: *refusal };
-                out.put_slice(&encode_notice(&notice));
+                put_file_refusal(out, *refusal);
             }
             Self::Written(message) => {
                 out.put_u8(UNSENT_KINDS + 2);
@@ -128,7 +126,7 @@ impl Record {
                 to: take_target(&mut b)?,
             },
             6 => {
-                let file = take_attachment(&mut b)?;
+                let file = take_file(&mut b)?;
                 Self::File(take_message(LocalId(b.try_get_u64().ok()?), b)?, file)
             }
             7 => Self::FileRefused(LocalId(b.try_get_u64().ok()?), take_file_refusal(b)?),
@@ -154,13 +152,21 @@ fn put_written(out: &mut Vec<u8>, message: &WaitingMessage) {
     put_body(out, &message.body);
 }
 
-fn put_attachment(out: &mut Vec<u8>, Attachment { upload, info, .. }: &Attachment) {
+fn put_file(out: &mut Vec<u8>, SpooledFile { upload, info, .. }: &SpooledFile) {
     out.put_slice(&upload.0);
     out.put_u64(info.size);
     out.put_slice(&info.sha256);
     out.put_u32(info.width);
     out.put_u32(info.height);
     put_name(out, &info.name);
+}
+
+/// A lost copy is recorded with the code and the text of a lost message.
+fn put_file_refusal(out: &mut Vec<u8>, refusal: FileRefusal) {
+    out.put_slice(&encode_file_refusal(match refusal {
+        FileRefusal::Other(Refusal::CopyLost) => Refusal::MessageLost.into(),
+        other => other,
+    }));
 }
 
 fn put_name(out: &mut Vec<u8>, name: &str) {
@@ -203,7 +209,7 @@ fn put_target(out: &mut Vec<u8>, to: Target) {
 
 /// Writes a body. It must come last in a record, because its length is not stored.
 fn put_body(out: &mut Vec<u8>, body: &Body) {
-    out.put_u32(body.kind);
+    out.put_u32(body.kind.code());
     match body.refers_to {
         None => out.put_u8(0),
         Some(id) => {
@@ -214,7 +220,7 @@ fn put_body(out: &mut Vec<u8>, body: &Body) {
             out.put_u64(id.number);
         }
     }
-    out.put_slice(&body.data);
+    out.put_slice(body.data());
 }
 
 fn take_written(kind: u8, mut b: Bytes) -> Option<Record> {
@@ -238,23 +244,23 @@ fn take_message(id: LocalId, mut b: Bytes) -> Option<WaitingMessage> {
     })
 }
 
-fn take_attachment(b: &mut Bytes) -> Option<Attachment> {
+fn take_file(b: &mut Bytes) -> Option<SpooledFile> {
     let upload = UploadId(sixteen(b)?);
-    let mut info = FileInfo::default();
-    info.size = b.try_get_u64().ok()?;
-    b.try_copy_to_slice(&mut info.sha256).ok()?;
-    info.width = b.try_get_u32().ok()?;
-    info.height = b.try_get_u32().ok()?;
+    let size = b.try_get_u64().ok()?;
+    let mut sha256 = [0; 32];
+    b.try_copy_to_slice(&mut sha256).ok()?;
+    let width = b.try_get_u32().ok()?;
+    let height = b.try_get_u32().ok()?;
     let length = b.try_get_u8().ok()?;
-    info.name = take_name(b, length.into())?;
-    Some(Attachment::new(upload, info))
+    let info = FileInfo { name: take_name(b, length.into())?, size, sha256, width, height };
+    Some(SpooledFile::new(upload, info))
 }
 
 fn take_file_refusal(b: Bytes) -> Option<FileRefusal> {
-    match decode_server_frame(b).ok()? {
-        ServerFrame::Added(Notice::UploadRefused { refusal, .. }) => Some(refusal),
-        _ => None,
-    }
+    Some(match decode_file_refusal(b).ok()? {
+        FileRefusal::Other(Refusal::MessageLost) => Refusal::CopyLost.into(),
+        other => other,
+    })
 }
 
 fn take_name(b: &mut Bytes, length: usize) -> Option<String> {
@@ -302,7 +308,7 @@ fn take_body(mut b: Bytes) -> Option<Body> {
             number: b.try_get_u64().ok()?,
         }),
     };
-    Some(Body { kind, data: b, refers_to })
+    Some(Body::new(BodyKind::from_code(kind), b, refers_to))
 }
 
 fn sixteen(b: &mut Bytes) -> Option<[u8; 16]> {

@@ -116,7 +116,7 @@ impl Outbox {
     /// upload the cluster no longer has is uploaded again.
     pub(crate) fn refuse(&mut self, number: u64, why: Refusal) {
         let Some(id) = self.with_number(number).map(|message| message.id) else { return };
-        let is_upload_gone = why == Refusal::MessageLost && self.files.contains_key(&id);
+        let is_upload_gone = why == Refusal::UploadGone && self.files.contains_key(&id);
         let state = if is_upload_gone { WaitingState::Held } else { WaitingState::Failed(why) };
         self.note_states(vec![Record::Became(id, state)]);
     }
@@ -195,7 +195,7 @@ impl Outbox {
     /// Strands the messages with a number, except the first `kept`.
     pub(super) fn strand(&mut self, kept: usize) {
         for message in self.numbered.split_off(kept) {
-            self.numbered_bytes -= message.body.data.len();
+            self.numbered_bytes -= message.body.data().len();
             if message.number > self.last() && !self.ids.contains_key(&message.number) {
                 self.insert(as_waiting(LocalId(self.last_id + 1), message));
             }
@@ -211,7 +211,7 @@ impl Outbox {
     pub(super) fn insert(&mut self, message: WaitingMessage) {
         let WaitingMessage { id, state, .. } = message;
         self.remove(id);
-        self.written_bytes += message.body.data.len();
+        self.written_bytes += message.body.data().len();
         self.written.insert(id, message);
         self.set(id, state);
     }
@@ -239,7 +239,7 @@ impl Outbox {
         self.held.remove(&id);
         self.accepted.remove(&id);
         let Some(message) = self.written.remove(&id) else { return };
-        self.written_bytes -= message.body.data.len();
+        self.written_bytes -= message.body.data().len();
         if let Some(file) = self.files.remove(&id) {
             let is_withdrawn = number_of(&message).is_none();
             self.removed_files.push(RemovedFile { upload: file.upload, is_withdrawn });

@@ -8,12 +8,12 @@ use rustchat_chat::ids::ClusterId;
 use rustchat_chat::text::printable;
 use rustchat_net::discovery::datagram::Answer;
 use rustchat_net::tls::Fingerprint;
-use rustchat_wire::message::{COPIES, SUCCEEDS, ServerAddress, Welcome};
+use rustchat_wire::message::{ServerAddress, ServerFeatures, Welcome};
 use std::collections::BTreeSet;
 
 impl ServerFinder {
     /// The cluster that the client knows, if any.
-    pub(super) fn known(&self) -> Option<ClusterId> {
+    pub(super) fn own_cluster(&self) -> Option<ClusterId> {
         self.bound.or(self.home)
     }
 
@@ -33,19 +33,19 @@ impl ServerFinder {
         let named = self.finding.cluster.as_deref();
         // A cluster without an ID is not initialized yet. The hello says which cluster the client
         // wants.
-        if Some(cluster) == self.known() || cluster == ClusterId::default() {
+        if Some(cluster) == self.own_cluster() || cluster == ClusterId::default() {
             return ClusterMatch::Meant;
         }
         if let Some(id) = self.named_id() {
             return if id == cluster { ClusterMatch::Meant } else { ClusterMatch::Other };
         }
-        let Some(known) = self.known() else {
+        let Some(own_cluster) = self.own_cluster() else {
             let fits = named.is_none_or(|named| named == name);
             return if fits { ClusterMatch::Meant } else { ClusterMatch::Other };
         };
-        let at_home = || self.learned.iter().chain(&self.remembered).any(|known| known == server);
+        let at_home = || self.learned.iter().chain(&self.remembered).any(|own| own == server);
         let related = name == self.known_name
-            || (key.is_some() && key == self.pins.of(known))
+            || (key.is_some() && key == self.pins.of(own_cluster))
             || (key.is_none() && at_home());
         let by_server = !self.finding.servers.is_empty() && !self.settled;
         match related {
@@ -67,7 +67,7 @@ impl ServerFinder {
     pub(super) fn is_unambiguous(&self, answer: &Answer) -> bool {
         let named = self.finding.cluster.as_ref();
         let last = if named.is_none() { self.last } else { None };
-        match self.known().or(self.named_id()).or(last) {
+        match self.own_cluster().or(self.named_id()).or(last) {
             Some(expected) => expected == answer.cluster,
             None => named == Some(&answer.cluster_name) && self.pins.of(answer.cluster).is_some(),
         }
@@ -107,11 +107,11 @@ impl ServerFinder {
         welcome: &Welcome,
         key: Option<Fingerprint>,
     ) -> Result<(), Box<StandIn>> {
-        let known_id = self.known().unwrap_or_default();
+        let known_id = self.own_cluster().unwrap_or_default();
         let restored = welcome.former.contains(&known_id);
         // Only a server with the known cluster's key can confirm this.
         let proven = key == self.pins.of(known_id);
-        if restored && proven && welcome.features & SUCCEEDS != 0 {
+        if restored && proven && welcome.features.contains(ServerFeatures::SUCCEEDS) {
             return Ok(());
         }
         Err(Box::new(StandIn {
@@ -120,7 +120,7 @@ impl ServerFinder {
             cluster: welcome.cluster,
             name: welcome.cluster_name.clone(),
             restored_ms: restored.then_some(welcome.began_ms),
-            copy: welcome.features & COPIES != 0,
+            copy: welcome.features.contains(ServerFeatures::COPIES),
         }))
     }
 }

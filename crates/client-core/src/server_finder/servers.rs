@@ -8,8 +8,9 @@ use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use rustchat_net::connection::ConnError;
 use rustchat_net::dial;
+use rustchat_net::dial::Patience;
 use rustchat_net::tls::{Fingerprint, KeyChanged};
-use rustchat_wire::message::{Purpose, ServerMsg, Where};
+use rustchat_wire::message::{Purpose, Reply, Where};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -68,8 +69,14 @@ impl ServerFinder {
         let from = self.finding.from;
         let security = self.security();
         let ask = |server: String| async move {
-            let conn =
-                dial::dial_with_timeouts(from, &server, DNS_TIMEOUT, QUERY_TIMEOUT, security);
+            let conn = dial::dial_with(
+                Patience::Short,
+                from,
+                &server,
+                DNS_TIMEOUT,
+                QUERY_TIMEOUT,
+                security,
+            );
             let answer = dial::ask_over(conn, Purpose::Where, QUERY_TIMEOUT, None).await;
             (server, answer)
         };
@@ -107,10 +114,11 @@ impl ServerFinder {
     async fn survivor(&self, address: String) -> Option<Survivor> {
         let from = self.finding.from;
         let security = self.security();
-        let conn = dial::dial_with_timeouts(from, &address, DNS_TIMEOUT, QUERY_TIMEOUT, security);
+        let conn =
+            dial::dial_with(Patience::Short, from, &address, DNS_TIMEOUT, QUERY_TIMEOUT, security);
         let (answer, key) =
             dial::ask_over(conn, Purpose::Status, QUERY_TIMEOUT, None).await.ok()?;
-        let ServerMsg::Status(status) = answer else { return None };
+        let Reply::Status(status) = answer else { return None };
         Some(Survivor { address, security: security.expecting(key), status: *status })
     }
 
@@ -118,7 +126,7 @@ impl ServerFinder {
         &self,
         collected: &mut ServerAnswers,
         server: String,
-        answer: Result<(ServerMsg, Option<Fingerprint>), ConnError>,
+        answer: Result<(Reply, Option<Fingerprint>), ConnError>,
     ) {
         let (answer, key) = match answer {
             Ok(answer) => answer,
@@ -131,10 +139,14 @@ impl ServerFinder {
         };
         collected.proved |= key.is_some() && key == self.security().expected;
         let why = match answer {
-            ServerMsg::Where(found) => match self.evaluate(&server, found, key) {
+            Reply::Where(found) => match self.evaluate(&server, found, key) {
                 Ok((ClusterMatch::Meant, reply)) => {
                     let rank = |t: &ServerAnswer| {
-                        (self.known() == Some(t.found.cluster), t.found.generation, t.found.term)
+                        (
+                            self.own_cluster() == Some(t.found.cluster),
+                            t.found.generation,
+                            t.found.term,
+                        )
                     };
                     if collected.best.as_ref().is_none_or(|best| rank(&reply) > rank(best)) {
                         collected.best = Some(reply);
@@ -156,8 +168,8 @@ impl ServerFinder {
                 }
                 Err(_) => return,
             },
-            ServerMsg::GoAway { text, .. } => text,
-            ServerMsg::Busy { .. } => format!("{server} is busy"),
+            Reply::GoAway { text, .. } => text,
+            Reply::Busy { .. } => format!("{server} is busy"),
             _ => format!("{server} gave an unexpected answer"),
         };
         collected.why.insert(server, why);
@@ -215,8 +227,14 @@ impl ServerFinder {
         let mut lost = None;
         for (server, reply) in instead.into_iter().take(STAND_INS) {
             // Any server of the cluster will do, because all of them describe it in the same way.
-            let conn =
-                dial::dial_with_timeouts(from, &server, DNS_TIMEOUT, QUERY_TIMEOUT, security);
+            let conn = dial::dial_with(
+                Patience::Short,
+                from,
+                &server,
+                DNS_TIMEOUT,
+                QUERY_TIMEOUT,
+                security,
+            );
             let (welcome, key) = match dial::identify(conn, QUERY_TIMEOUT).await {
                 Ok(identified) => identified,
                 Err(error) => {

@@ -1,7 +1,7 @@
 //! Tests which of the answering clusters is chosen.
 
 use super::*;
-use rustchat_wire::message::{COPIES, SUCCEEDS, Welcome};
+use rustchat_wire::message::{ServerFeatures, Welcome};
 
 const WEST: ClusterId = ClusterId([1; 16]);
 
@@ -103,13 +103,13 @@ fn a_successor_must_be_declared_under_the_clusters_own_key() {
         ..Welcome::default()
     };
     let with = |features| Welcome { features, ..restored.clone() };
-    assert_eq!(finder.succession(&with(SUCCEEDS), Some(key(1))), Ok(()));
+    assert_eq!(finder.succession(&with(ServerFeatures::SUCCEEDS), Some(key(1))), Ok(()));
     for (welcome, shown) in [
-        (with(SUCCEEDS), Some(key(2))),
-        (with(SUCCEEDS), None),
-        (with(0), Some(key(1))),
-        (with(COPIES), Some(key(1))),
-        (Welcome { former: Vec::new(), ..with(SUCCEEDS) }, Some(key(1))),
+        (with(ServerFeatures::SUCCEEDS), Some(key(2))),
+        (with(ServerFeatures::SUCCEEDS), None),
+        (with(ServerFeatures::empty()), Some(key(1))),
+        (with(ServerFeatures::COPIES), Some(key(1))),
+        (Welcome { former: Vec::new(), ..with(ServerFeatures::SUCCEEDS) }, Some(key(1))),
     ] {
         let text = finder.succession(&welcome, shown).unwrap_err().to_string();
         assert!(text.starts_with("west does not answer, still trying"), "{text}");

@@ -3,57 +3,55 @@
 use crate::requests::Answer;
 use crate::{ClientError, ClientEvent};
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, ConversationId};
+use rustchat_chat::ids::{ClusterId, ConversationId, Seq};
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::message::{ClientMsg, DeviceCertificate, OutcomeRun, ServerAddress};
+use rustchat_wire::message::{DeviceCertificate, OutcomeRun, Request, ServerAddress};
 use std::collections::BTreeMap;
 
-/// The driver's actions, in order. The names of the variants are released and cannot change, so
-/// the comment of each says what it means.
+/// The driver's actions, in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// Send this message to the server.
-    Send(ClientMsg),
+    Send(Request),
     /// Pass this event to the program.
     Event(ClientEvent),
     /// Every message up to this send number has its outcome.
     Confirmed(u64),
     /// The message with this send number was refused permanently.
-    Refused(u64, Refusal),
-    /// The cluster has accepted messages for a room of another one: the first send number, and how
-    /// many.
-    Accepted(u64, u64),
-    /// Record the room outcomes: whether the other cluster has appended or refused the messages
+    Refused { number: u64, refusal: Refusal },
+    /// The cluster has accepted messages for a room of another one.
+    Accepted { first_number: u64, count: u64 },
+    /// Whether the other cluster has appended or refused the messages
     /// that were accepted for its rooms.
-    Unplaced(UnplacedMessages),
+    RoomOutcomes(RoomOutcomes),
     /// Logged in. The server knows the device's messages up to this send number.
     Settle(u64),
     /// Save the device's token, or delete it.
-    Token(Option<Bytes>),
+    SaveToken(Option<Bytes>),
     /// Save the certificate that the cluster issued for the device.
-    Certificate(DeviceCertificate),
-    /// Check the key: a server has named its cluster, and credentials are about to be sent.
-    Met { cluster: ClusterId, name: String },
+    SaveCertificate(DeviceCertificate),
+    /// A server has named its cluster, and credentials are about to be sent.
+    CheckKey { cluster: ClusterId, name: String },
     /// Remember this cluster and its servers.
-    Known(Known),
-    /// Wrong cluster: the server belongs to another one than the device. Search again.
-    Renew,
-    /// Restored: the cluster continues from an earlier state. See [`ClientEvent::Restored`].
-    Began {
+    SaveCluster(ClusterDescription),
+    /// The server belongs to another one than the device. Search again.
+    WrongCluster,
+    /// The cluster continues from an earlier state. See [`ClientEvent::Restored`].
+    Restored {
         /// True after a restore from a backup, false after a recovery from the data of one server.
-        restored: bool,
+        backup: bool,
         /// Time of the restore or recovery, in milliseconds of UNIX time.
         began_ms: u64,
     },
-    /// Clear the saved positions: they belong to an earlier generation of the cluster.
-    ForgetHad,
-    /// Save the start positions: on this device, messages begin after these sequence numbers.
-    Begins(BTreeMap<ConversationId, u64>),
+    /// The saved positions belong to an earlier generation of the cluster.
+    ClearPositions,
+    /// On this device, messages begin after these sequence numbers.
+    SaveStartPositions(BTreeMap<ConversationId, Seq>),
     /// Replace the device, and send the messages without an outcome again. Send numbers of the old
     /// device may belong to messages that this cluster has lost but other clusters have.
-    RenewKeeping,
+    ReplaceDevice,
     /// The answer to the question with this handle.
-    Reply(u64, Result<Answer, ClientError>),
+    Answer(u64, Result<Answer, ClientError>),
     /// Connect to this server instead.
     Redirect(ServerAddress),
     /// Drop the connection and find another one, not before `retry_ms`.
@@ -63,15 +61,15 @@ pub enum Output {
         /// The reason, as text for people.
         why: String,
     },
-    /// Server full: wait longer before the next attempt.
-    Crowded,
+    /// Wait longer before the next attempt.
+    ServerFull,
     /// A retry would not help: end the client.
     Failed(ClientError),
 }
 
 /// Messages for rooms of other clusters, as the server describes them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UnplacedMessages {
+pub struct RoomOutcomes {
     /// Messages that the other cluster has not appended to their room yet, refused ones, and those
     /// that it appended after the user had left.
     pub outcomes: Vec<OutcomeRun>,
@@ -81,7 +79,7 @@ pub struct UnplacedMessages {
 
 /// A cluster, as its servers describe it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Known {
+pub struct ClusterDescription {
     pub cluster: ClusterId,
     pub name: String,
     /// Its current generation.

@@ -1,10 +1,10 @@
 //! Tests devices: each process has its own, and a later process finds it and finishes its messages.
 
-use crate::device::{Device, Known};
+use crate::device::{Device, LastCluster};
 use crate::{ClientError, WaitingState};
 use bytes::Bytes;
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, Seq};
 use rustchat_chat::messages::Body;
 use rustchat_wire::message::DeviceCertificate;
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,7 +47,7 @@ fn device_state_is_persistent_and_private() {
     let (mut device, _) = take(None);
     device.set_token(Some(Bytes::from_static(b"\x00secret\xff"))).unwrap();
     device.bind(ClusterId([7; 16]), 1, "west").unwrap();
-    device.save_have(BTreeMap::from([(ConversationId(0x1f), 12)])).unwrap();
+    device.save_positions(BTreeMap::from([(ConversationId(0x1f), Seq(12))])).unwrap();
     let id = device.id;
     let key = device.key.as_ref().unwrap().public();
     drop(device);
@@ -56,7 +56,7 @@ fn device_state_is_persistent_and_private() {
     assert_eq!(device.key.as_ref().unwrap().public(), key);
     assert_eq!(device.token.as_deref(), Some(&b"\x00secret\xff"[..]));
     assert_eq!(device.cluster, Some(ClusterId([7; 16])));
-    assert_eq!(device.have, BTreeMap::from([(ConversationId(0x1f), 12)]));
+    assert_eq!(device.positions, BTreeMap::from([(ConversationId(0x1f), Seq(12))]));
     drop(device);
     assert_ne!(take(Some("east")).0.id, id, "it belongs to another cluster");
     #[cfg(unix)]
@@ -73,7 +73,7 @@ fn device_state_is_persistent_and_private() {
     assert_ne!(device.key.as_ref().unwrap().public(), key, "another device, another key");
     drop(device);
     let (device, _) = take(None);
-    assert!(device.id != id && device.token.is_none() && device.have.is_empty());
+    assert!(device.id != id && device.token.is_none() && device.positions.is_empty());
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn damaged_files_do_not_stop_anybody() {
         std::fs::write(dir.join(file), b"\xff\x00{").unwrap();
     }
     std::fs::write(state.path().join("alice/known.json"), b"[]").unwrap();
-    assert_eq!(Known::load(state.path(), "alice"), None);
+    assert_eq!(LastCluster::load(state.path(), "alice"), None);
     let (device, outbox) = take();
     assert_ne!(device.id, id, "without its file its id is not known");
     assert_eq!((outbox.pending(), device.token.as_ref()), (0, None));
@@ -157,12 +157,19 @@ fn printed_messages_count_as_read_in_the_next_process() {
     let mut second = take();
     let one = ConversationId(1);
     let two = ConversationId(2);
-    first.save_have([(one, 9)].into()).unwrap();
-    second.save_have([(one, 5), (two, 3)].into()).unwrap();
+    first.save_positions([(one, Seq(9))].into()).unwrap();
+    second.save_positions([(one, Seq(5)), (two, Seq(3))].into()).unwrap();
     drop((first, second));
     let next = take();
-    assert_eq!(next.read_here(), [(one, 9), (two, 3)].into());
-    assert_eq!(next.places().at, [(one, 9)].into(), "but this device has not shown the others");
+    assert_eq!(
+        next.with_read_elsewhere(next.positions.clone()),
+        [(one, Seq(9)), (two, Seq(3))].into()
+    );
+    assert_eq!(
+        next.start_positions().at,
+        [(one, Seq(9))].into(),
+        "but this device has not shown the others"
+    );
 }
 
 #[test]
@@ -195,13 +202,13 @@ fn a_directory_that_cannot_be_used_is_named() {
 fn many_processes_of_a_user_may_note_the_same_thing_at_once() {
     let state = tempfile::tempdir().unwrap();
     std::fs::create_dir(state.path().join("alice")).unwrap();
-    let known = Known::default();
+    let known = LastCluster::default();
     std::thread::scope(|scope| {
         for _ in 0..4 {
             scope.spawn(|| (0..200).for_each(|_| known.save(state.path(), "alice").unwrap()));
         }
     });
-    assert_eq!(Known::load(state.path(), "alice"), Some(known));
+    assert_eq!(LastCluster::load(state.path(), "alice"), Some(known));
     let files = std::fs::read_dir(state.path().join("alice")).unwrap().count();
     assert_eq!(files, 1, "nothing else is left behind");
 }
@@ -221,7 +228,7 @@ fn a_device_certificate_is_kept_and_is_valid_for_one_cluster() {
         key: device.key.as_ref().unwrap().public(),
         ..DeviceCertificate::default()
     };
-    device.set_certificate(certificate.clone()).unwrap();
+    device.set_certificate(certificate.clone());
     let id = device.id;
     drop((unknown, device));
     let mut device = take(Some("east"));

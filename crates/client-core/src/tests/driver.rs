@@ -4,17 +4,21 @@ use super::frames::{ALICE, BOB, DIRECT, ack, committed, conversation, of_bob, pu
 use super::login::TOKEN;
 use crate::security::Pins;
 use crate::{
-    Account, Client, ClientConfig, ClientError, ClientEvent, Connection, Finding, SearchError,
-    SearchQuery, status,
+    Account, Client, ClientConfig, ClientError, ClientEvent, Connection, DetailsUpdate, Finding,
+    SearchError, SearchQuery, StartOptions,
 };
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::UserId;
+use rustchat_chat::ids::{NodeId, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
+use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::frames;
 use rustchat_net::security::Security;
-use rustchat_wire::client::{decode_client, encode_server};
-use rustchat_wire::message::{ClientMsg, Purpose, Ready, ServerAddress, ServerMsg, Status, Where};
+use rustchat_net::status;
+use rustchat_wire::client::{decode_request, encode_reply};
+use rustchat_wire::message::{
+    Details, Purpose, Ready, Reply, Request, ServerAddress, Status, Where,
+};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -30,6 +34,11 @@ const TEXT_BYTES: usize = 8 * 1024;
 /// Search options that name this server.
 fn named(server: String) -> Finding {
     Finding { servers: vec![server], security: Security::PLAIN, ..Finding::default() }
+}
+
+/// The details that the server reports with each of Alice's messages.
+fn details() -> Details {
+    Details { conversation: DIRECT, mentions: vec![Seq::FIRST], ..Details::default() }
 }
 
 /// A server with one listener that claims to lead.
@@ -59,7 +68,7 @@ impl Server {
         let server = Arc::new(Self {
             unread: AtomicU64::new(0),
             marks: Mutex::default(),
-            address: ServerAddress { seat: 1, host, client, peer: 0 },
+            address: ServerAddress { node_id: NodeId(1), host, client, peer: 0 },
             leader: Mutex::new(None),
             dead: AtomicBool::new(false),
             connections: AtomicU64::new(0),
@@ -82,8 +91,8 @@ impl Server {
             if self.dead.load(Ordering::SeqCst) {
                 std::future::pending::<()>().await;
             }
-            for answer in self.answers(decode_client(frame).unwrap()) {
-                let bytes = encode_server(&answer);
+            for answer in self.answers(decode_request(frame).unwrap()) {
+                let bytes = encode_reply(&answer);
                 writer.push(&bytes);
                 if writer.flush_all().await.is_err() {
                     return;
@@ -93,48 +102,51 @@ impl Server {
         }
     }
 
-    fn answers(&self, message: ClientMsg) -> Vec<ServerMsg> {
+    fn answers(&self, message: Request) -> Vec<Reply> {
         match message {
-            ClientMsg::Hello(hello) if hello.purpose == Purpose::Where => {
+            Request::Hello(hello) if hello.purpose == Purpose::Where => {
                 let other = self.leader.lock().unwrap().clone();
                 let servers = [Some(self.address.clone()), other.clone()];
                 let servers = servers.into_iter().flatten().collect();
                 let leader = other.or_else(|| Some(self.address.clone()));
-                vec![ServerMsg::Where(Where { leader, servers, ..Where::default() })]
+                vec![Reply::Where(Where { leader, servers, ..Where::default() })]
             }
-            ClientMsg::Hello(hello) if hello.purpose == Purpose::Status => {
-                vec![ServerMsg::Status(Box::new(Status { seat: 7, ..Status::default() }))]
+            Request::Hello(hello) if hello.purpose == Purpose::Status => {
+                vec![Reply::Status(Box::new(Status { node_id: NodeId(7), ..Status::default() }))]
             }
-            ClientMsg::Hello(_) => {
+            Request::Hello(_) => {
                 self.connections.fetch_add(1, Ordering::SeqCst);
-                vec![ServerMsg::Welcome(welcome())]
+                vec![Reply::Welcome(welcome())]
             }
-            ClientMsg::Token { .. } | ClientMsg::Login(_) | ClientMsg::Register(_) => {
+            Request::Token { .. } | Request::Login(_) | Request::Register(_) => {
                 self.logins.fetch_add(1, Ordering::SeqCst);
                 let user = UserId { number: 1, ..BOB };
-                vec![ServerMsg::Authenticated { user, name: "alice".into(), token: TOKEN }]
+                vec![Reply::Authenticated { user, name: "alice".into(), token: TOKEN }]
             }
-            ClientMsg::Resume { .. } => {
+            Request::Resume { .. } => {
                 let unread = self.unread.load(Ordering::SeqCst);
                 let ready = Ready { window: 16, window_bytes: 4096, ..Ready::default() };
                 let pushes = (1..=unread).map(|seq| push(of_bob(seq..=seq, TEXT_BYTES)));
-                [conversation(0, unread), ServerMsg::Ready(ready)]
-                    .into_iter()
-                    .chain(pushes)
-                    .collect()
+                [conversation(0, unread), Reply::Ready(ready)].into_iter().chain(pushes).collect()
             }
-            ClientMsg::Send { runs, .. } => {
+            Request::Send { runs, .. } => {
                 let count = runs[0].bodies.len().try_into().unwrap();
-                vec![ack(runs[0].first_number, count, committed(runs[0].first_number))]
+                let warning =
+                    Reply::Warning { cause: Refusal::Disabled, text: "bob is disabled".into() };
+                vec![
+                    Reply::Details(details()),
+                    warning,
+                    ack(runs[0].first_number, count, committed(runs[0].first_number)),
+                ]
             }
-            ClientMsg::Mark(marks) => {
-                *self.marks.lock().unwrap() = (marks[0].delivered, marks[0].read);
+            Request::Mark(marks) => {
+                *self.marks.lock().unwrap() = (marks[0].delivered.0, marks[0].read.0);
                 Vec::new()
             }
-            ClientMsg::Lookup { request, name } => {
-                vec![ServerMsg::Found { request, user: BOB, name, conversation: None }]
+            Request::Lookup { request, name } => {
+                vec![Reply::Found { request, user: BOB, name, conversation: None }]
             }
-            ClientMsg::Ping(token) => vec![ServerMsg::Pong(token)],
+            Request::Ping(token) => vec![Reply::Pong(token)],
             _ => Vec::new(),
         }
     }
@@ -267,7 +279,7 @@ async fn a_leader_that_is_silent_keeps_nobody_from_its_followers() {
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let client = silent.local_addr().unwrap().port();
     *server.leader.lock().unwrap() =
-        Some(ServerAddress { seat: 2, host: "127.0.0.1".into(), client, peer: 0 });
+        Some(ServerAddress { node_id: NodeId(2), host: "127.0.0.1".into(), client, peer: 0 });
     let (client, mut events) = Client::start(server.config()).unwrap();
     until(&mut events, "the login", is_ready).await;
     timeout(SOON, client.close()).await.unwrap();
@@ -292,7 +304,7 @@ async fn messages_count_as_delivered_when_the_program_has_taken_them() {
         () = rest => panic!("the client ended"),
         () = wait("the mark", || server.marks() == (5, 0)) => {}
     }
-    client.mark(DIRECT, 5, 3);
+    client.mark(DIRECT, Seq(5), Seq(3));
     wait("the read mark", || server.marks() == (5, 3)).await;
 }
 
@@ -318,13 +330,13 @@ async fn a_program_that_takes_nothing_holds_its_server_back_and_loses_nothing() 
     wait("the server is held back", held_back).await;
     let written = server.written.load(Ordering::SeqCst);
     assert!(written < total / 2, "{written} of {total} bytes were taken from the server");
-    let mut next = 1;
-    while next <= last {
+    let mut next = Seq::FIRST;
+    while next <= Seq(last) {
         let event = until(&mut events, "messages", |e| matches!(e, ClientEvent::Messages(_))).await;
         let ClientEvent::Messages(run) = event else { continue };
         assert_eq!(run.first_seq, next);
         next = run.last_seq() + 1;
-        assert_eq!(run.bodies, of_bob(run.first_seq..=run.last_seq(), TEXT_BYTES).bodies);
+        assert_eq!(run.bodies, of_bob(run.first_seq.0..=run.last_seq().0, TEXT_BYTES).bodies);
     }
 }
 
@@ -332,7 +344,7 @@ async fn a_program_that_takes_nothing_holds_its_server_back_and_loses_nothing() 
 async fn the_state_of_a_node_is_asked_without_a_login() {
     let server = Server::start().await;
     let at = format!("127.0.0.1:{}", server.address.client);
-    assert_eq!(status::status(&at, SOON, Security::PLAIN).await.unwrap().seat, 7);
+    assert_eq!(status::status(&at, SOON, Security::PLAIN).await.unwrap().node_id, NodeId(7));
     server.dead.store(true, Ordering::SeqCst);
     let silent = status::status(&at, Duration::from_millis(200), Security::PLAIN).await;
     assert!(silent.is_err());
@@ -362,4 +374,44 @@ async fn without_a_server_a_client_says_why_it_waits_and_keeps_its_messages() {
     let (client, mut events) = Client::start(config).unwrap();
     assert_eq!((client.device(), client.unfinished()), (device, 1), "the next process has them");
     until(&mut events, "the queued one", |e| matches!(e, ClientEvent::Queued(_))).await;
+}
+
+#[tokio::test]
+async fn all_that_a_message_causes_comes_in_one_order() {
+    let server = Server::start().await;
+    let options = StartOptions::new().report_details(true).report_waiting(true);
+    let (client, mut events) = Client::start_with(server.config(), &options).unwrap();
+    client.write(Target::User(BOB), Body::text("hello")).await.unwrap();
+    until(&mut events, "its number", |event| matches!(event, ClientEvent::Queued(_))).await;
+    let mut order = Vec::new();
+    while order.last() != Some(&"nothing waits") {
+        order.push(match until(&mut events, "an event", |_| true).await {
+            ClientEvent::Details(DetailsUpdate::One(_)) => "details",
+            ClientEvent::Warning(_) => "warning",
+            ClientEvent::Committed { .. } => "committed",
+            ClientEvent::Messages(_) => "message",
+            ClientEvent::Waiting { messages, .. } if messages.is_empty() => "nothing waits",
+            _ => continue,
+        });
+    }
+    assert_eq!(order, ["details", "warning", "committed", "message", "nothing waits"]);
+}
+
+#[tokio::test]
+async fn a_program_that_does_not_read_gets_one_list_and_has_current_details() {
+    let server = Server::start().await;
+    let options = StartOptions::new().report_waiting(true);
+    let (client, mut events) = Client::start_with(server.config(), &options).unwrap();
+    for _ in 0..5 {
+        client.write(Target::User(BOB), Body::text("hello")).await.unwrap();
+        timeout(SOON, client.flushed()).await.unwrap();
+    }
+    assert_eq!(client.details(), Some([(DIRECT, details())].into()));
+    // The client's task does not run between these calls.
+    let unread: Vec<_> = std::iter::from_fn(|| events.try_recv().ok()).collect();
+    let is_list = |event: &ClientEvent| matches!(event, ClientEvent::Waiting { .. });
+    assert_eq!(unread.iter().filter(|event| is_list(event)).count(), 1, "{unread:?}");
+    assert!(!unread.iter().any(|event| matches!(event, ClientEvent::Details(_))), "{unread:?}");
+    let next = until(&mut events, "the merged changes", is_list).await;
+    assert_eq!(next, ClientEvent::Waiting { messages: Vec::new(), files: Vec::new() });
 }

@@ -1,6 +1,6 @@
 //! Tests the files in the outbox, across restarts.
 
-use crate::outbox::{Attachment, Outbox};
+use crate::outbox::{Outbox, SpooledFile};
 use crate::send_queue::SendQueue;
 use crate::{FileError, LocalId, Recipient, WaitingState};
 use rustchat_chat::command::Target;
@@ -17,12 +17,12 @@ const TEXT: &str = "see\n[file: a, 9 B]";
 /// The queue of a new process, which is connected.
 fn start(dir: &Path) -> SendQueue {
     let mut queue = SendQueue::new(Outbox::open(&dir.join("outbox")).unwrap());
-    queue.open(true);
+    queue.set_accepting(true);
     queue
 }
 
 fn write(queue: &mut SendQueue) -> LocalId {
-    let file = Attachment::new(UPLOAD, FileInfo::new("a", 9, [3; 32]));
+    let file = SpooledFile::new(UPLOAD, FileInfo::new("a", 9, [3; 32]));
     queue.write_file(TO, Body::text(TEXT), 1, file).unwrap()
 }
 
@@ -47,7 +47,7 @@ fn a_file_gets_its_number_after_its_upload_and_another_if_that_is_gone() {
     assert_eq!(sent(&mut queue), [(2, body.clone())]);
     assert_eq!(queue.outbox().waiting()[0].body, Body::text(TEXT));
     assert!(queue.due_upload().is_none());
-    queue.change().refuse(2, Refusal::MessageLost);
+    queue.change().refuse(2, Refusal::UploadGone);
     queue.change().confirm(2).unwrap();
     assert_eq!(sent(&mut queue), []);
     assert_eq!(queue.due_upload().unwrap().id, id);
@@ -77,4 +77,13 @@ fn a_refusal_keeps_its_limit_until_a_retry() {
     }
     assert!(queue.retry(id).unwrap());
     assert_eq!(start(dir.path()).outbox().waiting_files()[0].failure, None);
+}
+
+#[test]
+fn a_lost_copy_is_still_known_as_that_after_a_restart() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut queue = start(dir.path());
+    let id = write(&mut queue);
+    queue.change().fail_file(id, Refusal::CopyLost.into());
+    assert_eq!(start(dir.path()).outbox().waiting_files()[0].failure, Some(FileError::CopyLost));
 }

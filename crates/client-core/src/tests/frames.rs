@@ -1,11 +1,11 @@
-//! What a server says in these tests.
+//! The frames of the server in these tests.
 
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, NodeId, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::rows::{Kind, RoomRole};
 use rustchat_wire::message::{
-    Ack, ConversationInfo, Member, OutcomeRun, ServerAddress, ServerMsg, Welcome,
+    Ack, ConversationInfo, Member, OutcomeRun, Reply, ServerAddress, Welcome,
 };
 use std::ops::RangeInclusive;
 
@@ -22,26 +22,26 @@ pub(super) fn welcome() -> Welcome {
         cluster: CLUSTER,
         cluster_name: "west".into(),
         generation: 1,
-        seat: 1,
+        node_id: NodeId(1),
         servers: vec![ServerAddress::default()],
         ..Welcome::default()
     }
 }
 
 /// Announces [`DIRECT`], which both have read up to `read`.
-pub(super) fn conversation(read: u64, last_seq: u64) -> ServerMsg {
+pub(super) fn conversation(read: u64, last_seq: u64) -> Reply {
     let member = |(number, name): (u64, &str)| Member {
         user: UserId { cluster: CLUSTER, number },
         name: name.to_owned(),
-        delivered: read,
-        read,
+        delivered: Seq(read),
+        read: Seq(read),
         role: RoomRole::None,
     };
-    ServerMsg::Conversations(vec![ConversationInfo {
+    Reply::Conversations(vec![ConversationInfo {
         id: DIRECT,
         kind: Kind::Direct,
         members: [(1, "alice"), (2, "bob")].map(member).into(),
-        last_seq,
+        last_seq: Seq(last_seq),
         title: String::new(),
         last_at_ms: 1,
         room: None,
@@ -52,7 +52,7 @@ pub(super) fn conversation(read: u64, last_seq: u64) -> ServerMsg {
 pub(super) fn of_bob(seqs: RangeInclusive<u64>, bytes: usize) -> Run {
     Run {
         conversation: DIRECT,
-        first_seq: *seqs.start(),
+        first_seq: Seq(*seqs.start()),
         at_ms: 1,
         sender: BOB,
         sender_name: "bob".into(),
@@ -64,16 +64,16 @@ pub(super) fn of_bob(seqs: RangeInclusive<u64>, bytes: usize) -> Run {
     }
 }
 
-pub(super) fn push(run: Run) -> ServerMsg {
-    ServerMsg::Push { runs: vec![run], index: 1 }
+pub(super) fn push(run: Run) -> Reply {
+    Reply::Push { runs: vec![run], index: LogIndex(1) }
 }
 
-pub(super) fn ack(first_number: u64, count: u32, outcome: Outcome) -> ServerMsg {
+pub(super) fn ack(first_number: u64, count: u32, outcome: Outcome) -> Reply {
     let outcomes = vec![OutcomeRun { first_number, count, outcome }];
     let upto = first_number + u64::from(count) - 1;
-    ServerMsg::Ack(Ack { upto, outcomes, ..Ack::default() })
+    Reply::Ack(Ack { upto, outcomes, ..Ack::default() })
 }
 
 pub(super) const fn committed(first_seq: u64) -> Outcome {
-    Outcome::Committed { conversation: DIRECT, first_seq, at_ms: 1 }
+    Outcome::Committed { conversation: DIRECT, first_seq: Seq(first_seq), at_ms: 1 }
 }

@@ -2,24 +2,27 @@
 
 use super::frames::{ALICE, CLUSTER, welcome};
 use crate::key::DeviceKey;
-use crate::session::{Identity, Output, Session};
+use crate::session::{Output, Session, SessionIdentity};
 use crate::{Account, ClientError, Outgoing, Via};
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, DeviceId, UserId};
+use rustchat_chat::ids::{ClusterId, DeviceId, NodeId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{
-    CERTIFIES, ClientMsg, DeviceCertificate, Hello, Ready, SUCCEEDS, ServerAddress, ServerMsg,
-    Welcome,
+    DeviceCertificate, Hello, Ready, Reply, Request, ServerAddress, ServerFeatures, Welcome,
 };
 use std::collections::BTreeMap;
 
 pub(super) const TOKEN: Bytes = Bytes::from_static(b"token");
 
-pub(super) fn identity(token: Option<Bytes>, password: Option<&str>, register: bool) -> Identity {
+pub(super) fn identity(
+    token: Option<Bytes>,
+    password: Option<&str>,
+    register: bool,
+) -> SessionIdentity {
     let password = password.map(str::to_owned);
-    Identity {
+    SessionIdentity {
         account: Account { name: "alice".into(), password, register, invite: None },
         device: ALICE,
         token,
@@ -27,11 +30,11 @@ pub(super) fn identity(token: Option<Bytes>, password: Option<&str>, register: b
         cluster: None,
         generation: None,
         done: 0,
-        had: BTreeMap::new(),
+        positions: BTreeMap::new(),
     }
 }
 
-pub(super) fn sent(session: &mut Session) -> Vec<ClientMsg> {
+pub(super) fn sent(session: &mut Session) -> Vec<Request> {
     let all = std::iter::from_fn(|| session.pop());
     all.filter_map(|o| if let Output::Send(message) = o { Some(message) } else { None }).collect()
 }
@@ -40,50 +43,48 @@ pub(super) fn outputs(session: &mut Session) -> Vec<Output> {
     let all: Vec<_> = std::iter::from_fn(|| session.pop()).collect();
     // The cluster's key must be checked before any credentials are sent.
     let at = |what: fn(&Output) -> bool| all.iter().position(what);
-    if let Some(key_check) = at(|o| matches!(o, Output::Met { .. })) {
+    if let Some(key_check) = at(|o| matches!(o, Output::CheckKey { .. })) {
         let secret = |o: &Output| {
             matches!(
                 o,
-                Output::Send(
-                    ClientMsg::Token { .. } | ClientMsg::Login(_) | ClientMsg::Register(_)
-                )
+                Output::Send(Request::Token { .. } | Request::Login(_) | Request::Register(_))
             )
         };
         assert!(at(secret).is_none_or(|secret| key_check < secret), "{all:?}");
     }
     let is_routine =
-        |o: &Output| matches!(o, Output::Event(_) | Output::Send(_) | Output::Met { .. });
+        |o: &Output| matches!(o, Output::Event(_) | Output::Send(_) | Output::CheckKey { .. });
     all.into_iter().filter(|o| !is_routine(o)).collect()
 }
 
 /// Connects a session and answers its hello. Returns the credentials that it sends.
-fn login_frames(session: &mut Session) -> Vec<ClientMsg> {
+fn login_frames(session: &mut Session) -> Vec<Request> {
     session.on_connected(0, "there:1".into(), false);
-    assert!(matches!(sent(session).as_slice(), [ClientMsg::Hello(_)]));
-    session.on_msg(1, ServerMsg::Welcome(welcome()));
+    assert!(matches!(sent(session).as_slice(), [Request::Hello(_)]));
+    session.on_reply(1, Reply::Welcome(welcome()));
     sent(session)
 }
 
 fn refused(session: &mut Session, refusal: Refusal) {
-    session.on_msg(2, ServerMsg::Refused { request: 0, refusal, text: String::new() });
+    session.on_reply(2, Reply::SessionRefused { refusal, text: String::new() });
 }
 
 pub(super) fn let_in(session: &mut Session) {
     let user = UserId { cluster: CLUSTER, number: 1 };
     let name = "alice".to_owned();
-    session.on_msg(3, ServerMsg::Authenticated { user, name, token: TOKEN });
+    session.on_reply(3, Reply::Authenticated { user, name, token: TOKEN });
 }
 
 #[test]
 fn a_token_comes_first_then_the_password() {
     let mut session = Session::new(identity(Some(TOKEN), Some("pw"), true));
-    assert!(matches!(login_frames(&mut session).as_slice(), [ClientMsg::Token { .. }]));
+    assert!(matches!(login_frames(&mut session).as_slice(), [Request::Token { .. }]));
     refused(&mut session, Refusal::UnknownDevice);
     let all: Vec<_> = std::iter::from_fn(|| session.pop()).collect();
-    assert_eq!(all[0], Output::Token(None), "a token that is not valid is forgotten");
-    assert!(matches!(&all[1], Output::Send(ClientMsg::Register(c)) if c.password == "pw"));
+    assert_eq!(all[0], Output::SaveToken(None), "a token that is not valid is forgotten");
+    assert!(matches!(&all[1], Output::Send(Request::Register(c)) if c.password == "pw"));
     let_in(&mut session);
-    assert_eq!(outputs(&mut session), [Output::Token(Some(TOKEN))]);
+    assert_eq!(outputs(&mut session), [Output::SaveToken(Some(TOKEN))]);
 }
 
 #[test]
@@ -92,16 +93,16 @@ fn without_token_and_password_there_is_no_way_in() {
     assert_eq!(login_frames(&mut session), []);
     let mut session = Session::new(identity(None, None, false));
     session.on_connected(0, "there:1".into(), false);
-    session.on_msg(1, ServerMsg::Welcome(welcome()));
+    session.on_reply(1, Reply::Welcome(welcome()));
     assert_eq!(outputs(&mut session).last(), Some(&Output::Failed(ClientError::PasswordNeeded)));
 }
 
 #[test]
 fn existing_users_log_in_and_a_taken_name_is_reported() {
     let mut session = Session::new(identity(None, Some("pw"), true));
-    assert!(matches!(login_frames(&mut session).as_slice(), [ClientMsg::Register(_)]));
+    assert!(matches!(login_frames(&mut session).as_slice(), [Request::Register(_)]));
     refused(&mut session, Refusal::NameTaken);
-    assert!(matches!(sent(&mut session).as_slice(), [ClientMsg::Login(_)]));
+    assert!(matches!(sent(&mut session).as_slice(), [Request::Login(_)]));
     refused(&mut session, Refusal::BadCredentials);
     let failed = Output::Failed(ClientError::Refused(Refusal::NameTaken));
     assert_eq!(outputs(&mut session), [failed]);
@@ -110,7 +111,7 @@ fn existing_users_log_in_and_a_taken_name_is_reported() {
 #[test]
 fn a_wrong_password_ends_the_session() {
     let mut session = Session::new(identity(None, Some("pw"), false));
-    assert!(matches!(login_frames(&mut session).as_slice(), [ClientMsg::Login(_)]));
+    assert!(matches!(login_frames(&mut session).as_slice(), [Request::Login(_)]));
     refused(&mut session, Refusal::BadCredentials);
     let failed = Output::Failed(ClientError::Refused(Refusal::BadCredentials));
     assert_eq!(outputs(&mut session), [failed]);
@@ -122,14 +123,14 @@ fn busy_servers_are_left_alone_for_as_long_as_they_say() {
         let mut session = Session::new(identity(Some(TOKEN), None, false));
         session.on_connected(0, "there:1".into(), false);
         if welcomed {
-            session.on_msg(1, ServerMsg::Welcome(welcome()));
+            session.on_reply(1, Reply::Welcome(welcome()));
         }
         outputs(&mut session);
-        session.on_msg(2, ServerMsg::Busy { retry_after_ms: 1234 });
+        session.on_reply(2, Reply::Busy { retry_after_ms: 1234 });
         let close = |o: &Output| matches!(o, Output::Close { retry_ms: Some(1234), .. });
         let emitted = outputs(&mut session);
         assert!(
-            emitted.iter().any(close) && emitted.contains(&Output::Crowded),
+            emitted.iter().any(close) && emitted.contains(&Output::ServerFull),
             "{welcomed}: {emitted:?}"
         );
         assert!(!session.is_up());
@@ -144,14 +145,14 @@ fn redirects_are_followed_but_not_for_ever() {
         let no_redirect = followed > 0;
         let hello = sent(&mut session);
         assert!(
-            matches!(hello.as_slice(), [ClientMsg::Hello(Hello { placed: p, .. })] if *p == no_redirect)
+            matches!(hello.as_slice(), [Request::Hello(Hello { placed: p, .. })] if *p == no_redirect)
         );
-        session.on_msg(1, ServerMsg::Redirect(ServerAddress::default()));
+        session.on_reply(1, Reply::Redirect(ServerAddress::default()));
         assert!(matches!(outputs(&mut session).as_slice(), [Output::Redirect(_)]));
         session.on_connected(2, "other:1".into(), true);
     }
     sent(&mut session);
-    session.on_msg(3, ServerMsg::Redirect(ServerAddress::default()));
+    session.on_reply(3, Reply::Redirect(ServerAddress::default()));
     assert!(matches!(outputs(&mut session).as_slice(), [Output::Close { .. }]));
 }
 
@@ -171,7 +172,7 @@ fn a_device_tells_another_cluster_nothing() {
     let elsewhere = Some(ClusterId([9; 16]));
     for unsent in [false, true] {
         let known = identity(Some(TOKEN), Some("pw"), false);
-        let mut session = Session::new(Identity { cluster: elsewhere, ..known });
+        let mut session = Session::new(SessionIdentity { cluster: elsewhere, ..known });
         if unsent {
             waits(&mut session, 1);
         }
@@ -180,32 +181,39 @@ fn a_device_tells_another_cluster_nothing() {
         outputs(&mut session);
         refused(&mut session, Refusal::WrongCluster);
         let emitted = outputs(&mut session);
-        assert!(matches!(emitted.as_slice(), [Output::Renew, Output::Close { .. }]), "{emitted:?}");
+        assert!(
+            matches!(emitted.as_slice(), [Output::WrongCluster, Output::Close { .. }]),
+            "{emitted:?}"
+        );
     }
     // A restored cluster, but its administrator has not declared it the successor.
     let old = ClusterId([9; 16]);
     let mut session = of_first_generation(old, 3);
     session.on_connected(0, "there:1".into(), false);
-    session.on_msg(1, ServerMsg::Welcome(Welcome { former: vec![old], ..welcome() }));
-    assert!(matches!(outputs(&mut session).as_slice(), [Output::Renew, Output::Close { .. }]));
+    session.on_reply(1, Reply::Welcome(Welcome { former: vec![old], ..welcome() }));
+    assert!(matches!(
+        outputs(&mut session).as_slice(),
+        [Output::WrongCluster, Output::Close { .. }]
+    ));
 }
 
 /// A device of the cluster's first generation, with messages acknowledged up to number `done`.
 pub(super) fn of_first_generation(cluster: ClusterId, done: u64) -> Session {
     let known = identity(Some(TOKEN), Some("pw"), false);
-    Session::new(Identity { cluster: Some(cluster), generation: Some(1), done, ..known })
+    Session::new(SessionIdentity { cluster: Some(cluster), generation: Some(1), done, ..known })
 }
 
 pub(super) fn welcomed(session: &mut Session, generation: u64, former: Vec<ClusterId>) {
     session.on_connected(0, "there:1".into(), false);
-    let features = if former.is_empty() { 0 } else { SUCCEEDS };
+    let features =
+        if former.is_empty() { ServerFeatures::empty() } else { ServerFeatures::SUCCEEDS };
     let restored = Welcome { generation, former, features, began_ms: 7, ..welcome() };
-    session.on_msg(1, ServerMsg::Welcome(restored));
+    session.on_reply(1, Reply::Welcome(restored));
 }
 
 pub(super) fn ready(session: &mut Session, last: u64) {
     let_in(session);
-    session.on_msg(4, ServerMsg::Ready(Ready { sends: vec![(0, last)], ..Ready::default() }));
+    session.on_reply(4, Reply::Ready(Ready { sends: vec![(0, last)], ..Ready::default() }));
 }
 
 pub(super) fn waits(session: &mut Session, number: u64) {
@@ -219,13 +227,13 @@ fn a_restored_cluster_is_known_by_its_former_id_and_takes_what_waits() {
     let mut session = of_first_generation(old, 3);
     waits(&mut session, 4);
     welcomed(&mut session, 1, vec![old]);
-    assert_eq!(outputs(&mut session), [Output::Began { restored: true, began_ms: 7 }]);
+    assert_eq!(outputs(&mut session), [Output::Restored { backup: true, began_ms: 7 }]);
     ready(&mut session, 3);
     let emitted = std::iter::from_fn(|| session.pop()).collect::<Vec<_>>();
     let at = |what: fn(&Output) -> bool| emitted.iter().position(what).expect("all that is due");
-    assert!(at(|o| *o == Output::ForgetHad) < at(|o| matches!(o, Output::Known(_))));
+    assert!(at(|o| *o == Output::ClearPositions) < at(|o| matches!(o, Output::SaveCluster(_))));
     let sends = |o: &Output| {
-        matches!(o, Output::Send(ClientMsg::Send { runs, confirmed: 3 })
+        matches!(o, Output::Send(Request::Send { runs, confirmed: 3 })
         if runs[0].first_number == 4)
     };
     at(sends);
@@ -242,19 +250,19 @@ fn in_a_cluster_that_lost_messages_their_numbers_are_not_used_again() {
 fn numbers_are_not_used_again(known: ClusterId, generation: u64, former: Vec<ClusterId>) {
     let mut session = of_first_generation(known, 5);
     waits(&mut session, 6);
-    let restored = !former.is_empty();
+    let backup = !former.is_empty();
     welcomed(&mut session, generation, former);
-    assert_eq!(outputs(&mut session), [Output::Began { restored, began_ms: 7 }]);
+    assert_eq!(outputs(&mut session), [Output::Restored { backup, began_ms: 7 }]);
     ready(&mut session, 3);
-    assert_eq!(outputs(&mut session).last(), Some(&Output::RenewKeeping));
-    session.renewed_keeping(DeviceId([5; 16]), None);
+    assert_eq!(outputs(&mut session).last(), Some(&Output::ReplaceDevice));
+    session.replace_device_keeping_messages(DeviceId([5; 16]), None);
     drop(outputs(&mut session));
     session.on_connected(0, "there:1".into(), false);
-    session.on_msg(1, ServerMsg::Welcome(Welcome { generation, ..welcome() }));
-    assert!(sent(&mut session).iter().any(|m| matches!(m, ClientMsg::Login(_))), "no old token");
+    session.on_reply(1, Reply::Welcome(Welcome { generation, ..welcome() }));
+    assert!(sent(&mut session).iter().any(|m| matches!(m, Request::Login(_))), "no old token");
     ready(&mut session, 0);
     let first = sent(&mut session).into_iter().find_map(|m| match m {
-        ClientMsg::Send { runs, .. } => Some(runs[0].first_number),
+        Request::Send { runs, .. } => Some(runs[0].first_number),
         _ => None,
     });
     assert_eq!(first, Some(1));
@@ -272,7 +280,7 @@ fn a_server_that_a_recovery_left_behind_is_left() {
 
 fn guest(token: Option<Bytes>) -> Session {
     let mut session = Session::new(identity(token, Some("secret"), true));
-    session.set_relay(Some(Via { cluster: "west".into(), seat: 2 }));
+    session.set_relay(Some(Via { cluster: "west".into(), node_id: NodeId(2) }));
     session
 }
 
@@ -285,39 +293,42 @@ fn no_password_is_sent_through_another_cluster() {
     for refusal in [Refusal::UnknownDevice, Refusal::BadCredentials] {
         let mut session = guest(Some(TOKEN));
         let login_frames = login_frames(&mut session);
-        assert!(matches!(login_frames.as_slice(), [ClientMsg::Token { .. }]), "{login_frames:?}");
+        assert!(matches!(login_frames.as_slice(), [Request::Token { .. }]), "{login_frames:?}");
         refused(&mut session, refusal);
         went_home(&mut session);
     }
     let mut session = guest(None);
     session.on_connected(0, "there:1".into(), true);
-    session.on_msg(1, ServerMsg::Welcome(welcome()));
+    session.on_reply(1, Reply::Welcome(welcome()));
     went_home(&mut session);
 }
 
 #[test]
 fn a_certificate_is_asked_for_where_the_server_gives_any_and_the_device_has_a_key() {
-    for (features, key, asks) in
-        [(CERTIFIES, true, true), (0, true, false), (CERTIFIES, false, false)]
-    {
+    for (features, key, asks) in [
+        (ServerFeatures::CERTIFIES, true, true),
+        (ServerFeatures::empty(), true, false),
+        (ServerFeatures::CERTIFIES, false, false),
+    ] {
         let key = key.then(|| DeviceKey::generate().unwrap());
-        let mut session = Session::new(Identity { key, ..identity(Some(TOKEN), None, false) });
+        let mut session =
+            Session::new(SessionIdentity { key, ..identity(Some(TOKEN), None, false) });
         session.on_connected(0, "there:1".into(), false);
-        session.on_msg(1, ServerMsg::Welcome(Welcome { features, ..welcome() }));
+        session.on_reply(1, Reply::Welcome(Welcome { features, ..welcome() }));
         let_in(&mut session);
-        session.on_msg(4, ServerMsg::Ready(Ready::default()));
+        session.on_reply(4, Reply::Ready(Ready::default()));
         drop(outputs(&mut session));
         session.certify(5);
         session.certify(5);
         let asked = sent(&mut session);
-        let certify = |m: &&ClientMsg| matches!(m, ClientMsg::Certify { .. });
+        let certify = |m: &&Request| matches!(m, Request::Certify { .. });
         assert_eq!(asked.iter().filter(certify).count(), usize::from(asks), "{asked:?}");
-        if let Some(ClientMsg::Certify { request }) = asked.first() {
+        if let Some(Request::Certify { request }) = asked.first() {
             let certificate = DeviceCertificate::default();
-            let answer = ServerMsg::Certified { request: *request, certificate };
-            session.on_msg(6, answer);
+            let answer = Reply::Certified { request: *request, certificate };
+            session.on_reply(6, answer);
             let emitted = outputs(&mut session);
-            assert_eq!(emitted, [Output::Certificate(DeviceCertificate::default())]);
+            assert_eq!(emitted, [Output::SaveCertificate(DeviceCertificate::default())]);
         }
     }
 }

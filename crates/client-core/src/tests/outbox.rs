@@ -23,7 +23,7 @@ fn to(n: u64) -> Target {
 fn body(n: u64) -> Body {
     let origin = ClusterId([1; 16]);
     let id = MessageId { origin, device: DeviceId([2; 16]), group: 0, number: n };
-    Body { refers_to: n.is_multiple_of(3).then_some(id), ..Body::text(format!("message {n}")) }
+    Body::text(format!("message {n}")).referring_to(n.is_multiple_of(3).then_some(id))
 }
 
 fn write(outbox: &mut Outbox, count: u64) {
@@ -58,7 +58,7 @@ fn the_next_process_finds_what_has_no_outcome() {
     outbox.close().unwrap();
     let mut outbox = open(&path);
     assert_eq!((outbox.pending(), outbox.last()), (0, 11));
-    assert!(outbox.has_room(), "numbers go on");
+    assert!(outbox.can_number(), "numbers go on");
     write(&mut outbox, 1);
     assert_eq!(outbox.take(), expected(12..=12));
 }
@@ -78,10 +78,10 @@ fn a_truncated_file_yields_its_complete_records_and_waits_for_the_server() {
         let done = outbox.done();
         let last = outbox.last();
         assert_eq!(outbox.take(), expected(done + 1..=last), "cut at {length}");
-        if !outbox.has_room() {
+        if !outbox.can_number() {
             // Number 7 may have been assigned; only the server knows.
             outbox.settle(6).unwrap();
-            assert!(outbox.has_room());
+            assert!(outbox.can_number());
             assert_eq!(outbox.last(), 6, "cut at {length}");
         }
     }
@@ -108,7 +108,7 @@ fn damage_anywhere_never_panics_nor_invents_messages() {
         let last = outbox.last();
         assert_eq!(outbox.take(), expected(done + 1..=last));
         assert!(last <= 20);
-        assert!(!outbox.has_room(), "no number is given before the server was heard");
+        assert!(!outbox.can_number(), "no number is given before the server was heard");
     });
 }
 
@@ -124,7 +124,7 @@ fn numbers_that_a_power_failure_took_are_not_given_again() {
     // fourth.
     std::fs::write(&path, &bytes[..bytes.len() - 1]).unwrap();
     let mut outbox = open(&path);
-    assert!(!outbox.has_room());
+    assert!(!outbox.can_number());
     outbox.settle(4).unwrap();
     assert_eq!((outbox.pending(), outbox.last()), (0, 4), "all of them have an outcome");
     write(&mut outbox, 1);
@@ -159,10 +159,10 @@ fn the_outbox_and_its_file_are_bounded() {
     }
     let length = std::fs::metadata(&path).unwrap().len();
     assert!(length < 2 * limits::OUTBOX_FILE, "{length} bytes");
-    while outbox.has_room() {
+    while outbox.can_number() {
         outbox.append(to(1), vec![large.clone()]).unwrap();
     }
     assert!(outbox.pending() <= limits::OUTBOX_MESSAGES);
     outbox.confirm(outbox.last()).unwrap();
-    assert!(outbox.has_room());
+    assert!(outbox.can_number());
 }

@@ -1,12 +1,13 @@
 //! Tests what is sent of an image.
 
 use super::for_seeds;
+use crate::NewFile;
 use crate::files::Spool;
-use crate::{FileInfo, NewFile};
 use flate2::Compression;
 use flate2::read::ZlibEncoder;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
+use rustchat_chat::files::FileInfo;
 use std::io::Read;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;

@@ -1,14 +1,13 @@
-//! What a client shares, and what it knows of others.
+//! The user's own presence, and that of others.
 
 use super::frames::{BOB, CLUSTER, welcome};
 use super::login::{TOKEN, identity, let_in, sent};
 use crate::session::Session;
 use crate::{Presence, PresenceSettings};
-use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_wire::message::{
-    ACCOUNTS, ClientMsg, EDITS, HAS_PRESENCE, PRESENCE, PresenceNews, ROOMS, Ready, ServerMsg,
-    WARNINGS, Welcome,
+    ClientFeatures, PresenceNews, Ready, Reply, Request, ServerFeatures, Welcome,
 };
 
 const CHAT: ConversationId = ConversationId(1);
@@ -16,43 +15,53 @@ const BOTH: PresenceSettings = PresenceSettings { visible: true, others: true };
 
 /// A session that became live at 4 ms. Returns the feature bits of its hello, and what it sent
 /// about presence.
-fn live(server: u64, settings: PresenceSettings) -> (Session, u64, Vec<ClientMsg>) {
+fn live(
+    server: ServerFeatures,
+    settings: PresenceSettings,
+) -> (Session, ClientFeatures, Vec<Request>) {
     let mut session = Session::new(identity(Some(TOKEN), None, false));
     session.set_presence(settings);
     session.on_connected(0, "there:1".into(), false);
     let first = sent(&mut session);
-    let [ClientMsg::Hello(hello)] = &first[..] else { panic!("{first:?}") };
-    session.on_msg(1, ServerMsg::Welcome(Welcome { features: server, ..welcome() }));
+    let [Request::Hello(hello)] = &first[..] else { panic!("{first:?}") };
+    session.on_reply(1, Reply::Welcome(Welcome { features: server, ..welcome() }));
     let_in(&mut session);
-    session.on_msg(4, ServerMsg::Ready(Ready::default()));
+    session.on_reply(4, Reply::Ready(Ready::default()));
     let frames = about_presence(&mut session);
     (session, hello.features, frames)
 }
 
-fn about_presence(session: &mut Session) -> Vec<ClientMsg> {
-    let is_about =
-        |m: &ClientMsg| matches!(m, ClientMsg::SetPresence { .. } | ClientMsg::Writing(_));
+fn about_presence(session: &mut Session) -> Vec<Request> {
+    let is_about = |m: &Request| matches!(m, Request::SetPresence { .. } | Request::Writing(_));
     sent(session).into_iter().filter(is_about).collect()
 }
 
-fn writing(user: UserId) -> ServerMsg {
-    ServerMsg::Presence(PresenceNews { writing: [(CHAT, user)].into(), ..PresenceNews::default() })
+fn writing(user: UserId) -> Reply {
+    Reply::Presence(PresenceNews { writing: [(CHAT, user)].into(), ..PresenceNews::default() })
 }
 
 #[test]
 fn the_server_is_told_only_what_it_needs_to_know() {
     for (server, visible, others, hello, says) in [
-        (HAS_PRESENCE, false, false, 0, false),
-        (HAS_PRESENCE, false, true, PRESENCE, false),
-        (HAS_PRESENCE, true, true, PRESENCE, true),
-        (HAS_PRESENCE, true, false, 0, true),
-        (0, true, true, PRESENCE, false),
+        (ServerFeatures::PRESENCE, false, false, ClientFeatures::empty(), false),
+        (ServerFeatures::PRESENCE, false, true, ClientFeatures::PRESENCE, false),
+        (ServerFeatures::PRESENCE, true, true, ClientFeatures::PRESENCE, true),
+        (ServerFeatures::PRESENCE, true, false, ClientFeatures::empty(), true),
+        (ServerFeatures::empty(), true, true, ClientFeatures::PRESENCE, false),
     ] {
         let (mut session, features, frames) = live(server, PresenceSettings { visible, others });
-        let expected = says.then_some(ClientMsg::SetPresence { visible, others });
+        let expected = says.then_some(Request::SetPresence { visible, others });
         assert_eq!(
             (features, frames),
-            (ROOMS | EDITS | ACCOUNTS | WARNINGS | hello, Vec::from_iter(expected))
+            (
+                ClientFeatures::ROOMS
+                    | ClientFeatures::EDITS
+                    | ClientFeatures::ACCOUNTS
+                    | ClientFeatures::WARNINGS
+                    | ClientFeatures::DETAILS
+                    | hello,
+                Vec::from_iter(expected)
+            )
         );
         session.set_presence(PresenceSettings { visible, others });
         assert_eq!(about_presence(&mut session), [], "nothing has changed");
@@ -61,7 +70,7 @@ fn the_server_is_told_only_what_it_needs_to_know() {
 
 #[test]
 fn news_add_up_until_the_connection_is_lost() {
-    let (mut session, ..) = live(HAS_PRESENCE, BOTH);
+    let (mut session, ..) = live(ServerFeatures::PRESENCE, BOTH);
     assert_eq!(session.take_presence(), None);
     let update = |online| PresenceNews {
         users: [(BOB, online)].into(),
@@ -69,42 +78,38 @@ fn news_add_up_until_the_connection_is_lost() {
         ..PresenceNews::default()
     };
     for online in [true, false] {
-        session.on_msg(5, ServerMsg::Presence(update(online)));
+        session.on_reply(5, Reply::Presence(update(online)));
         let online = online.then_some(BOB).into_iter().collect();
         let expected =
-            Presence { known: true, online, rooms: [(CHAT, 30)].into(), ..Presence::default() };
+            Presence { is_known: true, online, rooms: [(CHAT, 30)].into(), ..Presence::default() };
         assert_eq!(session.take_presence(), Some(expected));
         assert_eq!(session.take_presence(), None, "no further change");
     }
     session.on_lost();
     assert_eq!(session.take_presence(), Some(Presence::default()));
     // An update that was in flight when the user turned presence off is ignored.
-    let (mut session, ..) = live(HAS_PRESENCE, BOTH);
+    let (mut session, ..) = live(ServerFeatures::PRESENCE, BOTH);
     session.set_presence(PresenceSettings::default());
-    session.on_msg(5, ServerMsg::Presence(update(true)));
+    session.on_reply(5, Reply::Presence(update(true)));
     assert_eq!(session.take_presence(), None);
 }
 
 #[test]
 fn writing_ends_with_the_message_or_after_some_seconds() {
-    let (mut session, ..) = live(HAS_PRESENCE, BOTH);
+    let (mut session, ..) = live(ServerFeatures::PRESENCE, BOTH);
     let mut writes = |now, message| {
-        session.on_msg(now, message);
+        session.on_reply(now, message);
         session.on_tick(now);
         session.take_presence().map(|presence| presence.writing.contains(&(CHAT, BOB)))
     };
     assert_eq!(writes(1_000, writing(BOB)), Some(true));
     assert_eq!(writes(4_000, writing(BOB)), Some(true), "still");
-    assert_eq!(writes(9_999, ServerMsg::Pong(1)), None);
-    assert_eq!(
-        writes(10_000, ServerMsg::Pong(1)),
-        Some(false),
-        "six seconds after the last report"
-    );
+    assert_eq!(writes(9_999, Reply::Pong(1)), None);
+    assert_eq!(writes(10_000, Reply::Pong(1)), Some(false), "six seconds after the last report");
     assert_eq!(writes(11_000, writing(BOB)), Some(true));
     let run = Run {
         conversation: CHAT,
-        first_seq: 1,
+        first_seq: Seq(1),
         at_ms: 7,
         sender: BOB,
         sender_name: String::new(),
@@ -114,14 +119,14 @@ fn writing_ends_with_the_message_or_after_some_seconds() {
         first_number: 1,
         bodies: vec![Body::text("done")],
     };
-    assert_eq!(writes(12_000, ServerMsg::Push { runs: vec![run], index: 1 }), Some(false));
+    assert_eq!(writes(12_000, Reply::Push { runs: vec![run], index: LogIndex(1) }), Some(false));
     assert_eq!(writes(13_000, writing(BOB)), Some(false), "this report is older than the message");
     assert_eq!(writes(14_000, writing(BOB)), Some(true), "the next message");
 }
 
 #[test]
 fn keys_are_reported_every_few_seconds() {
-    let (mut session, ..) = live(HAS_PRESENCE, BOTH);
+    let (mut session, ..) = live(ServerFeatures::PRESENCE, BOTH);
     let other = ConversationId(2);
     for (now, at, reports) in [
         (10_000, CHAT, true),
@@ -131,7 +136,7 @@ fn keys_are_reported_every_few_seconds() {
         (13_100, other, true),
     ] {
         session.on_writing(now, at);
-        let expected = reports.then_some(ClientMsg::Writing(at));
+        let expected = reports.then_some(Request::Writing(at));
         assert_eq!(about_presence(&mut session), Vec::from_iter(expected), "{now}");
     }
     session.set_presence(PresenceSettings { visible: false, others: true });

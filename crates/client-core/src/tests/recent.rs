@@ -2,11 +2,11 @@
 //! harmless when damaged.
 
 use super::for_seeds;
-use crate::recent::Recent;
+use crate::recent::{Generation, RecentCache};
 use crate::{ClientEvent, Connection, journal};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, NodeId, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rows::{Kind, RoomRole};
@@ -19,15 +19,15 @@ fn info(id: u64) -> ClientEvent {
     let member = |number| Member {
         user: UserId { cluster: WEST, number },
         name: format!("user{number}"),
-        delivered: 0,
-        read: 0,
+        delivered: Seq(0),
+        read: Seq(0),
         role: RoomRole::None,
     };
     ClientEvent::Conversation(ConversationInfo {
         id: ConversationId(id),
         kind: Kind::Direct,
         members: vec![member(1), member(2)],
-        last_seq: 0,
+        last_seq: Seq(0),
         title: String::new(),
         last_at_ms: 0,
         room: None,
@@ -40,14 +40,14 @@ fn room(id: u64, role: RoomRole) -> ConversationInfo {
         id: ConversationId(id),
         kind: Kind::Room,
         members: Vec::new(),
-        last_seq: 5,
+        last_seq: Seq(5),
         title: format!("room-{id}"),
         last_at_ms: 500,
         room: Some(RoomInfo {
             topic: "what runs".into(),
             members: 30,
             role,
-            read: 3,
+            read: Seq(3),
             unread: 2,
             mentions: 1,
             ..RoomInfo::default()
@@ -58,7 +58,7 @@ fn room(id: u64, role: RoomRole) -> ConversationInfo {
 fn run(id: u64, first_seq: u64, count: u64) -> Run {
     Run {
         conversation: ConversationId(id),
-        first_seq,
+        first_seq: Seq(first_seq),
         at_ms: 1000 * id + first_seq,
         sender: UserId { cluster: WEST, number: 2 },
         sender_name: String::new(),
@@ -70,26 +70,25 @@ fn run(id: u64, first_seq: u64, count: u64) -> Run {
     }
 }
 
-fn open(path: &Path, generation: u64) -> Recent {
-    Recent::open(path, Some((WEST, generation)), String::new())
+fn open(path: &Path, generation: u64) -> RecentCache {
+    RecentCache::open(path, Some(Generation { cluster: WEST, number: generation }), String::new())
 }
 
 /// Returns the texts of a conversation, which must not have gaps.
-fn texts(recent: &Recent, id: u64) -> Vec<String> {
-    let (events, positions) = recent.events();
+fn texts(recent: &RecentCache, id: u64) -> Vec<String> {
     let mut texts = Vec::new();
     let mut next = None;
-    for event in events {
+    for event in recent.events() {
         let ClientEvent::Messages(run) = event else { continue };
         if run.conversation != ConversationId(id) {
             continue;
         }
         assert_eq!(next.unwrap_or(run.first_seq), run.first_seq, "a gap");
         next = Some(run.last_seq() + 1);
-        let text = |body: &Body| String::from_utf8(body.data.to_vec()).unwrap();
+        let text = |body: &Body| String::from_utf8(body.data().to_vec()).unwrap();
         texts.extend(run.bodies.iter().map(text));
     }
-    assert_eq!(positions.get(&ConversationId(id)).map(|seq| seq + 1), next);
+    assert_eq!(recent.positions().get(&ConversationId(id)).map(|seq| seq.next()), next);
     texts
 }
 
@@ -98,12 +97,12 @@ fn the_next_process_finds_the_latest_messages() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("recent");
     let recent = open(&path, 1);
-    recent.note(&info(1));
-    recent.note(&info(2));
-    recent.note(&ClientEvent::Messages(run(1, 41, 3)));
+    recent.record(&info(1));
+    recent.record(&info(2));
+    recent.record(&ClientEvent::Messages(run(1, 41, 3)));
     recent.flush();
-    recent.note(&ClientEvent::Messages(run(1, 44, 1)));
-    recent.note_history(&[run(1, 30, 5), run(1, 35, 6)]);
+    recent.record(&ClientEvent::Messages(run(1, 44, 1)));
+    recent.record_history(&[run(1, 30, 5), run(1, 35, 6)]);
     recent.flush();
     // The process is killed here.
     let recent = open(&path, 1);
@@ -119,7 +118,7 @@ fn the_next_process_finds_the_latest_messages() {
         );
         assert_eq!(mode & 0o777, 0o600);
     }
-    assert_eq!(open(&path, 2).events().0, [], "the cluster was recovered meanwhile");
+    assert_eq!(open(&path, 2).events(), [], "the cluster was recovered meanwhile");
 }
 
 #[test]
@@ -128,12 +127,12 @@ fn the_cache_is_bounded() {
     let path = dir.path().join("recent");
     let recent = open(&path, 1);
     for id in 1..=20 {
-        recent.note(&info(id));
+        recent.record(&info(id));
     }
     for n in 0..4000_u64 {
         let mut run = run(n % 20 + 1, n / 20 + 1, 1);
         run.bodies = vec![Body::text("x".repeat(8000))];
-        recent.note(&ClientEvent::Messages(run));
+        recent.record(&ClientEvent::Messages(run));
         if n % 100 == 0 {
             recent.flush();
         }
@@ -141,11 +140,11 @@ fn the_cache_is_bounded() {
     recent.close();
     let length = std::fs::metadata(&path).unwrap().len();
     assert!(length < 12 * 1024 * 1024, "{length} bytes");
-    let (events, _) = open(&path, 1).events();
+    let events = open(&path, 1).events();
     let bytes: usize = events
         .iter()
         .map(|event| match event {
-            ClientEvent::Messages(run) => run.bodies.iter().map(|body| body.data.len()).sum(),
+            ClientEvent::Messages(run) => run.bodies.iter().map(|body| body.data().len()).sum(),
             _ => 0,
         })
         .sum();
@@ -159,9 +158,9 @@ fn damage_costs_only_what_is_damaged() {
         let mut rng = StdRng::seed_from_u64(seed);
         let path = dir.path().join(format!("recent-{seed}"));
         let recent = open(&path, 1);
-        recent.note(&info(1));
+        recent.record(&info(1));
         for n in 1..=50 {
-            recent.note(&ClientEvent::Messages(run(1, n, 1)));
+            recent.record(&ClientEvent::Messages(run(1, n, 1)));
         }
         recent.close();
         let mut bytes = std::fs::read(&path).unwrap();
@@ -182,15 +181,15 @@ fn damage_costs_only_what_is_damaged() {
 fn ready() -> ClientEvent {
     ClientEvent::Connection(Connection::Ready {
         server: "127.0.0.1:7101".into(),
-        seat: 1,
+        node_id: NodeId(1),
         cluster: "west".into(),
         user: UserId { cluster: WEST, number: 1 },
         via: None,
     })
 }
 
-fn infos(recent: &Recent) -> Vec<ConversationInfo> {
-    let all = recent.events().0.into_iter().filter_map(|event| match event {
+fn infos(recent: &RecentCache) -> Vec<ConversationInfo> {
+    let all = recent.events().into_iter().filter_map(|event| match event {
         ClientEvent::Conversation(info) => Some(info),
         _ => None,
     });
@@ -203,11 +202,11 @@ fn a_room_comes_back_with_its_counts_and_the_names_of_its_senders() {
     let path = dir.path().join("recent");
     let recent = open(&path, 1);
     let ops = room(1, RoomRole::Member);
-    recent.note(&ClientEvent::Conversation(ops.clone()));
+    recent.record(&ClientEvent::Conversation(ops.clone()));
     let message = Run { sender_name: "bob".into(), ..run(1, 6, 1) };
     let joined = Run { bodies: vec![Note::Joined.body()], ..run(1, 7, 1) };
-    recent.note(&ClientEvent::Messages(message.clone()));
-    recent.note(&ClientEvent::Messages(joined.clone()));
+    recent.record(&ClientEvent::Messages(message.clone()));
+    recent.record(&ClientEvent::Messages(joined.clone()));
     recent.close();
     let recent = open(&path, 1);
     // The counts go up to message 5, and the note does not count as activity.
@@ -217,21 +216,21 @@ fn a_room_comes_back_with_its_counts_and_the_names_of_its_senders() {
         ClientEvent::Messages(message),
         ClientEvent::Messages(joined),
     ];
-    assert_eq!(recent.events().0, expected);
+    assert_eq!(recent.events(), expected);
     // Somebody reads before any server has answered.
-    recent.note_marks(ops.id, 4, 4);
+    recent.record_markers(ops.id, Seq(4), Seq(4));
     recent.close();
-    let read = |recent: &Recent| {
+    let read = |recent: &RecentCache| {
         let room = infos(recent).remove(0).room.unwrap();
-        (room.read, room.unread, room.mentions)
+        (room.read.0, room.unread, room.mentions)
     };
     let recent = open(&path, 1);
     assert_eq!(read(&recent), (4, 1, 1));
-    recent.note(&ClientEvent::Conversation(ops.clone()));
-    recent.note(&ready());
+    recent.record(&ClientEvent::Conversation(ops.clone()));
+    recent.record(&ready());
     let user = Some(UserId { cluster: WEST, number: 1 });
-    let mark = MarkEntry { conversation: ops.id, user, delivered: 7, read: 7 };
-    recent.note(&ClientEvent::Marked(mark));
+    let mark = MarkEntry { conversation: ops.id, user, delivered: Seq(7), read: Seq(7) };
+    recent.record(&ClientEvent::Marked(mark));
     recent.close();
     assert_eq!(read(&open(&path, 1)), (7, 0, 0));
 }
@@ -242,21 +241,21 @@ fn rooms_that_the_user_has_left_are_dropped() {
     let path = dir.path().join("recent");
     let recent = open(&path, 1);
     for id in 1..=3 {
-        recent.note(&ClientEvent::Conversation(room(id, RoomRole::Member)));
-        recent.note(&ClientEvent::Messages(run(id, 6, 1)));
+        recent.record(&ClientEvent::Conversation(room(id, RoomRole::Member)));
+        recent.record(&ClientEvent::Messages(run(id, 6, 1)));
     }
-    recent.note(&info(4));
-    recent.note(&ready());
-    recent.note(&ClientEvent::Conversation(room(1, RoomRole::None)));
-    let ids = |recent: &Recent| infos(recent).iter().map(|info| info.id.0).collect::<Vec<_>>();
+    recent.record(&info(4));
+    recent.record(&ready());
+    recent.record(&ClientEvent::Conversation(room(1, RoomRole::None)));
+    let ids = |recent: &RecentCache| infos(recent).iter().map(|info| info.id.0).collect::<Vec<_>>();
     assert_eq!(ids(&recent), [2, 3, 4]);
     recent.close();
     // On another device, the user leaves room 2.
     let recent = open(&path, 1);
-    recent.note(&ClientEvent::Connection(Connection::Discovering));
-    recent.note(&ClientEvent::Conversation(room(3, RoomRole::Member)));
+    recent.record(&ClientEvent::Connection(Connection::Discovering));
+    recent.record(&ClientEvent::Conversation(room(3, RoomRole::Member)));
     assert_eq!(ids(&recent), [2, 3, 4], "the list is not complete yet");
-    recent.note(&ready());
+    recent.record(&ready());
     assert_eq!(ids(&recent), [3, 4]);
     recent.close();
     let recent = open(&path, 1);
@@ -264,7 +263,8 @@ fn rooms_that_the_user_has_left_are_dropped() {
     assert_eq!(texts(&recent, 2), [""; 0]);
 }
 
-/// What version 0.1.0 writes for a conversation of two users, and for its messages 2 and 3.
+/// The frames that version 0.1.0 writes for a conversation of two users, and for its messages 2 and
+/// 3.
 const OLD_FRAMES: [&str; 2] = [
     "424e0a4c080110011a210a140a1001010101010101010101010101010101100112057573657231180320031a210a\
      140a1001010101010101010101010101010101100212057573657232180320012003",
@@ -292,10 +292,10 @@ fn files_of_the_first_release_are_read() {
     std::fs::write(&path, file).unwrap();
     let recent = open(&path, 1);
     assert_eq!(texts(&recent, 1), ["1/2", "1/3"]);
-    let known = infos(&recent).remove(0);
-    let marks: Vec<_> = known.members.iter().map(|m| (m.name.as_str(), m.read)).collect();
+    let info = infos(&recent).remove(0);
+    let marks: Vec<_> = info.members.iter().map(|m| (m.name.as_str(), m.read.0)).collect();
     assert_eq!(marks, [("user1", 3), ("user2", 1)]);
-    assert_eq!((known.last_seq, known.last_at_ms, known.room), (3, 1002, None));
+    assert_eq!((info.last_seq, info.last_at_ms, info.room), (Seq(3), 1002, None));
 }
 
 #[test]
@@ -303,11 +303,11 @@ fn a_deleted_text_leaves_the_cache_and_its_file() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("recent");
     let recent = open(&path, 1);
-    recent.note(&info(1));
+    recent.record(&info(1));
     let id = run(1, 1, 1).id(0);
     let note = |seq, sender, body| {
         let sender = UserId { cluster: WEST, number: sender };
-        recent.note(&ClientEvent::Messages(Run { sender, bodies: vec![body], ..run(1, seq, 1) }));
+        recent.record(&ClientEvent::Messages(Run { sender, bodies: vec![body], ..run(1, seq, 1) }));
     };
     note(1, 2, Body::text("secret"));
     note(2, 2, Body::text("hello"));

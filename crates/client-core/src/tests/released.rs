@@ -56,8 +56,8 @@ fn deliver(outbox: Outbox, known: usize) -> Vec<String> {
     let mut all: Vec<_> = TEXTS[..known].iter().map(ToString::to_string).collect();
     let mut queue = SendQueue::new(outbox);
     queue.change().settle(known as u64).unwrap();
-    queue.open(true);
-    queue.lookups().iter().for_each(|lookup| queue.named(lookup, Ok(BOB)));
+    queue.set_accepting(true);
+    queue.lookups().iter().for_each(|lookup| queue.on_lookup(lookup, Ok(BOB)));
     for message in queue.take(true) {
         let index = message.number as usize - 1;
         if index == all.len() {

@@ -2,12 +2,12 @@
 
 use super::frames::{ALICE, CLUSTER};
 use super::login::{of_first_generation, outputs, ready, sent, waits, welcomed};
-use crate::session::{Output, Session, UnplacedMessages};
+use crate::session::{Output, RoomOutcomes, Session};
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::ids::{ConversationId, LogIndex, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::message::{Ack, ClientMsg, OutcomeRun, ServerMsg};
+use rustchat_wire::message::{Ack, OutcomeRun, Reply, Request};
 
 const ROOM: ConversationId = ConversationId(7);
 
@@ -23,8 +23,8 @@ fn writing() -> Session {
 
 fn acknowledge(session: &mut Session, run: OutcomeRun) {
     let outcomes = vec![run];
-    let ack = Ack { group: 0, upto: 2, outcomes, expected: None, index: 8 };
-    session.on_msg(6, ServerMsg::Ack(ack));
+    let ack = Ack { group: 0, upto: 2, outcomes, expected: None, index: LogIndex(8) };
+    session.on_reply(6, Reply::Ack(ack));
 }
 
 fn accepted() -> OutcomeRun {
@@ -37,7 +37,7 @@ fn a_message_that_is_placed_before_its_outcome_arrives_is_fetched() {
     let mut session = writing();
     let run = Run {
         conversation: ROOM,
-        first_seq: 1,
+        first_seq: Seq(1),
         at_ms: 4,
         sender: UserId { cluster: CLUSTER, number: 1 },
         sender_name: "alice".into(),
@@ -47,12 +47,17 @@ fn a_message_that_is_placed_before_its_outcome_arrives_is_fetched() {
         first_number: 2,
         bodies: vec![Body::text("waits")],
     };
-    session.on_msg(5, ServerMsg::Push { runs: vec![run], index: 9 });
+    session.on_reply(5, Reply::Push { runs: vec![run], index: LogIndex(9) });
     acknowledge(&mut session, accepted());
-    assert_eq!(outputs(&mut session), [Output::Accepted(1, 2), Output::Confirmed(2)]);
+    assert_eq!(
+        outputs(&mut session),
+        [Output::Accepted { first_number: 1, count: 2 }, Output::Confirmed(2)]
+    );
     session.on_tick(1_600);
-    let is_expected = |message: &ClientMsg| match message {
-        ClientMsg::Fetch(fetch) => (fetch.conversation, fetch.from, fetch.to) == (ROOM, 1, 1),
+    let is_expected = |message: &Request| match message {
+        Request::Fetch(fetch) => {
+            (fetch.conversation, fetch.from, fetch.to) == (ROOM, Seq(1), Seq(1))
+        }
         _ => false,
     };
     let sent = sent(&mut session);
@@ -61,15 +66,15 @@ fn a_message_that_is_placed_before_its_outcome_arrives_is_fetched() {
 
 #[test]
 fn an_outcome_after_the_acceptance_is_passed_on() {
-    let placed = Outcome::Committed { conversation: ROOM, first_seq: 9, at_ms: 5 };
+    let placed = Outcome::Committed { conversation: ROOM, first_seq: Seq(9), at_ms: 5 };
     for outcome in [Outcome::Refused(Refusal::Banned), placed] {
         let mut session = writing();
         acknowledge(&mut session, accepted());
         drop(outputs(&mut session));
         let late = OutcomeRun { first_number: 2, count: 1, outcome };
         acknowledge(&mut session, late);
-        let reported = UnplacedMessages { outcomes: vec![late], is_complete: false };
-        assert_eq!(outputs(&mut session), [Output::Unplaced(reported)]);
+        let reported = RoomOutcomes { outcomes: vec![late], is_complete: false };
+        assert_eq!(outputs(&mut session), [Output::RoomOutcomes(reported)]);
     }
 }
 
@@ -81,8 +86,9 @@ fn a_message_that_waits_among_refused_ones_is_not_refused() {
     let refused = OutcomeRun { outcome: Outcome::Refused(Refusal::Banned), ..accepted() };
     let waits = OutcomeRun { first_number: 2, count: 1, ..accepted() };
     let outcomes = vec![refused, waits];
-    let ack = Ack { group: 0, upto: 2, outcomes: outcomes.clone(), expected: None, index: 8 };
-    session.on_msg(7, ServerMsg::Ack(ack));
-    let reported = UnplacedMessages { outcomes, is_complete: false };
-    assert_eq!(outputs(&mut session), [Output::Unplaced(reported)]);
+    let ack =
+        Ack { group: 0, upto: 2, outcomes: outcomes.clone(), expected: None, index: LogIndex(8) };
+    session.on_reply(7, Reply::Ack(ack));
+    let reported = RoomOutcomes { outcomes, is_complete: false };
+    assert_eq!(outputs(&mut session), [Output::RoomOutcomes(reported)]);
 }

@@ -1,14 +1,14 @@
 //! Searches: each result arrives once, even across reconnects.
 
-use crate::requests::{Answer, Question, Reply, Requests, SearchPart};
+use crate::requests::{Answer, Question, Requests, Routed, SearchPart};
 use crate::{ClientError, SearchQuery};
 use rand::Rng;
 use rand::rngs::StdRng;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::scripts::seeds;
-use rustchat_wire::message::{ClientMsg, Matches, ServerMsg};
+use rustchat_wire::message::{Matches, Reply, Request};
 use rustchat_wire::random;
 
 /// The handle of the program's search.
@@ -24,7 +24,7 @@ fn results(rng: &mut StdRng) -> Vec<Run> {
     let bodies = || vec![Body::text("disk")];
     let seqs = (1..rng.random_range(2..30)).rev();
     seqs.map(|seq| Run {
-        first_seq: seq,
+        first_seq: Seq(seq),
         conversation: conversation(rng),
         bodies: bodies(),
         ..random::run(rng)
@@ -50,7 +50,7 @@ fn each_result_comes_once_over_connections_that_break() {
             }
             for frame in requests.pump(now) {
                 match frame {
-                    ClientMsg::Search(search) => running = Some((search.request, 0)),
+                    Request::Search(search) => running = Some((search.request, 0)),
                     other => panic!("{other:?}"),
                 }
             }
@@ -58,7 +58,7 @@ fn each_result_comes_once_over_connections_that_break() {
             if rng.random_bool(0.05) {
                 let refusal = Refusal::SearchBusy;
                 let text = String::new();
-                let refused = ServerMsg::Refused { request, refusal, text };
+                let refused = Reply::RequestRefused { request, refusal, text };
                 assert_eq!(requests.answer(now, refused), None);
                 running = None;
                 continue;
@@ -67,18 +67,21 @@ fn each_result_comes_once_over_connections_that_break() {
             let runs = all[sent..upto].to_vec();
             let searched = upto as u64;
             let part = Matches { request, runs, back_to_ms: 0, searched };
-            match requests.answer(now, ServerMsg::Matches(part)) {
-                Some(Reply::To(HANDLE, Ok(Answer::Search(SearchPart::Found { runs, .. })))) => {
+            match requests.answer(now, Reply::Matches(part)) {
+                Some(Routed::Program(
+                    HANDLE,
+                    Ok(Answer::Search(SearchPart::Found { runs, .. })),
+                )) => {
                     found.extend(runs);
                 }
                 other => panic!("{other:?}"),
             }
             running = Some((request, upto));
             if upto == all.len() {
-                let end = ServerMsg::Searched { request, searched, more: false };
+                let end = Reply::Searched { request, searched, more: false };
                 let end = requests.answer(now, end);
                 let expected = SearchPart::End { searched, more: false };
-                assert_eq!(end, Some(Reply::To(HANDLE, Ok(Answer::Search(expected)))));
+                assert_eq!(end, Some(Routed::Program(HANDLE, Ok(Answer::Search(expected)))));
                 break;
             }
         }
@@ -93,12 +96,12 @@ fn one_search_runs_at_a_time_and_an_unwanted_one_is_stopped() {
     requests.ask(1, looking());
     requests.ask(2, looking());
     let frames = requests.pump(0);
-    let [ClientMsg::Search(first)] = &frames[..] else { panic!("{frames:?}") };
+    let [Request::Search(first)] = &frames[..] else { panic!("{frames:?}") };
     assert!(requests.wake().is_some_and(|at| at > 0), "the other one waits");
-    let stop = ClientMsg::StopSearch { request: first.request };
+    let stop = Request::StopSearch { request: first.request };
     assert_eq!(requests.forget(1), Some(stop));
     let at = requests.wake().unwrap();
-    assert!(matches!(requests.pump(at)[..], [ClientMsg::Search(_)]));
+    assert!(matches!(requests.pump(at)[..], [Request::Search(_)]));
     assert_eq!(requests.forget(3), None);
 }
 
@@ -107,11 +110,11 @@ fn a_refused_search_ends() {
     let mut requests = Requests::default();
     requests.ask(HANDLE, looking());
     let frames = requests.pump(0);
-    let [ClientMsg::Search(search)] = &frames[..] else { panic!("{frames:?}") };
+    let [Request::Search(search)] = &frames[..] else { panic!("{frames:?}") };
     let request = search.request;
     let refusal = Refusal::NoSuchUser;
-    let refused = ServerMsg::Refused { request, refusal, text: String::new() };
+    let refused = Reply::RequestRefused { request, refusal, text: String::new() };
     let error = ClientError::Refused(refusal);
-    assert_eq!(requests.answer(0, refused), Some(Reply::To(HANDLE, Err(error))));
+    assert_eq!(requests.answer(0, refused), Some(Routed::Program(HANDLE, Err(error))));
     assert!(!requests.is_waiting());
 }

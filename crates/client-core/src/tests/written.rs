@@ -49,7 +49,7 @@ struct Case {
     committed: Vec<Outgoing>,
     /// Messages on their way to the cluster.
     in_flight: Vec<Outgoing>,
-    /// What must be delivered.
+    /// The texts that must be delivered.
     said: Vec<Said>,
     count: u64,
 }
@@ -143,14 +143,14 @@ impl Case {
     fn look_up(&mut self) {
         for lookup in self.queue.lookups() {
             let number = lookup.name.trim_start_matches("user").parse().unwrap();
-            self.queue.named(&lookup, Ok(user(number)));
+            self.queue.on_lookup(&lookup, Ok(user(number)));
         }
     }
 
     /// Answers the lookup of this name.
     fn answer(&mut self, name: &str, result: Result<Target, Refusal>) {
         let lookup = self.queue.lookups().into_iter().find(|lookup| lookup.name == name);
-        self.queue.named(&lookup.unwrap(), result);
+        self.queue.on_lookup(&lookup.unwrap(), result);
     }
 
     /// The targets of the messages that get their numbers now.
@@ -192,7 +192,7 @@ impl Case {
         let mut withdrawn = None;
         match self.rng.random_range(0..25) {
             0..7 => self.say(false),
-            7..10 if self.queue.outbox().has_room() => self.say(true),
+            7..10 if self.queue.outbox().can_number() => self.say(true),
             7..13 => self.connect(),
             13..15 => self.look_up(),
             15..17 => withdrawn = self.withdraw(),
@@ -246,7 +246,7 @@ impl Case {
 }
 
 pub(super) fn text_of(body: &Body) -> String {
-    String::from_utf8(body.data.to_vec()).unwrap()
+    String::from_utf8(body.data().to_vec()).unwrap()
 }
 
 /// Returns a journal with another boot ID.
@@ -405,7 +405,7 @@ fn a_lookup_counts_only_for_the_messages_written_before_it() {
     write(&mut case);
     let early = case.queue.lookups().remove(0);
     write(&mut case);
-    case.queue.named(&early, Ok(user(1)));
+    case.queue.on_lookup(&early, Ok(user(1)));
     assert_eq!(case.targets(), [user(1)]);
     case.answer("oncall", Ok(user(2)));
     assert_eq!(case.targets(), [user(2)]);

@@ -24,7 +24,7 @@ fn row(n: u8, trust: Trust, age: Duration) -> Link {
     }
 }
 
-fn known(links: Vec<Link>) -> LocalView {
+fn view_of(links: Vec<Link>) -> LocalView {
     let ids = vec![id(100), id(101)];
     let name = "west".to_owned();
     LocalView { ids, name, key: [100; 32], links, down: BTreeSet::new(), now_ms: NOW_MS }
@@ -52,7 +52,7 @@ const SECOND: Duration = Duration::from_secs(1);
 #[test]
 fn known_clusters_are_logged_once_a_minute_and_new_ones_at_once() {
     let (mut discovery, now) = seeker();
-    let fresh = known(vec![row(1, Trust::Seen, SECOND), row(2, Trust::Trusted, 59 * SECOND)]);
+    let fresh = view_of(vec![row(1, Trust::Seen, SECOND), row(2, Trust::Trusted, 59 * SECOND)]);
     let same = vec![announced(1, "h1:1"), announced(2, "h2:1")];
     assert_eq!(discovery.on_round(fresh.clone(), same, now), []);
     let Announcement { cluster, .. } = announced(2, "moved:1");
@@ -62,7 +62,7 @@ fn known_clusters_are_logged_once_a_minute_and_new_ones_at_once() {
         commands,
         [Command::ObserveCluster(cluster), Command::ObserveCluster(announced(3, "h3:1").cluster)]
     );
-    let old = known(vec![row(1, Trust::Seen, 60 * SECOND)]);
+    let old = view_of(vec![row(1, Trust::Seen, 60 * SECOND)]);
     assert_eq!(discovery.on_round(old, vec![announced(1, "h1:1")], now).len(), 1);
 }
 
@@ -74,7 +74,7 @@ fn own_announcements_and_impostors_are_ignored() {
     let mut twin = announced(5, "h5:1");
     twin.cluster.key = [100; 32];
     let all = vec![announced(100, "h:1"), announced(101, "h:1"), twin, liar];
-    let map = known(vec![row(1, Trust::Seen, 60 * SECOND)]);
+    let map = view_of(vec![row(1, Trust::Seen, 60 * SECOND)]);
     assert_eq!(discovery.on_round(map, all, now), []);
 }
 
@@ -84,7 +84,7 @@ fn an_established_leader_forgets_silent_untrusted_clusters() {
     let age = limits::LINK_FORGET;
     let all = [Trust::Seen, Trust::Trusted, Trust::Distrusted];
     let rows = (1..).zip(all).map(|(n, trust)| row(n, trust, age));
-    let map = known(rows.chain([row(9, Trust::Seen, age - SECOND)]).collect());
+    let map = view_of(rows.chain([row(9, Trust::Seen, age - SECOND)]).collect());
     assert_eq!(discovery.on_round(map.clone(), vec![], now + 59 * SECOND), []);
     let heard_ms = map.links[0].heard_ms;
     let forget = Command::Forget { cluster: id(1), heard_ms };
@@ -99,11 +99,11 @@ fn untrusted_clusters_have_a_bounded_cost() {
     let (mut discovery, now) = seeker();
     let crowd = || (1..=60).map(|n| announced(n, "h:1")).collect::<Vec<_>>();
     assert_eq!(
-        discovery.on_round(known(vec![]), crowd(), now).len(),
+        discovery.on_round(view_of(vec![]), crowd(), now).len(),
         limits::ANNOUNCEMENTS_PER_ROUND
     );
     let full = (101..).take(limits::LINKS).map(|n| row(n, Trust::Seen, SECOND));
-    let full = known(full.collect());
+    let full = view_of(full.collect());
     assert_eq!(discovery.on_round(full.clone(), crowd(), now), []);
     // A discovered cluster that keeps changing its address counts as an untrusted one, too.
     let moving = full.links.iter().map(|link| Announcement {
@@ -127,7 +127,7 @@ fn only_configured_addresses_and_trusted_clusters_are_connected_to() {
     let now = Instant::now();
     let mut discovery = ClusterDiscovery::new(vec!["a:1".into(), "b:1".into()], false, now);
     let age = 2 * limits::ANNOUNCEMENT_REFRESH;
-    let map = known(vec![
+    let map = view_of(vec![
         row(1, Trust::Seen, age),
         row(2, Trust::Distrusted, age),
         row(3, Trust::Trusted, age),
@@ -161,7 +161,7 @@ fn many_addresses_are_looked_at_in_turn_a_few_at_a_time() {
     let mut seen = BTreeSet::new();
     for round in 0..60 {
         let at = now + limits::DISCOVERY_INTERVAL * round;
-        let probes = discovery.probes(&known(vec![]), at);
+        let probes = discovery.probes(&view_of(vec![]), at);
         assert!(probes.len() <= limits::PROBES_AT_ONCE);
         probes.iter().for_each(|probe| discovery.on_probe(probe, false, at));
         seen.extend(probes.into_iter().map(|probe| probe.address));
@@ -172,7 +172,7 @@ fn many_addresses_are_looked_at_in_turn_a_few_at_a_time() {
 #[test]
 fn a_trusted_cluster_whose_node_is_gone_is_found_at_another_one() {
     let (mut discovery, now) = seeker();
-    let mut map = known(vec![row(1, Trust::Trusted, SECOND)]);
+    let mut map = view_of(vec![row(1, Trust::Trusted, SECOND)]);
     discovery.on_round(map.clone(), vec![announced(1, "h1:1")], now);
     assert_eq!(discovery.probes(&map, now), [], "it was just heard");
     map.down.insert(1);
@@ -194,7 +194,7 @@ fn a_trusted_cluster_whose_node_is_gone_is_found_at_another_one() {
 fn new_clusters_are_trusted_if_enabled_and_their_name_is_free() {
     let now = Instant::now();
     let mut discovery = ClusterDiscovery::new(vec![], true, now);
-    let map = known(vec![row(1, Trust::Distrusted, SECOND), row(2, Trust::Trusted, SECOND)]);
+    let map = view_of(vec![row(1, Trust::Distrusted, SECOND), row(2, Trust::Trusted, SECOND)]);
     let mut all = vec![announced(3, "h3:1")];
     for (n, name) in [(4, "c2"), (5, "west"), (6, "No name"), (7, "c3")] {
         let mut other = announced(n, "h:1");
@@ -226,7 +226,7 @@ fn nothing_grows_without_bounds() {
             let rows = (1..=rng.random_range(1..64u8)).map(|n| {
                 row(n, trusts[rng.random_range(0..3)], SECOND * rng.random_range(0..2000))
             });
-            let mut map = known(rows.collect());
+            let mut map = view_of(rows.collect());
             map.down = (1..64).filter(|_| rng.random()).collect();
             for probe in discovery.probes(&map, now) {
                 discovery.on_probe(&probe, rng.random(), now);
@@ -250,7 +250,7 @@ fn nothing_grows_without_bounds() {
 fn a_new_leader_tries_the_servers_that_it_has_learned_as_a_follower() {
     let (mut discovery, now) = seeker();
     let addresses = |probes: &[Probe]| Vec::from_iter(probes.iter().map(|it| it.address.clone()));
-    let mut view = known(vec![row(1, Trust::Seen, SECOND), row(2, Trust::Trusted, SECOND)]);
+    let mut view = view_of(vec![row(1, Trust::Seen, SECOND), row(2, Trust::Trusted, SECOND)]);
     let probes = discovery.probes_of_follower(&view, now);
     assert_eq!(addresses(&probes), ["h2:1"]);
     discovery.on_probe(&probes[0], true, now);

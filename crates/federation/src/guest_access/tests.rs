@@ -7,7 +7,7 @@ use bytes::Bytes;
 use rand::Rng;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{DeviceId, NodeId};
-use rustchat_chat::links::{LinkNumber, Trust};
+use rustchat_chat::links::{LinkFeatures, LinkNumber, Trust};
 use rustchat_chat::name::UserName;
 use rustchat_chat::scripts::seeds;
 use rustchat_client_core::key::DeviceKey;
@@ -26,9 +26,13 @@ struct West(Link);
 #[async_trait]
 impl LocalCluster for West {
     fn identity(&self) -> Option<LocalIdentity> {
-        let name = "west".to_owned();
-        let features = 0;
-        Some(LocalIdentity { cluster: WEST, name, generation: 1, node_id: NodeId(1), features })
+        Some(LocalIdentity {
+            cluster: WEST,
+            name: "west".to_owned(),
+            generation: 1,
+            node_id: NodeId(1),
+            features: LinkFeatures::empty(),
+        })
     }
     fn keys(&self) -> Option<Arc<NodeKeys>> {
         None
@@ -90,7 +94,7 @@ impl East {
             device: DeviceId([3; 16]),
             key: self.own.public(),
             until_ms,
-            seat: 2,
+            node_id: NodeId(2),
             signature: Bytes::new(),
         })
     }
@@ -102,7 +106,7 @@ impl East {
 
 fn signed_by(authority: &Authority, certificate: DeviceCertificate) -> DeviceCertificate {
     let signature =
-        node(authority, certificate.node_id()).hint.sign(&proof::certificate(&certificate));
+        node(authority, certificate.node_id).hint.sign(&proof::certificate(&certificate));
     DeviceCertificate { signature: Bytes::copy_from_slice(&signature), ..certificate }
 }
 
@@ -149,7 +153,7 @@ fn a_certificate_of_anybody_else_or_anything_else_lets_nobody_in() {
     unproven(&DeviceCertificate { key, ..certificate.clone() }, "with another key");
     unproven(&east.signed(DeviceCertificate { key, ..certificate.clone() }), "of another device");
     unproven(&DeviceCertificate { until_ms: u64::MAX, ..certificate.clone() }, "for longer");
-    unproven(&DeviceCertificate { seat: 3, ..certificate.clone() }, "by another server");
+    unproven(&DeviceCertificate { node_id: NodeId(3), ..certificate.clone() }, "by another server");
     // East cannot vouch for a user of another cluster.
     let user = UserId { cluster: WEST, number: 1 };
     let foreign = east.signed(DeviceCertificate { user, ..certificate.clone() });

@@ -19,8 +19,8 @@ struct End {
 impl PageEnds {
     pub(crate) const fn new(oldest: &Run, newest: &Run) -> Self {
         Self {
-            oldest: End { at_ms: oldest.at_ms, seq: oldest.first() },
-            newest: End { at_ms: newest.at_ms, seq: newest.first() },
+            oldest: End { at_ms: oldest.at_ms, seq: oldest.first_seq },
+            newest: End { at_ms: newest.at_ms, seq: newest.first_seq },
         }
     }
 

@@ -1,4 +1,4 @@
-//! What a client shows of its user's presence, and follows of other users.
+//! The presence of a client's user, and the other users that the client follows.
 
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 
 use super::command::{Draft, SETTLE_TIME};
 use rustchat_chat::command::Target;
-use rustchat_wire::message::{ClientMsg, ClusterState, SendRun};
+use rustchat_wire::message::{ClusterState, Request, SendRun};
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
@@ -59,7 +59,7 @@ impl SendWindow {
     }
 
     pub(crate) fn is_full(&self) -> bool {
-        let bytes: usize = self.pending.iter().map(|sent| sent.draft.body.data.len()).sum();
+        let bytes: usize = self.pending.iter().map(|sent| sent.draft.body.data().len()).sum();
         self.pending.len() >= WINDOW || bytes >= WINDOW_BYTES
     }
 
@@ -91,8 +91,8 @@ impl SendWindow {
     }
 
     /// The message for the session with the pending messages from this offset on.
-    pub(crate) fn message(&self, from: usize) -> ClientMsg {
+    pub(crate) fn message(&self, from: usize) -> Request {
         let runs = self.pending.range(from..).map(Unconfirmed::run).collect();
-        ClientMsg::Send { runs, confirmed: self.last - self.pending.len() as u64 }
+        Request::Send { runs, confirmed: self.last - self.pending.len() as u64 }
     }
 }

@@ -1,4 +1,4 @@
-//! What waits to be written to a client, and what the client knows of its rooms.
+//! The updates that wait to be written to a client, and the client's view of its rooms.
 
 use crate::line::Line;
 use crate::query::Selection;
@@ -6,11 +6,11 @@ use rustchat_chat::event::ProfileText;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::Run;
 use rustchat_chat::name::RoomName;
-use rustchat_wire::message::ServerMsg;
+use rustchat_wire::message::Reply;
 use std::collections::BTreeSet;
 
 pub(crate) enum Update {
-    Session(Box<ServerMsg>),
+    Session(Box<Reply>),
     Welcome,
     /// A room or the user's role in it may have changed.
     Room(ConversationId),
@@ -44,7 +44,7 @@ pub(crate) enum Update {
     },
 }
 
-/// What the client knows of a room.
+/// The client's view of a room.
 pub(crate) enum Channel {
     /// The client is in the channel. It has the topic and the members as of `seq`.
     Shown {
@@ -65,7 +65,7 @@ pub(crate) struct RoomListing {
 /// An unfinished answer to `WHO`.
 pub(crate) struct WhoListing {
     pub mask: String,
-    /// What follows the `%` of a WHOX request.
+    /// The text after the `%` of a WHOX request.
     pub fields: Option<String>,
     pub room: Option<ConversationId>,
     pub users: BTreeSet<UserId>,

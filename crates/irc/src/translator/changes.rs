@@ -8,14 +8,15 @@ use crate::model::command::{Change, MemberChange, REQUEST, RoomRequest, Step, Wa
 use crate::numeric::*;
 use crate::{names, text};
 use rustchat_chat::command::{RoomAction, RoomSetting};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::RoomName;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::rooms::RoomState;
+use rustchat_chat::rooms::{RoomState, Switch};
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::state::State;
-use rustchat_wire::message::ClientMsg;
+use rustchat_wire::message::Request;
 
 pub(super) const NO_KEYS: &str = "rooms have invitations instead of keys";
 const NO_INVITATION: &str = "you need an invitation to this room";
@@ -25,7 +26,7 @@ fn one_line(text: &str) -> String {
 }
 
 fn removal(state: &State, user: UserId, reason: &str) -> RoomAction {
-    if reason.is_empty() || state.check_admin_format().is_err() {
+    if reason.is_empty() || !state.supports(Feature::Moderation) {
         return RoomAction::SetRole { user, role: RoomRole::None };
     }
     RoomAction::Remove { user, reason: reason.to_owned() }
@@ -111,7 +112,7 @@ impl Translator {
             }
             let room = names::find_room(state, channel);
             let room = room.map_or_else(ConversationId::default, |room| room.row.id);
-            self.send(ClientMsg::ChangeRoom { request: REQUEST, room, action });
+            self.send(Request::ChangeRoom { request: REQUEST, room, action });
             self.waiting = Some(Waiting::Change(request));
         }
         Ok(())
@@ -153,7 +154,7 @@ impl Translator {
             };
             return Err(self.numeric(ERR_NOSUCHCHANNEL, &[channel], &why));
         };
-        if has_key && !room.row.private {
+        if has_key && !room.row.is(Switch::Private) {
             self.notice(&format!("{channel} is open to everybody: {NO_KEYS}"));
         }
         if !room.role(self.user).is_present() {
@@ -175,7 +176,7 @@ impl Translator {
     }
 
     fn part(&mut self, state: &State, room: &RoomState, reason: &str) -> Option<RoomAction> {
-        if !room.row.private {
+        if !room.row.is(Switch::Private) {
             return Some(removal(state, self.user, reason));
         }
         self.hide(state, room);

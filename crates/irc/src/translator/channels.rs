@@ -9,8 +9,8 @@ use crate::names;
 use crate::numeric::*;
 use crate::query::Query;
 use rustchat_chat::ids::{ConversationId, Seq};
-use rustchat_chat::rooms::RoomState;
 use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rooms::{RoomState, Switch};
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::state::State;
 use std::ops::Bound;
@@ -158,12 +158,12 @@ impl Translator {
             let name = if self.caps.has(Cap::HostsInNames) { who.source() } else { who.nick };
             [self.prefix(member), &name].concat()
         });
-        let kind = if room.row.private { "@" } else { "=" };
+        let kind = if room.row.is(Switch::Private) { "@" } else { "=" };
         self.addressed(RPL_NAMREPLY).params(&[kind, channel]).listing(" ", words)
     }
 
     pub(super) fn list_invitations(&mut self, state: &State) {
-        let invited = self.rooms.iter().filter(|(_, known)| matches!(known, Channel::Invited));
+        let invited = self.rooms.iter().filter(|(_, channel)| matches!(channel, Channel::Invited));
         let channels = invited.filter_map(|(id, _)| state.room(*id)).map(names::channel);
         let lines = channels.map(|name| self.addressed(RPL_INVITELIST).param(&name)).collect();
         self.reply_all(lines);
@@ -176,7 +176,7 @@ impl Translator {
     }
 
     pub(super) fn is_listed(&self, room: &RoomState) -> bool {
-        room.is_visible_to(self.user) && !room.row.archived
+        room.is_visible_to(self.user) && !room.row.is(Switch::Archived)
     }
 
     /// Lists the next rooms. Returns whether they were the last.

@@ -25,8 +25,8 @@ impl Translator {
         if self.keepalive.confirms
             && let Some(Channel::Hidden(skipped)) = self.rooms.get_mut(&run.conversation)
         {
-            skipped.get_or_insert(run.seqs()).to = run.last();
-            self.keepalive.on_skipped(run.conversation, run.first());
+            skipped.get_or_insert(run.seqs()).to = run.last_seq();
+            self.keepalive.on_skipped(run.conversation, run.first_seq);
         }
     }
 

@@ -22,9 +22,7 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
 use rustchat_chat::users::password::prepared;
 use rustchat_wire::VERSION;
-use rustchat_wire::message::{
-    ACCOUNTS, ClientMsg, Credentials, EDITS, Hello, Purpose, ROOMS, WARNINGS,
-};
+use rustchat_wire::message::{ClientFeatures, Credentials, Hello, Purpose, Request};
 
 /// A SASL response comes in pieces of this length; a shorter one is the last.
 const SASL_PIECE: usize = 400;
@@ -202,7 +200,7 @@ impl Translator {
     fn password_device(&self, state: &State, name: &str) -> DeviceId {
         let user = UserName::fold(name).ok().and_then(|name| state.user_named(&name));
         let devices = user.into_iter().flat_map(password_devices);
-        let seen_at_ms = |id| state.device(id).map(|known| known.row.seen_at_ms);
+        let seen_at_ms = |id| state.device(id).map(|device| device.row.seen_at_ms);
         let oldest = devices.min_by_key(|id| (state.may_be_connected(*id), seen_at_ms(*id)));
         oldest.or(self.login.as_ref().map(|login| login.new_device)).unwrap_or_default()
     }
@@ -230,10 +228,13 @@ impl Translator {
         self.device = device;
         self.waiting = Some(Waiting::Session);
         self.actions.push(Action::NewSession);
-        self.send(ClientMsg::Hello(Hello {
+        self.send(Request::Hello(Hello {
             min: VERSION,
             max: VERSION,
-            features: ROOMS | EDITS | ACCOUNTS | WARNINGS,
+            features: ClientFeatures::ROOMS
+                | ClientFeatures::EDITS
+                | ClientFeatures::ACCOUNTS
+                | ClientFeatures::WARNINGS,
             purpose: Purpose::Chat,
             device: Some(device),
             // IRC clients follow no redirects.
@@ -251,9 +252,9 @@ impl Translator {
         let password = prepared(secret);
         let credentials = Credentials { name: name.clone(), password, ..Credentials::default() };
         let message = match token.as_ref().map(|token| Bytes::copy_from_slice(&token.secret)) {
-            Some(token) => ClientMsg::Token { name, token, signature: Bytes::new() },
-            None if *method == Method::Register => ClientMsg::Register(credentials),
-            None => ClientMsg::Login(credentials),
+            Some(token) => Request::Token { name, token, signature: Bytes::new() },
+            None if *method == Method::Register => Request::Register(credentials),
+            None => Request::Login(credentials),
         };
         self.send(message);
     }

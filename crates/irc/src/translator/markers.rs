@@ -8,10 +8,11 @@ use crate::line::Line;
 use crate::model::command::{SETTLE_TIME, Waiting};
 use crate::model::update::Update;
 use crate::query::Query;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::state::State;
 use rustchat_chat::text::time::rfc3339;
-use rustchat_wire::message::{ClientMsg, MarkEntry};
+use rustchat_wire::message::{MarkEntry, Request};
 
 impl Translator {
     pub(super) fn on_markread(&mut self, view: View<'_>, message: &Message) -> Refusable {
@@ -46,15 +47,11 @@ impl Translator {
         if answer.is_unavailable {
             return self.out.reply(self.unavailable(&["MARKREAD", "INTERNAL_ERROR", target]));
         }
-        let mark = |(conversation, Seq(read))| MarkEntry {
-            conversation,
-            user: None,
-            delivered: read,
-            read,
-        };
-        self.send(ClientMsg::Mark(answer.seqs.into_iter().map(mark).collect()));
+        let mark =
+            |(conversation, read)| MarkEntry { conversation, user: None, delivered: read, read };
+        self.send(Request::Mark(answer.seqs.into_iter().map(mark).collect()));
         self.raise_read_time(id, time);
-        if view.state.check_admin_format().is_ok() {
+        if view.state.supports(Feature::Administration) {
             self.actions.push(Action::ReadTime(self.user, id, time));
             self.waiting = Some(Waiting::ReadTime(id, time, view.now + SETTLE_TIME));
         }
@@ -69,9 +66,9 @@ impl Translator {
     }
 
     pub(super) fn write_marker(&mut self, state: &State, id: ConversationId) {
-        let known = self.read_times.get(&id).copied().unwrap_or(0);
+        let reported = self.read_times.get(&id).copied().unwrap_or(0);
         if let Some(target) = self.target(state, id, self.user)
-            && let Some(time) = self.read_time(state, id).filter(|time| *time > known)
+            && let Some(time) = self.read_time(state, id).filter(|time| *time > reported)
         {
             self.out.push(self.marker_line(&target, time));
         }
@@ -93,9 +90,9 @@ impl Translator {
     }
 
     fn raise_read_time(&mut self, id: ConversationId, time: u64) -> u64 {
-        let known = self.read_times.entry(id).or_default();
-        *known = time.max(*known);
-        *known
+        let reported = self.read_times.entry(id).or_default();
+        *reported = time.max(*reported);
+        *reported
     }
 
     pub(super) fn marker_line(&self, target: &str, time: u64) -> Line {

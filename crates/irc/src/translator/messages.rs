@@ -11,12 +11,13 @@ use crate::numeric::*;
 use crate::query::Query;
 use crate::{names, text};
 use rustchat_chat::command::Target;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, MessageId};
 use rustchat_chat::limits;
-use rustchat_chat::messages::{Body, KIND_DELETION, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::state::{EDITS_FORMAT, State};
-use rustchat_wire::message::ClientMsg;
+use rustchat_chat::state::State;
+use rustchat_wire::message::Request;
 
 /// The message that a line answers or reacts to.
 pub(super) fn refers_to(message: &Message) -> Option<MessageId> {
@@ -43,7 +44,7 @@ impl Translator {
         if target.contains(',') {
             return Err(self.numeric(ERR_TOOMANYTARGETS, &[target], "Send to one at a time"));
         }
-        self.draft(target, Body { refers_to, ..Body::text(text) }, is_notice);
+        self.draft(target, Body::text(text).referring_to(refers_to), is_notice);
         Ok(())
     }
 
@@ -58,7 +59,7 @@ impl Translator {
         } else if message.tag("+typing").is_some_and(|typing| typing == "active")
             && let Some(id) = self.conversation(state, target)
         {
-            self.send(ClientMsg::Writing(id));
+            self.send(Request::Writing(id));
         }
     }
 
@@ -69,7 +70,7 @@ impl Translator {
         if answer.is_unavailable {
             return self.out.reply(self.unavailable(&["TAGMSG", "MESSAGE_ERROR", target]));
         }
-        let is_meant = |run: &&Run| run.bodies.iter().all(|body| body.data == text.as_bytes());
+        let is_meant = |run: &&Run| run.bodies.iter().all(|body| body.data() == text.as_bytes());
         for id in answer.runs.iter().filter(is_meant).map(|run| run.id(0)) {
             self.reactions.add(Reaction { id, sender: self.user, subject, text: text.to_owned() });
             self.draft(target, Body::deletion(id), false);
@@ -87,7 +88,7 @@ impl Translator {
         let mut body = Body::deletion(MessageId::parse(id).ok_or_else(unknown)?);
         let reason = text::one_line(message.param(2), limits::TOPIC_BYTES);
         if !reason.is_empty() {
-            body.data = reason.into();
+            body = body.with_data(reason);
         }
         self.draft(target, body, false);
         Ok(())
@@ -124,7 +125,7 @@ impl Translator {
 
     pub(super) fn post(&mut self, view: View<'_>, draft: Draft) -> Refusable {
         let state = view.state;
-        let found = if draft.body.is_change() && state.meta().format < EDITS_FORMAT {
+        let found = if draft.body.is_change() && !state.supports(Feature::Edits) {
             Err(Refusal::NoEditsYet)
         } else if draft.target.starts_with('#') {
             let room = names::find_room(state, &draft.target).ok_or(Refusal::NoSuchConversation);
@@ -144,7 +145,7 @@ impl Translator {
     pub(super) fn not_sent(&self, draft: &Draft, refusal: Refusal) -> Option<Line> {
         let target = draft.target.as_str();
         let why = refusal.to_string();
-        if draft.body.kind == KIND_DELETION
+        if draft.body.kind == BodyKind::Deletion
             && let Some(id) = draft.body.refers_to
         {
             let id = id.to_string();

@@ -45,8 +45,7 @@ use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
 use rustchat_chat::users::irc::ReplayGap;
-use rustchat_wire::additions::Request;
-use rustchat_wire::message::{ClientMsg, ServerMsg};
+use rustchat_wire::message::{Reply, Request};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Instant;
@@ -77,10 +76,8 @@ pub enum Action {
     /// Replace the session with a new one: a session belongs to one device, and each attempt to
     /// log in may name another.
     NewSession,
-    /// Pass this message to the session.
-    Send(ClientMsg),
     /// Pass this request to the session.
-    Request(Request),
+    Send(Request),
     /// Answer this query with [`Translator::on_answer`].
     Read(UserId, Query),
     /// Replicate that the device has all messages up to this log index, apart from the gaps.
@@ -200,17 +197,17 @@ impl Translator {
     }
 
     /// Handles a message from the session.
-    pub fn on_message(&mut self, message: ServerMsg) {
+    pub fn on_message(&mut self, message: Reply) {
         match message {
-            ServerMsg::GoAway { text, .. } => match self.sends.outage() {
+            Reply::GoAway { text, .. } => match self.sends.outage() {
                 Some(outage) if self.login.is_some() => self.close(&format!("{text}. {outage}")),
                 _ => self.close(&text),
             },
-            ServerMsg::Redirect(_) => self.close("this server is drained: use another one"),
-            ServerMsg::Refused { request: 0, refusal, text } if self.login.is_none() => {
+            Reply::Redirect(_) => self.close("this server is drained: use another one"),
+            Reply::SessionRefused { refusal, text } if self.login.is_none() => {
                 self.close(&explained(refusal, text));
             }
-            ServerMsg::Cluster(cluster) => self.sends.cluster = cluster,
+            Reply::Cluster(cluster) => self.sends.cluster = cluster,
             other => self.queue_update(other),
         }
     }
@@ -289,7 +286,7 @@ impl Translator {
         None
     }
 
-    fn send(&mut self, message: ClientMsg) {
+    fn send(&mut self, message: Request) {
         self.actions.push(Action::Send(message));
     }
 

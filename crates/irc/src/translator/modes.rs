@@ -9,7 +9,7 @@ use crate::names;
 use crate::numeric::*;
 use rustchat_chat::command::RoomSetting;
 use rustchat_chat::limits;
-use rustchat_chat::rooms::RoomState;
+use rustchat_chat::rooms::{RoomState, Switch};
 use rustchat_chat::rows::{RoomMember, RoomRole, User};
 use rustchat_chat::state::State;
 
@@ -97,12 +97,12 @@ impl Translator {
         // One change for all letters, so that the room is not open between two of them.
         let private = privacy(&modes);
         if let Some(on) = private {
-            self.request(target, Change::Set(RoomSetting::Private(on)));
+            self.request(target, Change::Set(RoomSetting::Switch(Switch::Private, on)));
         }
         for Mode { on, letter, argument } in modes.into_iter().take(LETTERS) {
             let mut request = |change| self.request(target, change);
             match (letter, argument) {
-                ('s' | 'p', _) if !on && private.unwrap_or(room.row.private) => {
+                ('s' | 'p', _) if !on && private.unwrap_or(room.row.is(Switch::Private)) => {
                     let text = "cannot be removed: a private room is never listed, and -i opens it";
                     self.reply(ERR_UNKNOWNMODE, &[&letter.to_string()], text);
                 }
@@ -111,8 +111,8 @@ impl Translator {
                     let text = format!("is not set: {NO_KEYS}, and +i makes one private");
                     self.reply(ERR_UNKNOWNMODE, &["k"], &text);
                 }
-                ('m', _) => request(Change::Set(RoomSetting::Moderated(on))),
-                ('t', _) => request(Change::Set(RoomSetting::OpenTopic(!on))),
+                ('m', _) => request(Change::Set(RoomSetting::Switch(Switch::Moderated, on))),
+                ('t', _) => request(Change::Set(RoomSetting::Switch(Switch::OpenTopic, !on))),
                 ('o', Some(nick)) => request(Change::Member(nick, MemberChange::Moderator(on))),
                 ('v', Some(nick)) => request(Change::Member(nick, MemberChange::Voice(on))),
                 ('b', Some(mask)) => {
@@ -152,10 +152,10 @@ impl Translator {
         let row = &room.row;
         let all = [
             ('+', true),
-            ('i', row.private),
-            ('m', row.moderated),
+            ('i', row.is(Switch::Private)),
+            ('m', row.is(Switch::Moderated)),
             ('n', true),
-            ('t', !row.open_topic),
+            ('t', !row.is(Switch::OpenTopic)),
         ];
         let set: String = all.into_iter().filter_map(|(letter, on)| on.then_some(letter)).collect();
         self.out.reply(self.addressed(RPL_CHANNELMODEIS).params(&[channel, &set]));

@@ -10,7 +10,7 @@ use crate::names;
 use rustchat_chat::event::ProfileText;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::state::State;
-use rustchat_wire::message::ClientMsg;
+use rustchat_wire::message::Request;
 use std::collections::BTreeSet;
 
 const OFFLINE: &str = "offline; gets your messages later";
@@ -38,7 +38,7 @@ impl Translator {
     /// Tells the session what the client shows and needs. With tags it is shown who is writing.
     pub(super) fn subscribe(&mut self) {
         let others = self.watches_people() || self.caps.has(Cap::Tags);
-        self.send(ClientMsg::SetPresence { visible: !self.people.is_hidden, others });
+        self.send(Request::SetPresence { visible: !self.people.is_hidden, others });
     }
 
     /// Notes that these users came online or went offline.

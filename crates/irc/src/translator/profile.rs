@@ -10,18 +10,19 @@ use crate::numeric::{RPL_NOWAWAY, RPL_UNAWAY};
 use crate::text::one_line;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::event::ProfileText;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_chat::rows::{Profile, User};
 use rustchat_chat::state::State;
 use rustchat_chat::users::irc::IrcProfile;
 use rustchat_chat::users::tokens::LABEL_BYTES;
-use rustchat_wire::additions::Request;
+use rustchat_wire::message::Request;
 
 impl Translator {
     /// `AWAY *` hides the connection. So does any text while the servers cannot store one.
     pub(super) fn on_away(&mut self, state: &State, text: &str) {
-        let can_store = state.check_safeguards_format().is_ok();
+        let can_store = state.supports(Feature::Attributes);
         let text = one_line(text, limits::TOPIC_BYTES);
         self.people.is_hidden = text == "*" || (!can_store && !text.is_empty());
         self.subscribe();
@@ -49,7 +50,7 @@ impl Translator {
         if let Some(why) = self.refusal_in_outage() {
             return self.on_profile_changed(state, &change, Err(why));
         }
-        self.actions.push(Action::Request(Request::SetAttribute { request: REQUEST, attribute }));
+        self.actions.push(Action::Send(Request::SetAttribute { request: REQUEST, attribute }));
         self.waiting = Some(Waiting::Profile(change));
     }
 

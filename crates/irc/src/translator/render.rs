@@ -9,16 +9,14 @@ use crate::names;
 use crate::packing::packed;
 use crate::text::{Style, pieces, relayed, relayed_lines, styled};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
-use rustchat_chat::messages::{
-    Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run,
-};
-use rustchat_chat::rooms::RoomState;
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rooms::{RoomState, Switch, note_text};
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::state::State;
 use rustchat_chat::text::time::rfc3339;
 
-/// What the messages of a run have in common, formatted once.
+/// The parts that the messages of a run have in common, formatted once.
 pub(super) struct Envelope<'a> {
     state: &'a State,
     room: Option<&'a RoomState>,
@@ -105,7 +103,7 @@ impl Translator {
         let mut id = MessageId { number: 0, ..first_id }.to_string();
         id.pop();
         let room = state.room(run.conversation);
-        let first_seq = run.first();
+        let first_seq = run.first_seq;
         let sender = run.sender;
         Envelope {
             state,
@@ -130,20 +128,20 @@ impl Translator {
         body: &Body,
         lines: &mut Vec<Line>,
     ) {
-        let text = String::from_utf8_lossy(&body.data);
+        let text = String::from_utf8_lossy(body.data());
         let mut refers_to = body.refers_to;
         let words = || body.in_words().unwrap_or_default();
         match (body.kind, body.is_change()) {
-            (KIND_DELETED, _) => {}
-            (KIND_TEXT, _) => {
+            (BodyKind::Deleted, _) => {}
+            (BodyKind::Text, _) => {
                 let (style, text) = styled(&text);
                 self.render_text(to, style, text, lines);
             }
             // In a direct conversation, any client can write a body of this kind.
-            (KIND_NOTE, _) if to.room.is_some() => lines.extend(self.render_note(to, body)),
-            (KIND_EDIT, true) => self.render_text(to, Style::Plain, &words(), lines),
-            (KIND_DELETION, true) => refers_to = self.render_deletion(to, body, lines),
-            (KIND_REACTION, true) if self.caps.has(Cap::Tags) => {
+            (BodyKind::Note, _) if to.room.is_some() => lines.extend(self.render_note(to, body)),
+            (BodyKind::Edit, true) => self.render_text(to, Style::Plain, &words(), lines),
+            (BodyKind::Deletion, true) => refers_to = self.render_deletion(to, body, lines),
+            (BodyKind::Reaction, true) if self.caps.has(Cap::Tags) => {
                 lines.push(to.line("TAGMSG").tag("+draft/react", &relayed(&text)));
                 let id = MessageId { number, ..to.first_id };
                 let subject = refers_to.unwrap_or_default();
@@ -172,7 +170,7 @@ impl Translator {
     ) -> Option<MessageId> {
         let id = body.refers_to?;
         let reason =
-            (body.data != body.deleted().data).then(|| String::from_utf8_lossy(&body.data));
+            (body.data() != body.deleted().data()).then(|| String::from_utf8_lossy(body.data()));
         let undone = self.reactions.get(id).filter(|reaction| reaction.sender == to.sender);
         let subject = undone.map(|reaction| reaction.subject);
         lines.extend(undone.map(|it| to.line("TAGMSG").tag("+draft/unreact", &relayed(&it.text))));
@@ -249,14 +247,10 @@ impl Translator {
             Note::Role(name, role) => mode(*role >= RoomRole::Moderator, 'o').param(&nick(name)),
             Note::Voice(name, on) => mode(*on, 'v').param(&nick(name)),
             Note::Topic(topic) => to.line("TOPIC").text(topic),
-            Note::Set(setting, on) if setting == "private" => mode(*on, 'i'),
-            Note::Set(setting, on) if setting == "moderated" => mode(*on, 'm'),
-            Note::Set(setting, on) if setting == "open-topic" => mode(!on, 't'),
-            Note::Pinned(_) | Note::Unpinned => {
-                let verb = if note == Note::Unpinned { "unpinned" } else { "pinned" };
-                to.line("NOTICE").text(&format!("{verb} a message"))
-            }
-            other => to.line("NOTICE").text(&other.to_string()),
+            Note::Switch(Switch::Private, on) => mode(*on, 'i'),
+            Note::Switch(Switch::Moderated, on) => mode(*on, 'm'),
+            Note::Switch(Switch::OpenTopic, on) => mode(!on, 't'),
+            other => to.line("NOTICE").text(&note_text::action(other)),
         };
         vec![line]
     }

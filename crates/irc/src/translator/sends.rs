@@ -8,8 +8,9 @@ use crate::model::send_window::Unconfirmed;
 use crate::numeric::RPL_AWAY;
 use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::messages::{KIND_TEXT, Run};
-use rustchat_wire::message::{Ack, ClientMsg, MarkEntry};
+use rustchat_chat::ids::Seq;
+use rustchat_chat::messages::{BodyKind, Run};
+use rustchat_wire::message::{Ack, MarkEntry, Request};
 
 use std::time::Instant;
 
@@ -83,7 +84,7 @@ impl Translator {
             Outcome::Committed { conversation, first_seq, at_ms } => {
                 (conversation, first_seq + offset, at_ms)
             }
-            Outcome::Accepted { conversation, at_ms } => (conversation, 0, at_ms),
+            Outcome::Accepted { conversation, at_ms } => (conversation, Seq::ZERO, at_ms),
             Outcome::Refused(refusal) => {
                 let lines = self.not_sent(&draft, refusal).into_iter().collect();
                 return self.out.respond(label, lines);
@@ -92,9 +93,9 @@ impl Translator {
         self.keepalive.has_new_messages = true;
         // Most clients report no read markers, so sending a message marks the conversation as read.
         let mark = MarkEntry { conversation, user: None, delivered: seq, read: seq };
-        self.send(ClientMsg::Mark(vec![mark]));
+        self.send(Request::Mark(vec![mark]));
         let mut away = match to {
-            Target::User(user) if user != self.user && draft.body.kind == KIND_TEXT => {
+            Target::User(user) if user != self.user && draft.body.kind == BodyKind::Text => {
                 let why = if draft.is_notice { None } else { self.absence(view, user) };
                 why.map(|why| self.numeric(RPL_AWAY, &[&draft.target], why))
             }

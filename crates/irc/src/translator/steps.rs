@@ -7,7 +7,7 @@ use crate::names;
 use crate::numeric::ERR_NOSUCHNICK;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
-use rustchat_wire::message::ClientMsg;
+use rustchat_wire::message::Request;
 use std::collections::VecDeque;
 use std::time::Instant;
 
@@ -89,7 +89,7 @@ impl Translator {
             Step::Lookup(nick) => {
                 let is_unknown = names::find_user(view.state, &nick).is_none();
                 if is_unknown && let Some(name) = names::full_name(&nick) {
-                    self.send(ClientMsg::Lookup { request: REQUEST, name: name.to_string() });
+                    self.send(Request::Lookup { request: REQUEST, name: name.to_string() });
                     self.waiting = Some(Waiting::Lookup(nick));
                 }
             }
@@ -112,7 +112,8 @@ impl Translator {
     /// Handles the session's answer to the open request.
     pub(super) fn on_result(&mut self, state: &State, mut result: Result<(), (Refusal, String)>) {
         // A request whose time is over gets the refusal for "try again", whatever the cause.
-        if let Err((Refusal::Overloaded, why)) = &mut result
+        if let Err((refusal, why)) = &mut result
+            && refusal.is_temporary()
             && let Some(outage) = self.sends.outage()
         {
             *why = format!("{outage} Try again later.");

@@ -5,23 +5,23 @@ use crate::line::Line;
 use crate::model::update::Update;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::limits;
-use rustchat_chat::messages::{Body, KIND_NOTE, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::rooms::note::Note;
-use rustchat_wire::message::{ClientMsg, MarkEntry, ServerMsg, WARNING};
+use rustchat_wire::message::{MarkEntry, Reply, Request};
 use std::time::Duration;
 
 impl Translator {
-    pub(super) fn queue_update(&mut self, message: ServerMsg) {
+    pub(super) fn queue_update(&mut self, message: Reply) {
         match message {
-            ServerMsg::Push { runs, .. } => {
+            Reply::Push { runs, .. } => {
                 let runs = runs.into_iter().filter(|run| !run.is_placeholder());
                 self.updates.extend(runs.map(|run| Update::Messages(run, 0)));
             }
-            ServerMsg::Conversations(infos) => {
+            Reply::Conversations(infos) => {
                 let rooms = infos.iter().filter(|info| info.room.is_some());
                 self.updates.extend(rooms.map(|info| Update::Room(info.id)));
             }
-            ServerMsg::Marked(marks) => {
+            Reply::Marked(marks) => {
                 let own = Some(self.user);
                 for mark in marks.iter().filter(|mark| mark.user == own) {
                     self.on_marker(mark.conversation);
@@ -70,35 +70,35 @@ impl Translator {
         }
     }
 
-    fn on_session(&mut self, view: View<'_>, message: ServerMsg) {
+    fn on_session(&mut self, view: View<'_>, message: Reply) {
         match message {
-            ServerMsg::Welcome(welcome) => {
+            Reply::Welcome(welcome) => {
                 self.sends.cluster = welcome.state;
                 self.send_credentials();
             }
-            ServerMsg::Authenticated { user, name, .. } => self.on_authenticated(view, user, &name),
-            ServerMsg::Refused { request: 0, refusal, text } => {
+            Reply::Authenticated { user, name, .. } => self.on_authenticated(view, user, &name),
+            Reply::SessionRefused { refusal, text } => {
                 self.on_login_refused(view.state, refusal, &explained(refusal, text));
             }
-            ServerMsg::Refused { request: WARNING, text, .. } => self.notice(&text),
-            ServerMsg::Refused { refusal, text, .. } => {
+            Reply::Warning { text, .. } => self.notice(&text),
+            Reply::RequestRefused { refusal, text, .. } => {
                 self.on_result(view.state, Err((refusal, explained(refusal, text))));
             }
-            ServerMsg::Done { .. } | ServerMsg::Found { .. } => self.on_result(view.state, Ok(())),
-            ServerMsg::Ready(ready) => {
+            Reply::Done { .. } | Reply::Found { .. } => self.on_result(view.state, Ok(())),
+            Reply::Ready(ready) => {
                 self.sends.begin_after(ready.sends.first().map_or(0, |(_, last)| *last));
                 self.waiting = None;
             }
-            ServerMsg::Ack(ack) => self.on_ack(view, &ack),
+            Reply::Ack(ack) => self.on_ack(view, &ack),
             // Closes the connection instead of refusing: some clients never retry a refused login.
-            ServerMsg::Busy { retry_after_ms } if self.login.is_some() => {
+            Reply::Busy { retry_after_ms } if self.login.is_some() => {
                 let seconds = retry_after_ms.div_ceil(1000);
                 self.close(&format!("too many logins: try again in {seconds} s"));
             }
-            ServerMsg::Busy { retry_after_ms } => {
+            Reply::Busy { retry_after_ms } => {
                 self.sends.resend_at(view.now + Duration::from_millis(retry_after_ms.into()));
             }
-            ServerMsg::Presence(presence) => {
+            Reply::Presence(presence) => {
                 for (id, user) in presence.writing {
                     self.write_typing(view.state, id, user);
                 }
@@ -115,18 +115,18 @@ impl Translator {
             return true;
         };
         // The client has the room's state as of this seq. Earlier notes would revert it.
-        let known = self.shown(conversation).map_or(Seq::ZERO, |(_, seq)| seq);
+        let shown_upto = self.shown(conversation).map_or(Seq::ZERO, |(_, seq)| seq);
         let mut lines = Vec::new();
         for body in run.bodies.iter().skip(*written) {
             if self.output().len() >= limits::SESSION_OUT_BYTES {
                 return false;
             }
-            let seq = run.first() + *written as u64;
+            let seq = run.first_seq + *written as u64;
             let number = run.first_number + *written as u64;
             *written += 1;
-            let is_note = body.kind == KIND_NOTE;
+            let is_note = body.kind == BodyKind::Note;
             let is_echoed = run.device == self.device && self.sends.is_own(number);
-            if is_echoed || (is_note && (seq <= known || self.is_own_membership(run, body))) {
+            if is_echoed || (is_note && (seq <= shown_upto || self.is_own_membership(run, body))) {
                 continue;
             }
             self.keepalive.has_new_messages |= !is_note;
@@ -138,8 +138,9 @@ impl Translator {
             }
         }
         if !self.input_ended {
-            let mark = MarkEntry { conversation, user: None, delivered: run.last_seq(), read: 0 };
-            self.send(ClientMsg::Mark(vec![mark]));
+            let mark =
+                MarkEntry { conversation, user: None, delivered: run.last_seq(), read: Seq::ZERO };
+            self.send(Request::Mark(vec![mark]));
         }
         true
     }

@@ -13,7 +13,7 @@ use rustchat_chat::limits;
 use rustchat_chat::messages::send_numbers::password_devices;
 use rustchat_chat::state::State;
 use rustchat_chat::users::tokens::LABEL_BYTES;
-use rustchat_wire::message::{ClientMsg, Cursor};
+use rustchat_wire::message::{Cursor, Request};
 use std::ops::Bound;
 
 /// Maximum number of tokens in one `RPL_ISUPPORT`.
@@ -38,15 +38,15 @@ impl Translator {
         let cluster = meta.cluster;
         let generation = meta.generation;
         let cursor = Cursor { cluster, generation, positions: Vec::new() };
-        let have = received.into_iter().map(|(id, seq)| (id, seq.0)).collect();
-        self.send(ClientMsg::Resume { cursor, have });
+        let have = received.into_iter().collect();
+        self.send(Request::Resume { cursor, have });
         self.subscribe();
     }
 
     /// The seqs after which the client's messages begin.
     fn received(&mut self, view: View<'_>) -> Option<Vec<(ConversationId, Seq)>> {
         let state = view.state;
-        let token = state.device(self.device).and_then(|known| known.row.token.as_ref());
+        let token = state.device(self.device).and_then(|device| device.row.token.as_ref());
         // A bot would answer old messages again, and a relay would repeat them.
         let declines = state.is_bot(self.user) || token.is_some_and(|token| token.no_replay);
         if declines || self.caps.has(Cap::History) {

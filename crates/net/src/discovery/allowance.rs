@@ -70,8 +70,8 @@ impl Allowance {
     fn network(&mut self, to: Ipv4Addr, now: Instant) -> Option<&mut Bucket> {
         let [a, b, c, _] = to.octets();
         let key = [a, b, c];
-        let known = self.networks.iter().position(|(network, _)| *network == key);
-        let at = known.unwrap_or_else(|| {
+        let tracked_at = self.networks.iter().position(|(network, _)| *network == key);
+        let at = tracked_at.unwrap_or_else(|| {
             let fresh = (key, Bucket::new(ANSWERS_PER_NETWORK, now));
             if self.networks.len() < NETWORKS {
                 self.networks.push(fresh);

@@ -94,10 +94,9 @@ pub async fn run(
 
 /// The answer to a question of `length` bytes, never longer than that.
 fn reply(question: &Question, length: usize, announcement: Announcement) -> Option<Bytes> {
-    let nonce = question.nonce;
     let answer = Answer {
         version: wire::VERSION,
-        nonce,
+        nonce: question.nonce,
         cluster_name: announcement.cluster_name,
         cluster: announcement.cluster,
         generation: announcement.generation,
@@ -130,7 +129,7 @@ const fn may_ask(from: &SocketAddrV4, own_port: u16) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::discovery::datagram::{Purpose, decode_answer, encode_question};
+    use crate::discovery::datagram::{Asker, decode_answer, encode_question};
     use rand::Rng;
     use rustchat_chat::scripts::seeds;
     use rustchat_wire::random;
@@ -160,7 +159,7 @@ mod tests {
     #[test]
     fn only_questions_are_answered_and_never_with_more_bytes() {
         seeds(500, |rng| {
-            let purpose = if rng.random() { Purpose::Client } else { Purpose::Cluster };
+            let purpose = if rng.random() { Asker::Client } else { Asker::Cluster };
             let question = encode_question(&Question { version: 1, nonce: rng.random(), purpose });
             let asked = decode_question(&question).expect("a question");
             let answer = reply(&asked, question.len(), announcement(rng)).expect("an answer to it");

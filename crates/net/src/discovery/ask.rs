@@ -1,6 +1,6 @@
 //! Broadcasts a discovery question and collects the answers for a limited time.
 
-use crate::discovery::datagram::{Answer, Purpose, Question, decode_answer, encode_question};
+use crate::discovery::datagram::{Answer, Asker, Question, decode_answer, encode_question};
 use rustchat_wire as wire;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -48,7 +48,7 @@ pub fn broadcast_addresses(port: u16) -> io::Result<Vec<SocketAddr>> {
     Ok(targets)
 }
 
-/// What to do with an answer.
+/// The caller's verdict on an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AnswerUse {
     Ignore,
@@ -64,7 +64,7 @@ pub enum AnswerUse {
 /// socket fails.
 pub async fn ask(
     targets: &[SocketAddr],
-    purpose: Purpose,
+    purpose: Asker,
     time_limit: ResponseTimeout,
     judge: impl Fn(&Answer) -> AnswerUse + Send,
 ) -> io::Result<Vec<Answer>> {

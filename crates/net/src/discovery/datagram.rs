@@ -4,7 +4,7 @@ use crate::tls::{Fingerprint, Hint};
 use bytes::Bytes;
 use rustchat_wire::{WireError, discovery};
 
-pub use rustchat_wire::discovery::{Purpose, Question, decode_question, encode_question};
+pub use rustchat_wire::discovery::{Asker, Question, decode_question, encode_question};
 
 /// The leader's answer. Its `signer` is the leader's certificate authority.
 pub type Answer = discovery::Answer<Fingerprint>;
@@ -40,7 +40,7 @@ mod tests {
         let keys = NodeKeys::parse(&text, NodeId(3)).unwrap();
         seeds(500, |rng| {
             let signed: bool = rng.random();
-            let purpose = if rng.random() { Purpose::Client } else { Purpose::Cluster };
+            let purpose = if rng.random() { Asker::Client } else { Asker::Cluster };
             let question = Question { version: random::small(rng), nonce: rng.random(), purpose };
             let asked = encode_question(&question);
             assert_eq!(asked.len(), limits::QUESTION_BYTES);
@@ -53,7 +53,7 @@ mod tests {
                 cluster_name: "west".to_owned(),
                 cluster: random::cluster(rng),
                 generation: random::number(rng),
-                leader: ServerAddress { seat: 3, ..random::addresses(rng, 1).remove(0) },
+                leader: ServerAddress { node_id: NodeId(3), ..random::addresses(rng, 1).remove(0) },
                 members: random::addresses(rng, count),
                 signer: None,
             };

@@ -1,7 +1,7 @@
 //! Damaged datagrams and noise make no decoder panic or allocate much more than their size.
 
 use super::datagram::{
-    Answer, Purpose, Question, decode_answer, decode_question, encode_answer, encode_question,
+    Answer, Asker, Question, decode_answer, decode_question, encode_answer, encode_question,
 };
 use bytes::Bytes;
 use rand::Rng;
@@ -15,7 +15,7 @@ use std::fmt::Debug;
 const DATAGRAM: usize = 2048;
 
 fn question(rng: &mut StdRng) -> Bytes {
-    encode_question(&Question { version: 1, nonce: rng.random(), purpose: Purpose::Client })
+    encode_question(&Question { version: 1, nonce: rng.random(), purpose: Asker::Client })
 }
 
 fn answer(rng: &mut StdRng) -> Bytes {

@@ -4,8 +4,8 @@
 
 use super::answer::{self, Announcement};
 use super::ask::{AnswerUse, ResponseTimeout, ask, broadcast_addresses};
-use crate::discovery::datagram::{Purpose, Question, decode_answer, encode_question};
-use rustchat_chat::ids::ClusterId;
+use crate::discovery::datagram::{Asker, Question, decode_answer, encode_question};
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits;
 use rustchat_wire::message::ServerAddress;
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
@@ -22,7 +22,7 @@ fn free_port() -> u16 {
 
 fn announcement(cluster: u8, node_id: u32) -> Announcement {
     let server = |node_id| ServerAddress {
-        seat: node_id,
+        node_id: NodeId(node_id),
         host: "127.0.0.1".into(),
         client: 7101,
         peer: 7201,
@@ -71,24 +71,23 @@ const ANSWER_TIMEOUT: ResponseTimeout =
 async fn of_three_servers_on_one_machine_the_leader_alone_answers() {
     let port = free_port();
     let servers: Vec<_> = (1..=3).map(|node_id| server(port, 7, node_id, node_id == 2)).collect();
-    let found =
-        ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |_| AnswerUse::Take).await.unwrap();
-    assert_eq!(found.iter().map(|a| a.leader.seat).collect::<Vec<_>>(), [2]);
+    let found = ask(&here(port), Asker::Client, ANSWER_TIMEOUT, |_| AnswerUse::Take).await.unwrap();
+    assert_eq!(found.iter().map(|a| a.leader.node_id).collect::<Vec<_>>(), [NodeId(2)]);
     assert_eq!(found[0].cluster, ClusterId([7; 16]));
     servers[1].leads.store(false, Ordering::SeqCst);
     servers[0].leads.store(true, Ordering::SeqCst);
-    let found = ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |a| take(a.leader.seat == 1))
-        .await
-        .unwrap();
-    assert_eq!(found.iter().map(|a| a.leader.seat).collect::<Vec<_>>(), [1]);
+    let found =
+        ask(&here(port), Asker::Client, ANSWER_TIMEOUT, |a| take(a.leader.node_id == NodeId(1)))
+            .await
+            .unwrap();
+    assert_eq!(found.iter().map(|a| a.leader.node_id).collect::<Vec<_>>(), [NodeId(1)]);
 }
 
 #[tokio::test]
 async fn several_clusters_are_told_apart_and_the_requested_one_ends_the_wait() {
     let port = free_port();
     let _servers = [server(port, 1, 1, true), server(port, 2, 1, true)];
-    let found =
-        ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |_| AnswerUse::Keep).await.unwrap();
+    let found = ask(&here(port), Asker::Client, ANSWER_TIMEOUT, |_| AnswerUse::Keep).await.unwrap();
     let mut clusters: Vec<_> = found.iter().map(|a| a.cluster_name.as_str()).collect();
     clusters.sort_unstable();
     assert_eq!(clusters, ["c1", "c2"]);
@@ -96,8 +95,7 @@ async fn several_clusters_are_told_apart_and_the_requested_one_ends_the_wait() {
     let long =
         ResponseTimeout { silence: Duration::from_secs(60), others: Duration::from_secs(60) };
     let target = ClusterId([2; 16]);
-    let found =
-        ask(&here(port), Purpose::Client, long, |a| take(a.cluster == target)).await.unwrap();
+    let found = ask(&here(port), Asker::Client, long, |a| take(a.cluster == target)).await.unwrap();
     assert_eq!(found.last().unwrap().cluster, target);
     assert!(begin.elapsed() < Duration::from_secs(30));
 }
@@ -108,15 +106,12 @@ async fn a_server_that_may_not_answer_has_no_socket() {
     let server = server(port, 1, 1, false);
     let silence = Duration::from_millis(300);
     let time_limit = ResponseTimeout { silence, others: silence };
-    assert_eq!(
-        ask(&here(port), Purpose::Client, time_limit, |_| AnswerUse::Take).await.unwrap(),
-        []
-    );
+    assert_eq!(ask(&here(port), Asker::Client, time_limit, |_| AnswerUse::Take).await.unwrap(), []);
     // The port is not shared here, so this works only if no server has it.
     drop(UdpSocket::bind((Ipv4Addr::UNSPECIFIED, port)).unwrap());
     server.leads.store(true, Ordering::SeqCst);
     assert_eq!(
-        ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |_| AnswerUse::Take).await.unwrap().len(),
+        ask(&here(port), Asker::Client, ANSWER_TIMEOUT, |_| AnswerUse::Take).await.unwrap().len(),
         1
     );
 }
@@ -126,13 +121,13 @@ async fn an_answer_is_never_longer_than_its_question_and_nothing_else_is_answere
     let port = free_port();
     let _server = server(port, 1, 1, true);
     assert_eq!(
-        ask(&here(port), Purpose::Client, ANSWER_TIMEOUT, |_| AnswerUse::Take).await.unwrap().len(),
+        ask(&here(port), Asker::Client, ANSWER_TIMEOUT, |_| AnswerUse::Take).await.unwrap().len(),
         1
     );
     let socket = tokio::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
     let to = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
     let question =
-        encode_question(&Question { version: 1, nonce: [5; 16], purpose: Purpose::Client });
+        encode_question(&Question { version: 1, nonce: [5; 16], purpose: Asker::Client });
     assert_eq!(question.len(), limits::QUESTION_BYTES);
     socket.send_to(&question, to).await.unwrap();
     let mut answer = [0; 2048];
@@ -143,7 +138,7 @@ async fn an_answer_is_never_longer_than_its_question_and_nothing_else_is_answere
     socket.send_to(&answer[..length], to).await.unwrap();
     socket.send_to(&question[..limits::DISCOVERY_MIN_BYTES - 1], to).await.unwrap();
     socket.send_to(&[0xff; 600], to).await.unwrap();
-    let last = encode_question(&Question { version: 1, nonce: [6; 16], purpose: Purpose::Cluster });
+    let last = encode_question(&Question { version: 1, nonce: [6; 16], purpose: Asker::Cluster });
     socket.send_to(&last, to).await.unwrap();
     let length = socket.recv(&mut answer).await.unwrap();
     let heard = decode_answer(&answer[..length], None).unwrap();
@@ -168,15 +163,14 @@ async fn servers_that_are_made_to_ask_each_other_stay_silent() {
     let _servers = [server(port, 1, 1, true), server(port, 2, 1, true)];
     for cluster in [ClusterId([1; 16]), ClusterId([2; 16])] {
         let time_limit = ResponseTimeout { others: ANSWER_TIMEOUT.silence, ..ANSWER_TIMEOUT };
-        let found = ask(&here(port), Purpose::Client, time_limit, |a| take(a.cluster == cluster))
+        let found = ask(&here(port), Asker::Client, time_limit, |a| take(a.cluster == cluster))
             .await
             .unwrap();
         assert_eq!(found.last().map(|a| a.cluster), Some(cluster), "it has its socket open");
     }
     let spoofed = at(port);
     let honest = at(0);
-    let question =
-        |nonce| encode_question(&Question { version: 1, nonce, purpose: Purpose::Client });
+    let question = |nonce| encode_question(&Question { version: 1, nonce, purpose: Asker::Client });
     spoofed.send_to(&question([5; 16]), here(port)[0]).unwrap();
     // A server that answers the later question has already read the first one.
     honest.send_to(&question([6; 16]), here(port)[0]).unwrap();

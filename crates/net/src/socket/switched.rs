@@ -128,12 +128,6 @@ impl From<tokio::net::TcpStream> for TcpStream {
     }
 }
 
-impl From<tokio::net::TcpStream> for crate::tls::Stream {
-    fn from(stream: tokio::net::TcpStream) -> Self {
-        Self::Plain(TcpStream::Real(stream))
-    }
-}
-
 impl OwnedReadHalf {
     pub fn reunite(self, write: OwnedWriteHalf) -> io::Result<TcpStream> {
         let stream = match (self, write) {

@@ -1,7 +1,7 @@
 //! A cluster's certificate authority: makes its own certificate and those of the nodes.
 
 use super::fingerprint::SUBJECT;
-use super::{KeysError, Origin, SERVER_NAME, fingerprint, hint, node_name};
+use super::{KeyOrigin, KeysError, SERVER_NAME, fingerprint, hint, node_name};
 use crate::keygen::new_key_pair;
 use pem::Pem;
 use rcgen::{
@@ -33,7 +33,7 @@ pub struct Authority {
     /// PKCS #8.
     private: Vec<u8>,
     /// `None` for keys of an earlier version.
-    origin: Option<Origin>,
+    origin: Option<KeyOrigin>,
 }
 
 pub(super) fn failed(error: impl std::fmt::Display) -> KeysError {
@@ -48,7 +48,7 @@ impl Authority {
     pub fn make(cluster: &str, now: SystemTime) -> Result<Self, KeysError> {
         let pair = KeyPair::try_from(new_key_pair().map_err(failed)?).map_err(failed)?;
         let authority = Self::certify(&pair, cluster, now)?;
-        Ok(Self { origin: Some(Origin::new(now)), ..authority })
+        Ok(Self { origin: Some(KeyOrigin::new(now)), ..authority })
     }
 
     /// Makes a new certificate for the authority with this private key (PKCS #8), after the old one
@@ -59,7 +59,7 @@ impl Authority {
         now: SystemTime,
     ) -> Result<Self, KeysError> {
         let authority = Self::certify(&KeyPair::try_from(private).map_err(failed)?, cluster, now)?;
-        Ok(Self { origin: Some(Origin::new(now)), ..authority })
+        Ok(Self { origin: Some(KeyOrigin::new(now)), ..authority })
     }
 
     fn certify(pair: &KeyPair, cluster: &str, now: SystemTime) -> Result<Self, KeysError> {
@@ -84,12 +84,12 @@ impl Authority {
     }
 
     /// Sets the cluster that the keys are made for, if one is given.
-    pub(super) fn of(self, origin: Option<Origin>) -> Self {
+    pub(super) fn of(self, origin: Option<KeyOrigin>) -> Self {
         Self { origin: origin.or(self.origin), ..self }
     }
 
     /// The cluster that the keys were made for; `None` for keys of an earlier version.
-    pub(super) fn origin(&self) -> Option<Origin> {
+    pub(super) fn origin(&self) -> Option<KeyOrigin> {
         self.origin
     }
 

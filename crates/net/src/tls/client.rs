@@ -93,11 +93,11 @@ async fn handshake<S: AsyncRead + AsyncWrite + Unpin>(
 /// for which no key is expected.
 fn explained(error: io::Error, new: bool) -> io::Error {
     let kind = error.kind();
-    let known = error.get_ref().and_then(|e| e.downcast_ref::<rustls::Error>());
-    if let Some(text) = known.and_then(super::validity_advice) {
+    let cause = error.get_ref().and_then(|e| e.downcast_ref::<rustls::Error>());
+    if let Some(text) = cause.and_then(super::validity_advice) {
         return io::Error::new(kind, text);
     }
-    let text = match known {
+    let text = match cause {
         Some(rustls::Error::InvalidMessage(_)) => "the server does not use TLS",
         // A server at its connection limit also closes the connection.
         None if matches!(kind, UnexpectedEof | ConnectionReset) => {

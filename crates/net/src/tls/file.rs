@@ -2,7 +2,7 @@
 //! servers.
 
 use super::authority::{CERTIFICATE_TAG, KEY_TAG};
-use super::{Authority, Fingerprint, KeysError, Origin, VALID_DAYS, fingerprint, web_authority};
+use super::{Authority, Fingerprint, KeyOrigin, KeysError, VALID_DAYS, fingerprint};
 use pem::Pem;
 use rustchat_chat::ids::NodeId;
 use rustchat_os::files;
@@ -14,6 +14,8 @@ use std::time::SystemTime;
 
 const PRIVATE: &str = "cluster.key";
 const CERTIFICATE: &str = "cluster.crt";
+/// The certificate for browsers and its key, which all servers share.
+pub const WEB_FILE: &str = "web.pem";
 /// Days between the expiry dates of the certificates of consecutive node IDs.
 const STAGGER_DAYS: u64 = 3;
 
@@ -91,12 +93,12 @@ fn authority(dir: &Path) -> Result<Authority, KeysError> {
     Ok(authority.of(origin_in(&certificate)))
 }
 
-fn origin_in(file: &Path) -> Option<Origin> {
-    Origin::find(&pem::parse_many(read(file).ok()?).ok()?)
+fn origin_in(file: &Path) -> Option<KeyOrigin> {
+    KeyOrigin::find(&pem::parse_many(read(file).ok()?).ok()?)
 }
 
 /// The cluster that the keys in `dir` were made for; `None` for keys of an earlier version.
-pub fn origin_of(dir: &Path) -> Option<Origin> {
+pub fn origin_of(dir: &Path) -> Option<KeyOrigin> {
     let certificate = dir.join(CERTIFICATE);
     origin_in(&if is_written(&certificate) { certificate } else { any_node(dir).ok()? })
 }
@@ -139,7 +141,7 @@ fn any_node(dir: &Path) -> Result<PathBuf, KeysError> {
     let mut files: Vec<PathBuf> = entries
         .filter_map(|entry| Some(entry.ok()?.path()))
         .filter(|path| path.extension().is_some_and(|end| end == "pem"))
-        .filter(|path| !path.ends_with(web_authority::SERVER_FILE))
+        .filter(|path| !path.ends_with(WEB_FILE))
         .collect();
     files.sort();
     files.into_iter().next().ok_or_else(missing)

@@ -9,12 +9,12 @@ use std::fmt;
 use std::str::FromStr;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-/// What precedes the cluster's name in the authority's certificate.
+/// Precedes the cluster's name in the authority's certificate.
 pub(super) const SUBJECT: &str = "rustchat cluster ";
 const PREFIX: &str = "SHA256:";
 /// Length of an Ed25519 public key in bytes.
 const KEY: usize = 32;
-/// What precedes an Ed25519 key in a subjectPublicKeyInfo (RFC 8410, section 4).
+/// Precedes an Ed25519 key in a subjectPublicKeyInfo (RFC 8410, section 4).
 const SPKI_HEAD: [u8; 12] =
     [0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00];
 
@@ -31,7 +31,7 @@ impl Fingerprint {
     }
 
     /// The fingerprint of a certificate's key; `None` if the key is not an Ed25519 key.
-    pub(super) fn of_certificate(certificate: &CertificateDer<'_>) -> Option<Self> {
+    pub fn of_certificate(certificate: &CertificateDer<'_>) -> Option<Self> {
         key_of(certificate).map(|key| Self::of_key(&key))
     }
 

@@ -53,7 +53,7 @@ fn vouched_until(
 /// Signs hints for a node.
 pub struct Hint {
     pair: Ed25519KeyPair,
-    /// What precedes the node's own part in every signature.
+    /// Precedes the node's own part in every signature.
     head: [u8; HEAD],
 }
 

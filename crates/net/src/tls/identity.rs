@@ -2,7 +2,7 @@
 //! node runs.
 
 use super::authority::{BACKDATE, CERTIFICATE_TAG, KEY_TAG, VOUCHER_TAG};
-use super::{Fingerprint, Hint, KeysError, Origin, PROVIDER};
+use super::{Fingerprint, Hint, KeyOrigin, KeysError, PROVIDER};
 use super::{date, file, fingerprint, node_name, server_name};
 use parking_lot::RwLock;
 use rustchat_chat::ids::NodeId;
@@ -35,7 +35,7 @@ pub struct NodeKeys {
     /// End of the certificate's validity, in milliseconds of UNIX time.
     pub until_ms: u64,
     /// The cluster that the keys were made for; `None` for keys of an earlier version.
-    pub origin: Option<Origin>,
+    pub origin: Option<KeyOrigin>,
     /// Signs for this node, for example answers to discovery questions.
     pub hint: Hint,
 }
@@ -81,7 +81,7 @@ impl NodeKeys {
     /// this ID.
     ///
     /// # Errors
-    /// What is wrong with the file.
+    /// The file is unusable.
     pub fn parse(text: &str, node_id: NodeId) -> Result<Self, String> {
         let parts = pem::parse_many(text).map_err(|error| error.to_string())?;
         let part = |tag: &'static str| parts.iter().filter(move |part| part.tag() == tag);
@@ -113,7 +113,7 @@ impl NodeKeys {
             fingerprint: Fingerprint::of_key(&key),
             from_ms: from.saturating_mul(1000),
             until_ms: until.saturating_mul(1000),
-            origin: Origin::find(&parts),
+            origin: KeyOrigin::find(&parts),
             hint,
         })
     }
@@ -164,21 +164,24 @@ fn ms(time: SystemTime) -> u64 {
 }
 
 /// The keys of a running node.
-pub struct Identity {
+pub struct TlsIdentity {
     file: PathBuf,
     node_id: NodeId,
     current: RwLock<Arc<NodeKeys>>,
 }
 
-impl Identity {
+impl TlsIdentity {
     /// Loads the keys of the node with this ID.
     ///
     /// # Errors
     /// [`KeysError::Missing`] if there is no such file, or what is wrong with it.
     pub fn load(file: &Path, node_id: NodeId) -> Result<Arc<Self>, KeysError> {
         let keys = read(file, node_id)?;
-        let current = RwLock::new(Arc::new(keys));
-        Ok(Arc::new(Self { file: file.to_path_buf(), node_id, current }))
+        Ok(Arc::new(Self {
+            file: file.to_path_buf(),
+            node_id,
+            current: RwLock::new(Arc::new(keys)),
+        }))
     }
 
     /// The current keys.
@@ -187,8 +190,8 @@ impl Identity {
     }
 
     /// Makes the next certificate if this one expires soon and the authority's key is in the same
-    /// directory. Returns whether it did; [`Identity::reload`] loads the new one. In a cluster of
-    /// one server (`alone`) it also replaces a certificate that is not valid yet: the clock was
+    /// directory. Returns whether it did; [`TlsIdentity::reload`] loads the new one. In a cluster
+    /// of one server (`alone`) it also replaces a certificate that is not valid yet: the clock was
     /// wrong when it was made, and no administrator is expected to replace it.
     ///
     /// # Errors
@@ -211,15 +214,15 @@ impl Identity {
     /// Reads the key file again, for new connections. Returns whether its keys are new.
     ///
     /// # Errors
-    /// What is wrong with the file. The keys then stay as they are. A certificate that is not valid
+    /// The file is unusable. The keys then stay as they are. A certificate that is not valid
     /// now never replaces another one.
     pub fn reload(&self) -> Result<bool, KeysError> {
         let keys = read(&self.file, self.node_id)?;
-        let known = self.keys();
-        if keys.certified.cert == known.certified.cert {
+        let current = self.keys();
+        if keys.certified.cert == current.certified.cert {
             return Ok(false);
         }
-        if keys.fingerprint != known.fingerprint {
+        if keys.fingerprint != current.fingerprint {
             let why = "it belongs to another cluster: the server keeps its current keys".to_owned();
             return Err(KeysError::Bad { file: self.file.clone(), why });
         }
@@ -234,7 +237,7 @@ impl Identity {
             let why = format!(
                 "its certificate {what}, and this machine's clock says {today}: the server keeps \
                  its current one, valid until {}",
-                known.last_valid_day()
+                current.last_valid_day()
             );
             return Err(KeysError::Bad { file: self.file.clone(), why });
         }
@@ -248,19 +251,19 @@ fn read(path: &Path, node_id: NodeId) -> Result<NodeKeys, KeysError> {
     NodeKeys::parse(&text, node_id).map_err(|why| KeysError::Bad { file: path.to_path_buf(), why })
 }
 
-impl std::fmt::Debug for Identity {
+impl std::fmt::Debug for TlsIdentity {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Identity").field("file", &self.file).finish_non_exhaustive()
+        f.debug_struct("TlsIdentity").field("file", &self.file).finish_non_exhaustive()
     }
 }
 
-impl ResolvesServerCert for Identity {
+impl ResolvesServerCert for TlsIdentity {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         Some(Arc::clone(&self.keys().certified))
     }
 }
 
-impl ResolvesClientCert for Identity {
+impl ResolvesClientCert for TlsIdentity {
     fn resolve(&self, _: &[&[u8]], _: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
         Some(Arc::clone(&self.keys().certified))
     }

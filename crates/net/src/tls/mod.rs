@@ -30,15 +30,13 @@ mod tests;
 pub mod web_authority;
 
 pub use authority::{Authority, VALID_DAYS};
-/// The name of [`KeyChanged`] in version 0.1.0.
-pub use client::KeyChanged as Changed;
 pub use client::{KeyChanged, connect, connect_patiently, connect_within};
 pub use explain::explained;
-pub use file::{authority_of, cluster_of, make_keys, make_node, node_file, origin_of};
+pub use file::{WEB_FILE, authority_of, cluster_of, make_keys, make_node, node_file, origin_of};
 pub use fingerprint::Fingerprint;
 pub use hint::{Hint, SIGNATURE_BYTES};
-pub use identity::{Identity, NodeKeys, Validity};
-pub use origin::Origin;
+pub use identity::{NodeKeys, TlsIdentity, Validity};
+pub use origin::KeyOrigin;
 pub use patience::is_patient;
 pub use peer::Peers;
 pub use public::{ByNameOrAddress, CertificateWording, PublicCertificate};
@@ -105,7 +103,7 @@ pub fn distrust(error: &std::io::Error) -> Option<String> {
     Some(validity_advice(error).unwrap_or_else(|| error.to_string()))
 }
 
-/// What to do about a certificate that has expired or is not valid yet; `None` for other errors.
+/// Advice about a certificate that has expired or is not valid yet; `None` for other errors.
 fn validity_advice(error: &rustls::Error) -> Option<String> {
     use rustls::{AlertDescription, CertificateError as E};
     const RENEW: &str = "renew it with `rustchat keys renew ID`";

@@ -1,4 +1,4 @@
-//! What a cluster's keys record besides the authority: the ID that the cluster is founded with, and
+//! Besides the authority, a cluster's keys record the ID that the cluster is founded with, and
 //! when the keys were made. Every server's key file has both.
 
 use pem::Pem;
@@ -8,14 +8,14 @@ const ORIGIN_TAG: &str = "RUSTCHAT CLUSTER";
 
 /// The cluster that keys were made for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Origin {
+pub struct KeyOrigin {
     /// The ID that the cluster is founded with.
     pub cluster: [u8; 16],
     /// When the authority was made, in seconds of UNIX time.
     made: u64,
 }
 
-impl Origin {
+impl KeyOrigin {
     pub(super) fn new(now: SystemTime) -> Self {
         let made = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
         Self { cluster: rand::random(), made }

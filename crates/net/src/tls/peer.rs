@@ -2,7 +2,7 @@
 //! node they are.
 
 use super::server::disable_resumption;
-use super::{Identity, PROVIDER, Stream, identity, node_name, server_name};
+use super::{PROVIDER, Stream, TlsIdentity, identity, node_name, server_name};
 use crate::socket::TcpStream;
 use rustchat_chat::ids::NodeId;
 use rustls::client::Resumption;
@@ -29,7 +29,7 @@ impl std::fmt::Debug for Peers {
 impl Peers {
     /// # Errors
     /// TLS cannot be set up.
-    pub fn new(identity: &Arc<Identity>) -> io::Result<Self> {
+    pub fn new(identity: &Arc<TlsIdentity>) -> io::Result<Self> {
         let authority = identity.keys().authority.clone();
         let roots = identity::roots(&authority).map_err(io::Error::other)?;
         let clients = WebPkiClientVerifier::builder_with_provider(roots.clone(), PROVIDER.clone());

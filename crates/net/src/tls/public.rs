@@ -2,11 +2,11 @@
 //! webhooks and browsers.
 
 use super::identity::times;
-use super::web_authority::{self, Host};
+use super::web_authority::Host;
 use super::{KeysError, PROVIDER, date, file, server_name};
 use parking_lot::RwLock;
 use rustchat_wire::code::GatewayFault;
-use rustchat_wire::status_details::GatewayProblem;
+use rustchat_wire::status::GatewayProblem;
 use rustls::client::verify_server_name;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -23,7 +23,7 @@ const LIFE_PARTS: u64 = 6;
 /// Time enough to renew a long-lived certificate by hand.
 const LONGEST_NOTICE_S: u64 = 30 * 86_400;
 
-/// What the log says about a certificate. Operators' alerts may match these lines.
+/// The log's lines about a certificate. Operators' alerts may match them.
 #[derive(Debug)]
 pub struct CertificateWording {
     name: &'static str,
@@ -68,7 +68,7 @@ impl PublicCertificate {
 
     /// The certificate of the cluster's authority for browsers, if `dir` has one.
     pub fn for_browsers(dir: &Path) -> Option<Self> {
-        let file = dir.join(web_authority::SERVER_FILE);
+        let file = dir.join(file::WEB_FILE);
         file.exists().then(|| Self { wording: &FOR_BROWSERS, ..Self::new(file.clone(), file) })
     }
 
@@ -106,7 +106,7 @@ impl PublicCertificate {
         Some(format!("{} {verb} on {}", self.wording.name, date(until)))
     }
 
-    /// What was wrong with the files when they were last read, and whether clients notice it.
+    /// The fault of the files when they were last read, and whether clients notice it.
     pub fn problem(&self, now_s: u64) -> Option<GatewayProblem> {
         let error = self.load_error.read().clone()?;
         let is_valid = self.times().is_some_and(|(from, until)| (from..=until).contains(&now_s));
@@ -134,7 +134,7 @@ impl PublicCertificate {
     /// Reads the files. Returns whether they have a new certificate.
     ///
     /// # Errors
-    /// What is wrong with them. A certificate that is not valid at `now` is an error, too. It is
+    /// They are unusable. A certificate that is not valid at `now` is an error, too. It is
     /// used only if there is no other, since clients may have pinned it.
     pub fn load(&self, now: SystemTime) -> Result<bool, KeysError> {
         let loaded = self.replace_current(now);

@@ -1,6 +1,6 @@
 //! The server's side of TLS for clients: it proves its cluster, and requests no certificate.
 
-use super::{Identity, PROVIDER, Stream};
+use super::{PROVIDER, Stream, TlsIdentity};
 use crate::socket::TcpStream;
 use parking_lot::Mutex;
 use rustchat_os::task_thread::TaskThread;
@@ -22,7 +22,7 @@ use tokio_util::task::AbortOnDropHandle;
 /// Anybody can cause the warning about incompatible clients, so it is logged only this often.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
-/// What a port demands of its clients.
+/// The versions of TLS that a port accepts.
 struct Versions {
     accepted: &'static [&'static SupportedProtocolVersion],
     in_words: &'static str,
@@ -47,7 +47,7 @@ pub struct Server {
 impl Server {
     /// # Errors
     /// TLS cannot be set up, or no thread can be started.
-    pub fn new(identity: &Arc<Identity>) -> io::Result<Self> {
+    pub fn new(identity: &Arc<TlsIdentity>) -> io::Result<Self> {
         Self::with(PROVIDER.clone(), &FOR_RUSTCHAT, Arc::clone(identity) as Arc<_>)
     }
 

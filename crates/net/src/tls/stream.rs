@@ -1,7 +1,7 @@
 //! A connection, encrypted or not, as a whole or as its two directions.
 
 use super::{Fingerprint, node_name, server_name};
-use crate::socket::{OwnedReadHalf, OwnedWriteHalf, TcpStream};
+use crate::socket::{self, OwnedReadHalf, OwnedWriteHalf, TcpStream};
 use rustchat_chat::ids::NodeId;
 use rustls::client::verify_server_name;
 use rustls::pki_types::CertificateDer;
@@ -11,6 +11,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_rustls::TlsStream;
+use tokio_util::either::Either;
 
 #[derive(Debug)]
 pub enum Stream {
@@ -22,9 +23,21 @@ pub enum Stream {
     Within(Box<TlsStream<Stream>>),
 }
 
+pub type ReadHalf = Either<OwnedReadHalf, tokio::io::ReadHalf<Stream>>;
+/// A plain one ends its direction when it is dropped. So the other side reads an orderly end, not
+/// a reset, even if some of its bytes were never read.
+pub type WriteHalf = Either<OwnedWriteHalf, tokio::io::WriteHalf<Stream>>;
+
 impl From<TcpStream> for Stream {
     fn from(stream: TcpStream) -> Self {
         Self::Plain(stream)
+    }
+}
+
+#[cfg(feature = "simulation")]
+impl From<tokio::net::TcpStream> for Stream {
+    fn from(stream: tokio::net::TcpStream) -> Self {
+        Self::Plain(TcpStream::Real(stream))
     }
 }
 
@@ -52,7 +65,6 @@ impl Stream {
         Fingerprint::of_certificate(self.presented()?.last()?)
     }
 
-    /// What the other side proved.
     pub fn proof(&self) -> Proof {
         match self {
             Self::Plain(_) => Proof::NoneNeeded,
@@ -65,51 +77,48 @@ impl Stream {
 
     /// Splits the connection into its two directions, for a task that uses both at once.
     pub fn split(self) -> (ReadHalf, WriteHalf) {
-        match self {
-            Self::Plain(stream) => {
-                let (read, write) = stream.into_split();
-                (ReadHalf::Plain(read), WriteHalf::Plain(write))
-            }
-            Self::Tls(stream) => {
-                let (read, write) = tokio::io::split(*stream);
-                (ReadHalf::Tls(read), WriteHalf::Tls(write))
-            }
-            Self::Within(stream) => {
-                let (read, write) = tokio::io::split(*stream);
-                (ReadHalf::Within(read), WriteHalf::Within(write))
-            }
+        if let Self::Plain(stream) = self {
+            let (read, write) = stream.into_split();
+            return (Either::Left(read), Either::Left(write));
         }
+        let (read, write) = tokio::io::split(self);
+        (Either::Right(read), Either::Right(write))
     }
 
     /// Joins the two directions again; `None` if they are not of the same connection.
     pub fn join(read: ReadHalf, write: WriteHalf) -> Option<Self> {
         match (read, write) {
-            (ReadHalf::Plain(read), WriteHalf::Plain(write)) => {
-                read.reunite(write).ok().map(Self::Plain)
+            (Either::Left(read), Either::Left(write)) => {
+                socket::reunite(read, write).map(Self::Plain)
             }
-            (ReadHalf::Tls(read), WriteHalf::Tls(write)) => {
-                read.is_pair_of(&write).then(|| Self::Tls(Box::new(read.unsplit(write))))
-            }
-            (ReadHalf::Within(read), WriteHalf::Within(write)) => {
-                read.is_pair_of(&write).then(|| Self::Within(Box::new(read.unsplit(write))))
+            (Either::Right(read), Either::Right(write)) if read.is_pair_of(&write) => {
+                Some(read.unsplit(write))
             }
             _ => None,
         }
     }
+
+    fn transport(self: Pin<&mut Self>) -> Pin<&mut dyn Transport> {
+        let transport: &mut dyn Transport = match self.get_mut() {
+            Self::Plain(stream) => stream,
+            Self::Tls(stream) => stream,
+            Self::Within(stream) => stream,
+        };
+        Pin::new(transport)
+    }
 }
 
-/// Used by the TLS connection within this one.
+trait Transport: AsyncRead + AsyncWrite + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin> Transport for T {}
+
 impl AsyncRead for Stream {
     fn poll_read(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
         into: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Plain(stream) => Pin::new(stream).poll_read(cx, into),
-            Self::Tls(stream) => Pin::new(stream).poll_read(cx, into),
-            Self::Within(stream) => Pin::new(stream).poll_read(cx, into),
-        }
+        self.transport().poll_read(cx, into)
     }
 }
 
@@ -119,117 +128,7 @@ impl AsyncWrite for Stream {
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        match self.get_mut() {
-            Self::Plain(stream) => Pin::new(stream).poll_write(cx, bytes),
-            Self::Tls(stream) => Pin::new(stream).poll_write(cx, bytes),
-            Self::Within(stream) => Pin::new(stream).poll_write(cx, bytes),
-        }
-    }
-
-    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Plain(stream) => Pin::new(stream).poll_flush(cx),
-            Self::Tls(stream) => Pin::new(stream).poll_flush(cx),
-            Self::Within(stream) => Pin::new(stream).poll_flush(cx),
-        }
-    }
-
-    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Plain(stream) => Pin::new(stream).poll_shutdown(cx),
-            Self::Tls(stream) => Pin::new(stream).poll_shutdown(cx),
-            Self::Within(stream) => Pin::new(stream).poll_shutdown(cx),
-        }
-    }
-}
-
-/// What the other side of a connection proved.
-#[derive(Clone, Debug)]
-pub enum Proof {
-    /// Nothing, on a plain connection.
-    NoneNeeded,
-    /// That it holds this certificate, which was checked; `None` if it sent none.
-    Certificate(Option<CertificateDer<'static>>),
-}
-
-impl Proof {
-    /// Whether the other side is the node with this ID. Always true on a plain connection, which
-    /// proves nothing.
-    pub fn is_node(&self, node_id: u32) -> bool {
-        let Self::Certificate(presented) = self else { return true };
-        let parsed =
-            presented.as_ref().and_then(|presented| ParsedCertificate::try_from(presented).ok());
-        let name = server_name(&node_name(NodeId(node_id))).ok();
-        parsed.zip(name).is_some_and(|(parsed, name)| verify_server_name(&parsed, &name).is_ok())
-    }
-}
-
-/// The receiving direction of a [`Stream`].
-#[derive(Debug)]
-pub enum ReadHalf {
-    Plain(OwnedReadHalf),
-    Tls(tokio::io::ReadHalf<TlsStream<TcpStream>>),
-    Within(tokio::io::ReadHalf<TlsStream<Stream>>),
-}
-
-/// The sending direction of a [`Stream`].
-#[derive(Debug)]
-pub enum WriteHalf {
-    Plain(OwnedWriteHalf),
-    Tls(tokio::io::WriteHalf<TlsStream<TcpStream>>),
-    Within(tokio::io::WriteHalf<TlsStream<Stream>>),
-}
-
-/// Rewords the library's error for a connection that ended without a TLS closure, because people
-/// read it: the connection was cut, or the other process died.
-fn explain_eof(error: io::Error) -> io::Error {
-    match error.kind() {
-        io::ErrorKind::UnexpectedEof => io::Error::new(error.kind(), "closed unexpectedly"),
-        _ => error,
-    }
-}
-
-impl AsyncRead for ReadHalf {
-    fn poll_read(
-        self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        into: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Plain(half) => Pin::new(half).poll_read(cx, into),
-            Self::Tls(half) => Pin::new(half).poll_read(cx, into).map_err(explain_eof),
-            Self::Within(half) => Pin::new(half).poll_read(cx, into).map_err(explain_eof),
-        }
-    }
-}
-
-impl AsyncWrite for WriteHalf {
-    fn poll_write(
-        self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        match self.get_mut() {
-            Self::Plain(half) => Pin::new(half).poll_write(cx, bytes),
-            Self::Tls(half) => Pin::new(half).poll_write(cx, bytes),
-            Self::Within(half) => Pin::new(half).poll_write(cx, bytes),
-        }
-    }
-
-    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Plain(half) => Pin::new(half).poll_flush(cx),
-            Self::Tls(half) => Pin::new(half).poll_flush(cx),
-            Self::Within(half) => Pin::new(half).poll_flush(cx),
-        }
-    }
-
-    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match self.get_mut() {
-            Self::Plain(half) => Pin::new(half).poll_shutdown(cx),
-            Self::Tls(half) => Pin::new(half).poll_shutdown(cx),
-            Self::Within(half) => Pin::new(half).poll_shutdown(cx),
-        }
+        self.transport().poll_write(cx, bytes)
     }
 
     fn poll_write_vectored(
@@ -237,18 +136,43 @@ impl AsyncWrite for WriteHalf {
         cx: &mut Context<'_>,
         pieces: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        match self.get_mut() {
-            Self::Plain(half) => Pin::new(half).poll_write_vectored(cx, pieces),
-            Self::Tls(half) => Pin::new(half).poll_write_vectored(cx, pieces),
-            Self::Within(half) => Pin::new(half).poll_write_vectored(cx, pieces),
-        }
+        self.transport().poll_write_vectored(cx, pieces)
     }
 
     fn is_write_vectored(&self) -> bool {
         match self {
-            Self::Plain(half) => half.is_write_vectored(),
-            Self::Tls(half) => half.is_write_vectored(),
-            Self::Within(half) => half.is_write_vectored(),
+            Self::Plain(stream) => stream.is_write_vectored(),
+            Self::Tls(stream) => stream.is_write_vectored(),
+            Self::Within(stream) => stream.is_write_vectored(),
         }
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.transport().poll_flush(cx)
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.transport().poll_shutdown(cx)
+    }
+}
+
+/// The identity that the other side of a connection has proved.
+#[derive(Clone, Debug)]
+pub enum Proof {
+    /// None, on a plain connection.
+    NoneNeeded,
+    /// It holds this certificate, which was checked; `None` if it sent none.
+    Certificate(Option<CertificateDer<'static>>),
+}
+
+impl Proof {
+    /// Whether the other side is the node with this ID. Always true on a plain connection, which
+    /// proves nothing.
+    pub fn is_node(&self, node_id: NodeId) -> bool {
+        let Self::Certificate(presented) = self else { return true };
+        let parsed =
+            presented.as_ref().and_then(|presented| ParsedCertificate::try_from(presented).ok());
+        let name = server_name(&node_name(node_id)).ok();
+        parsed.zip(name).is_some_and(|(parsed, name)| verify_server_name(&parsed, &name).is_ok())
     }
 }

@@ -15,11 +15,11 @@ fn authority(name: &str) -> Authority {
     Authority::make(name, rustchat_os::clock::system_time()).unwrap()
 }
 
-fn identity(dir: &Path, authority: &Authority, node_id: NodeId) -> Arc<Identity> {
+fn identity(dir: &Path, authority: &Authority, node_id: NodeId) -> Arc<TlsIdentity> {
     let file = node_file(dir, node_id);
     let text = authority.node(node_id, rustchat_os::clock::system_time(), VALID_DAYS).unwrap();
     std::fs::write(&file, text).unwrap();
-    Identity::load(&file, node_id).unwrap()
+    TlsIdentity::load(&file, node_id).unwrap()
 }
 
 /// The two ends of a TCP connection.
@@ -87,7 +87,7 @@ async fn a_borrowed_authority_proves_nothing() {
     assert_ne!(own, forged);
     std::fs::write(&file, &forged).unwrap();
     assert!(
-        Identity::load(&file, NodeId(1))
+        TlsIdentity::load(&file, NodeId(1))
             .unwrap_err()
             .to_string()
             .contains("not the key of server 1")
@@ -160,8 +160,8 @@ async fn servers_prove_their_cluster_and_node_id_to_each_other() {
     let (dials, listens) = tokio::join!(one.connect(near, NodeId(2)), two.accept(far));
     let dials = dials.unwrap();
     let listens = listens.unwrap();
-    assert!(dials.proof().is_node(2) && !dials.proof().is_node(3));
-    assert!(listens.proof().is_node(1) && !listens.proof().is_node(2));
+    assert!(dials.proof().is_node(NodeId(2)) && !dials.proof().is_node(NodeId(3)));
+    assert!(listens.proof().is_node(NodeId(1)) && !listens.proof().is_node(NodeId(2)));
 
     let (near, far) = pair().await;
     let (dials, listens) = tokio::join!(one.connect(near, NodeId(3)), two.accept(far));
@@ -181,7 +181,7 @@ async fn an_expired_certificate_is_refused_and_can_be_renewed_while_the_node_run
     let now = rustchat_os::clock::system_time();
     let file = node_file(dir.path(), NodeId(1));
     std::fs::write(&file, west.node(NodeId(1), now - 3 * DAY, 1).unwrap()).unwrap();
-    let identity = Identity::load(&file, NodeId(1)).unwrap();
+    let identity = TlsIdentity::load(&file, NodeId(1)).unwrap();
     let server = Server::new(&identity).unwrap();
     assert!(
         u128::from(identity.keys().until_ms)

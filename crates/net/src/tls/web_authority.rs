@@ -15,8 +15,6 @@ use std::time::SystemTime;
 use x509_parser::extensions::{GeneralName, ParsedExtension};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-/// The certificate and key that all servers share.
-pub const SERVER_FILE: &str = "web.pem";
 /// The certificate that people import.
 pub const AUTHORITY_FILE: &str = "web-authority.crt";
 /// The authority's key, which no server needs.
@@ -31,7 +29,7 @@ pub enum Host {
     Address(IpAddr),
 }
 
-/// What [`issue`] has made.
+/// The result of [`issue`].
 #[derive(Debug)]
 pub struct Issued {
     pub has_new_authority: bool,
@@ -98,7 +96,7 @@ pub fn issue(
     now: SystemTime,
 ) -> Result<Issued, KeysError> {
     file::make_dir(dir)?;
-    let server_file = dir.join(SERVER_FILE);
+    let server_file = dir.join(file::WEB_FILE);
     let has_new_authority = replace || !(server_file.exists() || dir.join(AUTHORITY_FILE).exists());
     if let Ok(present) = file::part(&server_file, CERTIFICATE_TAG) {
         hosts.extend(hosts_in(&present));

@@ -1,11 +1,11 @@
-//! What the application exchanges with the other servers outside of consensus.
+//! Messages that the application exchanges with the other servers outside of consensus.
 
 use super::Node;
 use crate::peers::CallError;
 use crate::presence::PresenceMessage;
 use crate::requests::{PeerRequest, Topic, decode_answer};
 use bytes::Bytes;
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_wire::peer::MessageKind;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -22,8 +22,8 @@ impl Node {
         let Some(mesh) = self.inner.ctx.consensus.mesh() else { return BTreeSet::new() };
         let peers = mesh.peers();
         let peers = peers.borrow();
-        let known = peers.iter().filter(|(_, hello)| hello.knows(MessageKind::Presence));
-        known.map(|(node_id, _)| *node_id).collect()
+        let able = peers.iter().filter(|(_, hello)| hello.knows(MessageKind::Presence));
+        able.map(|(node_id, _)| *node_id).collect()
     }
 
     /// Sends a presence message without waiting. Returns false if that is not possible now.
@@ -53,13 +53,13 @@ impl Node {
         decode_answer(&answer).ok_or(CallError::Declined)
     }
 
-    /// Node IDs and Raft IDs of the connected servers that know requests.
-    pub fn request_peers(&self) -> Vec<(NodeId, u64)> {
+    /// The connected servers that know requests.
+    pub fn request_peers(&self) -> Vec<RaftId> {
         let Some(mesh) = self.inner.ctx.consensus.mesh() else { return Vec::new() };
         let peers = mesh.peers();
         let peers = peers.borrow();
         let able = peers.values().filter(|hello| hello.knows(MessageKind::Read) && !hello.rejoin);
-        able.map(|hello| (hello.node_id, hello.raft_id)).collect()
+        able.map(|hello| hello.raft_id).collect()
     }
 
     /// Node IDs of the connected servers that ask to be admitted with a new data directory.

@@ -369,7 +369,7 @@ impl Connection {
     }
 }
 
-/// What a connection needs to handle questions.
+/// The parts that a connection needs to handle questions.
 #[derive(Clone)]
 pub(super) struct Serving {
     pub handler: Arc<dyn Handler>,

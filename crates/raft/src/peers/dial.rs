@@ -3,7 +3,7 @@
 
 use super::handshake::{self, Halves, HelloError};
 use super::slot::PeerSlot;
-use super::{Context, HelloStage, listener, socket};
+use super::{HelloStage, MeshContext, listener, socket};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
     PEER_ANNOUNCE_INTERVAL, PEER_BACKOFF_MAX, PEER_BACKOFF_MIN, PEER_CONNECT, PEER_HELLO,
@@ -17,7 +17,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// Maintains the connection to a server with a higher node ID, forever.
-pub(super) async fn run(context: Context, slot: Arc<PeerSlot>) {
+pub(super) async fn run(context: MeshContext, slot: Arc<PeerSlot>) {
     let node_id = slot.node_id;
     let mut attempt: usize = 0;
     loop {
@@ -49,7 +49,7 @@ pub(super) async fn run(context: Context, slot: Arc<PeerSlot>) {
 /// Dials a server with a lower node ID whenever there is no connection with it. That server
 /// refuses, because it is the one that dials, but it learns this server's address from the hello
 /// and dials there.
-pub(super) async fn invite(context: Context, slot: Arc<PeerSlot>) {
+pub(super) async fn invite(context: MeshContext, slot: Arc<PeerSlot>) {
     let node_id = slot.node_id;
     let mut attempt: usize = 0;
     loop {
@@ -66,12 +66,12 @@ pub(super) async fn invite(context: Context, slot: Arc<PeerSlot>) {
 /// Connects and does the handshake. If there are several addresses, each attempt tries another one,
 /// because an attempt must be short.
 async fn open_connection(
-    context: &Context,
+    context: &MeshContext,
     slot: &PeerSlot,
     attempt: usize,
 ) -> Result<(Halves, PeerHello), HelloError> {
-    let known = slot.addresses(&context.resolver);
-    let address = known.get(attempt % known.len().max(1)).copied();
+    let addresses = slot.addresses(&context.resolver);
+    let address = addresses.get(attempt % addresses.len().max(1)).copied();
     let address = address.ok_or_else(|| {
         Error::new(ErrorKind::NotFound, "no address is known for its host name yet")
     })?;
@@ -82,7 +82,7 @@ async fn open_connection(
 
 /// Authenticates both sides and exchanges hellos.
 async fn authenticate(
-    context: &Context,
+    context: &MeshContext,
     node_id: NodeId,
     stream: TcpStream,
 ) -> Result<(Halves, PeerHello), HelloError> {

@@ -1,4 +1,4 @@
-//! What the mesh needs from its user, and how a call can fail.
+//! The mesh's callbacks, and how a call can fail.
 
 use async_trait::async_trait;
 use bytes::Bytes;

@@ -3,7 +3,7 @@
 
 use super::connection::{Connection, ConnectionEnd, Serving};
 use super::handshake::{self, Halves, HelloError};
-use super::{Context, HelloStage, probe, socket};
+use super::{HelloStage, MeshContext, probe, socket};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
     PEER_BACKOFF_MIN, PEER_SILENCE, UNKNOWN_PEERS, UNKNOWN_PEERS_PER_ADDRESS,
@@ -18,7 +18,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Accepts connections, forever.
-pub(super) async fn run(context: Context, listener: TcpListener) {
+pub(super) async fn run(context: MeshContext, listener: TcpListener) {
     let all_permits = Arc::new(Semaphore::new(UNKNOWN_PEERS));
     let mut permits_by_address: BTreeMap<IpAddr, Arc<Semaphore>> = BTreeMap::new();
     loop {
@@ -54,7 +54,7 @@ pub(super) async fn run(context: Context, listener: TcpListener) {
 }
 
 async fn accept(
-    context: &Context,
+    context: &MeshContext,
     stream: TcpStream,
     from: SocketAddr,
     number: u64,
@@ -71,7 +71,7 @@ async fn accept(
 
 /// Authenticates both sides and exchanges hellos.
 async fn authenticate(
-    context: &Context,
+    context: &MeshContext,
     stream: TcpStream,
     from: SocketAddr,
 ) -> Result<(Halves, PeerHello), HelloError> {
@@ -87,7 +87,7 @@ async fn authenticate(
     let mut ends = Halves::new(stream)?;
     let called = AtomicBool::new(false);
     let judge = |theirs: &PeerHello| -> Result<(), HelloRefusal> {
-        if !proof.is_node(theirs.node_id.0) {
+        if !proof.is_node(theirs.node_id) {
             return Err(format!("its certificate is not for server {}", theirs.node_id).into());
         }
         // An unknown server is refused as such below, so that the log says what is missing.
@@ -105,7 +105,7 @@ async fn authenticate(
 }
 
 /// Makes this the connection with that server, and runs it until it ends.
-pub(super) async fn serve(context: &Context, theirs: PeerHello, number: u64, ends: Halves) {
+pub(super) async fn serve(context: &MeshContext, theirs: PeerHello, number: u64, ends: Halves) {
     let shared = &context.shared;
     let node_id = theirs.node_id;
     let Some(slot) = shared.slot(node_id) else { return };
@@ -131,7 +131,7 @@ pub(super) async fn serve(context: &Context, theirs: PeerHello, number: u64, end
 
 /// Removes the connection, even if its task is dropped at shutdown.
 struct ConnectionGuard<'a> {
-    context: &'a Context,
+    context: &'a MeshContext,
     connection: &'a Arc<Connection>,
 }
 
@@ -142,7 +142,7 @@ impl Drop for ConnectionGuard<'_> {
     }
 }
 
-impl Context {
+impl MeshContext {
     /// Decides whether to refuse `theirs`. `node_id` is the expected node ID, or the claimed one
     /// for an incoming connection.
     pub(super) fn check_hello(

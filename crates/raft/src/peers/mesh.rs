@@ -3,13 +3,13 @@
 use super::connection::Connection;
 use super::handler::{Accept, CallError, Handler, MakeHello};
 use super::slot::PeerSlot;
-use super::{Context, MeshState, PeerRefusal, dial, listener, recheck};
-use crate::config::NodeConfig;
+use super::{MeshContext, MeshState, PeerRefusal, dial, listener, recheck};
 use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_net::dns::Resolver;
 use rustchat_net::tls::Peers;
+use rustchat_wire::message::ServerAddress;
 use rustchat_wire::peer::{MessageKind, PeerHello};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -27,7 +27,7 @@ pub(crate) struct MeshConfig {
     pub node_id: NodeId,
     /// All servers; this one may be among them. A server with several possible addresses has one
     /// element for each, the most likely first.
-    pub nodes: Vec<NodeConfig>,
+    pub nodes: Vec<ServerAddress>,
     /// Looks up the servers' host names.
     pub resolver: Resolver,
     /// Address to listen on for the servers with lower node IDs.
@@ -49,7 +49,7 @@ pub(crate) struct PeerHealth {
 #[derive(Clone)]
 pub(crate) struct Mesh {
     pub(super) shared: Arc<MeshState>,
-    nodes: Arc<watch::Sender<Vec<NodeConfig>>>,
+    nodes: Arc<watch::Sender<Vec<ServerAddress>>>,
 }
 
 impl Mesh {
@@ -79,7 +79,7 @@ impl Mesh {
             shutdown,
         });
 
-        let context = Context {
+        let context = MeshContext {
             shared: Arc::clone(&shared),
             hello,
             accept,
@@ -100,10 +100,10 @@ impl Mesh {
     /// Replaces the list of the other servers. Soon there are connections with the new ones, and
     /// none with those that are missing in it. For a server's addresses see [`MeshConfig::nodes`];
     /// a connection outlives a change of them.
-    pub(crate) fn set_nodes(&self, nodes: Vec<NodeConfig>) {
-        self.nodes.send_if_modified(|known| {
-            let changed = *known != nodes;
-            *known = nodes;
+    pub(crate) fn set_nodes(&self, nodes: Vec<ServerAddress>) {
+        self.nodes.send_if_modified(|current| {
+            let changed = *current != nodes;
+            *current = nodes;
             changed
         });
     }
@@ -172,7 +172,7 @@ impl Mesh {
     }
 
     /// The Raft ID in the hello of `node_id`, while it is connected.
-    pub(crate) fn raft_id(&self, node_id: NodeId) -> Option<u64> {
+    pub(crate) fn raft_id(&self, node_id: NodeId) -> Option<RaftId> {
         Some(self.shared.connection(node_id)?.hello.raft_id)
     }
 
@@ -206,16 +206,16 @@ impl Mesh {
 }
 
 /// Applies changes of the list of servers.
-async fn follow_nodes(context: Context, mut changes: watch::Receiver<Vec<NodeConfig>>) {
+async fn follow_nodes(context: MeshContext, mut changes: watch::Receiver<Vec<ServerAddress>>) {
     while changes.changed().await.is_ok() {
         let nodes = changes.borrow_and_update().clone();
         context.set_nodes(&nodes);
     }
 }
 
-impl Context {
-    fn set_nodes(&self, nodes: &[NodeConfig]) {
-        let mut by_node: BTreeMap<NodeId, Vec<NodeConfig>> = BTreeMap::new();
+impl MeshContext {
+    fn set_nodes(&self, nodes: &[ServerAddress]) {
+        let mut by_node: BTreeMap<NodeId, Vec<ServerAddress>> = BTreeMap::new();
         for node in nodes.iter().filter(|node| node.node_id != self.shared.node_id) {
             by_node.entry(node.node_id).or_default().push(node.clone());
         }

@@ -58,7 +58,7 @@ pub(crate) struct PeerRefusal {
     pub reason: HelloRefusal,
 }
 
-/// What tasks and handles share. It does not hold the handler, because that may hold a handle.
+/// Shared by tasks and handles. It does not hold the handler, because that may hold a handle.
 struct MeshState {
     node_id: NodeId,
     slots: RwLock<BTreeMap<NodeId, Arc<PeerSlot>>>,
@@ -74,7 +74,7 @@ struct MeshState {
 
 /// The shared state, plus what only the tasks that make connections need.
 #[derive(Clone)]
-struct Context {
+struct MeshContext {
     shared: Arc<MeshState>,
     hello: MakeHello,
     accept: Accept,
@@ -83,7 +83,7 @@ struct Context {
     resolver: Resolver,
 }
 
-impl Context {
+impl MeshContext {
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let shutdown = self.shared.shutdown.clone();
         self.shared.tasks.spawn(async move {
@@ -162,13 +162,13 @@ impl MeshState {
 
     /// Remembers a refusal. It is logged when it changes, not with every attempt.
     fn refused(&self, node_id: NodeId, by_us: bool, reason: HelloRefusal) {
-        let known = if self.slot(node_id).is_some() { node_id } else { NodeId::ZERO };
+        let key = if self.slot(node_id).is_some() { node_id } else { NodeId::ZERO };
         let refusal = PeerRefusal { by_us, reason };
-        if self.refusals.borrow().get(&known) == Some(&refusal) {
+        if self.refusals.borrow().get(&key) == Some(&refusal) {
             return;
         }
         let who = if by_us { "this server refuses" } else { "this server is refused by" };
-        match known {
+        match key {
             NodeId::ZERO if !self.may_log_unknown_peer() => {}
             _ if node_id == NodeId::ZERO => {
                 tracing::warn!(reason = %refusal.reason, "{who} an unknown server")
@@ -177,7 +177,7 @@ impl MeshState {
                 tracing::warn!(seat = node_id.0, reason = %refusal.reason, "{who} server {node_id}")
             }
         }
-        self.refusals.send_modify(|all| drop(all.insert(known, refusal)));
+        self.refusals.send_modify(|all| drop(all.insert(key, refusal)));
     }
 }
 

@@ -20,7 +20,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// What a message of this many bytes costs of its lane's window.
+/// The part of its lane's window that a message of this many bytes takes.
 pub(super) fn cost(bytes: usize) -> usize {
     bytes + bytes.div_ceil(PEER_FRAGMENT).max(1) * PEER_FRAGMENT_COST
 }
@@ -118,7 +118,7 @@ struct Partial {
     cost: usize,
 }
 
-/// What `poll_frame` sends next.
+/// The frame that `poll_frame` sends next.
 enum NextFrame {
     Pong(u64),
     Grant(Lane),
@@ -304,9 +304,7 @@ impl<P> Multiplexer<P> {
         };
         self.inn[frame.lane as usize].fragment(kind, frame)
     }
-}
 
-impl<P> Multiplexer<P> {
     fn on_ping(&mut self, ping: u64, answer: bool, now: Instant) {
         if !answer && ping != 0 {
             self.pong = Some(ping);

@@ -1,7 +1,7 @@
 //! Finds out whether a server's process has ended, after its connection was closed or reset. The
 //! kernel then refuses new connections, which a lost packet or a busy process never causes.
 
-use super::Context;
+use super::MeshContext;
 use super::slot::PeerSlot;
 use futures::future::join_all;
 use rustchat_chat::limits::{PEER_CONNECT, PEER_SILENCE};
@@ -18,7 +18,7 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(50);
 
 /// Records it in the slot if the server's port is closed. Tries until a lease would be nearly over:
 /// a process that ends may close thousands of connections before its port.
-pub(super) async fn run(context: Context, slot: Arc<PeerSlot>) {
+pub(super) async fn run(context: MeshContext, slot: Arc<PeerSlot>) {
     let end = Instant::now() + PEER_SILENCE;
     let mut pause = FIRST_PAUSE;
     while slot.current().is_none() && Instant::now() < end {

@@ -2,11 +2,11 @@
 //! connection was made: the cluster's ID, and the members' data directories.
 
 use super::connection::Connection;
-use super::{Context, HelloStage, handshake};
+use super::{HelloStage, MeshContext, handshake};
 use std::sync::Arc;
 
 /// Judges all live connections whenever it is notified, forever.
-pub(super) async fn run(context: Context) {
+pub(super) async fn run(context: MeshContext) {
     loop {
         context.shared.review.notified().await;
         let slots = context.shared.slots.read().clone();
@@ -19,7 +19,7 @@ pub(super) async fn run(context: Context) {
     }
 }
 
-impl Context {
+impl MeshContext {
     fn recheck(&self, connection: &Arc<Connection>) {
         let node_id = connection.node_id;
         let theirs = &connection.hello;

@@ -1,7 +1,6 @@
 //! Another server, as the mesh knows it: its possible addresses, and the connection with it.
 
 use super::connection::{Connection, LaneOrder};
-use crate::config::NodeConfig;
 use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::ids::NodeId;
 use rustchat_net::dns::Resolver;
@@ -14,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 pub(super) struct PeerSlot {
     pub node_id: NodeId,
-    known: Mutex<KnownAddresses>,
+    addresses: Mutex<Addresses>,
     /// Notified when the server may have a new address.
     pub moved: Notify,
     current: Mutex<Option<Arc<Connection>>>,
@@ -25,19 +24,19 @@ pub(super) struct PeerSlot {
 }
 
 /// The possible addresses of a server.
-struct KnownAddresses {
+struct Addresses {
     /// From the membership and `nodes.conf`, the most likely first.
-    known: Vec<NodeConfig>,
+    listed: Vec<ServerAddress>,
     /// The address that the server announced while it was not connected.
-    announced: Option<NodeConfig>,
+    announced: Option<ServerAddress>,
 }
 
 impl PeerSlot {
-    pub(super) fn new(node_id: NodeId, known: Vec<NodeConfig>) -> Self {
+    pub(super) fn new(node_id: NodeId, listed: Vec<ServerAddress>) -> Self {
         let lane_order = std::array::from_fn(|_| Arc::new(tokio::sync::Mutex::new(())));
         Self {
             node_id,
-            known: Mutex::new(KnownAddresses { known, announced: None }),
+            addresses: Mutex::new(Addresses { listed, announced: None }),
             moved: Notify::new(),
             current: Mutex::new(None),
             port_closed_at: Mutex::new(None),
@@ -58,14 +57,10 @@ impl PeerSlot {
         self.current.lock()
     }
 
-    fn known(&self) -> MutexGuard<'_, KnownAddresses> {
-        self.known.lock()
-    }
-
-    pub(super) fn set_addresses(&self, known: Vec<NodeConfig>) {
-        let mut addresses = self.known();
-        if addresses.known != known {
-            *addresses = KnownAddresses { known, announced: None };
+    pub(super) fn set_addresses(&self, listed: Vec<ServerAddress>) {
+        let mut addresses = self.addresses.lock();
+        if addresses.listed != listed {
+            *addresses = Addresses { listed, announced: None };
             self.moved.notify_one();
         }
     }
@@ -76,21 +71,17 @@ impl PeerSlot {
             return;
         }
 
-        self.known().announced = Some(NodeConfig {
-            node_id: self.node_id,
-            host: announced.host.clone(),
-            peer: announced.peer,
-            client: announced.client,
-        });
+        self.addresses.lock().announced =
+            Some(ServerAddress { node_id: self.node_id, ..announced.clone() });
         self.moved.notify_one();
     }
 
     /// The addresses to try, each once. The one that the server announced is the newest and comes
     /// first.
     pub(super) fn addresses(&self, resolver: &Resolver) -> Vec<SocketAddr> {
-        let addresses = self.known();
+        let addresses = self.addresses.lock();
         let mut all: Vec<SocketAddr> = Vec::new();
-        for node in addresses.announced.iter().chain(&addresses.known) {
+        for node in addresses.announced.iter().chain(&addresses.listed) {
             for ip in resolver.addresses(&node.host) {
                 let address = SocketAddr::new(ip, node.peer);
                 if !all.contains(&address) {

@@ -3,12 +3,14 @@
 use super::database;
 use super::state_machine::{TestMachine, applied_texts};
 use crate::Node;
-use crate::config::{NodeConfig, RaftConfig};
-use crate::node_status::{NodeStatus, Role};
+use crate::config::RaftConfig;
+use crate::node_status::NodeStatus;
 use bytes::Bytes;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{Format, LogIndex, NodeId};
 use rustchat_store::memory::Memory;
 use rustchat_store::{Store, embedded};
+use rustchat_wire::code::Role;
+use rustchat_wire::message::ServerAddress;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -82,7 +84,7 @@ fn copy_all(from: &Path, to: &Path) {
 
 pub(super) struct Cluster {
     pub backend: Backend,
-    pub configs: Vec<NodeConfig>,
+    pub configs: Vec<ServerAddress>,
     pub dir: tempfile::TempDir,
     pub stores: BTreeMap<NodeId, Arc<dyn Store>>,
     pub nodes: BTreeMap<NodeId, (Node, CancellationToken)>,
@@ -96,7 +98,7 @@ impl Cluster {
         drop(log.try_init());
         let dir = tempfile::tempdir().unwrap();
         let [a, b] = network();
-        let node = |node_id| NodeConfig {
+        let node = |node_id| ServerAddress {
             node_id,
             host: format!("127.{a}.{b}.{node_id}"),
             peer: PORT,
@@ -174,7 +176,7 @@ impl Cluster {
             founders: Default::default(),
             doubted: false,
             resumes: false,
-            format: 1,
+            format: Format::FIRST,
         }
     }
 
@@ -341,13 +343,13 @@ impl Cluster {
 
     /// Waits until the leader has recorded every member's incarnation.
     pub(super) async fn until_incarnations_are_known(&self) {
-        let known = || {
+        let are_recorded = || {
             self.nodes.values().all(|(node, _)| {
                 let membership = node.inner.ctx.consensus.membership();
                 membership.is_some_and(|m| m.nodes().all(|(_, n)| n.incarnation.is_some()))
             })
         };
-        self.wait("incarnations are not known", known).await;
+        self.wait("incarnations are not known", are_recorded).await;
     }
 
     /// Waits until all nodes of a new cluster are connected with each other, and have applied the

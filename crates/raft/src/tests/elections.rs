@@ -2,16 +2,16 @@
 
 use super::cluster::{Backend, Cluster, poll_pause};
 use crate::config::RaftConfig;
-use crate::node_status::{NodeEvent, Role};
 use rustchat_chat::ids::NodeId;
-use rustchat_wire::code::{Cause, EventKind};
+use rustchat_wire::code::{Cause, EventKind, Role};
+use rustchat_wire::status::Event;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
 /// Why a node campaigned in the first election that it won.
-fn election_cause(events: &[NodeEvent]) -> Option<Cause> {
-    events.iter().find(|event| event.kind == EventKind::Elected)?.cause
+fn election_cause(events: &[Event]) -> Option<Cause> {
+    events.iter().find(|event| event.kind == EventKind::Elected)?.cause.known()
 }
 
 /// Checks for `time` that no vote is requested and no term changes.
@@ -22,7 +22,7 @@ async fn nothing_happens(cluster: &Cluster, time: Duration) {
     let asked = || -> usize {
         let asks = [EventKind::PreVoteRequested, EventKind::VoteRequested, EventKind::Timeout];
         let all = cluster.nodes.keys().flat_map(|s| cluster.node(*s).events());
-        all.filter(|e| asks.contains(&e.kind)).count()
+        all.filter(|e| asks.iter().any(|ask| e.kind == *ask)).count()
     };
     let term = terms();
     let before = asked();
@@ -97,7 +97,7 @@ async fn a_node_without_all_committed_entries_is_not_elected() {
     cluster.start_as(drained).await;
     cluster.node(NodeId(2)).inner.ctx.consensus.elections.record_leader_heard(Instant::now());
     cluster.start(NodeId(1)).await;
-    let refused = |e: &NodeEvent| e.text.contains("log is behind") && e.peer == Some(NodeId(1));
+    let refused = |e: &Event| e.text.contains("log is behind") && e.peer == Some(NodeId(1));
     cluster
         .wait("node 1 is not refused", || cluster.node(NodeId(2)).events().iter().any(refused))
         .await;
@@ -124,7 +124,7 @@ async fn a_leader_that_leaves_hands_over_at_once() {
     let events = cluster.node(second).events_after(before[&second]);
     assert_eq!(election_cause(&events), Some(Cause::Transfer), "{events:#?}");
     // Only an election by transfer needs no pre-vote, which is refused until the lease has ended.
-    let is_pre_vote = |e: &NodeEvent| e.kind == EventKind::PreVoteRequested && e.term == term + 1;
+    let is_pre_vote = |e: &Event| e.kind == EventKind::PreVoteRequested && e.term == term + 1;
     assert!(!events.iter().any(is_pre_vote), "it waited for a lease: {events:#?}");
     assert_eq!(cluster.status(second).term, term + 1);
     cluster.commit_text(second, "after").await;

@@ -2,15 +2,15 @@
 
 use super::cluster::{Backend, Cluster, DEADLINE};
 use crate::bootstrap;
-use crate::config::NodeConfig;
 use crate::errors::StopReason;
 use crate::peers::{Handler, MakeHello, Mesh, MeshConfig};
 use async_trait::async_trait;
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, LogIndex, NodeId};
+use rustchat_chat::ids::{ClusterId, LogIndex, NodeId, RaftId};
 use rustchat_net::dns::Resolver;
 use rustchat_store::memory::Memory;
 use rustchat_store::{Identity, Store};
+use rustchat_wire::message::ServerAddress;
 use rustchat_wire::peer::{MessageKind, PeerHello, REJOIN_HINT};
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
@@ -36,8 +36,9 @@ struct Fake {
 impl Fake {
     /// Connects with the servers in `to`. `change_hello` changes its hellos.
     fn start(cluster: &Cluster, to: &[NodeId], change_hello: fn(&mut PeerHello)) -> Self {
-        let known = |node: &&NodeConfig| node.node_id == NodeId(1) || to.contains(&node.node_id);
-        let nodes: Vec<_> = cluster.configs.iter().filter(known).cloned().collect();
+        let is_listed =
+            |node: &&ServerAddress| node.node_id == NodeId(1) || to.contains(&node.node_id);
+        let nodes: Vec<_> = cluster.configs.iter().filter(is_listed).cloned().collect();
         let listen = format!("{}:{}", nodes[0].host, nodes[0].peer).parse().unwrap();
         let digest = bootstrap::digest(&cluster.config(NodeId(2), false));
         let hello: MakeHello = Arc::new(move |to_node_id| {
@@ -45,7 +46,7 @@ impl Fake {
                 min: rustchat_wire::PEER_VERSION,
                 max: rustchat_wire::PEER_VERSION,
                 node_id: NodeId(1),
-                raft_id: 1,
+                raft_id: RaftId(1),
                 to_node_id,
                 cluster_name: "west".into(),
                 membership_digest: digest.clone(),
@@ -149,7 +150,7 @@ async fn a_data_directory_that_the_membership_does_not_know_is_refused_later_too
     let right = NodeId(5 - node_id.0);
     let noted = || {
         let membership = cluster.node(right).inner.ctx.consensus.membership();
-        membership.and_then(|m| m.get_node(&1)?.incarnation)
+        membership.and_then(|m| m.get_node(&RaftId(1))?.incarnation)
     };
     assert_eq!(noted(), Some([right.0 as u8; 16]));
     assert!(fake.mesh.peers().borrow().contains_key(&right), "the right one stays connected");
@@ -168,7 +169,7 @@ async fn an_earlier_peer_detects_an_emptied_directory_before_the_log_records_it(
     let node_id = NodeId(5 - leader.0);
     let first = Fake::start(&cluster, &[node_id], |hello| hello.incarnation = [1; 16]);
     let ctx = Arc::clone(&cluster.node(node_id).inner.ctx);
-    cluster.wait("it is not met", || ctx.peer_checks.seen_incarnation(1).is_some()).await;
+    cluster.wait("it is not met", || ctx.peer_checks.seen_incarnation(RaftId(1)).is_some()).await;
     first.stop().await;
 
     let same = Fake::start(&cluster, &[node_id], |hello| hello.incarnation = [1; 16]);
@@ -179,7 +180,7 @@ async fn an_earlier_peer_detects_an_emptied_directory_before_the_log_records_it(
     let (by, reason) = emptied.until_refused(&[node_id]).await;
     assert_eq!(by, node_id);
     assert!(reason.contains(REJOIN_HINT), "{reason}");
-    let noted = ctx.consensus.membership().and_then(|m| m.get_node(&1)?.incarnation);
+    let noted = ctx.consensus.membership().and_then(|m| m.get_node(&RaftId(1))?.incarnation);
     assert_eq!(noted, None, "the membership does not know it");
     emptied.stop().await;
 }
@@ -188,16 +189,16 @@ async fn an_earlier_peer_detects_an_emptied_directory_before_the_log_records_it(
 async fn what_an_earlier_data_directory_has_acknowledged_is_no_rollback() {
     let mut cluster = Cluster::new(Backend::Memory, 3);
     let store = Arc::clone(cluster.store(NodeId(2)));
-    store.save_identity(Identity { raft_id: 1002, ..store.identity() }).await.unwrap();
+    store.save_identity(Identity { raft_id: RaftId(1002), ..store.identity() }).await.unwrap();
     cluster.start(NodeId(2)).await;
     let outdated = Fake::start(&cluster, &[NodeId(2)], |hello| {
-        (hello.to_raft_id, hello.acknowledged) = (2, LogIndex(9));
+        (hello.to_raft_id, hello.acknowledged) = (Some(RaftId(2)), LogIndex(9));
     });
     outdated.until_connected(NodeId(2)).await;
     outdated.stop().await;
 
     let informed = Fake::start(&cluster, &[NodeId(2)], |hello| {
-        (hello.to_raft_id, hello.acknowledged) = (1002, LogIndex(9));
+        (hello.to_raft_id, hello.acknowledged) = (Some(RaftId(1002)), LogIndex(9));
     });
     let stopped = tokio::time::timeout(DEADLINE, cluster.node(NodeId(2)).stopped()).await;
     assert!(matches!(&stopped, Ok(StopReason::Refused(why)) if why.contains("rolled back")));

@@ -1,11 +1,11 @@
-//! What openraft sends, as seen by fake servers.
+//! openraft's requests, as seen by fake servers.
 
 use super::cluster::{Backend, Cluster, DEADLINE, poll_pause};
 use crate::peers::{CallError, Handler, MakeHello, Mesh, MeshConfig};
 use crate::{bootstrap, election};
 use async_trait::async_trait;
 use bytes::Bytes;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_chat::limits::PEER_LANE_BYTES;
 use rustchat_net::dns::Resolver;
 use rustchat_wire::peer::{MessageKind, PeerHello};
@@ -45,7 +45,7 @@ fn take_part(cluster: &Cluster, node_id: NodeId, handler: Arc<dyn Handler>) -> (
         min: rustchat_wire::PEER_VERSION,
         max: rustchat_wire::PEER_VERSION,
         node_id,
-        raft_id: node_id.0.into(),
+        raft_id: RaftId::new(node_id, 0),
         to_node_id,
         cluster_name: "west".into(),
         membership_digest: digest.clone(),
@@ -120,8 +120,8 @@ async fn a_new_leader_gets_a_grace_period() {
     for term in (10..).step_by(2) {
         assert!(Instant::now() < deadline, "no pre-vote came soon enough after a vote");
         let asked = Instant::now();
-        let elected = ask(&one, MessageKind::Vote, 1, term).await;
-        let other = ask(&three, MessageKind::PreVote, 3, term + 1).await;
+        let elected = ask(&one, MessageKind::Vote, RaftId(1), term).await;
+        let other = ask(&three, MessageKind::PreVote, RaftId(3), term + 1).await;
         let soon = asked.elapsed() < election::RETRY;
         match (elected, other) {
             (Some(elected), Some(other)) if elected.granted && soon => {
@@ -133,7 +133,10 @@ async fn a_new_leader_gets_a_grace_period() {
     }
     // No leader was heard, so another candidate may try.
     let mut term = 100;
-    while !ask(&three, MessageKind::PreVote, 3, term).await.is_some_and(|answer| answer.granted) {
+    while !ask(&three, MessageKind::PreVote, RaftId(3), term)
+        .await
+        .is_some_and(|answer| answer.granted)
+    {
         assert!(Instant::now() < deadline, "nobody else is ever elected");
         term += 1;
         poll_pause().await;

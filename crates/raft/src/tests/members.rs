@@ -4,7 +4,8 @@ use super::cluster::{Backend, Cluster, DEADLINE, on_every_backend};
 use crate::consensus::Leader;
 use crate::errors::StopReason;
 use openraft::ChangeMembers;
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
+use rustchat_wire::code::Role;
 
 on_every_backend![an_emptied_directory_is_refused_and_rejoins_under_a_new_id];
 
@@ -33,8 +34,8 @@ async fn an_emptied_directory_is_refused_and_rejoins_under_a_new_id(backend: Bac
     assert!(cluster.store(node_id).vote().is_none(), "it did not vote");
 
     cluster.start_with(node_id, true).await;
-    cluster.until(node_id, "the new id", |s| s.raft_id == u64::from(node_id.0) + 1000).await;
-    cluster.until(node_id, "its promotion", |s| s.role == crate::Role::Follower).await;
+    cluster.until(node_id, "the new id", |s| s.raft_id == RaftId::new(node_id, 1)).await;
+    cluster.until(node_id, "its promotion", |s| s.role == Role::Follower).await;
     cluster.until(leader, "three voters", |s| s.voters == 3 && s.live == 3).await;
     cluster.commit_text(node_id, "after").await;
     cluster.agree().await;
@@ -43,7 +44,7 @@ async fn an_emptied_directory_is_refused_and_rejoins_under_a_new_id(backend: Bac
     cluster.kill(node_id).await;
     cluster.start(node_id).await;
     cluster.commit_text(node_id, "again").await;
-    assert_eq!(cluster.status(node_id).raft_id, u64::from(node_id.0) + 1000);
+    assert_eq!(cluster.status(node_id).raft_id, RaftId::new(node_id, 1));
     cluster.agree().await;
 }
 
@@ -54,7 +55,7 @@ async fn a_leader_that_has_removed_itself_no_longer_acts_as_one() {
     cluster.until_settled().await;
     let leader = cluster.leader().await;
     let consensus = &cluster.node(leader).inner.ctx.consensus;
-    let others = (1..=3).filter(|id| *id != consensus.raft_id()).collect();
+    let others = (1..=3).map(RaftId).filter(|id| *id != consensus.raft_id()).collect();
     let change = ChangeMembers::ReplaceAllVoters(others);
     consensus.raft().unwrap().change_membership(change, false).await.unwrap();
     assert_ne!(consensus.leader(), Leader::ThisNode);

@@ -9,8 +9,9 @@ use crate::state_machine::SnapshotData;
 use crate::stop::StopSignal;
 use crate::type_config;
 use bytes::Bytes;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_store::Store;
+use rustchat_wire::code::Role;
 use rustchat_wire::raft::Membership;
 use rustchat_wire::record::{LogEntry, LogId, Vote};
 use std::sync::Arc;
@@ -69,7 +70,7 @@ async fn a_follower_catches_up_by_a_snapshot(backend: Backend) {
     cluster.kill(behind).await;
     cluster.empty(behind).await;
     cluster.start_with(behind, true).await;
-    cluster.until(behind, "its promotion", |s| s.role == crate::Role::Follower).await;
+    cluster.until(behind, "its promotion", |s| s.role == Role::Follower).await;
     cluster.commit_text(behind, "from nothing").await;
     cluster.agree().await;
 }
@@ -96,7 +97,7 @@ async fn hand_over(from: &Arc<dyn Store>, to: &Arc<dyn Store>, pages: usize) -> 
     let stop = StopSignal::new();
     let mut receiver = SnapshotReceiver::default();
     let test_machine = TestMachine::load(Arc::clone(from)).await;
-    let vote = type_config::vote(Vote { term: 9, node: 1, committed: true });
+    let vote = type_config::vote(Vote { term: 9, node: RaftId(1), committed: true });
     let offer = snapshot_transfer::offer(&test_machine.checkpoint(), &vote).unwrap();
     let upto = offer.last.index;
     let accept = receiver.offered(NodeId(1), offer, &to.checkpoint());
@@ -122,7 +123,7 @@ async fn a_transfer_that_breaks_off_at_any_page_leaves_nothing_behind(backend: B
     let dir = tempfile::tempdir().unwrap();
     let from = open(backend, NodeId(1), &dir.path().join("from"));
     grow(&from, 1, 0..24).await;
-    // What the receiver has before: nothing, a part of the same history, or another history.
+    // The receiver begins with nothing, a part of the same history, or another history.
     for (case, had, term) in [("nothing", 0, 1), ("the same", 6, 1), ("another", 6, 2)] {
         for pages in 0.. {
             let path = dir.path().join(format!("{case} {pages}"));

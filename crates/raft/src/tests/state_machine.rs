@@ -4,8 +4,10 @@
 use crate::machine::{Committed, Machine};
 use async_trait::async_trait;
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, Seq, SeqRange, UserId};
-use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::ids::{
+    ClusterId, ConversationId, DeviceId, Format, LogIndex, Seq, SeqRange, UserId,
+};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::rows::{Conversation, Meta, SentIndex, Write};
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::record::{Checkpoint, Row};
@@ -62,13 +64,14 @@ impl TestMachine {
                     continue;
                 }
                 let cluster = ClusterId(id.try_into().unwrap());
-                let meta = Meta { cluster, generation: 1, format: 1, ..Meta::default() };
+                let meta =
+                    Meta { cluster, generation: 1, format: Format::FIRST, ..Meta::default() };
                 self.meta.get_or_insert(meta);
             } else if let Some(format) = item.strip_prefix(FORMAT) {
-                let format = u32::from_be_bytes(format.try_into().unwrap());
+                let format = Format(u32::from_be_bytes(format.try_into().unwrap()));
                 self.meta.as_mut().expect("a cluster").format = format;
             } else {
-                bodies.push(Body { kind: 2, data: item.clone(), refers_to: None });
+                bodies.push(Body::new(BodyKind::Note, item.clone(), None));
                 continue;
             }
             writes.extend(self.meta.clone().map(Write::Meta));
@@ -78,7 +81,7 @@ impl TestMachine {
         }
         let run = Run {
             conversation: CONVERSATION,
-            first_seq: self.last_seq.next().0,
+            first_seq: self.last_seq.next(),
             at_ms: entry.at_ms,
             sender: UserId::default(),
             sender_name: String::new(),
@@ -88,14 +91,14 @@ impl TestMachine {
             first_number: self.last_seq.next().0,
             bodies,
         };
-        self.last_seq = run.last();
+        self.last_seq = run.last_seq();
         writes.push(Write::SentIndex(SentIndex {
             device: run.device,
             group: run.group,
             first_number: run.first_number,
             last_number: self.last_seq.0,
             conversation: CONVERSATION,
-            first_seq: run.first(),
+            first_seq: run.first_seq,
             at_ms: run.at_ms,
         }));
         writes.push(Write::History { conversation: CONVERSATION, runs: vec![run] });
@@ -152,12 +155,12 @@ impl Machine for TestMachine {
         [FOUND, &self.cluster.0].concat().into()
     }
 
-    fn format_item(&self, format: u32) -> Bytes {
-        [FORMAT, &format.to_be_bytes()].concat().into()
+    fn format_item(&self, format: Format) -> Bytes {
+        [FORMAT, &format.0.to_be_bytes()].concat().into()
     }
 
-    fn format(&self) -> u32 {
-        self.meta.as_ref().map_or(0, |meta| meta.format)
+    fn format(&self) -> Format {
+        self.meta.as_ref().map_or(Format::ZERO, |meta| meta.format)
     }
 
     fn identity(&self) -> Option<(ClusterId, u64)> {
@@ -179,9 +182,9 @@ pub(super) async fn applied_texts(store: &dyn Store) -> Vec<Bytes> {
         assert!(!page.is_empty(), "message {next} of {last} is missing");
         for (_, value) in page {
             for run in stored::decode_runs(value).unwrap().0 {
-                assert_eq!(run.first(), next, "a gap, or a repeat");
+                assert_eq!(run.first_seq, next, "a gap, or a repeat");
                 next += run.count();
-                applied_texts.extend(run.bodies.into_iter().map(|body| body.data));
+                applied_texts.extend(run.bodies.into_iter().map(|body| body.data().clone()));
             }
         }
     }

@@ -13,7 +13,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use openraft::StorageError;
 use openraft::testing::log::{StoreBuilder, Suite};
-use rustchat_chat::ids::{ClusterId, NodeId};
+use rustchat_chat::ids::{ClusterId, Format, NodeId};
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::record::{Checkpoint, LogEntry, LogId, Row};
 use std::sync::Arc;
@@ -70,11 +70,11 @@ impl Machine for LogFillingMachine {
         self.test_machine.founding_item()
     }
 
-    fn format_item(&self, format: u32) -> Bytes {
+    fn format_item(&self, format: Format) -> Bytes {
         self.test_machine.format_item(format)
     }
 
-    fn format(&self) -> u32 {
+    fn format(&self) -> Format {
         self.test_machine.format()
     }
 

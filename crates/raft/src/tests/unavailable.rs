@@ -172,8 +172,8 @@ async fn a_node_without_its_lease_is_silent() {
     stores[&followers[0]].set_taken_over(true);
     cluster.commit_text(leader, "one of them is silent").await;
     let lacks = |s: &NodeStatus| {
-        let matched = |node_id| s.peers.iter().find(|p| p.node_id() == node_id && p.live)?.matched;
-        let last = s.last.map(|id| id.index.0);
+        let matched = |node_id| s.peers.iter().find(|p| p.node_id == node_id && p.live)?.matched;
+        let last = s.last.map(|id| id.index);
         last == matched(followers[1]) && last > matched(followers[0])
     };
     cluster.until(leader, "an entry that one has not acknowledged", lacks).await;

@@ -18,12 +18,12 @@ const NAMED: usize = 5;
 pub(super) struct FloodLimit {
     burst: u32,
     budget: u32,
-    sources: BTreeMap<String, Counts>,
+    sources: BTreeMap<String, SourceCounts>,
     left_out: u64,
 }
 
 #[derive(Debug, Default)]
-struct Counts {
+struct SourceCounts {
     listed: u32,
     left_out: u64,
 }
@@ -36,7 +36,7 @@ impl FloodLimit {
     /// Whether a record of this source is listed.
     pub(super) fn admit(&mut self, source: &str) -> bool {
         if self.sources.len() < SOURCES && !self.sources.contains_key(source) {
-            self.sources.insert(source.to_owned(), Counts::default());
+            self.sources.insert(source.to_owned(), SourceCounts::default());
         }
         if let Some(counts) = self.sources.get_mut(source) {
             if self.budget > 0 && counts.listed < PER_SOURCE {
@@ -56,7 +56,8 @@ impl FloodLimit {
         let mut sources: Vec<_> = std::mem::take(&mut self.sources).into_iter().collect();
         sources.retain(|(_, counts)| counts.left_out > 0);
         sources.sort_by_key(|(_, counts)| Reverse(counts.left_out));
-        let name = |(source, counts): &(String, Counts)| format!("{source} ({})", counts.left_out);
+        let name =
+            |(source, counts): &(String, SourceCounts)| format!("{source} ({})", counts.left_out);
         let named: Vec<_> = sources.iter().take(NAMED).map(name).collect();
         let rest = if sources.len() > NAMED { " and others" } else { "" };
         let left_out = std::mem::take(&mut self.left_out);

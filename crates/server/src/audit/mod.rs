@@ -40,7 +40,7 @@ const WRITE_PAUSE: Duration = Duration::from_millis(250);
 /// An event to record. It must contain no secrets, and no unknown user names: people mistakenly
 /// type passwords into the name field.
 #[derive(Clone, Debug)]
-pub(crate) struct Entry {
+pub struct Entry {
     kind: AuditKind,
     granted: bool,
     /// Empty if unknown.
@@ -58,7 +58,7 @@ impl Entry {
         Self { kind: AuditKind::Login, granted: true, user, from, via, what }
     }
 
-    pub(crate) fn refused(
+    pub fn refused(
         user: impl Into<String>,
         from: IpAddr,
         via: &'static str,
@@ -68,12 +68,12 @@ impl Entry {
         Self { kind: AuditKind::Refused, granted: false, what, ..Self::login(user, from, via) }
     }
 
-    pub(crate) fn command(user: &str, from: IpAddr, via: &'static str, done: bool) -> Self {
+    pub fn command(user: &str, from: IpAddr, via: &'static str, done: bool) -> Self {
         Self { kind: AuditKind::Admin, granted: done, ..Self::login(user, from, via) }
     }
 
     /// Replaces the description of what happened.
-    pub(crate) fn with_text(self, what: impl Into<String>) -> Self {
+    pub fn with_text(self, what: impl Into<String>) -> Self {
         Self { what: what.into(), ..self }
     }
 
@@ -88,7 +88,7 @@ impl Entry {
     }
 }
 
-pub(crate) struct Audit {
+pub struct Audit {
     trail: Mutex<Trail>,
     files: Arc<AuditFiles>,
     wake: Notify,
@@ -135,10 +135,17 @@ impl Trail {
             let Some((count, sources)) = summary else { continue };
             let text = format!("{count} more {what} in the last minute: {sources}");
             let granted = kind == AuditKind::Login;
-            let user = None;
-            let from = None;
-            let via = None;
-            self.push(Record { id: 0, at_ms: 0, kind, granted, user, from, via, count, text });
+            self.push(Record {
+                id: 0,
+                at_ms: 0,
+                kind,
+                granted,
+                user: None,
+                from: None,
+                via: None,
+                count,
+                text,
+            });
         }
     }
 }
@@ -159,7 +166,7 @@ impl Audit {
         Self { trail: Mutex::new(trail), files, wake: Notify::new() }
     }
 
-    pub(crate) fn record(&self, entry: Entry) {
+    pub fn record(&self, entry: Entry) {
         let mut trail = self.trail.lock();
         let is_listed = match entry.kind {
             AuditKind::Admin => true,
@@ -173,7 +180,7 @@ impl Audit {
     }
 
     /// A page of the records after this ID, oldest first, and whether more follow.
-    pub(super) async fn page(&self, after: u64) -> io::Result<(Vec<Record>, bool)> {
+    pub async fn page(&self, after: u64) -> io::Result<(Vec<Record>, bool)> {
         let after = after.max(self.files.retained_from_ms(now_ms()) * 1000);
         let (mut records, is_complete) = {
             let trail = self.trail.lock();

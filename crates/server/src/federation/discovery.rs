@@ -1,8 +1,8 @@
 //! Discovers other clusters, by UDP and at configured addresses while this node leads.
 //! [`rustchat_federation::discovery`] decides what to do with the answers.
 
-use super::links::Federation;
-use crate::backup::succession::is_copy;
+use super::handle::Federation;
+use crate::succession::is_copy;
 use futures::future::join_all;
 use rustchat_chat::limits;
 use rustchat_federation::announcement::announcement;
@@ -10,7 +10,7 @@ use rustchat_federation::dial::probe_address;
 use rustchat_federation::discovery::{Announcement, ClusterDiscovery, LocalView, Probe};
 use rustchat_federation::{ConnectionState, LocalCluster};
 use rustchat_net::discovery::ask::{AnswerUse, ResponseTimeout, ask, broadcast_addresses};
-use rustchat_net::discovery::datagram::{Answer, Purpose};
+use rustchat_net::discovery::datagram::{Answer, Asker};
 use rustchat_net::security::Security;
 use rustchat_wire::message::ServerAddress;
 use std::sync::Arc;
@@ -34,51 +34,52 @@ pub(crate) struct DiscoveryConfig {
 
 /// Looks for other clusters until the server stops.
 pub(crate) async fn run(federation: Arc<Federation>, config: DiscoveryConfig) {
-    let stop = federation.server.stop.clone();
-    stop.run_until_cancelled(async {
-        let mut status = federation.server.node.status();
-        let mut discovery =
-            ClusterDiscovery::new(config.addresses, config.trust_new, Instant::now());
-        loop {
-            while !status.borrow().leads_with_quorum {
-                let elected = status.wait_for(|status| status.leads_with_quorum);
-                let follow = async {
-                    learn_servers(&federation, &mut discovery).await;
-                    sleep(limits::DISCOVERY_INTERVAL).await;
-                };
-                tokio::select! {
-                    has_stopped = async { elected.await.is_err() } => if has_stopped { return },
-                    () = follow => {}
-                }
-            }
-            discovery.on_elected(Instant::now());
-            while status.borrow().leads_with_quorum {
-                round(&federation, &mut discovery, config.port).await;
+    let mut status = federation.server.node.status();
+    let mut discovery = ClusterDiscovery::new(config.addresses, config.trust_new, Instant::now());
+    loop {
+        while !status.borrow().leads_with_quorum {
+            let elected = status.wait_for(|status| status.leads_with_quorum);
+            let follow = async {
+                learn_servers(&federation, &mut discovery).await;
                 sleep(limits::DISCOVERY_INTERVAL).await;
+            };
+            tokio::select! {
+                has_stopped = async { elected.await.is_err() } => if has_stopped { return },
+                () = follow => {}
             }
         }
-    })
-    .await;
+        discovery.on_elected(Instant::now());
+        while status.borrow().leads_with_quorum {
+            round(&federation, &mut discovery, config.port).await;
+            sleep(limits::DISCOVERY_INTERVAL).await;
+        }
+    }
 }
 
 /// This cluster's identity and links; `None` if it cannot have links.
 fn local_view(federation: &Federation) -> Option<LocalView> {
     let key = federation.keys()?.fingerprint.into();
     let name = federation.server.cluster_name.clone();
-    let mut known = federation.server.state.read(|r| {
+    let mut view = federation.server.state.read(|r| {
         let meta = r.state.meta();
         let ids = std::iter::once(meta.cluster).chain(meta.former.iter().copied()).collect();
         let links = r.state.links().cloned().collect();
-        let down = Default::default();
-        LocalView { ids, name, key, links, down, now_ms: federation.server.node.now_ms() }
+        LocalView {
+            ids,
+            name,
+            key,
+            links,
+            down: Default::default(),
+            now_ms: federation.server.node.now_ms(),
+        }
     });
     // A restored copy must not act for the original cluster.
-    known.ids.first().filter(|id| **id != Default::default() && !is_copy(**id))?;
+    view.ids.first().filter(|id| **id != Default::default() && !is_copy(**id))?;
     let is_down = |number: &u64| {
         matches!(federation.link_statuses.of(*number).connection, ConnectionState::Down(_))
     };
-    known.down = known.links.iter().map(|link| link.number).filter(is_down).collect();
-    Some(known)
+    view.down = view.links.iter().map(|link| link.number).filter(is_down).collect();
+    Some(view)
 }
 
 async fn learn_servers(federation: &Federation, discovery: &mut ClusterDiscovery) {
@@ -105,14 +106,14 @@ async fn round(federation: &Federation, discovery: &mut ClusterDiscovery, port: 
 }
 
 /// Asks for other clusters by UDP.
-async fn announced_clusters(known: &LocalView, port: Option<u16>) -> Vec<Announcement> {
+async fn announced_clusters(view: &LocalView, port: Option<u16>) -> Vec<Announcement> {
     let Some(port) = port else { return Vec::new() };
     let judge = |answer: &Answer| match answer.signer {
-        Some(_) if !known.ids.contains(&answer.cluster) => AnswerUse::Keep,
+        Some(_) if !view.ids.contains(&answer.cluster) => AnswerUse::Keep,
         _ => AnswerUse::Ignore,
     };
     let answers =
-        async { ask(&broadcast_addresses(port)?, Purpose::Cluster, RESPONSE_TIMEOUT, judge).await };
+        async { ask(&broadcast_addresses(port)?, Asker::Cluster, RESPONSE_TIMEOUT, judge).await };
     let answers = answers.await.inspect_err(|why| {
         tracing::debug!(event = "seek.failed", %why, "cannot search the network for clusters");
     });

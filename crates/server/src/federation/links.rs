@@ -1,31 +1,23 @@
 //! Gives the links to other clusters access to this server's state, and runs them while it leads.
 
-use crate::backup::succession::is_copy;
-use crate::files;
-use crate::handle::ServerHandle;
-use crate::history::History;
+use super::handle::Federation;
 use crate::listener::Connection;
-use crate::presence::{self, Presence};
+use crate::succession::is_copy;
+use crate::{files, presence};
 use async_trait::async_trait;
 use bytes::Bytes;
 use rustchat_chat::command::{AddRemoteUser, Command};
 use rustchat_chat::ids::{ClusterId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::links::{
-    KNOWS_ALL_DELETIONS, KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, KNOWS_TURNED_DOWN, Link,
-    LinkNumber,
-};
+use rustchat_chat::links::{Link, LinkFeatures, LinkNumber};
 use rustchat_chat::name::UserName;
-use rustchat_chat::state::{
-    ADMIN_FORMAT, DELETIONS_FORMAT, EDITS_FORMAT, ROOMS_FORMAT, SAFEGUARDS_FORMAT, State,
-};
-use rustchat_federation::{LinkStatuses, LocalCluster, LocalIdentity, dial, pull_loop, serve};
+use rustchat_chat::state::State;
+use rustchat_federation::{LocalCluster, LocalIdentity, dial, pull_loop, serve};
 use rustchat_net::connection::ConnError;
 use rustchat_net::tls::NodeKeys;
 use rustchat_store::disk::DiskSpace;
 use rustchat_wire::files::{FilePart, FileRange, GuestFileRange};
 use rustchat_wire::link::{LinkAnswer, LinkAsk, LinkReason};
-use rustchat_wire::log;
 use rustchat_wire::message::Challenge;
 use rustchat_wire::presence::LinkPresence;
 use std::collections::BTreeMap;
@@ -45,31 +37,18 @@ pub(crate) enum LookupError {
     Unreachable(String),
 }
 
-/// This cluster, as the links to other clusters see it.
-#[derive(Clone)]
-pub(crate) struct Federation {
-    pub server: ServerHandle,
-    pub history: History,
-    pub presence: Presence,
-    pub link_statuses: LinkStatuses,
-    pub downloads: files::Downloads,
-    pub file_connections: files::Connections,
-}
-
 #[async_trait]
 impl LocalCluster for Federation {
     fn identity(&self) -> Option<LocalIdentity> {
         let (cluster, generation) = self.server.state.identity()?;
-        let name = self.server.cluster_name.clone();
-        let node_id = self.server.node_id;
         let format = self.server.state.read(|r| r.state.meta().format);
-        let rooms = if format >= ROOMS_FORMAT { KNOWS_ROOMS } else { 0 };
-        let edits = if format >= EDITS_FORMAT { KNOWS_EDITS } else { 0 };
-        let renames = if format >= ADMIN_FORMAT { KNOWS_RENAMES } else { 0 };
-        let turned_down = if format >= SAFEGUARDS_FORMAT { KNOWS_TURNED_DOWN } else { 0 };
-        let deletions = if format >= DELETIONS_FORMAT { KNOWS_ALL_DELETIONS } else { 0 };
-        let features = rooms | edits | renames | turned_down | deletions;
-        Some(LocalIdentity { cluster, name, generation, node_id, features })
+        Some(LocalIdentity {
+            cluster,
+            name: self.server.cluster_name.clone(),
+            generation,
+            node_id: self.server.node_id,
+            features: LinkFeatures::of(format),
+        })
     }
 
     fn keys(&self) -> Option<Arc<NodeKeys>> {
@@ -119,15 +98,10 @@ impl LocalCluster for Federation {
     }
 
     fn propose(&self, command: &Command) -> bool {
-        let messages = match command {
-            // The disks are full. The import is pulled again later.
-            Command::Import(_) if self.server.node.disk_space() != DiskSpace::Enough => {
-                return false;
-            }
-            Command::Import(import) => import.items.len(),
-            _ => 1,
-        };
-        self.server.node.submit(log::encode_command(command), messages).is_ok()
+        // While the disks are full, an import is dropped and pulled again later.
+        let must_wait = matches!(command, Command::Import(_))
+            && self.server.node.disk_space() != DiskSpace::Enough;
+        !must_wait && self.server.submit(command).is_ok()
     }
 
     fn changed(&self) -> watch::Receiver<u64> {
@@ -206,7 +180,7 @@ pub(crate) async fn serve(
     federation: &Federation,
     Connection { mut reader, mut writer }: Connection,
     challenge: Challenge,
-    known: impl FnOnce(),
+    on_authenticated: impl FnOnce(),
 ) -> Result<Option<RelayedDevice>, ConnError> {
     reader.set_limit(limits::FRAME_BEFORE_LOGIN);
 
@@ -216,7 +190,7 @@ pub(crate) async fn serve(
         &mut reader,
         &mut writer,
         &challenge,
-        known,
+        on_authenticated,
     );
     match federation.server.stop.run_until_cancelled(served).await {
         Some(Ok(serve::SessionEnd::Relay { user, by })) => {
@@ -234,8 +208,8 @@ pub(crate) async fn find(
     name: &UserName,
     alias: &str,
 ) -> Result<UserId, LookupError> {
-    let known = |state: &State| state.user_by_name(name, Some(alias));
-    if let Some(user) = federation.server.state.read(|r| known(&r.state)) {
+    let find_here = |state: &State| state.user_by_name(name, Some(alias));
+    if let Some(user) = federation.server.state.read(|r| find_here(&r.state)) {
         return Ok(user);
     }
     let link = federation.server.state.read(|r| r.state.link_by_alias(alias).cloned());
@@ -257,6 +231,6 @@ pub(crate) async fn find(
         return Err(LookupError::Unreachable("this cluster has no leader now".to_owned()));
     }
     let add = [Command::AddRemoteUser(AddRemoteUser { cluster, user, name })];
-    let added = federation.server.propose_until(&add, limits::LINK_COMMIT, known).await;
+    let added = federation.server.propose_until(&add, limits::LINK_COMMIT, find_here).await;
     added.ok_or_else(|| LookupError::Unreachable("this cluster did not commit in time".to_owned()))
 }

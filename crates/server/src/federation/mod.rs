@@ -1,6 +1,7 @@
-//! What a server does for and with other clusters: links, relayed guests, discovery.
+//! A server's work with other clusters: links, relayed guests, discovery.
 
 pub(super) mod discovery;
+pub(super) mod handle;
 pub(super) mod links;
 pub(super) mod relay;
 pub(super) mod status;

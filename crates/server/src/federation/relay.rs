@@ -1,8 +1,9 @@
 //! Relays connections between clusters: guests here to their home cluster, and devices of local
 //! users that connect through another cluster.
 
-use super::links::{Federation, RelayedDevice};
-use crate::listener::Connection;
+use super::handle::Federation;
+use super::links::RelayedDevice;
+use crate::listener::{Connection, close};
 use crate::login_limits::{LoginPermit, PendingLogins};
 use crate::placement::Dismissal;
 use bytes::Bytes;
@@ -15,8 +16,8 @@ use rustchat_federation::guest_access::{
 use rustchat_federation::guest_slots::{GuestSlot, GuestSlots};
 use rustchat_net::connection::{ConnError, Reader, Writer, into_stream};
 use rustchat_net::tls::{self, Stream};
-use rustchat_wire::client::{decode_client, encode_server};
-use rustchat_wire::message::{Challenge, ClientMsg, DeviceCertificate, ServerMsg};
+use rustchat_wire::client::{decode_request, encode_reply};
+use rustchat_wire::message::{Challenge, DeviceCertificate, Reply, Request};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -29,7 +30,7 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Delay before a guest that is sent away reconnects, in milliseconds.
 const RETRY_AFTER_MS: u32 = 1_000;
 
-/// What relayed connections share, in both directions.
+/// The services that relayed connections share, in both directions.
 pub(crate) struct Relay {
     pub federation: Arc<Federation>,
     /// Devices of other clusters' users that are guests here.
@@ -58,7 +59,7 @@ pub(crate) async fn serve_guest(
     let Some(frame) = first.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))?? else {
         return Ok(());
     };
-    let ClientMsg::Visit { certificate, signature } = decode_client(frame)? else {
+    let Request::Visit { certificate, signature } = decode_request(frame)? else {
         let answer = GuestError::Unproven("it sent no certificate").answer();
         return reject(reader, writer, &answer).await;
     };
@@ -69,7 +70,7 @@ pub(crate) async fn serve_guest(
         Err(answer) => return reject(reader, writer, &answer).await,
     };
     drop(permit);
-    writer.push(&encode_server(&ServerMsg::Visiting));
+    writer.push(&encode_reply(&Reply::Visiting));
     let guest = timeout(CLOSE_TIMEOUT, into_stream(reader, writer)).await;
     let guest = guest.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
     let mut dismissal = relay.dismissal.clone();
@@ -89,10 +90,10 @@ async fn authorize(
     certificate: &DeviceCertificate,
     signature: &Bytes,
     challenge: &Challenge,
-) -> Result<(Link, GuestSlot, Stream), ServerMsg> {
+) -> Result<(Link, GuestSlot, Stream), Reply> {
     if *relay.dismissal.borrow() == Some(Dismissal::Drained) {
         let text = Dismissal::Drained.text().to_owned();
-        return Err(ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text });
+        return Err(Reply::GoAway { retry_after_ms: RETRY_AFTER_MS, text });
     }
     let proof = GuestCredentials { certificate, signature };
     let link =
@@ -111,7 +112,7 @@ async fn authorize(
             certificate.user,
         ))
         .await;
-    let stops = || ServerMsg::GoAway {
+    let stops = || Reply::GoAway {
         retry_after_ms: RETRY_AFTER_MS,
         text: "this server is stopping".to_owned(),
     };
@@ -119,21 +120,10 @@ async fn authorize(
     Ok((link, slot, home))
 }
 
-/// Sends the answer, then waits for the guest to close: closing with data unread would reset the
-/// connection and lose the answer.
-async fn reject(
-    mut reader: Reader,
-    mut writer: Writer,
-    answer: &ServerMsg,
-) -> Result<(), ConnError> {
+async fn reject(mut reader: Reader, mut writer: Writer, answer: &Reply) -> Result<(), ConnError> {
     tracing::debug!(?answer, "a guest is refused");
-    let answered = async {
-        writer.push(&encode_server(answer));
-        writer.finish().await?;
-        while reader.next().await?.is_some() {}
-        Ok(())
-    };
-    timeout(CLOSE_TIMEOUT, answered).await.unwrap_or(Ok(()))
+    writer.push(&encode_reply(answer));
+    timeout(CLOSE_TIMEOUT, close(&mut reader, &mut writer)).await.unwrap_or(Ok(()))
 }
 
 /// A device of a local user that connects through another cluster.

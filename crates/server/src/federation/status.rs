@@ -6,23 +6,13 @@ use rustchat_chat::state::State;
 use rustchat_federation::{ConnectionState, LinkStatus, LinkStatuses};
 use rustchat_net::tls::Fingerprint;
 use rustchat_wire::code::{LinkConnection, LinkTrust};
-use rustchat_wire::status::LinkView;
-use rustchat_wire::status_details::LinkDetails;
+use rustchat_wire::status::{LinkView, Undelivered};
 
 /// All known clusters, ordered by their numbers.
 pub(crate) fn link_views(state: &StateReader, link_statuses: &LinkStatuses) -> Vec<LinkView> {
     state.read(|r| {
         r.state.links().map(|l| link_view(&r.state, l, &link_statuses.of(l.number))).collect()
     })
-}
-
-pub(crate) fn link_details(state: &StateReader) -> Vec<LinkDetails> {
-    let details = |&Link { cluster, refused, undelivered_ms, .. }: &Link| LinkDetails {
-        cluster,
-        refused,
-        undelivered_ms,
-    };
-    state.read(|r| r.state.links().map(details).collect())
 }
 
 fn link_view(chat: &State, link: &Link, now: &LinkStatus) -> LinkView {
@@ -65,6 +55,7 @@ fn link_view(chat: &State, link: &Link, now: &LinkStatus) -> LinkView {
             .map(|pulled| u64::try_from(pulled.at.elapsed().as_millis()).unwrap_or(u64::MAX)),
         turned_down: link.turned_down,
         broken: now.broken,
+        undelivered: Some(Undelivered { refused: link.refused, last_ms: link.undelivered_ms }),
     }
 }
 

@@ -4,8 +4,9 @@
 use super::error::FileError;
 use super::reading::read;
 use super::{linked, sha256_of};
-use crate::federation::links::Federation;
-use crate::history::{HistoryError, Locator};
+use crate::federation::handle::Federation;
+use crate::handle::ServerHandle;
+use crate::history::Locator;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
 use rustchat_chat::links::LinkNumber;
 use rustchat_chat::messages::visibility::Subject;
@@ -13,7 +14,6 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
 use rustchat_wire::files::{FilePart, FileRange, GuestFileRange};
 use rustchat_wire::link::LinkAsk;
-use rustchat_wire::{client, stored};
 
 /// Answers a user of this server. A message that they may not read is refused like one that does
 /// not exist.
@@ -25,9 +25,8 @@ pub(crate) async fn for_user(
     let Federation { server, history, .. } = federation;
     let FileRange { message, offset, length } = range;
     let mut found = position(federation, user, message).await?;
-    // This replica may be behind.
     if found.is_none() && server.node_status().leader.is_some() {
-        server.node.read_barrier().await.map_err(|_| Refusal::Overloaded)?;
+        catch_up(server).await?;
         found = position(federation, user, message).await?;
     }
     let (conversation, _) = found.ok_or(Refusal::NoSuchMessage)?;
@@ -37,9 +36,16 @@ pub(crate) async fn for_user(
     });
     let Some((owner, room, seq)) = at_owner else { return from_home(federation, range).await };
     let located = Locator::default().find(history, message).await?;
-    let sha256 = sha256_of(&located.ok_or(Refusal::NoSuchMessage)?.body.data);
+    let sha256 = sha256_of(located.ok_or(Refusal::NoSuchMessage)?.body.data());
     let ask = |length| LinkAsk::GuestFile(GuestFileRange { room, seq, sha256, offset, length });
     linked::fetch(federation, &owner, ask, length).await
+}
+
+/// A file is denied only after a quorum read, since this replica may be behind.
+async fn catch_up(server: &ServerHandle) -> Result<(), FileError> {
+    // The text is the released one of this refusal's code.
+    let refused = |_| FileError::Refused(Refusal::NoMajority, Refusal::Overloaded.to_string());
+    server.node.read_barrier().await.map(drop).map_err(refused)
 }
 
 /// Reads a file in the cluster of its sender, or through the owner of a room that has relayed it.
@@ -72,17 +78,17 @@ async fn position(
         let located = located.filter(|located| !located.body.is_deleted());
         found = located.map(|located| (located.conversation, located.seq));
     }
-    Ok(found.filter(|&(id, seq)| {
-        server.state.read(|r| {
-            let visibility = r.state.visibility(user, id);
-            seq > r.state.removed_upto(id)
-                && visibility.is_ok_and(|visibility| visibility.reaches(Subject::At(seq)))
-        })
-    }))
+    Ok(found.filter(|&(id, seq)| server.state.read(|r| may_read(&r.state, user, id, seq))))
 }
 
-/// The conversation and seq of a message with a file in this cluster. The seq is 0 while the message
-/// is on its way to the owner of a room.
+/// Retention removes a file a while after its message, so the cut is checked, too.
+fn may_read(state: &State, user: UserId, id: ConversationId, seq: Seq) -> bool {
+    let Ok(visibility) = state.visibility(user, id) else { return false };
+    seq > state.removed_upto(id) && visibility.reaches(Subject::At(seq))
+}
+
+/// The conversation and seq of a message with a file in this cluster. The seq is 0 while the
+/// message is on its way to the owner of a room.
 fn position_of_file(state: &State, message: MessageId) -> Option<(ConversationId, Seq)> {
     let file = state.file_of(message)?.file.as_ref()?;
     Some((state.unplaced_in(message).unwrap_or(file.conversation), file.seq))
@@ -97,12 +103,26 @@ pub(crate) async fn for_cluster(
 ) -> Result<FilePart, FileError> {
     let Federation { server, history, .. } = federation;
     let find = || server.state.read(|r| position_of_file(&r.state, range.message));
-    // This replica may be behind.
     if find().is_none() {
-        server.node.read_barrier().await.map_err(|_| Refusal::Overloaded)?;
+        catch_up(server).await?;
     }
     let Some((id, seq)) = find() else { return relayed(federation, link, range).await };
-    let (has_all, is_shared) = server.state.read(|r| match r.state.room(id) {
+    if has_message(federation, link, id, seq).await? {
+        read(&federation.downloads, history, &server.state, range).await
+    } else {
+        Ok(FilePart::default())
+    }
+}
+
+/// A cluster has all messages of its own rooms and of its users' direct conversations. Of a room
+/// that it shares, it has only those that were sent to it.
+async fn has_message(
+    federation: &Federation,
+    link: LinkNumber,
+    id: ConversationId,
+    seq: Seq,
+) -> Result<bool, FileError> {
+    let (has_all, is_shared) = federation.server.state.read(|r| match r.state.room(id) {
         Some(room) => {
             let owner = room.row.original.map(|original| original.link);
             (owner == Some(link), room.row.shared.contains(&link))
@@ -112,11 +132,7 @@ pub(crate) async fn for_cluster(
             (home.is_some_and(|home| home.number == link), false)
         }
     });
-    if has_all || (is_shared && history.was_exported(link, id, seq).await?) {
-        read(&federation.downloads, history, &server.state, range).await
-    } else {
-        Ok(FilePart::default())
-    }
+    Ok(has_all || (is_shared && federation.history.was_exported(link, id, seq).await?))
 }
 
 /// Answers a cluster that has a copy of a room, with a file that another guest has sent there.
@@ -146,15 +162,14 @@ async fn has_copy(
     let Federation { server, history, .. } = federation;
     let is_shared = || {
         server.state.read(|r| {
-            r.state.room(room).is_some_and(|known| {
-                let kept = r.state.removed_upto(room).next()..=known.row.last_seq;
-                known.row.shared.contains(&link) && kept.contains(&seq)
+            r.state.room(room).is_some_and(|shared| {
+                let kept = r.state.removed_upto(room).next()..=shared.row.last_seq;
+                shared.row.shared.contains(&link) && kept.contains(&seq)
             })
         })
     };
-    // This replica may be behind.
     if !is_shared() {
-        server.node.read_barrier().await.map_err(|_| Refusal::Overloaded)?;
+        catch_up(server).await?;
     }
     Ok(is_shared() && history.was_exported(link, room, seq).await?)
 }
@@ -170,12 +185,8 @@ pub(crate) async fn of_guest(
     if !has_copy(federation, link, room, seq).await? {
         return Ok(FilePart::default());
     }
-    let Some((_, value)) = history.page(room, seq, seq, 1).await?.pop() else {
-        return Ok(FilePart::default());
-    };
-    let (runs, _) = stored::decode_runs(value).map_err(HistoryError::from)?;
-    match runs.into_iter().find_map(|run| client::cut(run, seq, seq)) {
-        Some(run) if run.bodies.first().is_some_and(|body| sha256_of(&body.data) == sha256) => {
+    match history.message(room, seq).await? {
+        Some(run) if run.bodies.first().is_some_and(|body| sha256_of(body.data()) == sha256) => {
             from_home(federation, FileRange { message: run.id(0), offset, length }).await
         }
         _ => Ok(FilePart::default()),

@@ -59,17 +59,17 @@ pub(super) struct Fetched {
 }
 
 type ReadResult = Result<FilePart, FileError>;
-type Reader = oneshot::Sender<Result<Fetched, FileError>>;
+type Waiter = oneshot::Sender<Result<Fetched, FileError>>;
 
-struct Request {
+struct PartRequest {
     key: PartKey,
     read: BoxFuture<'static, ReadResult>,
-    reader: Reader,
+    reader: Waiter,
 }
 
 /// Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Downloads(mpsc::Sender<Request>);
+pub(crate) struct Downloads(mpsc::Sender<PartRequest>);
 
 impl Downloads {
     /// Also returns the task, which runs until `stop`.
@@ -86,14 +86,14 @@ impl Downloads {
         read: BoxFuture<'static, ReadResult>,
     ) -> Result<Fetched, FileError> {
         let (reader, answer) = oneshot::channel();
-        self.0.send(Request { key, read, reader }).await.map_err(|_| Refusal::Overloaded)?;
+        self.0.send(PartRequest { key, read, reader }).await.map_err(|_| Refusal::Overloaded)?;
         answer.await.map_err(|_| Refusal::Overloaded)?
     }
 }
 
 struct Wanted {
     key: PartKey,
-    readers: Vec<Reader>,
+    readers: Vec<Waiter>,
 }
 
 /// A cluster that parts come from. One that does not answer holds up no other.
@@ -123,7 +123,7 @@ struct Parts {
 }
 
 impl Parts {
-    async fn serve(mut self, mut queue: mpsc::Receiver<Request>) {
+    async fn serve(mut self, mut queue: mpsc::Receiver<PartRequest>) {
         loop {
             let expiry = self.cache.front().map(|oldest| oldest.until);
             tokio::select! {
@@ -138,7 +138,7 @@ impl Parts {
         }
     }
 
-    fn on_request(&mut self, Request { key, read, reader }: Request) {
+    fn on_request(&mut self, PartRequest { key, read, reader }: PartRequest) {
         let source = self.sources.entry(key.link()).or_default();
         if let Some(cached) = self.cache.iter().find(|cached| cached.key == key) {
             drop(reader.send(Ok(Fetched { part: cached.part.clone(), is_cached: true })));

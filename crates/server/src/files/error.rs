@@ -4,7 +4,7 @@ use crate::history::HistoryError;
 use rustchat_chat::refusal::Refusal;
 
 #[derive(Clone, Debug, thiserror::Error)]
-pub(crate) enum FileError {
+pub enum FileError {
     #[error(transparent)]
     History(#[from] HistoryError),
     /// With an explanation for people.

@@ -2,24 +2,17 @@
 
 use super::downloads::{Fetched, PartKey};
 use super::error::FileError;
-use crate::federation::links::Federation;
-use parking_lot::Mutex;
+use crate::federation::handle::Federation;
 use rustchat_chat::limits;
-use rustchat_chat::links::{Link, LinkNumber};
+use rustchat_chat::links::Link;
 use rustchat_chat::refusal::Refusal;
-use rustchat_federation::dial::{self, LinkConnection, LinkConnectionError};
+use rustchat_federation::dial::{self, LinkConnectionError};
 use rustchat_wire::files::FilePart;
 use rustchat_wire::link::{LinkAnswer, LinkAsk, LinkReason};
-use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// Deadline for a part from another cluster, which may have to ask its holders.
 const LINK_TIME: Duration = Duration::from_secs(8);
-
-/// The last connection to each cluster, which saves a handshake for each part.
-#[derive(Clone, Default)]
-pub(crate) struct Connections(Arc<Mutex<BTreeMap<LinkNumber, LinkConnection>>>);
 
 /// `ask` makes the request for a length.
 pub(super) async fn fetch(
@@ -55,7 +48,7 @@ async fn request(
     link: &Link,
     ask: &LinkAsk,
 ) -> Result<FilePart, LinkConnectionError> {
-    let Connections(connections) = &federation.file_connections;
+    let connections = &federation.file_connections;
     let mut idle = connections.lock().remove(&link.number);
     let (answer, connection) = loop {
         let is_new = idle.is_none();

@@ -18,8 +18,7 @@ mod uploads;
 
 pub(crate) use access::{for_cluster, for_user, of_guest};
 pub(crate) use downloads::Downloads;
-pub(crate) use error::FileError;
-pub(crate) use linked::Connections;
+pub use error::FileError;
 pub(crate) use reading::read;
 pub(crate) use uploads::Uploads;
 

@@ -10,7 +10,6 @@ use rustchat_chat::ids::{ConversationId, SeqRange};
 use rustchat_chat::limits::{FILE_CHUNK, FILE_PART};
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::files::{FilePart, FileRange};
-use rustchat_wire::{client, stored};
 
 /// The stored values of a part are larger than its bytes, and should still come in one page.
 const PAGE_BYTES: usize = 2 * FILE_PART as usize;
@@ -64,18 +63,14 @@ async fn chunks(
     let mut next = seqs.from;
     while next <= seqs.to {
         let from = next;
-        for (_, value) in history.page(shelf, from, seqs.to, PAGE_BYTES).await? {
-            let (runs, _) = stored::decode_runs(value).map_err(HistoryError::from)?;
-            for run in runs.into_iter().filter_map(|run| client::cut(run, from, seqs.to)) {
-                if is_lost(&run) {
-                    let text =
-                        "the servers that held this file have lost it: ask its sender for it";
-                    return Err(FileError::Refused(Refusal::MessageLost, text.to_owned()));
-                }
-                if run.first() == next {
-                    next = run.last().next();
-                    chunks.extend(run.bodies.iter().map(|body| body.data.clone()));
-                }
+        for run in history.runs(shelf, SeqRange::new(from, seqs.to), PAGE_BYTES).await? {
+            if is_lost(&run) {
+                let text = "the servers that held this file have lost it: ask its sender for it";
+                return Err(FileError::Refused(Refusal::FileLost, text.to_owned()));
+            }
+            if run.first_seq == next {
+                next = run.last_seq().next();
+                chunks.extend(run.bodies.iter().map(|body| body.data().clone()));
             }
         }
         if next == from {

@@ -11,7 +11,6 @@ use rustchat_chat::limits::{FILE_CHUNK, FILE_PART, UPLOAD_PAUSE};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
 use rustchat_store::disk::COPIES_ON_DISK;
-use rustchat_wire::log;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
@@ -29,8 +28,9 @@ const CHUNKS_TIME: Duration = Duration::from_secs(20);
 /// others for twice that time, up to `LONGEST_REST`.
 const CONGESTED: Duration = Duration::from_secs(2);
 const LONGEST_REST: Duration = Duration::from_secs(15);
-/// Nothing is known: ask again.
-const NOT_NOW: FileRefusal = FileRefusal::Other(Refusal::Overloaded);
+/// After either of these, the sender asks again.
+const BUSY: FileRefusal = FileRefusal::Other(Refusal::Overloaded);
+const NO_MAJORITY: FileRefusal = FileRefusal::Other(Refusal::NoMajority);
 
 struct Part {
     upload: Upload,
@@ -59,7 +59,7 @@ impl Uploads {
     }
 
     /// Stores bytes of a user's upload, if they are its next ones, and else only begins it. Returns
-    /// how many a majority has. [`Refusal::Overloaded`] is temporary.
+    /// how many a majority has.
     pub(crate) async fn put(
         &self,
         user: UserId,
@@ -78,12 +78,12 @@ impl Uploads {
         if self.server.node.file_space() == 0 {
             return Err(FileRefusal::NoDiskSpace);
         }
-        let _share = self.shares.take_one(user, USER_WAITING).ok_or(NOT_NOW)?;
+        let _share = self.shares.take_one(user, USER_WAITING).ok_or(BUSY)?;
         let (done, waiting) = oneshot::channel();
         let part = Part { upload: upload.clone(), offset, data, done };
-        self.parts.try_send(part).map_err(|_| NOT_NOW)?;
-        waiting.await.map_err(|_| NOT_NOW)?;
-        self.outcome(&upload).filter(|stored| *stored != Ok(offset)).unwrap_or(Err(NOT_NOW))
+        self.parts.try_send(part).map_err(|_| BUSY)?;
+        waiting.await.map_err(|_| BUSY)?;
+        self.outcome(&upload).filter(|stored| *stored != Ok(offset)).unwrap_or(Err(NO_MAJORITY))
     }
 
     /// Frees the space of an upload, unless a message has its file. If this is lost, the upload
@@ -91,7 +91,7 @@ impl Uploads {
     pub(crate) fn cancel(&self, upload: &Upload) {
         let cancel = Command::Files(FileCommand::Cancel { by: upload.by, upload: upload.id });
         if matches!(self.outcome(upload), Some(Ok(_))) {
-            self.server.node.submit(log::encode_command(&cancel), 1).unwrap_or_default();
+            self.server.submit(&cancel).unwrap_or_default();
         }
     }
 
@@ -113,8 +113,8 @@ impl Uploads {
                 let device = file.device;
                 if Duration::from_millis(now_ms.saturating_sub(file.at_ms)) < UPLOAD_PAUSE {
                     recent.push((device, file.upload, state.uploaded(device, file.upload)?));
-                } else if let Some(known) = state.device(device) {
-                    idle.push((SessionRef { device, epoch: known.row.epoch }, file.upload));
+                } else if let Some(sender) = state.device(device) {
+                    idle.push((SessionRef { device, epoch: sender.row.epoch }, file.upload));
                 }
             }
             Some(state.device(upload.by.device)?.row.hook().is_some())
@@ -128,19 +128,19 @@ impl Uploads {
             };
             // An alert must not wait. It is posted without its file.
             let stays = |state: &State| (is_hook == Some(true) || is_alive(state)).then_some(());
-            return self.server.propose_until(&[], COMMIT_TIME, stays).await.ok_or(NOT_NOW);
+            return self.server.propose_until(&[], COMMIT_TIME, stays).await.ok_or(BUSY);
         }
         let cancel = |&(by, upload)| Command::Files(FileCommand::Cancel { by, upload });
         let commands: Vec<_> = idle.iter().map(cancel).collect();
         let are_gone = |state: &State| {
             idle.iter().all(|(by, id)| state.uploaded(by.device, *id).is_none()).then_some(())
         };
-        self.server.propose_until(&commands, COMMIT_TIME, are_gone).await.ok_or(NOT_NOW)
+        self.server.propose_until(&commands, COMMIT_TIME, are_gone).await.ok_or(NO_MAJORITY)
     }
 
     async fn begin(&self, upload: Upload) -> Result<u64, FileRefusal> {
         // The upload may have got further on another server.
-        self.server.node.read_barrier().await.map_err(|_| NOT_NOW)?;
+        self.server.node.read_barrier().await.map_err(|_| NO_MAJORITY)?;
         let space = self.server.node.file_space() / COPIES_ON_DISK;
         let most_awaited = space.checked_sub(upload.info.size);
         if let Some(most_awaited) = most_awaited {
@@ -155,7 +155,7 @@ impl Uploads {
         }
         let begin = [Command::Files(FileCommand::Begin(upload.clone()))];
         let outcome = |state: &State| state.upload_outcome(&upload);
-        self.server.propose_until(&begin, COMMIT_TIME, outcome).await.unwrap_or(Err(NOT_NOW))
+        self.server.propose_until(&begin, COMMIT_TIME, outcome).await.unwrap_or(Err(NO_MAJORITY))
     }
 }
 
@@ -183,7 +183,7 @@ async fn submit_part(server: &ServerHandle, part: &Part, due_at: &mut Instant, r
         *due_at += Duration::from_secs_f64(chunk.len() as f64 / rate.max(1) as f64);
         let data = data.slice_ref(chunk);
         let command = FileCommand::Chunk { by: upload.by, upload: upload.id, offset, data };
-        if server.node.submit(log::encode_command(&Command::Files(command)), 1).is_err() {
+        if server.submit(&Command::Files(command)).is_err() {
             break;
         }
         offset += chunk.len() as u64;

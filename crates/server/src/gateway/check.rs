@@ -1,11 +1,11 @@
 //! Judges a server's gateways by their settings and certificates, for its status and for
 //! `config check`.
 
-use crate::web::WebConfig;
+use crate::web::config::WebConfig;
 use rustchat_net::tls::PublicCertificate;
 use rustchat_net::tls::web_authority::Host;
 use rustchat_wire::code::{GatewayFault, GatewayKind, GatewayState};
-use rustchat_wire::status_details::{GatewayProblem, GatewayStatus};
+use rustchat_wire::status::{GatewayProblem, GatewayStatus};
 use std::net::SocketAddr;
 use std::sync::Arc;
 

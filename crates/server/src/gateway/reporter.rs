@@ -3,12 +3,12 @@
 use super::check::GatewayCheck;
 use crate::config::ServerConfig;
 use crate::handle::ServerHandle;
-use crate::web::WebUrls;
+use crate::web::urls::WebUrls;
 use parking_lot::Mutex;
 use rustchat_os::clock::now_ms;
 use rustchat_report::reason::Reason;
 use rustchat_wire::code::{GatewayFault, GatewayKind, GatewayState};
-use rustchat_wire::status_details::GatewayStatus;
+use rustchat_wire::status::GatewayStatus;
 use std::sync::Arc;
 
 pub(crate) struct GatewayReporter {

@@ -38,7 +38,7 @@ type Leases = Mutex<BTreeMap<u64, Lease>>;
 
 /// This server, as one of the holders of the history.
 #[derive(Clone)]
-pub(crate) struct Holder {
+pub struct Holder {
     pub node: Node,
     pub store: Arc<dyn Store>,
     pub state: StateReader,
@@ -51,10 +51,12 @@ pub(super) fn removed(state: &State) -> u64 {
 }
 
 impl Holder {
-    pub(crate) fn of(server: &ServerHandle) -> Self {
-        let store = Arc::clone(&server.store);
-        let state = server.state.clone();
-        Self { node: server.node.clone(), store, state }
+    pub fn of(server: &ServerHandle) -> Self {
+        Self {
+            node: server.node.clone(),
+            store: Arc::clone(&server.store),
+            state: server.state.clone(),
+        }
     }
 
     /// The slots that the store holds. Waits for the state, because a snapshot reaches the store

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const ROUNDS: usize = 2;
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum GatherError {
+pub enum GatherError {
     /// This server's own store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -21,7 +21,7 @@ pub(crate) enum GatherError {
     NoHolder(Slots),
 }
 
-pub(crate) trait Holders: Send + Sync {
+pub trait Holders: Send + Sync {
     /// Node IDs of the other servers, those with most of these slots first.
     fn others(&self, slots: Slots) -> Vec<NodeId>;
 
@@ -57,7 +57,7 @@ impl Cursor {
     }
 }
 
-pub(crate) struct Merger<H> {
+pub struct Merger<H> {
     holders: H,
     slots: Slots,
     /// The cursors that have not reached the end.
@@ -70,18 +70,18 @@ pub(crate) struct Merger<H> {
 
 impl<H: Holders> Merger<H> {
     /// Reads these slots and the rows that every server has.
-    pub(crate) fn new(holders: H, slots: Slots) -> Self {
+    pub fn new(holders: H, slots: Slots) -> Self {
         Self { holders, slots, cursors: Vec::new(), read: BTreeMap::new(), failed: BTreeSet::new() }
     }
 
     /// Reads the first pages. Returns the slots without a holder: of these, the pages have only
     /// what happens to be on this server.
-    pub(crate) async fn start(&mut self, after: Option<ExportKey>) -> Result<Slots, StoreError> {
+    pub async fn start(&mut self, after: Option<ExportKey>) -> Result<Slots, StoreError> {
         self.advance(Cursor { slots: self.slots, after, with_common: true }).await
     }
 
     /// The next page; `None` after the last. The merger must not be used after an error.
-    pub(crate) async fn next(&mut self) -> Result<Option<Vec<Row>>, GatherError> {
+    pub async fn next(&mut self) -> Result<Option<Vec<Row>>, GatherError> {
         loop {
             self.cursors.sort_by_key(|cursor| std::cmp::Reverse(cursor.after));
             let mut rows = Vec::new();
@@ -114,7 +114,7 @@ impl<H: Holders> Merger<H> {
                 Err(error @ StoreError::Damaged(_)) => damage = Some(error),
                 own => self
                     .add(&mut rest, own?)
-                    .ok_or_else(|| StoreError::Corrupt("a row of history has no index".into()))?,
+                    .ok_or_else(|| StoreError::corrupt("a row of history has no index"))?,
             }
             let mut others = self.holders.others(rest.slots);
             others.sort_by_key(|node_id| self.failed.contains(node_id));

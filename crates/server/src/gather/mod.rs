@@ -13,9 +13,9 @@ mod merger;
 mod snapshots;
 mod view;
 
-pub(super) use holder::Holder;
-pub(super) use merger::{GatherError, Holders, Merger};
-pub(super) use view::{Pinned, View};
+pub use holder::Holder;
+pub use merger::{GatherError, Holders, Merger};
+pub use view::{Pinned, View};
 
 use super::shards::Shards;
 use std::sync::Arc;

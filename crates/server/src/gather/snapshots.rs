@@ -2,10 +2,10 @@
 
 use super::{GatherError, Holder, Merger, Pinned, View};
 use crate::handle::ServerHandle;
-use crate::shards::{self, CatchUp, Shards};
+use crate::shards::{self, CatchUp, Gaps, Shards};
 use async_trait::async_trait;
 use rand::seq::IteratorRandom as _;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_chat::shards::Slots;
 use rustchat_raft::snapshot_source::{
     HistoryPages, OutgoingSnapshot, ReceiverPosition, SnapshotSource, SourceError, Start,
@@ -21,7 +21,7 @@ pub(super) struct Snapshots(pub Weak<Shards>);
 struct GatheredHistory {
     shards: Weak<Shards>,
     /// The receiver's Raft ID, and the slots that it keeps.
-    target: u64,
+    target: RaftId,
     slots: Slots,
     checkpoint: Checkpoint,
     /// `None` if messages are lost: another attempt may find other gaps.
@@ -37,7 +37,7 @@ fn stopped() -> SourceError {
 
 #[async_trait]
 impl SnapshotSource for Snapshots {
-    async fn open(&self, target: u64) -> Result<OutgoingSnapshot, SourceError> {
+    async fn open(&self, target: RaftId) -> Result<OutgoingSnapshot, SourceError> {
         let shards = self.0.upgrade().ok_or_else(stopped)?;
         let is_voter = shards
             .server
@@ -79,56 +79,82 @@ async fn yield_to(server: &ServerHandle, node_ids: Vec<NodeId>) -> SourceError {
     SourceError::NotNow("it catches up from the log of another server".into())
 }
 
+impl GatheredHistory {
+    /// The messages that the snapshot will lack. Fails if another server may do better.
+    async fn gaps(
+        &self,
+        shards: &Shards,
+        receiver: &ReceiverPosition,
+    ) -> Result<Gaps, SourceError> {
+        match shards::catch_up(shards, self.target, receiver.applied) {
+            CatchUp::Snapshot(gaps) => Ok(gaps),
+            CatchUp::FromLog(node_ids) => Err(yield_to(&shards.server, node_ids).await),
+            CatchUp::WaitFor(node_id) => Err(SourceError::NotNow(format!(
+                "server {node_id} may have the log or the history that it needs: start, \
+                 promote or remove that server, or let it rejoin"
+            ))),
+        }
+    }
+
+    /// Records the loss before the snapshot, so that no reader takes these slots for complete.
+    async fn accept_loss(
+        &self,
+        shards: &Shards,
+        receiver: &ReceiverPosition,
+        lost: Slots,
+    ) -> Result<(), SourceError> {
+        if receiver.has_same_hash == Some(false) {
+            return Err(SourceError::NotNow(
+                "its state has diverged, and no other server has its history: back it up, \
+                 then remove it"
+                    .into(),
+            ));
+        }
+        if !shards::record_loss(shards, lost, self.target).await {
+            return Err(SourceError::NotNow(
+                "no server has the messages that it missed; it catches up without them once \
+                 all servers are up and have this version"
+                    .into(),
+            ));
+        }
+        Ok(())
+    }
+
+    /// Continues an unfinished snapshot if possible, and else the receiver's verified history.
+    async fn resume(
+        &self,
+        server: &ServerHandle,
+        receiver: &ReceiverPosition,
+    ) -> Result<(Start, SnapshotProgress), SourceError> {
+        let after = receiver.verified_end();
+        let progress = SnapshotProgress::new(&self.checkpoint, self.slots, after);
+        let has_cut_exports = server.state.read(|r| transfer::may_have_cut_exports(&r.state));
+        if let Some(earlier) = receiver.unfinished
+            && let Some(resumed) =
+                transfer::resume(&*server.store, progress, earlier, has_cut_exports).await?
+        {
+            return Ok((Start::Continue, resumed));
+        }
+        Ok((Start::after(after), progress))
+    }
+}
+
 #[async_trait]
 impl HistoryPages for GatheredHistory {
     async fn start(&mut self, receiver: ReceiverPosition) -> Result<Start, SourceError> {
         let (shards, mut pinned) =
             self.shards.upgrade().zip(self.pinned.take()).ok_or_else(stopped)?;
-        let gaps = match shards::catch_up(&shards, self.target, receiver.applied) {
-            CatchUp::Snapshot(gaps) => gaps,
-            CatchUp::FromLog(node_ids) => return Err(yield_to(&shards.server, node_ids).await),
-            CatchUp::WaitFor(node_id) => {
-                return Err(SourceError::NotNow(format!(
-                    "server {node_id} may have the log or the history that it needs: start, \
-                     promote or remove that server, or let it rejoin"
-                )));
-            }
-        };
-        let mut after = receiver.verified_end();
-        if !gaps.lost.is_empty() {
-            if receiver.has_same_hash == Some(false) {
-                return Err(SourceError::NotNow(
-                    "its state has diverged, and no other server has its history: back it up, \
-                     then remove it"
-                        .into(),
-                ));
-            }
-            // The receiver has the only copy of the earlier messages, so it must keep its history.
-            after = (receiver.applied > LogIndex::ZERO).then_some(receiver.end());
-            if !shards::record_loss(&shards, gaps.lost, self.target).await {
-                return Err(SourceError::NotNow(
-                    "no server has the messages that it missed; it catches up without them once \
-                     all servers are up and have this version"
-                        .into(),
-                ));
-            }
-        }
-        let mut start = Start::after(after);
-        if gaps.lost.is_empty() {
-            let mut progress = SnapshotProgress::new(&self.checkpoint, self.slots, after);
-            let has_cut_exports =
-                shards.server.state.read(|r| transfer::may_have_cut_exports(&r.state));
-            if let Some(earlier) = receiver.unfinished
-                && let Some(resumed) =
-                    transfer::resume(&*shards.server.store, progress, earlier, has_cut_exports)
-                        .await?
-            {
-                progress = resumed;
-                start = Start::Continue;
-            }
-            after = progress.messages;
+        let gaps = self.gaps(&shards, &receiver).await?;
+        let (start, after) = if gaps.lost.is_empty() {
+            let (start, progress) = self.resume(&shards.server, &receiver).await?;
             self.progress = Some(progress);
-        }
+            (start, progress.messages)
+        } else {
+            self.accept_loss(&shards, &receiver, gaps.lost).await?;
+            // The receiver has the only copy of the earlier messages, so it must keep its history.
+            let after = (receiver.applied > LogIndex::ZERO).then_some(receiver.end());
+            (Start::after(after), after)
+        };
         pinned.partial = gaps.partial;
         let merger =
             self.merger.insert(Merger::new(pinned, self.slots - (gaps.lost - gaps.partial)));

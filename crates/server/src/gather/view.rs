@@ -3,7 +3,7 @@
 use super::holder::{Holder, LEASE, removed};
 use super::merger::Holders;
 use futures::future::join_all;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_chat::limits;
 use rustchat_chat::shards::{ShardMap, Slots};
 use rustchat_chat::state::State;
@@ -22,7 +22,7 @@ const PAGE_TIME: Duration = Duration::from_secs(15);
 /// Deadline for a lease, short enough that a silent server does not let the other leases expire.
 const LEASE_TIME: Duration = Duration::from_secs(3);
 
-pub(crate) struct View {
+pub struct View {
     pub checkpoint: Checkpoint,
     pub state: Vec<Row>,
     pub shards: ShardMap,
@@ -30,13 +30,13 @@ pub(crate) struct View {
 }
 
 /// The history of a [`View`], on this server and the others.
-pub(crate) struct Pinned {
+pub struct Pinned {
     own: Holder,
     lease: u64,
     upto: LogIndex,
     removed: u64,
     /// Raft ID of a server that is known to be behind.
-    pub(super) except: Option<u64>,
+    pub(super) except: Option<RaftId>,
     /// See [`ExportRange::partial`].
     pub(super) partial: Slots,
     _pin: HistoryPin,
@@ -45,7 +45,7 @@ pub(crate) struct Pinned {
 
 impl View {
     /// `None` if the node does not run.
-    pub(crate) async fn open(own: Holder) -> Option<Self> {
+    pub async fn open(own: Holder) -> Option<Self> {
         let lease = rand::random();
         let ended = CancellationToken::new();
         let request = ExportRequest { lease, ..ExportRequest::default() };
@@ -104,7 +104,7 @@ async fn ask_all(own: &Holder, request: ExportRequest) -> Option<LogIndex> {
         return None;
     }
     let asked =
-        own.node.request_peers().into_iter().map(|(id, _)| ask(own, id, request, LEASE_TIME));
+        own.node.request_peers().into_iter().map(|id| ask(own, id.node_id(), request, LEASE_TIME));
     join_all(asked).await.into_iter().flatten().map(|page| page.applied).max()
 }
 
@@ -135,9 +135,9 @@ impl Holders for Pinned {
         let shards = self.own.state.read(|r| r.state.shards().clone());
         let mut others = self.own.node.request_peers();
         let has_history = |id| !shards.is_sharded() || shards.server(id).is_some();
-        others.retain(|(_, id)| Some(*id) != self.except && has_history(*id));
-        others.sort_by_key(|(_, id)| Reverse((shards.held_by(*id) & slots).len()));
-        others.into_iter().map(|(node_id, _)| node_id).collect()
+        others.retain(|id| Some(*id) != self.except && has_history(*id));
+        others.sort_by_key(|id| Reverse((shards.held_by(*id) & slots).len()));
+        others.into_iter().map(RaftId::node_id).collect()
     }
 
     async fn own_page(

@@ -1,14 +1,13 @@
 //! Copies history from its holders into this server's store, for moves and repairs.
 
+use super::History;
 use super::holders::Urgency;
-use super::{History, Page};
+use super::values::{Value, last_seq};
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
-use rustchat_chat::messages::Run;
 use rustchat_chat::shards::slot_of;
 use rustchat_store::StoreError;
 use rustchat_store::shards::Adoption;
 use rustchat_wire::peer::history::{HistoryAnswer, Read, Span};
-use rustchat_wire::stored;
 
 /// Small, so that a page delays neither the disk nor the connection noticeably.
 const PAGE_BYTES: usize = 256 << 10;
@@ -41,7 +40,7 @@ impl History {
     /// The last seq that a page of this server covers. `None` if it lacks messages of a held slot.
     pub(crate) fn end_of_own(
         &self,
-        page: &Page,
+        page: &[Value],
         id: ConversationId,
         seqs: SeqRange,
     ) -> Option<Seq> {
@@ -52,7 +51,7 @@ impl History {
     /// that exist: a damaged copy must not replace a good one.
     fn end_of(
         &self,
-        page: &Page,
+        page: &[Value],
         id: ConversationId,
         SeqRange { from, to }: SeqRange,
         is_complete: bool,
@@ -64,7 +63,7 @@ impl History {
             if *first > last + 1 && !may_lack(*first - 1) {
                 return None;
             }
-            last = stored::decode_runs(value.clone()).ok()?.0.last().map(Run::last)?;
+            last = last_seq(value)?;
         }
         if last >= from { Some(last) } else { may_lack(to).then_some(to) }
     }

@@ -2,6 +2,7 @@
 //! is shared with it, so it gets no edits of the others, nor reactions to them. A third
 //! cluster's message that it knows only by its seq is named by that.
 
+use super::values::first_run;
 use super::{History, HistoryError, Locator};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
@@ -114,11 +115,9 @@ impl History {
         seq: Seq,
     ) -> Result<Vec<ExportedRun>, HistoryError> {
         let mut seqs = Vec::new();
-        let Some((_, value)) = self.store.history(room, SeqRange::new(seq, seq), 1).await?.pop()
-        else {
-            return Ok(seqs);
-        };
-        let (_, index) = stored::decode_runs(value)?;
+        let message = SeqRange::new(seq, seq);
+        let page = self.store.history(room, message, 1).await?;
+        let Some((_, index)) = first_run(&page, message)? else { return Ok(seqs) };
         for row in self.store.exports_of(&[index]).await? {
             if stored::parse_exports_key(&row.key)?.0 == link {
                 let (_, items) = stored::decode_exports(row.value)?;

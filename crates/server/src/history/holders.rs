@@ -5,7 +5,7 @@ use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use parking_lot::Mutex;
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_chat::shards::{ShardMap, Slot};
 use rustchat_raft::{Node, Topic};
 use rustchat_wire::peer::history::{HistoryAnswer, HistoryRequest};
@@ -51,7 +51,7 @@ impl Urgency {
     }
 }
 
-pub(super) struct Holders {
+pub(super) struct HolderChooser {
     pub(super) node: Node,
     timings: Mutex<Timings>,
 }
@@ -74,27 +74,22 @@ impl Timings {
 
     /// Orders the connected servers that keep a slot. Those that copy it come last: they may have
     /// the messages already, or hold it by now.
-    fn order(
-        &self,
-        map: &ShardMap,
-        slot: Slot,
-        mut up: Vec<(NodeId, u64)>,
-        now: Instant,
-    ) -> Vec<NodeId> {
-        up.retain(|(_, raft_id)| map.stored_by(*raft_id).contains(slot));
+    fn order(&self, map: &ShardMap, slot: Slot, mut up: Vec<RaftId>, now: Instant) -> Vec<NodeId> {
+        up.retain(|raft_id| map.stored_by(*raft_id).contains(slot));
         // Spreads the slots over their holders. A slot always starts at the same holder, whose
         // cache is warm.
         let first = usize::from(slot) % up.len().max(1);
         up.rotate_left(first);
-        up.sort_by_key(|(node_id, raft_id)| {
-            let avoided = self.avoided_until.get(node_id).copied().filter(|until| now < *until);
+        up.sort_by_key(|raft_id| {
+            let avoided =
+                self.avoided_until.get(&raft_id.node_id()).copied().filter(|until| now < *until);
             (!map.held_by(*raft_id).contains(slot), avoided)
         });
-        up.into_iter().map(|(node_id, _)| node_id).collect()
+        up.into_iter().map(RaftId::node_id).collect()
     }
 }
 
-impl Holders {
+impl HolderChooser {
     pub(super) fn new(node: Node) -> Self {
         Self { node, timings: Mutex::default() }
     }
@@ -154,7 +149,7 @@ impl Holders {
     ) -> FuturesUnordered<BoxFuture<'_, Option<HistoryAnswer>>> {
         let payload = request.encode();
         let up = self.node.request_peers().into_iter();
-        up.map(|(node_id, _)| self.ask(node_id, Urgency::Page, payload.clone()).boxed()).collect()
+        up.map(|id| self.ask(id.node_id(), Urgency::Page, payload.clone()).boxed()).collect()
     }
 
     async fn ask(
@@ -180,13 +175,17 @@ mod tests {
 
     #[test]
     fn holders_take_turns_and_a_slow_one_is_asked_last_for_a_while() {
-        let server =
-            |raft_id, held| Holder { raft_id, held, planned: Slots::ALL, ..Holder::default() };
+        let server = |raft_id, held| Holder {
+            raft_id: RaftId(raft_id),
+            held,
+            planned: Slots::ALL,
+            ..Holder::default()
+        };
         let mut servers = vec![server(1, Slots::NONE)];
         servers.extend((2..=5).map(|raft_id| server(raft_id, Slots::ALL)));
         let map = ShardMap { servers, ..ShardMap::default() };
         // 1 copies, 4 has a new data directory, and 5 is down.
-        let up = || vec![(NodeId(1), 1), (NodeId(2), 2), (NodeId(3), 3), (NodeId(4), 1004)];
+        let up = || [1, 2, 3, 1004].map(RaftId).to_vec();
         let mut timings = Timings::default();
         let now = Instant::now();
         assert_eq!(timings.order(&map, 0, up(), now), [2, 3, 1].map(NodeId));

@@ -3,12 +3,12 @@
 
 use super::{History, HistoryError};
 use futures::StreamExt;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::messages::visibility::{Subject, Subjects, Visibility};
 use rustchat_chat::shards::{Slots, ranges, slot_of};
-use rustchat_chat::state::SAFEGUARDS_FORMAT;
 use rustchat_store::damage::unless_damaged;
 use rustchat_store::{is_edit_of, last_edit, reactions};
 use rustchat_wire::client::cut;
@@ -29,18 +29,18 @@ impl History {
         let each = page.iter().flat_map(|run| (0..run.bodies.len()).map(|at| run.part(at, 1)));
         let mut messages: Vec<Run> = each.take(limits::FETCH_MESSAGES as usize).collect();
         let mut changes = self.last_edits(conversation, &mut messages, last).await?;
-        let to = messages.last().map_or(Seq::ZERO, Run::last);
-        changes.retain(|edit| edit.first() > to);
+        let to = messages.last().map_or(Seq::ZERO, Run::last_seq);
+        changes.retain(|edit| edit.first_seq > to);
 
         let changeable = messages.iter().filter(|message| is_changeable(message));
         let subjects: Subjects =
-            changeable.map(|message| (message.id(0), Subject::At(message.first()))).collect();
+            changeable.map(|message| (message.id(0), Subject::At(message.first_seq))).collect();
         if to < last && !subjects.is_empty() {
             let span = Span { conversation, from: to + 1, to: last, max_bytes: 0 };
             changes.extend(self.reactions(span, subjects.keys().copied().collect()).await?);
         }
         visibility.redact(&mut changes, &subjects);
-        changes.sort_by_key(Run::first);
+        changes.sort_by_key(|run| run.first_seq);
 
         *page = page.drain(..).filter_map(|run| cut(run, Seq::ZERO, to)).chain(changes).collect();
         Ok(Some(to))
@@ -74,7 +74,7 @@ impl History {
             let seqs = seqs.remove(&message.id(0)).unwrap_or_default();
             let edit = self.last_edit(message, seqs).await?;
             let bodies = edit.iter().chain([message]).flat_map(|run| &run.bodies);
-            bytes += bodies.map(|body| body.data.len()).sum::<usize>();
+            bytes += bodies.map(|body| body.data().len()).sum::<usize>();
             count += 1;
             edits.extend(edit);
         }
@@ -112,7 +112,7 @@ impl History {
         let mut missing = if own.is_some() { slots - held } else { slots };
         let mut found = own.unwrap_or_default();
         // Older servers would not answer.
-        if missing.is_empty() || self.state.read(|r| r.state.meta().format) < SAFEGUARDS_FORMAT {
+        if missing.is_empty() || !self.state.supports(Feature::StrictChanges) {
             return Ok(found);
         }
         let request = self.request(Read::Reactions(span, ids));
@@ -125,8 +125,8 @@ impl History {
                 found.extend(answer.matches);
             }
         }
-        found.sort_by_key(|reaction| reaction.first());
-        found.dedup_by_key(|reaction| reaction.first());
+        found.sort_by_key(|reaction| reaction.first_seq);
+        found.dedup_by_key(|reaction| reaction.first_seq);
         Ok(found.split_off(found.len().saturating_sub(limits::PAGE_REACTIONS)))
     }
 }

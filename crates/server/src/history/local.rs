@@ -2,8 +2,8 @@
 
 use rustchat_chat::ids::SeqRange;
 use rustchat_chat::limits;
-use rustchat_store::damage::reliable_page;
 use rustchat_store::deletions::without_deleted;
+use rustchat_store::reliable_page;
 use rustchat_store::{Store, StoreError, reactions};
 use rustchat_wire::peer::history::{HistoryAnswer, Read};
 

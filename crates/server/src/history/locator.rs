@@ -1,11 +1,10 @@
 //! Finds messages by their IDs.
 
-use super::{History, HistoryError, Values, seq_in};
+use super::values::{ALL_SEQS, Values, runs_in};
+use super::{History, HistoryError, seq_in};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::messages::{Body, Run};
-use rustchat_store::Store;
-use rustchat_store::damage::reliable_page;
-use rustchat_wire::stored;
+use rustchat_store::{Store, reliable_page};
 use std::collections::BTreeMap;
 
 /// Rows that were read are forgotten once they have more bytes.
@@ -57,7 +56,7 @@ impl Locator {
             && let Some(sent) = history.sent_index(id.device, id.group, id.number).await?
         {
             let seq = seq_in(sent, id);
-            self.add_values(history.page(sent.conversation, seq, seq, 1).await?)?;
+            self.add_values(history.page(sent.conversation, SeqRange::new(seq, seq), 1).await?)?;
         }
         Ok(self.get(id))
     }
@@ -66,10 +65,8 @@ impl Locator {
         if self.bytes > CACHE_BYTES {
             *self = Self::default();
         }
-        for (_, value) in values {
-            self.bytes += value.len();
-            self.add(stored::decode_runs(value)?.0);
-        }
+        self.bytes += values.iter().map(|(_, value)| value.len()).sum::<usize>();
+        self.add(runs_in(values, ALL_SEQS)?);
         Ok(())
     }
 
@@ -78,7 +75,7 @@ impl Locator {
         let offset = id.number.checked_sub(first.number)?;
         let body = run.bodies.get(usize::try_from(offset).ok()?)?;
         let conversation = run.conversation;
-        let seq = run.first() + offset;
+        let seq = run.first_seq + offset;
         (run.id(offset) == id).then(|| Located { conversation, seq, body: body.clone() })
     }
 }

@@ -7,44 +7,45 @@ mod holders;
 mod later_changes;
 mod local;
 mod locator;
+mod lost;
 mod pages;
-mod recent_sends;
+mod pushes;
+mod runs;
 mod serving;
+mod values;
 mod visible;
 
 pub(crate) use locator::Locator;
-pub(crate) use pages::is_lost;
-pub(crate) use recent_sends::RecentSends;
+pub use lost::is_lost;
+pub(crate) use pushes::{PageRequest, Pushes};
 pub(crate) use serving::serve;
+pub use values::extent_of;
 pub(crate) use visible::push_subjects;
 
 use super::state_reader::StateReader;
-use bytes::Bytes;
 use futures::StreamExt;
-use holders::{Holders, Urgency};
+use holders::{HolderChooser, Urgency};
 use local::read_store;
-use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, SeqRange};
-use rustchat_chat::messages::Run;
+use rustchat_chat::ids::{
+    ConversationId, DeviceId, Group, LogIndex, MessageId, RaftId, Seq, SeqRange,
+};
 use rustchat_chat::rows::SentIndex;
 use rustchat_chat::shards::{Slot, Slots, range_of, ranges, slot_of};
 use rustchat_raft::Node;
 use rustchat_store::damage::{Damage, unless_damaged};
 use rustchat_store::{Matches, Store, StoreError};
+use rustchat_wire::WireError;
 use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::peer::history::{HistoryAnswer, HistoryRequest, Read, Span};
-use rustchat_wire::{WireError, client, stored};
 use std::sync::Arc;
 use std::time::Duration;
+use values::{Value, Values};
 
 /// How long a read waits until this server has applied what another one has.
 const CATCH_UP: Duration = Duration::from_secs(2);
 
-/// Encoded `Runs`, each with its first seq.
-type Values = Vec<(Seq, Bytes)>;
-type Page = [(Seq, Bytes)];
-
 #[derive(Clone, Debug, thiserror::Error)]
-pub(crate) enum HistoryError {
+pub enum HistoryError {
     /// This server's own store has failed.
     #[error(transparent)]
     Store(StoreError),
@@ -65,17 +66,17 @@ impl From<StoreError> for HistoryError {
 
 impl From<WireError> for HistoryError {
     fn from(error: WireError) -> Self {
-        Self::Store(StoreError::Corrupt(format!("a value of history is {error}")))
+        Self::Store(StoreError::corrupt(format!("a value of history is {error}")))
     }
 }
 
 /// The reader; cheap to clone.
 #[derive(Clone)]
-pub(crate) struct History {
+pub struct History {
     store: Arc<dyn Store>,
     state: StateReader,
     /// `None` without a cluster.
-    holders: Option<Arc<Holders>>,
+    holders: Option<Arc<HolderChooser>>,
 }
 
 /// This server's part of the history. If it is the same before and after a read, no row of `held`
@@ -96,7 +97,7 @@ impl Holding {
 
 impl History {
     pub(crate) fn new(store: Arc<dyn Store>, state: StateReader, node: Node) -> Self {
-        Self { store, state, holders: Some(Arc::new(Holders::new(node))) }
+        Self { store, state, holders: Some(Arc::new(HolderChooser::new(node))) }
     }
 
     /// A reader of a store that has the whole history.
@@ -124,14 +125,13 @@ impl History {
     /// has no gaps above the retention bound that this server's state has on return. Stand-ins
     /// replace messages of which all copies were lost; see [`is_lost`]. Not for readers: see
     /// [`History::visible_page`].
-    pub(crate) async fn page(
+    async fn page(
         &self,
         conversation: ConversationId,
-        from: Seq,
-        to: Seq,
+        seqs: SeqRange,
         max_bytes: usize,
     ) -> Result<Values, HistoryError> {
-        let seqs = SeqRange::new(from, to);
+        let SeqRange { from, to } = seqs;
         let holding = self.holding();
         if holding.has_all(conversation, seqs)
             && !self.store.damage().is_unreliable()
@@ -147,24 +147,12 @@ impl History {
     }
 
     /// A database does not notice that it has lost a document.
-    fn lacks_start(&self, page: &Page, id: ConversationId, from: Seq) -> bool {
+    fn lacks_start(&self, page: &[Value], id: ConversationId, from: Seq) -> bool {
         page.first().is_none_or(|(first, _)| *first > from)
             && self.holders.is_some()
             && self
                 .state
                 .read(|r| from > r.state.removed_upto(id) && Some(from) <= r.state.last_seq(id))
-    }
-
-    /// The message at a seq, as a run of its own.
-    pub(crate) async fn message(
-        &self,
-        conversation: ConversationId,
-        seq: Seq,
-    ) -> Result<Option<Run>, HistoryError> {
-        let page = self.page(conversation, seq, seq, 1).await?;
-        let Some((_, value)) = page.into_iter().next() else { return Ok(None) };
-        let (runs, _) = stored::decode_runs(value)?;
-        Ok(runs.into_iter().find_map(|run| client::cut(run, seq, seq)))
     }
 
     /// The newest part of these seqs that one server can search.
@@ -282,12 +270,12 @@ impl History {
         Ok(sent)
     }
 
-    fn holders(&self) -> Result<&Holders, HistoryError> {
+    fn holders(&self) -> Result<&HolderChooser, HistoryError> {
         self.holders.as_deref().ok_or(HistoryError::NoHolder)
     }
 
     fn holding(&self) -> Holding {
-        let raft_id = self.holders.as_ref().map_or(0, |holders| holders.node.raft_id());
+        let raft_id = self.holders.as_ref().map_or(RaftId::ZERO, |holders| holders.node.raft_id());
         let stored = self.store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);
         self.state.read(|r| {
             let map = r.state.shards();

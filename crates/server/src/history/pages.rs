@@ -2,26 +2,17 @@
 //! messages get stand-ins.
 
 use super::holders::Urgency;
-use super::{History, HistoryError, Values};
-use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, Seq, SeqRange, UserId};
+use super::lost::stand_ins;
+use super::values::{ALL_SEQS, Values, first_run, last_seq};
+use super::{History, HistoryError};
+use rustchat_chat::ids::{ConversationId, LogIndex, Seq, SeqRange};
 use rustchat_chat::limits;
-use rustchat_chat::messages::Run;
 use rustchat_chat::shards::{Slot, Slots, range_of, ranges, slot_of};
-use rustchat_chat::space::placeholders;
 use rustchat_store::clear_deleted;
 use rustchat_wire::peer::history::{HistoryAnswer, Read, Span};
 use rustchat_wire::stored;
 
-/// The number and the name of the sender of stand-ins. No user can have either.
-const LOST_SENDER: u64 = u64::MAX;
-const LOST_NAME: &str = "(lost)";
-
-/// Whether a run is a stand-in for messages of which all copies were lost.
-pub(crate) const fn is_lost(run: &Run) -> bool {
-    run.group == Group::MAX && run.sender.number == LOST_SENDER
-}
-
-/// What an answer says about the first message of a span.
+/// The first message of a span, according to an answer.
 #[derive(Debug, PartialEq, Eq)]
 enum FirstMessage {
     /// It is in the first value, and the others follow without a gap.
@@ -38,8 +29,7 @@ fn start_of(answer: HistoryAnswer, span: Span, may_be_lost: bool) -> Option<Firs
     let mut next = span.from;
     let mut count = 0;
     for (first_seq, value) in &values {
-        let (runs, _) = stored::decode_runs(value.clone()).ok()?;
-        let last_seq = runs.last()?.last();
+        let last_seq = last_seq(value)?;
         if !(*first_seq..=last_seq).contains(&next) {
             break;
         }
@@ -126,8 +116,7 @@ impl History {
         if later.is_empty() {
             later = self.first_stored(conversation, SeqRange::new(span.to + 1, last)).await?;
         }
-        let next = later.into_iter().next().map(|(_, value)| stored::decode_runs(value));
-        let next = next.transpose()?.and_then(|(runs, index)| Some((runs.first()?.at_ms, index)));
+        let next = first_run(&later, ALL_SEQS)?.map(|(run, index)| (run.at_ms, index));
         let (cluster, latest) = self.state.read(|r| {
             let direct = r.state.conversation(conversation).map(|direct| direct.row.last_at_ms);
             let at_ms = direct.or_else(|| Some(r.state.room(conversation)?.row.last_at_ms));
@@ -135,15 +124,7 @@ impl History {
             (r.state.meta().cluster, (at_ms, r.applied))
         });
         let (at_ms, index) = next.unwrap_or(latest);
-        let removed = placeholders(cluster, conversation, SeqRange::new(from, to), at_ms);
-        let lost = Run {
-            sender: UserId { cluster, number: LOST_SENDER },
-            sender_name: LOST_NAME.to_owned(),
-            // Not the device ID of retention's placeholders, which makes clients drop all earlier
-            // messages.
-            device: DeviceId(removed.device.0.map(|byte| !byte)),
-            ..removed
-        };
+        let lost = stand_ins(cluster, conversation, SeqRange::new(from, to), at_ms);
         Ok(vec![(from, stored::encode_runs(&[lost], index))])
     }
 
@@ -172,6 +153,7 @@ impl History {
 mod tests {
     use super::*;
     use rustchat_chat::ids::ClusterId;
+    use rustchat_chat::space::placeholders;
 
     const SPAN: Span =
         Span { conversation: ConversationId(1), from: Seq(5), to: Seq(20), max_bytes: 1000 };

@@ -2,8 +2,11 @@
 //! [`Visibility::redact`] needs.
 
 use super::locator::Locator;
-use super::{History, HistoryError, RecentSends, Values, seq_in};
+use super::values::Values;
+use super::{History, HistoryError, seq_in};
+use crate::recent_sends::RecentSends;
 use rustchat_chat::ids::{ConversationId, MessageId, SeqRange};
+use rustchat_chat::limits;
 use rustchat_chat::messages::visibility::{LONGEST_CHAIN, Subject, Subjects, Visibility};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_store::Store;
@@ -20,10 +23,9 @@ impl History {
         &self,
         visibility: Visibility,
         conversation: ConversationId,
-        SeqRange { from, to }: SeqRange,
-        max_bytes: usize,
+        seqs: SeqRange,
     ) -> Result<Values, HistoryError> {
-        let values = self.page(conversation, from, to, max_bytes).await?;
+        let values = self.page(conversation, seqs, limits::PAGE_BYTES).await?;
         let is_plain = values.iter().all(|(first_seq, value)| {
             visibility.reaches(Subject::At(*first_seq)) && !history_filter::may_have_subjects(value)
         });
@@ -54,7 +56,7 @@ impl History {
 
     /// The subjects of the changes in stored runs. Other servers are asked only if the reader's
     /// visibility depends on it.
-    pub(crate) async fn subjects(
+    pub async fn subjects(
         &self,
         visibility: Visibility,
         conversation: ConversationId,
@@ -111,7 +113,7 @@ fn unknown(subjects: &Subjects) -> Vec<MessageId> {
     unknown.map(|(id, _)| *id).collect()
 }
 
-/// What this server's store says about these messages, and about those that they change. It has all
+/// Looks up these messages, and those that they change, in this server's store. It has all
 /// edits and deletions, even of messages that only other servers hold. Damaged rows are read
 /// through `history`.
 async fn stored_subjects(

@@ -43,15 +43,22 @@ pub(super) async fn upload(
                 stored = now;
                 progress_at = Instant::now();
             }
-            Err(FileRefusal::Other(Refusal::Overloaded)) if progress_at.elapsed() < PATIENCE => {
+            Err(refusal) if is_temporary(refusal) && progress_at.elapsed() < PATIENCE => {
                 sleep(RETRY_PAUSE).await;
             }
             Err(refusal) => {
                 hooks.uploads.cancel(&upload);
-                let is_temporary = refusal == Refusal::Overloaded.into();
-                return if is_temporary { Err(Rejection::NoMajority) } else { Ok(Err(refusal)) };
+                return if is_temporary(refusal) {
+                    Err(Rejection::NoMajority)
+                } else {
+                    Ok(Err(refusal))
+                };
             }
         }
     }
     Ok(Ok(upload))
+}
+
+const fn is_temporary(refusal: FileRefusal) -> bool {
+    matches!(refusal, FileRefusal::Other(refusal) if refusal.is_temporary())
 }

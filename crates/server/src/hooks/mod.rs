@@ -39,12 +39,12 @@ const HEADER_BYTES: usize = 16 * 1024;
 const REQUEST_TIME: Duration = Duration::from_secs(60);
 
 /// The slot of a connection that has not shown a valid URL.
-enum Slot {
+enum Admission {
     Fair(LoginPermit),
     Spare { _permit: OwnedSemaphorePermit },
 }
 
-impl Slot {
+impl Admission {
     /// Resolves when the connection must be closed.
     async fn lost(self) {
         match &self {
@@ -80,8 +80,9 @@ pub(super) async fn accept(
     rejection::register_metrics();
     while let Some((stream, peer)) = stop.run_until_cancelled(hooks.listener.accept()).await {
         // Try a spare slot first, because taking a fair one may evict another connection.
-        let slot = Arc::clone(&spare).try_acquire_owned().map(|_permit| Slot::Spare { _permit });
-        let Some(slot) = slot.ok().or_else(|| fair.acquire(peer.ip()).map(Slot::Fair)) else {
+        let slot =
+            Arc::clone(&spare).try_acquire_owned().map(|_permit| Admission::Spare { _permit });
+        let Some(slot) = slot.ok().or_else(|| fair.acquire(peer.ip()).map(Admission::Fair)) else {
             continue;
         };
         let hooks = Arc::clone(&hooks);
@@ -93,7 +94,7 @@ pub(super) async fn accept(
     }
 }
 
-async fn serve(hooks: &Hooks, stream: TcpStream, slot: Slot) -> io::Result<()> {
+async fn serve(hooks: &Hooks, stream: TcpStream, slot: Admission) -> io::Result<()> {
     let admitted = &SetOnce::new();
     let from = stream.peer_addr()?.ip();
     let exchange = async {

@@ -42,7 +42,7 @@ impl From<Refusal> for Rejection {
         match refusal {
             Refusal::UnknownDevice => Self::Unknown,
             // Later requests have displaced its upload.
-            Refusal::MessageLost => Self::Busy,
+            Refusal::UploadGone => Self::Busy,
             refusal => Self::Refused(refusal),
         }
     }

@@ -8,6 +8,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, Request, header};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::limits;
 use rustchat_webhooks::secret::{self, Credential};
 use rustchat_webhooks::{AsJson, Key, Post, hash, kept_bytes};
@@ -100,7 +101,7 @@ async fn read<'a>(
     let is_gzip = is_gzip(&head.headers)?;
     let file_bytes = hooks.server.state.read(|r| {
         let largest = r.state.meta().space.files.largest().min(limits::FILE_BYTES);
-        r.state.check_safeguards_format().map_or(0, |()| largest as usize)
+        if r.state.supports(Feature::Files) { largest as usize } else { 0 }
     });
     let kept = kept_bytes(file_bytes);
     let mut content = Vec::new();

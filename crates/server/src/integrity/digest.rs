@@ -5,10 +5,11 @@ use super::findings::{Check, Digests, WRITES};
 use super::set_diverged;
 use crate::gather::Holder;
 use crate::handle::ServerHandle;
+use crate::history::extent_of;
 use crate::state_reader::StateReader;
 use bytes::Bytes;
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{LogIndex, SeqRange};
+use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
 use rustchat_chat::shards::{Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
@@ -40,7 +41,7 @@ static MARKER_ITEM: LazyLock<Bytes> = LazyLock::new(|| log::encode_command(&MARK
 
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum DigestRequest {
+pub enum DigestRequest {
     /// The state at this marked entry.
     State { index: LogIndex },
     /// The messages of these log entries, both included, after a quorum read.
@@ -70,7 +71,7 @@ pub(crate) fn is_marked(items: &[Bytes]) -> bool {
 }
 
 /// Puts a marked entry into the log, and returns its index once it is applied here.
-pub(crate) async fn mark_log(server: &ServerHandle) -> Option<LogIndex> {
+pub async fn mark_log(server: &ServerHandle) -> Option<LogIndex> {
     let before = server.state.read(|r| r.applied);
     let last = || server.state.integrity.findings.lock().digests.keys().next_back().copied();
     server.propose_until(&[MARKER], MARK_TIME, |_| last().filter(|index| *index > before)).await
@@ -157,15 +158,12 @@ async fn of_history(
 
 /// The slots in which a row of history has messages.
 fn slots_of(row: &Row) -> Result<Vec<Slot>, StoreError> {
-    let unreadable = |error| StoreError::Corrupt(format!("the history holds {error}"));
-    let (conversation, first) = stored::parse_history_key(&row.key).map_err(unreadable)?;
-    let (runs, _) = stored::decode_runs(row.value.clone()).map_err(unreadable)?;
-    let count: u64 = runs.iter().map(|run| run.count()).sum();
-    let seqs = SeqRange::new(first, first.saturating_add(count.saturating_sub(1)));
+    let unreadable = |error| StoreError::corrupt(format!("the history holds {error}"));
+    let (conversation, seqs) = extent_of(row).map_err(unreadable)?;
     Ok(ranges(seqs).map(|seqs| slot_of(conversation, seqs.from)).collect())
 }
 
-pub(crate) async fn answer(server: &ServerHandle, question: DigestRequest) -> io::Result<Digests> {
+pub async fn answer(server: &ServerHandle, question: DigestRequest) -> io::Result<Digests> {
     match question {
         DigestRequest::State { index } => {
             if !server.node.wait_applied(index, CATCH_UP).await {
@@ -184,14 +182,14 @@ pub(crate) async fn answer(server: &ServerHandle, question: DigestRequest) -> io
                 .map_err(|_| io::Error::other("it reaches no majority"))?;
             let own = server.clone();
             let hashed = async move { of_history(&own, from, to).await };
-            let hashed = server.stop.clone().run_until_cancelled_owned(hashed);
+            let hashed = server.until_stop(hashed);
             let hashed = background::run("verify", hashed).await?;
             match hashed.ok_or_else(|| io::Error::other("it is stopping"))? {
                 Err(StoreError::Damaged(_)) => Err(io::Error::other(
                     "its history is damaged: `rustchat status` shows the repair",
                 )),
                 Err(StoreError::Corrupt(why)) => {
-                    tracing::error!(why, "the history is damaged");
+                    tracing::error!(why = why.to_string(), "the history is damaged");
                     Ok(Digests::default())
                 }
                 digests => digests.map_err(io::Error::other),

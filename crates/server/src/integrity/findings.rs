@@ -1,4 +1,4 @@
-//! What the checks have found out about this server's data.
+//! The results of the checks of this server's data.
 
 use parking_lot::Mutex;
 use rustchat_chat::ids::LogIndex;
@@ -10,9 +10,9 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The name of the part that is the rolling hash of all writes.
-pub(super) const WRITES: &str = "applied writes";
+pub const WRITES: &str = "applied writes";
 
-/// What is known about this server's data.
+/// The findings about this server's data.
 #[derive(Debug, Default)]
 pub(crate) struct Integrity {
     pub(super) findings: Mutex<Findings>,
@@ -52,7 +52,7 @@ impl Integrity {
         // A panic may leave the state half changed. None of that is stored.
         catch_unwind(AssertUnwindSafe(apply)).unwrap_or_else(|_| {
             let why = format!("entry {index} of the log hits a bug in this program");
-            Err(self.poisoned(StoreError::Corrupt(why)))
+            Err(self.poisoned(StoreError::corrupt(why)))
         })
     }
 
@@ -65,7 +65,7 @@ impl Integrity {
         self.findings.lock().poison.clone()
     }
 
-    /// What is wrong, for the server's status.
+    /// The problem, if any, for the server's status.
     pub(crate) fn reason(&self) -> Option<(Reason, String)> {
         let found = self.findings.lock();
         let diverged = found.diverged.values().next().map(|how| (Reason::Diverged, how.clone()));
@@ -74,7 +74,7 @@ impl Integrity {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
-pub(crate) struct Digests {
+pub struct Digests {
     /// Hashes in hexadecimal, by the name of the part. Empty if rows are missing or unreadable.
     pub parts: BTreeMap<String, String>,
     /// Stored rows that were read.

@@ -1,17 +1,18 @@
 //! Detects that a server's data differs from that of the others, and log entries that cannot be
 //! applied.
 
-pub(super) mod compare;
-pub(super) mod digest;
+pub mod digest;
 pub(super) mod findings;
 
+pub use findings::{Digests, WRITES};
+
 use super::handle::ServerHandle;
-use findings::{Check, WRITES};
+use findings::Check;
 use futures::future::join_all;
 use rustchat_chat::ids::NodeId;
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
-use rustchat_raft::EventKind;
+use rustchat_wire::code::EventKind;
 use rustchat_wire::message::{ServerAddress, Status};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -36,35 +37,30 @@ fn set_diverged(server: &ServerHandle, check: Check, parts: Option<String>) {
 
 /// Compares the rolling hash with those of the other servers, until this one stops.
 pub(super) async fn watch(server: ServerHandle) {
-    let watch = async {
-        loop {
-            sleep(CHECK_INTERVAL).await;
-            let mut others = server.servers();
-            let peers = server.node_status().peers;
-            others.retain(|other| {
-                peers.iter().any(|peer| peer.live && peer.node_id() == other.node_id())
-            });
-            let answers = join_all(others.iter().map(|other| agrees(&server, other))).await;
-            let count = |same| answers.iter().filter(|answer| **answer == Some(same)).count();
-            if answers.iter().any(Option::is_some) {
-                // This server counts too, so it has a majority if the others are split evenly.
-                let differs = count(false) > count(true);
-                set_diverged(&server, Check::RollingHash, differs.then(|| WRITES.to_owned()));
-            }
+    loop {
+        sleep(CHECK_INTERVAL).await;
+        let mut others = server.servers();
+        let peers = server.node_status().peers;
+        others.retain(|other| peers.iter().any(|peer| peer.live && peer.node_id == other.node_id));
+        let answers = join_all(others.iter().map(|other| agrees(&server, other))).await;
+        let count = |same| answers.iter().filter(|answer| **answer == Some(same)).count();
+        if answers.iter().any(Option::is_some) {
+            // This server counts too, so it has a majority if the others are split evenly.
+            let differs = count(false) > count(true);
+            set_diverged(&server, Check::RollingHash, differs.then(|| WRITES.to_owned()));
         }
-    };
-    server.stop.run_until_cancelled(watch).await;
+    }
 }
 
 /// Whether another server had the same hash at the index that it has applied; `None` if unknown.
 async fn agrees(server: &ServerHandle, other: &ServerAddress) -> Option<bool> {
     let theirs = status(&other.for_clients(), CHECK_TIMEOUT, server.security()).await.ok()?;
     if server.state.identity()? != (theirs.cluster, theirs.generation)
-        || !server.node.wait_applied(theirs.applied_index(), CHECK_TIMEOUT).await
+        || !server.node.wait_applied(theirs.applied, CHECK_TIMEOUT).await
     {
         return None;
     }
-    let own = server.store.hash_at(theirs.applied_index()).await.ok()??;
+    let own = server.store.hash_at(theirs.applied).await.ok()??;
     Some(own[..] == theirs.hash[..])
 }
 
@@ -74,7 +70,7 @@ pub(super) async fn statuses_of_others(
     own: NodeId,
     security: Security,
 ) -> Vec<Status> {
-    let others = servers.iter().filter(|server| server.node_id() != own);
+    let others = servers.iter().filter(|server| server.node_id != own);
     let addresses: Vec<_> = others.map(ServerAddress::for_clients).collect();
     let asked: Vec<_> =
         addresses.iter().map(|address| status(address, CHECK_TIMEOUT, security)).collect();

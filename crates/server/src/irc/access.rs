@@ -3,17 +3,16 @@
 use crate::gateway::{GatewayAddress, GatewayTls};
 use crate::handle::ServerHandle;
 use futures::future::join_all;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::UserId;
-use rustchat_chat::state::SAFEGUARDS_FORMAT;
 use rustchat_net::survey;
-use rustchat_wire::additions::{IrcServer, Notice};
-use rustchat_wire::message::{IrcAccess, ServerAddress};
+use rustchat_wire::message::{IrcAccess, IrcServer, Reply, ServerAddress};
 use std::time::Duration;
 
 /// Time limit for another server's settings.
 const ASK_TIME: Duration = Duration::from_secs(2);
 
-/// Where IRC clients connect, according to this server's settings, and a user's tokens.
+/// The address for IRC clients, according to this server's settings, and a user's tokens.
 pub(crate) fn irc_access(
     server: &ServerHandle,
     gateway: Option<GatewayAddress>,
@@ -58,22 +57,24 @@ pub(crate) async fn irc_servers(
     server: &ServerHandle,
     gateway: Option<GatewayAddress>,
     request: u32,
-) -> Notice {
+) -> Reply {
     let ask = async |member: ServerAddress| {
         (survey::ask(member.for_clients(), ASK_TIME, None, server.security()).await, member.host)
     };
     let mut servers = Vec::from_iter(gateway.map(|address| irc_server(server, address)));
     let mut unknown = Vec::new();
     for (report, host) in join_all(others(server).map(ask)).await {
-        if report.status.is_some_and(|status| status.known_format >= SAFEGUARDS_FORMAT) {
-            servers.extend(report.details.irc);
+        if let Some(status) = report.status
+            && status.known_format.is_some_and(|format| format.supports(Feature::IrcState))
+        {
+            servers.extend(status.irc);
         } else {
             unknown.push(host);
         }
     }
-    Notice::IrcServers { request, servers, unknown }
+    Reply::IrcServers { request, servers, unknown }
 }
 
 fn others(server: &ServerHandle) -> impl Iterator<Item = ServerAddress> {
-    server.servers().into_iter().filter(|member| member.node_id() != server.node_id)
+    server.servers().into_iter().filter(|member| member.node_id != server.node_id)
 }

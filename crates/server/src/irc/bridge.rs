@@ -8,8 +8,8 @@ use rustchat_chat::event::Event;
 use rustchat_chat::ids::{LogIndex, UserId};
 use rustchat_chat::state::State;
 use rustchat_irc::{Action, OnlineCounts, Translator, View};
-use rustchat_wire::client::decode_server;
-use rustchat_wire::message::ClientMsg;
+use rustchat_wire::client::decode_reply;
+use rustchat_wire::message::Request;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::time::Instant;
@@ -19,7 +19,7 @@ pub(crate) struct Bridge {
     pub session: Session,
     context: Arc<SessionContext>,
     /// The session knows of all its messages up to this log index.
-    known: LogIndex,
+    scanned_upto: LogIndex,
     /// The mailbox gets the changes of all users.
     watches_people: bool,
 }
@@ -30,7 +30,7 @@ impl Bridge {
         session: Session,
         context: Arc<SessionContext>,
     ) -> Self {
-        Self { translator, session, context, known: LogIndex::ZERO, watches_people: false }
+        Self { translator, session, context, scanned_upto: LogIndex::ZERO, watches_people: false }
     }
 
     /// Does one piece of work, after which the translator's actions and the session's outputs must
@@ -78,7 +78,8 @@ impl Bridge {
         if self.translator.is_settling() {
             mailbox.wait_for_publish();
         }
-        // Check the flag first: an empty mailbox then means that nothing up to `known` was dropped.
+        // Check the flag first: an empty mailbox then means that nothing up to `scanned_upto` was
+        // dropped.
         if mailbox.take_behind() {
             self.record_scan();
             self.translator.on_behind();
@@ -88,7 +89,7 @@ impl Bridge {
             if self.check_ended(mailbox) {
                 return true;
             }
-            self.known = self.known.max(delivery.index);
+            self.scanned_upto = self.scanned_upto.max(delivery.index);
             for event in &delivery.events {
                 match *event {
                     SessionEvent::Event(Event::ReadTime { conversation, .. }) => {
@@ -110,7 +111,7 @@ impl Bridge {
             self.session.on_presence(updates, now);
         } else if !self.session.advance(now) {
             if self.session.is_caught_up() {
-                return self.translator.on_caught_up(self.known, now.into_std());
+                return self.translator.on_caught_up(self.scanned_upto, now.into_std());
             }
             return self.session.has_pushed_reachable() && self.translator.on_idle(now.into_std());
         }
@@ -119,7 +120,7 @@ impl Bridge {
 
     /// Notes that the session is about to look up all its conversations in the state.
     fn record_scan(&mut self) {
-        self.known = self.context.state.read(|r| r.applied);
+        self.scanned_upto = self.context.state.read(|r| r.applied);
     }
 
     /// Handles the answer to a query of the session.
@@ -136,12 +137,11 @@ impl Bridge {
     pub(crate) fn on_action(&mut self, action: Action, now: Instant) -> Option<Action> {
         match action {
             Action::Send(message) => {
-                if matches!(message, ClientMsg::Resume { .. }) {
+                if matches!(message, Request::Resume { .. }) {
                     self.record_scan();
                 }
                 self.session.on_frame(message, now);
             }
-            Action::Request(request) => self.session.on_request(request, now),
             other => return Some(other),
         }
         None
@@ -151,7 +151,7 @@ impl Bridge {
     pub(crate) fn on_output(&mut self, output: Output) {
         match output {
             Output::Send(message) => self.translator.on_message(message),
-            Output::Encoded(payload) => match decode_server(payload) {
+            Output::Encoded(payload) => match decode_reply(payload) {
                 Ok(message) => self.translator.on_message(message),
                 Err(error) => {
                     tracing::error!(%error, "a message for an IRC client cannot be read");

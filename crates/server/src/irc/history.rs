@@ -4,14 +4,12 @@
 use crate::history::{History, HistoryError};
 use crate::state_reader::StateReader;
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange, UserId};
-use rustchat_chat::limits;
 use rustchat_chat::messages::visibility::Visibility;
-use rustchat_chat::messages::{KIND_REACTION, Run};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::state::Listed;
 use rustchat_irc::query::{Anchor, Query, QueryResult, Selection, is_counted};
 use rustchat_store::StoreError;
-use rustchat_wire::{client, stored};
 use std::ops::Bound;
 
 /// Seqs that are read at a time.
@@ -134,40 +132,18 @@ enum Direction {
 }
 
 impl Readable<'_> {
-    /// The first stored runs in a range.
-    async fn runs(&self, from: Seq, to: Seq) -> Result<Vec<Run>, HistoryError> {
-        let page = self.history.visible_page(
-            self.visibility,
-            self.id,
-            SeqRange::new(from, to),
-            limits::PAGE_BYTES,
-        );
-        let mut all = Vec::new();
-        for (_, value) in page.await? {
-            let (runs, _) = stored::decode_runs(value)?;
-            all.extend(runs.into_iter().filter_map(|run| client::cut(run, from, to)));
-        }
-        Ok(all)
-    }
-
-    /// The commit time and the log index of a message, if it is stored.
-    async fn time_and_index(&self, seq: Seq) -> Result<Option<(u64, LogIndex)>, HistoryError> {
-        let page = self.history.page(self.id, seq, seq, 1).await?;
-        let Some((_, value)) = page.into_iter().next() else { return Ok(None) };
-        let (runs, index) = stored::decode_runs(value)?;
-        let run = runs.iter().find(|run| run.seqs().contains(seq));
-        Ok(run.map(|run| (run.at_ms, index)))
-    }
-
     /// The messages in a range, each as a run of its own.
     async fn messages(&self, from: Seq, to: Seq) -> Result<Vec<Run>, HistoryError> {
         let mut from = from.max(self.first);
         let to = to.min(self.last);
         let mut messages = Vec::new();
         while from <= to {
-            let runs = self.runs(from, to).await?;
+            let runs = self
+                .history
+                .visible_runs(self.visibility, self.id, SeqRange::new(from, to))
+                .await?;
             let Some(last) = runs.last() else { break };
-            from = last.last() + 1;
+            from = last.last_seq() + 1;
             for run in &runs {
                 messages.extend((0..run.bodies.len()).map(|offset| run.part(offset, 1)));
             }
@@ -182,8 +158,8 @@ impl Readable<'_> {
         };
         let mut runs = self.messages(seq, seq).await?;
         self.history.add_later_changes(self.visibility, &mut runs, self.last).await?;
-        let is_reaction = |run: &Run| run.bodies.iter().all(|body| body.kind == KIND_REACTION);
-        runs.retain(|run| run.first() > seq && is_reaction(run));
+        let is_reaction = |run: &Run| run.bodies.iter().all(|body| body.kind == BodyKind::Reaction);
+        runs.retain(|run| run.first_seq > seq && is_reaction(run));
         Ok(runs)
     }
 
@@ -199,8 +175,8 @@ impl Readable<'_> {
         let mut probe = self.last;
         while low < high {
             // A message that is not in the store yet counts as too late.
-            match self.time_and_index(probe).await? {
-                Some((at_ms, index)) if is_early(at_ms, index) => low = probe,
+            match self.history.message_with_index(self.id, probe).await? {
+                Some((run, index)) if is_early(run.at_ms, index) => low = probe,
                 _ => high = probe - 1,
             }
             probe =
@@ -292,7 +268,7 @@ impl Readable<'_> {
             }
             passed += STEP;
         }
-        page.sort_by_key(Run::first);
+        page.sort_by_key(|run| run.first_seq);
         Ok(page)
     }
 }

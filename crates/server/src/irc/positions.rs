@@ -4,11 +4,11 @@
 use crate::handle::ServerHandle;
 use parking_lot::Mutex;
 use rustchat_chat::command::{AccountCommand, Command};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::state::State;
 use rustchat_chat::users::irc::{REPLAY_GAPS, ReplayGap};
-use rustchat_wire::log;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,19 +24,19 @@ pub(super) struct Positions(Arc<Mutex<Unapplied>>);
 
 #[derive(Default)]
 struct Unapplied {
-    replayed: BTreeMap<DeviceId, Position>,
+    replayed: BTreeMap<DeviceId, ReplayPosition>,
     /// The epochs of connections that have ended.
     disconnected: BTreeMap<DeviceId, u64>,
     read_times: BTreeMap<(UserId, ConversationId), u64>,
 }
 
 #[derive(Clone)]
-pub(crate) struct Position {
+pub(crate) struct ReplayPosition {
     pub index: LogIndex,
     pub gaps: Vec<ReplayGap>,
 }
 
-impl Position {
+impl ReplayPosition {
     pub(crate) fn command(self, device: DeviceId) -> AccountCommand {
         let Self { index, gaps } = self;
         if gaps.is_empty() {
@@ -48,9 +48,14 @@ impl Position {
 }
 
 impl Positions {
-    pub(super) fn set_replayed(&self, server: &ServerHandle, device: DeviceId, position: Position) {
+    pub(super) fn set_replayed(
+        &self,
+        server: &ServerHandle,
+        device: DeviceId,
+        position: ReplayPosition,
+    ) {
         // The position stays if its gaps cannot be stored, and the next login repeats messages.
-        let most = if has_irc_rows(server) { REPLAY_GAPS } else { 0 };
+        let most = if server.state.supports(Feature::IrcState) { REPLAY_GAPS } else { 0 };
         if position.gaps.len() > most {
             return;
         }
@@ -76,7 +81,7 @@ impl Positions {
         self.submit_of(server, device);
         let has_token =
             server.state.read(|r| r.state.device(device).is_none_or(|it| it.row.token.is_some()));
-        if !has_token && has_irc_rows(server) {
+        if !has_token && server.state.supports(Feature::IrcState) {
             raise(&mut self.0.lock().disconnected, device, epoch, |epoch| *epoch);
             submit(server, AccountCommand::Disconnected { device, epoch });
         }
@@ -135,17 +140,12 @@ impl Unapplied {
     }
 }
 
-/// Whether all servers know gaps and disconnections.
-fn has_irc_rows(server: &ServerHandle) -> bool {
-    server.state.read(|r| r.state.check_safeguards_format().is_ok())
-}
-
 /// Keeps the value with the higher rank. Returns whether the key is new. Beyond the limit, new ones
 /// are dropped.
 fn raise<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: V, rank: fn(&V) -> u64) -> bool {
-    if let Some(known) = map.get_mut(&key) {
-        if rank(&value) > rank(known) {
-            *known = value;
+    if let Some(present) = map.get_mut(&key) {
+        if rank(&value) > rank(present) {
+            *present = value;
         }
         return false;
     }
@@ -153,8 +153,8 @@ fn raise<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: V, rank: fn(&V) -> 
 }
 
 fn submit(server: &ServerHandle, command: AccountCommand) {
-    if server.state.read(|r| r.state.check_admin_format()).is_ok()
-        && let Err(error) = server.node.submit(log::encode_command(&Command::Account(command)), 1)
+    if server.state.supports(Feature::Tokens)
+        && let Err(error) = server.submit(&Command::Account(command))
     {
         tracing::debug!(?error, "an IRC position is submitted again later");
     }

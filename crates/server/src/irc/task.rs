@@ -1,7 +1,7 @@
 //! Drives one IRC connection: its socket, queries and timers.
 
 use super::bridge::Bridge;
-use super::positions::{Position, Positions};
+use super::positions::{Positions, ReplayPosition};
 use super::{history, socket};
 use crate::history::History;
 use crate::listener::Permits;
@@ -26,7 +26,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 /// Pieces of work that are done in a row before other connections get their turn.
 const BATCH: usize = 256;
 
-/// What the IRC connections of a server share.
+/// The services that the IRC connections of a server share.
 pub(super) struct IrcGateway {
     pub name: Arc<str>,
     pub sessions: Arc<SessionServices>,
@@ -210,7 +210,11 @@ impl IrcTask {
                 }
                 Some(Action::Replayed(device, index, gaps)) => {
                     let server = &self.gateway.sessions.server;
-                    self.gateway.positions.set_replayed(server, device, Position { index, gaps });
+                    self.gateway.positions.set_replayed(
+                        server,
+                        device,
+                        ReplayPosition { index, gaps },
+                    );
                 }
                 Some(Action::ReadTime(user, conversation, at_ms)) => {
                     self.gateway.positions.set_read_time(
@@ -220,7 +224,7 @@ impl IrcTask {
                         at_ms,
                     );
                 }
-                Some(Action::Send(_) | Action::Request(_)) | None => {}
+                Some(Action::Send(_)) | None => {}
             }
         }
         let outputs = self.driver.execute(&mut self.bridge.session);

@@ -1,7 +1,7 @@
 //! A bounded queue that serves origins round robin and limits how many items each may have. When it
 //! is full, an origin with few items evicts an item of the origin with the most. Sans-IO.
 
-use super::origin::Origin;
+use super::origin::ClientNetwork;
 use std::collections::VecDeque;
 
 #[derive(Debug)]
@@ -10,7 +10,7 @@ pub(crate) struct FairQueue<T> {
     per_origin: usize,
     count: usize,
     /// In the order of their turns. No inner queue is empty.
-    waiting: VecDeque<(Origin, VecDeque<T>)>,
+    waiting: VecDeque<(ClientNetwork, VecDeque<T>)>,
 }
 
 impl<T> FairQueue<T> {
@@ -21,7 +21,7 @@ impl<T> FairQueue<T> {
 
     /// Adds an item. Returns the item that was evicted for it, or `item` itself if it does
     /// not fit.
-    pub(crate) fn push(&mut self, origin: Origin, item: T) -> Option<T> {
+    pub(crate) fn push(&mut self, origin: ClientNetwork, item: T) -> Option<T> {
         let own = self.waiting.iter().find(|(other, _)| *other == origin);
         let own = own.map_or(0, |(_, items)| items.len());
         if own >= self.per_origin {
@@ -77,8 +77,8 @@ mod tests {
     use rustchat_chat::scripts::seeds;
     use std::collections::BTreeMap;
 
-    fn origin(n: u8) -> Origin {
-        Origin::of([10, 0, 0, n].into())
+    fn origin(n: u8) -> ClientNetwork {
+        ClientNetwork::of([10, 0, 0, n].into())
     }
 
     #[test]

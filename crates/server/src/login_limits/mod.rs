@@ -10,10 +10,10 @@ pub(super) mod queue;
 mod slots;
 
 use deadline::LoginDeadline;
-use origin::Origin;
+use origin::ClientNetwork;
 use parking_lot::Mutex;
 use rustchat_chat::limits;
-use rustchat_wire::message::ServerMsg;
+use rustchat_wire::message::Reply;
 use slots::{Admission, Arrival, Slots, Ticket};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ pub(crate) struct PendingLogins {
 #[derive(Debug)]
 pub(crate) struct LoginPermit {
     slots: Arc<Mutex<Slots<CancellationToken>>>,
-    origin: Origin,
+    origin: ClientNetwork,
     ticket: Ticket,
     deadline: LoginDeadline,
     client_turn: bool,
@@ -65,7 +65,7 @@ impl PendingLogins {
     }
 
     fn acquire_for(&self, address: IpAddr, arrival: Arrival) -> Option<LoginPermit> {
-        let origin = Origin::of(address);
+        let origin = ClientNetwork::of(address);
         let evicted = CancellationToken::new();
         let now = Instant::now();
         let ticket = match self.slots.lock().acquire(origin, evicted.clone(), arrival, now) {
@@ -98,8 +98,8 @@ impl LoginPermit {
 
     /// Notes a message to the client. Any but a cluster state or a pong answers the submitted
     /// login.
-    pub(crate) const fn on_sent(&mut self, message: &ServerMsg) {
-        if !matches!(message, ServerMsg::Cluster(_) | ServerMsg::Pong(_)) {
+    pub(crate) const fn on_sent(&mut self, message: &Reply) {
+        if !matches!(message, Reply::Cluster(_) | Reply::Pong(_)) {
             self.logging_in = false;
         }
     }
@@ -148,12 +148,12 @@ impl LoginPermit {
 
 impl Eviction {
     /// The last message to the client.
-    pub(crate) fn message(self) -> ServerMsg {
+    pub(crate) fn message(self) -> Reply {
         match self {
-            Self::Displaced => ServerMsg::Busy { retry_after_ms: RETRY_AFTER_MS },
+            Self::Displaced => Reply::Busy { retry_after_ms: RETRY_AFTER_MS },
             Self::TooSlow => {
                 let text = "the login took too long".to_owned();
-                ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text }
+                Reply::GoAway { retry_after_ms: RETRY_AFTER_MS, text }
             }
         }
     }
@@ -180,10 +180,10 @@ mod tests {
         permit.set_busy(true);
         assert_eq!(permit.deadline.deadline(), None, "its password is looked at");
         permit.begin_login();
-        permit.on_sent(&ServerMsg::Cluster(ClusterState::default()));
+        permit.on_sent(&Reply::Cluster(ClusterState::default()));
         permit.set_busy(false);
         assert_eq!(permit.deadline.deadline(), None, "the log has its login");
-        permit.on_sent(&ServerMsg::Busy { retry_after_ms: 1 });
+        permit.on_sent(&Reply::Busy { retry_after_ms: 1 });
         permit.set_busy(false);
         assert!(permit.deadline.deadline().is_some(), "it must try again");
         assert_eq!(permit.evicted().now_or_never(), None);

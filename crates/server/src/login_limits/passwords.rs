@@ -1,9 +1,9 @@
 //! Hashes passwords with Argon2id, one at a time on a low-priority thread, so that a burst of
-//! logins cannot starve Raft of processor time. Delays logins after failed attempts. That thread also
-//! checks and counts the attempts, so guesses gain nothing by waiting in its queue together.
+//! logins cannot starve Raft of processor time. Delays logins after failed attempts. That thread
+//! also checks and counts the attempts, so guesses gain nothing by waiting in its queue together.
 
 use super::fair_queue::FairQueue;
-use super::origin::Origin;
+use super::origin::ClientNetwork;
 use argon2::password_hash::{Output, ParamsString, PasswordHash, Salt, SaltString};
 use argon2::{Algorithm, Argon2, Block, Params, Version};
 use parking_lot::Mutex;
@@ -54,6 +54,15 @@ pub(crate) enum PasswordError {
     Delayed(Duration),
     /// Argon2 failed.
     Failed,
+}
+
+impl PasswordError {
+    pub(crate) fn retry_after_ms(self) -> u32 {
+        match self {
+            Self::Delayed(wait) => u32::try_from(wait.as_millis()).unwrap_or(u32::MAX),
+            Self::Full | Self::Failed => 1_000,
+        }
+    }
 }
 
 /// One attempt to prove who somebody is.
@@ -194,7 +203,7 @@ impl HashQueue {
     /// answer.
     fn submit(&self, from: IpAddr, job: Job) {
         let QueueHandle(waiting) = &*self.queue_handle;
-        drop(waiting.queue.lock().jobs.push(Origin::of(from), job));
+        drop(waiting.queue.lock().jobs.push(ClientNetwork::of(from), job));
         waiting.changed.notify_one();
     }
 }
@@ -285,12 +294,12 @@ fn compute(argon2: &Argon2<'_>, password: &[u8], salt: Salt<'_>, length: usize) 
 }
 
 /// Hashes a new password on this thread.
-pub(crate) fn hash_now(password: &str) -> Option<String> {
+pub fn hash_password(password: &str) -> Option<String> {
     hash(prepared(password).as_bytes())
 }
 
 /// Whether a hash from elsewhere costs as much to check as one of ours.
-pub(crate) fn is_usual_hash(hash: &str) -> bool {
+pub fn is_usual_hash(hash: &str) -> bool {
     let nobody = hash_of_nobody();
     let parameters = |hash| str::split(hash, '$').take(4);
     parameters(hash).eq(parameters(&nobody))
@@ -323,9 +332,9 @@ fn verify(password: &[u8], hash: &str) -> Option<bool> {
     let version = hash.version.map(Version::try_from).transpose().ok()?.unwrap_or_default();
     let argon2 = Argon2::new(algorithm, version, Params::try_from(&hash).ok()?);
     let salt = hash.salt?;
-    let known = hash.hash?;
+    let expected = hash.hash?;
     // `Output` compares in constant time.
-    Some(compute(&argon2, password, salt, known.len())? == known)
+    Some(compute(&argon2, password, salt, expected.len())? == expected)
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -338,15 +347,15 @@ struct FailedAttempts {
 /// for the name alone: an attacker elsewhere cannot lock a user out.
 #[derive(Debug, Default)]
 struct Throttle {
-    failed: BTreeMap<(String, Origin), FailedAttempts>,
+    failed: BTreeMap<(String, ClientNetwork), FailedAttempts>,
     /// When each address has all its free attempts again.
-    refilled_at: BTreeMap<Origin, Instant>,
+    refilled_at: BTreeMap<ClientNetwork, Instant>,
 }
 
 impl Throttle {
     /// How long this name must still wait before its next attempt from this address.
     fn wait(&self, name: &str, address: IpAddr, now: Instant) -> Option<Duration> {
-        let origin = Origin::of(address);
+        let origin = ClientNetwork::of(address);
         let pair = self.failed.get(&(name.to_owned(), origin));
         let for_name = pair.map(|failed| failed.until.saturating_duration_since(now));
         let others_refill = ADDRESS_REFILL * (FREE_TRIES_PER_ADDRESS - 1);
@@ -357,12 +366,13 @@ impl Throttle {
 
     /// Counts a wrong password and sets the delay before the next attempt.
     fn failed(&mut self, name: &str, address: IpAddr, now: Instant) {
-        self.charge(Origin::of(address), now);
+        self.charge(ClientNetwork::of(address), now);
         if self.failed.len() >= limits::FAILED_LOGINS {
             self.evict_oldest(now);
         }
         let fresh = FailedAttempts { tries: 0, until: now };
-        let failed = self.failed.entry((name.to_owned(), Origin::of(address))).or_insert(fresh);
+        let failed =
+            self.failed.entry((name.to_owned(), ClientNetwork::of(address))).or_insert(fresh);
         failed.tries = failed.tries.saturating_add(1);
         let doublings = failed.tries.saturating_sub(FREE_TRIES);
         if doublings > 0 {
@@ -371,7 +381,7 @@ impl Throttle {
         }
     }
 
-    fn charge(&mut self, origin: Origin, now: Instant) {
+    fn charge(&mut self, origin: ClientNetwork, now: Instant) {
         let at = self.refilled_at.entry(origin).or_insert(now);
         *at = now.max(*at) + ADDRESS_REFILL;
         if self.refilled_at.len() > limits::FAILED_LOGINS {
@@ -385,7 +395,7 @@ impl Throttle {
     /// Forgets the name's failed attempts after a correct password. Those of the address stay, or
     /// one account would be enough to guess without a limit.
     fn passed(&mut self, name: &str, address: IpAddr) {
-        self.failed.remove(&(name.to_owned(), Origin::of(address)));
+        self.failed.remove(&(name.to_owned(), ClientNetwork::of(address)));
     }
 
     fn evict_oldest(&mut self, now: Instant) {

@@ -1,8 +1,8 @@
-//! The connections that wait for a slot. When thousands of clients come at once, the server then has
-//! work until all are served. A patient client stays in the queue, so that a slow server is not also
-//! busy with its retries.
+//! The connections that wait for a slot. When thousands of clients come at once, the server then
+//! has work until all are served. A patient client stays in the queue, so that a slow server is not
+//! also busy with its retries.
 
-use super::origin::Origin;
+use super::origin::ClientNetwork;
 use super::slots::Arrival;
 use super::{LoginPermit, PendingLogins};
 use rustchat_chat::limits;
@@ -89,7 +89,7 @@ impl<T> LoginQueue<T> {
         if slots.is_full() {
             return None;
         }
-        let has_room = |one: &Waiting<T>| !slots.is_at_limit(Origin::of(one.address));
+        let has_room = |one: &Waiting<T>| !slots.is_at_limit(ClientNetwork::of(one.address));
         match self.new.iter().rposition(has_room) {
             Some(at) => self.new.remove(at),
             None => self.patient.remove(self.patient.iter().position(has_room)?),

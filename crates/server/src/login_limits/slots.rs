@@ -2,11 +2,11 @@
 //! slot is left. Sans-IO.
 //!
 //! Slots are shared fairly between origins: an origin that holds more than twice as many loses one
-//! to an origin that holds less. Otherwise a connection is evicted only after [`MIN_HOLD`], and only
-//! for one that comes alone. Connections that the server is working for are never evicted, so that
-//! no work is wasted.
+//! to an origin that holds less. Otherwise a connection is evicted only after [`MIN_HOLD`], and
+//! only for one that comes alone. Connections that the server is working for are never evicted, so
+//! that no work is wasted.
 
-use crate::login_limits::origin::Origin;
+use crate::login_limits::origin::ClientNetwork;
 use rustchat_chat::limits;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -53,7 +53,7 @@ pub(super) struct Slots<T> {
     per_origin: usize,
     next: Ticket,
     /// By origin, then in order of arrival.
-    by_origin: BTreeMap<Origin, BTreeMap<Ticket, Slot<T>>>,
+    by_origin: BTreeMap<ClientNetwork, BTreeMap<Ticket, Slot<T>>>,
     count: usize,
 }
 
@@ -80,7 +80,7 @@ impl<T> Slots<T> {
     }
 
     /// Whether this origin has all the slots that it may have.
-    pub(super) fn is_at_limit(&self, origin: Origin) -> bool {
+    pub(super) fn is_at_limit(&self, origin: ClientNetwork) -> bool {
         self.by_origin.get(&origin).is_some_and(|own| own.len() >= self.per_origin)
     }
 
@@ -88,7 +88,7 @@ impl<T> Slots<T> {
     /// evicted.
     pub(super) fn acquire(
         &mut self,
-        origin: Origin,
+        origin: ClientNetwork,
         holder: T,
         arrival: Arrival,
         now: Instant,
@@ -119,7 +119,12 @@ impl<T> Slots<T> {
     }
 
     /// Notes whether the server waits for the client with this slot.
-    pub(super) fn set_client_turn(&mut self, origin: Origin, ticket: Ticket, awaits_client: bool) {
+    pub(super) fn set_client_turn(
+        &mut self,
+        origin: ClientNetwork,
+        ticket: Ticket,
+        awaits_client: bool,
+    ) {
         if let Some(slot) = self.by_origin.get_mut(&origin).and_then(|slots| slots.get_mut(&ticket))
         {
             slot.client_turn = awaits_client;
@@ -127,7 +132,7 @@ impl<T> Slots<T> {
     }
 
     /// Releases a slot. Does nothing if it is already free.
-    pub(super) fn release(&mut self, origin: Origin, ticket: Ticket) -> Option<T> {
+    pub(super) fn release(&mut self, origin: ClientNetwork, ticket: Ticket) -> Option<T> {
         let slots = self.by_origin.get_mut(&origin)?;
         let slot = slots.remove(&ticket)?;
         if slots.is_empty() {
@@ -143,7 +148,7 @@ impl<T> Slots<T> {
         &self,
         own: usize,
         is_old: impl Fn(Instant) -> bool,
-    ) -> Option<(Origin, Ticket)> {
+    ) -> Option<(ClientNetwork, Ticket)> {
         let most = self.by_origin.values().map(BTreeMap::len).max()?;
         let greatest = self.by_origin.iter().filter(|(_, slots)| slots.len() == most);
         let oldest = greatest.filter_map(|(origin, _)| {
@@ -155,7 +160,7 @@ impl<T> Slots<T> {
     /// The oldest connection of an origin that the server waits for, if it may be evicted.
     fn eviction_candidate(
         &self,
-        origin: Origin,
+        origin: ClientNetwork,
         holds: usize,
         own: usize,
         is_old: impl Fn(Instant) -> bool,
@@ -181,8 +186,8 @@ mod tests {
     use rustchat_chat::scripts::seeds;
     use std::net::Ipv4Addr;
 
-    fn origin(n: u8) -> Origin {
-        Origin::of(Ipv4Addr::new(10, 0, 0, n).into())
+    fn origin(n: u8) -> ClientNetwork {
+        ClientNetwork::of(Ipv4Addr::new(10, 0, 0, n).into())
     }
 
     fn ticket<T>(verdict: &Admission<T>) -> Ticket {
@@ -245,7 +250,7 @@ mod tests {
     }
 
     struct PendingLogin {
-        origin: Origin,
+        origin: ClientNetwork,
         awaits_client: bool,
         since: Instant,
     }
@@ -258,11 +263,11 @@ mod tests {
     }
 
     impl World {
-        fn of(&self, origin: Origin) -> impl Iterator<Item = &PendingLogin> {
+        fn of(&self, origin: ClientNetwork) -> impl Iterator<Item = &PendingLogin> {
             self.inside.values().filter(move |permit| permit.origin == origin)
         }
 
-        fn holds(&self, origin: Origin) -> usize {
+        fn holds(&self, origin: ClientNetwork) -> usize {
             self.of(origin).count()
         }
 
@@ -270,7 +275,7 @@ mod tests {
             self.inside.keys().copied().choose(rng)
         }
 
-        fn come(&mut self, from: Origin, arrival: Arrival) {
+        fn come(&mut self, from: ClientNetwork, arrival: Arrival) {
             let own = self.holds(from);
             let crowded = own >= self.slots.per_origin;
             let need = crowded || self.inside.len() >= self.slots.capacity;

@@ -19,7 +19,7 @@ const PAGE: usize = 256;
 
 /// The audience from one page of a user's conversations.
 #[derive(Debug, Default)]
-struct Audience {
+struct AudiencePage {
     /// The users to notify.
     users: BTreeSet<UserId>,
     large_rooms: Vec<ConversationId>,
@@ -27,7 +27,7 @@ struct Audience {
     last: Option<ConversationId>,
 }
 
-impl Audience {
+impl AudiencePage {
     fn page(state: &State, user: UserId, after: Bound<ConversationId>) -> Self {
         let mut found = Self::default();
         for listed in state.listed_after(user, after).take(PAGE) {
@@ -62,7 +62,7 @@ pub(super) fn publish_user(
     }
     let mut after = Bound::Unbounded;
     loop {
-        let page = state.read(|r| Audience::page(&r.state, user, after));
+        let page = state.read(|r| AudiencePage::page(&r.state, user, after));
         let users: Vec<UserId> = page.users.into_iter().collect();
         hub.queue_presence(&users, add);
         page.large_rooms.into_iter().for_each(|room| presence.rooms().on_changed(room));

@@ -43,8 +43,8 @@ pub(crate) fn for_link(state: &StateReader, presence: &Presence, link: &Link) ->
         return answer;
     }
     let contacts = state.read(|r| contacts(&r.state, link));
-    let known = presence.look_up(contacts.into_iter());
-    let online = known.into_iter().filter(|(_, online)| *online).map(|(user, _)| user);
+    let states = presence.look_up(contacts.into_iter());
+    let online = states.into_iter().filter(|(_, online)| *online).map(|(user, _)| user);
     let writers: Vec<Writer> = presence.roster().writing().collect();
     let writing = state.read(|r| writing_to(&r.state, link, writers));
     let answer = LinkPresence { online: online.take(limits::LINK_PRESENCE).collect(), writing };

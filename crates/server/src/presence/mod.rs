@@ -51,7 +51,7 @@ struct PresenceState {
 
 /// The recipients of presence messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Receiver {
+pub enum Recipients {
     Clients,
     Servers,
 }
@@ -65,10 +65,10 @@ impl Presence {
         self.shared.rooms.lock()
     }
 
-    fn sent(&self, to: Receiver) -> &AtomicU64 {
+    fn sent(&self, to: Recipients) -> &AtomicU64 {
         match to {
-            Receiver::Clients => &self.shared.to_clients,
-            Receiver::Servers => &self.shared.to_servers,
+            Recipients::Clients => &self.shared.to_clients,
+            Recipients::Servers => &self.shared.to_servers,
         }
     }
 
@@ -103,12 +103,12 @@ impl Presence {
     }
 
     /// Adds to the bytes sent.
-    pub(crate) fn add_sent(&self, to: Receiver, bytes: usize) {
+    pub(crate) fn add_sent(&self, to: Recipients, bytes: usize) {
         self.sent(to).fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
     /// Bytes sent since the node started.
-    pub(crate) fn bytes_sent(&self, to: Receiver) -> u64 {
+    pub(crate) fn bytes_sent(&self, to: Recipients) -> u64 {
         self.sent(to).load(Ordering::Relaxed)
     }
 }

@@ -23,9 +23,9 @@ pub(super) struct RoomCounts {
 impl RoomCounts {
     /// The last count. If there is none, the room is counted soon.
     pub(super) fn get(&mut self, room: ConversationId) -> Option<u32> {
-        let known = self.rooms.entry(room).or_default();
-        known.changed |= known.online.is_none();
-        known.online
+        let count = self.rooms.entry(room).or_default();
+        count.changed |= count.online.is_none();
+        count.online
     }
 
     /// Notes that a member came online or went offline.

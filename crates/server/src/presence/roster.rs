@@ -201,8 +201,8 @@ impl Roster {
         online: &BTreeSet<UserId>,
         now: Instant,
     ) {
-        let known = self.own.keys().copied().filter(|user| is_theirs(*user));
-        let gone: Vec<UserId> = known.filter(|user| !online.contains(user)).collect();
+        let listed = self.own.keys().copied().filter(|user| is_theirs(*user));
+        let gone: Vec<UserId> = listed.filter(|user| !online.contains(user)).collect();
         gone.into_iter().for_each(|user| self.leave(user, now, now));
         for user in online.iter().copied().filter(|user| is_theirs(*user)) {
             let until = Some(now + limits::LINK_PRESENCE_TIME);

@@ -1,7 +1,7 @@
 //! Sends presence to the other servers and to local sessions, and handles the other servers'
 //! messages.
 
-use super::{Presence, Receiver, audience};
+use super::{Presence, Recipients, audience};
 use crate::handle::ServerHandle;
 use crate::hub::Hub;
 use bytes::Bytes;
@@ -47,7 +47,7 @@ fn step(server: &ServerHandle, presence: &Presence, hub: &Hub, now: Instant) -> 
         let payload = message.encode();
         let bytes = payload.len();
         if server.node.send_presence(node_id, payload) {
-            presence.add_sent(Receiver::Servers, bytes);
+            presence.add_sent(Recipients::Servers, bytes);
         } else {
             presence.roster().on_not_sent(node_id, message);
         }

@@ -13,10 +13,11 @@ use rustchat_os::background;
 use rustchat_report::reason::Reason;
 use rustchat_store::StoreError;
 use rustchat_store::check::Exports;
-use rustchat_store::damage::{self, Damage, readable_page, unless_damaged};
+use rustchat_store::damage::{Damage, unless_damaged};
 use rustchat_store::deletions::carry_out_postponed;
 use rustchat_store::disk::DiskSpace;
 use rustchat_store::record::Table;
+use rustchat_store::{readable_page, repair};
 use std::io::ErrorKind;
 
 /// Readable files are given up for space only if this many other servers have them: one of these
@@ -27,7 +28,7 @@ const SPARE_COPIES: usize = 2;
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Obstacle {
     /// It has met damage, which may be repaired now.
-    #[error("the repair does not end: see \"Damaged data\" in docs/operations.md")]
+    #[error("the repair does not end: see docs/admin/damaged-data.md")]
     Unconfirmed,
     #[error(
         "no running server has a sound copy: start the others. If none has one, restore a backup \
@@ -59,15 +60,15 @@ pub(super) struct Round<'a> {
 impl Round<'_> {
     pub(super) async fn run(self) -> Result<(), Obstacle> {
         let store = &*self.server.store;
-        damage::remember(store).await?;
+        repair::remember_damage(store).await?;
         self.salvage().await?;
-        let count = damage::remember(store).await?;
+        let count = repair::remember_damage(store).await?;
         self.messages().await?;
         if !self.is_exportable().await? {
             self.copy_exports().await?;
             return Err(Obstacle::Unconfirmed);
         }
-        damage::forget(store, count).await?.then_some(()).ok_or(Obstacle::Unconfirmed)
+        repair::forget_damage(store, count).await?.then_some(()).ok_or(Obstacle::Unconfirmed)
     }
 
     async fn salvage(&self) -> Result<(), StoreError> {
@@ -186,7 +187,7 @@ impl Round<'_> {
         let mut after = None;
         for node_id in view.history.others(Slots::NONE) {
             while let Some(page) = view.history.page_of(node_id, Slots::NONE, after, true).await {
-                background::step(damage::adopt_exports(&*self.server.store, &page.rows)).await?;
+                background::step(repair::adopt_exports(&*self.server.store, &page.rows)).await?;
                 after = page.last;
                 if after.is_none() {
                     return Ok(());

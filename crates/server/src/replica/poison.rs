@@ -3,7 +3,9 @@
 use super::quarantine::PoisonCase;
 use super::{Replica, audiences};
 use rustchat_chat::command::Command;
-use rustchat_chat::state::{FORMAT, SHARDS_FORMAT, State};
+use rustchat_chat::feature::Feature;
+use rustchat_chat::ids::Format;
+use rustchat_chat::state::State;
 use rustchat_os::threads::spawn_blocking;
 use rustchat_raft::{Committed, Machine as _};
 use rustchat_store::StoreError;
@@ -34,7 +36,7 @@ impl Replica {
         let Some(cases) = self.cases.clone() else { return Err(error) };
         self.reload().await?;
         // Servers that do not know this format cannot be asked.
-        if self.format() < SHARDS_FORMAT {
+        if !self.format().supports(Feature::Shards) {
             return Err(error);
         }
         let state = self.reader.read(|r| r.state.clone());
@@ -75,7 +77,7 @@ fn clean(state: &State, mut entry: Committed) -> Option<Cleaned> {
     for item in std::mem::take(&mut entry.items) {
         match log::decode_command(item.clone()) {
             Err(WireError::Unknown(_)) => return None,
-            Ok(Command::SetFormat(format)) if format > FORMAT => return None,
+            Ok(Command::SetFormat(format)) if format > Format::CURRENT => return None,
             Err(_) => drop(left_out.insert("a damaged command".to_owned())),
             Ok(command) => {
                 commands.push(command);
@@ -139,7 +141,7 @@ mod tests {
         Command::Space(SpaceCommand::SetQuota { settings: u64::MAX, user: None, quota: 7 });
     const CLOSE: Command = Command::SetRegistration(Registration::Closed);
 
-    async fn replica(format: u32) -> Replica {
+    async fn replica(format: Format) -> Replica {
         let mut meta = Meta { cluster: CLUSTER, format, ..Meta::default() };
         meta.space.settings = u64::MAX;
         let store = Memory::new(NodeId(1));
@@ -165,8 +167,8 @@ mod tests {
 
     #[tokio::test]
     async fn commands_that_panic_leave_no_trace_and_the_others_are_applied() {
-        let mut poisoned = replica(FORMAT).await;
-        let mut healthy = replica(FORMAT).await;
+        let mut poisoned = replica(Format::CURRENT).await;
+        let mut healthy = replica(Format::CURRENT).await;
         let mut cases = poisoned.poison_entries();
         let agreed = tokio::spawn(async move {
             let case = cases.recv().await.unwrap();
@@ -183,7 +185,9 @@ mod tests {
 
     #[tokio::test]
     async fn nothing_is_left_out_without_agreement_or_during_an_upgrade() {
-        for (format, agrees) in [(FORMAT, false), (SHARDS_FORMAT - 1, true)] {
+        for (format, agrees) in
+            [(Format::CURRENT, false), (Format(Feature::Shards.since().0 - 1), true)]
+        {
             let mut replica = replica(format).await;
             let before = replica.state_rows();
             let mut cases = replica.poison_entries();

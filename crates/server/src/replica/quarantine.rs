@@ -4,8 +4,9 @@
 
 use crate::handle::ServerHandle;
 use futures::future::join_all;
-use rustchat_chat::ids::LogIndex;
-use rustchat_raft::{EventKind, PeerRequest, Topic};
+use rustchat_chat::ids::{LogIndex, RaftId};
+use rustchat_raft::{PeerRequest, Topic};
+use rustchat_wire::code::EventKind;
 use rustchat_wire::peer::quarantine::{EntryResult, decode_question, encode_question};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -27,7 +28,7 @@ pub(crate) struct PoisonCase {
     /// The rolling hash after the entry without the commands that fail.
     pub(super) hash: [u8; 32],
     /// Raft IDs; two sets while the membership changes.
-    pub(super) voters: Vec<Vec<u64>>,
+    pub(super) voters: Vec<Vec<RaftId>>,
     pub(super) left_out: BTreeSet<String>,
     /// Dropped if the server must stop instead.
     pub(super) agreed: oneshot::Sender<()>,
@@ -99,15 +100,15 @@ async fn agree(server: &ServerHandle, case: &PoisonCase, is_repeat: bool) -> boo
     let begin = Instant::now();
     loop {
         let connected = server.node.request_peers();
-        let asked = connected.clone().into_iter().map(|(node_id, raft_id)| async move {
+        let asked = connected.clone().into_iter().map(|raft_id| async move {
             let question = encode_question(case.index);
-            let answer = server.node.ask(node_id, Topic::Quarantine, question, ASK_TIMEOUT).await;
+            let answer =
+                server.node.ask(raft_id.node_id(), Topic::Quarantine, question, ASK_TIMEOUT).await;
             Some((raft_id, EntryResult::decode(answer.ok()?).ok()?))
         });
         let mut results: BTreeMap<_, _> = join_all(asked).await.into_iter().flatten().collect();
         results.insert(server.node.raft_id(), EntryResult::Proposed(case.hash));
-        let is_connected = |id| connected.iter().any(|(_, raft_id)| *raft_id == id);
-        let is_awaited = |id| begin.elapsed() < GRACE && (!is_repeat || is_connected(id));
+        let is_awaited = |id| begin.elapsed() < GRACE && (!is_repeat || connected.contains(&id));
         if let Some(agreed) = verdict(case.hash, &case.voters, &results, is_awaited) {
             return agreed;
         }
@@ -118,15 +119,15 @@ async fn agree(server: &ServerHandle, case: &PoisonCase, is_repeat: bool) -> boo
 /// `None` while too few servers have a result.
 fn verdict(
     hash: [u8; 32],
-    voters: &[Vec<u64>],
-    results: &BTreeMap<u64, EntryResult>,
-    is_awaited: impl Fn(u64) -> bool,
+    voters: &[Vec<RaftId>],
+    results: &BTreeMap<RaftId, EntryResult>,
+    is_awaited: impl Fn(RaftId) -> bool,
 ) -> Option<bool> {
     if results.values().any(|result| matches!(result, EntryResult::Applied(_))) {
         return Some(results.values().any(|result| *result == EntryResult::Applied(hash)));
     }
-    let agrees = |id: &u64| results.get(id) == Some(&EntryResult::Proposed(hash));
-    let suffice = |voters: &Vec<u64>| {
+    let agrees = |id: &RaftId| results.get(id) == Some(&EntryResult::Proposed(hash));
+    let suffice = |voters: &Vec<RaftId>| {
         voters.iter().filter(|id| agrees(id)).count() > voters.len() / 2
             && voters.iter().all(|id| agrees(id) || !is_awaited(*id))
     };
@@ -150,8 +151,9 @@ mod tests {
             (Proposed(own), Applied(other), Some(false), Some(false)),
         ] {
             let sent = [Proposed(own), second, third].map(|one| EntryResult::decode(one.encode()));
-            let results = (1..).zip(sent.map(Result::unwrap)).collect();
-            let found = [true, false].map(|all| verdict(own, &[vec![1, 2, 3]], &results, |_| all));
+            let results = (1..).map(RaftId).zip(sent.map(Result::unwrap)).collect();
+            let voters = [[1, 2, 3].map(RaftId).to_vec()];
+            let found = [true, false].map(|all| verdict(own, &voters, &results, |_| all));
             assert_eq!(found, [at_once, later], "{results:?}");
         }
     }

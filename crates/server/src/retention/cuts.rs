@@ -1,8 +1,9 @@
 //! Finds the messages that are beyond a limit, the oldest of all conversations first.
 
 use super::ROWS_PER_COMMAND;
-use super::pages::{Pages, read};
-use crate::history::{HistoryError, is_lost};
+use super::pages::Pages;
+use crate::handle::ServerHandle;
+use crate::history::{History, HistoryError, is_lost};
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq, SeqRange};
 use rustchat_chat::messages::Run;
 use rustchat_chat::shards::{Slots, range_of, slot_of};
@@ -23,8 +24,8 @@ const AGE_SLACK_MS: u64 = 3_600_000;
 /// For the same reason, a cut by size frees the limit divided by this.
 const SIZE_SLACK: u64 = 20;
 
-/// What the planner needs of the state.
-pub(crate) struct Limits {
+/// The part of the state that the planner needs.
+pub(super) struct Limits {
     version: u64,
     retention: Retention,
     pub(super) bytes: u64,
@@ -32,7 +33,7 @@ pub(crate) struct Limits {
 }
 
 impl Limits {
-    pub(crate) fn of(state: &State) -> Self {
+    pub(super) fn of(state: &State) -> Self {
         let space = state.meta().space;
         let histories = state.message_histories().filter(|(_, last, own)| *last > own.removed_upto);
         let histories = histories.collect();
@@ -46,7 +47,7 @@ impl Limits {
     }
 
     /// The limits as they would be with this retention of a room, or of the cluster.
-    pub(crate) fn with(mut self, room: Option<ConversationId>, new: Retention) -> Self {
+    pub(super) fn with(mut self, room: Option<ConversationId>, new: Retention) -> Self {
         match room {
             Some(room) => {
                 self.histories.retain(|(id, ..)| *id == room);
@@ -83,7 +84,7 @@ fn messages(run: &Run) -> impl Iterator<Item = Message> {
         position: LastRemoved {
             number: run.first_number + offset,
             conversation: run.conversation,
-            seq: run.first() + offset,
+            seq: run.first_seq + offset,
             at_ms: run.at_ms,
         },
         device: (run.group == 0).then_some(run.device),
@@ -94,12 +95,12 @@ fn messages(run: &Run) -> impl Iterator<Item = Message> {
 
 /// Reads the history for one plan. An unreadable slot is tried only once, since each attempt is
 /// slow.
-struct Reader<'a> {
+struct PlanReader<'a> {
     history: &'a dyn Pages,
     unreachable: Slots,
 }
 
-impl Reader<'_> {
+impl PlanReader<'_> {
     /// Empty if the first of these messages cannot be read now.
     async fn read(
         &mut self,
@@ -109,10 +110,9 @@ impl Reader<'_> {
     ) -> Result<Vec<Run>, HistoryError> {
         let slot = slot_of(id, from);
         if !self.unreachable.contains(slot) {
-            match read(self.history, id, SeqRange::new(from, to.min(range_of(from).to)), max_bytes)
-                .await
-            {
-                Ok(runs) if runs.first().is_some_and(|run| run.first() == from) => {
+            let seqs = SeqRange::new(from, to.min(range_of(from).to));
+            match self.history.read(id, seqs, max_bytes).await {
+                Ok(runs) if runs.first().is_some_and(|run| run.first_seq == from) => {
                     return Ok(runs);
                 }
                 Ok(_) | Err(HistoryError::NoHolder) => self.unreachable.set(slot, true),
@@ -124,7 +124,7 @@ impl Reader<'_> {
 }
 
 /// A conversation that has a limit.
-struct Candidate {
+struct LimitedHistory {
     /// Seqs of the first message that is kept so far, and of the last one.
     next: Seq,
     last: Seq,
@@ -136,7 +136,7 @@ struct Candidate {
     page: VecDeque<Message>,
 }
 
-impl Candidate {
+impl LimitedHistory {
     fn new(last: Seq, own: HistorySpace, cluster: Retention, now_ms: u64) -> Self {
         let ages = [own.retention.max_age_s, cluster.max_age_s];
         let age_ms = ages.into_iter().find(|age| *age > 0).unwrap_or(u64::MAX).saturating_mul(1000);
@@ -154,7 +154,7 @@ impl Candidate {
     /// The message at `next`; `None` if there is none, or it cannot be read now.
     async fn first(
         &mut self,
-        reader: &mut Reader<'_>,
+        reader: &mut PlanReader<'_>,
         id: ConversationId,
     ) -> Result<Option<Message>, HistoryError> {
         if self.page.is_empty() && self.next <= self.last {
@@ -167,7 +167,7 @@ impl Candidate {
 
 /// The cuts for one command.
 #[derive(Default)]
-pub(crate) struct Plan {
+pub struct Plan {
     pub messages: u64,
     /// Some messages could not be read, and may be beyond a limit, too.
     pub is_partial: bool,
@@ -180,7 +180,7 @@ pub(crate) struct Plan {
 
 impl Plan {
     /// Whether further messages may be beyond a limit, too.
-    pub(crate) fn is_full(&self) -> bool {
+    pub fn is_full(&self) -> bool {
         let rows = self.histories.len().max(self.devices.len());
         rows >= ROWS_PER_COMMAND || self.messages >= MESSAGES_PER_COMMAND
     }
@@ -211,7 +211,7 @@ impl Plan {
 }
 
 #[derive(Default)]
-pub(crate) struct Planner {
+pub(super) struct Planner {
     /// Seq and time of each conversation's oldest message, so that only cuts read the store.
     oldest: BTreeMap<ConversationId, (Seq, u64)>,
 }
@@ -219,71 +219,117 @@ pub(crate) struct Planner {
 impl Planner {
     /// # Errors
     /// This server's store cannot be read.
-    pub(crate) async fn plan(
+    pub(super) async fn plan(
         &mut self,
         history: &dyn Pages,
         limits: Limits,
         now_ms: u64,
     ) -> Result<Plan, HistoryError> {
-        let mut reader = Reader { history, unreachable: Slots::NONE };
-        let mut of_all = excess(limits.bytes, limits.retention.max_bytes);
-        let mut candidates = BTreeMap::new();
-        let mut by_time = BTreeSet::new();
+        let mut cutter = Cutter {
+            reader: PlanReader { history, unreachable: Slots::NONE },
+            cluster_excess: excess(limits.bytes, limits.retention.max_bytes),
+            candidates: BTreeMap::new(),
+            by_time: BTreeSet::new(),
+            plan: Plan { version: limits.version, ..Plan::default() },
+            has_cut_by_size: false,
+        };
         for (id, last, own) in limits.histories {
-            let one = Candidate::new(last, own, limits.retention, now_ms);
-            let is_large = of_all > 0 || one.excess > 0;
-            if (is_large || one.overdue_ms > 0)
-                && let Some(at_ms) = self.time_of(&mut reader, id, one.next).await?
-                && (is_large || at_ms < one.overdue_ms)
+            let limited = LimitedHistory::new(last, own, limits.retention, now_ms);
+            let is_large = cutter.cluster_excess > 0 || limited.excess > 0;
+            if (is_large || limited.overdue_ms > 0)
+                && let Some(at_ms) = self.time_of(&mut cutter.reader, id, limited.next).await?
+                && (is_large || at_ms < limited.overdue_ms)
             {
-                by_time.insert((at_ms, id));
-                candidates.insert(id, one);
+                cutter.by_time.insert((at_ms, id));
+                cutter.candidates.insert(id, limited);
             }
         }
-        let mut plan = Plan { version: limits.version, ..Plan::default() };
-        let mut has_sizes = false;
         // Cuts by age or by a room's size come first, because they also reduce the cluster's size.
-        for is_for_all in [false, true] {
-            let mut queue = std::mem::take(&mut by_time);
-            while !plan.is_full()
-                && let Some((at_ms, id)) = queue.pop_first()
-            {
-                let Some(one) = candidates.get_mut(&id) else { continue };
-                // Messages that cannot be read may be the oldest of all.
-                let is_oldest = is_for_all && of_all > 0 && reader.unreachable.is_empty();
-                let is_young = at_ms >= one.expired_ms;
-                if is_young && one.excess == 0 && !is_oldest {
-                    by_time.insert((at_ms, id));
-                    continue;
-                }
-                let Some(message) = one.first(&mut reader, id).await? else { continue };
-                plan.add(message);
-                has_sizes |= is_young;
-                one.page.pop_front();
-                one.next = message.position.seq + 1;
-                one.excess = one.excess.saturating_sub(message.bytes);
-                of_all = of_all.saturating_sub(message.bytes);
-                queue.extend(
-                    one.first(&mut reader, id).await?.map(|next| (next.position.at_ms, id)),
-                );
-            }
-        }
-        let cut = candidates.iter().filter(|(id, _)| has_sizes && plan.histories.contains_key(id));
-        let by_size = cut.map(|(id, one)| (*id, one.last)).collect();
-        Ok(Plan { by_size, is_partial: !reader.unreachable.is_empty(), ..plan })
+        cutter.cut_oldest(Pass::OwnLimits).await?;
+        cutter.cut_oldest(Pass::ClusterSize).await?;
+        Ok(cutter.finish())
     }
 
     async fn time_of(
         &mut self,
-        reader: &mut Reader<'_>,
+        reader: &mut PlanReader<'_>,
         id: ConversationId,
         seq: Seq,
     ) -> Result<Option<u64>, HistoryError> {
-        if let Some((_, at_ms)) = self.oldest.get(&id).filter(|(known, _)| *known == seq) {
+        if let Some((_, at_ms)) = self.oldest.get(&id).filter(|(oldest, _)| *oldest == seq) {
             return Ok(Some(*at_ms));
         }
         let at_ms = reader.read(id, SeqRange::new(seq, seq), 1).await?.first().map(|run| run.at_ms);
         self.oldest.extend(at_ms.map(|at_ms| (id, (seq, at_ms))));
         Ok(at_ms)
     }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Pass {
+    OwnLimits,
+    ClusterSize,
+}
+
+/// A plan in the making.
+struct Cutter<'a> {
+    reader: PlanReader<'a>,
+    /// Bytes that must still go for the cluster's limit.
+    cluster_excess: u64,
+    candidates: BTreeMap<ConversationId, LimitedHistory>,
+    /// The candidates, by the time of their oldest message that is kept so far.
+    by_time: BTreeSet<(u64, ConversationId)>,
+    plan: Plan,
+    has_cut_by_size: bool,
+}
+
+impl Cutter<'_> {
+    async fn cut_oldest(&mut self, pass: Pass) -> Result<(), HistoryError> {
+        let mut queue = std::mem::take(&mut self.by_time);
+        while !self.plan.is_full()
+            && let Some((at_ms, id)) = queue.pop_first()
+        {
+            let is_for_cluster = pass == Pass::ClusterSize && self.may_cut_for_cluster();
+            let Some(limited) = self.candidates.get_mut(&id) else { continue };
+            let is_young = at_ms >= limited.expired_ms;
+            if is_young && limited.excess == 0 && !is_for_cluster {
+                self.by_time.insert((at_ms, id));
+                continue;
+            }
+            let Some(message) = limited.first(&mut self.reader, id).await? else { continue };
+            self.plan.add(message);
+            self.has_cut_by_size |= is_young;
+            self.cluster_excess = self.cluster_excess.saturating_sub(message.bytes);
+            limited.page.pop_front();
+            limited.next = message.position.seq + 1;
+            limited.excess = limited.excess.saturating_sub(message.bytes);
+            let next = limited.first(&mut self.reader, id).await?;
+            queue.extend(next.map(|next| (next.position.at_ms, id)));
+        }
+        Ok(())
+    }
+
+    /// Messages that cannot be read may be the oldest of all, and no newer ones go in their place.
+    fn may_cut_for_cluster(&self) -> bool {
+        self.cluster_excess > 0 && self.reader.unreachable.is_empty()
+    }
+
+    fn finish(mut self) -> Plan {
+        if self.has_cut_by_size {
+            self.candidates.retain(|id, _| self.plan.histories.contains_key(id));
+            self.plan.by_size = self.candidates.iter().map(|(id, cut)| (*id, cut.last)).collect();
+        }
+        Plan { is_partial: !self.reader.unreachable.is_empty(), ..self.plan }
+    }
+}
+
+/// The first cuts that a new retention of a room, or of the cluster, would cause.
+pub async fn preview(
+    server: &ServerHandle,
+    history: &History,
+    room: Option<ConversationId>,
+    retention: Retention,
+) -> Result<Plan, HistoryError> {
+    let limits = server.state.read(|r| Limits::of(&r.state)).with(room, retention);
+    Planner::default().plan(history, limits, server.node.now_ms()).await
 }

@@ -1,13 +1,14 @@
 //! While this server leads, looks up the messages that new deletions in rooms refer to, and
 //! proposes their seqs. From then on they do not count as unread.
 
-use super::{POLL_INTERVAL, pages};
+use super::POLL_INTERVAL;
+use super::pages::Pages;
 use crate::handle::ServerHandle;
 use crate::history::{History, HistoryError, Locator};
 use rustchat_chat::command::{Command, ResolveDeletions};
 use rustchat_chat::ids::{ConversationId, Group, SeqRange};
 use rustchat_chat::limits;
-use rustchat_chat::messages::KIND_DELETION;
+use rustchat_chat::messages::BodyKind;
 use rustchat_chat::rooms::deleted::merged;
 use rustchat_chat::state::State;
 use std::time::Duration;
@@ -54,14 +55,14 @@ async fn look_up(
     if seqs.from <= removed {
         return Ok(ResolveDeletions { room, upto: removed, deleted: Vec::new() });
     }
-    let runs = pages::read(history, room, seqs, limits::PAGE_BYTES).await?;
-    let upto = runs.last().ok_or(HistoryError::NoHolder)?.last();
+    let runs = history.read(room, seqs, limits::PAGE_BYTES).await?;
+    let upto = runs.last().ok_or(HistoryError::NoHolder)?.last_seq();
     let mut locator = Locator::default();
     let mut deleted = Vec::new();
     for body in runs.iter().flat_map(|run| &run.bodies) {
         // Notes and changes have never counted.
         let target =
-            body.changed().filter(|id| body.kind == KIND_DELETION && id.group != Group::MAX);
+            body.changed().filter(|id| body.kind == BodyKind::Deletion && id.group != Group::MAX);
         if let Some(id) = target
             && let Some(found) = locator.find(history, id).await?
             && found.conversation == room

@@ -1,10 +1,10 @@
 //! Proposes cuts and corrections of the counts while this server leads.
 
-use super::cuts::Plan;
+use super::POLL_INTERVAL;
+use super::cuts::{Limits, Plan, Planner};
 use super::pages::visit;
 use super::recount::Counts;
 use super::sizes::{Sizes, deletions};
-use super::{Limits, POLL_INTERVAL, Planner};
 use crate::handle::ServerHandle;
 use crate::history::{History, HistoryError};
 use rustchat_chat::command::Command;

@@ -14,15 +14,16 @@ mod task;
 #[cfg(test)]
 mod tests;
 
-pub(super) use cuts::{Limits, Planner};
-pub(super) use scrub::scrub;
+pub use cuts::{Plan, preview};
+pub use scrub::{ScrubError, scrub};
 pub(super) use task::run;
 
 use super::handle::ServerHandle;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::space::Retention;
-use rustchat_chat::state::{ADMIN_FORMAT, State};
+use rustchat_chat::state::State;
 use rustchat_os::clock::now_ms;
-use rustchat_wire::space_status::SpaceStatus;
+use rustchat_wire::status::SpaceStatus;
 use std::ops::Bound;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -33,13 +34,13 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const ROWS_PER_COMMAND: usize = 256;
 
 /// `None` until all servers are upgraded, since nothing is counted before.
-pub(crate) fn status(server: &ServerHandle) -> Option<SpaceStatus> {
+pub fn status(server: &ServerHandle) -> Option<SpaceStatus> {
     let removal_lag_s = match server.store.upkeep().behind_since_ms.load(Ordering::Relaxed) {
         0 => 0,
         since_ms => now_ms().saturating_sub(since_ms) / 1000 + 1,
     };
     server.state.read(|r| {
-        let is_counted = r.state.meta().format >= ADMIN_FORMAT;
+        let is_counted = r.state.supports(Feature::Retention);
         is_counted.then(|| SpaceStatus { removal_lag_s, ..status_of(&r.state) })
     })
 }

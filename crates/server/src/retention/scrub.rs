@@ -14,7 +14,7 @@ const INTERVAL: Duration = Duration::from_secs(24 * 3600);
 const PURGE_TIME: Duration = Duration::from_secs(150);
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ScrubError {
+pub enum ScrubError {
     #[error("the disk is too full to rewrite the files: free twice their size and 128 MB")]
     DiskFull,
     #[error("a backup or a snapshot is reading the history: try again after it")]
@@ -54,7 +54,7 @@ pub(super) async fn daily(server: &ServerHandle) {
 }
 
 /// Returns once no file has text that was deleted or cut off before the call.
-pub(crate) async fn scrub(server: &ServerHandle) -> Result<(), ScrubError> {
+pub async fn scrub(server: &ServerHandle) -> Result<(), ScrubError> {
     let failed = |error: StoreError| {
         let text = error.to_string();
         if !error.is_temporary() {

@@ -1,11 +1,11 @@
 //! Lower bounds of the conversations' sizes. The state's counts include messages deleted since the
 //! last count began, so a cut based on them would remove too much.
 
-use super::Limits;
+use super::cuts::Limits;
 use super::pages::{Pages, visit};
 use crate::history::HistoryError;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
-use rustchat_chat::messages::{KIND_DELETION, KIND_EDIT, Run};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::space::{Adjustment, counted_bytes};
 use std::collections::BTreeMap;
 
@@ -21,18 +21,18 @@ pub(super) struct Size {
 
 impl Size {
     pub(super) fn add(&mut self, run: &Run) {
-        self.last_seq = run.last();
+        self.last_seq = run.last_seq();
         for body in &run.bodies {
             let bytes = counted_bytes(body);
             self.bytes += bytes;
             self.largest = self.largest.max(bytes);
-            self.edits += if body.kind == KIND_EDIT { bytes } else { 0 };
+            self.edits += if body.kind == BodyKind::Edit { bytes } else { 0 };
         }
     }
 }
 
 pub(super) fn deletions(run: &Run) -> u64 {
-    run.bodies.iter().filter(|body| body.kind == KIND_DELETION).count() as u64
+    run.bodies.iter().filter(|body| body.kind == BodyKind::Deletion).count() as u64
 }
 
 #[derive(Default)]

@@ -1,29 +1,31 @@
 //! Limits, cuts and counts, with a state and a store in memory.
 
-use super::pages::{Pages, read};
+use super::cuts::{Limits, Planner};
+use super::pages::Pages;
 use super::recount::Counts;
 use super::sizes::Sizes;
-use super::{Limits, Planner};
-use crate::history::HistoryError;
+use crate::StateReader;
+use crate::history::{History, HistoryError};
 use async_trait::async_trait;
-use bytes::Bytes;
 use futures::FutureExt as _;
 use rand::Rng;
 use rustchat_chat::command::{ChangeRoom, Command, Register, Requester, RoomAction, Send, Target};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{
-    ChangeId, ConversationId, LogIndex, LoginId, MessageId, NodeId, Seq, SeqRange,
+    ChangeId, ConversationId, Format, LogIndex, LoginId, MessageId, NodeId, Seq, SeqRange,
 };
-use rustchat_chat::messages::{Body, KIND_TEXT};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::scripts::{CLUSTER, device, seeds, user};
 use rustchat_chat::space::{Retention, SpaceCommand, UNLIMITED, counted_bytes};
-use rustchat_chat::state::{ADMIN_FORMAT, EDITS_FORMAT, State};
+use rustchat_chat::state::State;
 use rustchat_store::memory::Memory;
 use rustchat_store::prelude::*;
 use rustchat_store::record::{Checkpoint, LogId};
 use rustchat_store::{Removals, Sweeper};
 use rustchat_wire::{log, stored};
+use std::sync::Arc;
 
 const ROOM: ConversationId = ConversationId(1);
 const DIRECT: ConversationId = ConversationId(2);
@@ -35,31 +37,31 @@ fn block_on<T>(future: impl Future<Output = T>) -> T {
 /// Alice writes to Bob and into a room of both. Each entry takes a second.
 struct World {
     state: State,
-    store: Memory,
+    store: Arc<Memory>,
     index: u64,
     unreachable: Option<ConversationId>,
 }
 
 #[async_trait]
 impl Pages for World {
-    async fn values(
+    async fn read(
         &self,
         id: ConversationId,
-        SeqRange { from, to }: SeqRange,
+        seqs: SeqRange,
         max_bytes: usize,
-    ) -> Result<Vec<(Seq, Bytes)>, HistoryError> {
+    ) -> Result<Vec<Run>, HistoryError> {
         if self.unreachable == Some(id) {
             return Err(HistoryError::NoHolder);
         }
-        Ok(self.store.history(id, SeqRange::new(from, to), max_bytes).await?)
+        History::local(self.store.clone(), StateReader::default()).read(id, seqs, max_bytes).await
     }
 }
 
 impl World {
-    fn new(format: u32) -> Self {
+    fn new(format: Format) -> Self {
         let mut world = Self {
             state: State::default(),
-            store: Memory::new(NodeId(1)),
+            store: Arc::new(Memory::new(NodeId(1))),
             index: 1000,
             unreachable: None,
         };
@@ -142,19 +144,19 @@ impl World {
         let cut = self.plan();
         self.apply(cut.clone());
         self.apply(cut);
-        block_on(Sweeper::default().sweep(&self.store, &Removals::of(&self.state))).unwrap();
+        block_on(Sweeper::default().sweep(&*self.store, &Removals::of(&self.state))).unwrap();
     }
 
     /// All bodies that the store has from a seq on.
     fn stored(&self, id: ConversationId, from: u64) -> Vec<Body> {
-        let runs =
-            block_on(read(self, id, SeqRange::new(Seq(from), Seq::MAX), usize::MAX)).unwrap();
+        let runs = block_on(self.read(id, SeqRange::new(Seq(from), Seq::MAX), usize::MAX)).unwrap();
         runs.into_iter().flat_map(|run| run.bodies).collect()
     }
 
     /// The numbers of stored texts in the room and in the direct conversation.
     fn texts(&self) -> [usize; 2] {
-        [ROOM, DIRECT].map(|id| self.stored(id, 1).iter().filter(|b| b.kind == KIND_TEXT).count())
+        [ROOM, DIRECT]
+            .map(|id| self.stored(id, 1).iter().filter(|b| b.kind == BodyKind::Text).count())
     }
 }
 
@@ -170,7 +172,7 @@ fn message(number: u64) -> MessageId {
 #[test]
 fn a_room_has_the_age_of_the_cluster_unless_it_has_its_own() {
     for (own, left) in [(0, [1, 1]), (UNLIMITED, [3, 1]), (500, [3, 1]), (10, [0, 1])] {
-        let mut world = World::new(ADMIN_FORMAT);
+        let mut world = World::new(Feature::Retention.since());
         for (count, pause_s) in [(2, 100), (1, 20)] {
             world.send(ROOM, texts(count));
             world.send(DIRECT, texts(count));
@@ -188,7 +190,7 @@ fn a_room_has_the_age_of_the_cluster_unless_it_has_its_own() {
 #[test]
 fn sizes_remove_the_oldest_messages_and_no_more_than_needed() {
     for (of_room, left) in [(0, [5, 2]), (2500, [2, 5])] {
-        let mut world = World::new(ADMIN_FORMAT);
+        let mut world = World::new(Feature::Retention.since());
         world.send(DIRECT, texts(5));
         world.send(ROOM, texts(5));
         world.limit(None, 0, 8000);
@@ -200,7 +202,7 @@ fn sizes_remove_the_oldest_messages_and_no_more_than_needed() {
 
 #[test]
 fn a_cut_is_void_once_a_limit_has_changed_and_so_is_a_late_limit() {
-    let mut world = World::new(ADMIN_FORMAT);
+    let mut world = World::new(Feature::Retention.since());
     world.send(DIRECT, texts(5));
     world.limit(None, 0, 1);
     let cut = world.plan();
@@ -214,10 +216,10 @@ fn a_cut_is_void_once_a_limit_has_changed_and_so_is_a_late_limit() {
 
 #[test]
 fn a_quota_refuses_what_does_not_fit_until_there_is_room_again() {
-    let mut world = World::new(ADMIN_FORMAT);
+    let mut world = World::new(Feature::Retention.since());
     world.apply(Command::Space(SpaceCommand::SetQuota { settings: 0, user: None, quota: 2000 }));
     assert_eq!(world.send(DIRECT, texts(3)), [(3, Refusal::OverQuota)]);
-    let padded = Body { data: vec![0; 500].into(), ..Body::deletion(message(1)) };
+    let padded = Body::deletion(message(1)).with_data(vec![0; 500]);
     let deletions = vec![padded, Body::deletion(message(1))];
     assert_eq!(world.send(DIRECT, deletions), [(4, Refusal::OverQuota)]);
     world.round();
@@ -230,11 +232,11 @@ fn a_quota_refuses_what_does_not_fit_until_there_is_room_again() {
 #[test]
 fn bytes_and_unread_messages_are_what_the_store_has() {
     seeds(30, |rng| {
-        let mut world = World::new(EDITS_FORMAT);
+        let mut world = World::new(Feature::Edits.since());
         world.send(DIRECT, texts(3));
         world.limit(None, 1, 1);
         assert_eq!(world.state.meta().space, Default::default(), "not upgraded yet");
-        world.apply(Command::SetFormat(ADMIN_FORMAT));
+        world.apply(Command::SetFormat(Feature::Retention.since()));
         let max_bytes = rng.random_range(1000..20_000);
         world.limit(None, rng.random_range(0..80), max_bytes);
         for step in 0..25 {
@@ -251,7 +253,7 @@ fn bytes_and_unread_messages_are_what_the_store_has() {
             let bytes: u64 = all.iter().map(counted_bytes).sum();
             assert!(bytes <= max_bytes);
             assert_eq!(state.meta().space.bytes, bytes);
-            let is_note = |body: &&Body| body.kind == rustchat_chat::messages::KIND_NOTE;
+            let is_note = |body: &&Body| body.kind == rustchat_chat::messages::BodyKind::Note;
             let notes: u64 = all.iter().filter(is_note).map(counted_bytes).sum();
             assert_eq!(state.bytes_of(user(1)), bytes - notes);
             let remaining = world.stored(ROOM, (state.removed_upto(ROOM) + 1).0);
@@ -267,7 +269,7 @@ fn bytes_and_unread_messages_are_what_the_store_has() {
 #[test]
 fn no_message_is_removed_in_place_of_one_that_was_deleted_during_a_count() {
     for (max_bytes, removed) in [(9500, 0), (5500, 4)] {
-        let mut world = World::new(ADMIN_FORMAT);
+        let mut world = World::new(Feature::Retention.since());
         let long = "x".repeat(10_000);
         world.send(DIRECT, texts(8));
         world.send(DIRECT, vec![Body::text(long.clone())]);
@@ -288,7 +290,7 @@ fn an_unreachable_conversation_holds_up_only_counts_and_the_size_of_the_cluster(
     for (max_age_s, of_cluster, of_room, left) in
         [(10, 0, 0, [0, 5]), (0, 0, 2500, [2, 5]), (0, 8000, 0, [5, 5])]
     {
-        let mut world = World::new(ADMIN_FORMAT);
+        let mut world = World::new(Feature::Retention.since());
         world.send(DIRECT, texts(5));
         world.send(ROOM, texts(5));
         world.index += 100;

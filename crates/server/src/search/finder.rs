@@ -61,9 +61,17 @@ impl Finder {
             HistoryFilter::new(Pattern::new(&order.words).unwrap_or_default(), order.author);
         let left = order.limit.min(limits::SEARCH_RESULTS);
         let cursors = cursors(&state, &order);
-        let found = Vec::new();
-        let sent = BTreeSet::new();
-        Self { order, filter, state, cursors, found, sent, left, searched: 0, is_cut: false }
+        Self {
+            order,
+            filter,
+            state,
+            cursors,
+            found: Vec::new(),
+            sent: BTreeSet::new(),
+            left,
+            searched: 0,
+            is_cut: false,
+        }
     }
 
     /// Searches this many messages first, for tests with short conversations.
@@ -88,7 +96,7 @@ impl Finder {
         self.is_cut || !self.cursors.is_empty()
     }
 
-    /// Where the newest message that was not searched may be: its latest possible time, its
+    /// A bound for the newest message that was not searched: its latest possible time, its
     /// conversation and seq.
     fn newest(&self) -> Option<(u64, ConversationId, Seq)> {
         self.cursors.last_key_value().map(|((at_ms, id), cursor)| (*at_ms, *id, cursor.to))
@@ -164,12 +172,12 @@ impl Finder {
     /// edit is found as its message, so that message's seq decides.
     fn add(&mut self, found: Vec<Run>, first: Seq) {
         let times = self.order.after_ms..self.order.before_ms;
-        let key = |run: &Run| (run.conversation, run.first());
+        let key = |run: &Run| (run.conversation, run.first_seq);
         self.found.extend(found.into_iter().filter(|run| {
-            let is_new = run.first() >= first && !self.sent.contains(&key(run));
+            let is_new = run.first_seq >= first && !self.sent.contains(&key(run));
             is_new && times.contains(&run.at_ms)
         }));
-        self.found.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first())));
+        self.found.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first_seq)));
         self.found.dedup_by_key(|run| key(run));
         if self.found.len() > self.left {
             self.found.truncate(self.left);
@@ -180,7 +188,7 @@ impl Finder {
     /// Takes the results that nothing newer can precede, the newest first.
     pub(crate) fn take(&mut self) -> Vec<Run> {
         let newest = self.newest();
-        let key = |run: &Run| (run.at_ms, run.conversation, run.first());
+        let key = |run: &Run| (run.at_ms, run.conversation, run.first_seq);
         let is_ready = |run: &Run| newest.is_none_or(|newest| key(run) > newest);
         let ready = self.found.partition_point(is_ready);
         let mut ready: Vec<Run> = self.found.drain(..ready).collect();
@@ -190,11 +198,11 @@ impl Finder {
             self.state.read(|r| {
                 ready.retain(|run| {
                     let first = readable_from(&r.state, user, run.conversation);
-                    first.is_ok_and(|first| run.first() >= first)
+                    first.is_ok_and(|first| run.first_seq >= first)
                 });
             });
         }
-        self.sent.extend(ready.iter().map(|run| (run.conversation, run.first())));
+        self.sent.extend(ready.iter().map(|run| (run.conversation, run.first_seq)));
         self.left -= ready.len().min(self.left);
         ready
     }

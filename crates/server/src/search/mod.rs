@@ -2,23 +2,24 @@
 //! it reads as fast as the processor allows.
 
 mod finder;
+mod order;
 mod reader;
 
 pub(crate) use finder::Finder;
+pub(crate) use order::SearchOrder;
 pub(crate) use reader::Reader;
 
 use super::history::History;
 use super::shares::Shares;
 use super::state_reader::StateReader;
 use bytes::Bytes;
-use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_os::priority::lower_priority;
 use rustchat_os::threads;
 use rustchat_wire::client;
-use rustchat_wire::message::{Matches, ServerMsg};
+use rustchat_wire::message::{Matches, Reply};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Semaphore, mpsc};
@@ -28,29 +29,6 @@ use tokio::time::{Instant, timeout};
 const FRAMES: usize = 4;
 /// A search ends if its client reads no frame for this long, so that others can search.
 const CLIENT_TIME: Duration = Duration::from_secs(10);
-
-/// What to look for, and for whom.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct SearchOrder {
-    /// The client's request number.
-    pub request: u32,
-    /// Only conversations of this user are searched.
-    pub user: UserId,
-    /// The client supports rooms; otherwise rooms are not searched.
-    pub rooms: bool,
-    /// The client has the feature `ACCOUNTS`; else it gets older refusals.
-    pub knows_accounts: bool,
-    pub words: Vec<String>,
-    pub author: Option<UserId>,
-    /// The only conversation to search.
-    pub conversation: Option<ConversationId>,
-    /// Committed at this time or later, in milliseconds of UNIX time.
-    pub after_ms: u64,
-    /// Committed before this time.
-    pub before_ms: u64,
-    /// Maximum number of messages to return.
-    pub limit: usize,
-}
 
 /// The searches that run on a server.
 #[derive(Debug)]
@@ -67,7 +45,7 @@ impl Default for Searches {
 
 impl Searches {
     /// Starts a search, unless too many run. Returns the encoded messages for the client: `Matches`
-    /// and, at the end, `Searched` or `Refused`. Dropping the receiver ends the search.
+    /// and, at the end, `Searched` or `RequestRefused`. Dropping the receiver ends the search.
     pub(crate) fn start(
         &self,
         history: History,
@@ -85,7 +63,7 @@ impl Searches {
             let search = Search { finder: Finder::new(state, order), reader, out, request };
             if let Some(last) = search.run().await {
                 let last = if knows_accounts { last } else { client::with_older_refusals(last) };
-                drop(end.send(client::encode_server(&last)));
+                drop(end.send(client::encode_reply(&last)));
             }
             drop((share, permit));
         };
@@ -122,12 +100,10 @@ enum EarlyEnd {
 
 impl Search {
     /// Runs to the end. Returns the last message, unless nobody waits for it.
-    async fn run(mut self) -> Option<ServerMsg> {
+    async fn run(mut self) -> Option<Reply> {
         let request = self.request;
-        let refused = |text: &str| {
-            let refusal = Refusal::Overloaded;
-            let text = text.to_owned();
-            Some(ServerMsg::Refused { request, refusal, text })
+        let refused = |refusal, text: &str| {
+            Some(Reply::RequestRefused { request, refusal, text: text.to_owned() })
         };
         let mut reported = Instant::now();
         loop {
@@ -138,7 +114,10 @@ impl Search {
                 Err(_) if self.out.is_closed() => return None,
                 Err(error) => {
                     tracing::error!(%error, "the store could not be searched");
-                    return refused("this server cannot read its store now");
+                    return refused(
+                        Refusal::StoreUnavailable,
+                        "this server cannot read its store now",
+                    );
                 }
             }
             let found = self.finder.take();
@@ -152,21 +131,20 @@ impl Search {
                 Ok(()) => reported = Instant::now(),
                 Err(EarlyEnd::Cancelled) => return None,
                 Err(EarlyEnd::Stuck) => {
-                    return refused("the client did not read the results in time");
+                    return refused(
+                        Refusal::Overloaded,
+                        "the client did not read the results in time",
+                    );
                 }
             }
         }
         if self.reader.has_skipped() {
-            let text = "the results are incomplete: servers that hold history are down".to_owned();
-            return Some(ServerMsg::Refused {
-                request,
-                refusal: Refusal::HistoryUnavailable,
-                text,
-            });
+            let text = "the results are incomplete: servers that hold history are down";
+            return refused(Refusal::HistoryUnavailable, text);
         }
         let searched = self.finder.searched();
         let more = self.finder.has_more();
-        Some(ServerMsg::Searched { request, searched, more })
+        Some(Reply::Searched { request, searched, more })
     }
 
     /// Sends results, or only the progress.
@@ -175,18 +153,18 @@ impl Search {
             let mut bytes = 0;
             let fitting = runs.iter().take_while(|run| {
                 let fits = bytes < limits::SEARCH_FRAME;
-                bytes += run.bodies.iter().map(|body| body.data.len()).sum::<usize>();
+                bytes += run.bodies.iter().map(|body| body.data().len()).sum::<usize>();
                 fits
             });
             let fitting = fitting.count();
             let rest = runs.split_off(fitting);
-            let matches = ServerMsg::Matches(Matches {
+            let matches = Reply::Matches(Matches {
                 request: self.request,
                 runs,
                 back_to_ms: self.finder.back_to_ms(),
                 searched: self.finder.searched(),
             });
-            let frame = client::encode_server(&matches);
+            let frame = client::encode_reply(&matches);
             match timeout(CLIENT_TIME, self.out.send(frame)).await {
                 Ok(Ok(())) => {}
                 Ok(Err(_)) => return Err(EarlyEnd::Cancelled),

@@ -3,7 +3,7 @@
 use crate::history::{History, HistoryError};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
-use rustchat_chat::messages::{KIND_EDIT, KIND_TEXT, Run};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_os::priority::lower_priority;
 use rustchat_os::{background, threads};
 use rustchat_store::{Matches, StoreError, with_last_texts};
@@ -70,7 +70,7 @@ impl Reader {
         let mut messages = Vec::new();
         let mut space = String::new();
         for run in found {
-            let edit = run.bodies.first().filter(|body| body.kind == KIND_EDIT);
+            let edit = run.bodies.first().filter(|body| body.kind == BodyKind::Edit);
             messages.extend(match edit.and_then(|edit| edit.refers_to) {
                 Some(id) => self.unless_skipped(self.text(run.conversation, id).await)?.flatten(),
                 None => Some(run),
@@ -89,7 +89,8 @@ impl Reader {
         let Some(seq) = self.history.seq_of(conversation, Seq::FIRST, id).await? else {
             return Ok(None);
         };
-        let is_text = |run: &Run| run.id(0) == id && run.bodies.iter().all(|b| b.kind == KIND_TEXT);
+        let is_text =
+            |run: &Run| run.id(0) == id && run.bodies.iter().all(|b| b.kind == BodyKind::Text);
         Ok(self.history.message(conversation, seq).await?.filter(is_text))
     }
 

@@ -1,17 +1,18 @@
-//! Account changes by a logged-in user: revoking devices and changing the password. A change is
-//! submitted to the log until this server has applied it, and answered then.
+//! A user's devices, password and attributes. A change is submitted to the log until this server
+//! has applied it, and answered then.
 
-use super::passwords::check_length;
 use super::phase::{Account, PendingChange};
-use super::{Failure, PasswordChange, Query, Session};
+use super::{Failure, Output, PasswordChange, Query, Session};
 use rustchat_chat::command::{
-    AccountCommand, AddToken, Command, RemoveDevice, Requester, SessionRef, SetPassword,
+    AccountCommand, AddToken, Attribute, Command, RemoveDevice, SetAttribute, SetPassword,
 };
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ChangeId, DeviceId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::{Device, State};
-use rustchat_wire::message::{ChangePassword, DeviceInfo, NewToken, ServerMsg};
+use rustchat_chat::users::password::check_length;
+use rustchat_wire::message::{ChangePassword, DeviceInfo, NewToken, Reply, is_request_number};
 use std::cmp::Reverse;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -23,29 +24,81 @@ const TIMEOUT: Duration = Duration::from_secs(8);
 
 /// A user's devices: active ones first, then revoked ones, and in each group the latest login
 /// first.
-pub(super) fn listed_devices(state: &State, user: UserId) -> Vec<&Device> {
+fn listed_devices(state: &State, user: UserId) -> Vec<&Device> {
     let mut devices: Vec<&Device> = state.devices_of(user).collect();
     devices.sort_by_key(|d| (d.row.revoked, Reverse(d.row.seen_at_ms), d.row.id));
     devices.truncate(limits::DEVICES_LISTED);
     devices
 }
 
+/// The name of a device, or else the label of its token.
+fn name_of(device: &Device) -> &str {
+    if device.row.name.is_empty() { device.row.label() } else { &device.row.name }
+}
+
 impl Session {
     pub(super) fn on_devices(&mut self, own: Account, request: u32) {
-        if request == 0 {
+        if !is_request_number(request) {
             return self.reject("request numbers start at 1");
         }
         let devices: Vec<DeviceInfo> = self.context.state.read(|r| {
-            let info = |known: &Device| DeviceInfo {
-                id: known.row.id,
-                added_at_ms: known.row.added_at_ms,
-                seen_at_ms: known.row.seen_at_ms,
-                revoked: known.row.revoked,
-                own: known.row.id == own.device,
+            let info = |device: &Device| DeviceInfo {
+                id: device.row.id,
+                added_at_ms: device.row.added_at_ms,
+                seen_at_ms: device.row.seen_at_ms,
+                revoked: device.row.revoked,
+                own: device.row.id == own.device,
             };
             listed_devices(&r.state, own.user).into_iter().map(info).collect()
         });
-        self.send(ServerMsg::Devices { request, devices });
+        self.send(Reply::Devices { request, devices });
+    }
+
+    fn attribute_command(&mut self, own: Account, attribute: Attribute) -> SetAttribute {
+        SetAttribute { by: own.requester(), change: ChangeId(self.unique()), attribute }
+    }
+
+    pub(super) fn on_set_attribute(
+        &mut self,
+        own: Account,
+        request: u32,
+        attribute: Attribute,
+        now: Instant,
+    ) {
+        let supported = self.context.state.require(Feature::Attributes);
+        if let Err(refusal) = supported.and_then(|()| attribute.check()) {
+            return self.refuse(request, refusal, "");
+        }
+        if self.admit(request) {
+            let command = self.attribute_command(own, attribute);
+            self.propose_change(request, command.change, Command::SetAttribute(command), now);
+        }
+    }
+
+    /// Submitted once in a session. If it is lost, the next login repeats it.
+    pub(super) fn on_suggested_name(&mut self, own: Account, name: String) {
+        let is_unnamed = self.context.state.read(|r| {
+            r.state.supports(Feature::Attributes)
+                && r.state.device(own.device).is_some_and(|device| name_of(device).is_empty())
+        });
+        let attribute = Attribute::DeviceName { device: own.device, name };
+        let is_valid = attribute.check().is_ok();
+        if is_unnamed && is_valid && !std::mem::replace(&mut self.feeds.has_suggested_name, true) {
+            let command = self.attribute_command(own, attribute);
+            self.out.push(Output::Submit(Command::SetAttribute(command)));
+        }
+    }
+
+    pub(super) fn on_device_names(&mut self, own: Account, request: u32) {
+        if !is_request_number(request) {
+            return self.reject("request numbers start at 1");
+        }
+        let devices = self.context.state.read(|r| {
+            let listed = listed_devices(&r.state, own.user).into_iter();
+            let named = listed.filter(|device| !name_of(device).is_empty());
+            named.map(|device| (device.row.id, name_of(device).to_owned())).collect()
+        });
+        self.send(Reply::DeviceNames { request, devices });
     }
 
     pub(super) fn on_revoke(&mut self, own: Account, request: u32, device: DeviceId, now: Instant) {
@@ -53,8 +106,7 @@ impl Session {
             return;
         }
         let change = ChangeId(self.unique());
-        let by = SessionRef { device: own.device, epoch: own.epoch };
-        let command = RemoveDevice { user: own.user, device, by, change };
+        let command = RemoveDevice { user: own.user, device, by: own.session(), change };
         self.propose_change(request, change, Command::RemoveDevice(command), now);
     }
 
@@ -68,7 +120,7 @@ impl Session {
         let NewToken { device, token_hash, label, no_replay } = token;
         let user = own.user;
         let change = ChangeId(self.unique());
-        let by = Requester::User { user, by: SessionRef { device: own.device, epoch: own.epoch } };
+        let by = own.requester();
         let add = AddToken { by, change, user, device, token_hash, label, no_replay, hook: None };
         // Older servers must not get the command at all.
         if let Some(Err(refusal)) = self.context.state.read(|r| r.state.token_outcome(&add)) {
@@ -106,10 +158,11 @@ impl Session {
             Ok(PasswordChange::Hashed { passwords, password_hash }) => (passwords, password_hash),
             Ok(PasswordChange::AlreadySet) => return self.settle(request, Ok(())),
             Ok(PasswordChange::Wrong) => return self.settle(request, Err(Refusal::BadCredentials)),
+            Err(Failure::NoQuorum) => return self.settle(request, Err(Refusal::NoMajority)),
             Err(_) => return self.settle(request, Err(Refusal::Overloaded)),
         };
         let change = ChangeId(self.unique());
-        let by = SessionRef { device: own.device, epoch: own.epoch };
+        let by = own.session();
         let user = own.user;
         let command = SetPassword { user, by, passwords, password_hash, keep_devices, change };
         self.propose_change(request, change, Command::SetPassword(command), now);
@@ -122,10 +175,10 @@ impl Session {
         command: Command,
         now: Instant,
     ) {
-        self.out.push(super::Output::Submit(command.clone()));
-        let again = now + RESUBMIT;
-        let until = now + TIMEOUT;
-        self.changes.insert(id, PendingChange { request, command, again, until });
+        self.out.push(Output::Submit(command.clone()));
+        let change =
+            PendingChange { request, command, again: now + RESUBMIT, until: now + TIMEOUT };
+        self.changes.insert(id, change);
     }
 
     pub(super) fn on_changed(&mut self, id: ChangeId, result: Result<(), Refusal>) {
@@ -137,7 +190,7 @@ impl Session {
     fn settle(&mut self, request: u32, result: Result<(), Refusal>) {
         self.requests = self.requests.saturating_sub(1);
         match result {
-            Ok(()) => self.send(ServerMsg::Done { request }),
+            Ok(()) => self.send(Reply::Done { request }),
             Err(refusal) => self.refuse(request, refusal, ""),
         }
     }
@@ -167,10 +220,10 @@ impl Session {
     pub(super) fn submit_changes(&mut self, now: Instant) {
         let late = self.changes.iter().filter(|(_, change)| now >= change.until);
         let late: Vec<ChangeId> = late.map(|(id, _)| *id).collect();
-        late.into_iter().for_each(|id| self.on_changed(id, Err(Refusal::Overloaded)));
+        late.into_iter().for_each(|id| self.on_changed(id, Err(Refusal::NoMajority)));
         for change in self.changes.values_mut().filter(|change| now >= change.again) {
             change.again = now + RESUBMIT;
-            self.out.push(super::Output::Submit(change.command.clone()));
+            self.out.push(Output::Submit(change.command.clone()));
         }
     }
 

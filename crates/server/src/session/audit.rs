@@ -3,7 +3,7 @@
 use super::Session;
 use super::login_attempt::{LoginAttempt, LoginResult};
 use rustchat_chat::name::UserName;
-use rustchat_wire::message::ClientMsg;
+use rustchat_wire::message::Request;
 
 impl Session {
     /// Takes the attempts to log in that have ended since the last call.
@@ -11,10 +11,10 @@ impl Session {
         std::mem::take(&mut self.logins)
     }
 
-    pub(super) fn record_claimed_name(&mut self, message: &ClientMsg) {
+    pub(super) fn record_claimed_name(&mut self, message: &Request) {
         let name = match message {
-            ClientMsg::Register(credentials) | ClientMsg::Login(credentials) => &credentials.name,
-            ClientMsg::Token { name, .. } => name,
+            Request::Register(credentials) | Request::Login(credentials) => &credentials.name,
+            Request::Token { name, .. } => name,
             _ => return,
         };
         self.claimed_name = UserName::fold(name).ok();

@@ -3,6 +3,7 @@
 //! Sans-IO.
 
 use super::describe::{describe, info, with_start};
+use crate::history::PageRequest;
 use crate::hub::Posted;
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, DeviceId, Seq, UserId};
@@ -16,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Position {
+struct PushPosition {
     /// All messages up to this seq were pushed, or are not needed.
     sent: Seq,
     /// The last seq of the conversation, as far as the session knows.
@@ -26,7 +27,7 @@ struct Position {
     visibility: Visibility,
 }
 
-impl Position {
+impl PushPosition {
     const fn new(sent: Seq, last: Seq, echo: Seq) -> Self {
         Self { sent, last, echo, visibility: Visibility::All }
     }
@@ -39,18 +40,6 @@ impl Position {
     }
 }
 
-/// A page to read from the store: seqs `from..=to`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct PageRequest {
-    pub conversation: ConversationId,
-    pub from: Seq,
-    pub to: Seq,
-    pub device: DeviceId,
-    /// Above this seq, values with messages of `device` only are left out.
-    pub echo: Seq,
-    pub visibility: Visibility,
-}
-
 /// The listing of the user's conversations, a frame at a time.
 #[derive(Clone, Debug, Default)]
 struct ConversationScan {
@@ -59,14 +48,14 @@ struct ConversationScan {
 }
 
 /// The progress of one session's pushes.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Delivery {
     user: UserId,
     device: DeviceId,
     /// The client supports rooms; otherwise they are left out.
     with_rooms: bool,
     received: BTreeMap<ConversationId, Seq>,
-    positions: BTreeMap<ConversationId, Position>,
+    positions: BTreeMap<ConversationId, PushPosition>,
     /// Conversations with messages that were not pushed.
     lagging: BTreeSet<ConversationId>,
     /// Lagging conversations whose next page is not in the store yet.
@@ -97,15 +86,8 @@ impl Delivery {
             device,
             with_rooms,
             received,
-            positions: BTreeMap::new(),
-            lagging: BTreeSet::new(),
-            unwritten: BTreeSet::new(),
-            unreachable: BTreeSet::new(),
-            reading: None,
-            turn: ConversationId::default(),
             scan: Some(ConversationScan::default()),
-            marks: BTreeMap::new(),
-            started: false,
+            ..Self::default()
         }
     }
 
@@ -186,7 +168,7 @@ impl Delivery {
     }
 
     fn track(&mut self, id: ConversationId, received: Seq, last: Seq) {
-        let fresh = Position::new(received.min(last), last, last);
+        let fresh = PushPosition::new(received.min(last), last, last);
         let position = self.positions.entry(id).or_insert(fresh);
         position.last = position.last.max(last);
         if position.sent < position.last {
@@ -211,7 +193,7 @@ impl Delivery {
         let first = member.since.saturating_sub(1);
         // Messages since the user joined follow as events.
         let echo = if listed.room.row.original.is_some() { Seq::MAX } else { first };
-        let position = self.positions.entry(id).or_insert(Position::new(first, first, echo));
+        let position = self.positions.entry(id).or_insert(PushPosition::new(first, first, echo));
         position.restrict(listed);
         position.last = position.last.max(position.sent);
         Some(position.sent + 1)
@@ -244,7 +226,7 @@ impl Delivery {
         if self.scan.is_some() || self.positions.contains_key(&id) {
             return None;
         }
-        self.positions.insert(id, Position::new(Seq::ZERO, Seq::ZERO, Seq::ZERO));
+        self.positions.insert(id, PushPosition::new(Seq::ZERO, Seq::ZERO, Seq::ZERO));
         Some(info(state, direct))
     }
 
@@ -307,8 +289,8 @@ impl Delivery {
         let marks = marks.map(|((conversation, user), marks)| MarkEntry {
             conversation,
             user: Some(user),
-            delivered: marks.delivered.0,
-            read: marks.read.0,
+            delivered: marks.delivered,
+            read: marks.read,
         });
         marks.collect()
     }

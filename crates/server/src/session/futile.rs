@@ -5,7 +5,7 @@ use crate::history::{History, HistoryError, Locator};
 use crate::state_reader::StateReader;
 use rustchat_chat::command::{Send, Target};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
-use rustchat_chat::messages::{Body, KIND_DELETION};
+use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::state::State;
 
 /// An edit, a deletion or a reaction that a client has sent.
@@ -14,7 +14,7 @@ pub(crate) struct Change {
     /// Its send number.
     pub number: u64,
     pub to: Target,
-    pub kind: u32,
+    pub kind: BodyKind,
     /// The message that it changes.
     pub message: MessageId,
 }
@@ -69,20 +69,21 @@ async fn has_effect(
     if state.read(|r| r.state.unplaced_in(message) == Some(id)) {
         return Ok(true);
     }
-    if kind == KIND_DELETION && state.read(|r| r.state.withdrawn_file(user, to, message).is_some())
+    if kind == BodyKind::Deletion
+        && state.read(|r| r.state.withdrawn_file(user, to, message).is_some())
     {
         return Ok(true);
     }
     let found = locator.find(history, message).await?;
     Ok(state.read(|r| match found {
-        Some(found) if kind == KIND_DELETION && found.body.has_reason() => {
+        Some(found) if kind == BodyKind::Deletion && found.body.has_reason() => {
             found.conversation == id && r.state.can_delete_reasons(id)
         }
         Some(found) if found.seq > r.state.removed_upto(found.conversation) => {
             found.conversation == id && found.body.is_affected_by(kind, message)
         }
         // Its edits, or its copy in another cluster, may have outlived the message.
-        _ => kind == KIND_DELETION && may_be_gone(&r.state, id, message),
+        _ => kind == BodyKind::Deletion && may_be_gone(&r.state, id, message),
     }))
 }
 

@@ -3,19 +3,21 @@
 
 use super::delivery::Delivery;
 use super::futile::Change;
-use super::output::{Outcomes, Pushes};
+use super::output::Outcomes;
 use super::pending_sends::{PendingSends, WindowExceeded, unplaced};
 use super::phase::{Account, Live, Phase};
 use super::{Failure, Output, Query, Session};
+use crate::history::Pushes;
 use rustchat_chat::command::{Advance, Command};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Position, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::name::{EVERYBODY, FullName};
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::state::EDITS_FORMAT;
 use rustchat_wire::message::{
-    Ack, ClientMsg, Cursor, Fetch, MarkEntry, OutcomeRun, Ready, SendRun, ServerMsg,
+    Ack, ClientFeatures, Cursor, Fetch, MarkEntry, OutcomeRun, Ready, Reply, Request, SendRun,
+    is_request_number,
 };
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -43,10 +45,10 @@ impl Session {
 
     /// Starts to push, since this server has applied everything that the client has seen.
     pub(super) fn start(&mut self, account: Account, received: BTreeMap<ConversationId, Seq>) {
-        let delivery =
-            Box::new(Delivery::new(account.user, account.device, received, self.knows_rooms));
+        let with_rooms = self.knows(ClientFeatures::ROOMS);
+        let delivery = Box::new(Delivery::new(account.user, account.device, received, with_rooms));
         self.phase = Phase::Starting { account, delivery };
-        if self.presence.is_watched() {
+        if self.presence.is_subscribed {
             // Before the members of the conversations are looked up, so that no change is missed.
             self.out.push(Output::WatchPresence(true));
         }
@@ -103,7 +105,7 @@ impl Session {
             read_again: None,
             ask_holders_again: None,
         }));
-        self.send(ServerMsg::Ready(Ready {
+        self.send(Reply::Ready(Ready {
             sends: vec![(0, last)],
             window: limits::WINDOW_MESSAGES,
             window_bytes: limits::WINDOW_BYTES,
@@ -116,48 +118,68 @@ impl Session {
     pub(super) fn send_unplaced(&mut self, outcomes: Vec<OutcomeRun>, index: LogIndex) {
         let last = |run: &OutcomeRun| run.first_number + u64::from(run.count) - 1;
         // Clients that do not know rooms could not read it.
-        if !self.knows_rooms {
+        if !self.knows(ClientFeatures::ROOMS) {
             return;
         }
         let Some(upto) = outcomes.iter().map(last).max() else { return };
-        self.send(ServerMsg::Ack(Ack { group: 0, upto, outcomes, expected: None, index: index.0 }));
+        self.send(Reply::Ack(Ack { group: 0, upto, outcomes, expected: None, index }));
     }
 
-    pub(super) fn on_live_message(&mut self, account: Account, message: ClientMsg, now: Instant) {
+    pub(super) fn on_live_message(&mut self, account: Account, message: Request, now: Instant) {
         match message {
-            ClientMsg::Send { runs, confirmed } => self.on_send(runs, confirmed, now),
-            ClientMsg::Mark(marks) => self.on_mark(account.user, &marks),
-            ClientMsg::Fetch(fetch) => self.on_fetch(account.user, fetch),
-            ClientMsg::FetchMessage { request, conversation, message } => {
-                self.on_fetch_message(account.user, request, conversation, message);
+            Request::Send { runs, confirmed } => self.on_send(runs, confirmed, now),
+            Request::Mark(marks) => self.on_mark(account.user, &marks),
+            Request::Fetch(fetch) => self.on_fetch(account.user, fetch),
+            Request::FetchMessage { request, conversation, message, with_changes } => {
+                self.on_fetch_message(account.user, request, conversation, message, with_changes);
             }
-            ClientMsg::Lookup { request, name } => self.on_lookup(account.user, request, &name),
-            ClientMsg::NewToken { request, token } => {
-                self.on_new_token(account, request, token, now)
-            }
-            ClientMsg::IrcAccess { request } => {
+            Request::Lookup { request, name } => self.on_lookup(account.user, request, &name),
+            Request::NewToken { request, token } => self.on_new_token(account, request, token, now),
+            Request::IrcAccess { request } => {
                 self.request(request, Query::IrcAccess { request, user: account.user })
             }
-            ClientMsg::Devices { request } => self.on_devices(account, request),
-            ClientMsg::Revoke { request, device } => self.on_revoke(account, request, device, now),
-            ClientMsg::Certify { request } => self.on_certify(account, request),
-            ClientMsg::ChangePassword(change) => self.on_change_password(account.user, change),
-            ClientMsg::ChangeRoom { request, room, action } => {
+            Request::Devices { request } => self.on_devices(account, request),
+            Request::Revoke { request, device } => self.on_revoke(account, request, device, now),
+            Request::Certify { request } => self.on_certify(account, request),
+            Request::ChangePassword(change) => self.on_change_password(account.user, change),
+            Request::ChangeRoom { request, room, action } => {
                 self.on_change_room(account, request, room, action, now);
             }
-            ClientMsg::Rooms { request, search, after } => {
+            Request::Rooms { request, search, after } => {
                 self.on_rooms(account.user, request, &search, &after);
             }
-            ClientMsg::Members { request, room, after } => {
+            Request::Members { request, room, after } => {
                 self.on_members(account.user, request, room, after);
             }
-            ClientMsg::Search(search) => self.on_search(account.user, search),
-            ClientMsg::StopSearch { request } => self.out.push(Output::StopSearch(request)),
-            ClientMsg::SetPresence { visible, others } => {
+            Request::Search(search) => self.on_search(account.user, search),
+            Request::StopSearch { request } => self.out.push(Output::StopSearch(request)),
+            Request::SetPresence { visible, others } => {
                 self.on_set_presence(account, visible, others);
             }
-            ClientMsg::Writing(conversation) => self.on_writing((conversation, account.user), now),
-            _ => self.reject("this message is not allowed at this point"),
+            Request::Writing(conversation) => self.on_writing((conversation, account.user), now),
+            // The other requests must wait for `Ready`.
+            _ if !matches!(self.phase, Phase::Live(_)) => self.reject_unexpected(),
+            Request::SetAttribute { request, attribute } => {
+                self.on_set_attribute(account, request, attribute, now);
+            }
+            Request::SuggestDeviceName(name) => self.on_suggested_name(account, name),
+            Request::DeviceNames { request } => self.on_device_names(account, request),
+            Request::IrcServers { request } => self.request(request, Query::IrcServers { request }),
+            Request::WebUrls { request } => self.request(request, Query::WebUrls { request }),
+            Request::Upload(part) => self.on_upload(account, part),
+            Request::CancelUpload(upload) => self.on_cancel_upload(account, upload),
+            Request::File { request, range } => {
+                self.request(request, Query::File { request, user: account.user, range });
+            }
+            Request::WatchPeople { since_ms } => self.on_watch_people(since_ms),
+            Request::Hello(_)
+            | Request::Register(_)
+            | Request::Login(_)
+            | Request::Token { .. }
+            | Request::Pair(_)
+            | Request::Visit { .. }
+            | Request::Resume { .. }
+            | Request::Ping(_) => self.reject_unexpected(),
         }
     }
 
@@ -174,10 +196,8 @@ impl Session {
         // In an older format, edits, deletions and reactions would be stored as ordinary messages,
         // and get another meaning after the upgrade.
         let has_changes = runs.iter().any(|run| run.bodies.iter().any(Body::is_change));
-        if has_changes && self.context.state.read(|r| r.state.meta().format) < EDITS_FORMAT {
-            let refusal = Refusal::NoEditsYet;
-            let text = Refusal::NoEditsYet.to_string();
-            return self.end(ServerMsg::Refused { request: 0, refusal, text });
+        if has_changes && let Err(refusal) = self.context.state.require(Feature::Edits) {
+            return self.end(Reply::SessionRefused { refusal, text: refusal.to_string() });
         }
         match live.sends.take(runs, confirmed, now) {
             Ok(()) => self.pump(now),
@@ -188,11 +208,11 @@ impl Session {
     fn on_mark(&mut self, user: UserId, marks: &[MarkEntry]) {
         let advances: Vec<Advance> = self.context.state.read(|r| {
             let advance = |mark: &MarkEntry| {
-                let known = r.state.markers(user, mark.conversation)?;
-                let delivered = mark.delivered_seq().min(known.last);
-                let read = mark.read_seq().min(known.last);
+                let markers = r.state.markers(user, mark.conversation)?;
+                let delivered = mark.delivered.min(markers.last);
+                let read = mark.read.min(markers.last);
                 let advances_marker =
-                    (delivered > known.delivered && known.is_shared) || read > known.read;
+                    (delivered > markers.delivered && markers.is_shared) || read > markers.read;
                 advances_marker.then_some(Advance {
                     user,
                     conversation: mark.conversation,
@@ -208,15 +228,14 @@ impl Session {
     }
 
     fn on_fetch(&mut self, user: UserId, fetch: Fetch) {
-        if fetch.request == 0 {
+        if !is_request_number(fetch.request) {
             return self.reject("request numbers start at 1");
         }
         let id = fetch.conversation;
         match self.context.state.read(|r| r.state.visibility(user, id)) {
             Err(refusal) => self.refuse(fetch.request, refusal, ""),
             Ok(visibility) => {
-                let fetch =
-                    Fetch { from: fetch.first_seq().max(visibility.first_seq()).0, ..fetch };
+                let fetch = Fetch { from: fetch.from.max(visibility.first_seq()), ..fetch };
                 self.request(fetch.request, Query::History(user, fetch));
             }
         }
@@ -228,26 +247,28 @@ impl Session {
         request: u32,
         conversation: ConversationId,
         message: MessageId,
+        with_changes: bool,
     ) {
-        if request == 0 {
+        if !is_request_number(request) {
             return self.reject("request numbers start at 1");
         }
         match self.context.state.read(|r| r.state.visibility(user, conversation)) {
             Err(refusal) => self.refuse(request, refusal, ""),
             Ok(visibility) => {
                 let first = visibility.first_seq();
-                let query = Query::Message { request, conversation, message, user, first };
+                let query =
+                    Query::Message { request, conversation, message, user, first, with_changes };
                 self.request(request, query);
             }
         }
     }
 
     fn on_lookup(&mut self, user: UserId, request: u32, name: &str) {
-        if request == 0 {
+        if !is_request_number(request) {
             return self.reject("request numbers start at 1");
         }
         if let Some((EVERYBODY, alias)) = name.trim().split_once('@')
-            && self.knows_rooms
+            && self.knows(ClientFeatures::ROOMS)
         {
             return self.on_lookup_everybody(request, &alias.to_ascii_lowercase());
         }
@@ -266,7 +287,7 @@ impl Session {
         });
         match found {
             Some((user, name)) => {
-                self.send(ServerMsg::Found { request, user, name, conversation: None });
+                self.send(Reply::Found { request, user, name, conversation: None });
             }
             None => self.refuse(request, Refusal::NotLinked, ""),
         }
@@ -275,7 +296,7 @@ impl Session {
     fn on_certify(&mut self, account: Account, request: u32) {
         // A certificate would outlast the limit on reading without a leader.
         if self.is_read_only {
-            return self.refuse(request, Refusal::Overloaded, self.waiting_for());
+            return self.refuse(request, Refusal::NoMajority, self.waiting_for());
         }
         let Account { user, device, .. } = account;
         self.request(request, Query::Certify { request, user, device });
@@ -289,7 +310,7 @@ impl Session {
 
     /// Counts a request, or refuses it if too many are open.
     pub(super) fn admit(&mut self, request: u32) -> bool {
-        if request == 0 {
+        if !is_request_number(request) {
             self.reject("request numbers start at 1");
             return false;
         }
@@ -339,7 +360,7 @@ impl Session {
     pub(super) fn on_renamed(&mut self, user: UserId) {
         let Some(delivery) = self.phase.delivery() else { return };
         if let Some(info) = self.context.state.read(|r| delivery.listed_with(&r.state, user)) {
-            self.send(ServerMsg::Conversations(vec![info]));
+            self.send(Reply::Conversations(vec![info]));
         }
     }
 
@@ -422,7 +443,7 @@ impl Session {
         }
         if let Some(ack) = live.sends.ack(0) {
             self.warn_of_disabled_recipients(&ack);
-            self.send(ServerMsg::Ack(ack));
+            self.send(Reply::Ack(ack));
         }
     }
 
@@ -430,7 +451,7 @@ impl Session {
     pub(super) fn send_marks(&mut self) {
         let Phase::Live(live) = &mut self.phase else { return };
         for part in live.delivery.take_marks().chunks(limits::MARKS_PER_COMMAND) {
-            self.send(ServerMsg::Marked(part.to_vec()));
+            self.send(Reply::Marked(part.to_vec()));
         }
     }
 }

@@ -1,28 +1,26 @@
 //! A session up to the login: hello, redirect, registration and authentication.
 
 use super::login_attempt::LoginResult;
-use super::passwords::check_length;
 use super::phase::{Account, Attempt, Phase, ProposedLogin, TokenProof};
 use super::{Entrance, Failure, Output, PeerKind, Query, Session, Verified, signature};
-use crate::backup::succession::{self, is_copy};
 use crate::state_reader::AppliedState;
+use crate::succession::{self, is_copy};
 use bytes::Bytes;
 use rustchat_chat::command::{AddDevice, Attach, Command, Register};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, LoginId, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::state::EDITS_FORMAT;
-use rustchat_wire::additions::{DETAILS, HAS_ADDITIONS};
-use rustchat_wire::files::HAS_FILES;
+use rustchat_chat::users::password::check_length;
+use rustchat_wire as wire;
+use rustchat_wire::invitation;
 use rustchat_wire::message::{
-    ACCOUNTS, Challenge, ClientMsg, Credentials, Cursor, EDITS, HAS_EDITS, HAS_PRESENCE, HAS_ROOMS,
-    HAS_SEARCH, HAS_TOKENS, Hello, IS_READ_ONLY, PRESENCE, PublicKey, Purpose, READ_ONLY, ROOMS,
-    ServerMsg, WARNINGS, Welcome,
+    Challenge, ClientFeatures, Credentials, Cursor, Hello, PublicKey, Purpose, Reply, Request,
+    ServerFeatures, Welcome,
 };
 use rustchat_wire::proof::login;
-use rustchat_wire::web::HAS_WEB;
-use rustchat_wire::{self as wire, invitation};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -41,41 +39,41 @@ pub(super) struct NewDevice {
 }
 
 impl Session {
-    pub(super) fn on_login_message(&mut self, message: ClientMsg, now: Instant) {
+    pub(super) fn on_login_message(&mut self, message: Request, now: Instant) {
         self.record_claimed_name(&message);
         match (&self.phase, message) {
-            (Phase::Hello, ClientMsg::Hello(hello)) => self.on_hello(&hello),
-            (_, ClientMsg::Register(_) | ClientMsg::Login(_)) if self.relayed_for().is_some() => {
+            (Phase::Hello, Request::Hello(hello)) => self.on_hello(&hello),
+            (_, Request::Pair(pairing)) => self.on_pair(pairing),
+            (_, Request::Register(_) | Request::Login(_)) if self.relayed_for().is_some() => {
                 self.reject("through another cluster a device logs in with its token only");
             }
-            (_, ClientMsg::Register(_) | ClientMsg::Login(_)) if self.is_read_only => {
+            (_, Request::Register(_) | Request::Login(_)) if self.is_read_only => {
                 self.close_with(&self.waiting_for());
             }
-            (&Phase::Login { device, attempt: Attempt::None }, ClientMsg::Register(c)) => {
+            (&Phase::Login { device, attempt: Attempt::None }, Request::Register(c)) => {
                 self.on_register(device, c);
             }
-            (&Phase::Login { device, attempt: Attempt::None }, ClientMsg::Login(c)) => {
+            (&Phase::Login { device, attempt: Attempt::None }, Request::Login(c)) => {
                 self.on_login(device, c);
             }
             (
                 &Phase::Login { device, attempt: Attempt::None },
-                ClientMsg::Token { name, token, signature },
+                Request::Token { name, token, signature },
             ) => {
                 let proof = TokenProof { name, hash: blake3::hash(&token), signature };
                 self.on_token(device, proof, now);
             }
-            (&Phase::Authenticated(account), ClientMsg::Resume { cursor, have: received }) => {
+            (&Phase::Authenticated(account), Request::Resume { cursor, have: received }) => {
                 self.on_resume(account, &cursor, received, now);
             }
-            _ => self.reject("this message is not allowed at this point"),
+            _ => self.reject_unexpected(),
         }
     }
 
     fn on_hello(&mut self, hello: &Hello) {
         if hello.min > wire::VERSION || hello.max < wire::VERSION {
             let text = format!("this server speaks version {} of the protocol", wire::VERSION);
-            let refusal = Refusal::Version;
-            return self.end(ServerMsg::Refused { request: 0, refusal, text });
+            return self.end(Reply::SessionRefused { refusal: Refusal::Version, text });
         }
         let identity = self.context.state.identity();
         if let (Some(expected), Some((cluster, _))) = (hello.cluster, identity)
@@ -85,13 +83,9 @@ impl Session {
         {
             return;
         }
-        self.knows_rooms = hello.features & ROOMS != 0;
-        self.knows_edits = hello.features & EDITS != 0;
-        self.knows_accounts = hello.features & ACCOUNTS != 0;
-        self.knows_warnings = hello.features & WARNINGS != 0;
-        self.feeds.detailed = (hello.features & DETAILS != 0).then(Default::default);
-        self.asks_read_only = hello.features & READ_ONLY != 0;
-        self.presence.watch(hello.features & PRESENCE != 0);
+        self.client_features = hello.features;
+        self.feeds.detailed = self.knows(ClientFeatures::DETAILS).then(Default::default);
+        self.presence.is_subscribed = hello.features.contains(ClientFeatures::PRESENCE);
         match hello.purpose {
             purpose if self.entrance != Entrance::ClientPort && purpose != Purpose::Chat => {
                 self.reject("this connection is for chat only");
@@ -101,8 +95,8 @@ impl Session {
             Purpose::Link | Purpose::Visit | Purpose::Admin if identity.is_none() => {
                 self.close_with(&self.waiting_for());
             }
-            Purpose::Link => self.hand_off(PeerKind::Cluster, hello.features),
-            Purpose::Admin => self.hand_off(PeerKind::Operator, 0),
+            Purpose::Link => self.hand_off(PeerKind::Cluster),
+            Purpose::Admin => self.hand_off(PeerKind::Operator),
             Purpose::Visit => {
                 self.phase = Phase::Locating { device: None };
                 self.ask(Query::Destination { placed: hello.placed });
@@ -123,10 +117,9 @@ impl Session {
         let restored = self.context.state.read(|r| r.state.meta().former.contains(&expected));
         if !restored {
             let text = format!("this is the cluster {name} ({own})");
-            let refusal = Refusal::WrongCluster;
-            self.end(ServerMsg::Refused { request: 0, refusal, text });
+            self.end(Reply::SessionRefused { refusal: Refusal::WrongCluster, text });
         } else if is_copy(own) {
-            // Not `Refused`: older clients would then log in here as new devices.
+            // Not `SessionRefused`: older clients would then log in here as new devices.
             let text = format!(
                 "this is a copy of {name}, restored from a backup: log in with --cluster {own}"
             );
@@ -141,24 +134,23 @@ impl Session {
         format!("no leader: {live} of {voters} servers are up")
     }
 
-    /// `asked` are the features of the hello that concern the welcome.
-    pub(super) fn send_welcome(&mut self, asked: u64) {
+    pub(super) fn send_welcome(&mut self, with_all_former_ids: bool) {
         self.welcome_identity = self.context.state.identity();
         let (cluster, generation) = self.welcome_identity.unwrap_or_default();
         let meta = |r: &AppliedState| (r.state.meta().began_ms, r.state.meta().former.clone());
         let (began_ms, mut former) = self.context.state.read(meta);
-        if asked & wire::link::ALL_FORMER_IDS == 0 {
+        if !with_all_former_ids {
             former.drain(..former.len().saturating_sub(limits::FORMER_CLUSTERS_OF_OLD_PROGRAMS));
         }
         let features = self.features();
         self.sent_features = features;
-        self.send(ServerMsg::Welcome(Welcome {
+        self.send(Reply::Welcome(Welcome {
             version: wire::VERSION,
             features,
             cluster,
             cluster_name: self.context.cluster_name.clone(),
             generation,
-            seat: self.context.node_id.0,
+            node_id: self.context.node_id,
             servers: self.context.servers.clone(),
             state: self.cluster,
             began_ms,
@@ -168,32 +160,31 @@ impl Session {
     }
 
     /// The feature flags that a welcome would have now.
-    fn features(&self) -> u64 {
-        let (cluster, former, format) = self.context.state.read(|r| {
+    fn features(&self) -> ServerFeatures {
+        let mut features = self.context.features
+            | ServerFeatures::ROOMS
+            | ServerFeatures::SEARCH
+            | ServerFeatures::PRESENCE
+            | ServerFeatures::TOKENS
+            | ServerFeatures::ATTRIBUTES
+            | ServerFeatures::FILES
+            | ServerFeatures::WEB;
+        features.set(ServerFeatures::READ_ONLY, self.is_read_only);
+        self.context.state.read(|r| {
             let meta = r.state.meta();
-            (meta.cluster, meta.former.clone(), meta.format)
-        });
-        let edits = if format >= EDITS_FORMAT { HAS_EDITS } else { 0 };
-        let read_only = if self.is_read_only { IS_READ_ONLY } else { 0 };
-        let known = HAS_ROOMS
-            | HAS_SEARCH
-            | HAS_PRESENCE
-            | HAS_TOKENS
-            | HAS_ADDITIONS
-            | HAS_FILES
-            | HAS_WEB
-            | edits
-            | read_only;
-        self.context.features | succession::features(cluster, &former) | known
+            features.set(ServerFeatures::EDITS, r.state.supports(Feature::Edits));
+            features | succession::features(meta.cluster, &meta.former)
+        })
     }
 
     /// Tells the client once all servers are upgraded, so that it may edit messages.
     pub(super) fn send_features(&mut self) {
-        if self.knows_edits && self.sent_features & HAS_EDITS == 0 {
+        if self.knows(ClientFeatures::EDITS) && !self.sent_features.contains(ServerFeatures::EDITS)
+        {
             let features = self.features();
             if features != self.sent_features {
                 self.sent_features = features;
-                self.send(ServerMsg::Features(features));
+                self.send(Reply::Features(features));
             }
         }
     }
@@ -201,7 +192,7 @@ impl Session {
     /// Refuses a login attempt. The client may try again.
     pub(super) fn refuse_login(&mut self, refusal: Refusal, text: impl Into<String>) {
         self.record_failed_login(LoginResult::Refused(refusal));
-        self.refuse(0, refusal, text);
+        self.send(Reply::SessionRefused { refusal, text: text.into() });
     }
 
     fn named(&mut self, credentials: &Credentials) -> Option<UserName> {
@@ -312,7 +303,7 @@ impl Session {
     /// Answers a login attempt that cannot be decided now.
     fn defer_login(&mut self, failure: Failure) {
         match failure {
-            Failure::Busy(retry_after_ms) => self.send(ServerMsg::Busy { retry_after_ms }),
+            Failure::Busy(retry_after_ms) => self.send(Reply::Busy { retry_after_ms }),
             Failure::NoQuorum => self.close_with(&self.waiting_for()),
             Failure::NoHolder | Failure::Failed => {
                 self.close_with("this server cannot handle logins now")
@@ -338,11 +329,15 @@ impl Session {
                     invite: invite_hash(&credentials.invite),
                 });
                 let token = Bytes::copy_from_slice(&token);
-                let credentials = Some(credentials);
-                let again = now + RESUBMIT;
-                let result = LoginResult::Registered;
-                let login =
-                    ProposedLogin { command, session, token, name, credentials, again, result };
+                let login = ProposedLogin {
+                    command,
+                    session,
+                    token,
+                    name,
+                    credentials: Some(credentials),
+                    again: now + RESUBMIT,
+                    result: LoginResult::Registered,
+                };
                 self.propose(device, login);
             }
         }
@@ -362,8 +357,17 @@ impl Session {
             (Attempt::Refusing(_), Ok(Some(_))) => self.refuse_login(Refusal::NameTaken, ""),
             (Attempt::Verifying { name, key, .. }, Ok(Some(verified))) => {
                 let after = self.epoch(device);
-                let result = LoginResult::WithPassword;
-                self.add_device(NewDevice { device, name, key, verified, after, result }, now);
+                self.add_device(
+                    NewDevice {
+                        device,
+                        name,
+                        key,
+                        verified,
+                        after,
+                        result: LoginResult::WithPassword,
+                    },
+                    now,
+                );
             }
             _ => {}
         }
@@ -383,15 +387,15 @@ impl Session {
             passwords,
         });
         let token = Bytes::copy_from_slice(&token);
-        let credentials = None;
         let again = now + RESUBMIT;
-        let login = ProposedLogin { command, session, token, name, credentials, again, result };
+        let login =
+            ProposedLogin { command, session, token, name, credentials: None, again, result };
         self.propose(device, login);
     }
 
     /// The device's epoch, as far as this server knows.
     fn epoch(&self, device: DeviceId) -> u64 {
-        self.context.state.read(|r| r.state.device(device).map_or(0, |known| known.row.epoch))
+        self.context.state.read(|r| r.state.device(device).map_or(0, |device| device.row.epoch))
     }
 
     fn propose(&mut self, device: DeviceId, login: ProposedLogin) {
@@ -476,7 +480,7 @@ impl Session {
         self.record_login(name.clone(), result);
         self.phase = Phase::Authenticated(account);
         self.out.push(Output::FinishLogin { user, device, epoch });
-        self.send(ServerMsg::Authenticated { user, name, token });
+        self.send(Reply::Authenticated { user, name, token });
     }
 
     pub(super) fn on_device_refused(&mut self, session: LoginId, refusal: Refusal) {
@@ -581,7 +585,7 @@ impl Session {
         })
     }
 
-    /// What the client of this connection must sign.
+    /// The bytes that the client of this connection must sign.
     pub(super) fn challenge(&self) -> Challenge {
         *blake3::keyed_hash(&self.seed, b"challenge").as_bytes()
     }
@@ -594,11 +598,16 @@ impl Session {
             session,
             after: self.epoch(device),
         });
-        let token = Bytes::new();
-        let credentials = None;
         let again = now + RESUBMIT;
-        let result = LoginResult::WithToken;
-        let login = ProposedLogin { command, session, token, name, credentials, again, result };
+        let login = ProposedLogin {
+            command,
+            session,
+            token: Bytes::new(),
+            name,
+            credentials: None,
+            again,
+            result: LoginResult::WithToken,
+        };
         self.propose(device, login);
     }
 
@@ -606,16 +615,15 @@ impl Session {
         &mut self,
         account: Account,
         cursor: &Cursor,
-        received: Vec<(ConversationId, u64)>,
+        received: Vec<(ConversationId, Seq)>,
         now: Instant,
     ) {
         self.deadline = now + limits::LOGIN_TIME;
         let fresh = cursor.cluster == ClusterId::default();
         let ours = self.context.state.identity() == Some((cursor.cluster, cursor.generation));
         // Positions in another cluster, or in a state before a restore, mean nothing here.
-        let received = if ours { received } else { Vec::new() };
-        let received = received.into_iter().map(|(id, seq)| (id, Seq(seq))).collect();
-        let seen = cursor.positions.iter().filter(|p| p.group == 0).map(|p| p.log_index()).max();
+        let received = if ours { received.into_iter().collect() } else { BTreeMap::new() };
+        let seen = cursor.positions.iter().filter(|p| p.group == 0).map(|p| p.index).max();
         let seen = if ours && !fresh { seen.unwrap_or_default() } else { LogIndex::ZERO };
         let behind = self.context.state.read(|r| r.applied < seen);
         if self.is_read_only {

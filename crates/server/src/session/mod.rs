@@ -2,17 +2,18 @@
 //! replicated state directly, and sends a query for everything that takes time.
 
 mod account;
-mod additions;
 mod audit;
 mod delivery;
 mod describe;
+mod feeds;
+mod files;
 mod futile;
 mod live;
 mod login;
 mod login_attempt;
+mod outcomes;
 mod output;
 mod pairing;
-pub(super) mod passwords;
 mod pending_sends;
 mod phase;
 mod presence;
@@ -20,16 +21,17 @@ mod presence_feed;
 pub(super) mod queries;
 mod read_only;
 mod redirect;
+mod room_list;
 mod rooms;
 mod search;
 pub(super) mod services;
 mod signature;
+mod subscriptions;
 pub(super) mod task;
 #[cfg(test)]
 mod tests;
 mod warnings;
 
-pub(crate) use delivery::PageRequest;
 pub(crate) use output::Failure;
 pub(crate) use output::{Output, PasswordChange, PeerKind, Query, QueryResult, Verified};
 
@@ -37,7 +39,6 @@ use super::hub::{SessionEvent, SessionEvents};
 use super::presence::Presence;
 use super::read_limit::ReadLimit;
 use super::state_reader::StateReader;
-use additions::Feeds;
 use bytes::Bytes;
 use login_attempt::LoginAttempt;
 use pending_sends::unplaced;
@@ -51,10 +52,13 @@ use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_raft::SubmitError;
 use rustchat_wire::client::{for_older_client, with_older_refusals};
-use rustchat_wire::message::{ClientMsg, ClusterState, OutcomeRun, ServerAddress, ServerMsg};
+use rustchat_wire::message::{
+    ClientFeatures, ClusterState, OutcomeRun, Reply, Request, ServerAddress, ServerFeatures,
+};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
+use subscriptions::Feeds;
 use tokio::time::Instant;
 
 /// Delay before a rejected client retries, in milliseconds.
@@ -62,14 +66,14 @@ const RETRY_AFTER_MS: u32 = 300;
 /// Delay before the next submission after Raft rejected one.
 const SUBMIT_PAUSE: Duration = Duration::from_millis(100);
 
-/// What all sessions of a server share.
+/// The data that all sessions of a server share.
 #[derive(Clone, Debug)]
 pub(crate) struct SessionContext {
     pub cluster_name: String,
     pub node_id: NodeId,
     pub servers: Vec<ServerAddress>,
     /// Feature flags of the welcome.
-    pub features: u64,
+    pub features: ServerFeatures,
     pub state: StateReader,
     pub presence: Presence,
     pub read_limit: ReadLimit,
@@ -90,21 +94,14 @@ pub(crate) struct Session {
     /// Random and secret. Everything random that the session sends is derived from it.
     seed: [u8; 32],
     /// How many IDs were derived from the seed.
-    made: u64,
+    derived_ids: u64,
     phase: Phase,
     entrance: Entrance,
     cluster: ClusterState,
     /// Number of unanswered requests. `changes` has those that wait for the log.
     requests: usize,
     changes: BTreeMap<ChangeId, PendingChange>,
-    /// The client supports rooms; otherwise none are sent to it.
-    knows_rooms: bool,
-    /// The client supports edits, deletions and reactions; otherwise it gets them as texts.
-    knows_edits: bool,
-    /// The client knows the refusals about disabled accounts and quotas.
-    knows_accounts: bool,
-    knows_warnings: bool,
-    asks_read_only: bool,
+    client_features: ClientFeatures,
     /// The login was no log entry, and nothing else of this session becomes one.
     is_read_only: bool,
     /// When to check whether the state may still be read; `None` while there is a leader.
@@ -113,7 +110,7 @@ pub(crate) struct Session {
     claimed_name: Option<UserName>,
     logins: Vec<LoginAttempt>,
     /// Feature flags last sent to the client.
-    sent_features: u64,
+    sent_features: ServerFeatures,
     /// The cluster's ID and generation in the welcome.
     welcome_identity: Option<(ClusterId, u64)>,
     presence: PresenceFeed,
@@ -137,22 +134,18 @@ impl Session {
         Self {
             context,
             seed,
-            made: 0,
+            derived_ids: 0,
             phase: Phase::Hello,
             entrance: Entrance::ClientPort,
             cluster,
             requests: 0,
             changes: BTreeMap::new(),
-            knows_rooms: false,
-            knows_edits: false,
-            knows_accounts: false,
-            knows_warnings: false,
-            asks_read_only: false,
+            client_features: ClientFeatures::empty(),
             is_read_only: false,
             read_limit_at: None,
             claimed_name: None,
             logins: Vec::new(),
-            sent_features: 0,
+            sent_features: ServerFeatures::empty(),
             welcome_identity: None,
             presence: PresenceFeed::new(now),
             feeds: Feeds::default(),
@@ -172,6 +165,10 @@ impl Session {
             Entrance::RelayedFor(user) => Some(user),
             Entrance::ClientPort | Entrance::Web => None,
         }
+    }
+
+    const fn knows(&self, feature: ClientFeatures) -> bool {
+        self.client_features.contains(feature)
     }
 
     /// Takes what the driver must do. Call it after every input.
@@ -223,9 +220,9 @@ impl Session {
     }
 
     /// Handles a message from the client.
-    pub(crate) fn on_frame(&mut self, message: ClientMsg, now: Instant) {
-        if let ClientMsg::Ping(token) = message {
-            self.send(ServerMsg::Pong(token));
+    pub(crate) fn on_frame(&mut self, message: Request, now: Instant) {
+        if let Request::Ping(token) = message {
+            self.send(Reply::Pong(token));
             if matches!(self.phase, Phase::Live(_)) {
                 self.send_features();
             }
@@ -371,7 +368,7 @@ impl Session {
         if before == cluster || matches!(self.phase, Phase::Hello | Phase::Closed) {
             return;
         }
-        self.send(ServerMsg::Cluster(cluster));
+        self.send(Reply::Cluster(cluster));
         self.follow_leader(now);
         let is_new = (before.leader, before.term) != (cluster.leader, cluster.term);
         if cluster.leader.is_some() && (is_new || cluster.live > before.live) {
@@ -396,7 +393,7 @@ impl Session {
                 if let Phase::Live(live) = &mut self.phase {
                     live.sends.drop_from(send.first_number);
                 }
-                self.send(ServerMsg::Busy { retry_after_ms: RETRY_AFTER_MS });
+                self.send(Reply::Busy { retry_after_ms: RETRY_AFTER_MS });
             }
             (Command::Send(send), SubmitError::NoLeader) => {
                 if let Phase::Live(live) = &mut self.phase {
@@ -462,11 +459,10 @@ impl Session {
     /// Ends the session if the state shows a newer login of the device, or that it was revoked.
     fn check_epoch(&mut self) {
         let Some(own) = self.phase.account() else { return };
-        let known = self
-            .context
-            .state
-            .read(|r| r.state.device(own.device).map(|known| (known.row.epoch, known.row.revoked)));
-        match known {
+        let device = self.context.state.read(|r| {
+            r.state.device(own.device).map(|device| (device.row.epoch, device.row.revoked))
+        });
+        match device {
             Some((epoch, false)) if epoch == own.epoch => {}
             Some((_, false)) => self.on_replaced(),
             // If the device is unknown, the state is that of another cluster.
@@ -478,13 +474,13 @@ impl Session {
         // The client may have requested the revocation itself, and gets its answer first.
         self.check_changes();
         let text = "this device was logged out".to_owned();
-        self.end(ServerMsg::Refused { request: 0, refusal: Refusal::UnknownDevice, text });
+        self.end(Reply::SessionRefused { refusal: Refusal::UnknownDevice, text });
     }
 
     /// Derives random bytes from the seed, different ones each time.
     fn unique(&mut self) -> [u8; 16] {
-        self.made += 1;
-        let hash = blake3::keyed_hash(&self.seed, &self.made.to_be_bytes());
+        self.derived_ids += 1;
+        let hash = blake3::keyed_hash(&self.seed, &self.derived_ids.to_be_bytes());
         let mut id = [0; 16];
         id.iter_mut().zip(hash.as_bytes()).for_each(|(to, from)| *to = *from);
         id
@@ -493,23 +489,28 @@ impl Session {
     /// Ends the session, because a newer connection of the device has replaced it.
     pub(crate) fn on_replaced(&mut self) {
         let text = "this device has connected again".to_owned();
-        self.end(ServerMsg::GoAway { retry_after_ms: 10_000, text });
+        self.end(Reply::GoAway { retry_after_ms: 10_000, text });
     }
 
     /// Ends the session, because its user has too many on this server.
     pub(crate) fn on_too_many(&mut self) {
         let text = format!("this account has {} connections here already", limits::USER_SESSIONS);
-        self.end(ServerMsg::GoAway { retry_after_ms: 10_000, text });
+        self.end(Reply::GoAway { retry_after_ms: 10_000, text });
     }
 
-    fn send(&mut self, message: ServerMsg) {
-        let message = if self.knows_accounts { message } else { with_older_refusals(message) };
+    fn send(&mut self, message: Reply) {
+        let message = if self.knows(ClientFeatures::ACCOUNTS) {
+            message
+        } else {
+            with_older_refusals(message)
+        };
         self.out.push(Output::Send(message));
     }
 
     /// Sends an encoded push or answer.
     fn send_encoded(&mut self, message: Bytes) {
-        let message = if self.knows_edits { message } else { for_older_client(message) };
+        let message =
+            if self.knows(ClientFeatures::EDITS) { message } else { for_older_client(message) };
         self.out.push(Output::Encoded(message));
     }
 
@@ -518,20 +519,23 @@ impl Session {
     }
 
     fn refuse(&mut self, request: u32, refusal: Refusal, text: impl Into<String>) {
-        self.send(ServerMsg::Refused { request, refusal, text: text.into() });
+        self.send(Reply::RequestRefused { request, refusal, text: text.into() });
     }
 
     /// Refuses a message that breaks the protocol, and closes the connection.
     fn reject(&mut self, text: &str) {
-        let refusal = Refusal::Protocol;
-        self.end(ServerMsg::Refused { request: 0, refusal, text: text.to_owned() });
+        self.end(Reply::SessionRefused { refusal: Refusal::Protocol, text: text.to_owned() });
+    }
+
+    fn reject_unexpected(&mut self) {
+        self.reject("this message is not allowed at this point");
     }
 
     fn close_with(&mut self, text: &str) {
-        self.end(ServerMsg::GoAway { retry_after_ms: RETRY_AFTER_MS, text: text.to_owned() });
+        self.end(Reply::GoAway { retry_after_ms: RETRY_AFTER_MS, text: text.to_owned() });
     }
 
-    fn end(&mut self, last: ServerMsg) {
+    fn end(&mut self, last: Reply) {
         if matches!(self.phase, Phase::Closed) {
             return;
         }

@@ -1,8 +1,9 @@
-//! What a session asks of its driver, and the answers that it gets.
+//! A session's requests to its driver, and the answers that it gets.
 
-use super::PageRequest;
 use super::futile::Change;
-use super::rooms::RoomListRequest;
+use super::room_list::RoomListRequest;
+use crate::history::{PageRequest, Pushes};
+use crate::login_limits::passwords::PasswordError;
 use crate::placement::Destination;
 use crate::search::SearchOrder;
 use bytes::Bytes;
@@ -10,20 +11,18 @@ use rustchat_chat::command::{Advance, Command, SessionRef};
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, MessageId, Seq, UserId};
 use rustchat_chat::name::{FullName, UserName};
 use rustchat_wire::files::{FileRange, UploadPart};
-use rustchat_wire::message::{
-    Challenge, ChangePassword, Fetch, OutcomeRun, ServerAddress, ServerMsg,
-};
+use rustchat_wire::message::{Challenge, ChangePassword, Fetch, OutcomeRun, Reply, ServerAddress};
 use rustchat_wire::presence::Writer;
 
 /// An action for the driver. Actions must be executed in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Output {
-    Send(ServerMsg),
+    Send(Reply),
     /// Send this encoded message to the client.
     Encoded(Bytes),
-    /// Submit this command to Raft. If Raft rejects it, call [`Session::on_submit_failed`].
+    /// Submit this command to Raft. If Raft rejects it, call `Session::on_submit_failed`.
     Submit(Command),
-    /// Answer this query with [`Session::on_answer`].
+    /// Answer this query with `Session::on_answer`.
     Ask(Query),
     /// The session is logging in as this device: send it the events of the device's logins.
     BeginLogin(DeviceId),
@@ -40,7 +39,7 @@ pub(crate) enum Output {
     Search(SearchOrder),
     /// End the search with this request number, if it runs.
     StopSearch(u32),
-    /// Whether to pass on presence updates, with [`Session::on_presence`].
+    /// Whether to pass on presence updates, with `Session::on_presence`.
     WatchPresence(bool),
     /// Send the session all changes of the directory, and of the presence of the users in it.
     WatchPeople,
@@ -52,7 +51,7 @@ pub(crate) enum Output {
     HandOff {
         /// The purpose of the connection.
         to: PeerKind,
-        /// What the client must sign, as in the welcome.
+        /// The bytes that the client must sign, as in the welcome.
         challenge: Challenge,
     },
     /// Close the connection after everything was sent.
@@ -106,7 +105,6 @@ pub(crate) enum Query {
     History(UserId, Fetch),
     /// One message of a conversation. Answered with [`QueryResult::Request`].
     Message {
-        /// The client's request number.
         request: u32,
         conversation: ConversationId,
         message: MessageId,
@@ -114,18 +112,14 @@ pub(crate) enum Query {
         user: UserId,
         /// Seq of the first message that the user may read.
         first: Seq,
+        with_changes: bool,
     },
     /// Store a part of an upload. Answered with [`QueryResult::Request`].
     Upload { user: UserId, by: SessionRef, part: Box<UploadPart> },
     /// A part of a file. Answered with [`QueryResult::Request`].
     File { request: u32, user: UserId, range: FileRange },
     /// A certificate for a device. Answered with [`QueryResult::Request`].
-    Certify {
-        /// The client's request number.
-        request: u32,
-        user: UserId,
-        device: DeviceId,
-    },
+    Certify { request: u32, user: UserId, device: DeviceId },
     /// How the user's IRC clients connect. Answered with [`QueryResult::Request`].
     IrcAccess { request: u32, user: UserId },
     /// The servers that offer IRC. Answered with [`QueryResult::Request`].
@@ -136,7 +130,6 @@ pub(crate) enum Query {
     Rooms(RoomListRequest),
     /// Find a user by name. Answered with [`QueryResult::Request`].
     Lookup {
-        /// The client's request number.
         request: u32,
         name: FullName,
         /// The user who asks.
@@ -155,6 +148,12 @@ pub(crate) enum Failure {
     NoHolder,
     /// The store failed, or the server stops.
     Failed,
+}
+
+impl From<PasswordError> for Failure {
+    fn from(error: PasswordError) -> Self {
+        Self::Busy(error.retry_after_ms())
+    }
 }
 
 /// A user whose password was correct.
@@ -183,14 +182,6 @@ pub(crate) enum PasswordChange {
     },
 }
 
-/// A page of stored messages.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Pushes {
-    pub encoded: Vec<Bytes>,
-    /// The last seq that they cover. Below the first requested one: not in the store yet.
-    pub upto: Seq,
-}
-
 /// The outcomes of a device's messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Outcomes {
@@ -213,7 +204,6 @@ pub(crate) enum QueryResult {
     Verified(Result<Option<Verified>, Failure>),
     /// To `NewPassword`.
     NewPassword {
-        /// The client's request number.
         request: u32,
         /// Whether the user's other devices stay logged in.
         keep_devices: bool,
@@ -229,7 +219,8 @@ pub(crate) enum QueryResult {
     Outcomes(Result<Outcomes, Failure>),
     /// To `Futile`: those changes, in order.
     Futile(Result<Vec<Change>, Failure>),
-    /// To `History`, `Message`, `Certify`, `Lookup`, and those about IRC and files: the encoded message.
+    /// To `History`, `Message`, `Certify`, `Lookup`, and those about IRC and files: the encoded
+    /// message.
     Request(Bytes),
     /// To `History` and `Message`: no server that holds the messages answers.
     NoHolder { request: u32 },

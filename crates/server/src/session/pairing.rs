@@ -5,6 +5,7 @@ use super::login::NewDevice;
 use super::login_attempt::LoginResult;
 use super::phase::{Attempt, Phase};
 use super::{Query, Session, Verified};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
@@ -24,7 +25,7 @@ impl Session {
                 *attempt = Attempt::Pairing(pairing);
                 self.ask(Query::Barrier);
             }
-            _ => self.reject("this message is not allowed at this point"),
+            _ => self.reject_unexpected(),
         }
     }
 
@@ -37,17 +38,22 @@ impl Session {
         let unique = self.unique();
         let token = *blake3::keyed_hash(&self.seed, &unique).as_bytes();
         let verified = Verified { user: user.id, passwords: user.passwords, token };
-        let result = LoginResult::WithLink;
         // With the epoch 0, apply accepts only the first of two logins at the same time.
-        let new =
-            NewDevice { device, name: user.name, key: pairing.key, verified, after: 0, result };
+        let new = NewDevice {
+            device,
+            name: user.name,
+            key: pairing.key,
+            verified,
+            after: 0,
+            result: LoginResult::WithLink,
+        };
         self.add_device(new, now);
     }
 }
 
 /// The user who has made this link, if it is still valid.
 fn owner<'a>(state: &'a State, device: DeviceId, secret: &LinkSecret) -> Result<&'a User, Refusal> {
-    state.check_safeguards_format()?;
+    state.require(Feature::PairingLinks)?;
     let row = &state.device(device).ok_or(Refusal::UnknownDevice)?.row;
     // The log's time never goes back, but stands still between entries.
     let now_ms = now_ms().max(state.meta().last_at_ms);

@@ -26,7 +26,7 @@ const GAP_TRIES: u32 = 3;
 
 /// Limit for pending acknowledgements: twice a window of single messages, because a client may know
 /// outcomes before they are acknowledged.
-const ANSWERS: usize = 2 * limits::WINDOW_MESSAGES as usize;
+const PENDING_ACKS: usize = 2 * limits::WINDOW_MESSAGES as usize;
 
 /// The client sent more than the window allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,7 +34,7 @@ pub(super) struct WindowExceeded;
 
 /// The check whether the changes in a send have an effect. It is submitted only afterwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Check {
+enum ChangeCheck {
     Due,
     Running,
     Done,
@@ -43,7 +43,7 @@ enum Check {
 #[derive(Clone, Debug)]
 struct PendingSend {
     send: Send,
-    check: Check,
+    check: ChangeCheck,
     /// Submitted to Raft, and not known to be lost.
     submitted: bool,
 }
@@ -54,14 +54,14 @@ impl PendingSend {
     }
 
     fn bytes(&self) -> usize {
-        self.send.bodies.iter().map(|body| body.data.len()).sum()
+        self.send.bodies.iter().map(|body| body.data().len()).sum()
     }
 }
 
 /// A pending acknowledgement. They are kept in order of message numbers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum PendingAck {
-    Known(OutcomeRun),
+    Decided(OutcomeRun),
     /// The outcome must be looked up in the store.
     Lookup {
         from: u64,
@@ -72,7 +72,7 @@ enum PendingAck {
 impl PendingAck {
     fn range(&self) -> (u64, u64) {
         match self {
-            Self::Known(run) => (run.first_number, last(run)),
+            Self::Decided(run) => (run.first_number, last(run)),
             Self::Lookup { from, to } => (*from, *to),
         }
     }
@@ -96,22 +96,22 @@ pub(super) struct PendingSends {
     bytes: usize,
     confirmed: u64,
     /// All messages up to this number have an outcome.
-    known: u64,
-    answers: VecDeque<PendingAck>,
-    asked: bool,
+    decided_upto: u64,
+    acks: VecDeque<PendingAck>,
+    is_looking_up: bool,
     is_checking: bool,
-    upto: u64,
+    acked_upto: u64,
     index: LogIndex,
     expected: Option<u64>,
     gap: Option<Gap>,
-    moved: Instant,
-    time_limit: Duration,
+    last_progress: Instant,
+    resubmit_after: Duration,
 }
 
 impl PendingSends {
     /// Starts with nothing pending or acknowledged, for a login with this epoch. All messages up to
-    /// `known` have an outcome.
-    pub(super) fn new(device: DeviceId, epoch: u64, known: u64, now: Instant) -> Self {
+    /// `decided_upto` have an outcome.
+    pub(super) fn new(device: DeviceId, epoch: u64, decided_upto: u64, now: Instant) -> Self {
         Self {
             device,
             epoch,
@@ -119,16 +119,16 @@ impl PendingSends {
             messages: 0,
             bytes: 0,
             confirmed: 0,
-            known,
-            answers: VecDeque::new(),
-            asked: false,
+            decided_upto,
+            acks: VecDeque::new(),
+            is_looking_up: false,
             is_checking: false,
-            upto: 0,
+            acked_upto: 0,
             index: LogIndex::ZERO,
             expected: None,
             gap: None,
-            moved: now,
-            time_limit: RESUBMIT,
+            last_progress: now,
+            resubmit_after: RESUBMIT,
         }
     }
 
@@ -151,15 +151,15 @@ impl PendingSends {
     ) -> Result<(), WindowExceeded> {
         self.confirmed = self.confirmed.max(confirmed);
         if self.pending.is_empty() {
-            self.moved = now;
-            self.time_limit = RESUBMIT;
+            self.last_progress = now;
+            self.resubmit_after = RESUBMIT;
         }
         for run in runs {
             self.take_run(run);
-            let full = self.messages > u64::from(limits::WINDOW_MESSAGES)
+            let is_full = self.messages > u64::from(limits::WINDOW_MESSAGES)
                 || self.bytes > limits::WINDOW_BYTES as usize
-                || self.answers.len() > ANSWERS;
-            if full {
+                || self.acks.len() > PENDING_ACKS;
+            if is_full {
                 return Err(WindowExceeded);
             }
         }
@@ -176,8 +176,8 @@ impl PendingSends {
                 number = covered + 1;
                 continue;
             }
-            if number <= self.known {
-                let last = self.known.min(number.saturating_add(bodies.len() as u64 - 1));
+            if number <= self.decided_upto {
+                let last = self.decided_upto.min(number.saturating_add(bodies.len() as u64 - 1));
                 self.request_outcomes(number, last);
                 continue;
             }
@@ -187,7 +187,8 @@ impl PendingSends {
             let rest =
                 bodies.split_off(independent(self.device, number, &bodies).min(until_pending));
             let count = bodies.len() as u64;
-            let check = if bodies.iter().any(Body::is_change) { Check::Due } else { Check::Done };
+            let has_changes = bodies.iter().any(Body::is_change);
+            let check = if has_changes { ChangeCheck::Due } else { ChangeCheck::Done };
             self.insert(PendingSend {
                 send: Send {
                     device: self.device,
@@ -210,7 +211,7 @@ impl PendingSends {
     /// be acknowledged, or known to the client.
     fn covered(&self, number: u64) -> Option<u64> {
         let pending = self.pending.range(..=number).next_back().map(|(_, p)| p.last());
-        let answered = self.answers.iter().map(PendingAck::range);
+        let answered = self.acks.iter().map(PendingAck::range);
         let answered = answered.filter(|(from, _)| *from <= number).map(|(_, to)| to);
         answered.chain(pending).chain([self.confirmed]).max().filter(|last| *last >= number)
     }
@@ -235,14 +236,14 @@ impl PendingSends {
         if self.is_checking {
             return all;
         }
-        for pending in self.pending.values_mut().filter(|p| p.check == Check::Due) {
-            let open = self.known + 1..pending.send.first_number;
+        for pending in self.pending.values_mut().filter(|p| p.check == ChangeCheck::Due) {
+            let open = self.decided_upto + 1..pending.send.first_number;
             let is_open =
                 |it: Change| it.message.device == self.device && open.contains(&it.message.number);
             if Change::all_in(&pending.send).any(is_open) {
                 break;
             }
-            pending.check = Check::Running;
+            pending.check = ChangeCheck::Running;
             all.extend(Change::all_in(&pending.send));
         }
         self.is_checking = !all.is_empty();
@@ -252,8 +253,8 @@ impl PendingSends {
     /// Ends the running check. The `futile` changes, which are in order, will be refused.
     pub(super) fn on_checked(&mut self, futile: &[Change]) {
         self.is_checking = false;
-        for pending in self.pending.values_mut().filter(|p| p.check == Check::Running) {
-            pending.check = Check::Done;
+        for pending in self.pending.values_mut().filter(|p| p.check == ChangeCheck::Running) {
+            pending.check = ChangeCheck::Done;
             for (body, number) in pending.send.bodies.iter_mut().zip(pending.send.first_number..) {
                 if futile.binary_search_by_key(&number, |change| change.number).is_ok() {
                     void(body);
@@ -265,19 +266,19 @@ impl PendingSends {
     /// Ends the running check without a result.
     pub(super) fn check_again(&mut self) {
         self.is_checking = false;
-        let running = self.pending.values_mut().filter(|p| p.check == Check::Running);
-        running.for_each(|p| p.check = Check::Due);
+        let running = self.pending.values_mut().filter(|p| p.check == ChangeCheck::Running);
+        running.for_each(|p| p.check = ChangeCheck::Due);
     }
 
     /// Takes the commands to submit now, in order.
     pub(super) fn submissions(&mut self, now: Instant) -> Vec<Send> {
-        if !self.pending.is_empty() && now >= self.moved + self.time_limit {
+        if !self.pending.is_empty() && now >= self.last_progress + self.resubmit_after {
             self.resubmit_all();
-            self.moved = now;
-            self.time_limit = (self.time_limit * 2).min(RESUBMIT_MAX);
+            self.last_progress = now;
+            self.resubmit_after = (self.resubmit_after * 2).min(RESUBMIT_MAX);
         }
         let confirmed = self.confirmed;
-        let checked = self.pending.values_mut().take_while(|p| p.check == Check::Done);
+        let checked = self.pending.values_mut().take_while(|p| p.check == ChangeCheck::Done);
         let waiting = checked.filter(|p| !p.submitted);
         let submit = waiting.map(|p| {
             p.submitted = true;
@@ -313,9 +314,9 @@ impl PendingSends {
     pub(super) fn on_outcome(&mut self, run: OutcomeRun, index: LogIndex, now: Instant) {
         self.on_state(run.first_number.saturating_sub(1), index, now);
         for (from, to) in self.settle(run.first_number, u64::from(run.count), now) {
-            self.answers.push_back(PendingAck::Known(part(run, from, to)));
+            self.acks.push_back(PendingAck::Decided(part(run, from, to)));
         }
-        self.known = self.known.max(last(&run));
+        self.decided_upto = self.decided_upto.max(last(&run));
         self.index = self.index.max(index);
     }
 
@@ -325,28 +326,30 @@ impl PendingSends {
         for (from, to) in self.settle(0, last_number.saturating_add(1), now) {
             self.request_outcomes(from, to);
         }
-        self.known = self.known.max(last_number);
+        self.decided_upto = self.decided_upto.max(last_number);
         self.index = self.index.max(index);
     }
 
     fn request_outcomes(&mut self, from: u64, to: u64) {
-        match self.answers.back_mut() {
+        match self.acks.back_mut() {
             // Not extended during a lookup, which may be using its current bounds.
-            Some(PendingAck::Lookup { to: last, .. }) if *last + 1 == from && !self.asked => {
+            Some(PendingAck::Lookup { to: last, .. })
+                if *last + 1 == from && !self.is_looking_up =>
+            {
                 *last = to
             }
-            _ => self.answers.push_back(PendingAck::Lookup { from, to }),
+            _ => self.acks.push_back(PendingAck::Lookup { from, to }),
         }
     }
 
     /// Handles a command that apply ignored because it expected `next`. Either an earlier command
-    /// was lost or, if the device's list of refusals is `full`, the client must confirm some first.
-    pub(super) fn on_expected(&mut self, next: u64, full: bool, index: LogIndex, now: Instant) {
+    /// was lost or, if the device's list of refusals `is_full`, the client must confirm some first.
+    pub(super) fn on_expected(&mut self, next: u64, is_full: bool, index: LogIndex, now: Instant) {
         self.on_state(next.saturating_sub(1), index, now);
         let Some(first) = self.pending.keys().next().copied() else { return };
         let gap = self.gap.filter(|gap| gap.next == next);
         let tries = gap.map_or(0, |gap| gap.tries);
-        if first > next || full || tries >= GAP_TRIES {
+        if first > next || is_full || tries >= GAP_TRIES {
             self.gap = None;
             self.drop_from(next);
             self.expected = Some(next);
@@ -375,8 +378,8 @@ impl PendingSends {
             parts.push((from, to));
         }
         if !parts.is_empty() {
-            self.moved = now;
-            self.time_limit = RESUBMIT;
+            self.last_progress = now;
+            self.resubmit_after = RESUBMIT;
             self.gap = None;
         }
         parts
@@ -392,7 +395,7 @@ impl PendingSends {
             if !bodies.is_empty() {
                 let send = Send { first_number: number, bodies, ..pending.send.clone() };
                 let has_changes = send.bodies.iter().any(Body::is_change);
-                let check = if has_changes { pending.check } else { Check::Done };
+                let check = if has_changes { pending.check } else { ChangeCheck::Done };
                 self.insert(PendingSend { send, check, submitted: pending.submitted });
             }
         }
@@ -401,20 +404,20 @@ impl PendingSends {
     /// Takes the next range whose outcomes must be looked up. Returns each range once.
     pub(super) fn next_lookup(&mut self) -> Option<(u64, u64)> {
         // Skips outcomes that the client knows: the record of a confirmed refusal may be gone.
-        while !self.asked
-            && let Some(PendingAck::Lookup { from, to }) = self.answers.front_mut()
+        while !self.is_looking_up
+            && let Some(PendingAck::Lookup { from, to }) = self.acks.front_mut()
             && *from <= self.confirmed
         {
             *from = self.confirmed + 1;
             if *from > *to {
-                self.answers.pop_front();
+                self.acks.pop_front();
             }
         }
-        let Some(PendingAck::Lookup { from, to }) = self.answers.front() else { return None };
-        if self.asked {
+        let Some(PendingAck::Lookup { from, to }) = self.acks.front() else { return None };
+        if self.is_looking_up {
             return None;
         }
-        self.asked = true;
+        self.is_looking_up = true;
         Some((*from, *to))
     }
 
@@ -426,19 +429,19 @@ impl PendingSends {
         covered: u64,
         index: LogIndex,
     ) -> bool {
-        self.asked = false;
-        let Some(&PendingAck::Lookup { from, to }) = self.answers.front() else { return true };
+        self.is_looking_up = false;
+        let Some(&PendingAck::Lookup { from, to }) = self.acks.front() else { return true };
         self.index = self.index.max(index);
         if covered < from {
             return false;
         }
-        self.answers.pop_front();
+        self.acks.pop_front();
         if covered < to {
-            self.answers.push_front(PendingAck::Lookup { from: covered + 1, to });
+            self.acks.push_front(PendingAck::Lookup { from: covered + 1, to });
         }
-        self.upto = self.upto.max(covered.min(to));
+        self.acked_upto = self.acked_upto.max(covered.min(to));
         for run in runs.into_iter().rev() {
-            self.answers.push_front(PendingAck::Known(run));
+            self.acks.push_front(PendingAck::Decided(run));
         }
         true
     }
@@ -446,9 +449,9 @@ impl PendingSends {
     /// Takes the next acknowledgement, if there is one.
     pub(super) fn ack(&mut self, group: rustchat_chat::ids::Group) -> Option<Ack> {
         let mut outcomes: Vec<OutcomeRun> = Vec::new();
-        while let Some(&PendingAck::Known(run)) = self.answers.front() {
-            self.answers.pop_front();
-            self.upto = self.upto.max(last(&run));
+        while let Some(&PendingAck::Decided(run)) = self.acks.front() {
+            self.acks.pop_front();
+            self.acked_upto = self.acked_upto.max(last(&run));
             match outcomes.last_mut().and_then(|last| joined(*last, run).map(|j| (last, j))) {
                 Some((last, joined)) => *last = joined,
                 None => outcomes.push(run),
@@ -458,18 +461,18 @@ impl PendingSends {
         if outcomes.is_empty() && expected.is_none() {
             return None;
         }
-        Some(Ack { group, upto: self.upto, outcomes, expected, index: self.index.0 })
+        Some(Ack { group, upto: self.acked_upto, outcomes, expected, index: self.index })
     }
 
     /// When [`PendingSends::submissions`] must be called next, if nothing happens before.
     pub(super) fn next(&self) -> Option<Instant> {
-        (!self.pending.is_empty()).then(|| self.moved + self.time_limit)
+        (!self.pending.is_empty()).then(|| self.last_progress + self.resubmit_after)
     }
 
     /// Whether nothing waits for an outcome or an acknowledgement.
     #[cfg(test)]
     pub(super) fn is_idle(&self) -> bool {
-        self.pending.is_empty() && self.answers.is_empty()
+        self.pending.is_empty() && self.acks.is_empty()
     }
 }
 
@@ -523,8 +526,7 @@ pub(crate) fn unplaced(sent: &Sent, from: u64, to: u64) -> Vec<OutcomeRun> {
     let part = |u: &Unplaced| {
         let first = u.first_number.max(from);
         let last = (u.first_number + u.count - 1).min(to);
-        let conversation = u.room;
-        let at_ms = u.at_ms;
+        let Unplaced { room: conversation, at_ms, .. } = *u;
         let outcome = u.refusal.map_or(Outcome::Accepted { conversation, at_ms }, Outcome::Refused);
         let count = u32::try_from((last + 1).saturating_sub(first)).unwrap_or(u32::MAX);
         (count > 0).then_some(OutcomeRun { first_number: first, count, outcome })

@@ -4,7 +4,7 @@ use super::delivery::Delivery;
 use super::login_attempt::LoginResult;
 use super::pending_sends::PendingSends;
 use bytes::Bytes;
-use rustchat_chat::command::Command;
+use rustchat_chat::command::{Command, Requester, SessionRef};
 use rustchat_chat::ids::{ConversationId, DeviceId, LoginId, Seq, UserId};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
@@ -71,6 +71,16 @@ pub(super) struct Account {
     pub user: UserId,
     pub device: DeviceId,
     pub epoch: u64,
+}
+
+impl Account {
+    pub(super) const fn session(self) -> SessionRef {
+        SessionRef { device: self.device, epoch: self.epoch }
+    }
+
+    pub(super) const fn requester(self) -> Requester {
+        Requester::User { user: self.user, by: self.session() }
+    }
 }
 
 /// The data of a session in [`Phase::Live`].

@@ -5,7 +5,7 @@ use super::phase::{Account, Phase};
 use super::{Output, Session};
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
-use rustchat_wire::message::{ConversationInfo, PresenceNews, ServerMsg};
+use rustchat_wire::message::{ConversationInfo, PresenceNews, Reply};
 use rustchat_wire::presence::Writer;
 use tokio::time::Instant;
 
@@ -18,7 +18,7 @@ impl Session {
         if self.presence.is_subscribed == others {
             return;
         }
-        self.presence.watch(others);
+        self.presence.is_subscribed = others;
         self.presence.updates = others.then(Box::default);
         self.out.push(Output::WatchPresence(others));
         if others && let Some(delivery) = self.phase.delivery() {
@@ -98,7 +98,7 @@ impl Session {
         let part = updates.take(limits::PRESENCE_USERS);
         self.presence.updates = Some(updates).filter(|updates| !updates.is_empty());
         self.presence.ready = now + limits::PRESENCE_INTERVAL;
-        self.send(ServerMsg::Presence(part));
+        self.send(Reply::Presence(part));
     }
 
     /// When [`Session::send_presence`] has something to send.

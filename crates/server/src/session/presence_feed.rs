@@ -22,14 +22,6 @@ impl PresenceFeed {
         Self { is_subscribed: false, visible: false, updates: None, ready: now, quiet_until: now }
     }
 
-    pub(super) const fn watch(&mut self, is_subscribed: bool) {
-        self.is_subscribed = is_subscribed;
-    }
-
-    pub(super) const fn is_watched(&self) -> bool {
-        self.is_subscribed
-    }
-
     pub(super) fn add(&mut self, updates: PresenceNews) {
         if self.is_subscribed && !updates.is_empty() {
             self.updates.get_or_insert_default().merge(updates);

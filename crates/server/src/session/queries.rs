@@ -1,38 +1,38 @@
 //! Answers the queries of sessions: password checks, quorum reads and pages of history.
 
 use super::futile::{Change, futile};
-use super::output::{Outcomes, Pushes};
-use super::passwords::PasswordChecks;
-use super::{Failure, PageRequest, PasswordChange, Query, QueryResult, Verified, pending_sends};
-use crate::federation::links::{self, Federation, LookupError};
+use super::outcomes::outcomes;
+use super::{Failure, PasswordChange, Query, QueryResult, Verified};
+use crate::federation::handle::Federation;
+use crate::federation::links::{self, LookupError};
 use crate::files::{self, FileError, Uploads};
-use crate::gateway::GatewayAddress;
 use crate::handle::ServerHandle;
-use crate::history::{History, HistoryError};
-use crate::irc::access::{irc_access, irc_server, irc_servers};
+use crate::history::{History, HistoryError, PageRequest, Pushes};
+use crate::irc::access::{irc_access, irc_servers};
+use crate::login_limits::passwords::{Claim, HashQueue};
 use crate::placement::{Destination, Placement};
 use crate::state_reader::StateReader;
 use crate::status::{self, StatusReporter};
-use crate::web::KnownUrls;
+use crate::web::urls::KnownUrls;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use rustchat_chat::command::SessionRef;
-use rustchat_chat::event::Outcome;
 use rustchat_chat::files::Upload;
-use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, Seq, SeqRange, UserId};
+use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::User;
 use rustchat_chat::space::placeholders;
-use rustchat_wire::additions::Notice;
+use rustchat_os::clock::now_ms;
+use rustchat_wire::client::{self, encode_reply};
 use rustchat_wire::files::UploadPart;
-use rustchat_wire::message::{ChangePassword, DeviceCertificate, Fetch, OutcomeRun, ServerMsg};
-use rustchat_wire::{client, proof, stored};
+use rustchat_wire::message::{ChangePassword, DeviceCertificate, Fetch, Reply};
+use rustchat_wire::{proof, stored};
 use std::net::IpAddr;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 /// How long a resuming client waits for its server to catch up.
 const CATCH_UP: Duration = Duration::from_secs(5);
@@ -43,40 +43,31 @@ const FORMAT_WAIT: Duration = Duration::from_secs(2);
 pub(crate) struct Queries {
     pub server: ServerHandle,
     pub history: History,
-    pub passwords: Arc<PasswordChecks>,
+    pub passwords: Arc<HashQueue>,
     pub placement: Mutex<Placement>,
     pub reporter: Arc<StatusReporter>,
     pub federation: Arc<Federation>,
-    pub irc_gateway: Option<GatewayAddress>,
     pub uploads: Uploads,
 }
 
-/// Answers a query of the client at `peer`. With `with_changes`, requested messages are followed by
-/// their later changes.
-pub(crate) async fn answer(
-    queries: Arc<Queries>,
-    peer: IpAddr,
-    query: Query,
-    with_changes: bool,
-) -> QueryResult {
+/// Answers a query of the client at `peer`.
+pub(crate) async fn answer(queries: Arc<Queries>, peer: IpAddr, query: Query) -> QueryResult {
     match query {
         Query::Destination { placed } => destination(&queries, placed).await,
-        Query::Where => {
-            QueryResult::Message(client::encode_server(&status::leader(&queries.server)))
-        }
+        Query::Where => QueryResult::Message(encode_reply(&status::leader(&queries.server))),
         Query::Status(events_after) => {
-            let statement = status::answer(&queries.reporter, events_after);
-            let mut details = status::details(&queries.reporter);
-            details.irc = queries.irc_gateway.map(|address| irc_server(&queries.server, address));
-            QueryResult::Message(client::encode_status(&statement, &details))
+            let status = status::answer(&queries.reporter, events_after);
+            QueryResult::Message(encode_reply(&Reply::Status(Box::new(status))))
         }
-        Query::Hash(password) => QueryResult::Hashed(hash(&queries, peer, password).await),
+        Query::Hash(password) => {
+            let hashed = queries.passwords.hash(peer, password).await.map_err(Failure::from);
+            QueryResult::Hashed(hashed.map(|hash| (hash, rand::random())))
+        }
         Query::Verify { name, password } => {
             QueryResult::Verified(verify(&queries, peer, &name, password).await)
         }
         Query::NewPassword { user, change } => {
-            let request = change.request;
-            let keep_devices = change.keep_devices;
+            let ChangePassword { request, keep_devices, .. } = change;
             let result = new_password(&queries, peer, user, change).await;
             QueryResult::NewPassword { request, keep_devices, result }
         }
@@ -99,14 +90,20 @@ pub(crate) async fn answer(
             QueryResult::Futile(Box::pin(surely_futile(&queries, user, &changes)).await)
         }
         Query::History(user, fetch) => {
-            requested(fetch.request, fetched(&queries, user, fetch, with_changes).await)
+            requested(fetch.request, fetched(&queries, user, fetch).await)
         }
-        Query::Message { request, conversation, message, user, first } => {
+        Query::Message { request, conversation, message, user, first, with_changes } => {
             let answer = match queries.history.seq_of(conversation, first, message).await {
                 Ok(Some(seq)) => {
-                    let fetch =
-                        Fetch { request, conversation, from: seq.0, to: seq.0, current: false };
-                    fetched(&queries, user, fetch, with_changes).await
+                    let fetch = Fetch {
+                        request,
+                        conversation,
+                        from: seq,
+                        to: seq,
+                        current: false,
+                        with_changes,
+                    };
+                    fetched(&queries, user, fetch).await
                 }
                 other => other.map(|_| refusal(request, Refusal::NoSuchMessage, "")),
             };
@@ -116,7 +113,7 @@ pub(crate) async fn answer(
         Query::Upload { user, by, part } => Box::pin(upload(&queries, user, by, *part)).await,
         Query::File { request, user, range } => {
             let answer = match Box::pin(files::for_user(&queries.federation, user, range)).await {
-                Ok(part) => Ok(client::encode_notice(&Notice::File { request, part })),
+                Ok(part) => Ok(encode_reply(&Reply::File { request, part })),
                 Err(FileError::Refused(why, text)) => Ok(refusal(request, why, &text)),
                 Err(FileError::History(error)) => Err(error),
             };
@@ -127,24 +124,25 @@ pub(crate) async fn answer(
                 tracing::debug!("no majority has answered: the list of rooms may be outdated");
             }
             let answer = queries.server.state.read(|r| list.answer(&r.state));
-            QueryResult::Request(client::encode_server(&answer))
+            QueryResult::Request(encode_reply(&answer))
         }
         Query::IrcAccess { request, user } => {
-            let access = irc_access(&queries.server, queries.irc_gateway, user);
-            QueryResult::Request(client::encode_server(&ServerMsg::IrcAccess { request, access }))
+            let access = irc_access(&queries.server, queries.reporter.irc_gateway, user);
+            QueryResult::Request(encode_reply(&Reply::IrcAccess { request, access }))
         }
         Query::IrcServers { request } => {
-            let servers = Box::pin(irc_servers(&queries.server, queries.irc_gateway, request));
-            QueryResult::Request(client::encode_notice(&servers.await))
+            let servers =
+                Box::pin(irc_servers(&queries.server, queries.reporter.irc_gateway, request));
+            QueryResult::Request(encode_reply(&servers.await))
         }
         Query::WebUrls { request } => {
             let KnownUrls { urls, complete } = Box::pin(queries.reporter.web_urls.current()).await;
-            let answer = Notice::WebUrls { request, urls, complete };
-            QueryResult::Request(client::encode_notice(&answer))
+            let answer = Reply::WebUrls { request, urls, complete };
+            QueryResult::Request(encode_reply(&answer))
         }
-        Query::Certify { request, user, device } => QueryResult::Request(client::encode_server(
-            &certify(&queries.server, request, user, device),
-        )),
+        Query::Certify { request, user, device } => {
+            QueryResult::Request(encode_reply(&certify(&queries.server, request, user, device)))
+        }
         Query::Lookup { request, name, user } => {
             let here = |cluster: &UserName| cluster.as_str() == queries.server.cluster_name;
             QueryResult::Request(match name.cluster.filter(|cluster| !here(cluster)) {
@@ -160,10 +158,10 @@ pub(crate) async fn answer(
 async fn upload(queries: &Queries, user: UserId, by: SessionRef, part: UploadPart) -> QueryResult {
     let UploadPart { request, id, to, info, offset, data } = part;
     let answer = match queries.uploads.put(user, Upload { by, id, to, info }, offset, data).await {
-        Ok(stored) => Notice::Uploaded { request, stored },
-        Err(refusal) => Notice::UploadRefused { request, refusal },
+        Ok(stored) => Reply::Uploaded { request, stored },
+        Err(refusal) => Reply::UploadRefused { request, refusal },
     };
-    QueryResult::Request(client::encode_notice(&answer))
+    QueryResult::Request(encode_reply(&answer))
 }
 
 fn failed(error: HistoryError) -> Failure {
@@ -192,13 +190,15 @@ fn requested(request: u32, answer: Result<Bytes, HistoryError>) -> QueryResult {
     QueryResult::Request(match answer.map_err(failed) {
         Ok(answer) => answer,
         Err(Failure::NoHolder) => return QueryResult::NoHolder { request },
-        Err(_) => refusal(request, Refusal::Overloaded, "this server cannot read its store now"),
+        Err(_) => {
+            refusal(request, Refusal::StoreUnavailable, "this server cannot read its store now")
+        }
     })
 }
 
 /// Certifies a device of this cluster to other clusters.
-fn certify(server: &ServerHandle, request: u32, user: UserId, device: DeviceId) -> ServerMsg {
-    let refused = |refusal| ServerMsg::Refused { request, refusal, text: String::new() };
+fn certify(server: &ServerHandle, request: u32, user: UserId, device: DeviceId) -> Reply {
+    let refused = |refusal| Reply::RequestRefused { request, refusal, text: String::new() };
     let Some(keys) = server.current_keys() else { return refused(Refusal::Protocol) };
     let Some((cluster, _)) = server.state.identity() else { return refused(Refusal::Protocol) };
     let key = server.state.read(|r| {
@@ -207,30 +207,25 @@ fn certify(server: &ServerHandle, request: u32, user: UserId, device: DeviceId) 
         own.then(|| row.key.as_ref().try_into().ok()).flatten()
     });
     let Some(key) = key else { return refused(Refusal::UnknownDevice) };
-    let until = rustchat_os::clock::system_time() + limits::CERTIFICATE_TIME;
-    let until = until.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let mut certificate = DeviceCertificate {
         cluster,
         user,
         device,
         key,
-        until_ms: u64::try_from(until.as_millis()).unwrap_or(u64::MAX),
-        seat: server.node_id.0,
+        until_ms: now_ms() + limits::CERTIFICATE_TIME.as_secs() * 1000,
+        node_id: server.node_id,
         signature: Bytes::new(),
     };
     let signature = keys.hint.sign(&proof::certificate(&certificate));
     certificate.signature = Bytes::copy_from_slice(&signature);
-    ServerMsg::Certified { request, certificate }
+    Reply::Certified { request, certificate }
 }
 
 async fn destination(queries: &Queries, placed: bool) -> QueryResult {
     // The welcome lists the features of the format, which a restored cluster is about to raise.
     queries.server.node.wait_for_format(FORMAT_WAIT).await;
-    let destination = queries.placement.lock().choose(
-        placed,
-        queries.server.node_id,
-        &queries.server.node_status(),
-    );
+    let status = queries.server.node_status();
+    let destination = queries.placement.lock().choose(placed, queries.server.node_id, &status);
     let address = match destination {
         Destination::At(node_id) => queries.server.address(node_id),
         Destination::Here | Destination::Elsewhere | Destination::Nowhere => None,
@@ -242,29 +237,22 @@ async fn barrier(server: &ServerHandle) -> Result<(), Failure> {
     server.node.read_barrier().await.map(drop).map_err(|_| Failure::NoQuorum)
 }
 
-async fn hash(
-    queries: &Queries,
-    peer: IpAddr,
-    password: String,
-) -> Result<(String, [u8; 32]), Failure> {
-    let hash = queries.passwords.hash(peer, password).await?;
-    Ok((hash, rand::random()))
-}
-
 async fn verify(
     queries: &Queries,
     peer: IpAddr,
     name: &UserName,
     password: String,
 ) -> Result<Option<Verified>, Failure> {
-    queries.passwords.check_throttle(peer, name)?;
+    // Saves the quorum read for a name and an address that must wait.
+    queries.passwords.check_throttle(peer, name.as_str())?;
     barrier(&queries.server).await?;
-    let known = queries.server.state.read(|r| r.state.user_named(name).cloned());
-    let hash = known.as_ref().map(|user| user.password_hash.clone());
-    let is_correct = queries.passwords.verify(peer, name, vec![password], hash).await?.is_some();
+    let account = queries.server.state.read(|r| r.state.user_named(name).cloned());
+    let hash = account.as_ref().map(|user| user.password_hash.clone());
+    let claim = Claim { from: peer, name: name.to_string(), passwords: vec![password], hash };
+    let is_correct = queries.passwords.verify(claim).await?.is_some();
     let proven =
         |user: User| Verified { user: user.id, passwords: user.passwords, token: rand::random() };
-    Ok(if is_correct { known.map(proven) } else { None })
+    Ok(if is_correct { account.map(proven) } else { None })
 }
 
 /// Checks the old password and hashes the new one. Failed attempts cause delays, as with a login.
@@ -276,27 +264,28 @@ async fn new_password(
     change: ChangePassword,
 ) -> Result<PasswordChange, Failure> {
     barrier(&queries.server).await?;
-    let known =
+    let account =
         queries.server.state.read(|r| r.state.user(user).cloned()).ok_or(Failure::Failed)?;
     let old_and_new = vec![change.old, change.new.clone()];
-    let hash = Some(known.password_hash);
-    match queries.passwords.verify(peer, &known.name, old_and_new, hash).await? {
+    let hash = Some(account.password_hash);
+    let claim = Claim { from: peer, name: account.name.to_string(), passwords: old_and_new, hash };
+    match queries.passwords.verify(claim).await? {
         Some(0) => {}
         Some(_) => return Ok(PasswordChange::AlreadySet),
         None => return Ok(PasswordChange::Wrong),
     }
     let password_hash = queries.passwords.hash(peer, change.new).await?;
-    Ok(PasswordChange::Hashed { passwords: known.passwords, password_hash })
+    Ok(PasswordChange::Hashed { passwords: account.passwords, password_hash })
 }
 
-/// Like [`page`], but removed messages are skipped with a placeholder for the last one. Clients
-/// that do not know placeholders fetch the others.
+/// Like [`History::pushes`], but removed messages are skipped with a placeholder for the last one.
+/// Clients that do not know placeholders fetch the others.
 async fn retained_page(
     history: &History,
     state: &StateReader,
     request: PageRequest,
 ) -> Result<Pushes, HistoryError> {
-    let read = page(history, request).await;
+    let read = history.pushes(request).await;
     // Checked after the read, because messages may have been removed during it.
     let removed = state.read(|r| r.state.removed_upto(request.conversation));
     if removed < request.from {
@@ -304,7 +293,7 @@ async fn retained_page(
     }
     let runs = vec![placeholder(state, request.conversation, SeqRange::new(removed, removed))];
     Ok(Pushes {
-        encoded: vec![client::encode_server(&ServerMsg::Push { runs, index: 0 })],
+        encoded: vec![encode_reply(&Reply::Push { runs, index: LogIndex::ZERO })],
         upto: removed,
     })
 }
@@ -314,119 +303,15 @@ fn placeholder(state: &StateReader, conversation: ConversationId, seqs: SeqRange
     placeholders(cluster, conversation, seqs, at_ms)
 }
 
-/// The outcome of a message that retention has removed. It was committed; its seq is exact only if
-/// the device's later removed messages directly followed it.
-fn removed_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option<OutcomeRun> {
-    let last = state.read(|r| Some(r.state.sent(device, 0)?.space.last_removed))?;
-    let first_seq = last.seq.saturating_sub(last.number.checked_sub(number)?).max(Seq::FIRST);
-    let conversation = last.conversation;
-    let at_ms = last.at_ms;
-    let outcome = Outcome::committed(conversation, first_seq, at_ms);
-    Some(OutcomeRun { first_number: number, count: 1, outcome })
-}
-
-fn unplaced_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option<OutcomeRun> {
-    state.read(|r| pending_sends::unplaced(r.state.sent(device, 0)?, number, number).pop())
-}
-
-/// The outcome to report if a lookup that begins now does not find a message that has a seq. `None`
-/// unless the cluster has lost history.
-fn lost_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option<OutcomeRun> {
-    let has_losses = state.read(|r| !r.state.shards().incomplete.is_empty());
-    let outcome = Outcome::Refused(Refusal::MessageLost);
-    let may_be_lost = has_losses && unplaced_outcome(state, device, number).is_none();
-    may_be_lost.then_some(OutcomeRun { first_number: number, count: 1, outcome })
-}
-
-/// Reads stored messages. Returns each value as a push, and the last seq they cover.
-pub(crate) async fn page(history: &History, request: PageRequest) -> Result<Pushes, HistoryError> {
-    let PageRequest { conversation, from, to, device, echo, visibility } = request;
-    let values = history
-        .visible_page(visibility, conversation, SeqRange::new(from, to), limits::PAGE_BYTES)
-        .await?;
-    let mut upto = from.saturating_sub(1);
-    let mut pushes = Vec::with_capacity(values.len());
-    for (first_seq, value) in values {
-        let (runs, index) = stored::decode_runs(value.clone())?;
-        upto = runs.last().map_or(upto, Run::last);
-        if first_seq > echo && runs.iter().all(|run| run.device == device) {
-            continue;
-        }
-        if first_seq >= from {
-            pushes.push(client::encode_push(&value));
-            continue;
-        }
-        let runs = runs.into_iter().filter_map(|run| client::cut(run, from, Seq::MAX)).collect();
-        pushes.push(client::encode_server(&ServerMsg::Push { runs, index: index.0 }));
-    }
-    Ok(Pushes { encoded: pushes, upto })
-}
-
-/// Collects the outcomes of a device's messages in order: refusals from the state, commits from the
-/// store. Stops at the first message without an outcome.
-pub(crate) async fn outcomes(
-    history: &History,
-    state: &StateReader,
-    device: DeviceId,
-    from: u64,
-    to: u64,
-) -> Result<Outcomes, HistoryError> {
-    let (refused, index) = state.read(|r| {
-        let sent = r.state.sent(device, 0);
-        (sent.map_or_else(Vec::new, |sent| pending_sends::refused(sent, from, to)), r.applied)
-    });
-    let mut runs = Vec::new();
-    let mut next = from;
-    while next <= to {
-        if let Some(run) = refused.iter().find(|run| run.first_number == next) {
-            runs.push(*run);
-            next += 1;
-            continue;
-        }
-        let if_missing = lost_outcome(state, device, next);
-        let found = history.sent_index(device, 0, next).await;
-        let Ok(Some(found)) = found else {
-            // Read the state after the lookup: a message that has got its seq is in the store soon.
-            let run = match (unplaced_outcome(state, device, next), found) {
-                (Some(run), _) => Some(run),
-                (None, Ok(_)) => removed_outcome(state, device, next).or(if_missing),
-                (None, Err(error)) if runs.is_empty() => return Err(error),
-                (None, Err(_)) => None,
-            };
-            let Some(run) = run else { break };
-            runs.push(run);
-            next += 1;
-            continue;
-        };
-        let last = found.last_number.min(to);
-        runs.push(OutcomeRun {
-            first_number: next,
-            count: u32::try_from(last - next + 1).unwrap_or(u32::MAX),
-            outcome: Outcome::committed(
-                found.conversation,
-                found.first_seq + (next - found.first_number),
-                found.at_ms,
-            ),
-        });
-        next = last + 1;
-    }
-    Ok(Outcomes { runs, upto: next - 1, applied: index })
-}
-
 fn refusal(request: u32, refusal: Refusal, text: &str) -> Bytes {
-    client::encode_server(&ServerMsg::Refused { request, refusal, text: text.to_owned() })
+    encode_reply(&Reply::RequestRefused { request, refusal, text: text.to_owned() })
 }
 
-async fn fetched(
-    queries: &Queries,
-    user: UserId,
-    fetch: Fetch,
-    with_changes: bool,
-) -> Result<Bytes, HistoryError> {
+async fn fetched(queries: &Queries, user: UserId, fetch: Fetch) -> Result<Bytes, HistoryError> {
     if fetch.current && barrier(&queries.server).await.is_err() {
-        return Ok(refusal(fetch.request, Refusal::Overloaded, "no majority answered in time"));
+        return Ok(refusal(fetch.request, Refusal::NoMajority, "no majority answered in time"));
     }
-    if !with_changes {
+    if !fetch.with_changes {
         return history(&queries.history, &queries.server.state, user, fetch).await;
     }
     // Boxed, because it would enlarge every query of every session.
@@ -443,18 +328,17 @@ pub(crate) async fn history_with_changes(
     // Read first, so that the page has every deletion that precedes one of the changes.
     let last = state.read(|r| r.state.last_seq(fetch.conversation).unwrap_or_default());
     let answer = self::history(history, state, user, fetch).await?;
-    let ServerMsg::History { request, conversation, from, to, mut runs } =
-        client::decode_server(answer.clone())?
+    let Reply::History { request, conversation, from, to, mut runs } =
+        client::decode_reply(answer.clone())?
     else {
         return Ok(answer);
     };
     match state.read(|r| r.state.visibility(user, conversation)) {
         Err(why) => Ok(refusal(request, why, "")),
-        Ok(_) if Seq(to) >= last => Ok(answer),
+        Ok(_) if to >= last => Ok(answer),
         Ok(visibility) => {
-            let to =
-                history.add_later_changes(visibility, &mut runs, last).await?.map_or(to, |to| to.0);
-            Ok(client::encode_server(&ServerMsg::History { request, conversation, from, to, runs }))
+            let to = history.add_later_changes(visibility, &mut runs, last).await?.unwrap_or(to);
+            Ok(encode_reply(&Reply::History { request, conversation, from, to, runs }))
         }
     }
 }
@@ -475,28 +359,19 @@ pub(crate) async fn history(
         Ok(readable) => readable,
         Err(why) => return Ok(refusal(fetch.request, why, "")),
     };
-    let from = fetch.first_seq().max(visibility.first_seq());
-    let to = fetch.last_seq().min(last);
+    let from = fetch.from.max(visibility.first_seq());
+    let to = fetch.to.min(last);
     let page = client::Page { request: fetch.request, conversation: fetch.conversation, from, to };
     let values = if from <= to {
-        history
-            .visible_page(
-                visibility,
-                fetch.conversation,
-                SeqRange::new(from, to),
-                limits::PAGE_BYTES,
-            )
-            .await
+        history.visible_page(visibility, fetch.conversation, SeqRange::new(from, to)).await
     } else {
         Ok(Vec::new())
     };
     let removed = state.read(|r| r.state.removed_upto(fetch.conversation)).min(to);
     let values = if from <= removed {
         let seqs = SeqRange::new(from, removed.min(from + limits::FETCH_MESSAGES - 1));
-        Ok(vec![(
-            from,
-            stored::encode_runs(&[placeholder(state, fetch.conversation, seqs)], LogIndex::ZERO),
-        )])
+        let runs = [placeholder(state, fetch.conversation, seqs)];
+        Ok(vec![(from, stored::encode_runs(&runs, LogIndex::ZERO))])
     } else {
         values
     };
@@ -510,19 +385,16 @@ async fn lookup(server: &ServerHandle, request: u32, name: &UserName, asker: Use
             let user = r.state.user_named(name)?;
             let conversation = r.state.direct(asker, user.id);
             let name = user.name.as_str().to_owned();
-            Some(ServerMsg::Found { request, user: user.id, name, conversation })
+            Some(Reply::Found { request, user: user.id, name, conversation })
         })
     };
     if let Some(found) = find() {
-        return client::encode_server(&found);
+        return encode_reply(&found);
     }
     if barrier(server).await.is_err() {
-        return refusal(request, Refusal::Overloaded, "no majority answered in time");
+        return refusal(request, Refusal::NoMajority, "no majority answered in time");
     }
-    find().map_or_else(
-        || refusal(request, Refusal::NoSuchUser, ""),
-        |found| client::encode_server(&found),
-    )
+    find().map_or_else(|| refusal(request, Refusal::NoSuchUser, ""), |found| encode_reply(&found))
 }
 
 /// Finds a user of another cluster. Asks that cluster if the user is unknown here.
@@ -539,7 +411,7 @@ async fn lookup_elsewhere(
                 .server
                 .state
                 .read(|r| (r.state.name_of(user), r.state.direct(asker, user)));
-            client::encode_server(&ServerMsg::Found { request, user, name, conversation })
+            encode_reply(&Reply::Found { request, user, name, conversation })
         }
         Err(LookupError::NotLinked) => {
             let text = format!(

@@ -5,7 +5,7 @@ use super::phase::{Attempt, Phase};
 use super::{Output, Session};
 use crate::read_limit::Outdated;
 use rustchat_chat::ids::DeviceId;
-use rustchat_wire::message::ServerMsg;
+use rustchat_wire::message::{ClientFeatures, Reply};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -17,13 +17,14 @@ impl Session {
     /// Welcomes a device that stays on this server: read-only, if it asks for that and there is no
     /// leader. A guest never is: it would not notice that other servers have a leader.
     pub(super) fn welcome_device(&mut self, device: DeviceId, now: Instant) {
-        self.is_read_only =
-            self.asks_read_only && self.cluster.leader.is_none() && self.relayed_for().is_none();
+        self.is_read_only = self.client_features.contains(ClientFeatures::READ_ONLY)
+            && self.cluster.leader.is_none()
+            && self.relayed_for().is_none();
         self.phase = Phase::Login { device, attempt: Attempt::None };
         if self.is_read_only && self.check_read_limit(now).is_err() {
             return;
         }
-        self.send_welcome(0);
+        self.send_welcome(false);
     }
 
     /// Follows the server's leader. A read-only session ends once there is one, so that its client
@@ -36,7 +37,7 @@ impl Session {
         self.read_limit_at = None;
         if self.is_read_only {
             let text = "a majority is back".to_owned();
-            self.end(ServerMsg::GoAway { retry_after_ms: 0, text });
+            self.end(Reply::GoAway { retry_after_ms: 0, text });
         }
     }
 

@@ -3,13 +3,13 @@
 use super::phase::Phase;
 use super::{Output, PeerKind, Session};
 use crate::placement::{Destination, Dismissal};
-use rustchat_wire::message::{ServerAddress, ServerMsg};
+use rustchat_wire::message::{ClientFeatures, Reply, ServerAddress};
 use tokio::time::Instant;
 
 impl Session {
-    /// Gives up the connection, because it is not for chat. `asked` are the hello's features.
-    pub(super) fn hand_off(&mut self, to: PeerKind, asked: u64) {
-        self.send_welcome(asked);
+    /// Gives up the connection, because it is not for chat.
+    pub(super) fn hand_off(&mut self, to: PeerKind) {
+        self.send_welcome(to == PeerKind::Cluster && self.knows(ClientFeatures::ALL_FORMER_IDS));
         self.phase = Phase::Closed;
         self.out.push(Output::HandOff { to, challenge: self.challenge() });
     }
@@ -39,7 +39,7 @@ impl Session {
         match (destination, device, address) {
             // A guest needs only the relay to its home cluster, which works without a leader here.
             (Destination::Here | Destination::Elsewhere | Destination::Nowhere, None, _) => {
-                self.hand_off(PeerKind::Guest, 0)
+                self.hand_off(PeerKind::Guest)
             }
             (Destination::Here, Some(device), _) => self.welcome_device(device, now),
             (Destination::Elsewhere, ..) => self.dismiss(Dismissal::Behind),
@@ -47,7 +47,7 @@ impl Session {
             (Destination::At(_), ..) if self.relayed_for().is_some() => {
                 self.dismiss(Dismissal::Drained);
             }
-            (Destination::At(_), _, Some(address)) => self.end(ServerMsg::Redirect(address)),
+            (Destination::At(_), _, Some(address)) => self.end(Reply::Redirect(address)),
             (Destination::At(_), _, None) | (Destination::Nowhere, ..) => {
                 self.close_with(&self.waiting_for())
             }

@@ -2,56 +2,20 @@
 
 use super::describe::{describe, member, with_start};
 use super::phase::Account;
+use super::room_list::RoomListRequest;
 use super::{Query, Session};
-use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting, SessionRef};
+use rustchat_chat::command::{ChangeRoom, Command, RoomAction, RoomSetting};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::RoomName;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::rooms::RoomState;
 use rustchat_chat::rows::{RoomMember, RoomRole};
-use rustchat_chat::state::{Listed, ROOMS_FORMAT, State};
-use rustchat_wire::message::ServerMsg;
-use std::ops::Bound;
+use rustchat_chat::state::Listed;
+use rustchat_wire::message::{Reply, is_request_number};
 use tokio::time::Instant;
 
-/// A user's request for a page of the rooms whose names contain `search`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct RoomListRequest {
-    request: u32,
-    user: UserId,
-    search: String,
-    after: Option<RoomName>,
-}
-
-impl RoomListRequest {
-    pub(super) fn answer(&self, state: &State) -> ServerMsg {
-        let from = self.after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
-        let shown = |room: &&RoomState| {
-            let is_open = room.is_visible_to(self.user) && !room.row.archived;
-            let name = room.row.name.as_ref().map_or("", RoomName::as_str);
-            (is_open || room.role(self.user).is_present()) && name.contains(&self.search)
-        };
-        let rooms = state.rooms_from(from).filter(shown).take(limits::ROOM_PAGE + 1);
-        let mut rooms: Vec<_> = rooms.map(|room| describe(state, room, self.user, false)).collect();
-        let more = rooms.len() > limits::ROOM_PAGE;
-        rooms.truncate(limits::ROOM_PAGE);
-        ServerMsg::RoomList { request: self.request, rooms, more }
-    }
-
-    /// Whether the search is a name that no room in the answer has.
-    fn misses_name(&self, answer: &ServerMsg) -> bool {
-        let ServerMsg::RoomList { rooms, .. } = answer else { return false };
-        RoomName::fold(&self.search).is_ok() && rooms.iter().all(|room| room.title != self.search)
-    }
-}
-
 impl Session {
-    /// Whether all servers are upgraded, so that there can be rooms.
-    fn has_rooms(&self) -> bool {
-        self.context.state.read(|r| r.state.meta().format) >= ROOMS_FORMAT
-    }
-
     pub(super) fn on_change_room(
         &mut self,
         own: Account,
@@ -60,13 +24,9 @@ impl Session {
         action: RoomAction,
         now: Instant,
     ) {
-        if !self.has_rooms() {
-            return self.refuse(request, Refusal::NotUpgraded, "");
-        }
-        if action.needs_admin_format()
-            && self.context.state.read(|r| r.state.check_admin_format()).is_err()
-        {
-            return self.refuse(request, Refusal::OldServers, "");
+        let state = &self.context.state;
+        if let Err(refusal) = state.require(Feature::Rooms).and(state.require(action.feature())) {
+            return self.refuse(request, refusal, "");
         }
         let action = match folded(action, own.user) {
             Ok(action) => action,
@@ -76,18 +36,16 @@ impl Session {
             return;
         }
         let change = ChangeId(self.unique());
-        let session = SessionRef { device: own.device, epoch: own.epoch };
-        let by = Requester::User { user: own.user, by: session };
-        let command = Command::ChangeRoom(ChangeRoom { by, change, room, action });
+        let command = Command::ChangeRoom(ChangeRoom { by: own.requester(), change, room, action });
         self.propose_change(request, change, command, now);
     }
 
     pub(super) fn on_rooms(&mut self, user: UserId, request: u32, search: &str, after: &str) {
-        if request == 0 {
+        if !is_request_number(request) {
             return self.reject("request numbers start at 1");
         }
-        if !self.has_rooms() {
-            return self.refuse(request, Refusal::NotUpgraded, "");
+        if let Err(refusal) = self.context.state.require(Feature::Rooms) {
+            return self.refuse(request, refusal, "");
         }
         let after = RoomName::fold(after).ok();
         let search = search.trim().trim_start_matches('#').to_ascii_lowercase();
@@ -109,7 +67,7 @@ impl Session {
         id: ConversationId,
         after: Option<UserId>,
     ) {
-        if request == 0 {
+        if !is_request_number(request) {
             return self.reject("request numbers start at 1");
         }
         let members = self.context.state.read(|r| {
@@ -133,7 +91,7 @@ impl Session {
         if is_member {
             self.add_presence_of_users(members.iter().map(|member| member.user));
         }
-        self.send(ServerMsg::MemberList { request, room: id, members, more });
+        self.send(Reply::MemberList { request, room: id, members, more });
     }
 
     /// Tells the client about a room whose settings changed, or about a role. `of` is the user

@@ -8,7 +8,7 @@ use rustchat_chat::name::{FullName, RoomName, UserName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::search::Pattern;
 use rustchat_chat::state::State;
-use rustchat_wire::message::Search;
+use rustchat_wire::message::{ClientFeatures, Search, is_request_number};
 
 /// Why a search is refused.
 struct Refused {
@@ -20,7 +20,7 @@ struct Refused {
 impl Session {
     pub(super) fn on_search(&mut self, user: UserId, search: Search) {
         let request = search.request;
-        if request == 0 {
+        if !is_request_number(request) {
             return self.reject("request numbers start at 1");
         }
         let bytes: usize = search.words.iter().map(String::len).sum();
@@ -28,9 +28,7 @@ impl Session {
         if !fits || Pattern::new(&search.words).is_none() {
             return self.refuse(request, Refusal::Protocol, "nothing can match these words");
         }
-        let rooms = self.knows_rooms;
-        let knows_accounts = self.knows_accounts;
-        match self.context.state.read(|r| order(&r.state, user, rooms, knows_accounts, search)) {
+        match self.context.state.read(|r| order(&r.state, user, self.client_features, search)) {
             Ok(order) => self.out.push(Output::Search(order)),
             Err(Refused { refusal, text }) => self.refuse(request, refusal, text),
         }
@@ -40,8 +38,7 @@ impl Session {
 fn order(
     state: &State,
     user: UserId,
-    rooms: bool,
-    knows_accounts: bool,
+    features: ClientFeatures,
     search: Search,
 ) -> Result<SearchOrder, Refused> {
     let author = Some(&search.author).filter(|name| !name.is_empty());
@@ -50,8 +47,8 @@ fn order(
     Ok(SearchOrder {
         request: search.request,
         user,
-        rooms,
-        knows_accounts,
+        rooms: features.contains(ClientFeatures::ROOMS),
+        knows_accounts: features.contains(ClientFeatures::ACCOUNTS),
         author: author.map(|name| user_named(state, name)).transpose()?,
         conversation: only.map(|name| conversation(state, user, name)).transpose()?,
         after_ms: search.after_ms,

@@ -10,10 +10,10 @@ use super::{Entrance, Output, PeerKind, Session};
 use crate::disk_full::{DiskFullNotices, has_deletion};
 use crate::history::History;
 use crate::hub::SessionEvents;
-use crate::listener::{Connection, Permits};
+use crate::listener::{Connection, Permits, close};
 use crate::login_limits::{Eviction, LoginPermit};
 use crate::placement::Dismissal;
-use crate::presence::Receiver;
+use crate::presence::Recipients;
 use crate::search::{SearchOrder, Searches};
 use crate::shares::Share;
 use bytes::Bytes;
@@ -23,9 +23,8 @@ use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::{ConnError, FrameReader, FrameWriter};
 use rustchat_store::disk::DiskSpace;
-use rustchat_wire::additions::ClientFrame;
 use rustchat_wire::client;
-use rustchat_wire::message::{Challenge, ClientMsg, ServerMsg};
+use rustchat_wire::message::{Challenge, Reply, Request};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -42,7 +41,7 @@ pub(crate) const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Retry delay for a client that sends while the server holds too many messages, in milliseconds.
 const BUSY_RETRY_AFTER_MS: u32 = 500;
 
-/// What the sessions of rustchat's own clients share.
+/// The services that the sessions of rustchat's own clients share.
 pub(crate) struct ChatSessions {
     pub sessions: Arc<SessionServices>,
     pub history: History,
@@ -126,7 +125,7 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
         }
         drop(self.driver.permits.before_login.take());
         if ended.is_ok() && self.closing {
-            drop(timeout(CLOSE_TIMEOUT, self.close()).await);
+            drop(timeout(CLOSE_TIMEOUT, close(&mut self.reader, &mut self.writer)).await);
         }
         ended.map(|()| None)
     }
@@ -281,22 +280,15 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
     /// Returns whether the session can take another frame.
     fn on_frame(&mut self, frame: Bytes) -> Result<bool, ConnError> {
         self.heard = Instant::now();
-        match client::decode_client_frame(frame)? {
-            ClientFrame::Added(request) => self.session.on_request(request, self.heard),
-            ClientFrame::Released { message, with_changes } => {
-                self.driver.with_changes = with_changes;
-                self.on_message(message);
-            }
-        }
+        self.on_message(client::decode_request(frame)?);
         self.act();
-        self.driver.with_changes = false;
         self.count_pending_bytes();
         Ok(!self.closing)
     }
 
     /// Passes a message to the session, and tells the client if it does not fit.
-    fn on_message(&mut self, message: ClientMsg) {
-        let ClientMsg::Send { runs, .. } = &message else {
+    fn on_message(&mut self, message: Request) {
+        let Request::Send { runs, .. } = &message else {
             return self.session.on_frame(message, self.heard);
         };
         let is_disk_full = self.chat.sessions.server.node.disk_space() != DiskSpace::Enough;
@@ -309,10 +301,10 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
             && let Some(device) = self.driver.device
         {
             let answer = self.chat.disk_full.answer(device, self.heard);
-            self.closing |= matches!(answer, ServerMsg::GoAway { .. });
+            self.closing |= matches!(answer, Reply::GoAway { .. });
             self.push(&answer);
         } else if is_memory_full {
-            self.push(&ServerMsg::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS });
+            self.push(&Reply::Busy { retry_after_ms: BUSY_RETRY_AFTER_MS });
         }
         // The session keeps what waits for the disks, since a deletion may follow.
         if !is_memory_full && !self.closing {
@@ -336,14 +328,11 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
         {
             own.set(pending_bytes);
         }
+        let all = &self.chat.pending_bytes;
         if pending_bytes > self.pending_bytes {
-            self.chat
-                .pending_bytes
-                .fetch_add(pending_bytes - self.pending_bytes, Ordering::Relaxed);
+            all.fetch_add(pending_bytes - self.pending_bytes, Ordering::Relaxed);
         } else {
-            self.chat
-                .pending_bytes
-                .fetch_sub(self.pending_bytes - pending_bytes, Ordering::Relaxed);
+            all.fetch_sub(self.pending_bytes - pending_bytes, Ordering::Relaxed);
         }
         self.pending_bytes = pending_bytes;
     }
@@ -359,10 +348,10 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
         self.act();
     }
 
-    fn push(&mut self, message: &ServerMsg) {
-        let payload = client::encode_server(message);
-        if let ServerMsg::Presence(_) = message {
-            self.chat.sessions.presence.add_sent(Receiver::Clients, payload.len());
+    fn push(&mut self, message: &Reply) {
+        let payload = client::encode_reply(message);
+        if let Reply::Presence(_) = message {
+            self.chat.sessions.presence.add_sent(Recipients::Clients, payload.len());
         }
         self.push_encoded(payload);
     }
@@ -406,19 +395,13 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
         match self.chat.searches.start(history, state, order) {
             Some(found) => self.search = Some((request, found)),
             None => {
-                let refusal = Refusal::SearchBusy;
-                let text = String::new();
-                self.push(&ServerMsg::Refused { request, refusal, text });
+                self.push(&Reply::RequestRefused {
+                    request,
+                    refusal: Refusal::SearchBusy,
+                    text: String::new(),
+                });
             }
         }
-    }
-
-    /// Sends what is left, then waits for the client to close: closing while it still sends would
-    /// reset the connection and lose the last message.
-    async fn close(&mut self) -> Result<(), ConnError> {
-        self.writer.finish().await?;
-        while self.reader.next().await?.is_some() {}
-        Ok(())
     }
 }
 

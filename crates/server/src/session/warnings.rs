@@ -5,24 +5,24 @@ use rustchat_chat::event::Outcome;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::UserStatus;
-use rustchat_wire::message::{Ack, WARNING};
+use rustchat_wire::message::{Ack, ClientFeatures, Reply};
 use std::collections::BTreeSet;
 
 impl Session {
     pub(super) fn warn_of_ignored_all(&mut self) {
-        if self.knows_warnings {
+        if self.knows(ClientFeatures::WARNINGS) {
             let text = format!(
                 "your @all has notified nobody: in a room of more than {} it is for moderators, \
                  unless an owner allows it with /mentionall on",
                 limits::ROOM_SHARED_MARKERS
             );
-            self.refuse(WARNING, Refusal::NotAllowed, text);
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
         }
     }
 
     /// The messages are stored all the same, since the account may be enabled again.
     pub(super) fn warn_of_disabled_recipients(&mut self, ack: &Ack) {
-        if !self.knows_warnings {
+        if !self.knows(ClientFeatures::WARNINGS) {
             return;
         }
         let committed = ack.outcomes.iter().filter_map(|run| match run.outcome {
@@ -41,7 +41,7 @@ impl Session {
                 "{name} is disabled, and cannot read your message unless an administrator enables \
                  the account"
             );
-            self.refuse(WARNING, Refusal::Disabled, text);
+            self.send(Reply::Warning { cause: Refusal::Disabled, text });
         }
     }
 }

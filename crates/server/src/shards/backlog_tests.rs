@@ -7,11 +7,11 @@ use super::survey::Survey;
 use rand::Rng as _;
 use rand::seq::IteratorRandom as _;
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::feature::Feature;
+use rustchat_chat::ids::{Format, LogIndex, NodeId, RaftId};
 use rustchat_chat::scripts::seeds;
 use rustchat_chat::shards::{Holder, ShardCommand, ShardMap, Slots};
-use rustchat_chat::state::{SAFEGUARDS_FORMAT, State};
-use rustchat_raft::node_id_of;
+use rustchat_chat::state::State;
 use rustchat_wire::peer::progress::{Progress, ProgressReport, Sighting};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -50,14 +50,14 @@ impl Cluster {
         let capacity = u32::from(raft_id <= u64::from(copies));
         let held = if capacity > 0 { Slots::ALL } else { Slots::NONE };
         self.map.servers.push(Holder {
-            raft_id,
+            raft_id: RaftId(raft_id),
             capacity,
             held,
             planned: held,
             ..Holder::default()
         });
         let progress = Progress {
-            raft_id,
+            raft_id: RaftId(raft_id),
             applied: LogIndex(at),
             synced: LogIndex(at),
             purged: LogIndex(at),
@@ -70,18 +70,18 @@ impl Cluster {
 
     fn remove(&mut self, raft_id: u64) {
         self.servers.remove(&raft_id);
-        self.map.servers.retain(|server| server.raft_id != raft_id);
+        self.map.servers.retain(|server| server.raft_id.0 != raft_id);
         self.ask();
     }
 
     fn running(&self) -> impl Iterator<Item = Progress> {
-        self.servers.values().copied().filter(|server| !self.down.contains(&server.raft_id))
+        self.servers.values().copied().filter(|server| !self.down.contains(&server.raft_id.0))
     }
 
     fn current(&self) -> Vec<u64> {
         self.running()
             .filter(|one| one.applied == LogIndex(self.committed))
-            .map(|one| one.raft_id)
+            .map(|one| one.raft_id.0)
             .collect()
     }
 
@@ -95,7 +95,7 @@ impl Cluster {
         let reports: Vec<_> = self.running().map(report).collect();
         for _ in 0..2 {
             self.now += Duration::from_secs(4);
-            let members = self.servers.keys().map(|raft_id| (*raft_id, true));
+            let members = self.servers.keys().map(|raft_id| (RaftId(*raft_id), true));
             self.survey.on_round(members, &reports, LogIndex(self.committed), self.now);
         }
     }
@@ -116,7 +116,7 @@ impl Cluster {
         self.committed += 100;
         current.iter().for_each(|raft_id| self.advance(*raft_id));
         for raft_id in current {
-            let slowest = self.survey.slowest_keeper(&self.map, raft_id);
+            let slowest = self.survey.slowest_keeper(&self.map, RaftId(raft_id));
             let server = self.servers.get_mut(&raft_id).unwrap();
             server.purged =
                 server.purged.max(slowest.map_or(LogIndex(self.committed), |(index, _)| index));
@@ -133,8 +133,9 @@ impl Cluster {
 
     fn decide(&self, raft_id: u64, emptied: &[u32]) -> CatchUp {
         let emptied: Vec<_> = emptied.iter().copied().map(NodeId).collect();
-        let receiver = Receiver { raft_id, applied: self.servers[&raft_id].applied };
-        catch_up::decide(&self.survey, &self.map, self.leader, receiver, &emptied)
+        let receiver =
+            Receiver { raft_id: RaftId(raft_id), applied: self.servers[&raft_id].applied };
+        catch_up::decide(&self.survey, &self.map, RaftId(self.leader), receiver, &emptied)
     }
 
     /// Lets the leader try to bring a running server up to date.
@@ -154,7 +155,7 @@ impl Cluster {
     }
 
     fn shortfall(&self, raft_id: u64) -> Option<Shortfall> {
-        let departure = Departure::of(&self.survey, &self.map, node_id_of(raft_id)).unwrap();
+        let departure = Departure::of(&self.survey, &self.map, RaftId(raft_id).node_id()).unwrap();
         departure.shortfall(&self.survey, &self.map, Slots::ALL, &[])
     }
 }
@@ -195,7 +196,7 @@ fn any_disks_but_one_of_the_copies_can_be_lost_after_stops_snapshots_and_removal
         for _ in 1..copies {
             // The disks that hurt most: those of the holders that have the newest messages.
             let newest = cluster.servers.values().max_by_key(|one| (one.capacity, one.applied));
-            let lost = newest.unwrap().raft_id;
+            let lost = newest.unwrap().raft_id.0;
             cluster.remove(lost);
         }
         cluster.ask();
@@ -213,9 +214,12 @@ fn no_log_is_kept_if_every_server_holds_everything() {
     let mut cluster = Cluster::new(3, 3);
     cluster.stop(3);
     cluster.write();
-    assert_eq!(cluster.survey.slowest_keeper(&cluster.map, 1), None);
+    assert_eq!(cluster.survey.slowest_keeper(&cluster.map, RaftId(1)), None);
     cluster.add(4);
-    assert_eq!(cluster.survey.slowest_keeper(&cluster.map, 1), Some((LogIndex(100), 3)));
+    assert_eq!(
+        cluster.survey.slowest_keeper(&cluster.map, RaftId(1)),
+        Some((LogIndex(100), RaftId(3)))
+    );
 }
 
 /// The only holder, 1, is down. Servers 2 and 3 have the log for it, 4 and 5 do not.
@@ -289,7 +293,7 @@ fn without_a_majority_nobody_waits_for_what_needs_a_commit() {
     cluster.stop(2);
     cluster.stop(3);
     assert_eq!(cluster.decide(5, &[2, 3]), CatchUp::FromLog(vec![NodeId(1)]));
-    cluster.survey.members.get_mut(&1).unwrap().is_voter = false;
+    cluster.survey.members.get_mut(&RaftId(1)).unwrap().is_voter = false;
     assert_eq!(cluster.decide(5, &[2, 3]), CatchUp::Snapshot(Gaps::default()));
 }
 
@@ -299,7 +303,7 @@ fn servers_without_capacity_stand_in_for_a_holder_that_no_log_reaches() {
     let plan = |cluster: &Cluster| planner::next(&cluster.map, &cluster.survey, Duration::MAX, 0);
     let planned = |cluster: &mut Cluster| {
         plan(cluster).iter().for_each(|command| cluster.map.apply(command));
-        cluster.map.stored_by(4) | cluster.map.stored_by(5)
+        cluster.map.stored_by(RaftId(4)) | cluster.map.stored_by(RaftId(5))
     };
     assert_eq!(planned(&mut cluster), Slots::NONE);
     cluster.remove(2);
@@ -317,17 +321,17 @@ fn servers_without_capacity_stand_in_for_a_holder_that_no_log_reaches() {
 
 #[test]
 fn a_server_learns_from_the_others_about_a_member_that_it_cannot_reach() {
-    let own = Progress { raft_id: 1, applied: LogIndex(9), ..Progress::default() };
-    let others = vec![Sighting { raft_id: 2, applied: LogIndex(7), answers: true }];
+    let own = Progress { raft_id: RaftId(1), applied: LogIndex(9), ..Progress::default() };
+    let others = vec![Sighting { raft_id: RaftId(2), applied: LogIndex(7), answers: true }];
     let report = ProgressReport::decode(ProgressReport { own, others }.encode()).unwrap();
     let mut survey = Survey::default();
-    survey.on_round([(1, true), (2, true)], &[report], LogIndex(9), Instant::now());
+    survey.on_round([(RaftId(1), true), (RaftId(2), true)], &[report], LogIndex(9), Instant::now());
     assert_eq!(
-        (survey.members[&2].applied, survey.members[&2].reached_by),
-        (Some(LogIndex(7)), Some(1))
+        (survey.members[&RaftId(2)].applied, survey.members[&RaftId(2)].reached_by),
+        (Some(LogIndex(7)), Some(RaftId(1)))
     );
     assert!(survey.sightings().contains(&Sighting {
-        raft_id: 2,
+        raft_id: RaftId(2),
         applied: LogIndex(7),
         answers: false
     }));
@@ -335,7 +339,7 @@ fn a_server_learns_from_the_others_about_a_member_that_it_cannot_reach() {
 
 #[test]
 fn a_loss_is_recorded_only_in_the_format_that_knows_it() {
-    for format in [SAFEGUARDS_FORMAT - 1, SAFEGUARDS_FORMAT] {
+    for format in [Format(Feature::RecordedLosses.since().0 - 1), Feature::RecordedLosses.since()] {
         let servers = Cluster::new(2, 1).map.servers;
         let commands = [
             Command::InitCluster {
@@ -351,6 +355,9 @@ fn a_loss_is_recorded_only_in_the_format_that_knows_it() {
             state.apply(at_ms, &[command]);
         }
         assert!(state.shards().is_sharded());
-        assert_eq!(state.shards().incomplete == Slots::ALL, format == SAFEGUARDS_FORMAT);
+        assert_eq!(
+            state.shards().incomplete == Slots::ALL,
+            format == Feature::RecordedLosses.since()
+        );
     }
 }

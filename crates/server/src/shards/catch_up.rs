@@ -1,18 +1,25 @@
 //! Decides how a member catches up when the leader's log begins too late for it. Sans-IO.
 //!
 //! A snapshot ends the member's log, and has only the history that some server can provide. So it
-//! is sent only if neither costs a copy, or if no other server can do better.
+//! is sent only if neither costs a copy, or if no other server can do better:
+//!
+//! | a snapshot would | another server | decision |
+//! |---|---|---|
+//! | cost nothing | | `Snapshot` |
+//! | lack messages, or end a needed log | has the log, and can lead | `FromLog` |
+//! | lack messages | may have the log, or these messages | `WaitFor` |
+//! | end a needed log | may have the log, and is worth the wait | `WaitFor` |
+//! | lack messages, or end a needed log | cannot help | `Snapshot`, with its gaps |
 
-use super::backlog::Departure;
+use super::backlog::{Departure, Shortfall};
 use super::survey::{Member, Survey};
-use rustchat_chat::ids::{LogIndex, NodeId};
-use rustchat_chat::shards::{ShardMap, Slots};
-use rustchat_raft::node_id_of;
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
+use rustchat_chat::shards::{Holder, ShardMap, Slots};
 
 /// The member that needs to catch up.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Receiver {
-    pub raft_id: u64,
+    pub raft_id: RaftId,
     pub applied: LogIndex,
 }
 
@@ -38,63 +45,120 @@ pub(crate) struct Gaps {
 pub(super) fn decide(
     survey: &Survey,
     map: &ShardMap,
-    leader: u64,
+    leader: RaftId,
     receiver: Receiver,
     emptied: &[NodeId],
 ) -> CatchUp {
-    let node_id = node_id_of(receiver.raft_id);
-    let applied = receiver.applied;
+    // A server outside the map has neither history nor a log that counts as a copy.
     if map.server(receiver.raft_id).is_none() {
         return CatchUp::Snapshot(Gaps::default());
     }
-    let Some(own) = survey.members.get(&receiver.raft_id) else { return CatchUp::WaitFor(node_id) };
-    let exists =
-        |raft_id: u64| !survey.is_replaced(raft_id) && !emptied.contains(&node_id_of(raft_id));
-    let mut others: Vec<_> = survey.holders(map).collect();
-    others.retain(|(server, _)| server.raft_id != receiver.raft_id && exists(server.raft_id));
-
-    let mut lost = map.stored_by(receiver.raft_id);
-    let mut copying = Slots::NONE;
-    for (server, _) in others.iter().filter(|(_, member)| member.serves()) {
-        lost = lost - server.held;
-        copying |= server.planned;
-    }
-    let snapshot = CatchUp::Snapshot(Gaps { lost, partial: lost & copying });
-    let log =
-        Departure { node_id, held: Slots::NONE, purged: own.last.purged, applied: Some(applied) };
-    let shortfall = log.shortfall(survey, map, Slots::ALL, &[]);
-    if lost.is_empty() && shortfall.is_none() {
-        return snapshot;
-    }
-
-    others.retain(|(server, _)| server.raft_id != leader);
-    let has_log = |member: &Member| {
-        member.last.purged <= applied && member.applied.is_none_or(|end| end > applied)
+    let Some(member) = survey.members.get(&receiver.raft_id) else {
+        return CatchUp::WaitFor(receiver.raft_id.node_id());
     };
-    // Without a majority no server becomes current, but the leader's log still reaches some.
-    let has_majority = survey.has_majority_without(receiver.raft_id);
-    let log_start = survey.members.get(&leader).map_or(LogIndex::MAX, |member| member.last.purged);
-    let follows = |member: &Member| {
-        let is_in_reach = member.answer.is_some_and(|answer| answer.applied >= log_start);
-        member.is_current || is_in_reach && !has_majority
+    let case = Case { survey, map, leader, receiver, emptied };
+    let gaps = case.gaps();
+    let awaited = if !gaps.lost.is_empty() {
+        case.awaited_for_messages(gaps.lost)
+    } else if let Some(shortfall) = case.shortfall_without_log(member) {
+        case.awaited_for_log(shortfall)
+    } else {
+        return CatchUp::Snapshot(gaps);
     };
-    let can_lead = |member: &Member| member.is_voter && follows(member) && has_log(member);
-    let leaders = others.iter().filter(|(_, member)| can_lead(member));
-    let leaders: Vec<NodeId> = leaders.map(|(server, _)| node_id_of(server.raft_id)).collect();
+    let leaders = case.leaders_with_log();
     if !leaders.is_empty() {
         return CatchUp::FromLog(leaders);
     }
-    let awaited = others.iter().find(|(server, member)| {
-        if lost.is_empty() {
-            let is_absent = shortfall.is_some_and(|s| s.holder == node_id_of(server.raft_id));
-            // A server of which nothing is known is not worth the cluster's majority, and a learner
-            // is not promoted without one.
-            let can_wait = has_majority || member.is_voter && member.applied.is_some();
-            return has_log(member) && !is_absent && can_wait;
+    awaited.map_or(CatchUp::Snapshot(gaps), CatchUp::WaitFor)
+}
+
+struct Case<'a> {
+    survey: &'a Survey,
+    map: &'a ShardMap,
+    leader: RaftId,
+    receiver: Receiver,
+    emptied: &'a [NodeId],
+}
+
+impl Case<'_> {
+    /// The servers besides the receiver whose data still exists.
+    fn others(&self) -> impl Iterator<Item = (&Holder, &Member)> {
+        self.survey.holders(self.map).filter(|(server, _)| {
+            server.raft_id != self.receiver.raft_id
+                && !self.survey.is_replaced(server.raft_id)
+                && !self.emptied.contains(&server.raft_id.node_id())
+        })
+    }
+
+    /// Those that may do better than the leader.
+    fn alternatives(&self) -> impl Iterator<Item = (&Holder, &Member)> {
+        self.others().filter(|(server, _)| server.raft_id != self.leader)
+    }
+
+    /// A snapshot has only the history of the servers that answer and are not behind.
+    fn gaps(&self) -> Gaps {
+        let mut lost = self.map.stored_by(self.receiver.raft_id);
+        let mut copying = Slots::NONE;
+        for (server, _) in self.others().filter(|(_, member)| member.serves()) {
+            lost = lost - server.held;
+            copying |= server.planned;
         }
-        let is_ahead = member.answer.is_none() || member.applied > Some(applied);
-        let keeps_lost = !((server.held | server.planned) & lost).is_empty();
-        has_log(member) || keeps_lost && is_ahead && !member.serves()
-    });
-    awaited.map_or(snapshot, |(server, _)| CatchUp::WaitFor(node_id_of(server.raft_id)))
+        Gaps { lost, partial: lost & copying }
+    }
+
+    /// The receiver's log may be a needed copy of the messages that an absent holder has missed.
+    fn shortfall_without_log(&self, member: &Member) -> Option<Shortfall> {
+        let log = Departure {
+            node_id: self.receiver.raft_id.node_id(),
+            held: Slots::NONE,
+            purged: member.last.purged,
+            applied: Some(self.receiver.applied),
+        };
+        log.shortfall(self.survey, self.map, Slots::ALL, &[])
+    }
+
+    /// Whether a member's log continues the receiver's. One whose end is unknown may do so.
+    fn has_log(&self, member: &Member) -> bool {
+        let applied = self.receiver.applied;
+        member.last.purged <= applied && member.applied.is_none_or(|end| end > applied)
+    }
+
+    /// Only a leader sends its log, and only a voter that follows the present one can take over.
+    fn leaders_with_log(&self) -> Vec<NodeId> {
+        let able = self.alternatives().filter(|(_, member)| {
+            member.is_voter && self.follows_leader(member) && self.has_log(member)
+        });
+        able.map(|(server, _)| server.raft_id.node_id()).collect()
+    }
+
+    /// Without a majority no server becomes current, but the leader's log still reaches some.
+    fn follows_leader(&self, member: &Member) -> bool {
+        let leader = self.survey.members.get(&self.leader);
+        let log_start = leader.map_or(LogIndex::MAX, |leader| leader.last.purged);
+        let is_in_reach = member.answer.is_some_and(|answer| answer.applied >= log_start);
+        member.is_current || is_in_reach && !self.survey.has_majority_without(self.receiver.raft_id)
+    }
+
+    /// Messages are not given up while any server may have them. Of two holders that are behind,
+    /// only the one with less waits, or they would wait for each other.
+    fn awaited_for_messages(&self, lost: Slots) -> Option<NodeId> {
+        let (server, _) = self.alternatives().find(|(server, member)| {
+            let is_ahead = member.answer.is_none() || member.applied > Some(self.receiver.applied);
+            let keeps_lost = !((server.held | server.planned) & lost).is_empty();
+            self.has_log(member) || keeps_lost && is_ahead && !member.serves()
+        })?;
+        Some(server.raft_id.node_id())
+    }
+
+    /// Only a copy is at stake. So a server of which nothing is known is not worth the cluster's
+    /// majority; nor is a learner, which is not promoted without one.
+    fn awaited_for_log(&self, shortfall: Shortfall) -> Option<NodeId> {
+        let has_majority = self.survey.has_majority_without(self.receiver.raft_id);
+        let (server, _) = self.alternatives().find(|(server, member)| {
+            let is_absent_holder = server.raft_id.node_id() == shortfall.holder;
+            let can_wait = has_majority || member.is_voter && member.applied.is_some();
+            self.has_log(member) && !is_absent_holder && can_wait
+        })?;
+        Some(server.raft_id.node_id())
+    }
 }

@@ -16,27 +16,26 @@ mod mover;
 mod planner;
 mod rendezvous;
 mod rounds;
+mod status;
 mod survey;
 mod task;
 #[cfg(test)]
 mod tests;
 
-pub(super) use backlog::Shortfall;
-pub(super) use catch_up::CatchUp;
-pub(super) use rounds::is_first_plan_due;
+pub use backlog::Shortfall;
+pub(super) use catch_up::{CatchUp, Gaps};
+pub use rounds::is_first_plan_due;
 pub(super) use task::run;
 
-use super::ShardSettings;
+use super::config::ShardSettings;
 use super::handle::ServerHandle;
 use backlog::Departure;
 use catch_up::Receiver;
 use parking_lot::Mutex;
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{LogIndex, NodeId, SeqRange};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId, SeqRange};
 use rustchat_chat::shards::{SLOTS, ShardCommand, ShardMap, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
-use rustchat_raft::node_id_of;
-use rustchat_wire::log;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use survey::Survey;
@@ -51,11 +50,11 @@ const SIZES_MAX_AGE: Duration = Duration::from_secs(1);
 const RECORD_TIME: Duration = Duration::from_secs(2);
 
 /// This server's part in sharding.
-pub(crate) struct Shards {
+pub struct Shards {
     pub server: ServerHandle,
     settings: watch::Receiver<ShardSettings>,
     survey: Mutex<Survey>,
-    log_held_for: Mutex<Option<u64>>,
+    log_held_for: Mutex<Option<RaftId>>,
     /// Slots that a snapshot from this server lacks, and that the map does not call incomplete yet.
     unrecorded_losses: Mutex<Slots>,
     sizes: Mutex<Option<(Instant, Box<[u64; SLOTS]>)>>,
@@ -78,47 +77,47 @@ impl Shards {
         }
     }
 
-    pub(crate) fn settings(&self) -> ShardSettings {
+    fn settings(&self) -> ShardSettings {
         *self.settings.borrow()
     }
 
     /// Bytes of messages in each slot, assuming that all messages of a conversation have the same
     /// size.
-    pub(crate) fn sizes(&self) -> [u64; SLOTS] {
-        let mut known = self.sizes.lock();
-        known.take_if(|(at, _)| at.elapsed() > SIZES_MAX_AGE);
+    fn sizes(&self) -> [u64; SLOTS] {
+        let mut cached = self.sizes.lock();
+        cached.take_if(|(at, _)| at.elapsed() > SIZES_MAX_AGE);
         let count = || (Instant::now(), Box::new(self.server.state.read(|r| sizes(&r.state))));
-        *known.get_or_insert_with(count).1
+        *cached.get_or_insert_with(count).1
     }
 
     /// Bytes copied from other servers since the start.
-    pub(crate) fn copied_bytes(&self) -> u64 {
+    fn copied_bytes(&self) -> u64 {
         self.copied_bytes.load(Ordering::Relaxed)
     }
 
     /// Raft ID of a server that is down or stuck, for which this one does not purge its log.
-    pub(crate) fn log_held_for(&self) -> Option<u64> {
+    fn log_held_for(&self) -> Option<RaftId> {
         *self.log_held_for.lock()
     }
 
     /// Whether a member answers, and has applied what this server had a moment ago.
-    pub(crate) fn is_current(&self, raft_id: u64) -> bool {
+    pub fn is_current(&self, raft_id: RaftId) -> bool {
         self.survey.lock().is_current(raft_id)
     }
 
     /// Whether a member lacks so much of the log that its history cannot be read.
-    pub(crate) fn is_behind(&self, raft_id: u64) -> bool {
+    fn is_behind(&self, raft_id: RaftId) -> bool {
         self.survey.lock().members.get(&raft_id).is_some_and(|member| member.is_behind)
     }
 
     /// Node ID of another server that this member answers.
-    pub(crate) fn reached_by(&self, raft_id: u64) -> Option<NodeId> {
-        self.survey.lock().members.get(&raft_id)?.reached_by.map(node_id_of)
+    pub fn reached_by(&self, raft_id: RaftId) -> Option<NodeId> {
+        self.survey.lock().members.get(&raft_id)?.reached_by.map(RaftId::node_id)
     }
 
-    /// What the loss of a server would mean for the messages in these slots that a holder still
+    /// The effect of a server's loss on the messages in these slots that a holder still
     /// lacks. Copies on the `stopped` servers do not count.
-    pub(crate) fn shortfall(
+    pub fn shortfall(
         &self,
         node_id: NodeId,
         slots: Slots,
@@ -146,7 +145,7 @@ fn sizes(state: &State) -> [u64; SLOTS] {
 }
 
 /// How the member with this Raft ID catches up, which has applied the log up to `applied`.
-pub(super) fn catch_up(shards: &Shards, raft_id: u64, applied: LogIndex) -> CatchUp {
+pub(super) fn catch_up(shards: &Shards, raft_id: RaftId, applied: LogIndex) -> CatchUp {
     let map = shards.map();
     let emptied = shards.server.node.awaiting_admission();
     let receiver = Receiver { raft_id, applied };
@@ -155,7 +154,7 @@ pub(super) fn catch_up(shards: &Shards, raft_id: u64, applied: LogIndex) -> Catc
 
 /// Has the map record that these slots lack messages. Returns whether `receiver` may get a snapshot
 /// without them: once that is recorded, or if nothing can be committed until it has caught up.
-pub(super) async fn record_loss(shards: &Shards, slots: Slots, receiver: u64) -> bool {
+pub(super) async fn record_loss(shards: &Shards, slots: Slots, receiver: RaftId) -> bool {
     let slots = slots & shards.server.state.read(|r| slots_with_messages(&r.state));
     *shards.unrecorded_losses.lock() |= slots;
     let end = Instant::now() + RECORD_TIME;
@@ -177,7 +176,7 @@ fn slots_with_messages(state: &State) -> Slots {
 
 /// The command may be lost: callers watch the map, and submit it again.
 fn submit(server: &ServerHandle, command: ShardCommand) {
-    if let Err(error) = server.node.submit(log::encode_command(&Command::Shards(command)), 1) {
+    if let Err(error) = server.submit(&Command::Shards(command)) {
         tracing::debug!(%error, "a change of the shards was not submitted");
     }
 }

@@ -5,7 +5,7 @@
 use super::{POLL_INTERVAL, Shards};
 use crate::history::History;
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{ConversationId, SeqRange};
+use rustchat_chat::ids::{ConversationId, RaftId, SeqRange};
 use rustchat_chat::shards::{ShardCommand, ShardMap, Slot, Slots, ranges, slot_of};
 use rustchat_chat::state::State;
 use rustchat_os::background;
@@ -132,7 +132,7 @@ impl Mover<'_> {
     }
 
     /// Copies the messages so far; apply stores the later ones. Slots with few copies come first.
-    async fn copy(&mut self, raft_id: u64, slots: Slots) -> Result<(), StoreError> {
+    async fn copy(&mut self, raft_id: RaftId, slots: Slots) -> Result<(), StoreError> {
         let Some(all) = self.ranges_in(slots).await else { return Ok(()) };
         let mut all = Vec::from_iter(all);
         all.sort_by_key(|(slot, _)| self.map.holders(*slot).filter(|one| !one.is_away).count());
@@ -168,7 +168,7 @@ impl Mover<'_> {
     }
 
     /// Makes copies durable, and waits until the map has them or there is a new plan.
-    async fn report(&self, raft_id: u64, slots: Slots) -> Result<(), StoreError> {
+    async fn report(&self, raft_id: RaftId, slots: Slots) -> Result<(), StoreError> {
         if slots.is_empty() {
             return Ok(());
         }

@@ -3,8 +3,8 @@
 
 use super::survey::{Member, Survey};
 use super::{backlog, rendezvous};
+use rustchat_chat::ids::RaftId;
 use rustchat_chat::shards::{Holder, ShardCommand, ShardMap, Slots};
-use rustchat_raft::node_id_of;
 use std::time::Duration;
 
 /// If all holders of a slot are down this long, other servers store its new messages. Long enough
@@ -54,10 +54,10 @@ fn servers(
 ) -> Vec<Holder> {
     let up = map.servers.iter().filter(|server| survey.has_answered(server.raft_id));
     let orphaned = up.fold(Slots::ALL, |rest, server| rest - server.held - server.planned);
-    let server = |(&raft_id, member): (&u64, &Member)| {
+    let server = |(&raft_id, member): (&RaftId, &Member)| {
         let new = || Holder { raft_id, held: map.held_by(raft_id), ..Holder::default() };
-        let known = map.server(raft_id).copied();
-        let before = known.or_else(|| may_join(survey, raft_id, member).then(new))?;
+        let listed = map.server(raft_id).copied();
+        let before = listed.or_else(|| may_join(survey, raft_id, member).then(new))?;
         let is_needed = !(before.planned & orphaned).is_empty();
         let limit = if is_needed { repair_after.min(STAND_IN_AFTER) } else { repair_after };
         let is_late = member.stalled_for > limit || !(before.held & stranded).is_empty();
@@ -70,9 +70,9 @@ fn servers(
 
 /// A new server gets slots once it has caught up, so that its snapshot has none and they are copied
 /// at a bounded rate. One that has rejoined gets them when it takes its predecessor's place.
-fn may_join(survey: &Survey, raft_id: u64, member: &Member) -> bool {
+fn may_join(survey: &Survey, raft_id: RaftId, member: &Member) -> bool {
     let mut earlier = survey.members.range(..raft_id);
-    let has_predecessor = earlier.any(|(other, _)| node_id_of(*other) == node_id_of(raft_id));
+    let has_predecessor = earlier.any(|(other, _)| other.node_id() == raft_id.node_id());
     member.answer.is_some() && (member.is_voter || member.is_current) && !has_predecessor
 }
 
@@ -87,6 +87,6 @@ fn chosen(servers: &[Holder], stranded: Slots) -> Vec<Holder> {
     let mut chosen: Vec<Holder> = servers.to_vec();
     chosen.retain(|server| Some(rank(server)) == best);
     // The order decides how shares are rounded, and must not change when a server rejoins.
-    chosen.sort_by_key(|server| node_id_of(server.raft_id));
+    chosen.sort_by_key(|server| server.raft_id.node_id());
     chosen
 }

@@ -6,7 +6,6 @@
 //! A slot that would have to be copied costs more than any score, so as few as possible move.
 
 use rustchat_chat::shards::{Holder, SLOTS, Slot, Slots};
-use rustchat_raft::node_id_of;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// Costs of assigning a slot to a server that does not hold it, and to one that the current plan
@@ -56,7 +55,7 @@ fn weight(server: &Holder) -> f64 {
 }
 
 fn cost(server: &Holder, slot: Slot) -> i64 {
-    let hash = xxh3_64_with_seed(&[slot], node_id_of(server.raft_id).0.into());
+    let hash = xxh3_64_with_seed(&[slot], server.raft_id.node_id().0.into());
     let uniform = ((hash >> 32) + 1) as f64 / (1_u64 << 32) as f64;
     let score = (-uniform.ln() / weight(server) * SCORE_UNIT) as i64;
     score
@@ -95,7 +94,7 @@ fn pass_on(all: &mut [Candidate]) -> Option<()> {
     chains[first] = Some((0, first, 0));
     for &(from, to, slot, cost) in (1..all.len()).flat_map(|_| &steps) {
         if let Some((before, ..)) = chains[from]
-            && chains[to].is_none_or(|(known, ..)| before + cost < known)
+            && chains[to].is_none_or(|(cheapest, ..)| before + cost < cheapest)
         {
             chains[to] = Some((before + cost, from, slot));
         }

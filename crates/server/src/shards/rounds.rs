@@ -4,11 +4,12 @@ use super::survey::Survey;
 use super::{POLL_INTERVAL, Shards, planner, submit};
 use bytes::Bytes;
 use futures::future::join_all;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::feature::Feature;
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_chat::shards::{ShardCommand, ShardMap};
-use rustchat_chat::state::{SAFEGUARDS_FORMAT, SHARDS_FORMAT};
-use rustchat_raft::{EventKind, Topic};
+use rustchat_raft::Topic;
 use rustchat_store::StoreError;
+use rustchat_wire::code::EventKind;
 use rustchat_wire::peer::progress::{Progress, ProgressReport};
 use rustchat_wire::raft::Membership;
 use std::collections::BTreeSet;
@@ -66,7 +67,7 @@ pub(super) async fn run(shards: &Shards) {
             .server
             .state
             .read(|r| (r.state.shards().clone(), r.state.meta().format, r.applied));
-        let leads = status.borrow().leads_with_quorum && format >= SHARDS_FORMAT;
+        let leads = status.borrow().leads_with_quorum && format.supports(Feature::Shards);
         if leads || map.is_sharded() {
             ask(shards, &mut survey).await;
         } else {
@@ -74,7 +75,7 @@ pub(super) async fn run(shards: &Shards) {
         }
         shards.survey.lock().clone_from(&survey);
         keep_log(shards, &map, &survey, applied);
-        if format >= SAFEGUARDS_FORMAT {
+        if format.supports(Feature::RecordedLosses) {
             record_losses(shards, &map);
         }
         let slots = (map.incomplete - std::mem::replace(&mut incomplete, map.incomplete)).len();
@@ -126,7 +127,7 @@ fn keep_log(shards: &Shards, map: &ShardMap, survey: &Survey, applied: LogIndex)
     let slowest = survey.slowest_keeper(map, shards.server.store.identity().raft_id);
     let upto = slowest.map_or(applied, |(index, _)| index.min(applied));
     shards.server.node.keep_log_after(map.is_sharded().then_some(upto));
-    let is_stalled = |id: &u64| survey.members.get(id).is_some_and(|m| m.stalled_for > TIMEOUT);
+    let is_stalled = |id: &RaftId| survey.members.get(id).is_some_and(|m| m.stalled_for > TIMEOUT);
     *shards.log_held_for.lock() = slowest.map(|(_, raft_id)| raft_id).filter(is_stalled);
 }
 
@@ -158,16 +159,14 @@ async fn plan(shards: &Shards, map: ShardMap, survey: Survey) {
 
 /// Whether the leader is about to shard the history. Asks the members, because followers keep no
 /// survey before the first plan.
-pub(crate) async fn is_first_plan_due(shards: &Shards) -> bool {
-    let format = shards.server.state.read(|r| r.state.meta().format);
-    if format < SHARDS_FORMAT || shards.map().is_sharded() {
+pub async fn is_first_plan_due(shards: &Shards) -> bool {
+    if !shards.server.state.supports(Feature::Shards) || shards.map().is_sharded() {
         return false;
     }
     let mut survey = Survey::default();
     ask(shards, &mut survey).await;
     let status = shards.server.node_status();
-    let is_member =
-        |node_id| status.members.iter().any(|member| member.server.node_id() == node_id);
-    let others = status.peers.iter().filter(|peer| peer.live && is_member(peer.node_id())).count();
+    let is_member = |node_id| status.members.iter().any(|member| member.server.node_id == node_id);
+    let others = status.peers.iter().filter(|peer| peer.live && is_member(peer.node_id)).count();
     survey.calls_for_shards(others + 1)
 }

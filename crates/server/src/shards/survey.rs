@@ -1,9 +1,8 @@
 //! Tracks the members: which ones answer, how far they have applied, and how long they have been
 //! stalled. Sans-IO.
 
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{LogIndex, RaftId};
 use rustchat_chat::shards::{Holder, ShardMap};
-use rustchat_raft::node_id_of;
 use rustchat_wire::peer::progress::{Progress, ProgressReport, Sighting};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -25,7 +24,7 @@ pub(super) struct Member {
     /// The highest applied index that this server or another one has heard from it.
     pub applied: Option<LogIndex>,
     /// Raft ID of another server that it has answered in that one's last round.
-    pub reached_by: Option<u64>,
+    pub reached_by: Option<RaftId>,
     /// For how long it was neither current nor catching up.
     pub stalled_for: Duration,
     active_at: Instant,
@@ -43,7 +42,7 @@ impl Member {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Survey {
     /// By Raft ID, including this server.
-    pub members: BTreeMap<u64, Member>,
+    pub members: BTreeMap<RaftId, Member>,
     /// This server's applied index in each round since [`BEHIND_AFTER`] ago, oldest first.
     rounds: VecDeque<(Instant, LogIndex)>,
 }
@@ -52,7 +51,7 @@ impl Survey {
     /// Ends a round. `members` are Raft IDs, each with whether it votes.
     pub(super) fn on_round(
         &mut self,
-        members: impl IntoIterator<Item = (u64, bool)>,
+        members: impl IntoIterator<Item = (RaftId, bool)>,
         reports: &[ProgressReport],
         applied: LogIndex,
         now: Instant,
@@ -66,12 +65,12 @@ impl Survey {
         let before = std::mem::take(&mut self.members);
         for (raft_id, is_voter) in members {
             let answer = reports.iter().map(|report| report.own).find(|own| own.raft_id == raft_id);
-            let (active_at, known) =
+            let (active_at, previous) =
                 before.get(&raft_id).map_or((now, Progress::default()), |m| (m.active_at, m.last));
-            let last = answer.unwrap_or(known);
+            let last = answer.unwrap_or(previous);
             let is_current = answer.is_some() && last.applied >= earlier;
             let active_at =
-                if is_current || last.applied > known.applied { now } else { active_at };
+                if is_current || last.applied > previous.applied { now } else { active_at };
             let mut applied = before.get(&raft_id).and_then(|member| member.applied);
             let mut reached_by = None;
             for report in reports {
@@ -98,7 +97,7 @@ impl Survey {
 
     /// This server's view of the members, for the other servers.
     pub(super) fn sightings(&self) -> Vec<Sighting> {
-        let sighting = |(&raft_id, member): (&u64, &Member)| {
+        let sighting = |(&raft_id, member): (&RaftId, &Member)| {
             Some(Sighting { raft_id, applied: member.applied?, answers: member.answer.is_some() })
         };
         self.members.iter().filter_map(sighting).collect()
@@ -113,12 +112,12 @@ impl Survey {
     }
 
     /// Whether the server has joined again with a new data directory.
-    pub(super) fn is_replaced(&self, raft_id: u64) -> bool {
-        self.members.keys().any(|id| *id > raft_id && node_id_of(*id) == node_id_of(raft_id))
+    pub(super) fn is_replaced(&self, raft_id: RaftId) -> bool {
+        self.members.keys().any(|id| *id > raft_id && id.node_id() == raft_id.node_id())
     }
 
     /// Whether entries can be committed without this member.
-    pub(super) fn has_majority_without(&self, raft_id: u64) -> bool {
+    pub(super) fn has_majority_without(&self, raft_id: RaftId) -> bool {
         let voters = || self.members.iter().filter(|(_, member)| member.is_voter);
         let serving = voters().filter(|(id, member)| **id != raft_id && member.serves());
         2 * serving.count() > voters().count()
@@ -128,11 +127,11 @@ impl Survey {
         self.members.values().filter_map(|member| member.answer)
     }
 
-    pub(super) fn has_answered(&self, raft_id: u64) -> bool {
+    pub(super) fn has_answered(&self, raft_id: RaftId) -> bool {
         self.members.get(&raft_id).is_some_and(|member| member.answer.is_some())
     }
 
-    pub(super) fn is_current(&self, raft_id: u64) -> bool {
+    pub(super) fn is_current(&self, raft_id: RaftId) -> bool {
         self.members.get(&raft_id).is_some_and(|member| member.is_current)
     }
 
@@ -152,18 +151,18 @@ impl Survey {
 
     /// The synced index and Raft ID of the slowest server for which `own` must keep its log.
     ///
-    /// The log is a server's only copy of the messages in slots that it does not hold. A server that
-    /// holds them keeps its log, too: as the leader it would otherwise send snapshots, which end the
-    /// logs of the others.
-    pub(super) fn slowest_keeper(&self, map: &ShardMap, own: u64) -> Option<(LogIndex, u64)> {
+    /// The log is a server's only copy of the messages in slots that it does not hold. A server
+    /// that holds them keeps its log, too: as the leader it would otherwise send snapshots, which
+    /// end the logs of the others.
+    pub(super) fn slowest_keeper(&self, map: &ShardMap, own: RaftId) -> Option<(LogIndex, RaftId)> {
         let servers = || map.servers.iter().map(|server| server.raft_id);
-        let needs_log = |keeper: &u64| {
+        let needs_log = |keeper: &RaftId| {
             let mut others = servers().chain([own]).filter(|id| id != keeper);
             *keeper != own
                 && others.any(|id| !(map.stored_by(*keeper) - map.held_by(id)).is_empty())
         };
         let synced =
-            |id: u64| self.members.get(&id).map_or(LogIndex::ZERO, |member| member.last.synced);
+            |id: RaftId| self.members.get(&id).map_or(LogIndex::ZERO, |member| member.last.synced);
         servers().filter(needs_log).map(|id| (synced(id), id)).min()
     }
 }

@@ -3,7 +3,7 @@
 use super::planner;
 use super::survey::Survey;
 use rand::Rng as _;
-use rustchat_chat::ids::{ConversationId, LogIndex, Seq, SeqRange};
+use rustchat_chat::ids::{ConversationId, LogIndex, RaftId, Seq, SeqRange};
 use rustchat_chat::scripts::seeds;
 use rustchat_chat::shards::{RANGE_MESSAGES, ShardCommand, ShardMap, Slots, ranges, slot_of};
 use rustchat_wire::peer::progress::{Progress, ProgressReport};
@@ -16,8 +16,8 @@ const REPAIR_AFTER: Duration = Duration::from_secs(600);
 struct World {
     map: ShardMap,
     survey: Survey,
-    capacities: BTreeMap<u64, u32>,
-    down: BTreeSet<u64>,
+    capacities: BTreeMap<RaftId, u32>,
+    down: BTreeSet<RaftId>,
     copies: u32,
     applied: u64,
     now: Instant,
@@ -26,7 +26,7 @@ struct World {
 impl World {
     fn new(capacities: &[u32], copies: u32) -> Self {
         let (map, survey, down, applied) = Default::default();
-        let capacities = (1..).zip(capacities.iter().copied()).collect();
+        let capacities = (1..).map(RaftId).zip(capacities.iter().copied()).collect();
         let mut world =
             Self { map, survey, capacities, down, copies, applied, now: Instant::now() };
         assert_eq!(world.settle(), 0, "all servers begin with everything");
@@ -59,7 +59,7 @@ impl World {
     }
 
     /// Lets a server copy what it can of these slots. Returns how many it did.
-    fn copy(&mut self, raft_id: u64, part: Slots) -> u32 {
+    fn copy(&mut self, raft_id: RaftId, part: Slots) -> u32 {
         let missing = (self.map.stored_by(raft_id) - self.map.held_by(raft_id)) & part;
         let is_up = !self.down.contains(&raft_id);
         let slots = missing.iter().filter(|slot| is_up && self.live_copies(*slot) > 0).collect();
@@ -73,7 +73,7 @@ impl World {
         for _ in 0..10 {
             let command = self.next();
             command.iter().for_each(|command| self.map.apply(command));
-            let ids: Vec<u64> = self.capacities.keys().copied().collect();
+            let ids: Vec<RaftId> = self.capacities.keys().copied().collect();
             let now: u32 = ids.into_iter().map(|id| self.copy(id, Slots::ALL)).sum();
             if command.is_none() && now == 0 {
                 return copied;
@@ -118,48 +118,57 @@ fn a_new_server_copies_its_share_and_nothing_else_moves() {
     seeds(10, |rng| {
         let capacities: Vec<u32> = (0..5).map(|_| rng.random_range(1..=8)).collect();
         let mut world = World::new(&capacities, rng.random_range(1..=4));
-        world.capacities.insert(6, rng.random_range(1..=4));
-        assert_eq!(world.settle(), world.map.held_by(6).len());
+        world.capacities.insert(RaftId(6), rng.random_range(1..=4));
+        assert_eq!(world.settle(), world.map.held_by(RaftId(6)).len());
     });
 }
 
 #[test]
 fn a_server_that_rejoins_gets_the_slots_of_its_predecessor() {
     let mut world = World::new(&[1; 5], 3);
-    let before = world.map.held_by(2);
-    world.down.insert(2);
-    world.capacities.insert(1002, 1);
+    let before = world.map.held_by(RaftId(2));
+    world.down.insert(RaftId(2));
+    world.capacities.insert(RaftId(1002), 1);
     assert_eq!(world.next(), None, "both vote while the membership changes");
-    world.capacities.remove(&2);
-    assert_eq!((world.settle(), world.map.held_by(1002)), (before.len(), before));
+    world.capacities.remove(&RaftId(2));
+    assert_eq!((world.settle(), world.map.held_by(RaftId(1002))), (before.len(), before));
 }
 
 #[test]
 fn the_log_is_kept_for_a_holder_until_others_have_taken_over() {
     let mut world = World::new(&[1; 5], 3);
     let applied = world.applied;
-    world.down.insert(5);
+    world.down.insert(RaftId(5));
     world.now += REPAIR_AFTER;
     assert_eq!(world.settle(), 0, "it may come back");
-    assert_eq!(world.survey.slowest_keeper(&world.map, 1), Some((LogIndex(applied), 5)));
+    assert_eq!(
+        world.survey.slowest_keeper(&world.map, RaftId(1)),
+        Some((LogIndex(applied), RaftId(5)))
+    );
     world.now += Duration::from_secs(1);
     let plan = world.next().unwrap();
     world.map.apply(&plan);
-    assert_eq!(world.survey.slowest_keeper(&world.map, 1), Some((LogIndex(applied), 5)));
+    assert_eq!(
+        world.survey.slowest_keeper(&world.map, RaftId(1)),
+        Some((LogIndex(applied), RaftId(5)))
+    );
     world.settle();
     assert_eq!(world.held(), [192, 192, 192, 192, 0]);
-    assert_eq!(world.survey.slowest_keeper(&world.map, 1), Some((LogIndex(world.applied), 2)));
+    assert_eq!(
+        world.survey.slowest_keeper(&world.map, RaftId(1)),
+        Some((LogIndex(world.applied), RaftId(2)))
+    );
 }
 
 #[test]
 fn a_server_that_leaves_hands_over_and_one_that_is_gone_leaves_gaps() {
     let mut world = World::new(&[1; 4], 1);
-    world.map.apply(&ShardCommand::Leave { raft_id: 4, until_ms: 2000 });
-    assert_eq!((world.settle(), world.map.held_by(4)), (64, Slots::NONE));
-    world.map.apply(&ShardCommand::Leave { raft_id: 4, until_ms: 999 });
+    world.map.apply(&ShardCommand::Leave { raft_id: RaftId(4), until_ms: 2000 });
+    assert_eq!((world.settle(), world.map.held_by(RaftId(4))), (64, Slots::NONE));
+    world.map.apply(&ShardCommand::Leave { raft_id: RaftId(4), until_ms: 999 });
     assert_eq!((world.settle(), world.map.incomplete), (64, Slots::NONE), "it was not removed");
-    let lost = world.map.held_by(4);
-    world.capacities.remove(&4);
+    let lost = world.map.held_by(RaftId(4));
+    world.capacities.remove(&RaftId(4));
     world.settle();
     assert_eq!((world.map.incomplete, world.held().iter().sum::<u32>()), (lost, 256));
 }
@@ -171,11 +180,11 @@ fn no_copy_is_given_up_before_enough_others_exist() {
         let mut world = World::new(&[1; 5], 3);
         let mut earlier = Vec::new();
         for _ in 0..60 {
-            let id = rng.random_range(1..=5);
+            let id = RaftId(rng.random_range(1..=5));
             match rng.random_range(0..12) {
                 0 => drop(world.capacities.insert(id, rng.random_range(1..4))),
                 1 => world.copies = rng.random_range(1..=4),
-                2 => world.down = [id, rng.random_range(1..=15)].into(),
+                2 => world.down = [id, RaftId(rng.random_range(1..=15))].into(),
                 3 => world.now += 2 * REPAIR_AFTER,
                 _ => drop(world.copy(id, Slots(rng.random()))),
             }

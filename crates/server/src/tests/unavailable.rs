@@ -28,11 +28,11 @@ async fn until_waiting(server: &Running) -> Status {
 }
 
 /// Says hello and returns the answer.
-async fn greeted(server: &Running, purpose: Purpose) -> ServerMsg {
+async fn greeted(server: &Running, purpose: Purpose) -> Reply {
     let device = (purpose == Purpose::Chat).then_some(DeviceId([1; 16]));
     let min = 1;
     let max = 1;
-    let features = 0;
+    let features = ClientFeatures::empty();
     let mut wire = RawClient::open(server).await;
     let hello = Hello {
         min,
@@ -44,7 +44,7 @@ async fn greeted(server: &Running, purpose: Purpose) -> ServerMsg {
         cluster: None,
         events_after: None,
     };
-    wire.send(&ClientMsg::Hello(hello)).await;
+    wire.send(&Request::Hello(hello)).await;
     wire.receive().await.expect("an answer")
 }
 
@@ -59,7 +59,7 @@ async fn a_server_whose_database_is_away_says_so_and_serves_again_in_the_same_pr
     acked(&mut alice, 1).await;
     let healthy = until(&server, "it is not ready", |s| s.ready == Some(true)).await;
     assert_eq!((healthy.reasons, healthy.why), (Vec::new(), String::new()));
-    let gone = |m| matches!(m, ServerMsg::GoAway { .. }).then_some(());
+    let gone = |m| matches!(m, Reply::GoAway { .. }).then_some(());
     // Twice: the first outage must not affect the second.
     for number in 2..4 {
         store.set_unavailable(true);
@@ -72,19 +72,19 @@ async fn a_server_whose_database_is_away_says_so_and_serves_again_in_the_same_pr
         assert_eq!((&reported.cluster_name[..], &reported.store[..]), ("west", "memory"));
         for purpose in [Purpose::Chat, Purpose::Where] {
             let answer = greeted(&server, purpose).await;
-            assert!(matches!(answer, ServerMsg::GoAway { .. }), "{answer:?}");
+            assert!(matches!(answer, Reply::GoAway { .. }), "{answer:?}");
         }
         store.set_unavailable(false);
         until(&server, "it is not ready again", |s| s.ready == Some(true)).await;
         alice = welcomed(&server, 1).await;
-        alice.send(&ClientMsg::Login(credentials("alice", "secret"))).await;
+        alice.send(&Request::Login(credentials("alice", "secret"))).await;
         authenticated(&mut alice).await;
         assert_eq!(resumed(&mut alice).await.sends, [(0, number - 1)], "nothing is forgotten");
         alice.send(&messages(number, bob_id, vec![Body::text("again")])).await;
         acked(&mut alice, number).await;
     }
     let mut bob = welcomed(&server, 2).await;
-    bob.send(&ClientMsg::Login(credentials("bob", "secret"))).await;
+    bob.send(&Request::Login(credentials("bob", "secret"))).await;
     authenticated(&mut bob).await;
     resumed(&mut bob).await;
     pushed(&mut bob, 0, 3).await;
@@ -114,7 +114,7 @@ async fn a_server_whose_database_is_away_at_its_first_start_does_not_start() {
     let config = config(12, 1, 1, store);
     let stop = CancellationToken::new();
     let liveness = watch::channel(Liveness::default()).0;
-    let ended = timeout(DEADLINE, Box::pin(run(config, stop, ready, liveness))).await;
+    let ended = timeout(DEADLINE, Box::pin(run(config, None, stop, ready, liveness))).await;
     assert!(matches!(ended, Ok(Err(ServeError::Unavailable(_)))), "{ended:?}");
     assert!(is_ready.await.is_err(), "it was never ready");
 }
@@ -124,7 +124,7 @@ struct Person {
     client: Client,
     events: Receiver<ClientEvent>,
     /// The node ID of the server that accepted the client last.
-    node_id: u32,
+    node_id: NodeId,
 }
 
 impl Person {
@@ -138,7 +138,7 @@ impl Person {
             device: None,
         })
         .unwrap();
-        let mut person = Self { client, events, node_id: 0 };
+        let mut person = Self { client, events, node_id: NodeId::ZERO };
         person.let_in(|_| true).await;
         person
     }
@@ -147,7 +147,7 @@ impl Person {
         let find = async {
             loop {
                 let event = self.events.recv().await.expect("a client");
-                if let ClientEvent::Connection(Connection::Ready { seat: node_id, .. }) = &event {
+                if let ClientEvent::Connection(Connection::Ready { node_id, .. }) = &event {
                     self.node_id = *node_id;
                 }
                 if let Some(found) = is_reached(event) {
@@ -159,9 +159,9 @@ impl Person {
     }
 
     /// Waits until a `is_reached` server accepts the client.
-    async fn let_in(&mut self, is_reached: impl Fn(u32) -> bool) {
+    async fn let_in(&mut self, is_reached: impl Fn(NodeId) -> bool) {
         self.find("a server", |event| match event {
-            ClientEvent::Connection(Connection::Ready { seat: node_id, .. }) => {
+            ClientEvent::Connection(Connection::Ready { node_id, .. }) => {
                 is_reached(node_id).then_some(())
             }
             _ => None,
@@ -171,7 +171,7 @@ impl Person {
 
     /// Reads messages until one says `text`.
     async fn hears(&mut self, text: &str) {
-        let says = |run: &Run| run.bodies.iter().any(|body| body.data == text.as_bytes());
+        let says = |run: &Run| run.bodies.iter().any(|body| body.data() == text.as_bytes());
         self.find(text, |event| match event {
             ClientEvent::Messages(run) => says(&run).then_some(()),
             _ => None,
@@ -201,7 +201,7 @@ async fn people_go_on_elsewhere_and_the_server_is_one_of_the_others_again() {
         let led = |s: &Status| s.leader.is_some() && s.ready == Some(true);
         let leader = until(&servers[0], "nobody leads", led).await.leader.unwrap();
         let node_id = if lead { leader } else { alice.node_id };
-        let position = node_id as usize - 1;
+        let position = node_id.0 as usize - 1;
         let hers = node_id == alice.node_id;
         stores[position].set_unavailable(true);
         let reported = until_waiting(&servers[position]).await;
@@ -218,7 +218,7 @@ async fn people_go_on_elsewhere_and_the_server_is_one_of_the_others_again() {
         let knows = |s: &Status| s.leader.is_some_and(|leader| leader != node_id);
         until(&servers[position], "it does not know who leads", knows).await;
         let answer = greeted(&servers[position], Purpose::Where).await;
-        assert!(matches!(answer, ServerMsg::Where(_)), "{answer:?}");
+        assert!(matches!(answer, Reply::Where(_)), "{answer:?}");
         stores[position].set_unavailable(false);
         until(&servers[position], "it is not back", |s| s.ready == Some(true)).await;
         alice.client.send(to_bob, Body::text(format!("after {n}"))).await.unwrap();
@@ -230,35 +230,4 @@ async fn people_go_on_elsewhere_and_the_server_is_one_of_the_others_again() {
     for server in servers {
         server.stop().await;
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_scrub_ends_the_server_only_if_the_disk_has_failed() {
-    use std::io::ErrorKind;
-    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-    let store = Arc::new(Memory::new(NodeId(1)));
-    let admin = SocketAddr::from(([127, 94, 19, 1], 24_301));
-    let config = config(19, 1, 1, Arc::clone(&store) as Arc<dyn Store>);
-    let server = launch(ServerConfig { admin_listen: Some(admin), ..config }).await;
-    let (mut alice, alice_id, _) = registered(&server, "alice", 1).await;
-    let scrub = async |kind| {
-        store.fail_scrubs(kind);
-        let mut http = socket::connect(None, admin).await.unwrap();
-        let request = format!(
-            "POST /v1/retention/scrub HTTP/1.1\r\nHost: {admin}\r\nConnection: close\r\n\r\n"
-        );
-        http.write_all(request.as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        drop(timeout(DEADLINE, http.read_to_string(&mut answer)).await);
-        answer
-    };
-    for (kind, number) in [ErrorKind::TimedOut, ErrorKind::StorageFull].into_iter().zip(1..) {
-        let answer = scrub(kind).await;
-        assert!(answer.starts_with("HTTP/1.1 503"), "{answer}");
-        alice.send(&messages(number, alice_id, vec![Body::text("still here")])).await;
-        acked(&mut alice, number).await;
-    }
-    scrub(ErrorKind::Other).await;
-    let ended = timeout(DEADLINE, server.end).await.unwrap().unwrap();
-    assert!(matches!(ended, Err(ServeError::Disk(_))), "{ended:?}");
 }

@@ -1,32 +1,31 @@
 //! The gateway for browsers: serves the page, and runs an ordinary session over each WebSocket.
 
+pub(crate) mod config;
 mod origin;
 mod page;
 mod proxies;
 mod refused_origins;
 mod socket;
-mod urls;
+pub(crate) mod urls;
 
+pub use config::WebConfig;
 pub use origin::Origin;
 pub use page::{Page, PageFile};
-pub(crate) use urls::{KnownUrls, WebUrls};
 
 use super::listener::{self, ClientListener, Permits, Protocol};
 use super::login_limits::{LoginPermit, PendingLogins};
 use super::session::task::ChatSessions;
-use bytes::Bytes;
 use http_body_util::Full;
 use hyper::body::Incoming;
-use hyper::header::{CONNECTION, CONTENT_TYPE, HOST, ORIGIN};
+use hyper::header::{HOST, ORIGIN};
 use hyper::service::service_fn;
 use hyper::upgrade::OnUpgrade;
 use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
-use ipnet::IpNet;
+use page::{Response, refusal};
 use parking_lot::Mutex;
 use rustchat_net::connection::ConnError;
-use rustchat_net::tls::{PublicCertificate, Stream};
-use rustchat_wire::message::host_port;
+use rustchat_net::tls::Stream;
 use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
@@ -36,46 +35,12 @@ use tokio::io::AsyncWriteExt;
 use tokio::sync::Notify;
 use tokio_tungstenite::tungstenite::handshake::server::create_response_with_body;
 use tokio_util::task::TaskTracker;
+use urls::WebUrls;
 
 /// The path of the WebSocket.
 const SOCKET: &str = "/socket";
 /// The read buffer of a connection, and so the longest header.
 const HEADER_BYTES: usize = 16 * 1024;
-
-type Response = hyper::Response<Full<Bytes>>;
-
-pub struct WebConfig {
-    pub listen: SocketAddr,
-    /// The addresses at which browsers reach this server; empty: its host and port.
-    pub urls: Vec<Origin>,
-    /// The proxies whose `X-Forwarded-For` is believed.
-    pub proxies: Vec<IpNet>,
-    /// The certificate of `rustchat keys web`.
-    pub certificate: Option<Arc<PublicCertificate>>,
-    pub page: Page,
-}
-
-impl WebConfig {
-    /// The addresses at which browsers reach this server, which has `host` in its cluster.
-    pub(crate) fn own_urls(&self, scheme: &str, host: Option<&str>) -> Vec<Origin> {
-        if !self.urls.is_empty() {
-            return self.urls.clone();
-        }
-        let host = match host {
-            Some(host) if self.listen.ip().is_unspecified() => host.to_owned(),
-            _ => self.listen.ip().to_string(),
-        };
-        let url = format!("{scheme}://{}", host_port(&host, self.listen.port()));
-        Origin::parse(&url).into_iter().collect()
-    }
-
-    /// Whether browsers see a proxy's certificate at this URL. Another port alone does not tell,
-    /// since routers and containers forward ports; but they forward none to loopback.
-    pub(crate) fn is_proxied(&self, url: &Origin) -> bool {
-        let has_other_port = url.port() != self.listen.port();
-        !self.proxies.is_empty() || (self.listen.ip().is_loopback() && has_other_port)
-    }
-}
 
 struct WebGateway {
     config: Arc<WebConfig>,
@@ -220,10 +185,4 @@ impl WebGateway {
         };
         is_this_server || self.urls.admit(origin)
     }
-}
-
-fn refusal(status: StatusCode, text: &'static str) -> Response {
-    let response = hyper::Response::builder().status(status).header(CONNECTION, "close");
-    let response = response.header(CONTENT_TYPE, "text/plain; charset=utf-8");
-    response.body(Full::from(text)).unwrap_or_default()
 }

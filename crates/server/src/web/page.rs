@@ -1,6 +1,5 @@
 //! Answers requests for the files of the page.
 
-use super::{Response, refusal};
 use crate::files::sha256_of;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use bytes::Bytes;
@@ -8,8 +7,8 @@ use flate2::Compression;
 use flate2::read::GzEncoder;
 use http_body_util::Full;
 use hyper::header::{
-    ACCEPT_ENCODING, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, CONTENT_TYPE,
-    REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS,
+    ACCEPT_ENCODING, CACHE_CONTROL, CONNECTION, CONTENT_ENCODING, CONTENT_SECURITY_POLICY,
+    CONTENT_TYPE, REFERRER_POLICY, VARY, X_CONTENT_TYPE_OPTIONS,
 };
 use hyper::{Method, Request, StatusCode};
 use std::collections::BTreeMap;
@@ -100,4 +99,12 @@ impl Page {
         };
         response.unwrap_or_default()
     }
+}
+
+pub(super) type Response = hyper::Response<Full<Bytes>>;
+
+pub(super) fn refusal(status: StatusCode, text: &'static str) -> Response {
+    let response = hyper::Response::builder().status(status).header(CONNECTION, "close");
+    let response = response.header(CONTENT_TYPE, "text/plain; charset=utf-8");
+    response.body(Full::from(text)).unwrap_or_default()
 }

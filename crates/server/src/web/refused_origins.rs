@@ -3,7 +3,7 @@
 
 use super::origin::Origin;
 use rustchat_wire::code::GatewayFault;
-use rustchat_wire::status_details::GatewayProblem;
+use rustchat_wire::status::GatewayProblem;
 use std::time::Duration;
 use tokio::time::Instant;
 

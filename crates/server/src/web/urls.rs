@@ -1,8 +1,9 @@
 //! Collects the members' URLs of the page. They are not replicated, so this server asks for them.
 //! It keeps them on disk: after a restart, it must accept the page of a server that is still down.
 
+use super::config::WebConfig;
+use super::origin::Origin;
 use super::refused_origins::{self, RefusedOrigins};
-use super::{Origin, WebConfig};
 use crate::config::ServerConfig;
 use crate::gateway::{GatewayAddress, GatewayTls};
 use crate::handle::ServerHandle;
@@ -14,8 +15,7 @@ use rustchat_net::survey;
 use rustchat_os::{files, threads};
 use rustchat_wire::code::Role;
 use rustchat_wire::message::{ClusterState, ServerAddress};
-use rustchat_wire::status::Status;
-use rustchat_wire::status_details::GatewayProblem;
+use rustchat_wire::status::GatewayProblem;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -102,9 +102,9 @@ impl WebUrls {
 
     /// The recent refusals, unless a member has named their address since.
     pub(crate) fn refusals(&self) -> Vec<GatewayProblem> {
-        let known = self.origins();
+        let admitted = self.origins();
         let refused = self.refused.lock();
-        let unknown = refused.recent(Instant::now()).filter(|origin| !known.contains(origin));
+        let unknown = refused.recent(Instant::now()).filter(|origin| !admitted.contains(origin));
         unknown.map(refused_origins::problem).collect()
     }
 
@@ -116,7 +116,7 @@ impl WebUrls {
         let urls = self.origins().iter().map(ToString::to_string).collect();
         let members = self.other_members();
         let others = self.others.lock();
-        let complete = members.iter().all(|member| others.contains_key(&member.node_id()));
+        let complete = members.iter().all(|member| others.contains_key(&member.node_id));
         KnownUrls { urls, complete }
     }
 
@@ -158,7 +158,7 @@ impl WebUrls {
 
     fn other_members(&self) -> Vec<ServerAddress> {
         let mut members = self.server.servers();
-        members.retain(|member| member.node_id() != self.server.node_id);
+        members.retain(|member| member.node_id != self.server.node_id);
         members
     }
 
@@ -168,14 +168,16 @@ impl WebUrls {
             let report = survey::ask(member.for_clients(), ASK_TIME, None, self.server.security());
             let report = report.await;
             // A server that waits for its database answers without its details.
-            let is_serving = |status: &Status| status.role != Role::Down;
-            if report.node_id == Some(member.node_id()) && report.fresh().is_some_and(is_serving) {
-                let urls = report.details.web_urls.iter().map(String::as_str);
-                self.others.lock().insert(member.node_id(), origins(urls));
+            if let Some(status) = report.fresh()
+                && status.role != Role::Down
+                && report.node_id == Some(member.node_id)
+            {
+                let urls = status.web_urls.iter().map(String::as_str);
+                self.others.lock().insert(member.node_id, origins(urls));
             }
         };
         join_all(members.iter().map(ask)).await;
-        self.others.lock().retain(|id, _| members.iter().any(|member| member.node_id() == *id));
+        self.others.lock().retain(|id, _| members.iter().any(|member| member.node_id == *id));
     }
 
     async fn save_if_other_than(&self, before: &Others) {

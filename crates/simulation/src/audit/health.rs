@@ -2,8 +2,9 @@
 
 use crate::chance::pick;
 use crate::cluster::{Cluster, Margin, Server, Standing};
-use crate::faults::{order, removal};
-use crate::world::{World, until};
+use crate::orders::{order, removal};
+use crate::wait::until;
+use crate::world::World;
 use rustchat_report::judge::{Judgement, judge};
 use rustchat_report::links::{self, LinkState};
 use rustchat_report::reason::Reason;
@@ -31,7 +32,7 @@ pub(super) async fn status(cluster: &Cluster) -> (Vec<NodeReport>, Judgement) {
 }
 
 fn status_of<'a>(server: &Server, rows: &'a [NodeReport]) -> Option<&'a Status> {
-    rows.iter().filter_map(NodeReport::fresh).find(|status| status.node_id() == server.id)
+    rows.iter().filter_map(NodeReport::fresh).find(|status| status.node_id == server.id)
 }
 
 /// Does what the manual asks of an administrator, until all is well.
@@ -70,13 +71,13 @@ async fn mend(cluster: &Cluster, may_restart: bool) -> Option<String> {
         return Some(format!("{} has no leader: {:?}", cluster.site, judgement.reasons));
     };
     // A recovery from an earlier entry brings back members that were removed since.
-    for id in leader.members.iter().map(|member| member.server.node_id()) {
+    for id in leader.members.iter().map(|member| member.server.node_id) {
         if cluster.servers().iter().all(|server| server.id != id) {
             cluster.command("/v1/orders", removal(id)).await;
         }
     }
     for server in cluster.servers() {
-        let member = leader.members.iter().rfind(|member| member.server.node_id() == server.id);
+        let member = leader.members.iter().rfind(|member| member.server.node_id == server.id);
         let own = status_of(server, &rows);
         match (server.standing.get(), member) {
             (Standing::Leaving, None) => {
@@ -120,9 +121,9 @@ async fn update_configurations(cluster: &Cluster, rows: &[NodeReport]) {
         let Some(own) = status_of(server, rows) else { continue };
         let knows = |other: &&Server| {
             server.configured.borrow().contains(&other.node())
-                || own.members.iter().any(|member| member.server.node_id() == other.id)
+                || own.members.iter().any(|member| member.server.node_id == other.id)
         };
-        if own.leader_id().is_none() && !cluster.servers().iter().all(knows) {
+        if own.leader.is_none() && !cluster.servers().iter().all(knows) {
             note!("{} is restarted with the present nodes.conf", server.machine.name);
             server.kill().await;
         }

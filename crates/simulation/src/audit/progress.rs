@@ -2,8 +2,8 @@
 //! watches the devices, so it does not change the course of a seed.
 
 use crate::cluster::{Cluster, Server};
+use crate::device::Device;
 use crate::machines::{self, Machine};
-use crate::workload::Device;
 use crate::world::World;
 use rustchat_chat::ids::NodeId;
 use std::collections::{BTreeMap, BTreeSet};

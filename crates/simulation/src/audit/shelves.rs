@@ -42,7 +42,7 @@ fn removed_chunk(server: &Server, shelf: &Shelf) -> Option<String> {
     let rows = disk.inspect(shelf.id, removed)?;
     let mut runs = rows.into_iter().flat_map(|(_, value)| stored::decode_runs(value).unwrap().0);
     let seq = runs.find_map(|run| {
-        let mut chunks = run.messages().filter(|(_, body)| !body.data.is_empty());
+        let mut chunks = run.messages().filter(|(_, body)| !body.data().is_empty());
         chunks.find(|(seq, _)| removed.contains(*seq)).map(|(seq, _)| seq)
     })?;
     Some(format!("chunk {seq} of {shelf:?}"))

@@ -8,7 +8,10 @@ use crate::reader::Reader;
 use crate::workload::{WORDS, client_config, read_over_irc};
 use crate::world::World;
 use futures::{StreamExt, stream};
-use rustchat_client_core::{Client, ClientEvent, Connection, RoomInfo};
+use rustchat_chat::ids::Seq;
+use rustchat_chat::rooms::Switch;
+use rustchat_client_core::{Client, ClientEvent, Connection};
+use rustchat_wire::message::RoomInfo;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::task::spawn_local;
@@ -54,7 +57,7 @@ impl Visit {
         let login = async {
             loop {
                 match events.recv().await.unwrap() {
-                    ClientEvent::Connection(Connection::Ready { seat, .. }) => return seat,
+                    ClientEvent::Connection(Connection::Ready { node_id, .. }) => return node_id,
                     ClientEvent::Connection(Connection::Failed(error)) => {
                         fail!("{person} cannot log in: {error}")
                     }
@@ -63,8 +66,8 @@ impl Visit {
                 }
             }
         };
-        let seat = timeout(LOGIN_TIME, login).await;
-        ensure!(seat == Ok(server.id.0), "{person} is not served by {}", server.machine.name);
+        let node_id = timeout(LOGIN_TIME, login).await;
+        ensure!(node_id == Ok(server.id), "{person} is not served by {}", server.machine.name);
         spawn_local(async move {
             while let Some(event) = events.recv().await {
                 if let ClientEvent::Messages(run) = event {
@@ -107,7 +110,7 @@ impl Visit {
         for (id, conversation) in &model.at(site).conversations {
             let info = listed.get(id).filter(|info| info.role.is_present());
             let from = conversation.readable(person, u64::MAX).first().map(|seqs| *seqs.start());
-            let told = info.map(|info| info.visible_from);
+            let told = info.map(|info| info.visible_from.0);
             let from = if conversation.is_copy() { told } else { from };
             self.readable.extend(from.map(|from| (*id, from)));
             let Some(room) = &conversation.room else { continue };
@@ -126,14 +129,19 @@ impl Visit {
                 room.name
             );
             let Some(info) = info else { continue };
-            ensure!(!(info.private && info.default), "new users join the private #{}", room.name);
+            let is_on = |switch| info.switches.contains(switch);
+            ensure!(
+                !(is_on(Switch::Private) && is_on(Switch::Default)),
+                "new users join the private #{}",
+                room.name
+            );
             // A cut may reach the server between the login and the answer.
             let cut = conversation.cut_upto(u64::MAX);
             let may_have_lost = model.at(site).losses.affect_any_of(conversation);
             // Retention cannot tell which of the lost messages were notes.
             let is_countable = cut == 0 || !may_have_lost;
             if is_countable && conversation.cut_upto(self.reader.floor.index) == cut {
-                let read = info.read.max(info.visible_from.saturating_sub(1));
+                let read = info.read.max(info.visible_from.previous()).0;
                 let unread = conversation.unread(read, may_have_lost);
                 let mentions = conversation.mentions(person, read, may_have_lost);
                 ensure!(
@@ -154,7 +162,7 @@ impl Visit {
                 let page = self.reader.history(&self.client, id, from, last, false).await;
                 let page = page.unwrap_or_else(|why| fail!("{path}: c{id}#{from}: {why}"));
                 ensure!(
-                    page.first().is_some_and(|run| run.first_seq == from),
+                    page.first().is_some_and(|run| run.first_seq == Seq(from)),
                     "{path} lacks c{id}#{from}"
                 );
                 for message in page.iter().flat_map(observer::messages) {
@@ -162,9 +170,9 @@ impl Visit {
                     // Each server carries out a cut in its own time. Until then it knows the seq of
                     // a removed message, and whether that was deleted.
                     let may_differ = self.with(id, |it| {
-                        let known = it.at(message.seq).unwrap();
-                        it.is_cut(it.subject_of(known).seq, u64::MAX)
-                            && (!sees_all || known.kind == Kind::Reaction)
+                        let applied = it.at(message.seq).unwrap();
+                        it.is_cut(it.subject_of(applied).seq, u64::MAX)
+                            && (!sees_all || applied.kind == Kind::Reaction)
                     });
                     if !may_differ {
                         self.seen.insert(

@@ -5,9 +5,9 @@ use super::health::{PAST_EVENTS, status};
 use super::progress::healthy_majority;
 use crate::chance::{around, pick};
 use crate::cluster::{Cluster, Margin, Server, Trouble};
-use crate::faults::Fault;
 use crate::machines;
 use crate::model::Message;
+use crate::plan::Fault;
 use crate::world::World;
 use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::shards::Slots;
@@ -96,12 +96,12 @@ pub(crate) async fn lagging_holders(world: &'static World, cluster: &'static Clu
         note!("a server lags, and status says {:?}", judgement.reasons);
         let leader = judgement.leader.and_then(|index| rows[index].fresh());
         let Some((leader, shards)) = leader.zip(shards::sharded(&rows)) else { continue };
-        let behind = Vec::from_iter(running.iter().filter(|it| lags(it, leader.node_id())));
+        let behind = Vec::from_iter(running.iter().filter(|it| lags(it, leader.node_id)));
         let is_behind = |id| behind.iter().any(|server| server.id == id);
         // Others may have copied its slots meanwhile.
         let lacks_copies = |slot| {
             let holders = shards.servers.iter().filter(|it| it.held.contains(slot));
-            holders.filter(|it| !is_behind(it.node_id())).count() < shards.needed_copies as usize
+            holders.filter(|it| !is_behind(it.node_id)).count() < shards.needed_copies as usize
         };
         ensure!(
             !(is_well(&judgement) && Slots::ALL.iter().any(lacks_copies)),

@@ -1,17 +1,19 @@
 //! Backups, and the two ways out of a disaster: a restore and a recovery.
 
-use super::{Claim, losses};
+use super::claim::Claim;
+use super::losses;
 use crate::chance::{one_in, pick, seconds};
 use crate::cluster::{Cluster, Margin, Server, Standing};
 use crate::machines::between_steps;
 use crate::world::World;
 use bytes::Bytes;
 use futures::future::join_all;
+use rustchat_backup::{self as backup, Merge, NewCluster};
 use rustchat_chat::command::Command;
 use rustchat_chat::shards::ShardCommand;
 use rustchat_os::clock::now_ms;
 use rustchat_raft::recovery;
-use rustchat_server::backup::{self, Merge, NewCluster, succession};
+use rustchat_server::succession;
 use rustchat_store::memory::Memory;
 use rustchat_store::{Lifecycle, StateStore};
 use rustchat_wire::log::encode_command;

@@ -1,14 +1,17 @@
 //! Disks that are full or damaged, and what must work in spite of them.
 
-use super::Claim;
+use super::claim::Claim;
 use crate::audit::progress::BOUND;
 use crate::chance::{one_in, pick, seconds};
 use crate::cluster::{Cluster, Margin, Trouble};
+use crate::device::Device;
 use crate::model::Message;
 use crate::observer::message_id;
-use crate::workload::Device;
-use crate::world::{World, until};
-use rustchat_client_core::{Body, ConversationId, Target};
+use crate::wait::until;
+use crate::world::World;
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::messages::Body;
 use rustchat_store::memory::Memory;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};

@@ -1,11 +1,14 @@
 //! Troubles, one at a time, that must depose no leader; and a crash, after which nobody may wait for
 //! the lease.
 
-use super::Claim;
+use super::claim::Claim;
 use crate::chance::{around, pick, seconds};
 use crate::cluster::{Cluster, PEER_PORT, Server};
 use crate::machines::{self, lossy};
-use crate::world::{World, until};
+use crate::plan::Nuisance;
+use crate::wait::until;
+use crate::world::World;
+use rustchat_chat::ids::RaftId;
 use rustchat_net::socket::reset_connection;
 use rustchat_store::LogStore;
 use std::time::Duration;
@@ -15,19 +18,6 @@ use tokio::time::sleep;
 const FAILOVER_TIME: Duration = Duration::from_millis(750);
 /// Longer than a lease, and than servers need to connect again.
 const AFTERMATH: Duration = Duration::from_secs(2);
-
-choices! {
-    Nuisance {
-        ResetConnection,
-        /// To one follower, the leader's port seems closed.
-        ClosedPort,
-        OneWayCut,
-        RestartFollower,
-        /// Jitter and loss between all servers, until the round ends.
-        BadNetwork,
-        KillLeader,
-    }
-}
 
 pub(crate) async fn run(world: &'static World, cluster: &'static Cluster) {
     for nuisance in world.plan.nuisances.iter().cycle() {
@@ -100,7 +90,7 @@ pub(super) fn elected(cluster: &Cluster) -> Option<(u64, &'static Server)> {
     let winners = cluster.servers().into_iter().filter_map(|server| {
         let disk = server.disk.borrow();
         let vote = disk.vote().filter(|vote| vote.committed)?;
-        (vote.node == u64::from(server.id.0)).then_some((vote.term, server))
+        (vote.node == RaftId::new(server.id, 0)).then_some((vote.term, server))
     });
     winners.max_by_key(|(term, _)| *term)
 }

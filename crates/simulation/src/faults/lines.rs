@@ -1,12 +1,14 @@
 //! Faults of one server's line that last longer than users may wait.
 
+use super::claim::Claim;
 use super::elections::elected;
-use super::{Claim, Fault};
 use crate::audit::progress::BOUND;
 use crate::chance::{one_in, pick};
 use crate::cluster::Cluster;
 use crate::machines::{self, bandwidth};
-use crate::world::{World, until};
+use crate::plan::Fault;
+use crate::wait::until;
+use crate::world::World;
 use std::time::Duration;
 use tokio::time::sleep;
 

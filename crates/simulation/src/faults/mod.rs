@@ -1,6 +1,7 @@
 //! The faults. Each ends by itself, at the latest with the round.
 
 mod backups;
+mod claim;
 mod disks;
 pub(crate) mod elections;
 mod lines;
@@ -8,151 +9,19 @@ mod losses;
 mod servers;
 
 pub(crate) use backups::{back_up, restore_into};
-pub(crate) use servers::{order, removal};
 
 use crate::chance::{around, one_in, pick, seconds};
 use crate::cluster::{Cluster, Server, Trouble};
 use crate::machines;
+use crate::orders::order;
+use crate::plan::Fault;
 use crate::workload;
 use crate::world::World;
+use claim::Claim;
 use futures::future::join_all;
 use std::net::IpAddr;
-use std::rc::Rc;
 use std::time::Duration;
 use tokio::task::{JoinHandle, spawn_local};
-
-choices! {
-    Fault {
-        Stop,
-        Kill,
-        PowerOff,
-        /// A server is away while much happens.
-        Absence,
-        /// Each server stops in turn, as for an upgrade.
-        RollingRestart,
-        PowerOffAll,
-        KillLaptop,
-        /// Of any two groups of machines, in one or both directions.
-        Partition,
-        CutOnePair,
-        Delay,
-        SlowDisk,
-        FullDisk,
-        FailingDisk,
-        LoseDisk,
-        WrongClock,
-        Capacity,
-        Copies,
-        Transfer,
-        Drain,
-        AddServer,
-        RemoveServer,
-        /// Adds a server and removes another.
-        ReplaceServer,
-        /// Replaces each server in turn.
-        Migration,
-        Backup,
-        Restore,
-        Recover,
-        /// Only one server is left, and may restart.
-        Outage,
-        /// For long, neither the users nor some of the servers reach a server.
-        Isolation,
-        /// All lose power, and the last one runs alone before and after.
-        Blackout,
-        /// A follower's line has little bandwidth.
-        SlowLine,
-        /// A server catches up over a line that keeps failing.
-        InterruptedSnapshot,
-        /// The leader's line has little bandwidth.
-        SlowLeader,
-        /// Another program fills a disk to its end.
-        LastByte,
-        /// Other programs fill disks into their reserve, until users have deleted their files.
-        CrowdedDisks,
-        /// A stored row cannot be read any more.
-        Damage,
-    }
-}
-
-impl Fault {
-    pub(crate) const fn weight(self) -> u32 {
-        match self {
-            Self::PowerOffAll
-            | Self::Outage
-            | Self::Restore
-            | Self::Recover
-            | Self::AddServer
-            | Self::Migration
-            | Self::RemoveServer => 1,
-            Self::Kill | Self::Stop | Self::Partition | Self::Capacity => 4,
-            // Only the seeds of their areas have these.
-            Self::Isolation
-            | Self::Blackout
-            | Self::SlowLine
-            | Self::InterruptedSnapshot
-            | Self::SlowLeader
-            | Self::LastByte
-            | Self::CrowdedDisks
-            | Self::Damage => 0,
-            _ => 2,
-        }
-    }
-
-    /// Several of these at once would mostly leave no majority. A second restore would excuse what
-    /// has gone wrong after the first.
-    const fn is_long(self) -> bool {
-        matches!(self, Self::Absence | Self::RollingRestart | Self::Migration | Self::Restore)
-    }
-}
-
-/// Keeps other faults and the service manager away from a server.
-struct Claim(&'static Server);
-
-impl Claim {
-    fn any(cluster: &Cluster) -> Option<Self> {
-        Self::one_of(cluster, cluster.servers())
-    }
-
-    fn one_of(cluster: &Cluster, servers: Vec<&'static Server>) -> Option<Self> {
-        if cluster.is_reserved.get() {
-            return None;
-        }
-        pick(servers.into_iter().filter(|server| !server.is_claimed.get())).map(Self::of)
-    }
-
-    fn of(server: &'static Server) -> Self {
-        server.is_claimed.set(true);
-        Self(server)
-    }
-
-    /// Waits for all servers; `None` if another fault does.
-    async fn all(cluster: &Cluster) -> Option<Vec<Self>> {
-        if cluster.is_reserved.replace(true) {
-            return None;
-        }
-        while cluster.servers().iter().any(|server| server.is_claimed.get()) {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-        cluster.is_reserved.set(false);
-        Some(cluster.servers().into_iter().map(Self::of).collect())
-    }
-
-    /// The trouble that `status` must report, unless the server may not be a member.
-    fn trouble(&self, cluster: &'static Cluster, what: &str, notice_s: u64) -> Option<Rc<Trouble>> {
-        let text = format!("{} {what}", self.0.machine.name);
-        note!("fault: {text}");
-        self.0
-            .is_member()
-            .then(|| Trouble::new(cluster, vec![self.0], text, Duration::from_secs(notice_s)))
-    }
-}
-
-impl Drop for Claim {
-    fn drop(&mut self) {
-        self.0.is_claimed.set(false);
-    }
-}
 
 pub(crate) async fn run(world: &'static World) {
     let mut begun: Vec<(Fault, JoinHandle<()>)> = Vec::new();
@@ -278,13 +147,13 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         }
         Fault::LoseDisk => servers::lose_disk(world, cluster).await?,
         Fault::Capacity | Fault::Copies => servers::change_settings(cluster, fault)?,
-        Fault::Transfer => servers::order(cluster, "transfer", pick(cluster.servers())?).await?,
+        Fault::Transfer => order(cluster, "transfer", pick(cluster.servers())?).await?,
         Fault::Drain => {
             let server = pick(cluster.servers())?;
             server.is_drained.set(true);
-            servers::order(cluster, "drain", server).await;
+            order(cluster, "drain", server).await;
             a_while().await;
-            servers::order(cluster, "undrain", server).await?;
+            order(cluster, "undrain", server).await?;
         }
         Fault::AddServer => servers::add(world, cluster).await?,
         Fault::RemoveServer => servers::remove(world, cluster, cluster.servers()).await?,

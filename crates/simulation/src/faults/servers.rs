@@ -1,13 +1,14 @@
 //! Changes of the servers, their disks and their shares of the history. They stay within what the
 //! manual promises to survive.
 
-use super::{Claim, Fault, losses};
+use super::claim::Claim;
+use super::losses;
 use crate::chance::{one_in, pick, seconds};
-use crate::cluster::{CLIENT_PORT, Cluster, Margin, PEER_PORT, SETTLING, Server, Standing};
-use crate::plan::CAPACITIES;
+use crate::cluster::{Cluster, Margin, SETTLING, Server, Standing};
+use crate::orders::{removal, request};
+use crate::plan::{CAPACITIES, Fault};
 use crate::world::World;
 use futures::future::join_all;
-use rustchat_chat::ids::NodeId;
 use rustchat_store::memory::Memory;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -15,25 +16,6 @@ use tokio::time::sleep;
 
 const MOST_SERVERS: usize = 7;
 const RETRY: Duration = Duration::from_millis(500);
-
-/// Gives a command about a server. `None` unless it was carried out.
-pub(crate) async fn order(cluster: &Cluster, order: &str, server: &Server) -> Option<()> {
-    cluster.command("/v1/orders", request(order, server)).await.map(drop)
-}
-
-pub(crate) fn removal(id: NodeId) -> Value {
-    json!({ "order": "remove", "seat": id.0 })
-}
-
-fn request(order: &str, server: &Server) -> Value {
-    let mut body = json!({ "order": order, "seat": server.id.0 });
-    if order == "add" {
-        body["host"] = json!(server.machine.ip);
-        body["client"] = json!(CLIENT_PORT);
-        body["peer"] = json!(PEER_PORT);
-    }
-    body
-}
 
 /// Repeats a command about a server until it is carried out or is outdated.
 async fn insist(world: &World, cluster: &Cluster, server: &Server, request: Value) -> Option<()> {

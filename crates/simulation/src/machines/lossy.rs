@@ -46,7 +46,7 @@ pub(super) fn step(sim: &Sim<'_>) {
         return;
     }
     let now = sim.elapsed();
-    let known = ARRIVALS.take();
+    let scheduled = ARRIVALS.take();
     sim.links(|links| {
         let is_lossy = |(a, b)| machines.contains(&a) && machines.contains(&b);
         for sent in links.filter(|link| is_lossy(link.pair())).flatten() {
@@ -56,7 +56,7 @@ pub(super) fn step(sim: &Sim<'_>) {
                 _ => (u64::MAX, 0, DATA_TIMEOUT),
             };
             let id = (sent.pair(), number);
-            let at = known.get(&id).copied().unwrap_or_else(|| {
+            let at = scheduled.get(&id).copied().unwrap_or_else(|| {
                 now + (0..=bytes / PACKET_BYTES).map(|_| travel_time(timeout)).max().unwrap()
             });
             if at <= now {

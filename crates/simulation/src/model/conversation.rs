@@ -1,7 +1,9 @@
 //! The messages of a room or of two people, and what a reader may see of them.
 
+use super::message::{Id, Kind, Message};
+use super::names::Person;
 use super::room::Room;
-use super::{Person, Verdict};
+use super::verdict::{Sight, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
@@ -17,67 +19,6 @@ const PINS: usize = 20;
 const EXACT_NOTE_RUNS: usize = 15;
 /// Changes of changes are followed this far, and hidden beyond.
 const CHAIN: usize = 4;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Id {
-    pub origin: [u8; 16],
-    pub device: [u8; 16],
-    pub group: u16,
-    pub number: u64,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
-    Text,
-    Note,
-    Edit,
-    Deletion,
-    Reaction,
-    Tombstone,
-}
-
-#[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Message {
-    pub conversation: u64,
-    pub seq: u64,
-    pub index: u64,
-    pub at_ms: u64,
-    pub id: Id,
-    /// `None` for an administrator or a bot.
-    pub sender: Option<Person>,
-    pub kind: Kind,
-    pub text: String,
-    pub refers_to: Option<Id>,
-}
-
-impl std::fmt::Debug for Message {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self { conversation, seq, index, kind, text, .. } = self;
-        let sender = self.sender.map_or("nobody".to_owned(), |person| person.to_string());
-        let text: String = text.chars().take(60).collect();
-        write!(f, "c{conversation}#{seq} (entry {index}) {kind:?} of {sender} {text:?}")
-    }
-}
-
-impl Message {
-    /// Also true for the tombstone of a note.
-    fn is_note(&self) -> bool {
-        self.kind == Kind::Note || (self.kind == Kind::Tombstone && self.id.group == u16::MAX)
-    }
-
-    /// Whether it changes another message.
-    pub(crate) const fn is_change(&self) -> bool {
-        !matches!(self.kind, Kind::Text | Kind::Note) && self.refers_to.is_some()
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Sight {
-    Shown,
-    Hidden(&'static str),
-    /// It depends on how far the reader's server is.
-    Either,
-}
 
 #[derive(Clone, Default)]
 pub(crate) struct Conversation {
@@ -349,7 +290,8 @@ impl Conversation {
     pub(crate) fn pins(&self, from: u64) -> Option<Vec<Id>> {
         let mut pins: Vec<Id> = Vec::new();
         for message in &self.messages {
-            let verb = message.text.split(' ').next().filter(|_| message.kind == Kind::Note);
+            let verb =
+                if message.kind == Kind::Note { message.text.split(' ').next() } else { None };
             let Some(id) = message.refers_to else { continue };
             if matches!(verb, Some("pinned" | "unpinned")) || message.kind == Kind::Deletion {
                 pins.retain(|other| *other != id);

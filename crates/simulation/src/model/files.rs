@@ -1,24 +1,6 @@
 //! Which messages have a file, and for how long.
 
-use super::{Floor, Message, Model, Person, Sight, Site, Token, Verdict};
-
-/// A file that somebody has sent. Its name or its caption has the token.
-#[derive(Clone, Debug)]
-pub(crate) struct File {
-    pub token: Token,
-    pub name: String,
-    pub size: usize,
-}
-
-impl File {
-    /// Each eight bytes name the file and their place in it, so a wrong chunk shows.
-    pub(crate) fn bytes(&self) -> Vec<u8> {
-        let words = (0..self.size.div_ceil(8)).map(|at| ((at << 32) | self.token.0) as u64);
-        let mut bytes: Vec<u8> = words.flat_map(u64::to_le_bytes).collect();
-        bytes.truncate(self.size);
-        bytes
-    }
-}
+use super::{File, Floor, Message, Model, Person, Sight, Site, Token, Verdict};
 
 impl Model {
     /// The size of all files that were ever written.

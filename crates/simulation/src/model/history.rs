@@ -1,9 +1,11 @@
 //! The entries that one cluster has applied.
 
-use super::conversation::{Conversation, Id, Kind, Message, Sight};
+use super::conversation::Conversation;
 use super::losses::Losses;
+use super::message::{Id, Kind, Message};
+use super::names::{Person, Site, Token, room_number};
 use super::room::Room;
-use super::{Person, Site, Token, Verdict, room_number};
+use super::verdict::{Sight, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The retention limit "forever", or "none".

@@ -1,6 +1,8 @@
-//! What may be gone after more disks were lost than the copies cover.
+//! The messages and files that may be gone after more disks were lost than the copies cover.
 
-use super::{Conversation, Message, Model, Site, Token};
+use super::conversation::Conversation;
+use super::message::Message;
+use super::names::Token;
 use std::collections::BTreeSet;
 
 /// One such loss. Messages are named by conversation and seq.
@@ -57,6 +59,13 @@ impl Losses {
         self.affect(message) || self.0.iter().any(affects_chunks)
     }
 
+    /// The cluster has healed at `index`, before the text with this token was written.
+    pub(super) fn end(&mut self, index: u64, token: Token) {
+        for loss in &mut self.0 {
+            loss.end.get_or_insert(End { index, token });
+        }
+    }
+
     /// The cluster continues from `index`, and uses later indexes and seqs again.
     pub(super) fn rewind(&mut self, index: u64, is_kept: impl Fn(&(u64, u64)) -> bool) {
         for loss in &mut self.0 {
@@ -64,16 +73,6 @@ impl Losses {
             loss.spared_files.retain(&is_kept);
             // A state from before the end may still name holders that are gone.
             loss.end.take_if(|end| index < end.index);
-        }
-    }
-}
-
-impl Model {
-    /// A cluster has healed: its losses excuse nothing that is written from now on.
-    pub(crate) fn end_losses(&mut self, site: Site) {
-        let end = End { index: self.at(site).floor().index, token: Token(self.written.len()) };
-        for loss in &mut self.at_mut(site).losses.0 {
-            loss.end.get_or_insert(end);
         }
     }
 }

@@ -6,98 +6,22 @@ mod files;
 mod history;
 mod links;
 mod losses;
+mod message;
+mod names;
 mod room;
+mod verdict;
 
-pub(crate) use conversation::{Conversation, Id, Kind, Message, Sight};
-pub(crate) use files::File;
+pub(crate) use conversation::Conversation;
 pub(crate) use history::{Account, Cut, Entry, Floor, History, Limits, Opened};
 pub(crate) use losses::Loss;
+pub(crate) use message::{File, Id, Kind, Message};
+pub(crate) use names::{Person, Site, Token, room_number};
+pub(crate) use verdict::{Sight, Verdict};
 
 use room::Room;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
-/// A cluster. `Copy` is a restored backup of one of the others.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Site {
-    West,
-    East,
-    North,
-    Copy,
-}
-
-impl Site {
-    /// Those that can be linked.
-    pub(crate) const LINKED: [Self; 3] = [Self::West, Self::East, Self::North];
-
-    /// The cluster in a name like `u11@east`.
-    fn in_name(name: &str) -> Option<Self> {
-        let (_, alias) = name.split_once('@')?;
-        Self::LINKED.into_iter().find(|site| alias.starts_with(&site.to_string()))
-    }
-}
-
-impl fmt::Display for Site {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(["west", "east", "north", "copy"][*self as usize])
-    }
-}
-
-/// A user. Each of their names is `u`, this number, and maybe more.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Person(pub u32);
-
-impl Person {
-    /// West has the numbers below 10.
-    pub(crate) const fn new(site: Site, number: u32) -> Self {
-        Self(site as u32 * 10 + number)
-    }
-
-    pub(crate) const fn site(self) -> Site {
-        Site::LINKED[self.0 as usize / 10]
-    }
-
-    pub(crate) fn named(name: &str) -> Option<Self> {
-        number_after('u', name).map(Self)
-    }
-}
-
-impl fmt::Display for Person {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "u{}", self.0)
-    }
-}
-
-/// The number in all names of a room: they are `r`, this number, and maybe more.
-pub(crate) fn room_number(name: &str) -> Option<u32> {
-    number_after('r', name)
-}
-
-fn number_after(letter: char, name: &str) -> Option<u32> {
-    name.strip_prefix(letter)?.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
-}
-
-/// A word that only one text has, so that it can be recognised on any path.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Token(usize);
-
-impl Token {
-    pub(crate) fn all_in(text: &str) -> impl Iterator<Item = Self> {
-        text.split("zq").skip(1).filter_map(|rest| rest.split_once("qz")?.0.parse().ok().map(Self))
-    }
-
-    pub(crate) fn of(text: &str) -> Option<Self> {
-        Self::all_in(text).next()
-    }
-}
-
-impl fmt::Display for Token {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "zq{}qz", self.0)
-    }
-}
-
-/// Where a text was meant to go.
+/// The intended recipient of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Destination {
     Person(Person),
@@ -118,9 +42,6 @@ struct Written {
     /// The cluster that owns its room, if that is another one.
     owner: Option<Site>,
 }
-
-/// A rule that was broken.
-pub(crate) type Verdict = Result<(), String>;
 
 #[derive(Default)]
 pub(crate) struct Model {
@@ -175,15 +96,23 @@ impl Model {
 
     /// A server has applied an entry. All servers must agree on it, also after a crash.
     pub(crate) fn applied(&mut self, site: Site, index: u64, entry: Entry) -> Verdict {
-        if let Some(known) = self.at(site).entry(index) {
-            return match *known == entry {
+        if let Some(earlier) = self.at(site).entry(index) {
+            return match *earlier == entry {
                 true => Ok(()),
-                false => Err(format!("entry {index} was {known:?}, and is now {entry:?}")),
+                false => Err(format!("entry {index} was {earlier:?}, and is now {entry:?}")),
             };
         }
         let Entry { messages, is_sharded, .. } = entry.clone();
         self.at_mut(site).append(index, entry)?;
         messages.iter().try_for_each(|message| self.check_origin(site, message, is_sharded))
+    }
+
+    /// A cluster has healed: its losses excuse nothing that is written from now on.
+    pub(crate) fn end_losses(&mut self, site: Site) {
+        let next_token = Token(self.written.len());
+        let history = self.at_mut(site);
+        let index = history.floor().index;
+        history.losses.end(index, next_token);
     }
 
     /// Checks that a message is what somebody has asked for.

@@ -1,7 +1,8 @@
 //! A room's members, and the seqs that each may read. Both follow from the room's notes.
 
-use super::conversation::Message;
-use super::{Person, Site, Verdict, room_number};
+use super::message::Message;
+use super::names::{Person, Site, room_number};
+use super::verdict::Verdict;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
@@ -192,8 +193,13 @@ impl Room {
         self.invited.remove(&person);
         self.banned.remove(&person);
         let visible_from = self.history_from.unwrap_or(note.seq);
-        let joined = note.seq;
-        self.stays.push(Stay { person, joined, visible_from, ended: None, is_revived: false });
+        self.stays.push(Stay {
+            person,
+            joined: note.seq,
+            visible_from,
+            ended: None,
+            is_revived: false,
+        });
     }
 
     fn dismiss(&mut self, person: Person, note: &Message) {

@@ -1,16 +1,13 @@
 //! Faults that need a setting of their own: more clusters, more time, or more bytes. The last two
 //! digits of a seed choose them, so that each area can be run by itself.
 
-use super::{ClusterPlan, Plan, millis, one_of};
+use super::{AdminOp, ClusterPlan, Fault, FileOp, IrcOp, Plan, UserOp, millis, one_of};
 use crate::chance::Mix;
-use crate::faults::Fault;
-use crate::workload::{AdminOp, FileOp, IrcOp, UserOp};
 use rand::Rng;
 use std::time::Duration;
 
-/// `None` if the seed belongs to no area.
-pub(super) fn plan(seed: u64, rng: &mut impl Rng) -> Option<Plan> {
-    Some(match seed % 100 {
+pub(crate) fn plan_of(seed: u64, rng: &mut impl Rng) -> Plan {
+    match seed % 100 {
         42..=49 => three_clusters(rng),
         50..=52 => power_cuts(rng),
         55..=58 => slow_lines(rng),
@@ -21,8 +18,8 @@ pub(super) fn plan(seed: u64, rng: &mut impl Rng) -> Option<Plan> {
         84..=88 => crowded_disks(rng),
         92..=95 => damage(rng),
         96 => damage_among_clusters(rng),
-        _ => return None,
-    })
+        _ => Plan::new(rng),
+    }
 }
 
 fn three_clusters(rng: &mut impl Rng) -> Plan {

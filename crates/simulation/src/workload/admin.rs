@@ -1,61 +1,21 @@
 //! An administrator's changes of rooms, users, limits and links. Changes of the servers are faults.
 
+use super::arguments::{PASSWORD, anybody, choose_privacy, name_at, new_room_name, other_name};
 use super::device::INVITATION;
-use super::{FileOp, PASSWORD, anybody, choose_privacy, hooks, name_at, new_room_name, other_name};
+use super::hooks;
 use crate::audit::health;
 use crate::chance::{around, one_in, pick, seconds};
 use crate::cluster::Cluster;
 use crate::model::{Person, Site, Token};
-use crate::world::{World, until};
-use rustchat_server::admin::api::users::NewUserRequest;
+use crate::plan::{AdminOp, FileOp};
+use crate::wait::until;
+use crate::world::World;
+use rustchat_admin_api::users::NewUserRequest;
 use serde_json::{Value, json};
 use tokio::task::spawn_local;
 
 /// The numbers of people who have no device.
 const ABSENT: std::ops::Range<u32> = 6..10;
-
-choices! {
-    AdminOp {
-        CreateRoom,
-        SetRoom,
-        SetRole,
-        Retention,
-        Quota,
-        Scrub,
-        Verify,
-        AddHook,
-        RevokeHook,
-        Registration,
-        Invite,
-        RevokeInvitation,
-        /// And enable again.
-        Disable,
-        RenameUser,
-        ResetPassword,
-        RevokeDevices,
-        Operator,
-        ExportUser,
-        Erase,
-        DeleteUser,
-        Trust,
-        Distrust,
-        Resume,
-        AddUsers,
-        JoinEverybody,
-        DeleteRoom,
-    }
-}
-
-impl AdminOp {
-    pub(crate) const fn weight(self) -> u32 {
-        match self {
-            Self::SetRoom | Self::SetRole => 12,
-            Self::AddHook | Self::Retention => 8,
-            Self::CreateRoom | Self::Trust | Self::Verify => 3,
-            _ => 1,
-        }
-    }
-}
 
 pub(crate) async fn administer(world: &'static World, cluster: &'static Cluster) {
     loop {
@@ -131,8 +91,11 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
         AdminOp::DeleteRoom => ("/v1/rooms", json!({ "order": "delete", "room": room? })),
         AdminOp::AddUsers => {
             let new = |_| {
-                let name = Person::new(site, rand::random_range(ABSENT)).to_string();
-                NewUserRequest::new(&name, "", PASSWORD)
+                Some(NewUserRequest {
+                    name: Person::new(site, rand::random_range(ABSENT)).to_string(),
+                    full_name: String::new(),
+                    password_hash: rustchat_server::hash_password(PASSWORD)?,
+                })
             };
             let users: Option<Vec<_>> = (0..rand::random_range(1..3)).map(new).collect();
             ("/v1/users/add", json!({ "users": users? }))

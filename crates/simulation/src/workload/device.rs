@@ -1,24 +1,26 @@
 //! A user's device: the real client, with its files, started again whenever it ends.
 
-use super::{PASSWORD, name_at, user};
+use super::arguments::{PASSWORD, name_at};
+use super::user;
 use crate::audit::feeds;
 use crate::chance::{around, one_in, seconds};
 use crate::cluster::{Cluster, Server};
-use crate::machines::Machine;
-use crate::model::{Floor, History, Person, Token};
+use crate::device::{Awaited, Device, Process};
+use crate::model::Token;
 use crate::observer;
 use crate::reader::Reader;
 use crate::world::World;
-use rustchat_chat::messages::KIND_DELETION;
+use rustchat_chat::ids::NodeId;
+use rustchat_chat::messages::{BodyKind, Run};
+use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::{
     Account, Client, ClientConfig, ClientError, ClientEvent, Connection, FileError, Finding,
-    Outgoing, PresenceSettings, Refusal, Run, StartOptions, WaitingState,
+    Outgoing, PresenceSettings, StartOptions, WaitingState,
 };
-use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 use std::time::Duration;
-use tokio::sync::{Notify, mpsc};
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -26,46 +28,6 @@ use tokio::time::sleep;
 pub(super) const INVITATION: &str = "invitation";
 /// A device begins no operation while so many are waiting for an answer.
 const OPERATIONS: usize = 8;
-
-pub(crate) struct Device {
-    pub cluster: &'static Cluster,
-    pub person: Person,
-    /// Among the person's devices.
-    pub position: usize,
-    pub laptop: &'static Machine,
-    pub(super) process: RefCell<Option<Process>>,
-    /// The texts that it has stored to send, and for which it has reported no outcome.
-    pub(super) unsent: RefCell<BTreeSet<Token>>,
-    pub(super) restart: Notify,
-    /// The name whose directory has the unsent texts.
-    name: RefCell<String>,
-    /// The position that its server has surely applied.
-    floor: Cell<Floor>,
-}
-
-/// Something that a cluster owes a device.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Awaited {
-    Login,
-    Answer(Token),
-    Push { conversation: u64, seq: u64 },
-}
-
-pub(super) struct Process {
-    pub client: Client,
-    is_ready: bool,
-    /// The node ID of its last server.
-    seat: u32,
-    /// The servers in its configuration.
-    servers: Vec<String>,
-    /// The applied position when the process began, and when its connection did.
-    started: Floor,
-    connecting: Floor,
-    /// By send number.
-    queued: BTreeMap<u64, Token>,
-    /// The last seq that was pushed in each conversation.
-    pushed: BTreeMap<u64, u64>,
-}
 
 /// Releases the client when its machine crashes.
 struct Running(&'static Device);
@@ -96,33 +58,6 @@ pub(crate) fn client_config(cluster: &Cluster, name: String, directory: String) 
 }
 
 impl Device {
-    pub(super) fn new(
-        cluster: &'static Cluster,
-        person: Person,
-        position: usize,
-        laptop: &'static Machine,
-    ) -> &'static Self {
-        Box::leak(Box::new(Self {
-            cluster,
-            person,
-            position,
-            laptop,
-            process: RefCell::default(),
-            unsent: RefCell::default(),
-            restart: Notify::new(),
-            name: RefCell::default(),
-            floor: Cell::default(),
-        }))
-    }
-
-    pub(crate) fn label(&self) -> String {
-        format!("{}.{}", self.person, self.position)
-    }
-
-    pub(crate) fn client(&self) -> Option<Client> {
-        Some(self.process.borrow().as_ref()?.client.clone())
-    }
-
     pub(crate) fn reader(&self, world: &'static World) -> Reader {
         Reader { world, site: self.cluster.site, person: self.person, floor: self.floor.get() }
     }
@@ -160,7 +95,7 @@ impl Device {
         let options = StartOptions::new().presence(presence).read_in_outage(!one_in(4));
         let servers = config.finding.servers.clone();
         let (client, mut events) = Client::start_with(config, &options).unwrap();
-        let _directory = client.people();
+        client.watch_people();
         note!("{} starts", self.label());
         self.floor.take();
         let started = self.reader(world).up_to_date().floor;
@@ -168,7 +103,8 @@ impl Device {
         self.process.replace(Some(Process {
             client: client.clone(),
             is_ready: false,
-            seat: 0,
+            node_id: NodeId::ZERO,
+            people: BTreeMap::new(),
             servers,
             started,
             connecting: started,
@@ -251,9 +187,9 @@ impl Device {
                 match connection {
                     Connection::Connecting { .. } => process.connecting = reader.up_to_date().floor,
                     // A login passes through the log, or the model is told of it.
-                    Connection::Ready { seat, .. } => {
-                        note!("{} is ready at server {seat}", self.label());
-                        process.seat = seat;
+                    Connection::Ready { node_id, .. } => {
+                        note!("{} is ready at server {node_id}", self.label());
+                        process.node_id = node_id;
                         self.floor.set(process.connecting);
                     }
                     _ => {}
@@ -266,27 +202,27 @@ impl Device {
             }
             ClientEvent::Committed { first_number, count, conversation, first_seq, .. } => {
                 for offset in 0..count {
-                    let Some(token) = process.queued.remove(&(first_number + offset)) else {
+                    let Some(token) = self.take_queued(process, first_number + offset) else {
                         continue;
                     };
-                    note!("{} has {token} acknowledged", self.label());
-                    // Without a seq, the cluster that owns the room has the last word.
-                    if first_seq > 0 {
-                        let place = (conversation.0, first_seq + offset);
-                        world
-                            .model
-                            .borrow()
-                            .acknowledged(token, place)
-                            .unwrap_or_else(|why| fail!("{why}"));
-                        self.unsent.borrow_mut().remove(&token);
-                    }
+                    let place = (conversation.0, first_seq.0 + offset);
+                    let verdict = world.model.borrow().acknowledged(token, place);
+                    verdict.unwrap_or_else(|why| fail!("{why}"));
+                    self.unsent.borrow_mut().remove(&token);
+                }
+            }
+            // These stay unsent: the cluster that owns the room has the last word.
+            ClientEvent::Accepted { first_number, count, .. } => {
+                for offset in 0..count {
+                    self.take_queued(process, first_number + offset);
                 }
             }
             ClientEvent::Refused { number, refusal } => {
                 let token = process.queued.remove(&number);
                 note!("{} has {token:?} refused: {refusal:?}", self.label());
                 self.unsent.borrow_mut().retain(|unsent| Some(*unsent) != token);
-                if let (Some(token), Refusal::MessageLost) = (token, refusal) {
+                if let (Some(token), Refusal::MessageLost | Refusal::UploadGone) = (token, refusal)
+                {
                     world.model.borrow_mut().reported_lost(token);
                 }
             }
@@ -295,8 +231,21 @@ impl Device {
                 process.pushed.clear();
                 process.client.reset_positions().unwrap();
             }
-            ClientEvent::Cluster(_) | ClientEvent::Conversation(_) | ClientEvent::Marked(_) => {}
+            ClientEvent::People(update) => update.apply_to(&mut process.people),
+            ClientEvent::Cluster(_)
+            | ClientEvent::Conversation(_)
+            | ClientEvent::Marked(_)
+            | ClientEvent::Warning(_)
+            | ClientEvent::Details(_)
+            | ClientEvent::Presence(_)
+            | ClientEvent::Waiting { .. } => {}
         }
+    }
+
+    fn take_queued(&self, process: &mut Process, number: u64) -> Option<Token> {
+        let token = process.queued.remove(&number)?;
+        note!("{} has {token} acknowledged", self.label());
+        Some(token)
     }
 
     fn on_push(&self, reader: Reader, process: &mut Process, run: &Run) {
@@ -306,28 +255,17 @@ impl Device {
         if run.device != process.client.device() {
             Reader { floor: process.started, ..reader }.check_run("push", run);
         }
-        let Some(last) = process.pushed.insert(id, run.last_seq()) else { return };
+        let Some(last) = process.pushed.insert(id, run.last_seq().0) else { return };
         let model = reader.world.model.borrow();
         let conversation = &model.at(reader.site).conversations[&id];
         let has_left = conversation.room.iter().any(|room| room.was_left_by(self.person));
-        let may_skip = run.first_seq > last && conversation.is_cut(run.first_seq - 1, u64::MAX);
+        let first = run.first_seq.0;
+        let may_skip = first > last && conversation.is_cut(first - 1, u64::MAX);
         ensure!(
-            run.first_seq == last + 1 || may_skip || has_left || conversation.is_copy(),
-            "push: {} got c{id}#{} after #{last}",
-            self.label(),
-            run.first_seq
+            first == last + 1 || may_skip || has_left || conversation.is_copy(),
+            "push: {} got c{id}#{first} after #{last}",
+            self.label()
         );
-    }
-
-    /// Without UDP discovery, a client needs a new configuration once all its servers are replaced.
-    pub(crate) fn restart_if_stranded(&self) {
-        let present = self.cluster.addresses();
-        let is_stranded = |process: &Process| {
-            !process.is_ready && process.servers.iter().all(|server| !present.contains(server))
-        };
-        if self.process.borrow().as_ref().is_some_and(is_stranded) {
-            self.restart.notify_one();
-        }
     }
 
     /// A message that the device still waits to send or to get, once nothing happens any more.
@@ -362,7 +300,7 @@ impl Device {
                 return Some(format!("{label} has not sent {token:?}: {:?}", message.state));
             }
             ensure!(
-                message.body.kind != KIND_DELETION
+                message.body.kind != BodyKind::Deletion
                     || message.state != WaitingState::Failed(Refusal::ThirdCluster),
                 "{label} cannot delete a message, because three clusters share its room"
             );
@@ -372,14 +310,14 @@ impl Device {
         if let Some(token) = unsent.first() {
             return Some(format!("{label} has lost {token}"));
         }
-        if let Some(difference) = feeds::difference(history, self.person, &process.client) {
+        if let Some(difference) = feeds::difference(history, self.person, process) {
             return Some(format!("{label} {difference}"));
         }
         let missing = process.missing_pushes(history, self.person);
         missing.first().map(|push| format!("{label} still waits for {push:?}"))
     }
 
-    /// What its own cluster owes it at this moment.
+    /// Everything that its own cluster owes it at this moment.
     pub(crate) fn awaited(&self, world: &World) -> BTreeSet<Awaited> {
         let mut awaited = BTreeSet::new();
         let model = world.model.borrow();
@@ -399,26 +337,11 @@ impl Device {
         awaited.extend(sent.filter_map(|it| observer::token_of(&it.body)).map(Awaited::Answer));
         // A client that only receives notices a silent host by TCP's keepalive, which turmoil lacks.
         let is_silent =
-            |server: &&Server| server.id.0 == process.seat && !self.laptop.reaches(server.machine);
+            |server: &&Server| server.id == process.node_id && !self.laptop.reaches(server.machine);
         if !self.cluster.servers().iter().any(is_silent) {
             awaited.extend(process.missing_pushes(model.at(self.cluster.site), self.person));
         }
         awaited
-    }
-}
-
-impl Process {
-    /// The messages after the last push, in the conversations that the person is in.
-    fn missing_pushes(&self, history: &History, person: Person) -> Vec<Awaited> {
-        let mut missing = Vec::new();
-        for (id, last) in &self.pushed {
-            let Some(conversation) = history.conversations.get(id) else { continue };
-            if !conversation.is_copy() && conversation.has_member(person) {
-                let seqs = conversation.cut_upto(u64::MAX).max(*last) + 1..=conversation.last_seq();
-                missing.extend(seqs.map(|seq| Awaited::Push { conversation: *id, seq }));
-            }
-        }
-        missing
     }
 }
 

@@ -1,33 +1,16 @@
 //! A user's operations on files.
 
+use super::arguments::text;
 use super::user::User;
-use super::{UserOp, text};
 use crate::chance::{around, one_in, pick};
 use crate::model::{File, Kind, Message};
+use crate::plan::{FileOp, UserOp};
 use rustchat_client_core::{FileError, LocalId, NewFile};
 use std::time::Duration;
 use tokio::time::sleep;
 
 /// The unit in which servers store a file. A request carries four.
 const CHUNK: usize = 64 << 10;
-
-choices! {
-    FileOp {
-        Upload,
-        Cancel,
-        Download,
-        Delete,
-    }
-}
-
-impl FileOp {
-    pub(crate) const fn weight(self) -> u32 {
-        match self {
-            Self::Upload | Self::Download => 4,
-            Self::Cancel | Self::Delete => 1,
-        }
-    }
-}
 
 impl User {
     /// `None` if there is nothing to do it to.

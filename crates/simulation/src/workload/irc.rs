@@ -1,11 +1,12 @@
 //! An IRC client for each person. Every line that it receives is judged.
 
-use super::{Device, PASSWORD, anybody, choose_privacy, name_at, text};
+use super::arguments::{PASSWORD, anybody, choose_privacy, name_at, text};
 use crate::audit::progress::BOUND;
 use crate::chance::{around, one_in, pick, seconds};
 use crate::cluster::{IRC_PORT, Server};
-use crate::faults::Fault;
+use crate::device::Device;
 use crate::model::{Destination, Token, room_number};
+use crate::plan::{Fault, IrcOp};
 use crate::reader::Reader;
 use crate::world::World;
 use rustchat_irc::token::DeviceToken;
@@ -24,31 +25,6 @@ const SILENCE: Duration = Duration::from_secs(90);
 /// The most that fits into a line, with the longest names.
 const TEXT_BYTES: usize = 300;
 
-choices! {
-    IrcOp {
-        Say,
-        Tell,
-        Join,
-        Part,
-        Mode,
-        Invite,
-        Kick,
-        Topic,
-        History,
-        MarkRead,
-        Quit,
-    }
-}
-
-impl IrcOp {
-    pub(crate) const fn weight(self) -> u32 {
-        match self {
-            Self::Say | Self::Tell | Self::History | Self::Join | Self::Mode => 4,
-            _ => 1,
-        }
-    }
-}
-
 struct Connection {
     /// With what the server had applied at the login.
     reader: Reader,
@@ -60,10 +36,9 @@ pub(super) async fn run(world: &'static World, device: &'static Device) {
     let mut token = None;
     loop {
         drop(world.turn(seconds(0.5, 5.0)).await);
-        token = match token {
-            None => new_token(device).await,
-            known => known,
-        };
+        if token.is_none() {
+            token = new_token(device).await;
+        }
         let Some(password) = &token else { continue };
         let server = pick(device.cluster.servers()).unwrap();
         let ended = converse(device.reader(world), server, password).await;

@@ -1,70 +1,26 @@
 //! A user's operations on the client. Users know all rooms and messages here, also those that are
 //! hidden from them, and often try what they may not do.
 
-use super::{Device, PASSWORD, WORDS, anybody, name_at, new_room_name, text};
+use super::arguments::{
+    PASSWORD, WORDS, anybody, choose_privacy, name_at, new_room_name, other_name, text,
+};
 use crate::chance::{one_in, pick};
+use crate::device::Device;
 use crate::model::{Conversation, Destination, Kind, Message, Token};
 use crate::observer::{self, message_id};
+use crate::plan::UserOp;
 use crate::reader::Reader;
 use crate::world::World;
-use rustchat_chat::command::Attribute;
+use rustchat_chat::command::{Attribute, RoomAction, RoomSetting, Target};
+use rustchat_chat::ids::{ConversationId, Seq, UserId};
+use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::Switch;
+use rustchat_chat::rows::{Notify, Pin, RoomRole, UnreadMark};
 use rustchat_client_core::{
-    Body, Client, ClientError, ConversationId, FileError, NewPassword, Notify, Pin, Recipient,
-    Refusal, RoomAction, RoomRole, RoomSetting, Run, Seq, Target, UnreadMark, UserId,
-    WaitingMessage, WaitingState, Withdrawal,
+    Client, ClientError, FileError, NewPassword, Recipient, WaitingMessage, WaitingState,
+    Withdrawal,
 };
-
-choices! {
-    UserOp {
-        Write,
-        WriteMany,
-        Reply,
-        Edit,
-        Delete,
-        React,
-        Withdraw,
-        Retry,
-        Mark,
-        MarkUnread,
-        Pin,
-        OpenMentions,
-        Profile,
-        CatchUp,
-        Typing,
-        History,
-        Quote,
-        Search,
-        Export,
-        CreateRoom,
-        Join,
-        Leave,
-        Invite,
-        InviteCluster,
-        SetRole,
-        Kick,
-        Voice,
-        Notify,
-        Privacy,
-        RenameRoom,
-        SetRoom,
-        Reconnect,
-        Restart,
-        RevokeDevice,
-        ChangePassword,
-    }
-}
-
-impl UserOp {
-    pub(crate) const fn weight(self) -> u32 {
-        match self {
-            Self::Write => 24,
-            Self::Edit | Self::Delete | Self::Join | Self::Invite | Self::History => 8,
-            Self::Reply | Self::React | Self::Mark | Self::Pin | Self::Privacy | Self::SetRole => 4,
-            Self::Export | Self::Restart | Self::RevokeDevice | Self::ChangePassword => 1,
-            _ => 2,
-        }
-    }
-}
 
 /// More rooms would leave too few messages in each.
 const ROOMS: usize = 5;
@@ -123,10 +79,12 @@ impl User {
             }
             UserOp::Mark => {
                 let message = self.message(|_| true)?;
-                client.mark(ConversationId(message.conversation), message.seq, message.seq);
+                let seq = Seq(message.seq);
+                client.mark(ConversationId(message.conversation), seq, seq);
             }
-            UserOp::MarkUnread | UserOp::Pin | UserOp::OpenMentions | UserOp::Profile => {
-                let attribute = self.attribute(op).await?;
+            UserOp::OpenMentions => return self.switch_mention_all().await,
+            UserOp::MarkUnread | UserOp::Pin | UserOp::Profile => {
+                let attribute = self.attribute(op)?;
                 note!("{} sets {attribute:?}", device.label());
                 return Some(client.set_attribute(attribute).await);
             }
@@ -224,7 +182,7 @@ impl User {
         }
     }
 
-    async fn attribute(&self, op: UserOp) -> Option<Attribute> {
+    fn attribute(&self, op: UserOp) -> Option<Attribute> {
         if op == UserOp::Profile {
             let text = if one_in(3) { String::new() } else { rand::random::<u16>().to_string() };
             let name = Attribute::DeviceName { device: self.client.device(), name: text.clone() };
@@ -238,17 +196,21 @@ impl User {
             UserOp::Pin => {
                 Attribute::Pin { room, pin: Pin { message: message_id(message.id), seq }, on }
             }
-            UserOp::MarkUnread => Attribute::UnreadMark(UnreadMark {
+            _ => Attribute::UnreadMark(UnreadMark {
                 conversation: room,
                 first: seq,
                 count: on.into(),
             }),
-            _ => {
-                let listed =
-                    self.client.rooms("").await.ok()?.into_iter().find(|it| it.id == room)?;
-                Attribute::OpenMentions { room, on, version: listed.room?.version }
-            }
         })
+    }
+
+    async fn switch_mention_all(&self) -> Option<Result<(), ClientError>> {
+        let room = ConversationId(self.message(|message| message.kind == Kind::Text)?.conversation);
+        let setting = RoomSetting::Switch(Switch::MentionAll, !one_in(4));
+        let listed = self.client.rooms("").await.ok()?.into_iter().find(|it| it.id == room)?;
+        let action = RoomAction::Set { setting, version: listed.room?.version };
+        note!("{} asks in c{}: {action:?}", self.device.label(), room.0);
+        Some(self.client.change_room(room, action).await)
     }
 
     async fn room_action(&self, op: UserOp, room: &str) -> Option<RoomAction> {
@@ -284,13 +246,15 @@ impl User {
             UserOp::Notify => {
                 return Some(RoomAction::SetNotify(pick([Notify::All, Notify::Nothing])?));
             }
-            UserOp::Privacy if one_in(3) => RoomSetting::SharedHistory(one_in(2)),
-            UserOp::Privacy => RoomSetting::Private(super::choose_privacy(self.world, room)),
-            UserOp::RenameRoom => RoomSetting::Name(super::other_name(self.world, room)),
+            UserOp::Privacy if one_in(3) => RoomSetting::Switch(Switch::SharedHistory, one_in(2)),
+            UserOp::Privacy => {
+                RoomSetting::Switch(Switch::Private, choose_privacy(self.world, room))
+            }
+            UserOp::RenameRoom => RoomSetting::Name(other_name(self.world, room)),
             UserOp::SetRoom => pick([
                 RoomSetting::Topic(format!("topic {}", rand::random::<u8>())),
-                RoomSetting::Moderated(one_in(3)),
-                RoomSetting::OpenTopic(one_in(2)),
+                RoomSetting::Switch(Switch::Moderated, one_in(3)),
+                RoomSetting::Switch(Switch::OpenTopic, one_in(2)),
             ])?,
             _ => return None,
         };

@@ -4,7 +4,7 @@
 use crate::Mongo;
 use crate::testing::Database;
 use parking_lot::Mutex;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_store::memory::Memory;
 use rustchat_store::prelude::*;
 use rustchat_store::record::{LogId, Row, Vote};
@@ -14,7 +14,7 @@ use rustchat_store::samples::{
 use rustchat_store::{SnapshotPage, Store, StoreError};
 use rustchat_wire::peer::export::ExportKey;
 
-const VOTE: Vote = Vote { term: 2, node: 1, committed: true };
+const VOTE: Vote = Vote { term: 2, node: RaftId(1), committed: true };
 /// Number of entries before the snapshot, and in total.
 const OWN: u64 = 8;
 const ALL: u64 = 14;
@@ -27,7 +27,7 @@ struct Scenario {
     peer: Memory,
 }
 
-/// What a store acknowledged before it was killed.
+/// The writes that a store acknowledged before it was killed.
 #[derive(Default)]
 struct Promised {
     vote: Option<Vote>,

@@ -3,7 +3,7 @@
 
 use crate::tap::Stall;
 use crate::testing::Database;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_store::StoreError;
 use rustchat_store::prelude::*;
 use rustchat_store::record::Vote;
@@ -65,7 +65,7 @@ async fn a_stalled_owner_that_comes_back_is_fenced() {
     first.tap().stall(Stall::Nothing);
 
     // One write of each kind that the first process may have been about to send.
-    let voted = first.save_vote(Vote { term: 9, node: 1, committed: false }).await;
+    let voted = first.save_vote(Vote { term: 9, node: RaftId(1), committed: false }).await;
     assert!(matches!(voted, Err(StoreError::NotOurs(_))), "{voted:?}");
     assert!(matches!(append(&first, vec![entry(9, 2)]).await, Err(StoreError::NotOurs(_))));
     assert!(matches!(first.failed().await, StoreError::NotOurs(_)));

@@ -2,8 +2,7 @@
 
 use crate::changes::{self, Change, ChangeKind, of_kind};
 use crate::record::{Row, Table};
-use crate::tables::unreadable;
-use crate::{StoreError, deletions};
+use crate::{StoreError, deletions, unreadable};
 use rustchat_chat::ids::{ConversationId, DeviceId, Group, MessageId, UserId};
 use rustchat_chat::messages::Run;
 use rustchat_chat::rows::Write;
@@ -17,7 +16,7 @@ const fn key(id: MessageId) -> MessageKey {
     (id.device, id.group, id.number)
 }
 
-struct Posted {
+struct LoggedMessage {
     id: MessageId,
     conversation: ConversationId,
     author: UserId,
@@ -26,7 +25,7 @@ struct Posted {
 /// The messages of a log, and which of them are deleted.
 #[derive(Default)]
 pub(super) struct Deletions {
-    messages: BTreeMap<MessageKey, Posted>,
+    messages: BTreeMap<MessageKey, LoggedMessage>,
     /// By the message that they edit.
     edits: BTreeMap<MessageKey, Vec<Change>>,
     /// By the message that they delete.
@@ -55,17 +54,16 @@ impl Deletions {
     }
 
     fn add(&mut self, run: &Run) {
-        let conversation = run.conversation;
-        let author = run.sender;
         for id in (0..run.count()).map(|offset| run.id(offset)) {
-            self.messages.insert(key(id), Posted { id, conversation, author });
+            let message = LoggedMessage { id, conversation: run.conversation, author: run.sender };
+            self.messages.insert(key(id), message);
         }
     }
 
     fn delete(&mut self, deletion: &Change) {
         let message = key(deletion.message);
         self.deletions.entry(message).or_default().push(*deletion);
-        let is_meant = |posted: &Posted| {
+        let is_meant = |posted: &LoggedMessage| {
             posted.id == deletion.message && deletion.may_delete(posted.conversation, posted.author)
         };
         if self.messages.get(&message).is_some_and(is_meant) {

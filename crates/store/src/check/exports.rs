@@ -40,25 +40,29 @@ impl Exports {
 
     /// The first inconsistency within the exports, or between them and the state.
     pub fn end(&self, state: &State) -> Option<String> {
-        let exported_to = |number| self.exported_to.get(&number).copied().unwrap_or_default();
-        let short = || {
-            let mut links = state.links().filter(|link| exported_to(link.number) != link.exported);
-            let link = links.next()?;
+        self.broken.clone().or_else(|| self.wrong_end(state)).or_else(|| self.unknown_link(state))
+    }
+
+    fn wrong_end(&self, state: &State) -> Option<String> {
+        for link in state.links() {
             let number = link.number;
-            let has = exported_to(link.number);
+            let stored = self.exported_to.get(&number).copied().unwrap_or_default();
+            let end = stored.position;
             let last = link.exported.position;
-            Some(if has.position == last {
-                format!("link {number} has another hash at position {last}")
-            } else {
-                format!("link {number} ends at position {}, not {last}", has.position)
-            })
-        };
-        let known = |number: &&LinkNumber| state.links().any(|link| link.number == **number);
-        let stray = || {
-            let number = self.exported_to.keys().find(|number| !known(number))?;
-            Some(format!("there are messages for the unknown link {number}"))
-        };
-        self.broken.clone().or_else(short).or_else(stray)
+            if end != last {
+                return Some(format!("link {number} ends at position {end}, not {last}"));
+            }
+            if stored.hash != link.exported.hash {
+                return Some(format!("link {number} has another hash at position {last}"));
+            }
+        }
+        None
+    }
+
+    fn unknown_link(&self, state: &State) -> Option<String> {
+        let exists = |number| state.links().any(|link| link.number == number);
+        let number = self.exported_to.keys().find(|number| !exists(**number))?;
+        Some(format!("there are messages for the unknown link {number}"))
     }
 }
 

@@ -22,7 +22,7 @@ pub use stopped::{Decode, StoppedStore, StoreSummary};
 pub use survey::{Survey, survey};
 
 use super::record::Table;
-use super::{SnapshotPage, StoreError, tables};
+use super::{SnapshotPage, StoreError, unreadable};
 use rustchat_chat::ids::{ClusterId, LogIndex};
 use rustchat_chat::state::State;
 use rustchat_wire::stored;
@@ -98,8 +98,8 @@ fn scan_history(
     out: &mut dyn Out,
     report: &mut Report,
     state: &State,
-) -> Result<verify::History, StoreError> {
-    let mut history = verify::History::new(state, report.held_slots());
+) -> Result<verify::HistoryCheck, StoreError> {
+    let mut history = verify::HistoryCheck::new(state, report.held_slots());
     let mut after = None;
     let Some(applied) = report.checkpoint.applied else { return Ok(history) };
     while let Some(SnapshotPage { rows, last }) =
@@ -115,13 +115,13 @@ fn scan_history(
                 Table::History => history.row(&row)?,
                 _ => continue,
             }
-            for run in stored::decode_runs(row.value).map_err(tables::unreadable)?.0 {
-                history.take(&run);
+            for run in stored::decode_runs(row.value).map_err(unreadable)?.0 {
+                history.seqs.take(&run);
                 let first = state.removed_upto(run.conversation) + 1;
                 if run.conversation.is_shelf() {
                     let chunks = run.messages().filter(|(seq, _)| *seq >= first);
                     report.file_bytes +=
-                        chunks.map(|(_, body)| body.data.len() as u64).sum::<u64>();
+                        chunks.map(|(_, body)| body.data().len() as u64).sum::<u64>();
                     continue;
                 }
                 // A row that also has later messages keeps placeholders for the removed ones.

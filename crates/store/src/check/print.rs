@@ -6,9 +6,9 @@ use crate::{Identity, StoreError};
 use rustchat_chat::files::Shelf;
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::links::{Imported, Link, Stop, Trust};
-use rustchat_chat::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION, KIND_TEXT, Run};
-use rustchat_chat::rooms::RoomState;
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::rooms::note::{Note, role_word};
+use rustchat_chat::rooms::{RoomState, Switch};
 use rustchat_chat::rows::{Room, RoomRole, Write};
 use rustchat_chat::shards::Slots;
 use rustchat_chat::state::State;
@@ -101,13 +101,8 @@ pub(super) fn state(out: &mut dyn Out, report: &mut Report, state: &State) -> io
 
 /// Prints a room, and everybody with a role in it.
 fn room(out: &mut dyn Out, state: &State, room: &Room) -> io::Result<()> {
-    let settings = [
-        (room.private, "private"),
-        (room.moderated, "moderated"),
-        (room.default, "default"),
-        (room.archived, "archived"),
-    ];
-    let settings = settings.iter().filter(|(on, _)| *on).map(|(_, word)| *word);
+    let shown = [Switch::Private, Switch::Moderated, Switch::Default, Switch::Archived];
+    let settings = shown.into_iter().filter(|switch| room.is(*switch)).map(Switch::word);
     let members = state.room(room.id).map(RoomState::members).unwrap_or_default().iter();
     let members = members.filter(|member| member.role != RoomRole::None);
     let members = members.map(|m| format!("{}:{}", name(state, m.user), role_word(m.role)));
@@ -185,19 +180,19 @@ pub(super) fn run(out: &mut dyn Out, state: &State, run: &Run, applied: bool) ->
     Ok(())
 }
 
-/// What a message says, or what it does to another one.
+/// The text of a message, or its effect on another one.
 fn content(body: &Body) -> String {
-    let text = std::str::from_utf8(&body.data).map(literal);
+    let text = std::str::from_utf8(body.data()).map(literal);
     match (body.kind, text, body.refers_to) {
-        (KIND_TEXT, Ok(text), None) => format!("text {text}"),
-        (KIND_TEXT, Ok(text), Some(id)) => format!("reply-to {id} text {text}"),
-        (KIND_EDIT, Ok(text), Some(id)) => format!("edits {id} text {text}"),
-        (KIND_REACTION, Ok(text), Some(id)) => format!("reacts {id} text {text}"),
-        (KIND_DELETION, _, Some(id)) => format!("deletes {id}"),
+        (BodyKind::Text, Ok(text), None) => format!("text {text}"),
+        (BodyKind::Text, Ok(text), Some(id)) => format!("reply-to {id} text {text}"),
+        (BodyKind::Edit, Ok(text), Some(id)) => format!("edits {id} text {text}"),
+        (BodyKind::Reaction, Ok(text), Some(id)) => format!("reacts {id} text {text}"),
+        (BodyKind::Deletion, _, Some(id)) => format!("deletes {id}"),
         _ if body.is_deleted() => "deleted".to_owned(),
         _ => match Note::of(body) {
             Some(note) => format!("note {}", literal(&note.to_string())),
-            None => format!("kind {} bytes {}", body.kind, body.data.len()),
+            None => format!("kind {} bytes {}", body.kind.code(), body.data().len()),
         },
     }
 }

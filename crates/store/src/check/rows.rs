@@ -14,7 +14,7 @@ pub(super) fn load(rows: Vec<Write>) -> (State, Option<String>) {
     (state, broken)
 }
 
-/// What is wrong with a room or a member, if anything, given the rows before it: names of rooms are
+/// The mistake in a room or a member, if any, given the rows before it: names of rooms are
 /// unique, and every member belongs to a room and is a user.
 pub fn contradiction(state: &State, row: &Write) -> Option<String> {
     match row {

@@ -22,14 +22,14 @@ impl Seqs {
     /// Adds the next messages of a conversation.
     pub fn take(&mut self, run: &Run) {
         let seen = self.0.entry(run.conversation).or_default();
-        if run.first() <= seen.last {
-            seen.repeated.get_or_insert(run.first());
-        } else if run.first() - 1 > seen.last {
-            let gap = SeqRange::new(seen.last + 1, run.first() - 1);
+        if run.first_seq <= seen.last {
+            seen.repeated.get_or_insert(run.first_seq);
+        } else if run.first_seq - 1 > seen.last {
+            let gap = SeqRange::new(seen.last + 1, run.first_seq - 1);
             let slots = ranges(gap).take(SLOTS).map(|range| slot_of(run.conversation, range.from));
             seen.gaps.extend(slots.map(|slot| (slot, gap)));
         }
-        seen.last = run.last();
+        seen.last = run.last_seq();
     }
 
     /// The first inconsistency within the history, or between it and the state. Messages may be

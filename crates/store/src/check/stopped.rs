@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 /// Decodes the time and the commands of a log entry; Raft's own entries have no commands.
 pub type Decode<'a> = &'a dyn Fn(&LogEntry) -> Result<(u64, Vec<Command>), StoreError>;
 
-/// What the data says about the server.
+/// The server, as its data describes it.
 #[derive(Clone, Debug)]
 pub struct StoreSummary {
     pub identity: Identity,

@@ -6,7 +6,7 @@ use crate::prelude::*;
 use crate::record::{LogEntry, Vote};
 use crate::samples::{Sample, SampleEntry, append, entry, take};
 use crate::{StoreError, embedded};
-use rustchat_chat::ids::{LogIndex, NodeId, Seq};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId, Seq};
 use rustchat_chat::rows::Write;
 use rustchat_chat::shards::{RANGE_MESSAGES, ShardMap, Slots, slot_of};
 use std::collections::BTreeMap;
@@ -34,7 +34,7 @@ async fn a_dump_shows_everything_and_changes_nothing() {
     let look =
         || check(&embedded::open_stopped(&dir)?, &mut io::sink(), &|_| Ok((0, vec![])), false);
     assert!(matches!(look(), Err(StoreError::NotOurs(_))), "in use");
-    store.save_vote(Vote { term: 1, node: 3, committed: true }).await.unwrap();
+    store.save_vote(Vote { term: 1, node: RaftId(3), committed: true }).await.unwrap();
     let mut sample = Sample::new();
     take(&store, sample.found()).await.unwrap();
     take(&store, sample.send(&["first", "second\n\u{1b}[2J"])).await.unwrap();
@@ -92,7 +92,7 @@ async fn a_server_belongs_to_its_cluster_once_it_has_applied_the_founding() {
     let dir = temp.path().join("data");
     for cluster in [None, Some(ClusterId([1; 16]))] {
         let store = embedded::open(&dir, NodeId(1), None).unwrap();
-        store.save_vote(Vote { term: 1, node: 3, committed: true }).await.unwrap();
+        store.save_vote(Vote { term: 1, node: RaftId(3), committed: true }).await.unwrap();
         if cluster.is_some() {
             take(&store, Sample::new().found()).await.unwrap();
         }

@@ -7,10 +7,8 @@ use super::{Decode, Replay, Seqs, StoreSummary};
 use crate::history_row::HistoryRow;
 use crate::record::{LogBounds, LogEntry, Row, Table};
 use crate::shards::has_changes;
-use crate::tables::unreadable;
-use crate::{Removals, StoreError};
+use crate::{Removals, StoreError, unreadable};
 use rustchat_chat::ids::LogIndex;
-use rustchat_chat::messages::Run;
 use rustchat_chat::shards::Slots;
 use rustchat_chat::state::State;
 use rustchat_wire::stored;
@@ -54,8 +52,8 @@ pub(super) fn log(head: &StoreSummary, entries: &BTreeMap<LogIndex, LogEntry>) -
 
 /// Checks the history of every conversation for missing seqs.
 #[derive(Default)]
-pub(super) struct History {
-    seqs: Seqs,
+pub(super) struct HistoryCheck {
+    pub seqs: Seqs,
     exports: Exports,
     digest: Digest,
     removals: Removals,
@@ -85,7 +83,7 @@ impl Digest {
     }
 }
 
-impl History {
+impl HistoryCheck {
     pub(super) fn new(state: &State, held_slots: Slots) -> Self {
         let complete = held_slots - state.shards().incomplete;
         Self { removals: Removals::of(state), complete, ..Self::default() }
@@ -105,11 +103,6 @@ impl History {
         self.exports.take(row).map_err(unreadable)
     }
 
-    /// Adds the next messages of a conversation.
-    pub(super) fn take(&mut self, run: &Run) {
-        self.seqs.take(run);
-    }
-
     /// The first inconsistency within the history, or between it and the state.
     pub(super) fn end(&self, state: &State) -> Option<String> {
         self.seqs.end(state, self.complete).or_else(|| self.exports.end(state))
@@ -124,7 +117,7 @@ pub(super) fn replay(
     head: &StoreSummary,
     entries: &BTreeMap<LogIndex, LogEntry>,
     small: &State,
-    history: &History,
+    history: &HistoryCheck,
     decode: Decode<'_>,
 ) -> Result<(Replay, Option<String>), StoreError> {
     let Some(applied) = head.checkpoint.applied else { return Ok((Replay::Whole, None)) };

@@ -1,11 +1,11 @@
-//! What the suite needs to know about a kind of store.
+//! A kind of store, as the suite sees it.
 
 use crate::Store;
 use crate::memory::Memory;
 use async_trait::async_trait;
 use std::sync::Arc;
 
-/// Where the store of server 1 keeps its data across restarts. Each case gets an empty one.
+/// Keeps the data of server 1 across restarts. Each case gets an empty one.
 #[async_trait]
 pub trait Backend: Sync {
     async fn open(&self) -> Arc<dyn Store>;

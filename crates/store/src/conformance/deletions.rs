@@ -88,7 +88,7 @@ pub async fn reactions_are_found_until_they_are_deleted(backend: &dyn Backend) {
     let bodies: Vec<_> = before.iter().flat_map(|run| run.bodies.clone()).collect();
     assert_eq!(bodies, ["first", "undone", "last"].map(|text| Body::reaction(text, id)));
     take(&*store, sample.send_bodies(vec![Body::deletion(before[1].id(0))])).await.unwrap();
-    assert_eq!(found(before[0].first_seq + 1).await, before[2..]);
+    assert_eq!(found(before[0].first_seq.0 + 1).await, before[2..]);
 }
 
 /// There are more edits than one answer of a database holds, and more deletions than messages.

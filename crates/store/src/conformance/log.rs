@@ -4,7 +4,7 @@ use super::Backend;
 use crate::Store;
 use crate::record::{LogBounds, LogEntry, LogId, Vote};
 use crate::samples::{EAST, Sample, append, entry, receive, take};
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{LogIndex, RaftId};
 use std::sync::mpsc;
 
 fn id(term: u64, index: u64) -> LogId {
@@ -88,13 +88,13 @@ pub async fn a_purged_log_accepts_appends(backend: &dyn Backend) {
 pub async fn the_vote_is_kept(backend: &dyn Backend) {
     let store = backend.open().await;
     for (term, committed) in [(1, false), (1, true), (7, false)] {
-        let vote = Vote { term, node: 1002, committed };
+        let vote = Vote { term, node: RaftId(1002), committed };
         store.save_vote(vote).await.unwrap();
         assert_eq!(store.vote(), Some(vote));
     }
     append(&*store, entries(7, 0..1)).await.unwrap();
     let store = backend.reopen(store).await;
-    assert_eq!(store.vote(), Some(Vote { term: 7, node: 1002, committed: false }));
+    assert_eq!(store.vote(), Some(Vote { term: 7, node: RaftId(1002), committed: false }));
 }
 
 pub async fn the_committed_index_is_a_hint(backend: &dyn Backend) {

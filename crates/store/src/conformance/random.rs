@@ -126,7 +126,7 @@ struct Server<'a> {
     timeline: Vec<String>,
 }
 
-/// What the store has acknowledged, and must have after a crash.
+/// The writes that the store has acknowledged, and must have after a crash.
 #[derive(Debug, Default)]
 struct Promised {
     vote: Option<Vote>,

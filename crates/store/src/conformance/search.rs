@@ -24,7 +24,7 @@ async fn history(store: &dyn Store, id: ConversationId, range: SeqRange) -> Vec<
     while next <= to {
         let page = store.history(id, SeqRange::new(next, to), 1 << 20).await.unwrap();
         runs.extend(page.into_iter().flat_map(|(_, value)| stored::decode_runs(value).unwrap().0));
-        match runs.last().map(Run::last) {
+        match runs.last().map(Run::last_seq) {
             Some(last) if last >= next => next = last + 1,
             _ => break,
         }
@@ -58,11 +58,11 @@ pub async fn messages_are_found_by_their_words(backend: &dyn Backend) {
             let all = word_filter(words, Some(1));
             let none = word_filter(words, Some(2));
             let found = store.find(conversation, seqs(from, to), &all, 1 << 20).await.unwrap();
-            let matched: Vec<_> = found.runs.iter().map(|run| run.first_seq).collect();
+            let matched: Vec<_> = found.runs.iter().map(|run| run.first_seq.0).collect();
             assert_eq!((&matched[..], found.from.0), (expected, from), "{words} {when}");
             let runs = history(store, conversation, seqs(from, to)).await;
             let same = runs.into_iter().flat_map(|run| all.matches(run, &mut String::new()));
-            let same = same.filter(|run| (from..=to).contains(&run.first_seq));
+            let same = same.filter(|run| (from..=to).contains(&run.first_seq.0));
             assert_eq!(found.runs, same.collect::<Vec<Run>>(), "{words} {when}");
             let found = store.find(conversation, seqs(from, to), &none, 1 << 20).await.unwrap();
             assert_eq!(found.runs, [], "{words} {when}");
@@ -80,7 +80,7 @@ pub async fn messages_are_found_by_their_words(backend: &dyn Backend) {
                 store.find(conversation, seqs(1, to), &word_filter("disk", None), 1).await.unwrap();
             assert!((1..=to).contains(&page.from.0), "{when}");
             assert!(page.runs.len() <= 1, "{when}");
-            found.extend(page.runs.iter().map(|run| run.first_seq));
+            found.extend(page.runs.iter().map(|run| run.first_seq.0));
             to = page.from.0 - 1;
         }
         assert_eq!(found, [5, 2, 1], "{when}");
@@ -106,8 +106,8 @@ pub async fn edited_messages_are_found_by_their_last_texts(backend: &dyn Backend
         let word_filter = word_filter(words, None);
         let found = store.find(conversation, seqs(1, 9), &word_filter, 1 << 20).await.unwrap();
         let found = with_last_texts(store, found.runs, &word_filter).await.unwrap();
-        let text = |run: &Run| String::from_utf8(run.bodies[0].data.to_vec()).unwrap();
-        found.iter().map(|run| (run.first_seq, text(run))).collect::<Vec<_>>()
+        let text = |run: &Run| String::from_utf8(run.bodies[0].data().to_vec()).unwrap();
+        found.iter().map(|run| (run.first_seq.0, text(run))).collect::<Vec<_>>()
     };
     take_all(&*store, sample.secrets()).await;
     for words in ["better", "secret"] {

@@ -66,7 +66,7 @@ pub async fn a_history_with_gaps_is_read(backend: &dyn Backend) {
         assert_eq!(page.iter().map(|(first, _)| first.0).collect::<Vec<_>>(), rows);
         let found =
             store.find(id, seqs(from, to), &word_filter("disk", None), 1 << 20).await.unwrap();
-        assert_eq!(found.runs.iter().map(|run| run.first_seq).collect::<Vec<_>>(), matches);
+        assert_eq!(found.runs.iter().map(|run| run.first_seq.0).collect::<Vec<_>>(), matches);
         assert_eq!((found.from.0, found.at_ms), (from, at_ms));
     }
     for number in 1..=10 {

@@ -2,7 +2,7 @@
 
 use super::Backend;
 use crate::samples::{ALL_SEQS, Sample, append, take, texts};
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_chat::rows::Write;
 
 pub async fn a_commit_is_idempotent(backend: &dyn Backend) {
@@ -49,11 +49,14 @@ pub async fn the_state_survives_a_restart(backend: &dyn Backend) {
 pub async fn the_identity_is_kept(backend: &dyn Backend) {
     let store = backend.open().await;
     let mut identity = store.identity();
-    assert_eq!((identity.node_id, identity.raft_id, identity.cluster), (NodeId(1), 1, None));
+    assert_eq!(
+        (identity.node_id, identity.raft_id, identity.cluster),
+        (NodeId(1), RaftId(1), None)
+    );
     assert_ne!(identity.incarnation, [0; 16]);
     identity.cluster = Some(rustchat_chat::ids::ClusterId([4; 16]));
     identity.generation = 3;
-    identity.raft_id = 2001;
+    identity.raft_id = RaftId(2001);
     store.save_identity(identity).await.unwrap();
     assert_eq!(backend.reopen(store).await.identity(), identity);
 }

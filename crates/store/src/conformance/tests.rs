@@ -13,10 +13,10 @@ use crate::shards::Adoption;
 use crate::{Removals, Store, conformance_suite, embedded, keeps_deleted_text};
 use async_trait::async_trait;
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{ClusterId, MessageId, NodeId, Seq};
+use rustchat_chat::feature::Feature;
+use rustchat_chat::ids::{ClusterId, Format, MessageId, NodeId, Seq};
 use rustchat_chat::messages::Body;
 use rustchat_chat::scripts::seeds;
-use rustchat_chat::state::SAFEGUARDS_FORMAT;
 use rustchat_testing::long::usual_or_long;
 use std::sync::Arc;
 
@@ -94,7 +94,10 @@ fn the_text_of_an_edit_is_compared_after_a_cut() {
         edit.rows.into_iter().find(|row| row.table == Table::History).unwrap()
     });
     sample.cut(|_, _| 1);
-    for (format, differs) in [(SAFEGUARDS_FORMAT - 1, false), (SAFEGUARDS_FORMAT, true)] {
+    for (format, differs) in [
+        (Format(Feature::StrictChanges.since().0 - 1), false),
+        (Feature::StrictChanges.since(), true),
+    ] {
         sample.state.apply(1, &[Command::SetFormat(format)]);
         let removals = Removals::of(&sample.state);
         let [one, other] = rows.clone().map(|row| removals.comparable(row).unwrap());

@@ -2,23 +2,22 @@
 //! many of its messages are deleted.
 
 use super::exports::clear_exported;
-use super::known::{KnownDeletions, PORTION, change_positions, positions};
+use super::set::{DeletionSet, PORTION, change_positions, positions};
 use crate::changes::{Change, ChangeKind, of_kind};
 use crate::history_row::HistoryRow;
 use crate::record::{Row, Table};
-use crate::tables::unreadable;
-use crate::{Cleared, HistoryPosition, HistoryStore, Lookup, StoreError};
+use crate::{Cleared, HistoryStore, Lookup, StoreError, unreadable};
 use bytes::Bytes;
 use rustchat_chat::ids::{DeviceId, Group, LogIndex, MessageId, Seq};
 use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Copies of new and stored rows, on which deletions are carried out.
-pub(super) struct Draft<'a> {
+pub(super) struct DraftRows<'a> {
     store: &'a dyn HistoryStore,
-    deletions: KnownDeletions,
-    /// The first messages of the rows of history that are done, and the rows that have changed.
-    done: BTreeSet<HistoryPosition>,
+    deletions: DeletionSet,
+    /// The keys of the rows of history that are done, and the rows that have changed.
+    done: BTreeSet<Bytes>,
     cleared: Vec<Cleared>,
     /// Values of exports by key.
     exports: BTreeMap<Bytes, Bytes>,
@@ -30,9 +29,9 @@ pub(super) struct Draft<'a> {
     written: BTreeSet<MessageId>,
 }
 
-impl<'a> Draft<'a> {
+impl<'a> DraftRows<'a> {
     /// `earlier` are deletions that the store has carried out.
-    pub(super) fn new(store: &'a dyn HistoryStore, earlier: KnownDeletions) -> Self {
+    pub(super) fn new(store: &'a dyn HistoryStore, earlier: DeletionSet) -> Self {
         Self {
             store,
             deletions: earlier,
@@ -90,7 +89,7 @@ impl<'a> Draft<'a> {
 
     fn clear(&mut self, value: Bytes, removed_upto: Seq) -> Result<(), StoreError> {
         let mut row = HistoryRow::decode(value)?;
-        if !self.done.insert(row.position()) {
+        if !self.done.insert(row.key()) {
             return Ok(());
         }
         let index = row.index;
@@ -121,8 +120,8 @@ impl<'a> Draft<'a> {
 
     /// Loads the stored exports that may have deleted messages.
     async fn load_exports(&mut self) -> Result<(), StoreError> {
-        let applied = self.store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);
-        let entries: Vec<LogIndex> = self.entries.range(..=applied).copied().collect();
+        let entries: Vec<LogIndex> =
+            self.entries.range(..=self.store.checkpoint_index()).copied().collect();
         if !entries.is_empty() {
             for row in self.store.exports_of(&entries).await? {
                 self.exports.entry(row.key).or_insert(row.value);

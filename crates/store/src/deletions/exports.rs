@@ -126,11 +126,11 @@ mod tests {
                 items.iter().scan(before, next).collect::<Vec<_>>()
             };
             let mut items: Vec<Export> = (0..6).map(|_| random::export(rng)).collect();
-            let known = hashes(&items);
+            let original_hashes = hashes(&items);
             let odd = rng.random_range(0..2);
             let is_deleted = |_: DeviceId, _: Group, number: u64| number % 2 == odd;
             clear_exported(before, &mut items, is_deleted);
-            assert_eq!(hashes(&items), known);
+            assert_eq!(hashes(&items), original_hashes);
             let once = items.clone();
             assert_eq!(clear_exported(before, &mut items, is_deleted), [0; 0]);
             assert_eq!(items, once);

@@ -10,7 +10,6 @@ use crate::{Cleared, Extent, HistoryStore, Removal, StoreError, UpkeepStore};
 use bytes::Bytes;
 use rustchat_chat::ids::{LogIndex, Seq, SeqRange};
 use rustchat_chat::messages::Run;
-use rustchat_wire::stored;
 
 /// Repeats the deletions in a page of [`HistoryStore::history`], except those that still meet
 /// damage. Retention has cut the conversation off at `removed_upto`.
@@ -45,8 +44,7 @@ async fn cleared_again(
     let mut current =
         store.history(row.conversation, SeqRange::new(row.first, row.first), 1).await?;
     let Some((_, value)) = current.pop() else { return Ok(Vec::new()) };
-    let key = stored::history_key(row.conversation, row.first);
-    cleared_by(store, changes, &[Row { table: Table::History, key, value }]).await
+    cleared_by(store, changes, &[Row { table: Table::History, key: row.key(), value }]).await
 }
 
 /// Finds and stores what changes because of `row`, while old rows are locked.
@@ -76,8 +74,8 @@ pub async fn without_deleted(
     let row = |run: Run| HistoryRow {
         index: LogIndex::ZERO,
         conversation: run.conversation,
-        first: run.first(),
-        last: run.last(),
+        first: run.first_seq,
+        last: run.last_seq(),
         runs: vec![run],
     };
     let mut rows: Vec<_> = found.into_iter().map(row).collect();

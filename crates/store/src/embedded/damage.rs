@@ -9,7 +9,7 @@ use crate::record::{LogEntry, LogId, Vote};
 use crate::samples::{Sample, append, entry, take};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use std::fs::{self, File, OpenOptions};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -21,7 +21,7 @@ pub(super) fn open(dir: &Path) -> Result<Embedded, StoreError> {
     recover::open(dir, NodeId(1), None, CHUNK)
 }
 
-/// What a store held when it was closed.
+/// The contents of a store when it was closed.
 #[derive(Clone, Debug, PartialEq)]
 struct Promise {
     vote: Option<Vote>,
@@ -37,7 +37,7 @@ async fn filled(dir: &Path) -> Promise {
     let store = open(dir).unwrap();
     let mut index = 0;
     for term in 1..=8 {
-        let vote = Vote { term, node: 1 + term % 3, committed: term % 2 == 0 };
+        let vote = Vote { term, node: RaftId(1 + term % 3), committed: term % 2 == 0 };
         store.save_vote(vote).await.unwrap();
         for _ in 0..12 {
             let next = index + 4;
@@ -114,7 +114,8 @@ async fn outcome(dir: &Path, promise: &Promise, what: &str) -> Outcome {
             append(&store, vec![entry(99, promise.entries.len() as u64)]).await.unwrap();
             Outcome::AllData
         }
-        Err(StoreError::Corrupt(message)) => {
+        Err(StoreError::Corrupt(why)) => {
+            let message = why.to_string();
             assert!(message.contains("rustchat serve --rejoin"), "{what}: {message}");
             // A refusal must be permanent: opening again must not succeed.
             let second = open(dir).map(|_| "opened");
@@ -131,13 +132,13 @@ fn newest(dir: &Path) -> PathBuf {
     chunks(dir).pop().unwrap()
 }
 
-/// Where the middle record of a chunk starts.
+/// The offset of the middle record of a chunk.
 fn middle(path: &Path) -> usize {
     let ends = boundaries(path);
     ends[ends.len() / 2] as usize
 }
 
-/// Where the last record of a chunk starts.
+/// The offset of the last record of a chunk.
 fn last_record(path: &Path) -> usize {
     let ends = boundaries(path);
     ends[ends.len() - 2] as usize
@@ -374,7 +375,8 @@ async fn log_and_state_must_fit_together() {
         open(&dir)
     };
     let ahead = mix("ahead", &early, &whole);
-    assert!(matches!(ahead, Err(StoreError::Corrupt(m)) if m.contains("the state has applied")));
+    let Err(StoreError::Corrupt(why)) = ahead else { panic!("it is not refused as corrupt") };
+    assert!(why.to_string().contains("the state has applied"), "{why}");
     let behind = mix("behind", &whole, &early).unwrap();
     assert_eq!(
         behind.checkpoint().applied,
@@ -385,7 +387,8 @@ async fn log_and_state_must_fit_together() {
     store.purge(LogId { term: 1, index: LogIndex(10) }).await.unwrap();
     store.close().await.unwrap();
     let purged = mix("purged", &whole, &early);
-    assert!(matches!(purged, Err(StoreError::Corrupt(m)) if m.contains("was purged to")));
+    let Err(StoreError::Corrupt(why)) = purged else { panic!("it is not refused as corrupt") };
+    assert!(why.to_string().contains("was purged to"), "{why}");
     // A snapshot was installed, but the process died before the log was purged.
     let store = open(&early).unwrap();
     store.begin_import(true).await.unwrap();
@@ -414,7 +417,7 @@ async fn a_failed_write_is_the_last_one() {
     };
     assert!(matches!(error, StoreError::Io(_)), "{error}");
     fs::create_dir_all(temp.path().join(LOG)).unwrap();
-    let vote = Vote { term: 2, node: 1, committed: false };
+    let vote = Vote { term: 2, node: RaftId(1), committed: false };
     assert!(matches!(store.save_vote(vote).await, Err(StoreError::Io(_))));
     assert!(matches!(append(&store, vec![entry(1, index + 1)]).await, Err(StoreError::Io(_))));
     assert!(matches!(store.truncate(LogIndex(0)).await, Err(StoreError::Io(_))));

@@ -61,7 +61,7 @@ pub(super) enum DirectoryContents {
 
 /// The error for data that is less than, or different from, what this node acknowledged.
 pub(super) fn corrupt(dir: &Path, what: impl std::fmt::Display) -> StoreError {
-    StoreError::Corrupt(format!(
+    StoreError::corrupt(format!(
         "{}: {what}. This server must not vote with this data. `rustchat serve --rejoin` moves the \
          directory aside and fetches everything from the other servers",
         dir.display()
@@ -285,13 +285,14 @@ pub fn move_aside(dir: &Path) -> Result<MovedAside, StoreError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::RaftId;
 
     fn identity() -> Identity {
         Identity {
             cluster: Some(ClusterId([7; 16])),
             generation: 3,
             node_id: NodeId(2),
-            raft_id: 1002,
+            raft_id: RaftId(1002),
             incarnation: [9; 16],
         }
     }

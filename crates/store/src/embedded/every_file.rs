@@ -143,7 +143,8 @@ fn damage(path: &Path, rng: &mut StdRng) -> &'static str {
 /// Whether the store has all data; false if it reported damage, at opening or when read.
 async fn has_all(dir: &Path, sample: &Sample, whole: &Contents, what: &str) -> bool {
     let refused = |error: StoreError| {
-        let right = matches!(&error, StoreError::Corrupt(text) if text.contains("serve --rejoin"));
+        let right =
+            matches!(error, StoreError::Corrupt(_)) && error.to_string().contains("serve --rejoin");
         assert!(right, "{what}: {error}");
         false
     };
@@ -224,7 +225,8 @@ async fn a_misplaced_directory_is_reported_with_a_remedy() {
     for misplaced in ["lost+found", "1/tables/99", "1/blobs/99"] {
         let path = dir.join(super::dir::STATE).join("keyspaces").join(misplaced);
         fs::create_dir_all(&path).unwrap();
-        let Err(StoreError::Corrupt(text)) = open(&dir) else { panic!("{misplaced} is accepted") };
+        let Err(StoreError::Corrupt(why)) = open(&dir) else { panic!("{misplaced} is accepted") };
+        let text = why.to_string();
         assert!(text.contains(misplaced) && text.contains("serve --rejoin"), "{text}");
         fs::remove_dir(path).unwrap();
     }

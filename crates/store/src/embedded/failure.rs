@@ -47,12 +47,12 @@ pub(super) fn failed(error: fjall::Error) -> StoreError {
             "the state is used by another rustchat process: stop that one".to_owned(),
         ),
         fjall::Error::Poisoned => StoreError::Io(io::Error::other("an earlier write failed")),
-        other => StoreError::corrupt(format!("the state cannot be read ({other})")),
+        other => StoreError::needs_rejoin(format!("the state cannot be read ({other})")),
     }
 }
 
 pub(super) fn corrupt_state(what: &str) -> StoreError {
-    StoreError::corrupt(format!("the state on disk {what}"))
+    StoreError::needs_rejoin(format!("the state on disk {what}"))
 }
 
 /// Runs a function of `fjall`, which panics on some damaged files.

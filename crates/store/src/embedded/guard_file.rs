@@ -3,7 +3,7 @@
 
 use crate::Identity;
 use crate::record::{LogId, Vote};
-use rustchat_chat::ids::{ClusterId, LogIndex};
+use rustchat_chat::ids::{ClusterId, LogIndex, RaftId};
 use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -13,7 +13,7 @@ use std::path::Path;
 const SLOT: usize = 4096;
 const MAGIC: &[u8; 8] = b"rcguard1";
 
-/// What the log must hold at least.
+/// The least that the log must hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct LogPromises {
     /// `None` until the cluster is initialized.
@@ -52,7 +52,7 @@ impl LogPromises {
         out.extend(self.incarnation);
         option(out, self.vote.as_ref(), |out, vote| {
             out.extend(vote.term.to_be_bytes());
-            out.extend(vote.node.to_be_bytes());
+            out.extend(vote.node.0.to_be_bytes());
             out.push(u8::from(vote.committed));
         });
         option(out, self.start.as_ref(), |out, index| out.extend(index.0.to_be_bytes()));
@@ -72,7 +72,7 @@ impl LogPromises {
             vote: read_option(input, |input| {
                 let term = number(input)?;
                 let node = number(input)?;
-                Some(Vote { term, node, committed: take::<1>(input)? == [1] })
+                Some(Vote { term, node: RaftId(node), committed: take::<1>(input)? == [1] })
             })?,
             start: read_option(input, number)?.map(LogIndex),
             purged: read_option(input, log_id)?,
@@ -181,7 +181,7 @@ mod tests {
             cluster: Some(ClusterId([1; 16])),
             generation: 2,
             incarnation: [3; 16],
-            vote: Some(Vote { term: n, node: 1001, committed: n.is_multiple_of(2) }),
+            vote: Some(Vote { term: n, node: RaftId(1001), committed: n.is_multiple_of(2) }),
             start: Some(LogIndex(5)),
             purged: (n > 3).then_some(LogId { term: 1, index: LogIndex(4) }),
             last: Some(LogId { term: n, index: LogIndex(10 + n) }),

@@ -3,9 +3,9 @@
 use super::store::Embedded;
 use crate::damage::KnownDamage;
 use crate::record::Row;
+use crate::tables::{self, Tables};
 use crate::{
     ChangePosition, HistoryPosition, HistoryStore, Lookup, Matches, StoreError, change_index,
-    tables,
 };
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -22,11 +22,8 @@ impl HistoryStore for Embedded {
         seqs: SeqRange,
         max_bytes: usize,
     ) -> Result<Vec<(Seq, Bytes)>, StoreError> {
-        self.blocking(move |inner| {
-            let page = |t: &dyn tables::Tables| tables::history(t, conversation, seqs, max_bytes);
-            inner.state.query_history(page)
-        })
-        .await
+        self.query_history(move |tables| tables::history(tables, conversation, seqs, max_bytes))
+            .await
     }
 
     async fn find(
@@ -36,11 +33,9 @@ impl HistoryStore for Embedded {
         filter: &HistoryFilter,
         max_bytes: usize,
     ) -> Result<Matches, StoreError> {
-        self.on_this_thread(|inner| {
-            inner
-                .state
-                .query_history(|tables| tables::find(tables, conversation, seqs, filter, max_bytes))
-        })
+        let find =
+            |tables: &dyn Tables| tables::find(tables, conversation, seqs, filter, max_bytes);
+        self.on_this_thread(|inner| inner.state.query_history(find))
     }
 
     async fn exports(
@@ -49,12 +44,7 @@ impl HistoryStore for Embedded {
         from: u64,
         max_bytes: usize,
     ) -> Result<Vec<(u64, Bytes)>, StoreError> {
-        self.blocking(move |inner| {
-            inner
-                .state
-                .query_history(|t: &dyn tables::Tables| tables::exports(t, link, from, max_bytes))
-        })
-        .await
+        self.query_history(move |tables| tables::exports(tables, link, from, max_bytes)).await
     }
 
     async fn sent_index(
@@ -63,39 +53,31 @@ impl HistoryStore for Embedded {
         group: Group,
         number: u64,
     ) -> Result<Option<SentIndex>, StoreError> {
-        self.blocking(move |inner| {
-            inner.state.query_history(|tables| tables::sent_index(tables, device, group, number))
-        })
-        .await
+        self.query_history(move |tables| tables::sent_index(tables, device, group, number)).await
     }
 
     async fn edits(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
         let ids = messages.to_vec();
-        self.blocking(move |inner| inner.state.query_history(|t| change_index::edits(t, &ids)))
-            .await
+        self.query_history(move |tables| change_index::edits(tables, &ids)).await
     }
 
     async fn deletions(&self, messages: &[MessageId]) -> Result<Vec<ChangePosition>, StoreError> {
         let ids = messages.to_vec();
-        self.blocking(move |inner| inner.state.query_history(|t| change_index::deletions(t, &ids)))
-            .await
+        self.query_history(move |tables| change_index::deletions(tables, &ids)).await
     }
 
     async fn look_up(&self, lookup: Lookup) -> Result<Vec<ChangePosition>, StoreError> {
-        self.blocking(move |inner| inner.state.query_history(|t| change_index::look_up(t, &lookup)))
-            .await
+        self.query_history(move |tables| change_index::look_up(tables, &lookup)).await
     }
 
     async fn outlines(&self, positions: &[HistoryPosition]) -> Result<Vec<Bytes>, StoreError> {
         let all = positions.to_vec();
-        self.blocking(move |inner| inner.state.query_history(|t| change_index::outlines(t, &all)))
-            .await
+        self.query_history(move |tables| change_index::outlines(tables, &all)).await
     }
 
     async fn exports_of(&self, entries: &[LogIndex]) -> Result<Vec<Row>, StoreError> {
         let entries = entries.to_vec();
-        self.blocking(move |inner| inner.state.query_history(|t| tables::exports_of(t, &entries)))
-            .await
+        self.query_history(move |tables| tables::exports_of(tables, &entries)).await
     }
 
     fn damage(&self) -> &KnownDamage {

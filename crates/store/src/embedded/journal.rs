@@ -23,10 +23,7 @@ pub(super) fn cut_torn_tail(dir: &Path) -> Result<(), StoreError> {
     let Some((newest, older)) = journals.split_last() else { return Ok(()) };
     for path in older {
         if let (_, false) = whole_batches(path)? {
-            return Err(StoreError::Corrupt(format!(
-                "{} is damaged; bring this server back with `rustchat serve --rejoin`",
-                path.display()
-            )));
+            return Err(StoreError::needs_rejoin(format!("{} is damaged", path.display())));
         }
     }
     if let (good, false) = whole_batches(newest)? {
@@ -234,7 +231,7 @@ mod tests {
                 Err(other) => panic!("{what} (SEED={seed}): {other}"),
             };
             let checkpoint = store.checkpoint();
-            let at = states.iter().position(|(known, _)| *known == checkpoint);
+            let at = states.iter().position(|(written, _)| *written == checkpoint);
             let at = at.unwrap_or_else(|| panic!("{what} (SEED={seed}): {checkpoint:?}"));
             assert_eq!(store.load().await.unwrap(), states[at].1, "{what} (SEED={seed})");
             // The log still has every entry from there on: applying them again restores the state.

@@ -8,7 +8,7 @@ use crate::record::{LogId, Vote};
 use crate::samples::{append, entry};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{LogIndex, RaftId};
 use rustchat_testing::long::usual_or_long;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
@@ -33,7 +33,7 @@ async fn follower_that_is_killed() {
     let mut end = store.bounds().last.map_or(0, |last| last.index.0 + 1);
     let first = store.vote().map_or(1, |vote| vote.term + 1);
     for term in first..first + 100_000 {
-        let vote = Vote { term, node: 2, committed: false };
+        let vote = Vote { term, node: RaftId(2), committed: false };
         store.save_vote(vote).await.unwrap();
         print_line(&format!("vote {term}"));
         let from = end.saturating_sub(term % 7);
@@ -45,7 +45,7 @@ async fn follower_that_is_killed() {
     }
 }
 
-/// What the process printed before it was killed.
+/// The output of the process before it was killed.
 #[derive(Debug, Default)]
 struct Printed {
     vote: u64,

@@ -27,10 +27,10 @@ impl Lifecycle for Embedded {
     /// The log or the small state may become damaged while the store is open.
     async fn failed(&self) -> StoreError {
         let mut damage = self.inner.damage.subscribe();
-        let text = damage.wait_for(Option::is_some).await.map(|text| text.clone());
-        match text {
-            Ok(text) => StoreError::Corrupt(text.unwrap_or_default()),
-            Err(_) => std::future::pending().await,
+        let error = damage.wait_for(Option::is_some).await.ok().and_then(|error| error.clone());
+        match error {
+            Some(error) => error,
+            None => std::future::pending().await,
         }
     }
 

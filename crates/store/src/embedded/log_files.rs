@@ -222,8 +222,8 @@ impl Log {
         let log = inner.as_mut().ok_or_else(closed)?;
         let state = log.log_state();
         let committed = pair(committed);
-        let known = state.committed();
-        if Some(&committed) > state.last() || Some(&committed) <= known {
+        let saved = state.committed();
+        if Some(&committed) > state.last() || Some(&committed) <= saved {
             return Ok(());
         }
         let noted = log.commit(committed).map(drop);

@@ -54,6 +54,7 @@ pub use inspect::open_stopped;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use recover::LogAndState;
 pub use spare::release_spare;
+pub use state_tables::bytes_to_import;
 pub use store::Embedded;
 
 use super::StoreError;
@@ -86,9 +87,4 @@ pub fn open_with(
     log_file_bytes: usize,
 ) -> Result<Embedded, StoreError> {
     recover::open(dir, node_id, cluster, log_file_bytes)
-}
-
-/// The disk space that an import of this many bytes takes: the last ones are in the journal, too.
-pub fn bytes_to_import(rows: u64) -> u64 {
-    rows + rows.min(state_tables::JOURNAL)
 }

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use raft_log::chunked_wal::WALRecord;
 use raft_log::codeq::{Decode, Encode, OffsetSize as _};
 use raft_log::{Callback, Config, Dump, DumpApi as _, RaftLogAction, RaftLogRecord};
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{LogIndex, RaftId};
 use rustchat_chat::limits;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -84,7 +84,7 @@ impl PartialOrd for Ballot {
 
 impl Encode for Ballot {
     fn encode<W: io::Write>(&self, mut out: W) -> io::Result<usize> {
-        let n = self.0.term.encode(&mut out)? + self.0.node.encode(&mut out)?;
+        let n = self.0.term.encode(&mut out)? + self.0.node.0.encode(&mut out)?;
         Ok(n + u8::from(self.0.committed).encode(&mut out)?)
     }
 }
@@ -93,7 +93,7 @@ impl Decode for Ballot {
     fn decode<R: io::Read>(mut input: R) -> io::Result<Self> {
         let term = u64::decode(&mut input)?;
         let node = u64::decode(&mut input)?;
-        Ok(Self(Vote { term, node, committed: u8::decode(&mut input)? == 1 }))
+        Ok(Self(Vote { term, node: RaftId(node), committed: u8::decode(&mut input)? == 1 }))
     }
 }
 

@@ -24,10 +24,7 @@ impl SnapshotStore for Embedded {
         upto: LogIndex,
         max_bytes: usize,
     ) -> Result<Option<SnapshotPage>, StoreError> {
-        self.blocking(move |inner| {
-            inner.state.query_history(|tables| tables::export(tables, after, upto, max_bytes))
-        })
-        .await
+        self.query_history(move |tables| tables::export(tables, after, upto, max_bytes)).await
     }
 
     async fn begin_import(&self, all: bool) -> Result<(), StoreError> {

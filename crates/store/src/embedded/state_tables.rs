@@ -13,14 +13,14 @@ use super::write_buffer::{Layer, WriteBuffer, buffer_key, number};
 use super::{damage_file, journal, layout};
 use crate::damage::{KnownDamage, unless_damaged};
 use crate::record::{Checkpoint, LogId, Row, Table};
-use crate::tables::{self, Tables};
-use crate::{StoreError, files, format};
+use crate::tables::Tables;
+use crate::{StoreError, files, format, unreadable};
 use bytes::Bytes;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode};
 use parking_lot::{Mutex, MutexGuard, RwLock};
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::feature::Feature;
+use rustchat_chat::ids::{Format, LogIndex};
 use rustchat_chat::limits::WRITE_BUFFER_SYNC;
-use rustchat_chat::state::{EDITS_FORMAT, SAFEGUARDS_FORMAT};
 use rustchat_os::priority;
 use rustchat_wire::stored;
 use std::path::{Path, PathBuf};
@@ -102,10 +102,10 @@ pub(super) fn drop_stale(db: &Database, is_stale: impl Fn(u64) -> bool) -> Resul
 }
 
 /// The format of the state; 0 if it has none that can be read.
-fn format_of(state: &Keyspace) -> Result<u32, StoreError> {
-    let Some(meta) = state.prefix([number(Table::Meta)]).next() else { return Ok(0) };
+fn format_of(state: &Keyspace) -> Result<Format, StoreError> {
+    let Some(meta) = state.prefix([number(Table::Meta)]).next() else { return Ok(Format::ZERO) };
     let (_, value) = copied(meta.into_inner().map_err(failed)?);
-    Ok(stored::format_in(value).unwrap_or(0))
+    Ok(stored::format_in(value).unwrap_or(Format::ZERO))
 }
 
 pub(super) fn hash_key(index: LogIndex) -> Vec<u8> {
@@ -131,15 +131,16 @@ impl StateTables {
             None => 0,
         };
         let stored_checkpoint = |key: &[u8]| match state.get(key).map_err(failed)? {
-            Some(bytes) => stored::decode_checkpoint(Bytes::copy_from_slice(&bytes))
-                .map_err(tables::unreadable),
+            Some(bytes) => {
+                stored::decode_checkpoint(Bytes::copy_from_slice(&bytes)).map_err(unreadable)
+            }
             None => Ok(Checkpoint::default()),
         };
         let checkpoint = stored_checkpoint(&CHECKPOINT)?;
         let installed = stored_checkpoint(&INSTALLED)?.applied;
         let history = History::open(&db, generation)?;
         let damage = KnownDamage::new(damage_file::read(dir));
-        let may_have_files = format_of(&state)? >= SAFEGUARDS_FORMAT;
+        let may_have_files = format_of(&state)?.supports(Feature::Files);
         let reaches = damage.check(catching(|| history.reaches(&checkpoint, may_have_files)));
         if unless_damaged(reaches)? == Some(false) {
             return Err(corrupt_state("holds less history than was applied"));
@@ -245,9 +246,9 @@ impl StateTables {
     pub(super) fn index_deletions(&self) -> Result<(), StoreError> {
         let indexed = self.shared.with(|open| {
             let format = format_of(&open.state)?;
-            open.history.index_deletions(&open.db, format >= EDITS_FORMAT)?;
-            open.history.index_reactions(&open.db, format >= EDITS_FORMAT)?;
-            open.history.index_changes(&open.db, format >= SAFEGUARDS_FORMAT)
+            open.history.index_deletions(&open.db, format.supports(Feature::Edits))?;
+            open.history.index_reactions(&open.db, format.supports(Feature::Edits))?;
+            open.history.index_changes(&open.db, format.supports(Feature::StrictChanges))
         });
         unless_damaged(self.shared.damage.check(indexed)).map(drop)
     }
@@ -341,4 +342,9 @@ impl StateShared {
             batch.commit().map_err(failed)
         })
     }
+}
+
+/// The disk space that an import of this many bytes takes: the last ones are in the journal, too.
+pub fn bytes_to_import(rows: u64) -> u64 {
+    rows + rows.min(JOURNAL)
 }

@@ -7,6 +7,7 @@ use super::state_tables::StateTables;
 use crate::disk::Gauge;
 use crate::poller::Poller;
 use crate::received::Received;
+use crate::tables::Tables;
 use crate::{Identity, StoreError, Upkeep};
 use parking_lot::Mutex;
 use std::io;
@@ -38,7 +39,7 @@ pub(super) struct Inner {
     /// Removals of chunks since their space was last reclaimed.
     pub(super) chunk_removals: AtomicU64,
     /// Damage outside the history; [`crate::Lifecycle::failed`] reports it.
-    pub(super) damage: watch::Sender<Option<String>>,
+    pub(super) damage: watch::Sender<Option<StoreError>>,
 }
 
 impl Embedded {
@@ -61,6 +62,13 @@ impl Embedded {
             return self.on_this_thread(act);
         }
         self.on_pool(act).await
+    }
+
+    pub(super) async fn query_history<T: Send + 'static>(
+        &self,
+        query: impl FnOnce(&dyn Tables) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        self.blocking(move |inner| inner.state.query_history(query)).await
     }
 
     #[expect(clippy::disallowed_methods, reason = "a simulation has no embedded store")]
@@ -103,8 +111,8 @@ impl Embedded {
 
     /// Makes [`crate::Lifecycle::failed`] resolve if the result is that the data is damaged.
     fn report_damage<T>(&self, done: Result<T, StoreError>) -> Result<T, StoreError> {
-        if let Err(StoreError::Corrupt(text)) = &done {
-            self.inner.damage.send_replace(Some(text.clone()));
+        if let Err(error @ StoreError::Corrupt(_)) = &done {
+            self.inner.damage.send_replace(Some(error.clone()));
         }
         done
     }

@@ -37,10 +37,7 @@ impl UpkeepStore for Embedded {
         conversation: ConversationId,
         upto: Seq,
     ) -> Result<Remains, StoreError> {
-        self.blocking(move |inner| {
-            inner.state.query_history(|t| tables::remains(t, conversation, upto))
-        })
-        .await
+        self.query_history(move |tables| tables::remains(tables, conversation, upto)).await
     }
 
     async fn salvage(&self, drops_files: bool) -> Result<(), StoreError> {

@@ -68,9 +68,9 @@ impl Memory {
     /// Reads history without making damage known. `None` if it meets any.
     pub fn inspect(&self, id: ConversationId, seqs: SeqRange) -> Option<Vec<(Seq, Bytes)>> {
         let inner = self.lock();
-        let known = inner.failed_reads.take();
+        let failed_reads = inner.failed_reads.take();
         let rows = tables::history(&*inner, id, seqs, usize::MAX);
-        inner.failed_reads.replace(known);
+        inner.failed_reads.replace(failed_reads);
         rows.ok()
     }
 }

@@ -1,4 +1,4 @@
-//! What the next process finds of the store in memory.
+//! The store in memory, as the next process finds it.
 
 use super::Memory;
 use crate::damage::KnownDamage;

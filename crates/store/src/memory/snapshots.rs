@@ -1,7 +1,8 @@
 //! Snapshots of the store in memory.
 
 use super::space::bytes_of;
-use super::{Data, Memory, put};
+use super::state_tables::TableData;
+use super::{Memory, put};
 use crate::record::{Checkpoint, Row};
 use crate::{SnapshotPage, SnapshotStore, StoreError, change_index, changes, tables};
 use async_trait::async_trait;
@@ -20,7 +21,7 @@ impl SnapshotStore for Memory {
     }
 
     async fn begin_import(&self, all: bool) -> Result<(), StoreError> {
-        self.writable()?.import = Some((Data::default(), all));
+        self.writable()?.import = Some((TableData::default(), all));
         self.lock().recount_space();
         self.received.begin(all);
         Ok(())

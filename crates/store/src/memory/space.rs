@@ -1,6 +1,5 @@
 //! The disk space of the store in memory.
 
-use super::{Data, Inner, Memory};
 use crate::StoreError;
 use crate::disk::{Disk, DiskSpace};
 use crate::record::Row;
@@ -40,6 +39,24 @@ impl Space {
     /// The same disk, for the next process.
     pub(super) fn restarted(&self) -> Self {
         Self { size: self.size, foreign: self.foreign, spare: self.spare, ..Self::default() }
+    }
+
+    pub(super) fn set_size(&mut self, bytes: u64) {
+        self.size = Some(bytes);
+        self.spare = self.disk().spare();
+    }
+
+    pub(super) fn set_free_bytes(&mut self, free: u64) {
+        self.foreign = 0;
+        self.foreign = self.disk().free.saturating_sub(free);
+        self.update_level();
+    }
+
+    pub(super) fn recount(&mut self, stored: impl FnOnce() -> u64) {
+        if self.size.is_some() {
+            self.stored = stored();
+        }
+        self.update_level();
     }
 
     fn update_level(&mut self) {
@@ -90,41 +107,4 @@ impl Space {
 
 pub(super) fn bytes_of(rows: &[Row]) -> u64 {
     rows.iter().map(|row| (row.key.len() + row.value.len()) as u64).sum()
-}
-
-impl Data {
-    fn bytes(&self) -> u64 {
-        self.tables.values().flatten().map(|(key, value)| (key.len() + value.len()) as u64).sum()
-    }
-}
-
-impl Inner {
-    /// Frees the space of what was removed or overwritten.
-    pub(super) fn recount_space(&mut self) {
-        if self.space.size.is_some() {
-            let imported = self.import.as_ref().map_or(0, |(data, _)| data.bytes());
-            self.space.stored = self.log.stored_bytes() + self.state.data.bytes() + imported;
-        }
-        self.space.update_level();
-    }
-}
-
-impl Memory {
-    /// Gives the disk a size, which outlasts a restart. From now on writes use it up, and those
-    /// that do not fit fail.
-    pub fn set_size(&self, bytes: u64) {
-        let mut inner = self.lock();
-        inner.space.size = Some(bytes);
-        inner.space.spare = inner.space.disk().spare();
-        inner.recount_space();
-    }
-
-    /// Lets other programs take or return space, until at most so much is free. They keep it across
-    /// a restart.
-    pub fn set_free_bytes(&self, free: u64) {
-        let space = &mut self.lock().space;
-        space.foreign = 0;
-        space.foreign = space.disk().free.saturating_sub(free);
-        space.update_level();
-    }
 }

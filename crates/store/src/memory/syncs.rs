@@ -1,31 +1,10 @@
-//! The queue of syncs of the store in memory, which a test or a simulation can hold back.
+//! Runs the syncs of the store in memory, which a test or a simulation can hold back.
 
+use super::sync_queue::WaitingSync;
 use super::{Inner, Memory, failed};
 use crate::{OnDurable, StoreError};
 use parking_lot::MutexGuard;
-use std::collections::VecDeque;
 use tokio::sync::oneshot;
-
-#[derive(Default)]
-pub(super) struct Syncs {
-    waiting: VecDeque<Waiting>,
-    is_held: bool,
-    /// So many of the waiting syncs may run although syncs are held.
-    released: usize,
-    /// Commits do not wait for the sync of their entry.
-    pub(super) commits_run_ahead: bool,
-    /// Set while a thread runs callbacks: only one does at a time, which keeps their order.
-    is_calling: bool,
-    /// The number of syncs of the log.
-    pub(super) of_log: u64,
-}
-
-struct Waiting {
-    /// For a sync of the log: the number of changes that it makes durable.
-    log_changes: Option<u64>,
-    fails: bool,
-    on_durable: OnDurable,
-}
 
 impl Memory {
     /// Holds syncs back: nothing becomes durable until [`Memory::sync_held`] or
@@ -92,7 +71,11 @@ impl Memory {
     async fn sync(&self, log_changes: Option<u64>) -> Result<(), StoreError> {
         let (done, wait) = oneshot::channel();
         let on_durable = Box::new(move |result| drop(done.send(result)));
-        self.writable()?.syncs.waiting.push_back(Waiting { log_changes, fails: false, on_durable });
+        self.writable()?.syncs.waiting.push_back(WaitingSync {
+            log_changes,
+            fails: false,
+            on_durable,
+        });
         self.run_syncs();
         wait.await.unwrap_or_else(|_| Err(failed()))
     }
@@ -103,7 +86,7 @@ impl Inner {
     pub(super) fn queue_sync(&mut self, on_durable: OnDurable) {
         let log_changes = Some(self.log.changes());
         let fails = std::mem::take(&mut self.faults.next_append);
-        self.syncs.waiting.push_back(Waiting { log_changes, fails, on_durable });
+        self.syncs.waiting.push_back(WaitingSync { log_changes, fails, on_durable });
     }
 
     /// Performs the next sync, unless it is held. It succeeds if nothing has failed before.
@@ -113,7 +96,7 @@ impl Inner {
         if syncs.is_held && syncs.released == 0 && is_available {
             return None;
         }
-        let Waiting { log_changes, fails, on_durable } = syncs.waiting.pop_front()?;
+        let WaitingSync { log_changes, fails, on_durable } = syncs.waiting.pop_front()?;
         syncs.released = syncs.released.saturating_sub(1);
         faults.broken |= fails && is_available;
         let result = faults.check();

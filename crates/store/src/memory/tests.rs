@@ -8,7 +8,7 @@ use crate::record::{LogId, Vote};
 use crate::samples::{Sample, append, entry, take};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
-use rustchat_chat::ids::{LogIndex, NodeId, SeqRange};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId, SeqRange};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::sync::oneshot;
@@ -27,7 +27,7 @@ async fn held_syncs_come_in_order_when_released() {
         store.append(vec![entry(1, index)], call).await.unwrap();
     }
     let voter = Arc::clone(&store);
-    let vote = Vote { term: 2, node: 1, committed: false };
+    let vote = Vote { term: 2, node: RaftId(1), committed: false };
     let voted = tokio::spawn(async move { voter.save_vote(vote).await });
     tokio::task::yield_now().await;
     assert!(wait.try_recv().is_err() && !voted.is_finished(), "nothing is durable yet");

@@ -4,10 +4,9 @@ use super::{Sample, SampleEntry, device, user};
 use bytes::Bytes;
 use rustchat_chat::command::{Command, SessionRef, Target};
 use rustchat_chat::files::{FileCommand, FileInfo, Shelf, Upload, UploadId};
-use rustchat_chat::ids::Seq;
+use rustchat_chat::ids::{Format, Seq};
 use rustchat_chat::limits::FILE_CHUNK;
 use rustchat_chat::messages::Body;
-use rustchat_chat::state::FORMAT;
 use rustchat_wire::stored;
 
 /// Bytes that cannot be compressed.
@@ -20,7 +19,7 @@ pub fn noise(seed: u8, length: usize) -> Bytes {
 /// The bodies in a page of a shelf's history.
 pub fn chunks(page: Vec<(Seq, Bytes)>) -> Vec<Bytes> {
     let runs = page.into_iter().flat_map(|(_, value)| stored::decode_runs(value).expect("runs").0);
-    runs.flat_map(|run| run.bodies).map(|body| body.data).collect()
+    runs.flat_map(|run| run.bodies).map(|body| body.data().clone()).collect()
 }
 
 impl Sample {
@@ -39,7 +38,7 @@ impl Sample {
             FileCommand::Chunk { by, upload, offset: n * FILE_CHUNK, data: data.slice_ref(chunk) }
         });
         let files = std::iter::once(begin).chain(chunks).map(Command::Files);
-        std::iter::once(Command::SetFormat(FORMAT)).chain(files).collect()
+        std::iter::once(Command::SetFormat(Format::CURRENT)).chain(files).collect()
     }
 
     /// An entry in which alice sends her upload to bob.

@@ -4,10 +4,11 @@ use super::{Sample, SampleEntry};
 use crate::shards::{Shed, retain_slots, shed};
 use crate::{StoreError, UpkeepStore};
 use rustchat_chat::command::Command;
-use rustchat_chat::ids::{Seq, SeqRange};
+use rustchat_chat::feature::Feature;
+use rustchat_chat::ids::{RaftId, Seq, SeqRange};
 use rustchat_chat::rows::Write;
 use rustchat_chat::shards::{Holder, ShardCommand, Slots};
-use rustchat_chat::state::{SHARDS_FORMAT, State};
+use rustchat_chat::state::State;
 
 impl Sample {
     /// An entry that plans these slots for server 1, and all for server 2. After the first one they
@@ -20,10 +21,10 @@ impl Sample {
             held,
             ..Holder::default()
         };
-        let servers = vec![holder(1, held), holder(2, Slots::ALL)];
+        let servers = vec![holder(RaftId(1), held), holder(RaftId(2), Slots::ALL)];
         let version = self.state.shards().version;
         let plan = ShardCommand::Plan { version, copies: 1, servers };
-        self.step(&[Command::SetFormat(SHARDS_FORMAT), Command::Shards(plan)])
+        self.step(&[Command::SetFormat(Feature::Shards.since()), Command::Shards(plan)])
     }
 
     /// Continues alice's conversation with bob after this seq.

@@ -1,6 +1,7 @@
 //! Stores history that was copied from another server or from a backup.
 
-use crate::damage::{or_postpone, unless_damaged};
+use crate::damage::unless_damaged;
+use crate::deletions::or_postpone;
 use crate::history_row::HistoryRow;
 use crate::{StoreError, UpkeepStore, deletions};
 use bytes::Bytes;

@@ -3,11 +3,10 @@
 //! only through the row of its message.
 
 use crate::history_row::HistoryRow;
-use crate::tables::unreadable;
-use crate::{HistoryStore, Lookup, StoreError};
+use crate::{HistoryStore, Lookup, StoreError, unreadable};
 use rustchat_chat::ids::{DeviceId, Group, LogIndex, MessageId};
 use rustchat_chat::links::{Export, Link};
-use rustchat_chat::messages::{KIND_DELETION, KIND_EDIT, Run};
+use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::rows::Write;
 use rustchat_wire::stored;
 use std::collections::BTreeSet;
@@ -15,18 +14,19 @@ use std::collections::BTreeSet;
 /// Whether there is a deletion, or an edit that is not deleted.
 pub(crate) fn has_changes(runs: &[Run]) -> bool {
     let mut bodies = runs.iter().flat_map(|run| &run.bodies);
-    bodies.any(|body| matches!(body.kind, KIND_EDIT | KIND_DELETION) && body.refers_to.is_some())
+    let is_edit_or_deletion = |kind| matches!(kind, BodyKind::Edit | BodyKind::Deletion);
+    bodies.any(|body| body.is_change() && is_edit_or_deletion(body.kind))
 }
 
 /// Runs that are in exports, by the device, group and number of their first message.
 #[derive(Default)]
-pub(super) struct Exported(BTreeSet<(DeviceId, Group, u64)>);
+pub(super) struct ExportedRuns(BTreeSet<(DeviceId, Group, u64)>);
 
 const fn start(run: &Run) -> (DeviceId, Group, u64) {
     (run.device, run.group, run.first_number)
 }
 
-impl Exported {
+impl ExportedRuns {
     pub(super) fn of_entry(writes: &[Write]) -> Self {
         let mut exported = Self::default();
         for write in writes {
@@ -54,7 +54,7 @@ impl Exported {
             exported.add(&stored::decode_exports(row.value).map_err(unreadable)?.1);
         }
         let runs = rows.iter().flat_map(|row| &row.runs);
-        let in_rooms = runs.filter(|run| run.group == 0 && !run.sender_name.is_empty());
+        let in_rooms = runs.filter(|run| run.group == 0 && run.is_in_room());
         let ids: Vec<MessageId> = in_rooms.map(|run| run.id(0)).collect();
         for export in store.look_up(Lookup::Written(ids)).await? {
             let MessageId { device, group, number, .. } = export.message;

@@ -14,7 +14,7 @@ use super::history_row::{HistoryRow, seqs_of};
 use super::record::{Row, Table};
 use super::{HistoryStore, StoreError};
 use bytes::Bytes;
-use common::Exported;
+use common::ExportedRuns;
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::rows::Write;
 use rustchat_chat::shards::Slots;
@@ -26,7 +26,7 @@ pub fn retain_slots(slots: Slots, writes: &mut Vec<Write>, rows: &mut Vec<Row>) 
     if slots == Slots::ALL {
         return;
     }
-    let exported = Exported::of_entry(writes);
+    let exported = ExportedRuns::of_entry(writes);
     let dropped = writes.iter().filter_map(|write| {
         let Write::History { conversation, runs } = write else { return None };
         let stays = slots.overlaps(*conversation, seqs_of(runs)) || exported.is_common(runs);
@@ -60,7 +60,7 @@ pub async fn filter_page(
     }
     let mut dropped = outside(slots, &rows)?;
     if with_common {
-        let exported = Exported::of_stored(store, &dropped).await?;
+        let exported = ExportedRuns::of_stored(store, &dropped).await?;
         dropped.retain(|row| !exported.is_common(&row.runs));
     }
     Ok(without(&dropped, rows))
@@ -76,7 +76,7 @@ pub async fn required_rows(
     rows: Vec<Row>,
 ) -> Result<Vec<Row>, StoreError> {
     let mut dropped = outside(slots, &rows)?;
-    let exported = Exported::of_stored(store, &dropped).await?;
+    let exported = ExportedRuns::of_stored(store, &dropped).await?;
     dropped.retain(|row| !exported.is_on_every_server(&row.runs));
     Ok(without(&dropped, rows))
 }
@@ -86,9 +86,7 @@ fn outside(slots: Slots, rows: &[Row]) -> Result<Vec<HistoryRow>, StoreError> {
     if slots == Slots::ALL {
         return Ok(Vec::new());
     }
-    let values = rows.iter().filter(|row| row.table == Table::History);
-    let values = values.map(|row| HistoryRow::decode(row.value.clone()));
-    let mut outside = values.collect::<Result<Vec<_>, _>>()?;
+    let mut outside = HistoryRow::among(rows)?;
     outside.retain(|row| !row.touches(slots));
     Ok(outside)
 }

@@ -1,11 +1,10 @@
 //! Drops the rows of slots that a server no longer keeps.
 
-use super::common::Exported;
+use super::common::ExportedRuns;
 use crate::history_row::HistoryRow;
 use crate::{Extent, Removal, StoreError, UpkeepStore, deletions};
-use rustchat_chat::ids::{ConversationId, LogIndex, Seq, SeqRange};
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::shards::{Slots, range_of, slot_of};
-use rustchat_wire::stored;
 
 /// Messages and bytes that are dropped at a time: edits and deletions wait meanwhile.
 const STEP_MESSAGES: u64 = 4096;
@@ -38,8 +37,7 @@ pub async fn shed(
     }
     store.reclaim_if_due().await?;
     let Some(_removing) = store.upkeep().remove().await else { return Ok(Shed::Pinned) };
-    // Rows of later entries are kept: they belong to a snapshot, or are being committed.
-    let applied = store.checkpoint().applied.map_or(LogIndex::ZERO, |id| id.index);
+    let applied = store.checkpoint_index();
     let mut page = store.history(conversation, SeqRange::new(from, to), 1).await?;
     if let Some(&(first, _)) = page.first() {
         let end = to.min(first.max(from).saturating_add(STEP_MESSAGES - 1));
@@ -48,18 +46,20 @@ pub async fn shed(
     let sizes: Vec<u64> = page.iter().map(|(_, value)| value.len() as u64).collect();
     let mut rows = HistoryRow::decode_all(page)?;
     let mut cleared = deletions::clear_copies(store, &mut rows, Seq::MAX).await?;
-    let exported = Exported::of_stored(store, &rows).await?;
+    let exported = ExportedRuns::of_stored(store, &rows).await?;
     let mut begin = rows.first().map_or(from, |row| row.first.min(from));
     let end = rows.last().map_or(to, |row| row.last);
     let mut spans = Vec::new();
     let mut keys = Vec::new();
     let mut bytes = 0;
     for (row, size) in rows.iter().zip(sizes) {
-        if row.index > applied || row.touches(slots) || exported.is_common(&row.runs) {
+        // Such a row belongs to a snapshot, or is being committed.
+        let is_of_later_entry = row.index > applied;
+        if is_of_later_entry || row.touches(slots) || exported.is_common(&row.runs) {
             spans.push(SeqRange::new(begin, row.first.previous()));
             begin = row.last + 1;
         } else {
-            let key = stored::history_key(conversation, row.first);
+            let key = row.key();
             cleared.retain(|one| one.row.key != key);
             keys.extend(row.keys());
             bytes += size;

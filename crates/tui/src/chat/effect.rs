@@ -1,9 +1,9 @@
 //! Everything that an update asks the program to do.
 
 use super::model::ChatKey;
+use super::model::conversation::tray::Upload;
 use super::model::list::Collection;
 use super::model::memory::Memory;
-use super::model::tray::Upload;
 use super::model::viewer::Canvas;
 use image::RgbImage;
 use rustchat_chat::command::{Attribute, RoomAction};
@@ -15,7 +15,7 @@ use rustchat_client_core::{LocalId, PresenceSettings, Recipient, SearchQuery};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// What the program does after an update.
+/// Work for the program after an update.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Effect {
     /// Store messages in the outbox and send them, in this order.
@@ -56,7 +56,7 @@ pub(crate) enum Effect {
     ChangeRoom {
         room: ConversationId,
         order: RoomOrder,
-        /// The command that requested the change. Returned with the answer.
+        /// Stands before the reason of a failure. Returned with the answer.
         command: String,
     },
     /// Invite these users, each on their own.
@@ -165,7 +165,7 @@ pub(crate) enum DisplayChange {
     Reload,
 }
 
-/// What a list of rooms was requested for.
+/// The purpose of a request for a list of rooms.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum RoomsFor {
     /// The open list.
@@ -238,7 +238,7 @@ impl RoleChange {
     }
 }
 
-/// What the program does for the search.
+/// An operation of the search or the export.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SearchEffect {
     /// Start a search, and cancel the previous one.

@@ -4,9 +4,9 @@
 use super::effects::runner::EffectRunner;
 use super::input::update::update;
 use super::model::Model;
+use super::model::conversation::tray::label;
 use super::model::memory::SavedChat;
 use super::model::runs::body_text;
-use super::model::tray::label;
 use super::msg::{FileMsg, Msg};
 use rustchat_chat::text::printable;
 use std::io::{self, Write};
@@ -19,7 +19,7 @@ pub(super) async fn finish(model: &mut Model, runner: EffectRunner, answers: mps
         match &msg {
             Msg::NotSent { bodies, .. } => bodies.iter().for_each(|body| say(&body_text(body))),
             Msg::Withdrawn { .. }
-            | Msg::File(FileMsg::Upload { .. } | FileMsg::Attachment { .. }) => {}
+            | Msg::File(FileMsg::Upload { .. } | FileMsg::Attached { .. }) => {}
             _ => continue,
         }
         drop(update(model, msg));
@@ -31,8 +31,8 @@ pub(super) async fn finish(model: &mut Model, runner: EffectRunner, answers: mps
     if !runner.save(memory.clone()).await {
         return memory.conversations.values().filter(|it| it.has_draft()).for_each(say_unsaved);
     }
-    for chat in &model.chats {
-        for upload in chat.tray.uploads.iter().filter(|upload| upload.failure.is_none()) {
+    for chat in model.chats.iter() {
+        for upload in chat.draft.tray.uploads.iter().filter(|upload| upload.failure.is_none()) {
             let names = upload.names();
             let title = &chat.title;
             say(&format!("Not sent: {names} was still being read. /retry in {title} sends it"));

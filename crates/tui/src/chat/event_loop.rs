@@ -1,4 +1,4 @@
-//! What the event loops of the screen and of plain mode share.
+//! The parts that the event loops of the screen and of plain mode share.
 
 use super::effect::Effect;
 use super::effects::display::Surface;
@@ -6,16 +6,13 @@ use super::effects::runner::EffectRunner;
 use super::input::update::{settle, update};
 use super::model::Model;
 use super::model::timers::TICK_MS;
-use super::msg::{FileMsg, Msg};
-use rustchat_chat::ids::{ConversationId, Seq, UserId};
+use super::msg::Msg;
 use rustchat_chat::limits;
-use rustchat_client_core::{
-    Client, ClientError, ClientEvent, Connection, Details, Person, Presence,
-};
+use rustchat_client_core::{Client, ClientError, ClientEvent, Connection};
 use rustchat_os::clock::now_ms;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 
 /// Waits for this many milliseconds, or forever.
 pub(super) async fn pause(ms: Option<u64>) {
@@ -25,67 +22,32 @@ pub(super) async fn pause(ms: Option<u64>) {
     }
 }
 
-/// Everything that the client reports.
-pub(super) struct Reports<'a> {
+/// The client's events as messages, in the same order.
+pub(super) struct Events<'a> {
     client: &'a Client,
     /// `None` once the client has stopped.
-    events: Option<mpsc::Receiver<ClientEvent>>,
-    waiting: watch::Receiver<u64>,
-    presence: watch::Receiver<Presence>,
-    people: watch::Receiver<BTreeMap<UserId, Person>>,
-    details: watch::Receiver<Option<BTreeMap<ConversationId, Details>>>,
+    receiver: Option<mpsc::Receiver<ClientEvent>>,
 }
 
-impl<'a> Reports<'a> {
-    pub(super) fn new(client: &'a Client, events: mpsc::Receiver<ClientEvent>) -> Self {
-        let mut waiting = client.changes();
-        waiting.mark_changed();
-        Self {
-            client,
-            events: Some(events),
-            waiting,
-            presence: client.presence(),
-            people: client.people(),
-            details: client.details(),
-        }
+impl<'a> Events<'a> {
+    pub(super) const fn new(client: &'a Client, receiver: mpsc::Receiver<ClientEvent>) -> Self {
+        Self { client, receiver: Some(receiver) }
     }
 
-    /// Waits for the next reports. Safe to cancel.
+    /// Waits for an event, and takes those that have arrived with it. Safe to cancel.
     pub(super) async fn next(&mut self) -> Vec<Msg> {
-        let Self { client, events, waiting, presence, people, details } = self;
-        let event = async { Some(events.as_mut()?.recv().await) };
-        let msg = tokio::select! {
-            Ok(()) = waiting.changed() => {
-                // In this order, a message that has failed finds the reason with its file.
-                let messages = client.waiting();
-                return vec![Msg::File(FileMsg::Uploads(client.uploads())), Msg::Waiting(messages)];
-            }
-            Ok(()) = presence.changed() => Msg::Presence(presence.borrow_and_update().clone()),
-            Ok(()) = people.changed() => Msg::People(people.borrow_and_update().clone()),
-            Ok(()) = details.changed() => Msg::Details(details.borrow_and_update().clone()),
-            Some(event) = event => return self.with_later_events(event),
-            else => std::future::pending().await,
-        };
-        vec![msg]
-    }
-
-    /// Converts a client event, and those that have already arrived after it. `None` means that the
-    /// client has stopped.
-    fn with_later_events(&mut self, first: Option<ClientEvent>) -> Vec<Msg> {
-        let (Some(first), Some(events)) = (first, &mut self.events) else {
-            self.events = None;
+        let Some(receiver) = &mut self.receiver else { return std::future::pending().await };
+        let mut events = Vec::new();
+        if receiver.recv_many(&mut events, limits::UI_BATCH).await == 0 {
+            self.receiver = None;
             return vec![Msg::Ended];
-        };
-        let more = std::iter::from_fn(|| events.try_recv().ok()).take(limits::UI_BATCH);
-        let each = |event| {
+        }
+        let mut messages = Vec::new();
+        for event in events {
             let sent = sent(self.client, &event);
-            committed(self.client, &event).into_iter().chain([Msg::Client(event)]).chain(sent)
-        };
-        let mut messages: Vec<Msg> = std::iter::once(first).chain(more).flat_map(each).collect();
-        messages.extend(self.client.take_warnings().into_iter().map(Msg::Warning));
-        // They say which of these messages mention the user.
-        if self.details.has_changed().unwrap_or(false) {
-            messages.insert(0, Msg::Details(self.details.borrow_and_update().clone()));
+            messages.extend(committed(self.client, &event));
+            messages.push(Msg::Client(event));
+            messages.extend(sent);
         }
         messages
     }
@@ -99,15 +61,14 @@ fn sent(client: &Client, event: &ClientEvent) -> Option<Msg> {
 /// Own messages that get their sequence numbers from this event, with their local IDs.
 fn committed(client: &Client, event: &ClientEvent) -> Option<Msg> {
     let (first, count, conversation, first_seq, at_ms) = match event {
-        // Messages for a room of another cluster get their seqs later, in a `Messages` event.
-        ClientEvent::Committed { first_seq: 0, .. } => return None,
         ClientEvent::Committed { count, id, conversation, first_seq, at_ms, .. } => {
-            (*id, *count, *conversation, Seq(*first_seq), *at_ms)
+            (*id, *count, *conversation, *first_seq, *at_ms)
         }
+        // The cluster that owns a room orders its messages, after this one has accepted them.
         ClientEvent::Messages(run)
-            if !run.sender_name.is_empty() && run.group == 0 && run.device == client.device() =>
+            if run.is_in_room() && run.group == 0 && run.device == client.device() =>
         {
-            (run.id(0), run.count(), run.conversation, run.first(), run.at_ms)
+            (run.id(0), run.count(), run.conversation, run.first_seq, run.at_ms)
         }
         _ => return None,
     };
@@ -116,7 +77,7 @@ fn committed(client: &Client, event: &ClientEvent) -> Option<Msg> {
     Some(Msg::Committed { ids, first, conversation, first_seq, at_ms })
 }
 
-/// What the event loop does after a batch of messages.
+/// The event loop's step after a batch of messages.
 pub(crate) enum LoopStep {
     Continue,
     Suspend,
@@ -165,7 +126,7 @@ pub(super) fn handle_batch(
 pub(super) fn next(model: &Model, quits: bool, suspends: bool) -> LoopStep {
     match &model.network.connection {
         // Wait for the user's editor to exit first, so that its text is not lost.
-        _ if model.is_composing => LoopStep::Continue,
+        _ if model.terminal.is_composing => LoopStep::Continue,
         Connection::Failed(error) if quits || model.network.node_id.is_none() => {
             LoopStep::End(Some(error.clone()))
         }

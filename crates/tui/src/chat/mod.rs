@@ -72,11 +72,13 @@ pub async fn run(config: ClientConfig, options: ChatOptions) -> anyhow::Result<E
     // Local data is shown before any server answers.
     let start =
         StartOptions::new().recent(true).read_in_outage(true).presence(presence_settings(&memory));
-    let start = start.device_name(rustchat_net::dns::host_name());
+    let start =
+        start.report_details(true).report_waiting(true).device_name(rustchat_net::dns::host_name());
     let (client, events) = match Client::start_with(config, &start) {
         Ok(started) => started,
         Err(error) => return Ok(Ended::Failed(error)),
     };
+    client.watch_people();
     let mut model = Model::new(name, TimeZone::system(), (80, 24), now_ms());
     model.restore(memory);
     model.use_settings(settings);
@@ -91,7 +93,7 @@ pub async fn run(config: ClientConfig, options: ChatOptions) -> anyhow::Result<E
         None => {
             let named = unsent.into_iter().map(|(to, count)| {
                 let key = model.chat_for(&to);
-                let title = model.chat_mut(key).map(|chat| chat.title.clone());
+                let title = model.chats.by_key_mut(key).map(|chat| chat.title.clone());
                 (count, title.unwrap_or_default())
             });
             Ended::Quit { unsent: named.collect() }

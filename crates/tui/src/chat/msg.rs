@@ -2,20 +2,18 @@
 
 use super::effect::{MemberQuery, RoomsFor};
 use super::model::ChatKey;
-use super::model::files::Progress;
+use super::model::conversation::tray::{AttachedFiles, LocalFile};
 use super::model::list::Collection;
-use super::model::tray::{Attachment, LocalFile};
+use super::model::transfers::Progress;
 use super::model::viewer::{Picture, Viewed};
 use super::settings::{Graphics, Settings};
 use crossterm::event::{KeyEvent, MouseEvent};
-use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_client_core::{
-    ClientError, ClientEvent, Details, FoundUser, LocalId, Person, Presence, Saved, SearchError,
-    SearchPart, WaitingFile, WaitingMessage,
+    ClientError, ClientEvent, FoundUser, LocalId, Saved, SearchError, SearchPart,
 };
 use rustchat_wire::message::{ConversationInfo, Member};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Input of `update`.
@@ -35,8 +33,6 @@ pub(crate) enum Msg {
     Client(ClientEvent),
     /// The client stopped.
     Ended,
-    /// All own messages that are queued or have failed.
-    Waiting(Vec<WaitingMessage>),
     /// Own messages were committed, with consecutive sequence numbers.
     Committed {
         ids: Vec<LocalId>,
@@ -57,13 +53,13 @@ pub(crate) enum Msg {
     /// Waiting messages were withdrawn, except those that a server may already have.
     Withdrawn {
         taken: Vec<LocalId>,
+        /// All of those had failed.
+        had_failed: bool,
         /// How many could not be withdrawn.
         late: usize,
         /// The last one, for the input of this conversation.
         edit: Option<(ChatKey, Body)>,
     },
-    /// The server's warning about a message of the user.
-    Warning(String),
     /// The answer to `Effect::Lookup`.
     Found {
         chat: ChatKey,
@@ -117,12 +113,6 @@ pub(crate) enum Msg {
     /// The answer to `Effect::Search`.
     Search(SearchMsg),
     File(FileMsg),
-    /// Who is online and who is writing now.
-    Presence(Presence),
-    /// The directory as it is now.
-    People(BTreeMap<UserId, Person>),
-    /// The details of all conversations that have any; `None` if the server reports none.
-    Details(Option<BTreeMap<ConversationId, Details>>),
     /// The answer to `Effect::Collect`.
     Collected {
         of: Collection,
@@ -173,7 +163,7 @@ pub(crate) enum UploadStep {
     /// The command names these files.
     Found { files: Vec<LocalFile>, caption: String },
     /// The command may mean these files, with the caption of the last. Nothing is sent.
-    Unclear(Vec<Attachment>),
+    Unclear(Vec<AttachedFiles>),
     /// The next file is in the outbox.
     Stored,
     /// The other files are not sent.
@@ -183,7 +173,7 @@ pub(crate) enum UploadStep {
 /// The files that a text names.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Named {
-    pub attachment: Attachment,
+    pub attachment: AttachedFiles,
     /// Why another of its paths cannot be attached.
     pub problem: Option<String>,
 }
@@ -195,15 +185,13 @@ pub(crate) enum FileMsg {
         id: u64,
         step: UploadStep,
     },
-    /// All own files that wait.
-    Uploads(Vec<WaitingFile>),
     Completions {
         input: String,
         paths: Vec<String>,
     },
     /// A pasted text names these files.
-    Examined(Attachment),
-    Attachment {
+    Examined(AttachedFiles),
+    Attached {
         chat: ChatKey,
         result: Result<Named, String>,
     },
@@ -211,7 +199,7 @@ pub(crate) enum FileMsg {
         message: MessageId,
         progress: Progress,
     },
-    /// Where the file went, or why it was not saved.
+    /// Says where the file went, or why it was not saved.
     Saved {
         message: MessageId,
         result: Result<String, String>,

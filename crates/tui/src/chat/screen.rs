@@ -4,7 +4,7 @@ use super::effects::display::Display;
 use super::effects::memory_file::MemoryFile;
 use super::effects::runner::EffectRunner;
 use super::ending;
-use super::event_loop::{self, LoopStep, Reports, pause};
+use super::event_loop::{self, Events, LoopStep, pause};
 use super::model::Model;
 use super::settings::Reload;
 use crate::input::Input;
@@ -37,9 +37,9 @@ pub(super) async fn show(
     let mut display = display.context("the terminal cannot be used")?;
     let mut input = Input::open().context("the terminal cannot be read")?;
     let (mut runner, mut answers) = EffectRunner::new(client.clone(), file);
-    model.size = display.screen.size();
-    model.is_starting = true;
-    let mut reports = Reports::new(client, events);
+    model.terminal.size = display.screen.size();
+    model.navigation.is_starting = true;
+    let mut events = Events::new(client, events);
     let mut watchdog = interval(WATCHDOG);
     watchdog.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut drawn = Instant::now();
@@ -67,7 +67,7 @@ pub(super) async fn show(
                 batch.extend(std::iter::once(event).chain(more).flat_map(|e| display.messages(e)));
             }
             Some(msg) = answers.recv() => batch.push_back(msg),
-            messages = reports.next() => batch.extend(messages),
+            messages = events.next() => batch.extend(messages),
             // A closed terminal does not always send a signal.
             _ = watchdog.tick() => if display.screen.is_gone() { break Ok(None) } else { continue },
             () = pause(model.next_update_in()) => {}

@@ -137,7 +137,7 @@ impl Graphics {
         }
     }
 
-    /// What suits a terminal that gives this name. tmux gives its own, and gets half blocks: other
+    /// The choice for a terminal of this name. tmux gives its own, and gets half blocks: other
     /// images could stay on the screen when its window changes.
     pub(crate) fn of_terminal(name: &str) -> Self {
         let name = name.to_lowercase();

@@ -47,9 +47,11 @@ use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, NodeId, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::{Kind, RoomRole};
 use rustchat_client_core::{
-    ClientEvent, Connection, LocalId, Recipient, WaitingMessage, WaitingState,
+    ClientEvent, Connection, DetailsUpdate, LocalId, PeopleUpdate, Recipient, WaitingFile,
+    WaitingMessage, WaitingState,
 };
 use rustchat_wire::message::{ClusterState, ConversationInfo, MarkEntry, Member, RoomInfo};
 
@@ -73,6 +75,7 @@ struct Bench {
     effects: Vec<Effect>,
     /// The contents of the client's outbox.
     waiting: Vec<WaitingMessage>,
+    files: Vec<WaitingFile>,
     theme: Theme,
 }
 
@@ -81,7 +84,7 @@ impl Bench {
     fn cold(columns: u16, rows: u16) -> Self {
         let model = Model::new("alice".into(), TimeZone::UTC, (columns, rows), START_MS);
         let theme = Theme::choose(Some("dark"), |_| None).unwrap();
-        Self { model, effects: Vec::new(), waiting: Vec::new(), theme }
+        Self { model, effects: Vec::new(), waiting: Vec::new(), files: Vec::new(), theme }
     }
 
     /// Logged in at n2, n1 leads, and there is a conversation with bob of `last` messages.
@@ -106,25 +109,31 @@ impl Bench {
         let server = format!("127.0.0.1:710{node_id}");
         let cluster = "west".into();
         let user = user(ALICE);
-        let ready = Connection::Ready { server, seat: node_id, cluster, user, via: None };
+        let ready =
+            Connection::Ready { server, node_id: NodeId(node_id), cluster, user, via: None };
         self.tell(ClientEvent::Connection(ready));
     }
 
     fn cluster(&mut self, leader: Option<u32>, term: u64, live: u32) {
-        self.tell(ClientEvent::Cluster(ClusterState { leader, term, live, voters: 3 }));
+        self.tell(ClientEvent::Cluster(ClusterState {
+            leader: leader.map(NodeId),
+            term,
+            live,
+            voters: 3,
+        }));
     }
 
     /// Reports a conversation as the client does at login. `read` is alice's read marker.
     fn talk(&mut self, n: u64, who: &[u64], last_seq: u64, read: u64) {
         let member = |&u: &u64| {
             let mark = if u == ALICE { read } else { 0 };
-            Member { delivered: mark, read: mark, ..member(u, RoomRole::None) }
+            Member { delivered: Seq(mark), read: Seq(mark), ..member(u, RoomRole::None) }
         };
         self.tell(ClientEvent::Conversation(ConversationInfo {
             id: conversation(n),
             kind: Kind::Direct,
             members: who.iter().map(member).collect(),
-            last_seq,
+            last_seq: Seq(last_seq),
             title: String::new(),
             last_at_ms: 0,
             room: None,
@@ -153,25 +162,32 @@ impl Bench {
         let body = Body::text(text);
         let written_ms = self.model.now_ms;
         self.waiting.retain(|message| message.id != id);
-        self.waiting.push(WaitingMessage::new(id, to, body, written_ms, WaitingState::Held));
-        self.msg(Msg::Waiting(self.waiting.clone()));
+        self.waiting.push(WaitingMessage { id, to, body, written_ms, state: WaitingState::Held });
+        self.report_waiting();
     }
 
     /// Fails an own message, as the cluster or the client would.
     fn refuse(&mut self, number: u64, refusal: Refusal) {
         let message = self.waiting.iter_mut().find(|message| message.id == LocalId(number));
         message.unwrap().state = WaitingState::Failed(refusal);
-        self.msg(Msg::Waiting(self.waiting.clone()));
+        self.report_waiting();
     }
 
-    /// Commits an own message. It leaves the outbox first.
+    fn report_waiting(&mut self) {
+        self.tell(ClientEvent::Waiting {
+            messages: self.waiting.clone(),
+            files: self.files.clone(),
+        });
+    }
+
+    /// Commits an own message, which then leaves the outbox.
     fn commit(&mut self, n: u64, number: u64, seq: u64) {
         self.waiting.retain(|message| message.id != LocalId(number));
-        self.msg(Msg::Waiting(self.waiting.clone()));
         let ids = vec![LocalId(number)];
         let conversation = conversation(n);
         let first = run(n, ALICE, seq, &[]).id(0);
         self.msg(Msg::Committed { ids, first, conversation, first_seq: Seq(seq), at_ms: START_MS });
+        self.report_waiting();
     }
 
     fn mark(&mut self, n: u64, who: u64, delivered: u64, read: u64) {
@@ -179,8 +195,8 @@ impl Bench {
         self.tell(ClientEvent::Marked(MarkEntry {
             conversation: conversation(n),
             user,
-            delivered,
-            read,
+            delivered: Seq(delivered),
+            read: Seq(read),
         }));
     }
 
@@ -209,7 +225,7 @@ impl Bench {
     }
 
     fn draw(&self) -> Buffer {
-        let (w, h) = self.model.size;
+        let (w, h) = self.model.terminal.size;
         let mut terminal = Terminal::new(TestBackend::new(w, h)).unwrap();
         terminal.draw(|frame| view::draw(&self.model, &self.theme, frame)).unwrap();
         terminal.backend().buffer().clone()
@@ -241,7 +257,7 @@ impl Bench {
 
 /// The text of a message that is sent.
 fn body_text(body: &Body) -> String {
-    String::from_utf8(body.data.to_vec()).unwrap()
+    String::from_utf8(body.data().to_vec()).unwrap()
 }
 
 /// The words that the user may choose from.
@@ -255,7 +271,13 @@ fn name(user: u64) -> &'static str {
 }
 
 fn member(number: u64, role: RoomRole) -> Member {
-    Member { user: user(number), name: name(number).into(), delivered: 0, read: 0, role }
+    Member {
+        user: user(number),
+        name: name(number).into(),
+        delivered: Seq::ZERO,
+        read: Seq::ZERO,
+        role,
+    }
 }
 
 /// A room as a server describes it to alice, who has read everything up to `read`. The first member
@@ -266,15 +288,15 @@ fn room(n: u64, title: &str, who: &[u64], last_seq: u64, read: u64) -> Conversat
         id: conversation(n),
         kind: Kind::Room,
         members: who.iter().enumerate().map(|(at, &u)| member(u, role(at))).collect(),
-        last_seq,
+        last_seq: Seq(last_seq),
         title: title.into(),
         last_at_ms: 0,
         room: Some(RoomInfo {
             members: u32::try_from(who.len()).unwrap(),
             role: RoomRole::Member,
-            visible_from: 1,
-            pushed_from: read + 1,
-            read,
+            visible_from: Seq(1),
+            pushed_from: Seq(read + 1),
+            read: Seq(read),
             unread: last_seq - read,
             ..RoomInfo::default()
         }),
@@ -284,7 +306,7 @@ fn room(n: u64, title: &str, who: &[u64], last_seq: u64, read: u64) -> Conversat
 fn run(n: u64, from: u64, first_seq: u64, texts: &[&str]) -> Run {
     Run {
         conversation: conversation(n),
-        first_seq,
+        first_seq: Seq(first_seq),
         at_ms: START_MS + first_seq * 1000,
         sender: user(from),
         sender_name: String::new(),

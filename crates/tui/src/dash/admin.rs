@@ -9,12 +9,12 @@ use std::sync::Arc;
 
 /// A change, with the ID of the node that it is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Action {
+pub enum ClusterAction {
     /// Make this node the leader.
     Transfer(NodeId),
     /// Give this node no new clients and no leadership.
     Drain(NodeId),
-    /// Undo [`Action::Drain`].
+    /// Undo [`ClusterAction::Drain`].
     Undrain(NodeId),
     /// Make this learner a voter.
     Promote(NodeId),
@@ -24,9 +24,9 @@ pub enum Action {
 
 /// Carries out a change. Returns what was done, or why it failed, as text for the user.
 pub type ActionRunner =
-    Arc<dyn Fn(Action) -> BoxFuture<'static, Result<String, String>> + Send + Sync>;
+    Arc<dyn Fn(ClusterAction) -> BoxFuture<'static, Result<String, String>> + Send + Sync>;
 
-impl Action {
+impl ClusterAction {
     pub const fn node_id(self) -> NodeId {
         match self {
             Self::Transfer(node_id)
@@ -54,12 +54,12 @@ impl Action {
 /// The confirmation before a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Dialog {
-    pub action: Action,
+    pub action: ClusterAction,
     pub typed: String,
 }
 
 impl Dialog {
-    pub(crate) const fn new(action: Action) -> Self {
+    pub(crate) const fn new(action: ClusterAction) -> Self {
         Self { action, typed: String::new() }
     }
 
@@ -70,7 +70,7 @@ impl Dialog {
 }
 
 /// The quorum now and after the change, one line each, and whether the line is a warning.
-pub(crate) fn consequence(state: &ClusterView, action: Action) -> Vec<(String, bool)> {
+pub(crate) fn consequence(state: &ClusterView, action: ClusterAction) -> Vec<(String, bool)> {
     let judgement = &state.judgement;
     let Some(voters) = judgement.voters else {
         return vec![("No server answers: the quorum is unknown.".into(), false)];
@@ -79,8 +79,8 @@ pub(crate) fn consequence(state: &ClusterView, action: Action) -> Vec<(String, b
     let lives = row.and_then(NodeReport::fresh).is_some();
     let live = judgement.live;
     let (then_voters, then_live) = match action {
-        Action::Promote(_) => (voters + 1, live + u32::from(lives)),
-        Action::Remove(_) if votes(state, action.node_id()) => {
+        ClusterAction::Promote(_) => (voters + 1, live + u32::from(lives)),
+        ClusterAction::Remove(_) if votes(state, action.node_id()) => {
             (voters.saturating_sub(1), live.saturating_sub(u32::from(lives)))
         }
         _ => (voters, live),
@@ -100,15 +100,17 @@ pub(crate) fn consequence(state: &ClusterView, action: Action) -> Vec<(String, b
     lines
 }
 
-/// What the change means for a sharded history.
-fn history(state: &ClusterView, action: Action) -> Option<(String, bool)> {
+/// The effect of the change on a sharded history.
+fn history(state: &ClusterView, action: ClusterAction) -> Option<(String, bool)> {
     let shards = rustchat_report::shards::sharded(&state.rows)?;
-    let own = shards.server(action.node_id().0)?;
+    let own = shards.server(action.node_id())?;
     let (slots, text, warns) = match action {
-        Action::Remove(_) if own.is_up => (own.held, "to hand over first; keep dash open", false),
-        Action::Remove(_) => (own.held & shards.unreachable(), "without a live copy", true),
-        Action::Drain(node_id) => {
-            (shards.last_copies(node_id.0), "without another live copy", true)
+        ClusterAction::Remove(_) if own.is_up => {
+            (own.held, "to hand over first; keep dash open", false)
+        }
+        ClusterAction::Remove(_) => (own.held & shards.unreachable(), "without a live copy", true),
+        ClusterAction::Drain(node_id) => {
+            (shards.last_copies(node_id), "without another live copy", true)
         }
         _ => return None,
     };
@@ -118,8 +120,8 @@ fn history(state: &ClusterView, action: Action) -> Option<(String, bool)> {
 
 /// Whether the node votes, according to the most up-to-date member list.
 fn votes(state: &ClusterView, node_id: NodeId) -> bool {
-    let members = state.rows.iter().filter_map(NodeReport::fresh).max_by_key(|s| s.applied_index());
+    let members = state.rows.iter().filter_map(NodeReport::fresh).max_by_key(|s| s.applied);
     let members = members.map(|s| s.members.as_slice()).unwrap_or_default();
-    let with_node_id = members.iter().filter(|m| m.server.node_id() == node_id);
+    let with_node_id = members.iter().filter(|m| m.server.node_id == node_id);
     members.is_empty() || with_node_id.clone().any(|m| m.voter)
 }

@@ -5,6 +5,7 @@ use super::history::History;
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_report::NodeReport;
 use rustchat_report::judge::{Judgement, judge};
+use rustchat_report::reason::Reason;
 use rustchat_report::story::Story;
 use rustchat_report::timeline::Timeline;
 use rustchat_wire::code::{EventKind, Role};
@@ -31,25 +32,59 @@ pub(crate) struct Node {
     /// Whether a request is in progress.
     pub asking: bool,
     /// Whether the address came from another node, not from the user.
-    pub learned: bool,
+    learned: bool,
     /// Roles that the node had between two answers, and until when each is shown.
     pub transient_roles: VecDeque<(Role, u64)>,
     /// The term in which the node last asked for votes.
-    pub candidate_term: u64,
+    candidate_term: u64,
+    pub rates: Rates,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Rates {
     /// The counters of an earlier answer.
-    pub base: Option<RateBase>,
+    base: Option<RateBase>,
     /// CPU use, in thousandths of a processor.
     pub cpu: Option<u64>,
     /// Entries added to the node's log per second.
-    pub rate: Option<u64>,
+    pub entries: Option<u64>,
 }
 
 /// Counters from which rates are computed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct RateBase {
+struct RateBase {
     uptime_ms: u64,
     cpu_ms: u64,
     index: LogIndex,
+}
+
+impl Rates {
+    /// Updates the rates since the last call.
+    fn measure(&mut self, status: &Status, index: LogIndex) {
+        let new = RateBase { uptime_ms: status.uptime_ms, cpu_ms: status.load.cpu_ms, index };
+        let per_second = |more: Option<u64>, ms: u64| Some(more?.saturating_mul(1000) / ms);
+        match self.base.replace(new) {
+            Some(old) if new.uptime_ms > old.uptime_ms => {
+                let ms = new.uptime_ms - old.uptime_ms;
+                self.cpu = per_second(new.cpu_ms.checked_sub(old.cpu_ms), ms);
+                self.entries = per_second(new.index.0.checked_sub(old.index.0), ms);
+            }
+            // The same answer again.
+            Some(old) if new.uptime_ms == old.uptime_ms => self.base = Some(old),
+            _ => {
+                self.cpu = None;
+                self.entries = None;
+            }
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct SeenLeader {
+    pub node_id: NodeId,
+    pub term: u64,
+    /// When it was last seen to lead.
+    at_ms: u64,
 }
 
 impl Node {
@@ -98,25 +133,6 @@ impl Node {
             }
         }
     }
-
-    /// Updates the rates since the last call.
-    fn measure(&mut self, status: &Status, index: LogIndex) {
-        let new = RateBase { uptime_ms: status.uptime_ms, cpu_ms: status.load.cpu_ms, index };
-        let per_second = |more: Option<u64>, ms: u64| Some(more?.saturating_mul(1000) / ms);
-        match self.base.replace(new) {
-            Some(old) if new.uptime_ms > old.uptime_ms => {
-                let ms = new.uptime_ms - old.uptime_ms;
-                self.cpu = per_second(new.cpu_ms.checked_sub(old.cpu_ms), ms);
-                self.rate = per_second(new.index.0.checked_sub(old.index.0), ms);
-            }
-            // The same answer again.
-            Some(old) if new.uptime_ms == old.uptime_ms => self.base = Some(old),
-            _ => {
-                self.cpu = None;
-                self.rate = None;
-            }
-        }
-    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -126,18 +142,15 @@ pub(crate) struct ClusterView {
     /// The local clock: Unix time in milliseconds.
     pub now_ms: u64,
     /// When the first request was sent.
-    pub began_ms: u64,
-    /// When a leader was last seen; 0 if never.
-    pub led_ms: u64,
-    /// That leader's node ID, and its term.
-    pub led: Option<(NodeId, u64)>,
+    began_ms: u64,
+    pub last_leader: Option<SeenLeader>,
     /// The events that all nodes reported.
     pub timeline: Timeline,
     /// The same in words.
     pub story: Story,
     /// When one node last heard another, as reported by the first: node IDs (who, whom).
-    pub heard: BTreeMap<(NodeId, NodeId), u64>,
-    /// What this dashboard has observed, by the second.
+    heard: BTreeMap<(NodeId, NodeId), u64>,
+    /// This dashboard's observations, by the second.
     pub history: History,
     /// The nodes as they are judged, with the current age of each answer.
     pub rows: Vec<NodeReport>,
@@ -151,8 +164,7 @@ impl ClusterView {
             nodes: Vec::new(),
             now_ms,
             began_ms: now_ms,
-            led_ms: 0,
-            led: None,
+            last_leader: None,
             timeline: Timeline::default(),
             story: Story::default(),
             heard: BTreeMap::new(),
@@ -197,7 +209,7 @@ impl ClusterView {
             if self.heard.len() < NODES * NODES
                 && let Some(ms) = peer.heard_ms
             {
-                self.heard.insert((status.node_id(), peer.node_id()), now_ms.saturating_sub(ms));
+                self.heard.insert((status.node_id, peer.node_id), now_ms.saturating_sub(ms));
             }
         }
         self.learn(&status);
@@ -216,23 +228,22 @@ impl ClusterView {
     fn learn(&mut self, status: &Status) {
         // The user may have given this node under another address. Keep that entry, and drop the
         // learned one.
-        let node_id = Some(status.node_id());
+        let node_id = Some(status.node_id);
         let answers = |n: &Node| n.row.node_id == node_id && n.row.fresh().is_some();
         let given = self.nodes.iter().any(|n| answers(n) && !n.learned);
         self.nodes.retain(|n| !given || !n.learned || n.row.node_id != node_id);
         for server in &status.servers {
             let addr = server.for_clients();
-            let same =
-                |n: &&mut Node| n.row.addr == addr || n.row.node_id == Some(server.node_id());
+            let same = |n: &&mut Node| n.row.addr == addr || n.row.node_id == Some(server.node_id);
             if let Some(node) = self.nodes.iter_mut().find(same) {
-                node.row.node_id = node.row.node_id.or(Some(server.node_id()));
+                node.row.node_id = node.row.node_id.or(Some(server.node_id));
                 // The node has moved.
                 if node.learned && node.row.error.is_some() {
                     node.row.addr = addr;
                 }
             } else if self.nodes.len() < NODES {
                 let row =
-                    NodeReport { addr, node_id: Some(server.node_id()), ..NodeReport::default() };
+                    NodeReport { addr, node_id: Some(server.node_id), ..NodeReport::default() };
                 self.nodes.push(Node { row, learned: true, ..Node::default() });
             }
         }
@@ -252,8 +263,8 @@ impl ClusterView {
         self.rows = self.nodes.iter().map(|node| node.row.clone()).collect();
         self.judgement = judge(&self.rows);
         if let Some(leader) = self.leader() {
-            self.led = Some((leader.node_id(), leader.term));
-            self.led_ms = now_ms;
+            self.last_leader =
+                Some(SeenLeader { node_id: leader.node_id, term: leader.term, at_ms: now_ms });
         }
         // The history does not include the time before every node could answer once.
         if !self.is_early() && self.history.observe(now_ms, &self.rows, &self.judgement) {
@@ -266,15 +277,13 @@ impl ClusterView {
         let peers = self.leader().map(|s| s.peers.clone()).unwrap_or_default();
         for (node, row) in self.nodes.iter_mut().zip(&self.rows) {
             let Some(status) = row.fresh() else {
-                node.base = None;
-                node.cpu = None;
-                node.rate = None;
+                node.rates = Rates::default();
                 continue;
             };
             // Replication as seen by the leader. For the leader itself, its own log counts.
             let matched =
-                peers.iter().find(|p| p.node_id() == status.node_id()).and_then(|p| p.matched);
-            node.measure(status, matched.map_or(status.last_log_index(), LogIndex));
+                peers.iter().find(|p| p.node_id == status.node_id).and_then(|p| p.matched);
+            node.rates.measure(status, matched.unwrap_or(status.last_index));
         }
     }
 
@@ -296,7 +305,7 @@ impl ClusterView {
         }
         // A node that has just started knows only a part of that time, and so does this dashboard.
         let reported = self.rows.iter().filter_map(|r| r.fresh()?.elections.leaderless_ms).min();
-        let seen = (self.led_ms > 0).then(|| self.now_ms.saturating_sub(self.led_ms));
+        let seen = self.last_leader.map(|leader| self.now_ms.saturating_sub(leader.at_ms));
         reported.max(seen)
     }
 
@@ -307,8 +316,12 @@ impl ClusterView {
 
     /// Which of the other answering nodes heard this one last, and how long ago, in milliseconds.
     pub(crate) fn heard_by(&self, node_id: NodeId) -> Option<(NodeId, u64)> {
-        let others = self.rows.iter().filter_map(|row| row.fresh().map(|s| s.node_id()));
+        let others = self.rows.iter().filter_map(|row| row.fresh().map(|s| s.node_id));
         let heard = others.filter_map(|who| Some((self.heard_ago(who, node_id)?, who)));
         heard.min().map(|(ms, who)| (who, ms))
+    }
+
+    pub(crate) fn has_reason(&self, index: usize, reason: Reason) -> bool {
+        self.judgement.of_node.get(&index).is_some_and(|all| all.contains(&reason))
     }
 }

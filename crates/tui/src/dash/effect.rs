@@ -1,13 +1,13 @@
 //! Everything that an update of the dashboard asks the program to do.
 
-use super::admin::Action;
+use super::admin::ClusterAction;
 
-/// What the program does after an update.
+/// Work for the program after an update.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Effect {
+pub(crate) enum DashEffect {
     /// Ask the node at this address, and request its events after this ID.
     Ask(String, u64),
-    Act(Action),
+    Act(ClusterAction),
     /// Write what is shown to a file.
     Save,
     Play(Play),

@@ -3,7 +3,7 @@
 
 use super::cluster::ClusterView;
 use super::figures::{StyledLine, age, one};
-use super::model::Model;
+use super::model::Dashboard;
 use crate::cells;
 use crate::theme::Role;
 use rustchat_chat::ids::NodeId;
@@ -11,13 +11,13 @@ use rustchat_report::judge::Verdict;
 use rustchat_report::links::{LinkCondition, links};
 use rustchat_report::reason::Reason;
 use rustchat_report::standstill::Standstill;
-use rustchat_report::{NodeReport, event_text, event_words};
+use rustchat_report::{Failure, NodeReport, event_text, event_words};
 use rustchat_wire::code::{self, EventKind};
 
 /// Maximum lines for what is wrong.
 const PROBLEM: usize = 3;
 
-pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
+pub(super) fn lines(model: &Dashboard, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let mut lines = vec![title(model, width), verdict(state)];
     lines.extend(Some(leader(state)).filter(|line| !line.is_empty()));
@@ -45,10 +45,10 @@ const fn role(verdict: Verdict) -> Role {
     }
 }
 
-fn title(model: &Model, width: usize) -> StyledLine {
+fn title(model: &Dashboard, width: usize) -> StyledLine {
     let state = model.shown();
-    let known = state.any().or_else(|| state.rows.iter().find_map(|r| r.status.as_deref()));
-    let cluster = known.map_or_else(String::new, |s| {
+    let status = state.any().or_else(|| state.rows.iter().find_map(|r| r.status.as_deref()));
+    let cluster = status.map_or_else(String::new, |s| {
         let id: String = s.cluster.to_string().chars().take(8).collect();
         let copy = if s.is_copy { "RESTORED COPY of " } else { "" };
         format!("  {copy}{}  id {id}  gen {}  {}", s.cluster_name, s.generation, s.store)
@@ -60,7 +60,7 @@ fn title(model: &Model, width: usize) -> StyledLine {
 }
 
 /// Unusual modes of the dashboard, and the time.
-fn flags(model: &Model) -> String {
+fn flags(model: &Dashboard) -> String {
     let mut flags = String::new();
     let state = model.shown();
     if let Some(replay) = model.replay {
@@ -103,11 +103,11 @@ fn verdict(state: &ClusterView) -> StyledLine {
 fn leader(state: &ClusterView) -> StyledLine {
     let mut line = StyledLine::new();
     if let Some(leader) = state.leader() {
-        let since = since(state, leader.node_id(), leader.term);
+        let since = since(state, leader.node_id, leader.term);
         let led = since.map_or_else(String::new, |at| {
             format!(" for {}", age(state.now_ms.saturating_sub(at)))
         });
-        line.push((format!(" leader n{} t{}{led}", leader.node_id(), leader.term), Role::Text));
+        line.push((format!(" leader n{} t{}{led}", leader.node_id, leader.term), Role::Text));
     } else if let Some((node_id, term, cause)) = last(state) {
         line.push((format!(" last leader n{node_id} t{term}{cause}"), Role::Text));
     }
@@ -126,13 +126,13 @@ fn since(state: &ClusterView, node_id: NodeId, term: u64) -> Option<u64> {
     entries.retain(|entry| {
         let event = entry.event;
         let leader = match event.kind.known() {
-            Some(EventKind::Elected) => Some(event.node_id()),
-            Some(EventKind::NewLeader) => event.peer_id(),
+            Some(EventKind::Elected) => Some(event.node_id),
+            Some(EventKind::NewLeader) => event.peer,
             _ => None,
         };
         leader == Some(node_id) && event.term == term
     });
-    let own = entries.iter().rfind(|entry| entry.event.node_id() == node_id);
+    let own = entries.iter().rfind(|entry| entry.event.node_id == node_id);
     own.or(entries.first()).map(|entry| entry.at_ms)
 }
 
@@ -140,29 +140,20 @@ fn since(state: &ClusterView, node_id: NodeId, term: u64) -> Option<u64> {
 fn last(state: &ClusterView) -> Option<(NodeId, u64, String)> {
     let reported = state.rows.iter().filter_map(|r| r.fresh()?.elections.last_leader.as_ref());
     let newest = reported.max_by_key(|last| (last.term, last.lost_at_ms));
-    let reported = newest.map(|last| (last.node_id(), last.term));
-    let (node_id, term) = state.led.max_by_term(reported)?;
-    let cause = newest.filter(|last| (last.node_id(), last.term) == (node_id, term));
+    let reported = newest.map(|last| (last.node_id, last.term));
+    let seen = state.last_leader.map(|leader| (leader.node_id, leader.term));
+    let (node_id, term) = seen.into_iter().chain(reported).max_by_key(|(_, term)| *term)?;
+    let cause = newest.filter(|last| (last.node_id, last.term) == (node_id, term));
     let cause = cause.map(|last| last.cause.to_string()).filter(|cause| !cause.is_empty());
     let error = || {
         let row = state.rows.iter().find(|row| row.node_id == Some(node_id))?;
-        row.error.as_ref().map(|(cause, _)| cause.code().to_owned())
+        row.error.as_ref().map(|failure| failure.cause.code().to_owned())
     };
     let cause = cause.or_else(error).map_or_else(String::new, |cause| format!(" ({cause})"));
     Some((node_id, term, cause))
 }
 
-trait Newer {
-    fn max_by_term(self, other: Self) -> Self;
-}
-
-impl Newer for Option<(NodeId, u64)> {
-    fn max_by_term(self, other: Self) -> Self {
-        self.into_iter().chain(other).max_by_key(|(_, term)| *term)
-    }
-}
-
-/// What is wrong, and what to do about it.
+/// Says what is wrong, and what to do about it.
 fn problem(state: &ClusterView) -> String {
     let judgement = &state.judgement;
     if let Some(standstill) = Standstill::of(&state.rows, judgement) {
@@ -194,7 +185,7 @@ fn problem(state: &ClusterView) -> String {
                 .iter()
                 .filter_map(NodeReport::fresh)
                 .filter(|s| s.role == code::Role::Leader);
-            let all: Vec<_> = leads.map(|s| format!("n{} (t{})", s.node_id(), s.term)).collect();
+            let all: Vec<_> = leads.map(|s| format!("n{} (t{})", s.node_id, s.term)).collect();
             let all = all.join(" and ");
             format!("{all} both lead. That must not happen: stop one, report it.")
         }
@@ -213,12 +204,12 @@ fn missing(state: &ClusterView) -> String {
         let cause = match (row.fresh(), &row.error) {
             (Some(s), _) if s.role == code::Role::Down => s.why.clone(),
             (Some(_), _) | (None, None) => return None,
-            (None, Some((cause, _))) => cause.code().to_owned(),
+            (None, Some(Failure { cause, .. })) => cause.code().to_owned(),
         };
         let ms = state.now_ms.saturating_sub(node.answered_ms);
         // A node that has never answered has no such time.
-        let known = row.fresh().is_none() && node.answered_ms > 0;
-        let ago = if known { format!(" {}", age(ms)) } else { String::new() };
+        let has_answered = row.fresh().is_none() && node.answered_ms > 0;
+        let ago = if has_answered { format!(" {}", age(ms)) } else { String::new() };
         Some(format!("{} ({cause}{ago})", row.name()))
     });
     gone.collect::<Vec<_>>().join(", ")
@@ -251,17 +242,12 @@ fn degraded(state: &ClusterView) -> String {
 fn why(state: &ClusterView) -> String {
     let mut all: Vec<String> = Vec::new();
     for (index, row) in state.rows.iter().enumerate() {
-        let reasons = judgement_of(state, index);
         for reason in [Reason::SlowDisk, Reason::PartialPartition, Reason::StorageUnavailable] {
-            if reasons.contains(&reason) {
+            if state.has_reason(index, reason) {
                 all.push(format!("{} {}", row.name(), reason.code()));
             }
         }
     }
     all.extend(event_words::why_no_leader(&state.timeline).map(str::to_owned));
     if all.is_empty() { "the events show no reason".to_owned() } else { all.join("; ") }
-}
-
-fn judgement_of(state: &ClusterView, index: usize) -> std::collections::BTreeSet<Reason> {
-    state.judgement.of_node.get(&index).cloned().unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! What this dashboard has observed, by the second: the leader, and the values that are drawn as
+//! This dashboard's observations, by the second: the leader, and the values that are drawn as
 //! curves.
 
 use rustchat_chat::ids::{LogIndex, NodeId};
@@ -62,7 +62,7 @@ impl History {
         let at = now_ms / 1000;
         let fresh = || rows.iter().filter_map(NodeReport::fresh);
         let leader = judgement.leader.and_then(|index| rows.get(index)?.fresh());
-        let led = leader.map(|s| LeaderSpan::By(s.node_id(), s.term));
+        let led = leader.map(|s| LeaderSpan::By(s.node_id, s.term));
         let led = led.or_else(|| fresh().next().map(|_| LeaderSpan::Nobody));
         if let Some(last) = self.seconds.back_mut().filter(|last| last.at >= at) {
             // A moment without a leader must stay visible.
@@ -75,10 +75,10 @@ impl History {
         let second = HistorySecond {
             at,
             led,
-            commits: self.commits(at, fresh().map(|s| s.commit_index()).max()),
+            commits: self.commits(at, fresh().map(|s| s.commit).max()),
             commit_us: leader.and_then(|s| s.load.commit_p99_us),
-            fsync_us: fresh().filter_map(|s| Some((s.node_id(), s.load.fsync_p99_us?))).collect(),
-            messages: self.messages(at, fresh().map(|s| (s.node_id(), s.load.accepted)).collect()),
+            fsync_us: fresh().filter_map(|s| Some((s.node_id, s.load.fsync_p99_us?))).collect(),
+            messages: self.messages(at, fresh().map(|s| (s.node_id, s.load.accepted)).collect()),
             sessions: sum(fresh().map(|s| u64::from(s.sessions)).collect()),
         };
         self.seconds.push_back(second);
@@ -154,8 +154,8 @@ fn leader_changes(timeline: &Timeline) -> Vec<(u64, LeaderSpan)> {
     let mut changes: Vec<(u64, LeaderSpan)> = Vec::new();
     for entry in timeline.entries() {
         let event = entry.event;
-        let new = match (event.kind.known(), event.peer_id()) {
-            (Some(EventKind::Elected), _) => LeaderSpan::By(event.node_id(), event.term),
+        let new = match (event.kind.known(), event.peer) {
+            (Some(EventKind::Elected), _) => LeaderSpan::By(event.node_id, event.term),
             (Some(EventKind::NewLeader), Some(peer)) => LeaderSpan::By(peer, event.term),
             (Some(EventKind::LostLeader), Some(peer)) => {
                 let leads = |led: &LeaderSpan| matches!(led, LeaderSpan::By(node_id, _) if *node_id == peer);

@@ -14,7 +14,7 @@ pub(crate) struct Replay {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Model {
+pub struct Dashboard {
     pub(super) state: ClusterView,
     /// The state when the screen was frozen.
     pub(super) frozen: Option<Box<ClusterView>>,
@@ -27,7 +27,7 @@ pub struct Model {
     pub(super) replay: Option<Replay>,
 }
 
-impl Model {
+impl Dashboard {
     pub(crate) fn new(addresses: Vec<String>, now_ms: u64) -> Self {
         Self {
             state: ClusterView::new(addresses, now_ms),

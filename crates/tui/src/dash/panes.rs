@@ -3,23 +3,21 @@
 use super::cluster::ClusterView;
 use super::figures::{StyledLine, one, pad};
 use super::history::LeaderSpan;
-use super::model::Model;
-use super::settings::ZOOM;
+use super::model::Dashboard;
 use crate::cells;
 use crate::theme::Role;
 use rustchat_chat::ids::NodeId;
-use rustchat_report::NodeReport;
-use rustchat_report::event_text;
 use rustchat_report::event_words::{self, EventLine, LineTone};
+use rustchat_report::{NodeReport, event_text};
 use std::borrow::Cow;
 
 /// Cells of the labels on the left.
 const LABEL: usize = 9;
 
 /// The leader strip, with the terms below it.
-pub(super) fn strip(model: &Model, width: usize) -> Vec<StyledLine> {
+pub(super) fn strip(model: &Dashboard, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
-    let step = ZOOM.get(model.settings.zoom).copied().unwrap_or(2);
+    let step = model.settings.zoom.seconds_per_column();
     let note = format!(" {}/column", event_text::time(step * 1000).replace(".0s", "s"));
     let columns = width.saturating_sub(LABEL + cells::width(&note) + 1).max(1);
     let led = state.history.strip(&state.timeline, state.now_ms, step, columns);
@@ -56,9 +54,9 @@ pub(super) fn strip(model: &Model, width: usize) -> Vec<StyledLine> {
 }
 
 /// The entries of the timeline that pass the filter, newest first.
-fn visible_events(model: &Model) -> Vec<Cow<'_, EventLine>> {
+fn visible_events(model: &Dashboard) -> Vec<Cow<'_, EventLine>> {
     let state = model.shown();
-    let mut lines: Vec<_> = if model.settings.expanded {
+    let mut lines: Vec<_> = if model.settings.timeline.expanded {
         state.timeline.entries().into_iter().map(event_words::line).map(Cow::Owned).collect()
     } else {
         state.story.lines().map(Cow::Borrowed).collect()
@@ -73,20 +71,19 @@ fn visible_events(model: &Model) -> Vec<Cow<'_, EventLine>> {
 }
 
 /// Number of entries in the timeline.
-pub(super) fn count(model: &Model) -> usize {
+pub(super) fn count(model: &Dashboard) -> usize {
     visible_events(model).len()
 }
 
 /// The timeline in `height` lines, including its heading.
-pub(super) fn timeline(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
+pub(super) fn timeline(model: &Dashboard, width: usize, height: usize) -> Vec<StyledLine> {
     let lines = visible_events(model);
-    let first = model.settings.scrolled.min(lines.len().saturating_sub(1));
-    let active =
-        model.settings.in_timeline || model.settings.view == super::settings::View::Timeline;
+    let first = model.settings.timeline.scrolled.min(lines.len().saturating_sub(1));
+    let active = model.settings.is_in_timeline();
     let role = if active { Role::Title } else { Role::Dim };
     let mut head = one(" TIMELINE", role);
     let more = if first > 0 { format!("  from line {}", first + 1) } else { String::new() };
-    let what = match (active, model.settings.expanded) {
+    let what = match (active, model.settings.timeline.expanded) {
         (_, true) => ", every event",
         (true, false) => "; Enter: every event",
         (false, false) => "",

@@ -3,7 +3,7 @@
 
 use super::cluster::ClusterView;
 use super::effect::Play;
-use super::model::{Model, Replay};
+use super::model::{Dashboard, Replay};
 use super::record::Round;
 
 /// Maximum number of saved states, which keep steps back short.
@@ -37,14 +37,14 @@ impl Player {
     }
 
     /// The dashboard before the first round.
-    pub(super) fn model(&self) -> Model {
-        let mut model = Model::new(Vec::new(), self.clock_ms);
+    pub(super) fn model(&self) -> Dashboard {
+        let mut model = Dashboard::new(Vec::new(), self.clock_ms);
         self.update_model(&mut model);
         model
     }
 
     /// Plays all remaining rounds.
-    pub(super) fn finish(&mut self, model: &mut Model) {
+    pub(super) fn finish(&mut self, model: &mut Dashboard) {
         while self.at < self.rounds.len() {
             self.step(model);
         }
@@ -52,7 +52,7 @@ impl Player {
     }
 
     /// Plays what is due after `passed_ms` more milliseconds.
-    pub(super) fn tick(&mut self, model: &mut Model, passed_ms: u64) {
+    pub(super) fn tick(&mut self, model: &mut Dashboard, passed_ms: u64) {
         if !self.paused {
             self.clock_ms += passed_ms;
             if let Some(next) = self.rounds.get(self.at) {
@@ -75,7 +75,7 @@ impl Player {
     }
 
     /// Pauses, resumes, or steps by one round.
-    pub(super) fn play(&mut self, model: &mut Model, how: Play) {
+    pub(super) fn play(&mut self, model: &mut Dashboard, how: Play) {
         match how {
             Play::Toggle => self.paused = !self.paused && self.at < self.rounds.len(),
             Play::Forward => {
@@ -90,11 +90,11 @@ impl Player {
         self.update_model(model);
     }
 
-    fn update_model(&self, model: &mut Model) {
+    fn update_model(&self, model: &mut Dashboard) {
         model.replay = Some(Replay { at: self.at, of: self.rounds.len(), paused: self.paused });
     }
 
-    fn step(&mut self, model: &mut Model) {
+    fn step(&mut self, model: &mut Dashboard) {
         let Some(round) = self.rounds.get(self.at) else { return };
         self.clock_ms = round.at_ms;
         model.state.refresh(round.at_ms);
@@ -115,7 +115,7 @@ impl Player {
         }
     }
 
-    fn back_to(&mut self, model: &mut Model, target: usize) {
+    fn back_to(&mut self, model: &mut Dashboard, target: usize) {
         let begin = self.rounds.first().map_or(0, |round| round.at_ms);
         let found = self.checkpoints.iter().rev().find(|(at, _)| *at <= target).cloned();
         (self.at, model.state) = found.unwrap_or_else(|| (0, ClusterView::new(Vec::new(), begin)));

@@ -5,10 +5,10 @@ use bytes::Bytes;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::printable_json;
 use rustchat_report::judge::Verdict;
-use rustchat_report::{FailureCause, NodeReport};
-use rustchat_wire::client::{decode_with_details, encode_status};
-use rustchat_wire::message::ServerMsg;
-use rustchat_wire::status_details::StatusDetails;
+use rustchat_report::{Failure, FailureCause, NodeReport};
+use rustchat_wire::client::{decode_reply, encode_reply};
+use rustchat_wire::message::Reply;
+use rustchat_wire::status::Status;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -54,8 +54,8 @@ pub fn write(round: &Round, verdict: Verdict) -> String {
     let answer = |row: &NodeReport| RecordedAnswer {
         addr: row.addr.clone(),
         node_id: row.node_id,
-        error: row.error.as_ref().map(|(cause, text)| (cause.code().to_owned(), text.clone())),
-        status: row.status.as_ref().map(|status| hex::encode(encode_status(status, &row.details))),
+        error: row.error.as_ref().map(|it| (it.cause.code().to_owned(), it.text.clone())),
+        status: row.status.clone().map(|status| hex::encode(encode_reply(&Reply::Status(status)))),
         round_trip_us: row.round_trip.and_then(|trip| u64::try_from(trip.as_micros()).ok()),
         skew_ms: row.skew_ms,
     };
@@ -72,7 +72,7 @@ pub fn write(round: &Round, verdict: Verdict) -> String {
 /// Reads a line.
 ///
 /// # Errors
-/// What is wrong with it.
+/// Says what is wrong with it.
 pub fn read(line: &str) -> Result<Round, String> {
     let line: RecordedLine = serde_json::from_str(line).map_err(|why| why.to_string())?;
     if line.schema != SCHEMA {
@@ -96,17 +96,7 @@ pub fn read_all(text: &str) -> Result<Vec<Round>, (usize, String)> {
 }
 
 fn row(answer: RecordedAnswer) -> Result<NodeReport, String> {
-    let (status, details) = match answer.status {
-        None => (None, StatusDetails::default()),
-        Some(text) => {
-            let bytes = hex::decode(text).map_err(|_| "a status is not hexadecimal")?;
-            match decode_with_details(Bytes::from(bytes)) {
-                Ok((ServerMsg::Status(status), details)) => (Some(status), details),
-                Ok(_) => return Err("an answer is not a status".to_owned()),
-                Err(why) => return Err(format!("a status cannot be read: {why}")),
-            }
-        }
-    };
+    let status = answer.status.as_deref().map(status).transpose()?;
     if status.is_none() && answer.error.is_none() {
         return Err(format!("neither a status nor an error for {}", answer.addr));
     }
@@ -114,10 +104,18 @@ fn row(answer: RecordedAnswer) -> Result<NodeReport, String> {
         addr: answer.addr,
         node_id: answer.node_id,
         status,
-        details,
-        error: answer.error.map(|(code, text)| (FailureCause::of(&code), text)),
+        error: answer.error.map(|(code, text)| Failure { cause: FailureCause::of(&code), text }),
         round_trip: answer.round_trip_us.map(Duration::from_micros),
         skew_ms: answer.skew_ms,
         ..NodeReport::default()
     })
+}
+
+fn status(text: &str) -> Result<Box<Status>, String> {
+    let bytes = hex::decode(text).map_err(|_| "a status is not hexadecimal")?;
+    match decode_reply(Bytes::from(bytes)) {
+        Ok(Reply::Status(status)) => Ok(status),
+        Ok(_) => Err("an answer is not a status".to_owned()),
+        Err(why) => Err(format!("a status cannot be read: {why}")),
+    }
 }

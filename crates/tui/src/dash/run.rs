@@ -1,11 +1,11 @@
 //! Runs the dashboard: passes keys, answers and time to the model, and carries out its effects.
 
-use super::admin::{Action, ActionRunner};
-use super::effect::Effect;
-use super::model::Model;
+use super::admin::{ActionRunner, ClusterAction};
+use super::effect::DashEffect;
+use super::model::Dashboard;
 use super::player::Player;
 use super::record::{self, Round};
-use super::update::{Msg, update};
+use super::update::{DashMsg, update};
 use super::{verdict, view};
 use crate::input::Input;
 use crate::keymap;
@@ -43,17 +43,17 @@ pub struct Setup {
     pub theme: Option<String>,
     /// Makes changes to the cluster; `None` if none are allowed.
     pub act: Option<ActionRunner>,
-    /// Where answers are recorded.
+    /// The file in which answers are recorded.
     pub record: Option<File>,
     /// A recording to play instead of asking nodes.
     pub replay: Option<Vec<Round>>,
 }
 
 /// Carries out effects in background tasks, and records or replays answers.
-struct EffectRunner {
+struct DashRunner {
     tasks: TaskTracker,
     stop: CancellationToken,
-    sender: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<DashMsg>,
     security: Security,
     act: Option<ActionRunner>,
     record: Option<mpsc::Sender<String>>,
@@ -76,11 +76,11 @@ pub async fn run(setup: Setup) -> anyhow::Result<Verdict> {
     let player = setup.replay.map(Player::new);
     let mut model = match &player {
         Some(player) => player.model(),
-        None => Model::new(setup.addresses, now_ms()),
+        None => Dashboard::new(setup.addresses, now_ms()),
     };
     model.admin = setup.act.is_some();
     model.recording = setup.record.is_some();
-    let mut runner = EffectRunner::new(sender, setup.security, setup.act, setup.record, player);
+    let mut runner = DashRunner::new(sender, setup.security, setup.act, setup.record, player);
     let mut tick = ticks();
     let ended = loop {
         match screen.draw(|frame| view::draw(&model, &theme, frame)) {
@@ -104,7 +104,7 @@ pub async fn run(setup: Setup) -> anyhow::Result<Verdict> {
                     drop(screen.suspend(&mut continued).await);
                     None
                 }
-                Event::Key(key) => Some(Msg::Key(key)),
+                Event::Key(key) => Some(DashMsg::Key(key)),
                 // After a resize, the next frame uses the new size.
                 _ => None,
             },
@@ -134,9 +134,9 @@ fn ticks() -> Interval {
     tick
 }
 
-impl EffectRunner {
+impl DashRunner {
     fn new(
-        sender: mpsc::Sender<Msg>,
+        sender: mpsc::Sender<DashMsg>,
         security: Security,
         act: Option<ActionRunner>,
         record: Option<File>,
@@ -154,10 +154,10 @@ impl EffectRunner {
     }
 
     /// On each tick, asks the nodes that are due, or continues the recording.
-    fn tick(&mut self, model: &mut Model) -> Option<Msg> {
+    fn tick(&mut self, model: &mut Dashboard) -> Option<DashMsg> {
         self.record_round(model);
         match &mut self.player {
-            None => Some(Msg::Poll(now_ms())),
+            None => Some(DashMsg::Poll(now_ms())),
             Some(player) => {
                 player.tick(model, u64::try_from(TICK.as_millis()).unwrap_or(0));
                 None
@@ -166,7 +166,7 @@ impl EffectRunner {
     }
 
     /// Records the answers since the last tick.
-    fn record_round(&mut self, model: &mut Model) {
+    fn record_round(&mut self, model: &mut Dashboard) {
         let Some(lines) = &self.record else { return };
         if self.round.rows.is_empty() {
             return;
@@ -181,19 +181,19 @@ impl EffectRunner {
     }
 
     /// Handles a message and its effects. Returns true if the dashboard should end.
-    fn take(&mut self, model: &mut Model, msg: Msg) -> bool {
+    fn take(&mut self, model: &mut Dashboard, msg: DashMsg) -> bool {
         if self.record.is_some()
-            && let Msg::Answer(row) = &msg
+            && let DashMsg::Answer(row) = &msg
         {
             self.round.rows.push(row.as_ref().clone());
         }
         for effect in update(model, msg) {
             match effect {
-                Effect::Quit => return true,
-                Effect::Ask(address, after) => self.ask(address, after),
-                Effect::Act(action) => self.change(action),
-                Effect::Save => self.save(model),
-                Effect::Play(how) => {
+                DashEffect::Quit => return true,
+                DashEffect::Ask(address, after) => self.ask(address, after),
+                DashEffect::Act(action) => self.change(action),
+                DashEffect::Save => self.save(model),
+                DashEffect::Play(how) => {
                     if let Some(player) = &mut self.player {
                         player.play(model, how);
                     }
@@ -204,7 +204,7 @@ impl EffectRunner {
     }
 
     /// Starts a task whose result comes back as a message. It is cancelled when the dashboard ends.
-    fn spawn(&self, work: impl Future<Output = Msg> + Send + 'static) {
+    fn spawn(&self, work: impl Future<Output = DashMsg> + Send + 'static) {
         let sender = self.sender.clone();
         let stop = self.stop.clone();
         self.tasks.spawn(async move {
@@ -220,20 +220,20 @@ impl EffectRunner {
             let security = self.security;
             self.spawn(async move {
                 let row = survey::ask(address, ANSWER_TIMEOUT, Some(after), security).await;
-                Msg::Answer(Box::new(row))
+                DashMsg::Answer(Box::new(row))
             });
         }
     }
 
-    fn change(&self, action: Action) {
+    fn change(&self, action: ClusterAction) {
         if let Some(act) = &self.act {
             let done = act(action);
-            self.spawn(async move { Msg::Acted(done.await) });
+            self.spawn(async move { DashMsg::Notice(done.await) });
         }
     }
 
     /// Writes what is shown to a file in the current directory.
-    fn save(&self, model: &Model) {
+    fn save(&self, model: &Dashboard) {
         /// Columns of the file.
         const COLUMNS: usize = 160;
         let text = view::plain(model, COLUMNS);
@@ -241,7 +241,7 @@ impl EffectRunner {
         self.spawn(async move {
             let name = format!("rustchat-dash-{at}.txt");
             let written = tokio::fs::write(&name, text).await;
-            Msg::Notice(match written {
+            DashMsg::Notice(match written {
                 Ok(()) => Ok(format!("saved to {name}")),
                 Err(why) => Err(format!("cannot write {name}: {why}")),
             })
@@ -258,12 +258,12 @@ impl EffectRunner {
 }
 
 /// Writes lines as they arrive. Stops at the first error.
-fn write(mut file: File, mut lines: mpsc::Receiver<String>, sender: &mpsc::Sender<Msg>) {
+fn write(mut file: File, mut lines: mpsc::Receiver<String>, sender: &mpsc::Sender<DashMsg>) {
     while let Some(mut line) = lines.blocking_recv() {
         line.push('\n');
         if let Err(why) = file.write_all(line.as_bytes()) {
             let text = format!("the recording stopped: {why}");
-            drop(sender.try_send(Msg::Notice(Err(text))));
+            drop(sender.try_send(DashMsg::Notice(Err(text))));
             return;
         }
     }

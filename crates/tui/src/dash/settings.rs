@@ -6,7 +6,7 @@ use rustchat_report::NodeReport;
 use rustchat_wire::code::{Code, Role};
 
 /// Seconds per column of the leader strip, for each zoom level.
-pub(crate) const ZOOM: [u64; 7] = [1, 2, 5, 10, 30, 60, 300];
+const ZOOM: [u64; 7] = [1, 2, 5, 10, 30, 60, 300];
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum View {
@@ -27,14 +27,8 @@ pub(crate) enum View {
 
 impl View {
     /// In the order of the keys 1 to 6.
-    pub(crate) const ALL: [(Self, &'static str); 6] = [
-        (Self::Nodes, "nodes"),
-        (Self::Timeline, "timeline"),
-        (Self::Matrix, "matrix"),
-        (Self::Links, "links"),
-        (Self::Sessions, "sessions"),
-        (Self::Shards, "shards"),
-    ];
+    pub(crate) const ALL: [Self; 6] =
+        [Self::Nodes, Self::Timeline, Self::Matrix, Self::Links, Self::Sessions, Self::Shards];
 }
 
 /// Order of the nodes.
@@ -71,25 +65,12 @@ impl Sort {
     }
 }
 
-/// Everything that keys change.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct ViewSettings {
-    pub view: View,
-    /// Movement keys scroll the timeline instead of marking a node.
-    pub in_timeline: bool,
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct NodeTable {
     /// Address of the marked node.
-    pub marked: Option<String>,
-    /// Lines of the timeline above the first visible one.
-    pub scrolled: usize,
+    marked: Option<String>,
     /// Whether the details of the marked node are shown.
     pub detail: bool,
-    /// Whether the timeline shows every event, not only elections.
-    pub expanded: bool,
-    pub help: bool,
-    /// Only show what contains this text.
-    pub filter: String,
-    /// Whether the filter is being typed.
-    pub typing: bool,
     pub sort: Sort,
     /// Only show nodes with problems.
     pub faults: bool,
@@ -97,35 +78,54 @@ pub(crate) struct ViewSettings {
     pub wide: bool,
     /// Cells by which the columns are scrolled sideways.
     pub shift: usize,
-    /// Index into [`ZOOM`].
-    pub zoom: usize,
-    /// The open confirmation.
-    pub dialog: Option<Dialog>,
-    /// The result of the last action, and whether it succeeded.
-    pub notice: Option<(String, bool)>,
 }
 
-impl Default for ViewSettings {
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct TimelinePane {
+    /// Movement keys scroll the timeline instead of marking a node.
+    pub has_focus: bool,
+    /// Lines of the timeline above the first visible one.
+    pub scrolled: usize,
+    /// Whether the timeline shows every event, not only elections.
+    pub expanded: bool,
+}
+
+/// An index into [`ZOOM`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct StripZoom(usize);
+
+impl Default for StripZoom {
     fn default() -> Self {
-        Self {
-            view: View::Nodes,
-            in_timeline: false,
-            marked: None,
-            scrolled: 0,
-            detail: false,
-            expanded: false,
-            help: false,
-            filter: String::new(),
-            typing: false,
-            sort: Sort::NodeId,
-            faults: false,
-            wide: false,
-            shift: 0,
-            zoom: 1,
-            dialog: None,
-            notice: None,
-        }
+        Self(1)
     }
+}
+
+impl StripZoom {
+    pub(crate) const fn seconds_per_column(self) -> u64 {
+        ZOOM[self.0]
+    }
+
+    pub(crate) fn step(&mut self, by: isize) {
+        self.0 = self.0.saturating_add_signed(by).min(ZOOM.len() - 1);
+    }
+}
+
+/// Everything that keys change.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ViewSettings {
+    pub view: View,
+    pub table: NodeTable,
+    pub timeline: TimelinePane,
+    pub zoom: StripZoom,
+    pub help: bool,
+    /// Only show what contains this text.
+    pub filter: String,
+    /// Whether the filter is being typed.
+    pub typing: bool,
+    /// The open confirmation.
+    pub dialog: Option<Dialog>,
+    /// The result of the last action.
+    pub notice: Option<Result<String, String>>,
 }
 
 impl ViewSettings {
@@ -134,7 +134,7 @@ impl ViewSettings {
         let mut indexes: Vec<usize> = (0..state.rows.len()).collect();
         indexes.retain(|index| self.shows(state, *index));
         let row = |index: &usize| state.rows.get(*index);
-        match self.sort {
+        match self.table.sort {
             Sort::NodeId => {}
             Sort::Role => indexes.sort_by_key(|index| {
                 match row(index).and_then(NodeReport::fresh).map(|s| &s.role) {
@@ -155,12 +155,12 @@ impl ViewSettings {
     fn shows(&self, state: &ClusterView, index: usize) -> bool {
         let Some(row) = state.rows.get(index) else { return false };
         let reasons = state.judgement.of_node.get(&index);
-        if self.faults && row.error.is_none() && reasons.is_none_or(|all| all.is_empty()) {
+        if self.table.faults && row.error.is_none() && reasons.is_none_or(|all| all.is_empty()) {
             return false;
         }
         let role = row.fresh().map_or("unreachable", |s| s.role.as_str());
         let codes = reasons.into_iter().flatten().map(|reason| reason.code());
-        let cause = row.error.as_ref().map(|(cause, _)| cause.code());
+        let cause = row.error.as_ref().map(|failure| failure.cause.code());
         let name = row.name();
         let mut words =
             [name.as_str(), row.addr.as_str(), role].into_iter().chain(codes).chain(cause);
@@ -176,7 +176,7 @@ impl ViewSettings {
     pub(crate) fn marked(&self, state: &ClusterView) -> Option<usize> {
         let indexes = self.visible_nodes(state);
         let addr = |index: &&usize| state.rows.get(**index).map(|row| &row.addr);
-        let chosen = indexes.iter().find(|index| addr(index) == self.marked.as_ref());
+        let chosen = indexes.iter().find(|index| addr(index) == self.table.marked.as_ref());
         chosen.or_else(|| indexes.first()).copied()
     }
 
@@ -187,6 +187,10 @@ impl ViewSettings {
         let at = indexes.iter().position(|index| *index == now).unwrap_or(0);
         let to = at.saturating_add_signed(by).min(indexes.len().saturating_sub(1));
         let row = indexes.get(to).and_then(|index| state.rows.get(*index));
-        self.marked = row.map(|row| row.addr.clone());
+        self.table.marked = row.map(|row| row.addr.clone());
+    }
+
+    pub(crate) fn is_in_timeline(&self) -> bool {
+        self.timeline.has_focus || self.view == View::Timeline
     }
 }

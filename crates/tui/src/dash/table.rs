@@ -3,11 +3,12 @@
 
 use super::cluster::{ClusterView, Node};
 use super::figures::{StyledLine, UNKNOWN, age, bytes, count, micros, pad, short, signed};
-use super::model::Model;
+use super::model::Dashboard;
 use crate::cells;
 use crate::theme::Role;
+use rustchat_chat::ids::LogIndex;
 use rustchat_report::reason::Reason;
-use rustchat_report::{NodeReport, document};
+use rustchat_report::{Failure, NodeReport, document};
 use rustchat_wire::code;
 use rustchat_wire::status::Status;
 
@@ -18,12 +19,6 @@ struct CellContext<'a> {
     row: &'a NodeReport,
     index: usize,
     status: &'a Status,
-}
-
-impl CellContext<'_> {
-    fn has(&self, reason: Reason) -> bool {
-        self.state.judgement.of_node.get(&self.index).is_some_and(|all| all.contains(&reason))
-    }
 }
 
 /// Formats a cell; `None` if the value is unknown.
@@ -66,21 +61,21 @@ const REASONS_WIDTH: usize = 40;
 const COLUMNS: [Column; 16] = [
     column("TERM", 5, 1, |n| Some(n.status.term.to_string())),
     column("VOTE", 5, 10, |n| Some(format!("n{}", n.status.vote?))),
-    column("LAST", 8, 2, |n| Some(count(n.status.last_index))),
-    column("COMMIT", 8, 8, |n| Some(count(n.status.commit))),
-    column("APPLIED", 8, 9, |n| Some(count(n.status.applied))),
+    column("LAST", 8, 2, |n| Some(count(n.status.last_index.0))),
+    column("COMMIT", 8, 8, |n| Some(count(n.status.commit.0))),
+    column("APPLIED", 8, 9, |n| Some(count(n.status.applied.0))),
     column("LAG", 5, 3, |n| Some(short(n.state.judgement.lag(&n.state.rows, n.index)?)))
         .momentary(),
-    column("REPL/s", 7, 12, |n| Some(short(n.node.rate?))).momentary(),
+    column("REPL/s", 7, 12, |n| Some(short(n.node.rates.entries?))).momentary(),
     column("HB", 6, 4, |n| Some(age(n.status.heartbeat_age_ms?))).momentary(),
     column("RTT", 6, 13, |n| Some(micros(u64::try_from(n.row.round_trip?.as_micros()).ok()?)))
         .momentary(),
     column("FSYNCp99", 9, 5, fsync).alarm(Reason::SlowDisk),
     column("SNAP", 6, 14, |n| {
-        (n.status.snapshot_index > 0).then(|| short(n.status.snapshot_index))
+        (n.status.snapshot_index > LogIndex::ZERO).then(|| short(n.status.snapshot_index.0))
     }),
     column("SESS", 5, 7, |n| Some(short(n.status.sessions.into()))),
-    column("CPU", 5, 16, |n| Some(format!("{}%", n.node.cpu? / 10))).momentary(),
+    column("CPU", 5, 16, |n| Some(format!("{}%", n.node.rates.cpu? / 10))).momentary(),
     column("MEM", 6, 17, |n| (n.status.resident_bytes > 0).then(|| bytes(n.status.resident_bytes))),
     column("DISK", 5, 15, disk),
     column("SKEW", 6, 11, |n| Some(signed(n.row.skew_ms?))).momentary(),
@@ -90,8 +85,8 @@ const SEEN: Column = column("SEEN", 6, 6, |_| None);
 fn fsync(n: &CellContext<'_>) -> Option<String> {
     let pending = n.status.load.fsync_pending_ms.map_or(0, |ms| ms.saturating_mul(1000));
     let us = n.status.load.fsync_p99_us.unwrap_or(0).max(pending);
-    let known = n.status.load.fsync_p99_us.is_some() || pending > 0;
-    known.then(|| micros(us))
+    let is_measured = n.status.load.fsync_p99_us.is_some() || pending > 0;
+    is_measured.then(|| micros(us))
 }
 
 /// Percentage of the disk that is used.
@@ -129,12 +124,12 @@ fn columns(width: usize, wide: bool, cells: &[StyledLine]) -> Vec<(usize, usize)
 }
 
 /// The heading, and a line for each visible node.
-pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
+pub(super) fn lines(model: &Dashboard, width: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let settings = &model.settings;
     let indexes = settings.visible_nodes(state);
     let shown: Vec<StyledLine> = indexes.iter().map(|index| cells_of(state, *index)).collect();
-    let columns = columns(width, settings.wide, &shown);
+    let columns = columns(width, settings.table.wide, &shown);
     let mut head = format!(" {}{}", pad("NODE", NODE - 1), pad("ROLE", ROLE - 1));
     for (at, width) in &columns {
         head += &cells::right(COLUMNS.get(*at).unwrap_or(&SEEN).head, *width);
@@ -144,12 +139,15 @@ pub(super) fn lines(model: &Model, width: usize) -> Vec<StyledLine> {
     let marked = if indexes.len() > 1 { settings.marked(state) } else { None };
     for (index, cells) in indexes.iter().zip(&shown) {
         let used: usize = columns.iter().map(|(_, width)| width).sum();
-        let available =
-            if settings.wide { REASONS_WIDTH } else { width.saturating_sub(NODE + ROLE + used) };
+        let available = if settings.table.wide {
+            REASONS_WIDTH
+        } else {
+            width.saturating_sub(NODE + ROLE + used)
+        };
         lines.push(line(state, *index, cells, &columns, available, marked == Some(*index)));
     }
-    if settings.wide {
-        lines = lines.into_iter().map(|line| shift(line, settings.shift)).collect();
+    if settings.table.wide {
+        lines = lines.into_iter().map(|line| shift(line, settings.table.shift)).collect();
     }
     lines
 }
@@ -169,7 +167,7 @@ fn cells_of(state: &ClusterView, index: usize) -> StyledLine {
         let context = CellContext { state, node, row, index, status };
         let value = (column.cell)(&context)?;
         let old = if stale { "~" } else { "" };
-        Some(if column.alarm.is_some_and(|reason| context.has(reason)) {
+        Some(if column.alarm.is_some_and(|reason| state.has_reason(index, reason)) {
             (format!("{old}{value}!!"), Role::Error)
         } else {
             (format!("{old}{value}"), role)
@@ -260,7 +258,7 @@ fn label(state: &ClusterView, node: &Node, row: &NodeReport, index: usize) -> (S
 /// The problems of a node, most informative first.
 fn why(state: &ClusterView, row: &NodeReport, index: usize) -> (Vec<String>, Role) {
     let Some(status) = row.fresh() else {
-        let Some((cause, _)) = &row.error else { return (Vec::new(), Role::Dim) };
+        let Some(Failure { cause, .. }) = &row.error else { return (Vec::new(), Role::Dim) };
         let heard = row.node_id.and_then(|node_id| state.heard_by(node_id));
         return match heard {
             Some((node_id, ms)) => {

@@ -1,9 +1,9 @@
 //! Updates the dashboard. Pure: answers and the time arrive as messages.
 
 use super::cluster::ClusterView;
-use super::effect::Effect;
+use super::effect::DashEffect;
 use super::keys::press;
-use super::model::Model;
+use super::model::Dashboard;
 use crossterm::event::KeyEvent;
 use rustchat_report::NodeReport;
 use rustchat_report::reason::Reason;
@@ -15,47 +15,44 @@ const FAST_MS: u64 = 100;
 
 /// Input of [`update`].
 #[derive(Clone, Debug)]
-pub(crate) enum Msg {
+pub(crate) enum DashMsg {
     /// The current Unix time in milliseconds.
     Now(u64),
     /// Like `Now`, and also asks the nodes that are due.
     Poll(u64),
     /// A node's answer, or why there is none.
     Answer(Box<NodeReport>),
-    /// The result of a change to the cluster.
-    Acted(Result<String, String>),
-    /// The result of something else, such as saving the screen.
+    /// The result of a change to the cluster, or of writing a file.
     Notice(Result<String, String>),
     Key(KeyEvent),
 }
 
 /// Changes the model and returns the effects.
-pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
+pub(crate) fn update(model: &mut Dashboard, msg: DashMsg) -> Vec<DashEffect> {
     match msg {
-        Msg::Now(now_ms) => {
+        DashMsg::Now(now_ms) => {
             model.state.refresh(now_ms);
             Vec::new()
         }
-        Msg::Poll(now_ms) => {
+        DashMsg::Poll(now_ms) => {
             model.state.refresh(now_ms);
             questions(&mut model.state, false)
         }
-        Msg::Answer(row) => {
+        DashMsg::Answer(row) => {
             model.state.answer(*row);
             questions(&mut model.state, true)
         }
-        Msg::Acted(result) | Msg::Notice(result) => {
-            let good = result.is_ok();
-            model.settings.notice = Some((result.unwrap_or_else(|why| why), good));
+        DashMsg::Notice(result) => {
+            model.settings.notice = Some(result);
             Vec::new()
         }
-        Msg::Key(key) => press(model, key),
+        DashMsg::Key(key) => press(model, key),
     }
 }
 
-/// Asks nodes that have no request in progress: those that are due, or with `new` only those that
-/// were never asked.
-fn questions(state: &mut ClusterView, new: bool) -> Vec<Effect> {
+/// Asks nodes that have no request in progress: those that are due, or with `only_new` only those
+/// that were never asked.
+fn questions(state: &mut ClusterView, only_new: bool) -> Vec<DashEffect> {
     let is_changing = state.nodes.iter().any(|node| !node.transient_roles.is_empty());
     // A node that others have just lost may be dead, which its old answer does not show.
     let unsure = state.judgement.reasons.contains(&Reason::PartialPartition);
@@ -64,12 +61,15 @@ fn questions(state: &mut ClusterView, new: bool) -> Vec<Effect> {
     let now_ms = state.now_ms;
     let mut asks = Vec::new();
     for node in state.nodes.iter_mut().filter(|node| !node.asking) {
-        let due = node.asked_ms == 0 || node.asked_ms + pause <= now_ms;
-        if if new { node.is_new() && node.asked_ms == 0 } else { due } {
+        let is_due = match node.asked_ms {
+            0 => !only_new || node.is_new(),
+            asked_ms => !only_new && asked_ms + pause <= now_ms,
+        };
+        if is_due {
             node.asking = true;
             node.asked_ms = now_ms;
             let after = node.row.node_id.and_then(|node_id| state.timeline.last_id(node_id));
-            asks.push(Effect::Ask(node.row.addr.clone(), after.unwrap_or(0)));
+            asks.push(DashEffect::Ask(node.row.addr.clone(), after.unwrap_or(0)));
         }
     }
     asks

@@ -1,8 +1,8 @@
 //! Puts the dashboard together. The same lines are drawn on the terminal or written as plain text.
 
 use super::figures::{StyledLine, one};
-use super::keys::{KEYS, When, is_active};
-use super::model::Model;
+use super::keys::{KEYS, KeyCondition, is_active};
+use super::model::Dashboard;
 use super::settings::View;
 use super::{admin, gateways, graphs, head, links, panes, shards, table, views};
 use crate::theme::{Role, Theme};
@@ -25,7 +25,7 @@ const CHARTS: usize = 7;
 /// With this many lines below the nodes, graphs are two lines high.
 const TALL: usize = 26;
 
-pub(crate) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
+pub(crate) fn draw(model: &Dashboard, theme: &Theme, frame: &mut Frame<'_>) {
     let area = frame.area();
     let buf = frame.buffer_mut();
     let lines = screen(model, usize::from(area.width), usize::from(area.height));
@@ -41,7 +41,7 @@ pub(crate) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
 }
 
 /// The dashboard as plain text of any length, for `--once` and for files.
-pub fn plain(model: &Model, width: usize) -> String {
+pub fn plain(model: &Dashboard, width: usize) -> String {
     let mut lines = head::lines(model, width);
     lines.push(StyledLine::new());
     lines.extend(table::lines(model, width));
@@ -64,7 +64,7 @@ pub fn plain(model: &Model, width: usize) -> String {
 }
 
 /// The lines of a screen of this size.
-pub(crate) fn screen(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
+pub(crate) fn screen(model: &Dashboard, width: usize, height: usize) -> Vec<StyledLine> {
     if width < MIN_WIDTH || height < MIN_HEIGHT {
         let text = format!("Terminal too small: needs {MIN_WIDTH}×{MIN_HEIGHT}");
         return vec![one(cells::clip(&text, width), Role::Warning)];
@@ -77,7 +77,7 @@ pub(crate) fn screen(model: &Model, width: usize, height: usize) -> Vec<StyledLi
     lines
 }
 
-fn body(model: &Model, width: usize, available: usize) -> Vec<StyledLine> {
+fn body(model: &Dashboard, width: usize, available: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let settings = &model.settings;
     if settings.help {
@@ -99,13 +99,13 @@ fn body(model: &Model, width: usize, available: usize) -> Vec<StyledLine> {
 }
 
 /// The nodes, and below them whatever fits.
-fn nodes(model: &Model, width: usize, available: usize) -> Vec<StyledLine> {
+fn nodes(model: &Dashboard, width: usize, available: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let mut lines = table::lines(model, width);
     if lines.len() > available {
         return scrolled(model, lines, available);
     }
-    if model.settings.detail {
+    if model.settings.table.detail {
         let index = model.settings.marked(state);
         lines.push(StyledLine::new());
         lines.extend(index.map_or_else(Vec::new, |index| views::detail(state, index)));
@@ -129,7 +129,7 @@ fn nodes(model: &Model, width: usize, available: usize) -> Vec<StyledLine> {
 }
 
 /// The graphs and the leader strip, as far as they leave the timeline its share of `height` lines.
-fn charts(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
+fn charts(model: &Dashboard, width: usize, height: usize) -> Vec<StyledLine> {
     let mut strip = panes::strip(model, width);
     let mut lines = vec![StyledLine::new()];
     if lines.len() + strip.len() + TIMELINE > height {
@@ -153,7 +153,7 @@ fn charts(model: &Model, width: usize, height: usize) -> Vec<StyledLine> {
 }
 
 /// The heading, and the nodes around the marked one.
-fn scrolled(model: &Model, mut lines: Vec<StyledLine>, available: usize) -> Vec<StyledLine> {
+fn scrolled(model: &Dashboard, mut lines: Vec<StyledLine>, available: usize) -> Vec<StyledLine> {
     let state = model.shown();
     let indexes = model.settings.visible_nodes(state);
     let marked = model.settings.marked(state);
@@ -164,7 +164,7 @@ fn scrolled(model: &Model, mut lines: Vec<StyledLine>, available: usize) -> Vec<
     lines
 }
 
-fn help(model: &Model) -> Vec<StyledLine> {
+fn help(model: &Dashboard) -> Vec<StyledLine> {
     let mut lines = vec![one(" KEYS  (? or Esc closes)", Role::Title)];
     for (keys, what, when) in KEYS {
         if is_active(model, when) {
@@ -175,7 +175,7 @@ fn help(model: &Model) -> Vec<StyledLine> {
     lines
 }
 
-fn dialog(model: &Model) -> Vec<StyledLine> {
+fn dialog(model: &Dashboard) -> Vec<StyledLine> {
     let Some(dialog) = &model.settings.dialog else { return Vec::new() };
     let mut lines =
         vec![StyledLine::new(), one(format!(" {}", dialog.action.title()), Role::Title)];
@@ -194,10 +194,10 @@ fn dialog(model: &Model) -> Vec<StyledLine> {
 }
 
 /// The bottom line: the last result, the active options, or some keys.
-fn foot(model: &Model, width: usize) -> StyledLine {
+fn foot(model: &Dashboard, width: usize) -> StyledLine {
     let settings = &model.settings;
-    if let Some((text, good)) = &settings.notice {
-        let role = if *good { Role::Good } else { Role::Warning };
+    if let Some(result @ (Ok(text) | Err(text))) = &settings.notice {
+        let role = if result.is_ok() { Role::Good } else { Role::Warning };
         return one(cells::clip(&format!(" {text}"), width), role);
     }
     if settings.typing {
@@ -207,17 +207,17 @@ fn foot(model: &Model, width: usize) -> StyledLine {
     if !settings.filter.is_empty() {
         chosen += &format!(" filter {:?}", settings.filter);
     }
-    if settings.sort != super::settings::Sort::NodeId {
-        chosen += &format!(" sorted by {}", settings.sort.word());
+    if settings.table.sort != super::settings::Sort::NodeId {
+        chosen += &format!(" sorted by {}", settings.table.sort.word());
     }
-    if settings.faults {
+    if settings.table.faults {
         chosen += " problems only";
     }
-    if settings.wide {
+    if settings.table.wide {
         chosen += " wide: h l scroll";
     }
     let replay = if model.replay.is_some() { "  Space ← → play" } else { "" };
-    let last = if is_active(model, When::Sharded) { 6 } else { 5 };
+    let last = if is_active(model, KeyCondition::Sharded) { 6 } else { 5 };
     let keys = format!(
         "  q quit  ? help  Enter detail  Tab pane  1-{last} views  / filter  f freeze{replay}"
     );

@@ -6,7 +6,7 @@ use super::panes::node_ids;
 use crate::cells;
 use crate::theme::Role;
 use rustchat_chat::ids::NodeId;
-use rustchat_report::{NodeReport, document, event_text};
+use rustchat_report::{Failure, NodeReport, document, event_text};
 use rustchat_wire::status::{PeerView, Status};
 use std::time::Duration;
 
@@ -58,7 +58,7 @@ fn heard(state: &ClusterView, row: Option<&Status>, from: NodeId, to: NodeId) ->
         return (cells::right("·", CELL), Role::Dim);
     }
     let Some(status) = row else { return (cells::right("?", CELL), Role::Stale) };
-    match status.peers.iter().find(|p| p.node_id() == to) {
+    match status.peers.iter().find(|p| p.node_id == to) {
         Some(peer) if hears(peer) => {
             let text = peer.round_trip_us.map_or_else(|| "ok".to_owned(), micros);
             (cells::right(&text, CELL), Role::Good)
@@ -80,7 +80,7 @@ fn hears(peer: &PeerView) -> bool {
 fn one_way(state: &ClusterView, node_ids: &[NodeId]) -> Vec<StyledLine> {
     let peer = |from: NodeId, to: NodeId| {
         let row = state.rows.iter().find(|row| row.node_id == Some(from))?.fresh()?;
-        row.peers.iter().find(|p| p.node_id() == to)
+        row.peers.iter().find(|p| p.node_id == to)
     };
     let mut lines = Vec::new();
     for from in node_ids {
@@ -159,7 +159,7 @@ pub(super) fn detail(state: &ClusterView, index: usize) -> Vec<StyledLine> {
         lines.push(vec![(format!(" {}", pad(label, 14)), Role::Dim), (text, role)]);
     };
     pair("address", row.addr.clone(), Role::Text);
-    if let Some((cause, text)) = &row.error {
+    if let Some(Failure { cause, text }) = &row.error {
         pair("no answer", format!("{}: {text}", cause.code()), Role::Error);
         if let Some((by, ms)) = row.node_id.and_then(|node_id| state.heard_by(node_id)) {
             pair("seen by", format!("n{by}, {} ago", age(ms)), Role::Text);
@@ -203,11 +203,11 @@ fn facts(state: &ClusterView, node: &Node, s: &Status) -> Vec<(&'static str, Str
             format!(
                 "t{} {}, commit {}, applied {}; {} since the snapshot at {}{}",
                 s.last_term,
-                count(s.last_index),
-                count(s.commit),
-                count(s.applied),
+                count(s.last_index.0),
+                count(s.commit.0),
+                count(s.applied.0),
                 bytes(load.log_bytes),
-                count(s.snapshot_index),
+                count(s.snapshot_index.0),
                 snapshot.unwrap_or_default()
             ),
         ),
@@ -238,7 +238,7 @@ fn facts(state: &ClusterView, node: &Node, s: &Status) -> Vec<(&'static str, Str
             format!(
                 "{} resident, CPU {}, clock offset {}",
                 or((s.resident_bytes > 0).then(|| bytes(s.resident_bytes))),
-                or(node.cpu.map(|cpu| format!("{}%", cpu / 10))),
+                or(node.rates.cpu.map(|cpu| format!("{}%", cpu / 10))),
                 or(node.row.skew_ms.map(signed))
             ),
         ),
@@ -248,7 +248,7 @@ fn facts(state: &ClusterView, node: &Node, s: &Status) -> Vec<(&'static str, Str
 /// Whom a node follows, or that it leads, and when that was last confirmed.
 fn leader(s: &Status) -> String {
     let mut text = match s.leader {
-        Some(node_id) if NodeId(node_id) == s.node_id() => "this server".to_owned(),
+        Some(node_id) if node_id == s.node_id => "this server".to_owned(),
         Some(node_id) => format!("n{node_id}"),
         None => "none".to_owned(),
     };
@@ -265,11 +265,11 @@ fn peers(state: &ClusterView, s: &Status) -> Vec<StyledLine> {
     let mut lines = Vec::new();
     for peer in &s.peers {
         let matched = peer.matched.map_or_else(String::new, |index| {
-            let behind = s.last_index.saturating_sub(index);
-            format!(", holds {} ({} behind)", count(index), count(behind))
+            let behind = s.last_index.since(index);
+            format!(", holds {} ({} behind)", count(index.0), count(behind))
         });
         let heard = state
-            .heard_ago(s.node_id(), peer.node_id())
+            .heard_ago(s.node_id, peer.node_id)
             .map_or_else(|| "never seen".to_owned(), |ms| format!("seen {} ago", age(ms)));
         let trip = peer
             .round_trip_us
@@ -279,7 +279,7 @@ fn peers(state: &ClusterView, s: &Status) -> Vec<StyledLine> {
         let live = if peer.live { "connected" } else { "NOT connected" };
         let text = format!("{live}, {heard}{trip}{matched}{refusal}");
         let role = if peer.live { Role::Text } else { Role::Warning };
-        let label = pad(&format!("peer n{}", peer.node_id()), 14);
+        let label = pad(&format!("peer n{}", peer.node_id), 14);
         lines.push(vec![(format!(" {label}"), Role::Dim), (text, role)]);
     }
     lines

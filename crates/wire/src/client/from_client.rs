@@ -1,35 +1,39 @@
 //! Messages from clients.
 
 use crate::convert::with::{
-    cluster_or_zero, fixed_or_none, known, narrow, or_default, or_none, required,
+    bits, cluster_or_zero, fixed, fixed_or_none, known, narrow, or_default, or_none, required,
 };
 use crate::convert::{Convert, conversion, range};
 use crate::message::{
-    ChangePassword, ClientMsg, Credentials, Cursor, Fetch, Hello, MarkEntry, NewToken, Purpose,
+    ChangePassword, Credentials, Cursor, Fetch, Hello, MarkEntry, NewToken, Purpose, Request,
     Search, SendRun,
 };
+use crate::pb::attribute::Attribute::OpenMentions;
 use crate::pb::client_frame::Frame;
+use crate::types::mention_all_attribute;
+use crate::web::Pairing;
 use crate::{WireError, pb};
 use bytes::Bytes;
-use rustchat_chat::ids::{ConversationId, Position};
-use rustchat_chat::limits;
+use rustchat_chat::command::{RoomAction, RoomSetting};
+use rustchat_chat::ids::{ConversationId, Position, Seq};
+use rustchat_chat::rooms::Switch;
 
-conversion!(struct ClientMsg = pb::ClientFrame (frame: known("client message")));
-conversion!(enum ClientMsg = Frame {
+conversion!(struct Request = pb::ClientFrame (frame: known("client message")));
+conversion!(enum Request = Frame {
     Hello(hello: _) = Hello,
     Register(credentials: _) = Register,
     Login(credentials: _) = Login,
     Token { name, token, signature } = Token(pb::Token),
     Resume { cursor: or_default, have: _ } = Resume(pb::Resume),
-    Send { runs: _, confirmed } = Send(pb::Send)
-        except { signature: Bytes::new() } before(check_window),
+    Send { runs: _, confirmed } = Send(pb::Send) except { signature: Bytes::new() },
     Mark(marks: _) = Mark(pb::Mark),
     Fetch(fetch: _) = Fetch,
     FetchMessage {
         request,
         conversation: _,
         message: required("message id"),
-    } = FetchMessage(pb::FetchMessage) except { with_changes: false },
+        with_changes,
+    } = FetchMessage(pb::FetchMessage),
     Lookup { request, name } = Lookup(pb::Lookup),
     IrcAccess { request } = AskIrcAccess(pb::AskIrcAccess),
     Devices { request } = Devices(pb::Devices),
@@ -49,37 +53,40 @@ conversion!(enum ClientMsg = Frame {
     SetPresence { visible, others } = SetPresence(pb::SetPresence),
     Writing(conversation: _) = Writing(pb::Writing),
     Ping(token) = Ping(pb::Ping),
+    SetAttribute { request, attribute: required("attribute") } = SetAttribute(pb::SetAttribute),
+    WatchPeople { since_ms } = WatchPeople(pb::WatchPeople),
+    DeviceNames { request } = AskDeviceNames(pb::AskDeviceNames),
+    SuggestDeviceName(name) = SuggestDeviceName(pb::SuggestDeviceName),
+    IrcServers { request } = AskIrcServers(pb::AskIrcServers),
+    Upload(part: _) = Upload,
+    CancelUpload(id: _) = CancelUpload(pb::CancelUpload),
+    File { request, range: required("range of a file") } = FetchFile(pb::FetchFile),
+    WebUrls { request } = AskWebUrls(pb::AskWebUrls),
+    Pair(pairing: _) = Pair,
 } to_pb {
+    &Self::ChangeRoom {
+        request,
+        room,
+        action: RoomAction::Set { setting: RoomSetting::Switch(Switch::MentionAll, on), version },
+    } => {
+        let attribute = Some(mention_all_attribute(room, on, version));
+        Frame::SetAttribute(pb::SetAttribute { request, attribute })
+    }
     Self::NewToken { request, token } => {
         Frame::NewToken(pb::NewToken { request: *request, ..token.to_pb() })
     }
 } from_pb {
     Frame::NewToken(t) => Self::NewToken { request: t.request, token: NewToken::from_pb(t)? },
-    Frame::SetAttribute(_)
-    | Frame::WatchPeople(_)
-    | Frame::AskDeviceNames(_)
-    | Frame::AskIrcServers(_)
-    | Frame::AskWebUrls(_)
-    | Frame::Pair(_)
-    | Frame::Upload(_)
-    | Frame::CancelUpload(_)
-    | Frame::FetchFile(_)
-    | Frame::SuggestDeviceName(_) => return Err(WireError::Unknown("client message")),
+    Frame::SetAttribute(pb::SetAttribute {
+        request,
+        attribute: Some(pb::Attribute { attribute: Some(OpenMentions(change)) }),
+    }) => Self::ChangeRoom { request, room: ConversationId(change.room), action: change.into() },
 });
-
-/// Rejects more messages than the largest window: a correct client never sends them.
-fn check_window(send: &pb::Send) -> Result<(), WireError> {
-    let messages: usize = send.runs.iter().map(|run| run.bodies.len()).sum();
-    if messages > limits::WINDOW_MESSAGES as usize {
-        return Err(WireError::Field("number of messages"));
-    }
-    Ok(())
-}
 
 conversion!(struct Hello = pb::Hello {
     min,
     max,
-    features,
+    features: bits,
     purpose: _,
     device: or_none,
     placed,
@@ -122,11 +129,15 @@ impl Convert<pb::Login> for Credentials {
     }
 }
 
+conversion!(struct Pairing = pb::Pair {
+    secret: fixed("secret of a link"),
+    key as device_key: fixed_or_none("device key"),
+});
 conversion!(struct ChangePassword = pb::ChangePassword { request, old, new, keep_devices });
 
 conversion!(struct Cursor = pb::Cursor { cluster: cluster_or_zero, generation, positions: _ });
-conversion!(struct Position = pb::Position { group: narrow("group"), index });
-conversion!(struct (ConversationId, u64) = pb::Have (conversation: _, seq));
+conversion!(struct Position = pb::Position { group: narrow("group"), index: _ });
+conversion!(struct (ConversationId, Seq) = pb::Have (conversation: _, seq: _));
 
 conversion!(struct SendRun = pb::SendRun {
     group: narrow("group"),
@@ -142,14 +153,15 @@ fn check_run(run: &pb::SendRun) -> Result<(), WireError> {
     range(run.first_number, run.bodies.len() as u64, "send number")
 }
 
-conversion!(struct MarkEntry = pb::MarkEntry { conversation: _, user: _, delivered, read });
+conversion!(struct MarkEntry = pb::MarkEntry { conversation: _, user: _, delivered: _, read: _ });
 conversion!(struct Fetch = pb::Fetch {
     request,
     conversation: _,
-    from,
-    to,
+    from: _,
+    to: _,
     current,
-} except { with_changes: false });
+    with_changes,
+});
 conversion!(struct Search = pb::Search {
     request,
     words,

@@ -1,34 +1,34 @@
 //! Messages from servers.
 
 use crate::convert::with::{
-    cluster_or_zero, fixed, fixed_or_zero, former_clusters, known, narrow, or_default, or_none,
-    required,
+    bits, cluster_or_zero, fixed, fixed_or_zero, former_clusters, known, narrow, or_default,
+    or_none, required,
 };
 use crate::convert::{Convert, conversion, range};
 use crate::message::{
     Ack, ClusterState, ConversationInfo, DeviceCertificate, DeviceInfo, IrcAccess, Matches, Member,
-    OutcomeRun, Ready, ServerMsg, Welcome, Where,
+    NO_REQUEST, OutcomeRun, Person, Ready, Reply, WARNING, Welcome, Where,
 };
 use crate::pb::server_frame::Frame;
 use crate::{WireError, pb};
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ConversationId, Group, Position};
+use rustchat_chat::ids::{ConversationId, Group, LogIndex, Position, Seq};
 use rustchat_chat::refusal::Refusal;
 
-conversion!(struct ServerMsg = pb::ServerFrame (frame: known("server message")));
-conversion!(enum ServerMsg = Frame {
+conversion!(struct Reply = pb::ServerFrame (frame: known("server message")));
+conversion!(enum Reply = Frame {
     Welcome(welcome: _) = Welcome,
     Redirect(to: required("server address")) = Redirect(pb::Redirect),
     Where(servers: _) = Where,
     Status(status: _) = Status,
-    Refused { request, refusal as code: _, text } = Refused(pb::Refused),
+    RequestRefused { request, refusal as code: _, text } = Refused(pb::Refused),
     Authenticated { user: _, name, token } = Authenticated(pb::Authenticated),
     Ready(ready: _) = Ready,
     Conversations(conversations: _) = Conversations(pb::Conversations),
-    Push { runs: _, index } = Push(pb::Runs),
+    Push { runs: _, index: _ } = Push(pb::Runs),
     Ack(ack: _) = Ack,
     Marked(marks: _) = Marked(pb::Marked),
-    History { request, conversation: _, from, to, runs: _ } = History(pb::History),
+    History { request, conversation: _, from: _, to: _, runs: _ } = History(pb::History),
     Found { request, user: _, name, conversation: or_none } = Found(pb::Found),
     Devices { request, devices: _ } = DeviceList(pb::DeviceList),
     Certified { request, certificate: required("certificate") } = Certified(pb::Certified),
@@ -43,29 +43,49 @@ conversion!(enum ServerMsg = Frame {
     GoAway { retry_after_ms, text } = GoAway(pb::GoAway) except { code: 0 },
     Pong(token) = Pong(pb::Pong),
     Cluster(state: _) = Cluster,
-    Features(features) = Features(pb::Features),
+    Features(features: bits) = Features(pb::Features),
+    Details(details: _) = Details,
+    People { people: _, complete_ms } = People(pb::People),
+    DeviceNames { request, devices: _ } = DeviceNames(pb::DeviceNames),
+    IrcServers { request, servers: _, unknown } = IrcServers(pb::IrcServers),
+    Uploaded { request, stored } = Uploaded(pb::Uploaded),
+    File { request, part: or_default } = FetchedFile(pb::FetchedFile),
+    WebUrls { request, urls, complete } = WebUrls(pb::WebUrls),
 } to_pb {
+    Self::UploadRefused { request, refusal } => {
+        Frame::UploadRefused(pb::UploadRefused { request: *request, ..refusal.to_pb() })
+    }
+    Self::SessionRefused { refusal, text } => refused(NO_REQUEST, *refusal, text),
+    Self::Warning { cause, text } => refused(WARNING, *cause, text),
+    Self::AdminAccepted => Frame::Done(pb::Done { request: NO_REQUEST }),
     Self::IrcAccess { request, access } => {
         Frame::IrcAccess(pb::IrcAccess { request: *request, ..access.to_pb() })
     }
 } from_pb {
     Frame::IrcAccess(a) => Self::IrcAccess { request: a.request, access: IrcAccess::from_pb(a)? },
-    Frame::Details(_) | Frame::People(_) | Frame::DeviceNames(_) | Frame::IrcServers(_)
-    | Frame::WebUrls(_)
-    | Frame::Uploaded(_)
-    | Frame::UploadRefused(_)
-    | Frame::FetchedFile(_) => {
-        return Err(WireError::Unknown("server message"));
+    Frame::UploadRefused(refused) => {
+        Self::UploadRefused { request: refused.request, refusal: Convert::from_pb(refused)? }
     }
+    Frame::Refused(pb::Refused { request: NO_REQUEST, code, text }) => {
+        Self::SessionRefused { refusal: Refusal::from_pb(code)?, text }
+    }
+    Frame::Refused(pb::Refused { request: WARNING, code, text }) => {
+        Self::Warning { cause: Refusal::from_pb(code)?, text }
+    }
+    Frame::Done(pb::Done { request: NO_REQUEST }) => Self::AdminAccepted,
 });
+
+fn refused(request: u32, refusal: Refusal, text: &str) -> Frame {
+    Frame::Refused(pb::Refused { request, code: refusal.code(), text: text.to_owned() })
+}
 
 conversion!(struct Welcome = pb::Welcome {
     version,
-    features,
+    features: bits,
     cluster: cluster_or_zero,
     cluster_name,
     generation,
-    seat,
+    node_id as seat: _,
     servers: _,
     state: or_default,
     began_ms,
@@ -97,7 +117,7 @@ conversion!(struct DeviceCertificate = pb::DeviceCertificate {
     device: _,
     key: fixed("device key"),
     until_ms,
-    seat,
+    node_id as seat: _,
     signature,
 });
 
@@ -105,12 +125,20 @@ conversion!(struct ConversationInfo = pb::Conversation {
     id: _,
     kind: _,
     members: _,
-    last_seq,
+    last_seq: _,
     title,
     last_at_ms,
     room: _,
 });
-conversion!(struct Member = pb::Member { user: _, name, delivered, read, role: _ });
+conversion!(struct Member = pb::Member { user: _, name, delivered: _, read: _, role: _ });
+conversion!(struct Person = pb::Person {
+    user: _,
+    name,
+    full_name,
+    away,
+    is_bot as bot,
+    is_disabled as disabled,
+});
 conversion!(struct Matches = pb::Matches { request, runs: _, back_to_ms, searched });
 
 impl Convert<pb::Ack> for Ack {
@@ -130,7 +158,7 @@ impl Convert<pb::Ack> for Ack {
             upto: a.upto,
             outcomes: Vec::from_pb(a.outcomes)?,
             expected: (a.expected != 0).then_some(a.expected),
-            index: a.position.map_or(0, |p| p.index),
+            index: LogIndex(a.position.map_or(0, |position| position.index)),
         })
     }
 }
@@ -140,7 +168,7 @@ impl Convert<pb::Outcome> for OutcomeRun {
         let Self { first_number, count, outcome } = *self;
         let numbers = pb::Outcome { first_number, count, ..pb::Outcome::default() };
         match outcome {
-            Outcome::Committed { conversation, first_seq, at_ms } => {
+            Outcome::Committed { conversation, first_seq: Seq(first_seq), at_ms } => {
                 pb::Outcome { conversation: conversation.0, first_seq, at_ms, ..numbers }
             }
             Outcome::Accepted { conversation, at_ms } => {
@@ -157,7 +185,7 @@ impl Convert<pb::Outcome> for OutcomeRun {
             (0, 0) => Outcome::Accepted { conversation, at_ms: o.at_ms },
             (0, first_seq) => {
                 range(first_seq, u64::from(o.count), "seq")?;
-                Outcome::Committed { conversation, first_seq, at_ms: o.at_ms }
+                Outcome::Committed { conversation, first_seq: Seq(first_seq), at_ms: o.at_ms }
             }
             (code, _) => Outcome::Refused(Refusal::from_pb(code)?),
         };

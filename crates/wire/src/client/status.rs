@@ -1,21 +1,25 @@
 //! A server's report about itself.
 
 use crate::code::EventKind;
-use crate::convert::conversion;
-use crate::convert::with::{cluster_or_zero, or_default, required};
-use crate::status::{Elections, Event, LastLeader, LinkView, Load, MemberView, PeerView, Status};
+use crate::convert::with::{cluster_or_zero, or_default, or_none, required};
+use crate::convert::{Convert, conversion};
+use crate::status::{
+    BackupNote, Elections, Event, GatewayProblem, GatewayStatus, LastLeader, LinkView, Load,
+    MemberView, PeerView, Status, Undelivered,
+};
 use crate::{WireError, pb};
+use rustchat_chat::ids::ClusterId;
 
 conversion!(struct Status = pb::Status {
-    seat,
+    node_id as seat: _,
     role: _,
     term,
-    vote,
+    vote: _,
     last_term,
-    last_index,
-    commit,
-    applied,
-    leader,
+    last_index: _,
+    commit: _,
+    applied: _,
+    leader: _,
     sessions,
     cluster: cluster_or_zero,
     cluster_name,
@@ -25,12 +29,12 @@ conversion!(struct Status = pb::Status {
     live,
     store,
     version,
-    snapshot_index,
+    snapshot_index: _,
     hash,
     heartbeat_age_ms,
     quorum_ack_age_ms,
-    raft_id,
-    links,
+    raft_id: _,
+    links: _,
     fsyncs,
     resident_bytes,
     ready,
@@ -47,26 +51,62 @@ conversion!(struct Status = pb::Status {
     build,
     certificate_until_ms,
     clusters: _,
-    format,
-    known_format,
+    format: or_none,
+    known_format: or_none,
     format_since_ms,
     space: _,
     registration,
     backup_at_ms,
     is_copy,
     shards: _,
-} except { details: None });
+} except { details: None } + pb::StatusDetails {
+    old_data,
+    lag_ms,
+    lag_bytes,
+    irc: _,
+    web_urls,
+    gateways: _,
+    last_backup: _,
+} except { links: Vec::new() });
+
+/// Protobuf has some fields in a nested message, which lists the links a second time.
+impl Convert<pb::Status> for Status {
+    fn to_pb(&self) -> pb::Status {
+        let (status, mut details): (pb::Status, pb::StatusDetails) = self.to_pb();
+        details.links = self.clusters.iter().filter_map(link_details).collect();
+        let has_details = details != pb::StatusDetails::default();
+        pb::Status { details: has_details.then_some(details), ..status }
+    }
+
+    fn from_pb(mut message: pb::Status) -> Result<Self, WireError> {
+        let mut details = message.details.take().unwrap_or_default();
+        let links = std::mem::take(&mut details.links);
+        let mut status = Self::from_pb((message, details))?;
+        for pb::LinkDetails { cluster, refused, undelivered_ms } in links {
+            let cluster = ClusterId::from_pb(cluster)?;
+            for link in status.clusters.iter_mut().filter(|link| link.cluster == cluster) {
+                link.undelivered.get_or_insert(Undelivered { refused, last_ms: undelivered_ms });
+            }
+        }
+        Ok(status)
+    }
+}
+
+fn link_details(link: &LinkView) -> Option<pb::LinkDetails> {
+    let Undelivered { refused, last_ms } = link.undelivered?;
+    Some(pb::LinkDetails { cluster: link.cluster.to_pb(), refused, undelivered_ms: last_ms })
+}
 
 conversion!(struct PeerView = pb::PeerView {
-    seat,
+    node_id as seat: _,
     live,
     heard_ms,
     round_trip_us,
-    matched,
+    matched: _,
     refusal,
 });
 conversion!(struct MemberView = pb::MemberView {
-    raft_id,
+    raft_id: _,
     server: required("server"),
     voter,
     held,
@@ -81,7 +121,7 @@ conversion!(struct Elections = pb::Elections {
     leaderless_total_ms,
     last_leader: _,
 });
-conversion!(struct LastLeader = pb::LastLeader { seat, term, lost_at_ms, cause: _ });
+conversion!(struct LastLeader = pb::LastLeader { node_id as seat: _, term, lost_at_ms, cause: _ });
 
 conversion!(struct Load = pb::Load {
     cpu_ms,
@@ -99,10 +139,10 @@ conversion!(struct Load = pb::Load {
 conversion!(struct Event = pb::Event {
     id,
     at_ms,
-    seat,
+    node_id as seat: _,
     term,
     kind: _,
-    peer,
+    peer: _,
     granted,
     cause: _,
     took_ms,
@@ -135,4 +175,14 @@ conversion!(struct LinkView = pb::LinkView {
     taken_ms,
     turned_down,
     broken,
+} plus undelivered = None);
+
+conversion!(struct GatewayStatus = pb::GatewayStatus {
+    kind: _,
+    state: _,
+    listen,
+    certificate_until_ms,
+    problems: _,
 });
+conversion!(struct GatewayProblem = pb::GatewayProblem { cause: _, text });
+conversion!(struct BackupNote = pb::BackupNote { at_ms, node_id as seat: _ });

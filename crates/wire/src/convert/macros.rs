@@ -6,12 +6,13 @@
 /// ```text
 /// conversion!(struct Run = pb::Run { at_ms, sender: _, bodies: _ } before(check_run));
 /// conversion!(struct (DeviceId, String) = pb::TokenLabel (device: _, label));
-/// conversion!(enum ClientMsg = Frame {
+/// conversion!(enum Request = Frame {
 ///     Hello(hello: _) = Hello,                         // Frame::Hello holds the one field
 ///     Lookup { request, name } = Lookup(pb::Lookup),   // it holds a message with these fields
 /// });
 /// conversion!(numbers Kind, "kind of conversation" { Direct = 1, Room = 2 });
 /// conversion!(newtype DeviceId = Bytes: fixed("device id"));
+/// conversion!(bytes Append = pb::AppendRequest);       // adds the methods `encode` and `decode`
 /// ```
 ///
 /// Fields are decoded in the order of the list, which decides the error if several are invalid.
@@ -28,8 +29,12 @@
 /// |---|---|
 /// | `except { name: value }` | protobuf fields that are written with this value and not read |
 /// | `before(function)` | gets the message before it is decoded, to refuse or amend it |
+/// | `plus name = value` | our field that protobuf lacks, and its value after decoding |
+/// | `plus name = set, flags { flag: member }` | our set, with a protobuf `bool` for each member |
+/// | `+ pb::Other { FIELDS }` | the other fields are in a second message; converts to the pair |
 ///
-/// Irregular variants follow the list as plain match arms: `to_pb { ARMS } from_pb { ARMS }`.
+/// Irregular variants follow the list as plain match arms: `to_pb { ARMS } from_pb { ARMS }`. They
+/// are tried first.
 macro_rules! conversion {
     (
         struct $own:ty = pb::$message:ident $fields:tt
@@ -48,6 +53,44 @@ macro_rules! conversion {
         }
     };
     (
+        struct $own:ty = pb::$message:ident { $($fields:tt)* }
+        plus $extra:ident = $initial:expr $(, flags { $($flag:ident: $member:expr),* $(,)? })?
+    ) => {
+        impl $crate::convert::Convert<pb::$message> for $own {
+            fn to_pb(&self) -> pb::$message {
+                let conversion!(@own [] { $($fields)* $extra }) = self;
+                let _ = $extra;
+                conversion!(
+                    @encode [$message $({ $($flag: $extra.contains($member)),* })?] { $($fields)* }
+                )
+            }
+
+            fn from_pb(message: pb::$message) -> Result<Self, $crate::WireError> {
+                let $extra = $initial $($(.with($member, message.$flag))*)?;
+                conversion!(@decode [message $message $({ $($flag: ()),* })?] { $($fields)* });
+                Ok(conversion!(@own [] { $($fields)* $extra }))
+            }
+        }
+    };
+    (
+        struct $own:ty = pb::$first:ident { $($first_fields:tt)* } except $first_except:tt
+        + pb::$second:ident { $($second_fields:tt)* } except $second_except:tt
+    ) => {
+        impl $crate::convert::Convert<(pb::$first, pb::$second)> for $own {
+            fn to_pb(&self) -> (pb::$first, pb::$second) {
+                let conversion!(@own [] { $($first_fields)* $($second_fields)* }) = self;
+                let first = conversion!(@encode [$first $first_except] { $($first_fields)* });
+                (first, conversion!(@encode [$second $second_except] { $($second_fields)* }))
+            }
+
+            fn from_pb((first, second): (pb::$first, pb::$second)) -> Result<Self, $crate::WireError> {
+                conversion!(@decode [first $first $first_except] { $($first_fields)* });
+                conversion!(@decode [second $second $second_except] { $($second_fields)* });
+                Ok(conversion!(@own [] { $($first_fields)* $($second_fields)* }))
+            }
+        }
+    };
+    (
         enum $own:ty = $oneof:path {$(
             $variant:ident $fields:tt = $case:ident
             $((pb::$message:ident) $(except $except:tt)? $(before($before:ident))?)?
@@ -58,24 +101,36 @@ macro_rules! conversion {
             fn to_pb(&self) -> $oneof {
                 type Oneof = $oneof;
                 match self {
+                    $($($to_pb)*)?
                     $(conversion!(@own [$variant] $fields) => {
                         Oneof::$case(conversion!(@encode [$($message $($except)?)?] $fields))
                     })*
-                    $($($to_pb)*)?
                 }
             }
 
             fn from_pb(oneof: $oneof) -> Result<Self, $crate::WireError> {
                 type Oneof = $oneof;
                 Ok(match oneof {
+                    $($($from_pb)*)?
                     $(Oneof::$case(value) => {
                         conversion!(
                             @decode [value $($message $($except)? $(, $before)?)?] $fields
                         );
                         conversion!(@own [$variant] $fields)
                     })*
-                    $($($from_pb)*)?
                 })
+            }
+        }
+    };
+    (bytes $own:ty = $message:ty) => {
+        impl $own {
+            pub fn encode(&self) -> bytes::Bytes {
+                $crate::convert::encode::<$message>(self)
+            }
+
+            /// The value's byte fields share `bytes`.
+            pub fn decode(bytes: bytes::Bytes) -> Result<Self, $crate::WireError> {
+                $crate::convert::decode::<$message, _>(bytes)
             }
         }
     };

@@ -11,7 +11,7 @@ pub(crate) mod with;
 pub(crate) use macros::conversion;
 
 use super::WireError;
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use prost::Message;
 
 /// A type that protobuf represents as `P`.
@@ -31,8 +31,8 @@ pub(crate) fn decode<M: Message + Default, T: Convert<M>>(bytes: Bytes) -> Resul
     T::from_pb(read(bytes)?)
 }
 
-/// Decodes a message; its byte fields share `bytes`.
-pub(crate) fn read<M: Message + Default>(bytes: Bytes) -> Result<M, WireError> {
+/// Decodes a message; its byte fields share `bytes`, or are copies if that is a slice.
+pub(crate) fn read<M: Message + Default>(bytes: impl Buf) -> Result<M, WireError> {
     M::decode(bytes).map_err(|e| WireError::Malformed(e.to_string()))
 }
 

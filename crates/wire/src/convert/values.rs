@@ -6,7 +6,8 @@ use crate::code::{Code, KnownCode};
 use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::{
-    ChangeId, ClusterId, ConversationId, DeviceId, LogIndex, LoginId, NodeId, Seq, UserId,
+    ChangeId, ClusterId, ConversationId, DeviceId, Format, LogIndex, LoginId, NodeId, RaftId, Seq,
+    UserId,
 };
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::refusal::Refusal;
@@ -16,6 +17,8 @@ use std::collections::BTreeSet;
 conversion!(newtype ConversationId = u64);
 conversion!(newtype LogIndex = u64);
 conversion!(newtype NodeId = u32);
+conversion!(newtype RaftId = u64);
+conversion!(newtype Format = u32);
 conversion!(newtype Seq = u64);
 conversion!(newtype ChangeId = Bytes: fixed("change"));
 conversion!(newtype ClusterId = Bytes: fixed("cluster id"));
@@ -73,16 +76,6 @@ impl<T: KnownCode> Convert<String> for Code<T> {
 
     fn from_pb(text: String) -> Result<Self, WireError> {
         Ok(text.into())
-    }
-}
-
-impl Convert<u32> for u32 {
-    fn to_pb(&self) -> u32 {
-        *self
-    }
-
-    fn from_pb(number: u32) -> Result<Self, WireError> {
-        Ok(number)
     }
 }
 

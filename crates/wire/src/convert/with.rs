@@ -3,9 +3,11 @@
 
 use super::{Convert, array, each, need};
 use crate::WireError;
+use bitflags::Flags;
 use bytes::Bytes;
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
+use rustchat_chat::refusal::Refusal;
 
 /// A message that must be present.
 pub(crate) mod required {
@@ -172,5 +174,41 @@ pub(crate) mod former_clusters {
             return Err(WireError::Field("former clusters"));
         }
         Vec::from_pb(clusters)
+    }
+}
+
+/// A set of feature bits, including those of newer versions.
+pub(crate) mod bits {
+    use super::*;
+
+    pub(crate) fn to_pb<F: Flags>(flags: &F) -> F::Bits {
+        flags.bits()
+    }
+
+    pub(crate) fn from_pb<F: Flags>(bits: F::Bits) -> Result<F, WireError> {
+        Ok(F::from_bits_retain(bits))
+    }
+}
+
+/// A refusal that apply has written into a row or an export.
+pub(crate) mod stored_refusal {
+    use super::*;
+
+    pub(crate) fn to_pb(refusal: &Refusal) -> u32 {
+        refusal.code()
+    }
+
+    pub(crate) fn from_pb(code: u32) -> Result<Refusal, WireError> {
+        Refusal::from_stored_code(code).ok_or(WireError::Unknown("refusal"))
+    }
+}
+
+/// The same; 0 for `None`.
+pub(crate) mod stored_refusal_or_none {
+    pub(crate) use super::or_none::to_pb;
+    use super::*;
+
+    pub(crate) fn from_pb(code: u32) -> Result<Option<Refusal>, WireError> {
+        if code == 0 { Ok(None) } else { stored_refusal::from_pb(code).map(Some) }
     }
 }

@@ -2,17 +2,15 @@
 //! and rows of the state.
 
 use crate::WireError;
-use crate::additions::{ClientFrame, ServerFrame};
-use crate::client::{
-    decode_client, decode_client_frame, decode_server, decode_server_frame, encode_added_request,
-    encode_client, encode_notice, encode_request, encode_server,
-};
+use crate::client::{decode_reply, decode_request, encode_reply, encode_request};
 use crate::link::{
     decode_answer as decode_link_answer, decode_ask, encode_answer as encode_link_answer,
     encode_ask,
 };
 use crate::log::{decode_command, encode_command};
-use crate::peer::{Credit, Lane, MessageKind, PeerFrame, PeerHello, PeerReport, Position};
+use crate::peer::{
+    Credit, Lane, MessageKind, PeerFeatures, PeerFrame, PeerHello, PeerPosition, PeerReport,
+};
 use crate::presence::PeerPresence;
 use crate::raft::tests::Random;
 use crate::raft::{
@@ -30,7 +28,7 @@ use crate::stored::{
 use bytes::Bytes;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{Format, LogIndex, RaftId};
 use rustchat_chat::limits;
 use rustchat_testing::fuzz::{bytes, fuzz};
 use std::fmt::Debug;
@@ -95,40 +93,16 @@ fn frames_of_clients_and_servers() {
     let client = Codec {
         name: "client",
         max_bytes: TIMES * limits::FRAME_CLIENT,
-        valid: |rng| encode_client(&random::client_msg(rng)),
-        check: |bytes| round_trip(bytes, decode_client, encode_client),
+        valid: |rng| encode_request(&random::request(rng)),
+        check: |bytes| round_trip(bytes, decode_request, encode_request),
     };
     let server = Codec {
         name: "server",
         max_bytes: TIMES_SERVER * limits::FRAME_SERVER,
-        valid: |rng| encode_server(&random::server_msg(rng)),
-        check: |bytes| round_trip(bytes, decode_server, encode_server),
+        valid: |rng| encode_reply(&random::reply(rng)),
+        check: |bytes| round_trip(bytes, decode_reply, encode_reply),
     };
-    let request = Codec {
-        name: "request",
-        max_bytes: TIMES * limits::FRAME_CLIENT,
-        valid: |rng| encode_added_request(&random::additions::request(rng)),
-        check: |bytes| {
-            round_trip(bytes, decode_client_frame, |frame| match frame {
-                ClientFrame::Released { message, with_changes } => {
-                    encode_request(message, *with_changes)
-                }
-                ClientFrame::Added(request) => encode_added_request(request),
-            })
-        },
-    };
-    let notice = Codec {
-        name: "notice",
-        max_bytes: TIMES_SERVER * limits::FRAME_SERVER,
-        valid: |rng| encode_notice(&random::additions::notice(rng)),
-        check: |bytes| {
-            round_trip(bytes, decode_server_frame, |frame| match frame {
-                ServerFrame::Released(message) => encode_server(message),
-                ServerFrame::Added(notice) => encode_notice(notice),
-            })
-        },
-    };
-    each("fuzz::decoders::frames_of_clients_and_servers", &[client, server, request, notice]);
+    each("fuzz::decoders::frames_of_clients_and_servers", &[client, server]);
 }
 
 #[test]
@@ -167,9 +141,9 @@ fn peer_frame(rng: &mut StdRng) -> PeerFrame {
             now_ms: rng.random::<u64>().max(1),
             disk_space: rng.random(),
             file_space: random::some(rng, Rng::random),
-            position: random::some(rng, |rng| Position {
+            position: random::some(rng, |rng| PeerPosition {
                 applied: LogIndex(rng.random()),
-                ..Position::default()
+                ..PeerPosition::default()
             }),
         }),
     }
@@ -179,19 +153,19 @@ fn peer_hello(rng: &mut StdRng) -> PeerHello {
     PeerHello {
         min: 1,
         max: random::small(rng),
-        features: rng.random(),
-        format: rng.random(),
+        features: PeerFeatures::from_bits_retain(rng.random()),
+        format: Format(rng.random()),
         cluster: random::some(rng, random::cluster),
         generation: rng.random(),
         node_id: random::node_id(rng),
-        raft_id: rng.random(),
+        raft_id: RaftId(rng.random()),
         incarnation: rng.random(),
         membership_digest: random::blob(rng, 32),
         pristine: rng.random(),
         cluster_name: random::text(rng),
         to_node_id: random::node_id(rng),
         acknowledged: LogIndex(rng.random()),
-        to_raft_id: rng.random(),
+        to_raft_id: Some(RaftId(rng.random())),
         rejoin: rng.random(),
         refusal: random::some(rng, |_| "no".into()),
         address: random::addresses(rng, 1).remove(0),
@@ -253,7 +227,8 @@ fn consensus() -> Vec<Codec> {
         message!(VoteAnswer, |r| {
             VoteAnswer { vote: r.vote(), granted: true, last: r.some_id() }.encode()
         }),
-        message!(Transfer, |r| Transfer { from: r.vote(), to: 7, last: r.some_id() }.encode()),
+        message!(Transfer, |r| Transfer { from: r.vote(), to: RaftId(7), last: r.some_id() }
+            .encode()),
         message!(TransferAnswer, |r| r.bytes()),
         message!(Forward, |r| Forward {
             items: r.some(|r| ForwardedItem { bytes: r.bytes(), messages: 9 })

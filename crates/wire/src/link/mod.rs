@@ -6,19 +6,16 @@ use super::files::{FilePart, FileRange, GuestFileRange};
 use super::message::Challenge;
 use super::presence::LinkPresence;
 use super::value_limits::{self, Bound};
-use crate::convert::with::{fixed_or_zero, known};
+use crate::convert::with::{bits, fixed_or_zero, known};
 use crate::convert::{self, conversion};
 use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::{ClusterId, NodeId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::links::{ChainHash, Export};
+use rustchat_chat::links::{ChainHash, Export, LinkFeatures};
 
 /// Version of the protocol between clusters.
 pub const VERSION: u32 = 1;
-
-/// Feature bit of the hello that opens a link: the welcome should have all former IDs.
-pub const ALL_FORMER_IDS: u64 = 256;
 
 /// No other text that is signed with a server's key starts with this.
 const HELLO: &[u8] = b"rustchat link hello 1";
@@ -52,8 +49,7 @@ pub struct LinkHello {
     pub cluster: ClusterId,
     pub name: String,
     pub generation: u64,
-    /// The cluster's feature bits; see [`Link::features`](rustchat_chat::links::Link::features).
-    pub features: u64,
+    pub features: LinkFeatures,
     /// Node ID of the signing server.
     pub node_id: NodeId,
     /// Over [`signed`], see `rustchat_net::tls::Hint`.
@@ -82,8 +78,7 @@ pub enum LinkAnswer {
     Hello {
         /// The protocol version to use.
         version: u32,
-        /// The asked cluster's feature bits, as in [`LinkHello`].
-        features: u64,
+        features: LinkFeatures,
     },
     /// Answer to [`LinkAsk::Pull`].
     Exports(Exports),
@@ -207,7 +202,7 @@ conversion!(struct LinkHello = pb::LinkHello {
     cluster: _,
     name,
     generation,
-    features,
+    features: bits,
     node_id as seat: _,
     signature,
 });
@@ -221,7 +216,7 @@ conversion!(struct Pull = pb::Pull {
 
 conversion!(struct LinkAnswer = pb::LinkAnswer (answer: known("answer")));
 conversion!(enum LinkAnswer = pb::link_answer::Answer {
-    Hello { version, features } = Hello(pb::LinkWelcome),
+    Hello { version, features: bits } = Hello(pb::LinkWelcome),
     Exports(exports: _) = Exports,
     Resolved { user: _, name } = Resolved(pb::Resolved),
     Relayed {} = Relayed(pb::Relayed),

@@ -1,7 +1,8 @@
 //! Other clusters: their rows, the commands about them, and exports.
 
 use crate::convert::with::{
-    cluster_or_zero, fixed, fixed_or_zero, former_clusters, known, or_default, required,
+    bits, cluster_or_zero, fixed, fixed_or_zero, former_clusters, known, or_default, required,
+    stored_refusal,
 };
 use crate::convert::{Convert, conversion, range};
 use crate::pb::export::Export as Kind;
@@ -65,7 +66,12 @@ conversion!(enum RoomUpdate = pb::exported_room::News {
     Settings(settings: _) = Settings,
     Posted { run: required("run"), members, may_mention_all, is_relayed } = Posted(pb::RoomPosts),
     Role { user: _, role: _, answers: change_or_zero } = Role(pb::RoomRole),
-    Refused { device: _, first_number, count, refusal as code: _ } = Refused(pb::RoomRefused),
+    Refused {
+        device: _,
+        first_number,
+        count,
+        refusal as code: stored_refusal,
+    } = Refused(pb::RoomRefused),
     TurnedDown(messages: _) = TurnedDown,
     Written(run: _) = Written,
     Renamed { user: _, name } = Renamed(pb::RenamedUser),
@@ -85,7 +91,7 @@ conversion!(struct TurnedDown = pb::TurnedDown {
     device: _,
     first_number,
     count,
-    refusal as code: _,
+    refusal as code: stored_refusal,
 });
 
 /// All zero, encoded as empty, if an update answers no change.
@@ -129,7 +135,7 @@ conversion!(struct Link = pb::LinkRow {
     refused,
     undelivered_ms,
     rows,
-    features,
+    features: bits,
     last_room_export as news_began_ms + news_position: _,
 } before(check_positions));
 conversion!(struct Imported = pb::LinkPlace { generation, position, hash: fixed_or_zero("hash") });

@@ -2,13 +2,18 @@
 
 use crate::convert::conversion;
 use crate::convert::with::{
-    copied, fixed, fixed_or_none, former_clusters, known, narrow, required,
+    bits, copied, fixed, fixed_or_none, former_clusters, known, narrow, required,
 };
+use crate::pb::attribute::Attribute::OpenMentions;
 use crate::pb::command::Command as Kind;
+use crate::types::mention_all_attribute;
 use crate::{WireError, pb};
 use rustchat_chat::command::{
-    AddDevice, Advance, Attach, Command, Register, RemoveDevice, Send, SessionRef, SetPassword,
+    AddDevice, Advance, Attach, ChangeRoom, Command, Register, RemoveDevice, Requester, RoomAction,
+    RoomSetting, Send, SessionRef, SetPassword,
 };
+use rustchat_chat::ids::{ChangeId, ConversationId};
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::{Invitation, Registration};
 
 conversion!(struct Command = pb::Command (command: known("command")));
@@ -26,7 +31,7 @@ conversion!(enum Command = Kind {
     Shards(command: _) = Shards,
     Send(send: _) = Send,
     Marks(marks: _) = Marks(pb::AdvanceMarks),
-    SetFormat(format) = RaiseFormat(pb::RaiseFormat),
+    SetFormat(format: _) = RaiseFormat(pb::RaiseFormat),
     ChangeRoom(change: _) = ChangeRoom,
     SetAttribute(request: _) = SetAttribute,
     ResolveDeletions(found: _) = ResolveDeletions,
@@ -42,9 +47,31 @@ conversion!(enum Command = Kind {
     Rewind { cluster: _, generation } = Rewind(pb::RewindLink),
     AddRemoteUser(remote: _) = Meet,
     Import(import: _) = Import,
-    SetLinkFeatures { cluster: _, features } = LinkFeatures(pb::LinkFeatures),
+    SetLinkFeatures { cluster: _, features: bits } = LinkFeatures(pb::LinkFeatures),
     AddFormerIds { cluster: _, former: former_clusters } = FormerIds(pb::FormerIds),
+} to_pb {
+    Self::ChangeRoom(ChangeRoom {
+        by,
+        change,
+        room,
+        action: RoomAction::Set { setting: RoomSetting::Switch(Switch::MentionAll, on), version },
+    }) => {
+        let (by, user) = by.to_pb();
+        let attribute = Some(mention_all_attribute(*room, *on, *version));
+        Kind::SetAttribute(pb::SetAttributeAs { by, user, change: change.to_pb(), attribute })
+    }
 } from_pb {
+    Kind::SetAttribute(pb::SetAttributeAs {
+        by,
+        user,
+        change,
+        attribute: Some(pb::Attribute { attribute: Some(OpenMentions(setting)) }),
+    }) => Self::ChangeRoom(ChangeRoom {
+        by: Requester::from_pb((by, user))?,
+        change: ChangeId::from_pb(change)?,
+        room: ConversationId(setting.room),
+        action: setting.into(),
+    }),
     Kind::SetFormat(_) => return Err(WireError::Unknown("command")),
 });
 

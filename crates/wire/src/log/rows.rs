@@ -1,7 +1,8 @@
 //! Rows of the store.
 
 use crate::convert::with::{
-    cluster_or_zero, copied, fixed, former_clusters, narrow, or_none, unless_default,
+    cluster_or_zero, copied, fixed, former_clusters, narrow, stored_refusal,
+    stored_refusal_or_none, unless_default,
 };
 use crate::convert::{Convert, conversion, range};
 use crate::{WireError, pb};
@@ -12,7 +13,7 @@ conversion!(struct Meta = pb::MetaRow {
     cluster: cluster_or_zero,
     name,
     generation,
-    format,
+    format: _,
     format_since_ms,
     last_user,
     last_conversation,
@@ -77,13 +78,13 @@ conversion!(struct Sent = pb::SentRow {
     unplaced: _,
     space: unless_default,
 });
-conversion!(struct (u64, Refusal) = pb::RefusalRow (number, code: _));
+conversion!(struct (u64, Refusal) = pb::RefusalRow (number, code: stored_refusal));
 conversion!(struct Unplaced = pb::UnplacedRow {
     room: _,
     first_number,
     count,
     at_ms,
-    refusal as code: or_none,
+    refusal as code: stored_refusal_or_none,
 } before(check_unplaced));
 
 fn check_unplaced(row: &pb::UnplacedRow) -> Result<(), WireError> {

@@ -96,9 +96,12 @@ impl ExportPage {
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let pb::ExportPage { applied, slots, rows, last, has_common } = convert::read(bytes)?;
-        let slots = Slots::from_pb(slots)?;
-        let rows = rows_from_pb(rows)?;
-        let last = Option::from_pb(last)?;
-        Ok(Self { applied: LogIndex(applied), slots, rows, last, has_common })
+        Ok(Self {
+            applied: LogIndex(applied),
+            slots: Slots::from_pb(slots)?,
+            rows: rows_from_pb(rows)?,
+            last: Option::from_pb(last)?,
+            has_common,
+        })
     }
 }

@@ -43,7 +43,7 @@ pub struct HistoryRequest {
     pub read: Read,
 }
 
-/// What a server has stored. Outside `held_slots`, any part may be missing.
+/// The history that a server has stored. Outside `held_slots`, any part may be missing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HistoryAnswer {
     /// The slots that the server held throughout the read.
@@ -54,7 +54,8 @@ pub struct HistoryAnswer {
     pub removed_upto: Seq,
     /// For [`Read::Page`]: encoded `Runs`, each with its first seq.
     pub values: Vec<(Seq, Bytes)>,
-    /// For [`Read::Reactions`]; for [`Read::Find`], with the first seq that was searched, and its time.
+    /// For [`Read::Reactions`]; for [`Read::Find`], with the first seq that was searched, and its
+    /// time.
     pub matches: Vec<Run>,
     pub searched_from: Seq,
     pub searched_at_ms: u64,
@@ -62,15 +63,7 @@ pub struct HistoryAnswer {
     pub sent: Option<SentIndex>,
 }
 
-impl HistoryRequest {
-    pub fn encode(&self) -> Bytes {
-        convert::encode::<pb::HistoryRequest>(self)
-    }
-
-    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        convert::decode::<pb::HistoryRequest, _>(bytes)
-    }
-}
+conversion!(bytes HistoryRequest = pb::HistoryRequest);
 
 impl HistoryAnswer {
     pub fn encode(self) -> Bytes {

@@ -6,15 +6,14 @@ mod position;
 pub mod progress;
 pub mod quarantine;
 
-pub use position::{Position, Standing};
+pub use position::{PeerPosition, Standing};
 
 use super::message::ServerAddress;
-use crate::convert::with::{fixed, or_default, or_none};
+use crate::convert::with::{bits, fixed, or_default, or_none};
 use crate::convert::{self, Convert, conversion};
 use crate::{WireError, pb};
 use bytes::Bytes;
-use prost::Message as _;
-use rustchat_chat::ids::{ClusterId, LogIndex, NodeId};
+use rustchat_chat::ids::{ClusterId, Format, LogIndex, NodeId, RaftId};
 use rustchat_chat::limits;
 use std::fmt;
 
@@ -22,11 +21,17 @@ use std::fmt;
 /// refusal by these words, and send no code.
 pub const REJOIN_HINT: &str = "start it with --rejoin";
 
-/// Feature bit of a hello: the server knows [`MessageKind::Presence`]. Older servers close the
-/// connection when they receive a kind that they do not know.
-pub const PRESENCE: u64 = 1;
-/// Feature bit of a hello: the server knows [`Lane::Read`], [`Lane::Bulk`] and their messages.
-pub const REQUESTS: u64 = 2;
+bitflags::bitflags! {
+    /// The features in a server's hello. A server closes the connection when it receives a kind of
+    /// message that it does not know.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub struct PeerFeatures: u64 {
+        /// It knows [`MessageKind::Presence`].
+        const PRESENCE = 1;
+        /// It knows [`Lane::Read`], [`Lane::Bulk`] and their messages.
+        const REQUESTS = 2;
+    }
+}
 
 /// Why a server refuses the connection of another one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,10 +87,9 @@ pub struct PeerHello {
     pub min: u32,
     /// Highest protocol version that it speaks.
     pub max: u32,
-    /// Bits: [`PRESENCE`], [`REQUESTS`].
-    pub features: u64,
-    /// Highest format of the replicated state that it knows. 0 from version 0.1.0, which knows 1.
-    pub format: u32,
+    pub features: PeerFeatures,
+    /// Highest format of the replicated state that it knows.
+    pub format: Format,
     /// `None` while it does not know its cluster.
     pub cluster: Option<ClusterId>,
     /// The cluster's generation; 0 while unknown.
@@ -93,7 +97,7 @@ pub struct PeerHello {
     /// Its node ID in `nodes.conf`.
     pub node_id: NodeId,
     /// Its Raft ID: node ID + 1000 · g, where g rises with each new data directory.
-    pub raft_id: u64,
+    pub raft_id: RaftId,
     /// Created with its data directory.
     pub incarnation: [u8; 16],
     /// Hash of its `nodes.conf`: the cluster's name and all servers' addresses.
@@ -105,8 +109,8 @@ pub struct PeerHello {
     pub to_node_id: NodeId,
     /// Highest log index that the receiver has acknowledged to it.
     pub acknowledged: LogIndex,
-    /// The Raft ID under which the receiver did so; 0 if unknown.
-    pub to_raft_id: u64,
+    /// The Raft ID under which the receiver did so.
+    pub to_raft_id: Option<RaftId>,
     /// Asks to be admitted as a learner under a new Raft ID.
     pub rejoin: bool,
     /// Why it refuses the connection; `None` if it accepts.
@@ -183,7 +187,7 @@ pub enum MessageKind {
     /// A request of an administrator.
     Order = 12,
     /// Who is online at the sender: a [`PeerPresence`](super::presence::PeerPresence), without an
-    /// answer. Sent only to servers with the feature [`PRESENCE`].
+    /// answer. Sent only to servers with [`PeerFeatures::PRESENCE`].
     Presence = 13,
     /// Requests history that a client waits for.
     Read = 14,
@@ -240,8 +244,8 @@ impl MessageKind {
     }
 
     fn from_wire(number: u32) -> Result<Self, WireError> {
-        let known = Self::ALL.into_iter().find(|kind| *kind as u32 == number);
-        known.ok_or(WireError::Unknown("kind of message between servers"))
+        let kind = Self::ALL.into_iter().find(|kind| *kind as u32 == number);
+        kind.ok_or(WireError::Unknown("kind of message between servers"))
     }
 }
 
@@ -283,15 +287,15 @@ pub struct PeerReport {
     /// Bytes that it has left for files; `None`: no limit.
     pub file_space: Option<u64>,
     /// Servers before version 0.4.0 report none.
-    pub position: Option<Position>,
+    pub position: Option<PeerPosition>,
 }
 
 impl PeerHello {
     /// Whether the server knows this kind of message.
     pub fn knows(&self, kind: MessageKind) -> bool {
         match (kind, kind.lane()) {
-            (MessageKind::Presence, _) => self.features & PRESENCE != 0,
-            (_, Lane::Read | Lane::Bulk) => self.features & REQUESTS != 0,
+            (MessageKind::Presence, _) => self.features.contains(PeerFeatures::PRESENCE),
+            (_, Lane::Read | Lane::Bulk) => self.features.contains(PeerFeatures::REQUESTS),
             _ => true,
         }
     }
@@ -301,26 +305,28 @@ impl PeerHello {
     }
 
     pub fn decode(payload: &[u8]) -> Result<Self, WireError> {
-        Self::from_pb(pb::PeerHello::decode(payload).map_err(malformed)?)
+        let hello = Self::from_pb(convert::read::<pb::PeerHello>(payload)?)?;
+        // Version 0.1.0 sends no format, and knows the first one.
+        Ok(Self { format: hello.format.max(Format::FIRST), ..hello })
     }
 }
 
 conversion!(struct PeerHello = pb::PeerHello {
     min,
     max,
-    features,
-    format,
+    features: bits,
+    format: _,
     cluster: or_none,
     generation,
     node_id as seat: _,
-    raft_id,
+    raft_id: _,
     incarnation: fixed("incarnation"),
     membership_digest,
     pristine,
     cluster_name,
     to_node_id as to_seat: _,
     acknowledged: _,
-    to_raft_id,
+    to_raft_id: or_none,
     rejoin,
     refusal + refusal_code: _,
     address: or_default,
@@ -357,7 +363,7 @@ impl PeerFrame {
     /// Decodes the payload of a frame. Copies the fragment, so that a small message does not keep a
     /// large read buffer in memory.
     pub fn decode(payload: &[u8]) -> Result<Self, WireError> {
-        let frame = pb::PeerFrame::decode(payload).map_err(malformed)?;
+        let frame: pb::PeerFrame = convert::read(payload)?;
         let lane = Lane::from_wire(frame.lane)?;
         let kind = match frame.kind {
             0 => None,
@@ -392,35 +398,31 @@ impl PeerFrame {
     }
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "the shape of map_err")]
-fn malformed(error: prost::DecodeError) -> WireError {
-    WireError::Malformed(error.to_string())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use prost::Message as _;
 
     fn hello() -> PeerHello {
         PeerHello {
             min: 1,
             max: 2,
-            features: 3,
-            format: 2,
+            features: PeerFeatures::from_bits_retain(1027),
+            format: Format(2),
             cluster: Some(ClusterId([4; 16])),
             generation: 5,
             node_id: NodeId(6),
-            raft_id: 1006,
+            raft_id: RaftId(1006),
             incarnation: [7; 16],
             membership_digest: Bytes::from_static(b"digest"),
             pristine: true,
             cluster_name: "west".into(),
             to_node_id: NodeId(8),
             acknowledged: LogIndex(9),
-            to_raft_id: 1008,
+            to_raft_id: Some(RaftId(1008)),
             rejoin: true,
             refusal: Some("no".into()),
-            address: ServerAddress { seat: 6, host: "h".into(), client: 10, peer: 11 },
+            address: ServerAddress { node_id: NodeId(6), host: "h".into(), client: 10, peer: 11 },
         }
     }
 
@@ -431,6 +433,12 @@ mod tests {
             assert!(payload.len() < limits::FRAME_BEFORE_LOGIN);
             assert_eq!(PeerHello::decode(&payload), Ok(hello));
         }
+    }
+
+    #[test]
+    fn a_hello_without_a_format_knows_the_first() {
+        let payload = PeerHello { format: Format::ZERO, ..hello() }.encode();
+        assert_eq!(PeerHello::decode(&payload).unwrap().format, Format::FIRST);
     }
 
     #[test]
@@ -448,7 +456,7 @@ mod tests {
                     now_ms: u64::MAX,
                     disk_space: u32::MAX,
                     file_space: Some(u64::MAX),
-                    position: Some(Position {
+                    position: Some(PeerPosition {
                         applied: LogIndex::MAX,
                         bytes_ahead: u64::MAX,
                         standing: Standing::CatchingUp,

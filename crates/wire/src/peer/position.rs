@@ -5,7 +5,7 @@ use crate::{WireError, pb};
 use rustchat_chat::ids::LogIndex;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Position {
+pub struct PeerPosition {
     pub applied: LogIndex,
     /// Its log has at least this many bytes that the receiver has not applied.
     pub bytes_ahead: u64,
@@ -25,7 +25,7 @@ pub enum Standing {
     Behind = 2,
 }
 
-conversion!(struct Position = pb::PeerPosition { applied: _, bytes_ahead, standing: _, serves });
+conversion!(struct PeerPosition = pb::PeerPosition { applied: _, bytes_ahead, standing: _, serves });
 
 impl Convert<u32> for Standing {
     fn to_pb(&self) -> u32 {

@@ -3,11 +3,11 @@
 use crate::convert::{self, Convert, conversion};
 use crate::{WireError, pb};
 use bytes::Bytes;
-use rustchat_chat::ids::LogIndex;
+use rustchat_chat::ids::{LogIndex, RaftId};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
-    pub raft_id: u64,
+    pub raft_id: RaftId,
     /// The server needs no entry up to this index from another one, even after a power loss.
     pub applied: LogIndex,
     /// Its state and history are on disk up to this index.
@@ -21,7 +21,7 @@ pub struct Progress {
 /// One server's view of a member, shared so that no server decides by its own connections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sighting {
-    pub raft_id: u64,
+    pub raft_id: RaftId,
     /// The last [`Progress::applied`] that the server has heard of.
     pub applied: LogIndex,
     /// The member has answered the server's last request.
@@ -48,11 +48,11 @@ impl ProgressReport {
 }
 
 conversion!(struct Progress = pb::PeerProgress {
-    raft_id,
+    raft_id: _,
     applied: _,
     synced: _,
     purged: _,
     capacity,
     copies,
 } except { others: Vec::new() });
-conversion!(struct Sighting = pb::PeerSighting { raft_id, applied: _, answers });
+conversion!(struct Sighting = pb::PeerSighting { raft_id: _, applied: _, answers });

@@ -35,7 +35,7 @@ impl EntryResult {
 
     pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
         let pb::EntryAnswer { hash, applied } = convert::read(bytes)?;
-        let known = if applied { Self::Applied } else { Self::Proposed };
-        Ok(fixed_or_none::from_pb(hash, "hash")?.map_or(Self::Unknown, known))
+        let with_hash = if applied { Self::Applied } else { Self::Proposed };
+        Ok(fixed_or_none::from_pb(hash, "hash")?.map_or(Self::Unknown, with_hash))
     }
 }

@@ -6,13 +6,13 @@ use crate::pb::log_entry::Payload as Content;
 use crate::record::LogId;
 use crate::{WireError, pb};
 use bytes::Bytes;
-use rustchat_chat::ids::NodeId;
+use rustchat_chat::ids::{NodeId, RaftId};
 
 /// A server, as the membership in the log describes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Member {
     /// Node ID + 1000 · g, where g rises with each new data directory.
-    pub raft_id: u64,
+    pub raft_id: RaftId,
     /// Its node ID in `nodes.conf`.
     pub node_id: NodeId,
     /// Host name or address.
@@ -31,7 +31,7 @@ pub struct Member {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Membership {
     /// The sets of voters, by Raft ID.
-    pub configs: Vec<Vec<u64>>,
+    pub configs: Vec<Vec<RaftId>>,
     /// Voters and learners.
     pub members: Vec<Member>,
 }
@@ -65,7 +65,7 @@ pub struct Entry {
 impl Convert<pb::NodeInfo> for Member {
     fn to_pb(&self) -> pb::NodeInfo {
         pb::NodeInfo {
-            raft_id: self.raft_id,
+            raft_id: self.raft_id.0,
             seat: self.node_id.0,
             address: Some(pb::ServerAddress {
                 seat: self.node_id.0,
@@ -81,7 +81,7 @@ impl Convert<pb::NodeInfo> for Member {
     fn from_pb(node: pb::NodeInfo) -> Result<Self, WireError> {
         let address = need(node.address, "address")?;
         Ok(Self {
-            raft_id: node.raft_id,
+            raft_id: RaftId(node.raft_id),
             node_id: NodeId(node.seat),
             host: address.host,
             peer: narrow::from_pb(address.peer, "port")?,
@@ -93,7 +93,7 @@ impl Convert<pb::NodeInfo> for Member {
 }
 
 conversion!(struct Membership = pb::Membership { configs: _, members as nodes: _ });
-conversion!(struct Vec<u64> = pb::VoterSet (raft_ids));
+conversion!(struct Vec<RaftId> = pb::VoterSet (raft_ids: _));
 
 conversion!(struct Entry = pb::LogEntry {
     id: required("log id"),
@@ -111,28 +111,11 @@ conversion!(enum Payload = Content {
     Content::Blank(_) => Self::Blank,
 });
 
-impl Membership {
-    /// As stored in the checkpoint.
-    pub fn encode(&self) -> Bytes {
-        convert::encode::<pb::Membership>(self)
-    }
+// As stored in the checkpoint.
+conversion!(bytes Membership = pb::Membership);
 
-    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        convert::decode::<pb::Membership, _>(bytes)
-    }
-}
-
-impl Payload {
-    /// As stored in the log.
-    pub fn encode(&self) -> Bytes {
-        convert::encode::<pb::LogEntry>(self)
-    }
-
-    /// A batch shares `bytes`.
-    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        convert::decode::<pb::LogEntry, _>(bytes)
-    }
-}
+// As stored in the log.
+conversion!(bytes Payload = pb::LogEntry);
 
 impl Batch {
     /// As stored in an entry.

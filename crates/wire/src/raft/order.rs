@@ -106,11 +106,12 @@ impl OrderAnswer {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::ids::RaftId;
 
     #[test]
     fn orders_and_answers_round_trip() {
         let member = Member {
-            raft_id: 4,
+            raft_id: RaftId(4),
             node_id: NodeId(4),
             host: "h".into(),
             manual_promotion: true,

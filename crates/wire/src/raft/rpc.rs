@@ -6,7 +6,7 @@ use crate::convert::{self, Convert, conversion};
 use crate::record::{LogId, Vote};
 use crate::{WireError, pb};
 use bytes::Bytes;
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 
 /// AppendEntries (Raft paper, figure 2); a heartbeat has no entries.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,7 +60,7 @@ pub struct Transfer {
     /// The leader's vote.
     pub from: Vote,
     /// Raft ID of the next leader.
-    pub to: u64,
+    pub to: RaftId,
     /// The next leader must have this entry.
     pub last: Option<LogId>,
 }
@@ -94,7 +94,7 @@ pub struct Forward {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdmitAnswer {
     /// The server is now a learner with this Raft ID.
-    Admitted(u64),
+    Admitted(RaftId),
     /// Ask the leader, which has this node ID.
     Leader(NodeId),
     /// Retry later. Holds the reason.
@@ -109,17 +109,8 @@ conversion!(struct Append = pb::AppendRequest {
 });
 conversion!(struct AskVote = pb::VoteRequest { vote: required("vote"), last: _, transfer });
 conversion!(struct VoteAnswer = pb::VoteAnswer { vote: required("vote"), granted, last: _ });
-conversion!(struct Transfer = pb::TransferLeader { from: required("vote"), to, last: _ });
-
-impl Append {
-    pub fn encode(&self) -> Bytes {
-        convert::encode::<pb::AppendRequest>(self)
-    }
-
-    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        convert::decode::<pb::AppendRequest, _>(bytes)
-    }
-}
+conversion!(struct Transfer = pb::TransferLeader { from: required("vote"), to: _, last: _ });
+conversion!(bytes Append = pb::AppendRequest);
 
 impl AppendAnswer {
     pub fn encode(&self) -> Bytes {
@@ -144,35 +135,9 @@ impl AppendAnswer {
     }
 }
 
-impl AskVote {
-    pub fn encode(&self) -> Bytes {
-        convert::encode::<pb::VoteRequest>(self)
-    }
-
-    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        convert::decode::<pb::VoteRequest, _>(bytes)
-    }
-}
-
-impl VoteAnswer {
-    pub fn encode(&self) -> Bytes {
-        convert::encode::<pb::VoteAnswer>(self)
-    }
-
-    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        convert::decode::<pb::VoteAnswer, _>(bytes)
-    }
-}
-
-impl Transfer {
-    pub fn encode(&self) -> Bytes {
-        convert::encode::<pb::TransferLeader>(self)
-    }
-
-    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        convert::decode::<pb::TransferLeader, _>(bytes)
-    }
-}
+conversion!(bytes AskVote = pb::VoteRequest);
+conversion!(bytes VoteAnswer = pb::VoteAnswer);
+conversion!(bytes Transfer = pb::TransferLeader);
 
 impl TransferAnswer {
     pub fn encode(&self) -> Bytes {
@@ -251,7 +216,7 @@ pub fn decode_admit(bytes: Bytes) -> Result<Member, WireError> {
 impl AdmitAnswer {
     pub fn encode(&self) -> Bytes {
         let (raft_id, leader, error) = match self {
-            Self::Admitted(id) => (*id, 0, String::new()),
+            Self::Admitted(id) => (id.0, 0, String::new()),
             Self::Leader(node_id) => (0, node_id.0, String::new()),
             Self::NotNow(why) => (0, 0, why.clone()),
         };
@@ -263,7 +228,7 @@ impl AdmitAnswer {
         Ok(match (m.raft_id, m.leader) {
             (0, 0) => Self::NotNow(m.error),
             (0, node_id) => Self::Leader(NodeId(node_id)),
-            (id, _) => Self::Admitted(id),
+            (id, _) => Self::Admitted(RaftId(id)),
         })
     }
 }

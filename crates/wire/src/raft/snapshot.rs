@@ -106,16 +106,7 @@ conversion!(struct SnapshotProgress = pb::SnapshotProgress {
     messages: _,
     chunks: _,
 });
-
-impl SnapshotOffer {
-    pub fn encode(&self) -> Bytes {
-        convert::encode::<pb::SnapshotOffer>(self)
-    }
-
-    pub fn decode(bytes: Bytes) -> Result<Self, WireError> {
-        convert::decode::<pb::SnapshotOffer, _>(bytes)
-    }
-}
+conversion!(bytes SnapshotOffer = pb::SnapshotOffer);
 
 impl SnapshotAccept {
     pub fn encode(&self) -> Bytes {

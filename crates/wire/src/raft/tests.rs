@@ -6,7 +6,7 @@ use crate::record::{LogId, Row, Table, Vote};
 use bytes::Bytes;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
-use rustchat_chat::ids::{LogIndex, NodeId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 
 const SEEDS: u64 = 300;
 
@@ -23,7 +23,7 @@ impl Random {
     }
 
     pub(crate) fn vote(&mut self) -> Vote {
-        Vote { term: self.0.random(), node: self.0.random(), committed: self.0.random() }
+        Vote { term: self.0.random(), node: RaftId(self.0.random()), committed: self.0.random() }
     }
 
     pub(crate) fn bytes(&mut self) -> Bytes {
@@ -38,7 +38,7 @@ impl Random {
 
     pub(crate) fn member(&mut self) -> Member {
         Member {
-            raft_id: self.0.random(),
+            raft_id: RaftId(self.0.random()),
             node_id: NodeId(self.0.random()),
             host: format!("host{}", self.0.random::<u8>()),
             peer: self.0.random(),
@@ -49,7 +49,7 @@ impl Random {
     }
 
     pub(crate) fn membership(&mut self) -> Membership {
-        let configs = self.some(|r| r.some(|r| r.0.random()));
+        let configs = self.some(|r| r.some(|r| RaftId(r.0.random())));
         Membership { configs, members: self.some(Self::member) }
     }
 
@@ -101,7 +101,7 @@ fn all_messages_round_trip() {
         assert_eq!(AskVote::decode(ask.encode()), Ok(ask), "{what}");
         let answer = VoteAnswer { vote: r.vote(), granted: r.0.random(), last: r.some_id() };
         assert_eq!(VoteAnswer::decode(answer.encode()), Ok(answer), "{what}");
-        let transfer = Transfer { from: r.vote(), to: r.0.random(), last: r.some_id() };
+        let transfer = Transfer { from: r.vote(), to: RaftId(r.0.random()), last: r.some_id() };
         assert_eq!(Transfer::decode(transfer.encode()), Ok(transfer), "{what}");
         let forward = Forward {
             items: r.some(|r| ForwardedItem { bytes: r.bytes(), messages: r.0.random() }),

@@ -3,22 +3,23 @@
 use super::parts::{address, target};
 use super::status::status;
 use super::{
-    blob, body, cluster, conversation, device, list, message_id, number, presence, refusal, role,
-    rooms, run, small, some, text, user,
+    attributes, blob, body, cluster, conversation, device, files, list, log_index, message_id,
+    node_id, number, presence, refusal, role, rooms, run, seq, small, some, text, user,
 };
 use crate::message::{
-    Ack, ChangePassword, ClientMsg, ClusterState, ConversationInfo, Credentials, Cursor,
+    Ack, ChangePassword, ClientFeatures, ClusterState, ConversationInfo, Credentials, Cursor,
     DeviceCertificate, DeviceInfo, Fetch, Hello, IrcAccess, MarkEntry, Matches, Member, NewToken,
-    OutcomeRun, Purpose, Ready, Search, SendRun, ServerMsg, Welcome, Where,
+    OutcomeRun, Purpose, Ready, Reply, Request, Search, SendRun, ServerFeatures, Welcome, Where,
 };
+use crate::web::Pairing;
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::Position;
+use rustchat_chat::ids::{LogIndex, Position, Seq};
 use rustchat_chat::rows::Kind;
 
 fn position(rng: &mut StdRng) -> Position {
-    Position { group: rng.random(), index: number(rng) }
+    Position { group: rng.random(), index: log_index(rng) }
 }
 
 fn cursor(rng: &mut StdRng) -> Cursor {
@@ -30,7 +31,7 @@ fn cursor(rng: &mut StdRng) -> Cursor {
 fn mark_entry(rng: &mut StdRng) -> MarkEntry {
     let conversation = conversation(rng);
     let user = some(rng, user);
-    MarkEntry { conversation, user, delivered: number(rng), read: number(rng) }
+    MarkEntry { conversation, user, delivered: seq(rng), read: seq(rng) }
 }
 
 fn hello(rng: &mut StdRng) -> Hello {
@@ -46,7 +47,7 @@ fn hello(rng: &mut StdRng) -> Hello {
     Hello {
         min: small(rng),
         max: small(rng),
-        features: rng.random(),
+        features: ClientFeatures::from_bits_retain(rng.random()),
         purpose,
         device: if purpose == Purpose::Chat { Some(device(rng)) } else { some(rng, device) },
         placed: rng.random(),
@@ -70,56 +71,51 @@ fn send_run(rng: &mut StdRng) -> SendRun {
     SendRun { group, first_number, to: target(rng), bodies: list(rng, 1, body) }
 }
 
-pub fn client_msg(rng: &mut StdRng) -> ClientMsg {
-    match rng.random_range(0..25) {
-        0 => ClientMsg::Hello(hello(rng)),
-        1 => ClientMsg::Register(credentials(rng)),
-        2 => ClientMsg::Login(Credentials { invite: String::new(), ..credentials(rng) }),
-        3 => ClientMsg::Token { name: text(rng), token: blob(rng, 40), signature: blob(rng, 64) },
-        4 => ClientMsg::Resume {
+pub fn request(rng: &mut StdRng) -> Request {
+    let request = small(rng);
+    match rng.random_range(0..36) {
+        0 => Request::Hello(hello(rng)),
+        1 => Request::Register(credentials(rng)),
+        2 => Request::Login(Credentials { invite: String::new(), ..credentials(rng) }),
+        3 => Request::Token { name: text(rng), token: blob(rng, 40), signature: blob(rng, 64) },
+        4 => Request::Resume {
             cursor: cursor(rng),
-            have: list(rng, 0, |rng| (conversation(rng), number(rng))),
+            have: list(rng, 0, |rng| (conversation(rng), seq(rng))),
         },
-        5 => ClientMsg::Send { runs: list(rng, 0, send_run), confirmed: rng.random() },
-        6 => ClientMsg::Mark(list(rng, 0, mark_entry)),
-        7 => ClientMsg::Fetch(Fetch {
-            request: small(rng),
+        5 => Request::Send { runs: list(rng, 0, send_run), confirmed: rng.random() },
+        6 => Request::Mark(list(rng, 0, mark_entry)),
+        7 => Request::Fetch(Fetch {
+            request,
             conversation: conversation(rng),
-            from: rng.random(),
-            to: rng.random(),
+            from: Seq(rng.random()),
+            to: Seq(rng.random()),
             current: rng.random(),
+            with_changes: rng.random(),
         }),
-        8 => ClientMsg::Lookup { request: small(rng), name: text(rng) },
-        9 => ClientMsg::Devices { request: small(rng) },
-        10 => ClientMsg::Revoke { request: small(rng), device: device(rng) },
-        11 => ClientMsg::ChangePassword(ChangePassword {
-            request: small(rng),
+        8 => Request::Lookup { request, name: text(rng) },
+        9 => Request::Devices { request },
+        10 => Request::Revoke { request, device: device(rng) },
+        11 => Request::ChangePassword(ChangePassword {
+            request,
             old: text(rng),
             new: text(rng),
             keep_devices: rng.random(),
         }),
-        23 => ClientMsg::IrcAccess { request: small(rng) },
-        24 => ClientMsg::NewToken { request: small(rng), token: new_token(rng) },
-        12 => ClientMsg::Certify { request: small(rng) },
-        13 => ClientMsg::Visit { certificate: certificate(rng), signature: blob(rng, 64) },
-        14 => {
-            let room = conversation(rng);
-            let action = rooms::action(rng);
-            ClientMsg::ChangeRoom { request: small(rng), room, action }
-        }
-        15 => ClientMsg::Rooms { request: small(rng), search: text(rng), after: text(rng) },
-        16 => {
-            let room = conversation(rng);
-            let after = some(rng, user);
-            ClientMsg::Members { request: small(rng), room, after }
-        }
-        17 => {
-            let conversation = conversation(rng);
-            let message = message_id(rng);
-            ClientMsg::FetchMessage { request: small(rng), conversation, message }
-        }
-        18 => ClientMsg::Search(Search {
-            request: small(rng),
+        23 => Request::IrcAccess { request },
+        24 => Request::NewToken { request, token: new_token(rng) },
+        12 => Request::Certify { request },
+        13 => Request::Visit { certificate: certificate(rng), signature: blob(rng, 64) },
+        14 => Request::ChangeRoom { request, room: conversation(rng), action: rooms::action(rng) },
+        15 => Request::Rooms { request, search: text(rng), after: text(rng) },
+        16 => Request::Members { request, room: conversation(rng), after: some(rng, user) },
+        17 => Request::FetchMessage {
+            request,
+            conversation: conversation(rng),
+            message: message_id(rng),
+            with_changes: rng.random(),
+        },
+        18 => Request::Search(Search {
+            request,
             words: list(rng, 0, text),
             author: text(rng),
             place: text(rng),
@@ -127,10 +123,14 @@ pub fn client_msg(rng: &mut StdRng) -> ClientMsg {
             before_ms: rng.random(),
             limit: rng.random(),
         }),
-        19 => ClientMsg::StopSearch { request: small(rng) },
-        20 => ClientMsg::SetPresence { visible: rng.random(), others: rng.random() },
-        21 => ClientMsg::Writing(conversation(rng)),
-        _ => ClientMsg::Ping(rng.random()),
+        19 => Request::StopSearch { request },
+        20 => Request::SetPresence { visible: rng.random(), others: rng.random() },
+        21 => Request::Writing(conversation(rng)),
+        22 => Request::Ping(rng.random()),
+        25 => Request::WebUrls { request },
+        26 => Request::Pair(Pairing { secret: rng.random(), key: some(rng, Rng::random) }),
+        27..30 => files::request(rng),
+        _ => attributes::request(rng),
     }
 }
 
@@ -141,7 +141,7 @@ fn certificate(rng: &mut StdRng) -> DeviceCertificate {
         device: device(rng),
         key: rng.random(),
         until_ms: rng.random(),
-        seat: small(rng),
+        node_id: node_id(rng),
         signature: blob(rng, 200),
     }
 }
@@ -149,17 +149,17 @@ fn certificate(rng: &mut StdRng) -> DeviceCertificate {
 fn cluster_state(rng: &mut StdRng) -> ClusterState {
     let live = small(rng);
     let voters = small(rng);
-    ClusterState { leader: some(rng, small), term: rng.random(), live, voters }
+    ClusterState { leader: some(rng, node_id), term: rng.random(), live, voters }
 }
 
 fn welcome(rng: &mut StdRng) -> Welcome {
     Welcome {
         version: small(rng),
-        features: rng.random(),
+        features: ServerFeatures::from_bits_retain(rng.random()),
         cluster: some(rng, cluster).unwrap_or_default(),
         cluster_name: text(rng),
         generation: number(rng),
-        seat: small(rng),
+        node_id: node_id(rng),
         servers: list(rng, 0, address),
         state: cluster_state(rng),
         began_ms: rng.random(),
@@ -185,7 +185,7 @@ fn outcome_run(rng: &mut StdRng) -> OutcomeRun {
     } else {
         let conversation = conversation(rng);
         let at_ms = number(rng);
-        match some(rng, number) {
+        match some(rng, seq) {
             Some(first_seq) => Outcome::Committed { conversation, first_seq, at_ms },
             None => Outcome::Accepted { conversation, at_ms },
         }
@@ -199,7 +199,7 @@ fn ack(rng: &mut StdRng) -> Ack {
         upto: rng.random(),
         outcomes: list(rng, 0, outcome_run),
         expected: some(rng, number),
-        index: rng.random(),
+        index: LogIndex(rng.random()),
     }
 }
 
@@ -207,7 +207,7 @@ fn member(rng: &mut StdRng) -> Member {
     let user = user(rng);
     let name = text(rng);
     let role = role(rng);
-    Member { user, name, delivered: number(rng), read: number(rng), role }
+    Member { user, name, delivered: seq(rng), read: seq(rng), role }
 }
 
 fn info(rng: &mut StdRng) -> ConversationInfo {
@@ -215,7 +215,7 @@ fn info(rng: &mut StdRng) -> ConversationInfo {
         id: conversation(rng),
         kind: if rng.random() { Kind::Direct } else { Kind::Room },
         members: list(rng, 0, member),
-        last_seq: rng.random(),
+        last_seq: Seq(rng.random()),
         title: text(rng),
         last_at_ms: rng.random(),
         room: some(rng, rooms::info),
@@ -232,60 +232,66 @@ fn device_info(rng: &mut StdRng) -> DeviceInfo {
     }
 }
 
-pub fn server_msg(rng: &mut StdRng) -> ServerMsg {
+pub fn reply(rng: &mut StdRng) -> Reply {
     let request = small(rng);
     let retry_after_ms = small(rng);
-    match rng.random_range(0..28) {
-        0 => ServerMsg::Welcome(welcome(rng)),
-        1 => ServerMsg::Redirect(address(rng)),
-        2 => ServerMsg::Where(where_(rng)),
-        3 => ServerMsg::Status(Box::new(status(rng))),
-        4 => ServerMsg::Refused { request, refusal: refusal(rng), text: text(rng) },
-        5 => ServerMsg::Authenticated { user: user(rng), name: text(rng), token: blob(rng, 40) },
-        6 => ServerMsg::Ready(Ready {
+    match rng.random_range(0..39) {
+        0 => Reply::Welcome(welcome(rng)),
+        1 => Reply::Redirect(address(rng)),
+        2 => Reply::Where(where_(rng)),
+        3 => Reply::Status(Box::new(status(rng))),
+        4 => Reply::RequestRefused { request, refusal: refusal(rng), text: text(rng) },
+        5 => Reply::Authenticated { user: user(rng), name: text(rng), token: blob(rng, 40) },
+        6 => Reply::Ready(Ready {
             sends: list(rng, 0, |rng| (rng.random(), rng.random())),
             window: rng.random(),
             window_bytes: rng.random(),
             cursor: cursor(rng),
         }),
-        7 => ServerMsg::Conversations(list(rng, 0, info)),
-        8 => ServerMsg::Push { runs: list(rng, 0, run), index: rng.random() },
-        9 => ServerMsg::Ack(ack(rng)),
-        10 => ServerMsg::Marked(list(rng, 0, mark_entry)),
-        11 => ServerMsg::History {
+        7 => Reply::Conversations(list(rng, 0, info)),
+        8 => Reply::Push { runs: list(rng, 0, run), index: LogIndex(rng.random()) },
+        9 => Reply::Ack(ack(rng)),
+        10 => Reply::Marked(list(rng, 0, mark_entry)),
+        11 => Reply::History {
             request,
             conversation: conversation(rng),
-            from: rng.random(),
-            to: rng.random(),
+            from: Seq(rng.random()),
+            to: Seq(rng.random()),
             runs: list(rng, 0, run),
         },
         12 => {
             let conversation = some(rng, conversation);
-            ServerMsg::Found { request, user: user(rng), name: text(rng), conversation }
+            Reply::Found { request, user: user(rng), name: text(rng), conversation }
         }
-        13 => ServerMsg::Busy { retry_after_ms },
-        14 => ServerMsg::GoAway { retry_after_ms, text: text(rng) },
-        15 => ServerMsg::Pong(rng.random()),
-        16 => ServerMsg::Devices { request, devices: list(rng, 0, device_info) },
-        17 => ServerMsg::Done { request },
-        18 => ServerMsg::Certified { request, certificate: certificate(rng) },
-        27 => ServerMsg::IrcAccess { request, access: irc_access(rng) },
-        19 => ServerMsg::Visiting,
-        20 => ServerMsg::RoomList { request, rooms: list(rng, 0, info), more: rng.random() },
+        13 => Reply::Busy { retry_after_ms },
+        14 => Reply::GoAway { retry_after_ms, text: text(rng) },
+        15 => Reply::Pong(rng.random()),
+        16 => Reply::Devices { request, devices: list(rng, 0, device_info) },
+        17 => Reply::Done { request },
+        18 => Reply::Certified { request, certificate: certificate(rng) },
+        27 => Reply::IrcAccess { request, access: irc_access(rng) },
+        19 => Reply::Visiting,
+        20 => Reply::RoomList { request, rooms: list(rng, 0, info), more: rng.random() },
         21 => {
             let room = conversation(rng);
             let members = list(rng, 0, member);
-            ServerMsg::MemberList { request, room, members, more: rng.random() }
+            Reply::MemberList { request, room, members, more: rng.random() }
         }
-        22 => ServerMsg::Features(rng.random()),
+        22 => Reply::Features(ServerFeatures::from_bits_retain(rng.random())),
         23 => {
             let runs = list(rng, 0, run);
             let back_to_ms = rng.random();
-            ServerMsg::Matches(Matches { request, runs, back_to_ms, searched: rng.random() })
+            Reply::Matches(Matches { request, runs, back_to_ms, searched: rng.random() })
         }
-        24 => ServerMsg::Searched { request, searched: rng.random(), more: rng.random() },
-        25 => ServerMsg::Presence(presence::update(rng)),
-        _ => ServerMsg::Cluster(cluster_state(rng)),
+        24 => Reply::Searched { request, searched: rng.random(), more: rng.random() },
+        25 => Reply::Presence(presence::update(rng)),
+        26 => Reply::Cluster(cluster_state(rng)),
+        28 => Reply::SessionRefused { refusal: refusal(rng), text: text(rng) },
+        29 => Reply::Warning { cause: refusal(rng), text: text(rng) },
+        30 => Reply::AdminAccepted,
+        31 => Reply::WebUrls { request, urls: list(rng, 0, text), complete: rng.random() },
+        32..35 => files::reply(rng),
+        _ => attributes::reply(rng),
     }
 }
 

@@ -2,8 +2,8 @@
 
 use super::parts::target;
 use super::{blob, conversation, device, list, seq, small, some, text, user};
-use crate::additions::{Notice, Request};
 use crate::files::{FilePart, FileRange, GuestFileRange, UploadPart};
+use crate::message::{Reply, Request};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::SessionRef;
@@ -24,7 +24,7 @@ pub(super) fn limits(rng: &mut StdRng) -> FileLimits {
 }
 
 pub(super) fn range(rng: &mut StdRng) -> FileRange {
-    let message = super::additions::pin(rng).message;
+    let message = super::parts::pin(rng).message;
     FileRange { message, offset: rng.random(), length: rng.random() }
 }
 
@@ -85,7 +85,7 @@ pub(super) fn request(rng: &mut StdRng) -> Request {
     }
 }
 
-pub(super) fn notice(rng: &mut StdRng) -> Notice {
+pub(super) fn reply(rng: &mut StdRng) -> Reply {
     let request = small(rng);
     let limit = rng.random();
     let refusal = match rng.random_range(0..11) {
@@ -96,8 +96,8 @@ pub(super) fn notice(rng: &mut StdRng) -> Notice {
         4 => FileRefusal::OverQuota { limit },
         5 => FileRefusal::NoDiskSpace,
         6 => FileRefusal::Other(Refusal::Archived),
-        7 | 8 => return Notice::Uploaded { request, stored: limit },
-        _ => return Notice::File { request, part: part(rng) },
+        7 | 8 => return Reply::Uploaded { request, stored: limit },
+        _ => return Reply::File { request, part: part(rng) },
     };
-    Notice::UploadRefused { request, refusal }
+    Reply::UploadRefused { request, refusal }
 }

@@ -5,6 +5,7 @@ use super::{blob, cluster, export, list, node_id, small, text, user};
 use crate::link::{Exports, LinkAnswer, LinkAsk, LinkHello, LinkReason, LinkRefused, Pull};
 use rand::Rng;
 use rand::rngs::StdRng;
+use rustchat_chat::links::LinkFeatures;
 
 pub fn link_ask(rng: &mut StdRng) -> LinkAsk {
     match rng.random_range(0..7) {
@@ -16,7 +17,7 @@ pub fn link_ask(rng: &mut StdRng) -> LinkAsk {
             cluster: cluster(rng),
             name: text(rng),
             generation: rng.random(),
-            features: rng.random(),
+            features: LinkFeatures::from_bits_retain(rng.random()),
             node_id: node_id(rng),
             signature: blob(rng, 200),
         }),
@@ -47,7 +48,10 @@ pub fn link_answer(rng: &mut StdRng) -> LinkAnswer {
     ];
     match rng.random_range(0..7) {
         6 => LinkAnswer::File(super::files::part(rng)),
-        0 => LinkAnswer::Hello { version: rng.random(), features: rng.random() },
+        0 => LinkAnswer::Hello {
+            version: rng.random(),
+            features: LinkFeatures::from_bits_retain(rng.random()),
+        },
         1 => LinkAnswer::Exports(Exports {
             generation: rng.random(),
             first: rng.random(),

@@ -3,8 +3,8 @@
 use super::parts::target;
 use super::rooms::{self, session_ref};
 use super::{
-    additions, blob, body, cluster, conversation, device, export, list, number, refusal, runs, seq,
-    some, space, text, user,
+    attributes, blob, body, cluster, conversation, device, export, list, number, refusal, runs,
+    seq, some, space, text, user,
 };
 use crate::record::{Checkpoint, LogId};
 use rand::Rng;
@@ -14,9 +14,9 @@ use rustchat_chat::command::{
     Command, Erase, HookPost, Import, NewUser, ObserveCluster, Register, RemoveDevice, Send,
     SetPassword, TrustCluster, UserAction,
 };
-use rustchat_chat::ids::{ChangeId, LogIndex, LoginId, Seq};
+use rustchat_chat::ids::{ChangeId, Format, LogIndex, LoginId, Seq};
 use rustchat_chat::links::{
-    ChainHash, Exported, Imported, Link, RoomExportPosition, Stop, Trust, UnseenRun,
+    ChainHash, Exported, Imported, Link, LinkFeatures, RoomExportPosition, Stop, Trust, UnseenRun,
 };
 use rustchat_chat::name::UserName;
 use rustchat_chat::rows::{self, Invitation, Meta, Registration, SentIndex, Write};
@@ -82,7 +82,7 @@ pub fn command(rng: &mut StdRng) -> Command {
             delivered: Seq(rng.random()),
             read: Seq(rng.random()),
         })),
-        5 => Command::SetFormat(rng.random()),
+        5 => Command::SetFormat(Format(rng.random())),
         9 => Command::SetRegistration(registration(rng)),
         10 => Command::Invite(invitation(rng)),
         6 => Command::Attach(Attach { device, token_hash, session, after }),
@@ -100,7 +100,7 @@ pub fn command(rng: &mut StdRng) -> Command {
         13 => Command::Account(account_command(rng)),
         14 => Command::Space(space::command(rng)),
         15 => Command::Shards(space::shard_command(rng)),
-        16 => additions::command(rng),
+        16 => attributes::command(rng),
         _ => Command::Recover { generation: rng.random(), skip: rng.random() },
     }
 }
@@ -139,7 +139,7 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
             AccountCommand::Disconnected { device, epoch: rng.random() }
         }
         5 if version % 3 == 1 => {
-            let gaps = list(rng, 0, additions::gap);
+            let gaps = list(rng, 0, attributes::gap);
             AccountCommand::ReplayedExcept { device, index: LogIndex(rng.random()), gaps }
         }
         5 => AccountCommand::Replayed(list(rng, 0, |rng| (device, LogIndex(rng.random())))),
@@ -184,7 +184,10 @@ fn link_command(rng: &mut StdRng) -> Command {
         5 => Command::StopLink { cluster, why: stop(rng) },
         6 => Command::Rewind { cluster, generation: rng.random() },
         7 => Command::AddRemoteUser(AddRemoteUser { cluster, user: user(rng), name: text(rng) }),
-        8 => Command::SetLinkFeatures { cluster, features: rng.random() },
+        8 => Command::SetLinkFeatures {
+            cluster,
+            features: LinkFeatures::from_bits_retain(rng.random()),
+        },
         9 => Command::AddFormerIds { cluster, former: list(rng, 0, self::cluster) },
         _ => Command::Import(Import {
             cluster,
@@ -234,7 +237,7 @@ fn link(rng: &mut StdRng) -> Link {
         refused: rng.random(),
         undelivered_ms: rng.random(),
         rows: rng.random(),
-        features: rng.random(),
+        features: LinkFeatures::from_bits_retain(rng.random()),
         last_room_export: RoomExportPosition { began_ms: rng.random(), position: rng.random() },
     }
 }
@@ -254,7 +257,7 @@ fn meta(rng: &mut StdRng) -> Meta {
         cluster: some(rng, cluster).unwrap_or_default(),
         name: text(rng),
         generation: rng.random(),
-        format: rng.random(),
+        format: Format(rng.random()),
         format_since_ms: rng.random(),
         last_user: rng.random(),
         last_conversation: rng.random(),
@@ -283,7 +286,7 @@ fn user_row(rng: &mut StdRng) -> rows::User {
         registered_at_ms: rng.random(),
         passwords: rng.random(),
         account: some(rng, account).unwrap_or_default(),
-        profile: some(rng, additions::profile).unwrap_or_default(),
+        profile: some(rng, attributes::profile).unwrap_or_default(),
         space: space::of_user(rng),
     }
 }
@@ -310,7 +313,7 @@ fn device_row(rng: &mut StdRng) -> rows::Device {
         seen_at_ms: rng.random(),
         revoked: rng.random(),
         replayed: LogIndex(rng.random()),
-        irc: some(rng, additions::irc_device).unwrap_or_default(),
+        irc: some(rng, attributes::irc_device).unwrap_or_default(),
         token: some(rng, token).map(Box::new),
         name: text(rng),
     }

@@ -1,7 +1,7 @@
 //! Random values of every encoded type, for tests.
 #![allow(clippy::unwrap_used, reason = "only tests use it")]
 
-pub mod additions;
+mod attributes;
 mod client;
 mod files;
 mod links;
@@ -12,7 +12,7 @@ mod rooms;
 mod space;
 mod status;
 
-pub use client::{client_msg, server_msg};
+pub use client::{reply, request};
 pub use links::{link_answer, link_ask};
 pub use log::{checkpoint, command, write};
 pub use parts::{addresses, log_index, node_id, runs, seq, small};

@@ -1,12 +1,13 @@
 //! Random parts of messages and rows.
 
-use super::{conversation, list, number, run, text, user};
-use crate::message::ServerAddress;
+use super::{conversation, device, list, number, run, text, user};
+use crate::message::{IrcServer, ServerAddress};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ConversationId, LogIndex, NodeId, Seq};
+use rustchat_chat::ids::{ClusterId, ConversationId, LogIndex, MessageId, NodeId, Seq, SeqRange};
 use rustchat_chat::messages::Run;
+use rustchat_chat::rows::Pin;
 
 pub fn node_id(rng: &mut StdRng) -> NodeId {
     NodeId(small(rng))
@@ -30,8 +31,8 @@ pub fn runs(rng: &mut StdRng, conversation: ConversationId, first_seq: Seq) -> V
     let mut runs = list(rng, 1, run);
     for run in &mut runs {
         run.conversation = conversation;
-        run.first_seq = next.0;
-        next = run.last().next();
+        run.first_seq = next;
+        next = run.last_seq().next();
     }
     runs
 }
@@ -47,5 +48,20 @@ pub(super) fn target(rng: &mut StdRng) -> Target {
 pub(super) fn address(rng: &mut StdRng) -> ServerAddress {
     let client = rng.random();
     let peer = rng.random();
-    ServerAddress { seat: small(rng), host: text(rng), client, peer }
+    ServerAddress { node_id: node_id(rng), host: text(rng), client, peer }
+}
+
+pub(super) fn pin(rng: &mut StdRng) -> Pin {
+    let origin = ClusterId(rng.random());
+    let message = MessageId { origin, device: device(rng), group: 0, number: seq(rng).0 };
+    Pin { message, seq: seq(rng) }
+}
+
+pub(super) fn seqs(rng: &mut StdRng) -> SeqRange {
+    SeqRange::new(seq(rng), seq(rng))
+}
+
+pub(super) fn irc_server(rng: &mut StdRng) -> IrcServer {
+    let fingerprint = text(rng).into_bytes();
+    IrcServer { host: text(rng), port: rng.random(), tls: rng.random(), fingerprint }
 }

@@ -1,12 +1,13 @@
 //! Random rooms: rows, commands and messages to clients.
 
-use super::{additions, conversation, device, list, number, role, seq, small, some, text, user};
+use super::{conversation, device, list, number, parts, role, seq, small, some, text, user};
 use crate::message::RoomInfo;
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting, SessionRef};
 use rustchat_chat::ids::{ChangeId, Seq, UserId};
 use rustchat_chat::name::RoomName;
+use rustchat_chat::rooms::{Switch, Switches};
 use rustchat_chat::rows::{Notify, OriginalRoom, Room, RoomMember};
 
 fn notify(rng: &mut StdRng) -> Notify {
@@ -17,12 +18,12 @@ fn setting(rng: &mut StdRng) -> RoomSetting {
     match rng.random_range(0..8) {
         0 => RoomSetting::Name(text(rng)),
         1 => RoomSetting::Topic(text(rng)),
-        2 => RoomSetting::Private(rng.random()),
-        3 => RoomSetting::Moderated(rng.random()),
-        4 => RoomSetting::SharedHistory(rng.random()),
-        5 => RoomSetting::Default(rng.random()),
-        6 => RoomSetting::OpenTopic(rng.random()),
-        _ => RoomSetting::Archived(rng.random()),
+        2 => RoomSetting::Switch(Switch::Private, rng.random()),
+        3 => RoomSetting::Switch(Switch::Moderated, rng.random()),
+        4 => RoomSetting::Switch(Switch::SharedHistory, rng.random()),
+        5 => RoomSetting::Switch(Switch::Default, rng.random()),
+        6 => RoomSetting::Switch(Switch::OpenTopic, rng.random()),
+        _ => RoomSetting::Switch(Switch::Archived, rng.random()),
     }
 }
 
@@ -52,7 +53,7 @@ pub(super) fn change(rng: &mut StdRng) -> ChangeRoom {
 }
 
 pub(super) fn room(rng: &mut StdRng) -> Room {
-    Room {
+    let mut room = Room {
         id: conversation(rng),
         name: some(rng, |_| RoomName::exact("4th-floor.b_2").unwrap()),
         created_by: ChangeId(rng.random()),
@@ -60,10 +61,10 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
         topic_seq: Seq(rng.random()),
         former_names: list(rng, 0, |_| RoomName::exact("hr").unwrap()),
         topic: text(rng),
-        private: rng.random(),
-        moderated: rng.random(),
-        default: rng.random(),
-        archived: rng.random(),
+        switches: switches(
+            rng,
+            &[Switch::Private, Switch::Moderated, Switch::Default, Switch::Archived],
+        ),
         shared_from: some(rng, seq),
         version: rng.random(),
         last_seq: Seq(rng.random()),
@@ -71,12 +72,15 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
         notes: rng.random(),
         recent_notes: list(rng, 0, seq),
         all_mentions: list(rng, 0, seq),
-        open_mentions: rng.random(),
-        pins: list(rng, 0, additions::pin),
-        deleted: list(rng, 0, additions::seqs),
-        unresolved_deletions: some(rng, additions::seqs),
-        shared: list(rng, 0, number),
-        open_topic: rng.random(),
+        ..Room::default()
+    };
+    room.switches.set(Switch::MentionAll, rng.random());
+    room.pins = list(rng, 0, parts::pin);
+    room.deleted = list(rng, 0, parts::seqs);
+    room.unresolved_deletions = some(rng, parts::seqs);
+    room.shared = list(rng, 0, number);
+    room.switches.set(Switch::OpenTopic, rng.random());
+    Room {
         created_at_ms: rng.random(),
         topic_set: some(rng, |rng| (user(rng), rng.random())),
         space: super::space::of_history(rng),
@@ -85,7 +89,12 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
             id: conversation(rng),
             members: rng.random(),
         }),
+        ..room
     }
+}
+
+fn switches(rng: &mut StdRng, possible: &[Switch]) -> Switches {
+    possible.iter().fold(Switches::default(), |set, switch| set.with(*switch, rng.random()))
 }
 
 pub(super) fn room_member(rng: &mut StdRng) -> RoomMember {
@@ -108,23 +117,20 @@ pub(super) fn room_member(rng: &mut StdRng) -> RoomMember {
 }
 
 pub(super) fn info(rng: &mut StdRng) -> RoomInfo {
+    use Switch::{Archived, Default, Moderated, Private, SharedHistory};
     RoomInfo {
         topic: text(rng),
-        private: rng.random(),
-        moderated: rng.random(),
-        archived: rng.random(),
-        default: rng.random(),
-        shared_history: rng.random(),
+        switches: switches(rng, &[Private, Moderated, Archived, Default, SharedHistory]),
         members: small(rng),
         version: rng.random(),
         role: role(rng),
         notify: notify(rng),
-        visible_from: rng.random(),
-        pushed_from: rng.random(),
-        read: rng.random(),
+        visible_from: Seq(rng.random()),
+        pushed_from: Seq(rng.random()),
+        read: Seq(rng.random()),
         unread: rng.random(),
         mentions: small(rng),
-        since: rng.random(),
+        since: Seq(rng.random()),
     }
 }
 

@@ -3,7 +3,7 @@
 use super::{conversation, device, files, list, some, user};
 use rand::Rng;
 use rand::rngs::StdRng;
-use rustchat_chat::ids::Seq;
+use rustchat_chat::ids::{RaftId, Seq};
 use rustchat_chat::shards::{Holder, ShardCommand, ShardMap, Slots};
 use rustchat_chat::space::{
     Adjustment, ClusterSpace, DeviceAdjustment, DeviceSpace, HistoryAdjustment, HistorySpace,
@@ -100,14 +100,14 @@ pub(super) fn shard_map(rng: &mut StdRng) -> ShardMap {
         let (raft_id, capacity, is_away, leaving_until_ms) = rng.random();
         let planned = slots(rng);
         let held = slots(rng);
-        Holder { raft_id, capacity, is_away, leaving_until_ms, planned, held }
+        Holder { raft_id: RaftId(raft_id), capacity, is_away, leaving_until_ms, planned, held }
     });
     ShardMap { version: amount(rng), copies: rng.random(), servers, incomplete: slots(rng) }
 }
 
 pub(super) fn shard_command(rng: &mut StdRng) -> ShardCommand {
     let ShardMap { version, copies, servers, incomplete: slots } = shard_map(rng);
-    let raft_id = rng.random();
+    let raft_id = RaftId(rng.random());
     match rng.random_range(0..6) {
         0 => ShardCommand::Plan { version, copies, servers },
         1 => ShardCommand::Hold { version, raft_id, slots },

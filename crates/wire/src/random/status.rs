@@ -1,13 +1,18 @@
 //! Random statuses of servers.
 
-use super::parts::address;
+use super::parts::{address, irc_server, log_index, node_id};
 use super::{blob, cluster, list, number, small, some, text};
-use crate::code::{Cause, Code, EventKind, KnownCode, LinkConnection, LinkTrust, Role};
-use crate::shard_status::{HolderView, ShardStatus};
-use crate::space_status::SpaceStatus;
-use crate::status::{Elections, Event, LastLeader, LinkView, Load, MemberView, PeerView, Status};
+use crate::code::{
+    Cause, Code, EventKind, GatewayFault, GatewayKind, GatewayState, KnownCode, LinkConnection,
+    LinkTrust, Role,
+};
+use crate::status::{
+    BackupNote, Elections, Event, GatewayProblem, GatewayStatus, HolderView, LastLeader, LinkView,
+    Load, MemberView, PeerView, ShardStatus, SpaceStatus, Status, Undelivered,
+};
 use rand::Rng;
 use rand::rngs::StdRng;
+use rustchat_chat::ids::{Format, LogIndex, NodeId, RaftId};
 use rustchat_chat::shards::Slots;
 
 fn link_view(rng: &mut StdRng) -> LinkView {
@@ -29,6 +34,7 @@ fn link_view(rng: &mut StdRng) -> LinkView {
         taken_ms: some(rng, number),
         turned_down: number(rng),
         broken: number(rng),
+        undelivered: some(rng, |rng| Undelivered { refused: number(rng), last_ms: number(rng) }),
     }
 }
 
@@ -42,14 +48,14 @@ fn shards(rng: &mut StdRng) -> ShardStatus {
         copied_bytes: rng.random(),
         servers: (0..rng.random_range(0..3)).map(|_| holder(rng)).collect(),
         incomplete: Slots(rng.random()),
-        log_held_for: rng.random::<bool>().then(|| rng.random()),
+        log_held_for: some(rng, node_id),
     }
 }
 
 fn holder(rng: &mut StdRng) -> HolderView {
     HolderView {
-        raft_id: rng.random(),
-        node_id: rng.random(),
+        raft_id: RaftId(rng.random()),
+        node_id: NodeId(rng.random()),
         capacity: rng.random(),
         is_up: rng.random(),
         is_away: rng.random(),
@@ -64,24 +70,24 @@ fn holder(rng: &mut StdRng) -> HolderView {
 }
 
 /// A code that this version knows, or another text.
-fn code<T: KnownCode>(rng: &mut StdRng, known: &[T]) -> Code<T> {
-    if rng.random() { known[rng.random_range(0..known.len())].into() } else { text(rng).into() }
+fn code<T: KnownCode>(rng: &mut StdRng, codes: &[T]) -> Code<T> {
+    if rng.random() { codes[rng.random_range(0..codes.len())].into() } else { text(rng).into() }
 }
 
 fn peer_view(rng: &mut StdRng) -> PeerView {
     PeerView {
-        seat: small(rng),
+        node_id: node_id(rng),
         live: rng.random(),
         heard_ms: some(rng, number),
         round_trip_us: some(rng, number),
-        matched: some(rng, number),
+        matched: some(rng, log_index),
         refusal: text(rng),
     }
 }
 
 fn member_view(rng: &mut StdRng) -> MemberView {
     MemberView {
-        raft_id: number(rng),
+        raft_id: RaftId(number(rng)),
         server: address(rng),
         voter: rng.random(),
         held: rng.random(),
@@ -90,7 +96,7 @@ fn member_view(rng: &mut StdRng) -> MemberView {
 
 fn elections(rng: &mut StdRng) -> Elections {
     let last = |rng: &mut StdRng| LastLeader {
-        seat: small(rng),
+        node_id: node_id(rng),
         term: number(rng),
         lost_at_ms: number(rng),
         cause: code(rng, &Cause::ALL),
@@ -125,15 +131,27 @@ fn event(rng: &mut StdRng) -> Event {
     Event {
         id: number(rng),
         at_ms: number(rng),
-        seat: small(rng),
+        node_id: node_id(rng),
         term: number(rng),
         kind: code(rng, &EventKind::ALL),
-        peer: some(rng, small),
+        peer: some(rng, node_id),
         granted: some(rng, |rng| rng.random()),
         cause: code(rng, &Cause::ALL),
         took_ms: some(rng, number),
         text: text(rng),
         same_leader: rng.random(),
+    }
+}
+
+fn gateway(rng: &mut StdRng) -> GatewayStatus {
+    let problem =
+        |rng: &mut StdRng| GatewayProblem { cause: code(rng, &GatewayFault::ALL), text: text(rng) };
+    GatewayStatus {
+        kind: code(rng, &GatewayKind::ALL),
+        state: code(rng, &GatewayState::ALL),
+        listen: some(rng, text),
+        certificate_until_ms: some(rng, number),
+        problems: list(rng, 0, problem),
     }
 }
 
@@ -152,15 +170,15 @@ fn space_status(rng: &mut StdRng) -> SpaceStatus {
 
 pub(super) fn status(rng: &mut StdRng) -> Status {
     Status {
-        seat: small(rng),
+        node_id: node_id(rng),
         role: code(rng, &Role::ALL),
         term: rng.random(),
-        vote: some(rng, small),
+        vote: some(rng, node_id),
         last_term: rng.random(),
-        last_index: rng.random(),
-        commit: rng.random(),
-        applied: rng.random(),
-        leader: some(rng, small),
+        last_index: LogIndex(rng.random()),
+        commit: LogIndex(rng.random()),
+        applied: LogIndex(rng.random()),
+        leader: some(rng, node_id),
         sessions: rng.random(),
         cluster: cluster(rng),
         cluster_name: text(rng),
@@ -170,12 +188,12 @@ pub(super) fn status(rng: &mut StdRng) -> Status {
         live: small(rng),
         store: text(rng),
         version: text(rng),
-        snapshot_index: rng.random(),
+        snapshot_index: LogIndex(rng.random()),
         hash: blob(rng, 32),
         heartbeat_age_ms: some(rng, |rng| rng.random_range(0..3)),
         quorum_ack_age_ms: some(rng, |rng| rng.random_range(0..3)),
-        raft_id: rng.random(),
-        links: list(rng, 0, small),
+        raft_id: RaftId(rng.random()),
+        links: list(rng, 0, node_id),
         fsyncs: rng.random(),
         resident_bytes: rng.random(),
         ready: some(rng, |rng| rng.random()),
@@ -192,13 +210,20 @@ pub(super) fn status(rng: &mut StdRng) -> Status {
         build: text(rng),
         certificate_until_ms: rng.random::<bool>().then(|| rng.random()),
         clusters: list(rng, 0, link_view),
-        format: rng.random(),
-        known_format: rng.random(),
+        format: some(rng, |rng| Format(small(rng))),
+        known_format: some(rng, |rng| Format(small(rng))),
         format_since_ms: rng.random(),
         space: rng.random::<bool>().then(|| space_status(rng)),
         registration: rng.random::<u8>().to_string(),
         backup_at_ms: rng.random::<bool>().then(|| rng.random()),
         is_copy: rng.random(),
         shards: rng.random::<bool>().then(|| shards(rng)),
+        old_data: list(rng, 0, text),
+        lag_ms: some(rng, number),
+        lag_bytes: some(rng, number),
+        irc: some(rng, irc_server),
+        web_urls: list(rng, 0, text),
+        gateways: list(rng, 0, gateway),
+        last_backup: some(rng, |rng| BackupNote { at_ms: number(rng), node_id: node_id(rng) }),
     }
 }

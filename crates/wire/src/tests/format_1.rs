@@ -8,7 +8,7 @@ use rustchat_chat::command::{
 };
 use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, LoginId, Seq, UserId};
 use rustchat_chat::links::{Export, Messages};
-use rustchat_chat::messages::{Body, KIND_TEXT};
+use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::rows::Registration;
 use rustchat_chat::state::State;
 
@@ -48,7 +48,7 @@ fn users() -> Vec<Command> {
 /// Refused messages are rows, too. Those of kind 2 have no meaning in direct conversations.
 fn talk() -> Vec<Command> {
     let conversation = ConversationId(1);
-    let note = Body { kind: KIND_TEXT + 1, ..Body::text("left") };
+    let note = Body::new(BodyKind::Note, "left", None);
     let mut last = send(5, Target::User(BOB), &[]);
     if let Command::Send(send) = &mut last {
         send.bodies.push(note);

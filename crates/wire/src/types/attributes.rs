@@ -2,7 +2,7 @@
 
 use crate::convert::conversion;
 use crate::convert::with::{known, required, unless_default};
-use crate::pb;
+use crate::{WireError, pb};
 use rustchat_chat::command::{Attribute, ResolveDeletions, SetAttribute};
 use rustchat_chat::ids::{DeviceId, SeqRange};
 use rustchat_chat::rows::{Pin, Profile, UnreadMark};
@@ -16,7 +16,9 @@ conversion!(enum Attribute = pb::attribute::Attribute {
     Irc(profile: _) = Irc,
     DeviceName { device: _, name } = DeviceName(pb::DeviceName),
     Pin { room: _, pin: required("pin"), on } = Pin(pb::PinChange),
-    OpenMentions { room: _, on, version } = OpenMentions(pb::OpenMentions),
+} from_pb {
+    // Requests and commands decode this one as a change of its room.
+    pb::attribute::Attribute::OpenMentions(_) => return Err(WireError::Unknown("attribute")),
 });
 conversion!(struct UnreadMark = pb::UnreadMark { conversation: _, first: _, count });
 conversion!(struct (DeviceId, String) = pb::DeviceName (device: _, name));

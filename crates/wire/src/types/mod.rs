@@ -1,16 +1,18 @@
-//! What the protocols have in common: messages, runs, targets and addresses.
+//! The types that the protocols share: messages, runs, targets and addresses.
 
 mod attributes;
 mod presence;
 mod rooms;
 
+pub(crate) use rooms::mention_all_attribute;
+
 use crate::address::ServerAddress;
 use crate::convert::with::narrow;
-use crate::convert::{conversion, range};
+use crate::convert::{Convert, conversion, range};
 use crate::{WireError, pb};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::MessageId;
-use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::rows::Kind;
 
 conversion!(struct MessageId = pb::MessageId {
@@ -19,10 +21,24 @@ conversion!(struct MessageId = pb::MessageId {
     group: narrow("group"),
     number,
 });
-conversion!(struct Body = pb::Body { kind, data, refers_to: _ });
+
+impl Convert<pb::Body> for Body {
+    fn to_pb(&self) -> pb::Body {
+        pb::Body {
+            kind: self.kind.code(),
+            data: self.data().clone(),
+            refers_to: self.refers_to.to_pb(),
+        }
+    }
+
+    fn from_pb(pb::Body { kind, data, refers_to }: pb::Body) -> Result<Self, WireError> {
+        Ok(Self::new(BodyKind::from_code(kind), data, Option::from_pb(refers_to)?))
+    }
+}
+
 conversion!(struct Run = pb::Run {
     conversation: _,
-    first_seq,
+    first_seq: _,
     at_ms,
     sender: _,
     sender_name,
@@ -54,7 +70,7 @@ conversion!(enum Target = pb::send_messages::To {
 });
 
 conversion!(struct ServerAddress = pb::ServerAddress {
-    seat,
+    node_id as seat: _,
     host,
     client: narrow("port"),
     peer: narrow("port"),

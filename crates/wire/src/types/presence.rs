@@ -16,11 +16,10 @@ fn numbers<'a>(users: impl Iterator<Item = &'a UserId>) -> Vec<pb::UserNumbers> 
             Some(same) if last.cluster == user.cluster => {
                 same.numbers.push(user.number.saturating_sub(last.number));
             }
-            _ => {
-                let cluster = user.cluster.to_pb();
-                let numbers = vec![user.number];
-                all.push(pb::UserNumbers { cluster, numbers });
-            }
+            _ => all.push(pb::UserNumbers {
+                cluster: user.cluster.to_pb(),
+                numbers: vec![user.number],
+            }),
         }
         last = *user;
     }

@@ -2,12 +2,13 @@
 
 use crate::convert::with::{fixed_or_zero, or_none, required, unless_default};
 use crate::convert::{Convert, array, conversion};
-use crate::message::RoomInfo;
+use crate::message::{Details, RoomInfo};
 use crate::pb::room_action::Action;
 use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting, SessionRef};
-use rustchat_chat::ids::{ChangeId, UserId};
+use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
+use rustchat_chat::rooms::{Switch, Switches};
 use rustchat_chat::rows::{Notify, OriginalRoom, Room, RoomMember, RoomRole};
 
 conversion!(numbers RoomRole, "role" {
@@ -28,10 +29,6 @@ conversion!(struct Room = pb::RoomRow {
     creator: _,
     former_names: _,
     topic,
-    private,
-    moderated,
-    default,
-    archived,
     shared_from: or_none,
     version,
     last_seq: _,
@@ -39,16 +36,21 @@ conversion!(struct Room = pb::RoomRow {
     notes,
     recent_notes: _,
     all_mentions: _,
-    open_mentions,
     pins: _,
     deleted: _,
     unresolved_deletions: _,
     shared,
     original: _,
-    open_topic,
     created_at_ms,
     topic_set as topic_by + topic_at_ms: _,
     space: unless_default,
+} plus switches = Switches::default(), flags {
+    private: Switch::Private,
+    moderated: Switch::Moderated,
+    default: Switch::Default,
+    archived: Switch::Archived,
+    open_topic: Switch::OpenTopic,
+    open_mentions: Switch::MentionAll,
 });
 conversion!(struct OriginalRoom = pb::OriginalRow { link, id: _, members });
 
@@ -94,25 +96,14 @@ impl Convert<Bytes> for [ChangeId; 2] {
 
 impl Convert<pb::RoomAction> for RoomAction {
     fn to_pb(&self) -> pb::RoomAction {
-        let mut version = 0;
         let action = match self {
             Self::Create { name, topic, private } => Action::Create(pb::CreateRoom {
                 name: name.clone(),
                 topic: topic.clone(),
                 private: *private,
             }),
-            Self::Set { setting, version: based_on } => {
-                version = *based_on;
-                match setting {
-                    RoomSetting::Name(name) => Action::Name(name.clone()),
-                    RoomSetting::Topic(topic) => Action::Topic(topic.clone()),
-                    RoomSetting::Private(on) => Action::Private(*on),
-                    RoomSetting::Moderated(on) => Action::Moderated(*on),
-                    RoomSetting::SharedHistory(on) => Action::SharedHistory(*on),
-                    RoomSetting::Default(on) => Action::Default(*on),
-                    RoomSetting::Archived(on) => Action::Archived(*on),
-                    RoomSetting::OpenTopic(on) => Action::OpenTopic(*on),
-                }
+            Self::Set { setting, version } => {
+                return pb::RoomAction { action: setting_to_pb(setting), version: *version };
             }
             Self::SetRole { user, role } => {
                 let user = unless_default::to_pb(user);
@@ -126,7 +117,7 @@ impl Convert<pb::RoomAction> for RoomAction {
             }
             Self::SetNotify(notify) => Action::Notify(notify.to_pb()),
         };
-        pb::RoomAction { action: Some(action), version }
+        pb::RoomAction { action: Some(action), version: 0 }
     }
 
     fn from_pb(a: pb::RoomAction) -> Result<Self, WireError> {
@@ -142,12 +133,12 @@ impl Convert<pb::RoomAction> for RoomAction {
             Action::Notify(number) => return Ok(Self::SetNotify(Notify::from_pb(number)?)),
             Action::Name(name) => RoomSetting::Name(name),
             Action::Topic(topic) => RoomSetting::Topic(topic),
-            Action::Private(on) => RoomSetting::Private(on),
-            Action::Moderated(on) => RoomSetting::Moderated(on),
-            Action::SharedHistory(on) => RoomSetting::SharedHistory(on),
-            Action::Default(on) => RoomSetting::Default(on),
-            Action::Archived(on) => RoomSetting::Archived(on),
-            Action::OpenTopic(on) => RoomSetting::OpenTopic(on),
+            Action::Private(on) => RoomSetting::Switch(Switch::Private, on),
+            Action::Moderated(on) => RoomSetting::Switch(Switch::Moderated, on),
+            Action::SharedHistory(on) => RoomSetting::Switch(Switch::SharedHistory, on),
+            Action::Default(on) => RoomSetting::Switch(Switch::Default, on),
+            Action::Archived(on) => RoomSetting::Switch(Switch::Archived, on),
+            Action::OpenTopic(on) => RoomSetting::Switch(Switch::OpenTopic, on),
             Action::Remove(r) => {
                 return Ok(Self::Remove { user: UserId::from_pb(r.user)?, reason: r.reason });
             }
@@ -156,6 +147,37 @@ impl Convert<pb::RoomAction> for RoomAction {
             }
         };
         Ok(Self::Set { setting, version })
+    }
+}
+
+/// `None` for the setting that travels as a [`mention_all_attribute`].
+fn setting_to_pb(setting: &RoomSetting) -> Option<Action> {
+    Some(match setting {
+        RoomSetting::Name(name) => Action::Name(name.clone()),
+        RoomSetting::Topic(topic) => Action::Topic(topic.clone()),
+        RoomSetting::Switch(Switch::Private, on) => Action::Private(*on),
+        RoomSetting::Switch(Switch::Moderated, on) => Action::Moderated(*on),
+        RoomSetting::Switch(Switch::SharedHistory, on) => Action::SharedHistory(*on),
+        RoomSetting::Switch(Switch::Default, on) => Action::Default(*on),
+        RoomSetting::Switch(Switch::Archived, on) => Action::Archived(*on),
+        RoomSetting::Switch(Switch::OpenTopic, on) => Action::OpenTopic(*on),
+        RoomSetting::Switch(Switch::MentionAll, _) => return None,
+    })
+}
+
+/// Requests and commands set [`Switch::MentionAll`] as an attribute, which version 0.3.0 expects.
+pub(crate) const fn mention_all_attribute(
+    room: ConversationId,
+    on: bool,
+    version: u64,
+) -> pb::Attribute {
+    let change = pb::OpenMentions { room: room.0, on, version };
+    pb::Attribute { attribute: Some(pb::attribute::Attribute::OpenMentions(change)) }
+}
+
+impl From<pb::OpenMentions> for RoomAction {
+    fn from(pb::OpenMentions { on, version, room: _ }: pb::OpenMentions) -> Self {
+        Self::Set { setting: RoomSetting::Switch(Switch::MentionAll, on), version }
     }
 }
 
@@ -188,19 +210,28 @@ conversion!(struct ChangeRoom = pb::ChangeRoomAs {
 
 conversion!(struct RoomInfo = pb::RoomInfo {
     topic,
-    private,
-    moderated,
-    archived,
-    default,
-    shared_history,
     members,
     version,
     role: _,
     notify: _,
-    visible_from,
-    pushed_from,
-    read,
+    visible_from: _,
+    pushed_from: _,
+    read: _,
     unread,
     mentions,
-    since,
+    since: _,
+} plus switches = Switches::default(), flags {
+    private: Switch::Private,
+    moderated: Switch::Moderated,
+    archived: Switch::Archived,
+    default: Switch::Default,
+    shared_history: Switch::SharedHistory,
+});
+conversion!(struct Details = pb::Details {
+    conversation: _,
+    mentions: _,
+    pins: _,
+    unread_mark: _,
+} plus switches = Switches::default(), flags {
+    open_mentions: Switch::MentionAll,
 });

@@ -3,7 +3,7 @@
 use crate::cli::machine::data_location::{DataLocationArgs, StoreLocationArgs};
 use crate::cli::shared_args::AdminArgs;
 use clap::{Args, Subcommand};
-use rustchat_server::backup::BackupRequest;
+use rustchat_backup::BackupRequest;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Subcommand)]

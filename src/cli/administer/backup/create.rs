@@ -3,32 +3,31 @@
 
 use super::args::CreateArgs;
 use super::read::verify;
-use super::report::{document, print_line, print_verdict};
+use super::report::{document, print_verdict};
 use super::target::BackupFile;
 use super::{fetch, rotation};
 use crate::cli::connection::api::{endpoints, read};
 use crate::cli::connection::error::Error;
 use crate::cli::connection::http::{self, Endpoint};
 use crate::cli::console::json::print_json_line;
-use crate::cli::console::output::warn;
+use crate::cli::console::output::{print_line, warn};
 use crate::cli::machine::archive::failed;
 use crate::cli::machine::data_location::{
-    DataLocationArgs, node_id_at, open_stopped, ran_with_database,
+    DataLocationArgs, node_id_at, ran_with_database, with_store,
 };
 use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::machine::reserve::{Reserve, local_data};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::runtime::wait_for;
+use rustchat_admin_api::{BACKUP, Empty, Request, ResultCode};
+use rustchat_backup::of_stopped;
 use rustchat_chat::ids::NodeId;
 use rustchat_os::priority::lower_priority_moderately;
-use rustchat_server::admin::api::{BACKUP, Empty, Request, ResultCode};
-use rustchat_server::backup::{BackupRequest, of_stopped};
 use rustchat_store::check::DataLocation;
-use rustchat_store::{Store, embedded};
+use rustchat_store::embedded;
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 /// Recipients separated by commas or spaces, for the nightly timer.
 const RECIPIENTS_VARIABLE: &str = "RUSTCHAT_BACKUP_RECIPIENTS";
@@ -47,7 +46,13 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
     let mut target = BackupFile::new(args.out.as_ref().unwrap_or(&unnamed), &recipients, reserve)?;
     let server = if let Some(StoppedServer { location, node_id }) = stopped {
         let _owner = KeepOwner::of_data(&location);
-        wait_for(from_stopped(&location, node_id, args.request(), &mut target))?;
+        wait_for(with_store(&location, node_id, async |store| {
+            let mut source = of_stopped(store, args.request()).await?;
+            while let Some(bytes) = source.next().await? {
+                target.write(&bytes)?;
+            }
+            Ok(())
+        }))?;
         None
     } else {
         // The server is usually on this machine.
@@ -154,32 +159,6 @@ fn stopped(args: &CreateArgs) -> Result<StoppedServer, Failure> {
     let location =
         DataLocationArgs { store, node, nodes: args.admin.nodes.clone() }.find_to_read()?.location;
     Ok(StoppedServer { node_id: node_id_at(&location)?, location })
-}
-
-async fn from_stopped(
-    location: &DataLocation,
-    node_id: NodeId,
-    request: BackupRequest,
-    target: &mut BackupFile,
-) -> Outcome {
-    let store = open_stopped(location, node_id).await?;
-    let written = write(Arc::clone(&store), request, target).await;
-    let closed = store.close().await;
-    written?;
-    closed?;
-    Ok(End::Done)
-}
-
-async fn write(
-    store: Arc<dyn Store>,
-    request: BackupRequest,
-    target: &mut BackupFile,
-) -> Result<(), Failure> {
-    let mut source = of_stopped(store, request).await?;
-    while let Some(bytes) = source.next().await? {
-        target.write(&bytes)?;
-    }
-    Ok(())
 }
 
 /// Returns the server that sent the backup; `None` if none answers.

@@ -4,9 +4,9 @@ use super::target::BackupFile;
 use crate::cli::connection::error::Error;
 use crate::cli::connection::http::{self, Endpoint};
 use crate::cli::outcome::{Failure, Kind};
-use rustchat_server::admin::api::cluster::BackupQuery;
-use rustchat_server::admin::api::{Answer, BACKUP, Request};
-use rustchat_server::backup::BackupRequest;
+use rustchat_admin_api::cluster::BackupQuery;
+use rustchat_admin_api::{Answer, BACKUP, Request};
+use rustchat_backup::BackupRequest;
 
 /// Downloads a backup into `to`. Returns `false` if no connection is possible.
 pub(super) async fn fetch(

@@ -3,14 +3,14 @@
 use super::args::ReadArgs;
 use super::encryption::Identities;
 use super::read::{about, open, verify};
-use super::report::print_line;
 use crate::cli::console::json::print_json_line;
-use crate::cli::machine::data_location::{DataLocationArgs, node_id_at, open_stopped};
+use crate::cli::console::output::print_line;
+use crate::cli::machine::data_location::{DataLocationArgs, node_id_at, with_store};
 use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::machine::reserve::{Reserve, check_database};
 use crate::cli::outcome::{Failure, Outcome};
 use crate::cli::runtime::wait_for;
-use rustchat_server::backup::{Checked, Merge, Merged};
+use rustchat_backup::{Checked, Merge, Merged};
 use rustchat_store::Store;
 use rustchat_store::check::DataLocation;
 use serde_json::json;
@@ -31,13 +31,11 @@ pub(super) fn run(files: &[PathBuf], read: &ReadArgs, args: &DataLocationArgs) -
             let bytes = files.iter().flat_map(std::fs::metadata).map(|file| file.len()).sum();
             check_database(database, |_| bytes).await?;
         }
-        let store = open_stopped(&location, node_id).await?;
-        let into = Arc::clone(&store);
-        let merged = spawn_blocking(move || merge(into, &backups, &identities, &reserve)).await;
-        let closed = store.close().await;
-        let Merged { added, missing, added_files, missing_files } =
-            merged.map_err(std::io::Error::other)??;
-        closed?;
+        let merged = with_store(&location, node_id, async |store| {
+            let merged = spawn_blocking(move || merge(store, &backups, &identities, &reserve));
+            merged.await.map_err(std::io::Error::other)?
+        });
+        let Merged { added, missing, added_files, missing_files } = merged.await?;
         if read.json {
             return print_json_line(json!({
                 "added": added, "added_files": added_files, "missing": missing,

@@ -1,7 +1,6 @@
 //! `rustchat backup`: creates, checks and restores backups of a cluster.
 
 pub(crate) mod args;
-pub(crate) mod rollback;
 
 mod create;
 #[cfg_attr(not(feature = "age"), path = "without_age.rs")]
@@ -20,7 +19,7 @@ use args::BackupCommand;
 use encryption::Identities;
 use read::{about, open, verify};
 use report::{document, print, print_verdict};
-use rustchat_server::backup::inspect;
+use rustchat_backup::inspect;
 
 pub(crate) fn run(command: &BackupCommand) -> Outcome {
     match command {

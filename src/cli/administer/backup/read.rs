@@ -2,7 +2,7 @@
 
 use super::encryption::Identities;
 use crate::cli::outcome::{Failure, Kind};
-use rustchat_server::backup::{BackupError, Checked, check};
+use rustchat_backup::{BackupError, Checked, check};
 use rustchat_store::StoreError;
 use std::fs::File;
 use std::io::{BufRead, BufReader, ErrorKind, Read};

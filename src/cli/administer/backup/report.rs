@@ -1,20 +1,15 @@
 //! Prints what a backup contains.
 
-use crate::cli::console::output::{output, warn};
+use crate::cli::console::output::{output, print_line, warn};
 use crate::cli::outcome::{End, Outcome};
+use rustchat_backup::Checked;
 use rustchat_chat::shards::SLOTS;
 use rustchat_chat::text::printable;
 use rustchat_chat::text::time::rfc3339;
 use rustchat_chat::text::units::size_in_words;
-use rustchat_server::backup::Checked;
 use serde_json::{Value, json};
 use std::io::Write;
 use std::path::Path;
-
-pub(super) fn print_line(line: &str) -> Outcome {
-    writeln!(output(), "{}", printable(line))?;
-    Ok(End::Done)
-}
 
 /// Prints the summary of an undamaged backup. The verdict is `whole`, or "partial" for a partial
 /// backup.

@@ -4,24 +4,23 @@
 use super::args::RestoreArgs;
 use super::encryption::Identities;
 use super::read::{open, verify};
-use super::report::{document, print_line, summary};
-use super::rollback;
+use super::report::{document, summary};
 use crate::cli::console::json::print_json_line;
-use crate::cli::console::output::warn;
+use crate::cli::console::output::{print_line, warn};
 use crate::cli::console::shell;
-use crate::cli::machine::data_location::{ServerData, open_stopped, refused};
+use crate::cli::machine::data_location::{ServerData, refused, with_store};
 use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::machine::reserve::{Reserve, check_database};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::runtime::wait_for;
+use rustchat_backup::recovery::rollback;
+use rustchat_backup::{Checked, NewCluster};
 use rustchat_chat::links::Link;
 use rustchat_chat::shards::SLOTS;
 use rustchat_chat::state::State;
 use rustchat_chat::text::time::rfc3339;
 use rustchat_net::tls::{KeysError, authority_of};
-use rustchat_raft::NodeConfig;
-use rustchat_server::backup::{self, Checked, NewCluster, succession};
-use rustchat_server::{audit, mongo};
+use rustchat_server::{audit, mongo, succession};
 use rustchat_store::check::DataLocation;
 use rustchat_store::{Store, StoreError, embedded};
 use rustchat_wire::message::host_port;
@@ -58,12 +57,8 @@ pub(super) fn run(args: &RestoreArgs) -> Outcome {
             DataLocation::Database(database) => check_database(database, |_| bytes).await?,
         }
         let moved = make_empty(location, args.move_aside).await?;
-        let store = open_stopped(location, new.own.node_id).await?;
-        let restored = fill(from, Arc::clone(&store), new.clone()).await;
-        let closed = store.close().await;
-        let state = restored?;
-        closed?;
-        Ok((moved, state))
+        let state = with_store(location, new.own.node_id, |store| fill(from, store, new.clone()));
+        Ok((moved, state.await?))
     })?;
     let undone = old.map(|old| rollback::regained(&old, &state)).unwrap_or_default();
     let notes = notes(args, &target, &checked, &state, &undone);
@@ -185,12 +180,7 @@ fn target(args: &RestoreArgs) -> Result<RestoreTarget, Failure> {
     let new = NewCluster {
         id: if args.successor { succession::successor() } else { succession::copy() },
         name: nodes.cluster.clone(),
-        own: NodeConfig {
-            node_id: own.node_id,
-            host: own.host.clone(),
-            peer: own.peer,
-            client: own.client,
-        },
+        own: own.address(),
         skip: args.bump,
     };
     if let DataLocation::Database(database) = &mut found.location {
@@ -251,7 +241,7 @@ async fn fill(
     new: NewCluster,
 ) -> Result<State, Failure> {
     let to = Arc::clone(&store);
-    let restored = spawn_blocking(move || backup::restore(from, to.as_ref(), &new)).await;
+    let restored = spawn_blocking(move || rustchat_backup::restore(from, to.as_ref(), &new)).await;
     restored.map_err(std::io::Error::other)??;
     let mut state = State::default();
     store.load().await?.into_iter().for_each(|row| state.load(row));

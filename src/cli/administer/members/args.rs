@@ -1,6 +1,7 @@
 //! Arguments of `member`, `leader`, `drain` and `undrain`.
 
-use crate::cli::shared_args::{CallArgs, TargetArgs, node_id_parser};
+use crate::cli::administer::survey::SurveyArgs;
+use crate::cli::shared_args::{CallArgs, node_id_parser};
 use clap::{Args, Subcommand};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::units::duration;
@@ -9,13 +10,7 @@ use std::time::Duration;
 #[derive(Clone, Debug, Subcommand)]
 pub enum MemberCommand {
     /// List the members of the cluster; works without a leader
-    List {
-        #[command(flatten)]
-        target: TargetArgs,
-        /// Print one JSON document
-        #[arg(long)]
-        json: bool,
-    },
+    List(SurveyArgs),
     /// Add a server as a learner: it has no vote, and changes no majority, until it is promoted
     #[command(alias = "create")]
     Add {
@@ -93,13 +88,7 @@ pub struct OrderArgs {
 #[derive(Clone, Debug, Subcommand)]
 pub enum LeaderCommand {
     /// Show which server leads, and in which term
-    Show {
-        #[command(flatten)]
-        target: TargetArgs,
-        /// Print one JSON document
-        #[arg(long)]
-        json: bool,
-    },
+    Show(SurveyArgs),
     /// Transfer leadership; waits until the new leader is elected
     Transfer {
         /// Node ID of the new leader [default: the server with the most complete log]
@@ -110,10 +99,7 @@ pub enum LeaderCommand {
     },
     /// Transfer leadership to any other server
     #[command(hide = true)]
-    StepDown {
-        #[command(flatten)]
-        order: OrderArgs,
-    },
+    StepDown(OrderArgs),
 }
 
 #[derive(Clone, Debug, Args)]

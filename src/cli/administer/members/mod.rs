@@ -11,9 +11,9 @@ use crate::cli::console::output::{print_lines, warn};
 use crate::cli::console::prompt::confirm_by_typing;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use args::{DrainArgs, LeaderCommand, MemberCommand, OrderArgs};
+use rustchat_admin_api::cluster::{OrderKind, OrderRequest};
 use rustchat_net::survey::ask_all;
 use rustchat_report::NodeReport;
-use rustchat_server::admin::api::cluster::{OrderKind, OrderRequest};
 use rustchat_wire::code::Role;
 use show::{leader_show, member_list};
 use std::time::{Duration, Instant};
@@ -23,7 +23,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(crate) async fn member(command: &MemberCommand) -> Outcome {
     match command {
-        MemberCommand::List { target, json } => member_list(target, *json).await,
+        MemberCommand::List(args) => member_list(&args.target, args.json).await,
         MemberCommand::Add { node_id, host, client, peer, unresolved, order: options } => {
             check_host(host, *unresolved).await?;
             let add = OrderRequest::new(OrderKind::Add, *node_id);
@@ -53,11 +53,11 @@ pub(crate) async fn member(command: &MemberCommand) -> Outcome {
 
 pub(crate) async fn leader(command: &LeaderCommand) -> Outcome {
     match command {
-        LeaderCommand::Show { target, json } => leader_show(target, *json).await,
+        LeaderCommand::Show(args) => leader_show(&args.target, args.json).await,
         LeaderCommand::Transfer { node_id, order: options } => {
             order(options, OrderRequest::new(OrderKind::Transfer, *node_id)).await
         }
-        LeaderCommand::StepDown { order: options } => {
+        LeaderCommand::StepDown(options) => {
             order(options, OrderRequest::new(OrderKind::Transfer, None)).await
         }
     }
@@ -83,7 +83,7 @@ pub(crate) async fn drain(args: &DrainArgs, force: bool) -> Outcome {
     let until = Instant::now() + args.within;
     loop {
         let rows = ask_all(target.addresses()?, ANSWER_TIMEOUT, None, security).await;
-        let own = rows.iter().filter_map(NodeReport::fresh).find(|s| s.node_id() == args.node_id);
+        let own = rows.iter().filter_map(NodeReport::fresh).find(|s| s.node_id == args.node_id);
         let obstacle = match own {
             Some(s) if s.draining && s.sessions == 0 && s.role != Role::Leader => {
                 let node_id = args.node_id;

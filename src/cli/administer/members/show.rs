@@ -16,7 +16,7 @@ use serde_json::json;
 pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
     let rows = survey(target).await?;
     let Some(newest) = furthest(&rows) else { return no_answer(&rows) };
-    let answers = |id: u64| rows.iter().filter_map(NodeReport::fresh).find(|s| s.raft_id == id);
+    let answers = |id| rows.iter().filter_map(NodeReport::fresh).find(|s| s.raft_id == id);
     if as_json {
         let members: Vec<_> = newest
             .members
@@ -26,7 +26,7 @@ pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
                     "addr": m.server.for_clients(),
                     "applied": answers(m.raft_id).map(|s| s.applied),
                     "held": m.held,
-                    "id": m.server.node_id().to_string(),
+                    "id": m.server.node_id.to_string(),
                     "raft_id": m.raft_id.to_string(),
                     "reachable": answers(m.raft_id).is_some(),
                     "role": answers(m.raft_id).map(|s| s.role.as_str()),
@@ -34,7 +34,7 @@ pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
                 })
             })
             .collect();
-        let from = newest.node_id().to_string();
+        let from = newest.node_id.to_string();
         return print_json(json!({ "from": from, "members": members }));
     }
     let columns = [
@@ -52,7 +52,7 @@ pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
         let voter = if member.voter { "yes" } else { "learner" };
         let note = if member.held { "waits for `member promote`" } else { "" };
         let address = member.server.for_clients();
-        let id = format!("n{}", member.server.node_id());
+        let id = format!("n{}", member.server.node_id);
         [&id, voter, role, &address, &applied, note].map(|cell| printable(cell).into_owned())
     });
     print_text(&lay_out(columns, lines).join("\n"))
@@ -65,7 +65,7 @@ pub(crate) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
     if as_json {
         let shown = leader.and_then(|row| {
             let status = row.fresh()?;
-            Some(json!({ "addr": row.addr, "id": status.node_id().to_string(), "term": status.term }))
+            Some(json!({ "addr": row.addr, "id": status.node_id.to_string(), "term": status.term }))
         });
         print_json(json!({ "leader": shown, "live": judgement.live, "voters": judgement.voters }))?;
         return Ok(match (shown, furthest(&rows)) {
@@ -88,7 +88,7 @@ pub(crate) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
     let last = last.map_or(String::new(), |last| {
         format!(
             "; n{} led in term {} ({})",
-            last.node_id(),
+            last.node_id,
             last.term,
             printable(last.cause.as_str())
         )

@@ -1,6 +1,7 @@
 //! Arguments of `rustchat rooms`.
 
-use crate::cli::administer::values::{OnOff, user};
+use super::switch_args::{SETTINGS, SwitchArgs};
+use crate::cli::administer::values::user;
 use crate::cli::shared_args::CallArgs;
 use clap::{ArgGroup, Args, Subcommand};
 use rustchat_chat::name::{NameError, RoomName, UserName, fold_guest};
@@ -10,10 +11,7 @@ use rustchat_chat::rows::RoomRole;
 #[derive(Clone, Debug, Subcommand)]
 pub enum RoomsCommand {
     /// List all rooms, also private ones
-    List {
-        #[command(flatten)]
-        call: CallArgs,
-    },
+    List(CallArgs),
     /// Add a new room
     Add(AddRoomArgs),
     /// The same as `rooms add`
@@ -22,13 +20,7 @@ pub enum RoomsCommand {
     /// Change the settings of a room
     Set(SetArgs),
     /// List who is in a room, invited to it or banned from it
-    Members {
-        /// Name of the room
-        #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
-        room: RoomName,
-        #[command(flatten)]
-        call: CallArgs,
-    },
+    Members(NamedRoomArgs),
     /// Make users, or everybody, members of a room
     Join {
         /// Name of the room
@@ -58,21 +50,9 @@ pub enum RoomsCommand {
         call: CallArgs,
     },
     /// Archive a room: it can be read, but nobody can write or join
-    Archive {
-        /// Name of the room
-        #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
-        room: RoomName,
-        #[command(flatten)]
-        call: CallArgs,
-    },
+    Archive(NamedRoomArgs),
     /// Return an archived room to use
-    Unarchive {
-        /// Name of the room
-        #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
-        room: RoomName,
-        #[command(flatten)]
-        call: CallArgs,
-    },
+    Unarchive(NamedRoomArgs),
     /// Delete a room with its messages and webhooks; cannot be undone
     Delete {
         /// Name of the room
@@ -112,13 +92,7 @@ pub struct AddRoomArgs {
 
 #[derive(Clone, Debug, Args)]
 #[command(override_usage = "rustchat rooms set <ROOM> <OPTION>...")]
-#[command(group(
-    ArgGroup::new("settings")
-        .args(["topic", "name", "private", "moderated", "shared_history", "default"])
-        .arg("mention_all")
-        .required(true)
-        .multiple(true)
-))]
+#[command(group(ArgGroup::new(SETTINGS).args(["topic", "name"]).required(true).multiple(true)))]
 pub struct SetArgs {
     /// Name of the room
     #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
@@ -129,21 +103,8 @@ pub struct SetArgs {
     /// New name of the room
     #[arg(long, value_parser = RoomName::fold)]
     pub name: Option<RoomName>,
-    /// Only invited users can join or find the room, and they cannot read earlier messages
-    #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
-    pub private: Option<OnOff>,
-    /// Only moderators and owners can write
-    #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
-    pub moderated: Option<OnOff>,
-    /// New members can read earlier messages, from this change on
-    #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
-    pub shared_history: Option<OnOff>,
-    /// New users are members at once; not for private rooms
-    #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
-    pub default: Option<OnOff>,
-    /// Every member may use @all, also in a room of more than 20
-    #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true)]
-    pub mention_all: Option<OnOff>,
+    #[command(flatten)]
+    pub switches: SwitchArgs,
     #[command(flatten)]
     pub call: CallArgs,
 }
@@ -178,4 +139,13 @@ impl RoleName {
 /// Parses the name of a user, as `eve`, `@eve` or `eve@east`, or `*@east`.
 fn guest(name: &str) -> Result<String, NameError> {
     fold_guest(name.strip_prefix('@').unwrap_or(name))
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct NamedRoomArgs {
+    /// Name of the room
+    #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
+    pub room: RoomName,
+    #[command(flatten)]
+    pub call: CallArgs,
 }

@@ -1,25 +1,26 @@
 //! `rustchat rooms`: lists and changes rooms.
 
 pub(crate) mod args;
+mod switch_args;
 
 use super::print::{flags, minute, print_list};
-use super::values::OnOff;
 use crate::cli::connection::api::{ask, execute, pages};
 use crate::cli::console::json::print_json;
 use crate::cli::console::output::warn;
 use crate::cli::console::prompt::confirm_by_typing;
 use crate::cli::outcome::{Failure, Outcome};
 use crate::cli::shared_args::CallArgs;
-use args::RoomsCommand;
+use args::{NamedRoomArgs, RoomsCommand};
+use rustchat_admin_api::rooms::{
+    CreateRequest, DeleteRequest, JoinRequest, MemberEntry, RoleRequest, RoomEntry, RoomQuery,
+    RoomRequest, SetRequest, SwitchValues,
+};
+use rustchat_admin_api::{Empty, List, ROOMS, Request, TYPED_ADD};
 use rustchat_chat::name::RoomName;
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rooms::note::role_of_word;
 use rustchat_chat::rows::RoomRole;
 use rustchat_report::columns::{Column, lay_out};
-use rustchat_server::admin::api::rooms::{
-    CreateRequest, DeleteRequest, JoinRequest, MemberEntry, RoleRequest, RoomEntry, RoomQuery,
-    RoomRequest, SetRequest,
-};
-use rustchat_server::admin::api::{Empty, List, ROOMS, Request, TYPED_ADD};
 use serde::Serialize;
 use std::cmp::Reverse;
 
@@ -34,17 +35,17 @@ struct Members {
 /// `rustchat rooms`. Exits with 64 if there is no such room or user.
 pub(crate) async fn rooms(command: &RoomsCommand) -> Outcome {
     let name = |room: &RoomName| room.as_str().to_owned();
-    let is_on = |switch: Option<OnOff>| switch.map(|switch| switch == OnOff::On);
     let archive = |room, on| {
-        RoomRequest::Set(SetRequest { room: name(room), archived: Some(on), ..Default::default() })
+        let switches = [(Switch::Archived, on)].into_iter().collect();
+        RoomRequest::Set(SetRequest { room: name(room), switches, ..Default::default() })
     };
     let (call, request) = match command {
-        RoomsCommand::List { call } => {
+        RoomsCommand::List(call) => {
             let page = |after| Request::get(ROOMS, &RoomQuery { members: None, after });
             let if_empty = "there are no rooms yet; `rustchat rooms add NAME` adds one";
             return print_list(call.json, &pages(&call.admin, page).await?, room_table, if_empty);
         }
-        RoomsCommand::Members { room, call } => {
+        RoomsCommand::Members(NamedRoomArgs { room, call }) => {
             let page = |after| Request::get(ROOMS, &RoomQuery { members: Some(name(room)), after });
             let mut members = pages(&call.admin, page).await?;
             members.0.sort_by_key(rank);
@@ -68,12 +69,7 @@ pub(crate) async fn rooms(command: &RoomsCommand) -> Outcome {
                 room: name(&args.room),
                 name: args.name.as_ref().map(name),
                 topic: args.topic.clone(),
-                private: is_on(args.private),
-                moderated: is_on(args.moderated),
-                shared_history: is_on(args.shared_history),
-                default: is_on(args.default),
-                mention_all: is_on(args.mention_all),
-                archived: None,
+                switches: args.switches.0.clone(),
             };
             (&args.call, RoomRequest::Set(request))
         }
@@ -94,8 +90,8 @@ pub(crate) async fn rooms(command: &RoomsCommand) -> Outcome {
             }
             (call, RoomRequest::Delete(DeleteRequest { room: name(room), dry_run: *dry_run }))
         }
-        RoomsCommand::Archive { room, call } => (call, archive(room, true)),
-        RoomsCommand::Unarchive { room, call } => (call, archive(room, false)),
+        RoomsCommand::Archive(NamedRoomArgs { room, call }) => (call, archive(room, true)),
+        RoomsCommand::Unarchive(NamedRoomArgs { room, call }) => (call, archive(room, false)),
     };
     match command {
         RoomsCommand::Add(_) => execute(call, &format!("{ROOMS}?{TYPED_ADD}"), &request).await,
@@ -120,22 +116,26 @@ fn room_table(rooms: &[RoomEntry]) -> Vec<String> {
         Column::fit("TOPIC"),
     ];
     let row = |room: &RoomEntry| {
-        let settings = flags(&[
-            (room.archived, "archived"),
-            (room.private, "private"),
-            (room.moderated, "moderated"),
-            (room.default, "default"),
-            (room.mention_all, "mention-all"),
-            // Only the exception is named: public rooms share their history, private ones do not.
-            (room.private && room.shared_history, "shared-history"),
-            (!room.private && !room.shared_history, "no-history"),
-        ]);
+        let settings = settings(&room.switches);
         let name = room.room.clone().unwrap_or_default();
         let last = minute(room.last_at.as_deref());
         let topic = room.topic.clone();
         [name, room.members.to_string(), room.messages.to_string(), last, settings, topic]
     };
     lay_out(columns, rooms.iter().map(row))
+}
+
+fn settings(switches: &SwitchValues) -> String {
+    let mut named = Switch::ALL.to_vec();
+    named.retain(|switch| *switch != Switch::SharedHistory);
+    named.sort_by_key(|switch| *switch != Switch::Archived);
+    let mut words: Vec<_> =
+        named.into_iter().map(|switch| (switches.is_on(switch), switch.word())).collect();
+    // Only the exception is named: public rooms share their history, private ones do not.
+    let is_shared = switches.is_on(Switch::SharedHistory);
+    let is_exception = is_shared == switches.is_on(Switch::Private);
+    words.push((is_exception, if is_shared { Switch::SharedHistory.word() } else { "no-history" }));
+    flags(&words)
 }
 
 fn member_table(members: &[MemberEntry]) -> Vec<String> {
@@ -170,14 +170,16 @@ mod tests {
 
     #[test]
     fn rooms_are_listed_with_their_settings() {
-        let public = || RoomEntry { shared_history: true, ..RoomEntry::default() };
+        let on = |switches: &[Switch]| switches.iter().map(|switch| (*switch, true)).collect();
+        let public =
+            || RoomEntry { switches: on(&[Switch::SharedHistory]), ..RoomEntry::default() };
         let room = RoomEntry {
             room: Some("#ops".into()),
             topic: "outages".into(),
             members: 14,
             messages: 120,
             last_at: Some("2026-12-18T12:30:00.000Z".into()),
-            private: true,
+            switches: on(&[Switch::Private, Switch::SharedHistory]),
             ..public()
         };
         let lines = [

@@ -12,9 +12,10 @@ use crate::cli::console::output::warn;
 use crate::cli::console::prompt::password_from;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::shared_args::AdminArgs;
+use rustchat_admin_api::users::{AddUsersRequest, NewUserRequest, UserEntry, UserQuery};
+use rustchat_admin_api::{ADD_USERS, Answer, Empty, List, Request, USERS};
 use rustchat_chat::limits;
-use rustchat_server::admin::api::users::{AddUsersRequest, NewUserRequest, UserEntry, UserQuery};
-use rustchat_server::admin::api::{ADD_USERS, Answer, Empty, List, Request, USERS};
+use rustchat_chat::users::password::check_length;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::fs::File;
@@ -51,12 +52,7 @@ pub(super) async fn add(args: &AddUserArgs) -> Outcome {
     let call = &args.who.call;
     let file = args.new_password_file.as_deref();
     let password = file.map_or_else(|| Ok(new_code()), password_from)?;
-    if password.len() > limits::PASSWORD_BYTES {
-        return Err(Failure::usage(format!(
-            "a password has at most {} bytes",
-            limits::PASSWORD_BYTES
-        )));
-    }
+    check_length(&password).map_err(|_| Failure::usage(Problem::Password))?;
     let full_name = args.full_name.as_deref().unwrap_or_default().trim();
     let text = send(&call.admin, vec![hashed(name, full_name, &password)?], false).await?;
     if file.is_some() {
@@ -193,8 +189,9 @@ fn account(row: &UserRow, is_dry_run: bool) -> NewAccount {
 }
 
 fn hashed(name: &str, full_name: &str, password: &str) -> Result<NewUserRequest, Failure> {
-    NewUserRequest::new(name, full_name, password)
-        .ok_or_else(|| Failure::text(Kind::Bug, "a password cannot be hashed"))
+    let password_hash = rustchat_server::hash_password(password)
+        .ok_or_else(|| Failure::text(Kind::Bug, "a password cannot be hashed"))?;
+    Ok(NewUserRequest { name: name.to_owned(), full_name: full_name.to_owned(), password_hash })
 }
 
 /// Returns the text of the answer.

@@ -3,10 +3,10 @@
 use super::args::NamedArgs;
 use crate::cli::connection::api::{ask, pages};
 use crate::cli::outcome::Failure;
-use rustchat_server::admin::api::users::{
+use rustchat_admin_api::users::{
     ConversationEntry, Described, DeviceEntry, Order, UserEntry, UserQuery, UserRequest,
 };
-use rustchat_server::admin::api::{Answer, List, Request, USERS};
+use rustchat_admin_api::{Answer, List, Request, USERS};
 use serde::de::DeserializeOwned;
 
 pub(super) async fn description(who: &NamedArgs) -> Result<UserEntry, Failure> {

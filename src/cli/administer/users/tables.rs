@@ -2,9 +2,9 @@
 
 use crate::cli::administer::print::{flags, minute, or_dash};
 use jiff::Timestamp;
+use rustchat_admin_api::users::{ConversationEntry, DeviceEntry, UserEntry};
 use rustchat_chat::rows::UserStatus;
 use rustchat_report::columns::{Column, lay_out};
-use rustchat_server::admin::api::users::{ConversationEntry, DeviceEntry, UserEntry};
 use std::time::Duration;
 
 /// Digits of a device's ID in a table, as in `rustchat devices`.

@@ -4,10 +4,10 @@ use crate::cli::connection::api;
 use crate::cli::shared_args::AdminArgs;
 use crate::demo::servers::Servers;
 use async_trait::async_trait;
+use rustchat_admin_api::cluster::{OrderKind, OrderRequest};
+use rustchat_admin_api::{Empty, RETENTION, Request};
 use rustchat_bench::trials::{ClusterControl, DiskUse};
 use rustchat_chat::ids::NodeId;
-use rustchat_server::admin::api::cluster::{OrderKind, OrderRequest};
-use rustchat_server::admin::api::{Empty, RETENTION, Request};
 use rustchat_store::embedded::SPARE;
 use serde_json::json;
 use std::fs::Metadata;
@@ -51,7 +51,7 @@ impl ClusterControl for Servers {
 
     async fn add(&mut self, capacity: u32) -> anyhow::Result<String> {
         let address = self.prepare(capacity)?;
-        let node_id = address.node_id();
+        let node_id = address.node_id;
         let add = OrderRequest {
             host: Some(address.host.clone()),
             client: Some(address.client),

@@ -38,7 +38,7 @@ pub(super) async fn run(args: &TrialArgs) -> anyhow::Result<End> {
 }
 
 async fn failover(args: &FailoverArgs) -> anyhow::Result<End> {
-    let (mut servers, finding) = start_cluster(&args.own).await?;
+    let (mut servers, finding) = start_cluster(&args.own, Layout::default()).await?;
     let plan = failover::FailoverPlan {
         kills: args.rounds,
         planned: args.planned,
@@ -56,7 +56,7 @@ async fn failover(args: &FailoverArgs) -> anyhow::Result<End> {
 }
 
 async fn history(args: &HistoryArgs) -> anyhow::Result<End> {
-    let (mut servers, finding) = start_cluster(&args.own).await?;
+    let (mut servers, finding) = start_cluster(&args.own, Layout::default()).await?;
     let plan = history::HistoryPlan {
         stored: args.stored,
         users: args.users,
@@ -82,7 +82,7 @@ async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
         let capacities = (1..).map(NodeId).zip(shards::CAPACITIES).collect();
         let layout = Layout { capacities, copies: Some(copies), ..Layout::default() };
         let own = OwnServersArgs { servers, insecure_plain: args.insecure_plain };
-        let (servers, finding) = start_cluster_as(&own, layout).await?;
+        let (servers, finding) = start_cluster(&own, layout).await?;
         let plan = history::HistoryPlan {
             stored: args.stored,
             users: args.users,
@@ -111,7 +111,7 @@ async fn shards(args: &ShardsArgs) -> anyhow::Result<End> {
 }
 
 async fn files(args: &FilesArgs) -> anyhow::Result<End> {
-    let (servers, finding) = start_cluster(&args.own).await?;
+    let (servers, finding) = start_cluster(&args.own, Layout::default()).await?;
     cluster_control::allow_files(&servers, args.size.max(args.small).max(args.large)).await?;
     let plan = files::FilesPlan {
         size: args.size,
@@ -134,7 +134,7 @@ async fn files(args: &FilesArgs) -> anyhow::Result<End> {
 
 async fn connections(args: &ConnectionsArgs) -> anyhow::Result<End> {
     open_files::allow(args.clients, "--clients")?;
-    let (mut servers, finding) = start_cluster(&args.own).await?;
+    let (mut servers, finding) = start_cluster(&args.own, Layout::default()).await?;
     let plan = connections::ConnectionsPlan {
         clients: args.clients,
         idle: Duration::from_secs(args.idle),
@@ -150,7 +150,7 @@ async fn connections(args: &ConnectionsArgs) -> anyhow::Result<End> {
 
 async fn presence(args: &PresenceArgs) -> anyhow::Result<End> {
     open_files::allow(args.clients, "--clients")?;
-    let (mut servers, finding) = start_cluster(&args.own).await?;
+    let (mut servers, finding) = start_cluster(&args.own, Layout::default()).await?;
     let plan = presence::PresencePlan {
         clients: args.clients,
         seconds: args.seconds,
@@ -190,11 +190,7 @@ async fn links(args: &LinksArgs) -> anyhow::Result<End> {
 
 /// Starts servers with the embedded store and an admin port. Dropping them stops them and removes
 /// their data.
-async fn start_cluster(args: &OwnServersArgs) -> anyhow::Result<(Servers, Finding)> {
-    start_cluster_as(args, Layout::default()).await
-}
-
-async fn start_cluster_as(
+async fn start_cluster(
     args: &OwnServersArgs,
     layout: Layout,
 ) -> anyhow::Result<(Servers, Finding)> {

@@ -6,9 +6,14 @@ use crate::cli::chat::connect::client_config;
 use crate::cli::console::json::print_done;
 use crate::cli::console::output::print_lines;
 use crate::cli::outcome::{End, Failure, Outcome};
+use rustchat_chat::command::Attribute;
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::text::printable;
 use rustchat_chat::text::time::rfc3339;
-use rustchat_client_core::{Client, ClientError, DeviceId, DeviceInfo, Refusal, printable};
+use rustchat_client_core::{Client, ClientError};
 use rustchat_report::columns::{Column, lay_out};
+use rustchat_wire::message::DeviceInfo;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -33,7 +38,8 @@ async fn execute(client: &Client, args: &DevicesArgs) -> Outcome {
         (Some(DevicesCommand::Add), None) => return super::link::add(client, args.json).await,
         (Some(DevicesCommand::Rename { id, name }), None) => {
             let device = choose(&all, id)?;
-            client.name_device(device.id, name).await?;
+            let attribute = Attribute::DeviceName { device: device.id, name: name.clone() };
+            client.set_attribute(attribute).await?;
             format!("{} is renamed", short(device))
         }
         (Some(DevicesCommand::Revoke { id }), None) | (None, Some(id)) => {

@@ -12,8 +12,7 @@ use rustchat_chat::text::printable_lines;
 use rustchat_chat::users::tokens::LABEL_BYTES;
 use rustchat_client_core::{Client, ClientError};
 use rustchat_irc::token::DeviceToken;
-use rustchat_wire::additions::IrcServer;
-use rustchat_wire::message::{IrcAccess, NewToken};
+use rustchat_wire::message::{IrcAccess, IrcServer, NewToken};
 use serde_json::{Value, json};
 
 /// The result of a subcommand, as text and as JSON.

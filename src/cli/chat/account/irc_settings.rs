@@ -1,7 +1,6 @@
 //! The settings for common IRC clients, ready to paste.
 
-use rustchat_wire::additions::IrcServer;
-use rustchat_wire::message::host_port;
+use rustchat_wire::message::{IrcServer, host_port};
 
 const PINNED: &str = "Each server shows its own certificate. The settings pin them, and stop \
 working when they are renewed.\nHalloy and Goguma need a public one: an administrator can set \

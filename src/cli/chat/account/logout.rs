@@ -6,7 +6,7 @@ use crate::cli::chat::connect::{client_config, state_dir};
 use crate::cli::console::output::print_lines;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_client_core::ClientError;
-use rustchat_client_core::device::{Device, Found};
+use rustchat_client_core::device::{Device, DeviceSummary};
 
 /// Revokes the user's devices on this machine and deletes their data.
 ///
@@ -19,18 +19,18 @@ pub(crate) async fn run(args: &LogoutArgs) -> Outcome {
     config.account.register = false;
     let state = state_dir(&args.connect)?;
     let name = config.account.name.clone();
-    let devices = Device::look(&state, &name)?;
+    let devices = Device::list(&state, &name)?;
     check_removable(&devices, args.accept_loss, &name)?;
     if devices.is_empty() {
         print_lines(&format!("{name} is not logged in here"))?;
         return Ok(End::Done);
     }
     loop {
-        let all = Device::look(&state, &name)?;
-        for unknown in all.iter().filter(|device| !device.known) {
+        let all = Device::list(&state, &name)?;
+        for unknown in all.iter().filter(|device| !device.has_token) {
             Device::remove(&unknown.dir)?;
         }
-        if all.iter().all(|device| !device.known) {
+        if all.iter().all(|device| !device.has_token) {
             break;
         }
         match log_in_once(config.clone()).await? {
@@ -44,8 +44,12 @@ pub(crate) async fn run(args: &LogoutArgs) -> Outcome {
     Ok(End::Done)
 }
 
-fn check_removable(devices: &[Found], accept_loss: bool, name: &str) -> Result<(), Failure> {
-    if devices.iter().any(|device| device.held) {
+fn check_removable(
+    devices: &[DeviceSummary],
+    accept_loss: bool,
+    name: &str,
+) -> Result<(), Failure> {
+    if devices.iter().any(|device| device.is_held) {
         let text = format!("a chat of {name} is running here: quit it first");
         return Err(Failure::text(Kind::Refused, text));
     }
@@ -72,7 +76,7 @@ mod tests {
     #[test]
     fn a_device_that_is_in_use_or_has_unsent_messages_stays() {
         let state = tempfile::tempdir().unwrap();
-        let look = || Device::look(state.path(), "alice").unwrap();
+        let look = || Device::list(state.path(), "alice").unwrap();
         assert_eq!(look(), []);
         let (device, mut outbox) = Device::take(state.path(), "alice", None).unwrap();
         let why = check_removable(&look(), true, "alice").unwrap_err();

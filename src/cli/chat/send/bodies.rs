@@ -49,8 +49,8 @@ pub(super) async fn file_of(client: &Client, message: MessageId) -> Option<FileI
 
 /// Repeats the file's line in an edit, for readers that show the edit as it is, such as IRC clients.
 pub(super) fn name_file(edit: &mut Body, file: &FileInfo) {
-    let text = file.text_with(&String::from_utf8_lossy(&edit.data));
+    let text = file.text_with(&String::from_utf8_lossy(edit.data()));
     if text.len() <= limits::BODY_BYTES {
-        edit.data = text.into();
+        *edit = edit.with_data(text);
     }
 }

@@ -58,15 +58,11 @@ impl TextSender {
         self.progress.record_unnumbered(&input);
         // The outbox follows a written message until the owner of its room has answered.
         let id = client.write(to, Body::deletion(message)).await?;
-        let mut changes = client.changes();
         self.last = u64::MAX;
         while self.settled < self.last
             && !matches!(state_of(&client, id), Some(WaitingState::Failed(_)))
         {
-            let event = tokio::select! {
-                event = self.session.next() => event?,
-                Ok(()) = changes.changed() => continue,
-            };
+            let event = self.session.next().await?;
             if let ClientEvent::Queued(queued) = &event
                 && client.local_id(queued.number) == id
             {
@@ -77,27 +73,26 @@ impl TextSender {
             self.on_event(event)?;
         }
         self.awaits_owner = true;
-        let answer = self.while_listening(timeout(OWNER_ANSWER_TIME, final_outcome(&client, id)));
-        answer.await?.ok().flatten().ok_or_else(|| unconfirmed(&self.to))
+        let answer = timeout(OWNER_ANSWER_TIME, self.final_outcome(id)).await;
+        answer.map_err(|_| unconfirmed(&self.to))?
+    }
+
+    async fn final_outcome(&mut self, id: LocalId) -> Result<Result<(), Refusal>, Failure> {
+        let client = self.session.client.clone();
+        while let Some(state) = state_of(&client, id) {
+            if let WaitingState::Failed(refusal) = state {
+                // If this fails, the chat shows the deletion among the failed messages.
+                drop(self.while_listening(client.withdraw(id)).await?);
+                return Ok(Err(refusal));
+            }
+            // Each change of the outbox is followed by an event.
+            let event = self.session.next().await?;
+            self.on_event(event)?;
+        }
+        Ok(Ok(()))
     }
 }
 
 fn state_of(client: &Client, id: LocalId) -> Option<WaitingState> {
     client.waiting().iter().find(|message| message.id == id).map(|message| message.state)
-}
-
-/// `None` if the client has ended.
-async fn final_outcome(client: &Client, id: LocalId) -> Option<Result<(), Refusal>> {
-    let mut changes = client.changes();
-    loop {
-        match state_of(client, id) {
-            None => return Some(Ok(())),
-            Some(WaitingState::Failed(refusal)) => {
-                // If this fails, the chat shows the deletion among the failed messages.
-                drop(client.withdraw(id).await);
-                return Some(Err(refusal));
-            }
-            Some(_) => changes.changed().await.ok()?,
-        }
-    }
 }

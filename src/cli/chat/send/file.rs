@@ -1,19 +1,19 @@
 //! `rustchat chat --send TO --file PATH`: sends a file as one message. Succeeds only once a
 //! majority has both.
 
+use super::ending::Ending;
+use super::receipt::Receipt;
 use crate::cli::chat::args::ChatArgs;
 use crate::cli::chat::print::print_json;
 use crate::cli::chat::recipient::{full_name, recipient};
 use crate::cli::chat::session::{self, ScriptClient};
 use crate::cli::console::output::output;
 use crate::cli::console::signals::Signals;
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use rustchat_chat::ids::{MessageId, Seq};
-use rustchat_chat::text::time::rfc3339;
+use crate::cli::outcome::{End, Failure, Outcome};
+use rustchat_client_core::export::message_object::{FileObject, MessageObject};
 use rustchat_client_core::{
     Client, ClientEvent, FileError, LocalId, NewFile, Recipient, WrittenFile,
 };
-use rustchat_report::message_object::{FileObject, MessageObject};
 use serde_json::json;
 use std::fs::Permissions;
 use std::io::{self, Write};
@@ -50,24 +50,22 @@ pub(crate) async fn run(args: &ChatArgs, path: &Path) -> Outcome {
     sending.file().check()?;
     let mut signals = Signals::new()?;
     let mut started = None;
-    let stopped = tokio::select! {
-        result = sending.run(&mut started) => Err(result),
-        () = signals.next() => Ok(None),
-        time = session::time_is_up(args.within) => Ok(Some(time)),
+    let ending = tokio::select! {
+        result = sending.run(&mut started) => Ending::Finished(result),
+        () = signals.next() => Ending::Signal,
+        time = session::time_is_up(args.within) => Ending::TimeIsUp(time),
     };
     let mut saved = Ok(());
     if let Some(client) = &started {
-        if matches!(stopped, Ok(Some(_))) && sending.stage == Stage::Unread {
+        if matches!(ending, Ending::TimeIsUp(_)) && sending.stage == Stage::Unread {
             saved = sending.save_for_later(client).await;
         }
         client.clone().close().await;
     }
     saved?;
-    let why = match stopped {
-        Err(result) => return result,
-        Ok(None) => "stopped by a signal".to_owned(),
-        Ok(Some(time)) => format!("not done within {time:?}"),
-    };
+    if let Ending::Finished(result) = ending {
+        return result;
+    }
     let is_waiting = started.is_some_and(|client| sending.is_in_outbox(&client));
     if args.json && args.within.is_some() {
         writeln!(output(), "{}", json!({ "committed": 0, "waiting": u8::from(is_waiting) }))?;
@@ -77,7 +75,7 @@ pub(crate) async fn run(args: &ChatArgs, path: &Path) -> Outcome {
     } else {
         "the file was not read to its end, so nothing will be sent"
     };
-    Err(Failure::text(Kind::Again, format!("{why}: {state}")))
+    ending.outcome(state)
 }
 
 impl FileSender<'_> {
@@ -111,21 +109,21 @@ impl FileSender<'_> {
 
     /// Stores the client in `started`, so that the caller can close it.
     async fn run(&mut self, started: &mut Option<Client>) -> Outcome {
-        let mut session = ScriptClient::start_client(self.args, started).await?;
+        let mut session = ScriptClient::start(self.args, started).await?;
         let client = session.client.clone();
         let target = session.ignoring_events(recipient(&client, &self.to)).await??;
         let written = self.write(&client, target.into()).await?;
-        let mut changes = client.changes();
+        let is_own = |receipt: &&Receipt| client.local_id(receipt.number) == written.id;
         loop {
-            let own = client.uploads().into_iter().find(|file| file.id == written.id);
-            if let Some(why) = own.and_then(|file| file.failure) {
-                return Err(self.give_up(&client, written.id, why).await);
+            let event = session.next().await?;
+            if let Some(receipt) = Receipt::all_in(&event).iter().find(is_own) {
+                return self.report(&session.name, &written, receipt);
             }
-            tokio::select! {
-                event = session.next() => if self.report(&session, &written, &event?)? {
-                    return Ok(End::Done);
-                },
-                Ok(()) = changes.changed() => {}
+            if let ClientEvent::Waiting { files, .. } = event
+                && let Some(own) = files.into_iter().find(|file| file.id == written.id)
+                && let Some(why) = own.failure
+            {
+                return Err(self.give_up(&client, written.id, why).await);
             }
         }
     }
@@ -153,38 +151,18 @@ impl FileSender<'_> {
         }
     }
 
-    /// Returns whether the event commits the file's message, and prints that with `--json`.
-    fn report(
-        &self,
-        session: &ScriptClient,
-        file: &WrittenFile,
-        event: &ClientEvent,
-    ) -> io::Result<bool> {
-        let &ClientEvent::Committed { first_number, count, id, conversation, first_seq, at_ms } =
-            event
-        else {
-            return Ok(false);
-        };
-        let is_own = |offset: &u64| session.client.local_id(first_number + offset) == file.id;
-        let Some(offset) = (0..count).find(is_own) else { return Ok(false) };
+    fn report(&self, from: &str, file: &WrittenFile, receipt: &Receipt) -> Outcome {
         if self.args.json {
             let text = file.info.text_with(self.caption());
-            let printed = MessageObject {
-                at: rfc3339(at_ms),
-                conversation: conversation.to_string(),
+            let object = MessageObject {
                 file: Some(&FileObject::of(&file.info)),
-                from: &session.name,
-                id: MessageId { number: id.number + offset, ..id }.to_string(),
-                room: self.to.starts_with('#').then_some(&*self.to),
-                seq: if first_seq == 0 { Seq::ZERO } else { Seq(first_seq) + offset },
                 text: Some(&text),
-                to: &self.to,
                 reply_to: self.args.reply_to.map(|id| id.to_string()),
-                ..MessageObject::default()
+                ..receipt.object(from, &self.to)
             };
-            print_json(&mut output(), &printed)?;
+            print_json(&mut output(), &object)?;
         }
-        Ok(true)
+        Ok(End::Done)
     }
 
     /// Takes a refused file out of the outbox. What came from a pipe is saved first.

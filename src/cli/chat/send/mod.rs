@@ -4,8 +4,10 @@
 mod bodies;
 mod deletion;
 mod earlier;
+mod ending;
 pub(crate) mod file;
 mod progress;
+mod receipt;
 mod texts;
 
 use super::args::ChatArgs;
@@ -14,9 +16,10 @@ use super::recipient::full_name;
 use super::session::{self, ScriptClient};
 use crate::cli::console::output::{output, warn};
 use crate::cli::console::signals::Signals;
-use crate::cli::outcome::{Failure, Kind, Outcome};
+use crate::cli::outcome::{Failure, Outcome};
 use bodies::{bodies, is_change};
 use earlier::{earlier_files, is_uploading};
+use ending::Ending;
 use progress::Progress;
 use rustchat_client_core::Client;
 use std::io::Write;
@@ -42,13 +45,13 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
     let mut started = None;
     let mut sending = None;
     let mut time_is_up = std::pin::pin!(session::time_is_up(args.within));
-    let stopped = tokio::select! {
-        result = send(args, &to, &mut started, &mut sending) => Err(result),
-        () = signals.next() => Ok((false, "stopped by a signal".to_owned())),
-        time = &mut time_is_up => Ok((true, format!("not done within {time:?}"))),
+    let ending = tokio::select! {
+        result = send(args, &to, &mut started, &mut sending) => Ending::Finished(result),
+        () = signals.next() => Ending::Signal,
+        time = &mut time_is_up => Ending::TimeIsUp(time),
     };
-    let result = match stopped {
-        Err(result) => {
+    let result = match ending {
+        Ending::Finished(result) => {
             if let (Ok(_), Some(TextSender { session, .. })) = (&result, &mut sending) {
                 let client = session.client.clone();
                 tokio::select! {
@@ -59,14 +62,14 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
             }
             result
         }
-        Ok(_) if sending.as_ref().is_some_and(|sending| sending.awaits_owner) => {
+        _ if sending.as_ref().is_some_and(|sending| sending.awaits_owner) => {
             Err(deletion::unconfirmed(&to))
         }
-        Ok((timed_out, why)) => {
+        Ending::Signal | Ending::TimeIsUp(_) => {
             let reading = sending.as_ref().filter(|sending| sending.reading);
             let mut progress =
                 reading.map_or_else(|| Progress::new(args.whole), |sender| sender.progress.clone());
-            if timed_out
+            if matches!(ending, Ending::TimeIsUp(_))
                 && reading.is_none()
                 && let Some(client) = &started
             {
@@ -76,7 +79,7 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
                 writeln!(output(), "{}", progress.json())?;
             }
             let nobody = if sending.is_none() { "not logged in; " } else { "" };
-            Err(Failure::text(Kind::Again, format!("{why}: {nobody}{}", progress.text())))
+            ending.outcome(&format!("{nobody}{}", progress.text()))
         }
     };
     drop(sending);
@@ -93,7 +96,7 @@ async fn send(
     started: &mut Option<Client>,
     sending: &mut Option<TextSender>,
 ) -> Outcome {
-    let session = ScriptClient::start_client(args, started).await?;
+    let session = ScriptClient::start(args, started).await?;
     let files = session.client.uploads().iter().filter(|file| is_uploading(file)).count();
     let waiting = session.client.unfinished().saturating_sub(files as u64);
     if waiting > 0 {

@@ -1,9 +1,9 @@
 //! Sends the lines of the input, and follows each until it has an outcome.
 
-use super::bodies::{bodies, is_change};
-use super::bodies::{file_of, name_file};
+use super::bodies::{bodies, file_of, is_change, name_file};
 use super::earlier::earlier_first;
 use super::progress::Progress;
+use super::receipt::Receipt;
 use crate::cli::chat::args::ChatArgs;
 use crate::cli::chat::lines::{Batch, Lines, Piece};
 use crate::cli::chat::print::print_json;
@@ -11,13 +11,11 @@ use crate::cli::chat::recipient::recipient;
 use crate::cli::chat::session::ScriptClient;
 use crate::cli::console::output::{output, warn};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
-use rustchat_chat::ids::Seq;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::text::time::rfc3339;
+use rustchat_client_core::export::message_object::text_of;
 use rustchat_client_core::{ClientEvent, Outgoing};
-use rustchat_report::message_object::{MessageObject, text_of};
 use std::collections::BTreeMap;
-use std::io::Write;
+use std::io;
 use std::time::{Duration, Instant};
 use tokio::io::AsyncRead;
 
@@ -149,47 +147,23 @@ impl TextSender {
                 self.refused = self.refused.or(line.map(|line| (line, refusal)));
                 self.settle(number);
             }
-            ClientEvent::Committed {
-                first_number,
-                count,
-                id,
-                conversation,
-                first_seq,
-                at_ms,
-                ..
-            } => {
-                let mut out = output();
-                for offset in 0..count {
-                    let number = first_number + offset;
-                    // Messages without an input line are from an earlier run or from the chat
-                    // interface.
-                    let own = self.progress.line_of(number).is_some();
-                    self.settle(number);
-                    let Some(message) = self.waiting.remove(&number) else { continue };
-                    if !own || !self.args.json {
-                        continue;
-                    }
-                    let mut id = id;
-                    id.number += offset;
-                    let printed = MessageObject {
-                        at: rfc3339(at_ms),
-                        conversation: conversation.to_string(),
-                        from: &self.session.name,
-                        id: id.to_string(),
-                        note: None,
-                        room: self.to.starts_with('#').then_some(&*self.to),
-                        // In a room of another cluster, seqs are assigned later.
-                        seq: if first_seq == 0 { Seq::ZERO } else { Seq(first_seq) + offset },
-                        text: text_of(&message.body),
-                        to: &self.to,
-                        ..MessageObject::default()
-                    }
-                    .referring(&message.body);
-                    print_json(&mut out, &printed)?;
-                }
-                out.flush()?;
+            event => {
+                Receipt::all_in(&event).iter().try_for_each(|receipt| self.confirm(receipt))?
             }
-            _ => {}
+        }
+        Ok(())
+    }
+
+    fn confirm(&mut self, receipt: &Receipt) -> io::Result<()> {
+        // Messages without an input line are from an earlier run or from the chat screen.
+        let is_printed = self.args.json && self.progress.line_of(receipt.number).is_some();
+        self.settle(receipt.number);
+        if let Some(Outgoing { body, .. }) = self.waiting.remove(&receipt.number)
+            && is_printed
+        {
+            let mut object = receipt.object(&self.session.name, &self.to);
+            object.text = text_of(&body);
+            print_json(&mut output(), &object.referring(&body))?;
         }
         Ok(())
     }

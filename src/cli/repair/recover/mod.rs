@@ -4,54 +4,47 @@
 
 pub(crate) mod args;
 
-mod choice;
-mod history;
-mod plan;
+mod advice;
+pub(crate) mod plan_file;
 mod quorum;
 
-use crate::cli::console::output::output;
-use crate::cli::console::shell;
+use crate::cli::console::output::{output, print_line};
 use crate::cli::machine::data_location::DataLocationArgs;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use advice::{merge_steps, quorum_command};
 use args::RecoverCommand;
-use choice::{choose, chosen, warnings};
-use plan::make_plan;
+use plan_file::make_plan;
+use rustchat_backup::recovery::choice::{choose, chosen, warnings};
+use rustchat_backup::recovery::{history, plan};
 use rustchat_chat::text::{printable, printable_json};
 use serde_json::json;
-use std::io::{BufWriter, Write};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 
 pub(crate) fn run(command: &RecoverCommand) -> Outcome {
-    let mut out = BufWriter::new(output());
     match command {
         RecoverCommand::Plan { location, out: file, merge, json } if merge.is_empty() => {
-            make(&mut out, location, file.as_deref(), *json)?;
+            make(location, file.as_deref(), *json)
         }
         RecoverCommand::Plan { out: file, merge, json, .. } => {
-            compare(&mut out, merge, file.as_deref(), *json)?;
+            compare(merge, file.as_deref(), *json)
         }
         RecoverCommand::Quorum { location, plan, accept_loss, bump, json } => {
-            quorum::run(&mut out, location, plan, accept_loss, *bump, *json)?;
+            quorum::run(location, plan, accept_loss, *bump, *json)
         }
     }
-    out.flush()?;
-    Ok(End::Done)
 }
 
-fn make(
-    out: &mut impl Write,
-    location: &DataLocationArgs,
-    file: Option<&Path>,
-    json: bool,
-) -> Result<(), Failure> {
+fn make(location: &DataLocationArgs, file: Option<&Path>, json: bool) -> Outcome {
     let (plan, _) = make_plan(&location.find_to_read()?)?;
     if let Some(file) = file {
-        plan::write(file, &plan)?;
+        plan_file::write(file, &plan)?;
     }
     if json {
-        return print_json(out, &plan);
+        return print_json(&plan);
     }
     let at = |at: Option<plan::LogPosition>| at.map_or_else(|| "-".to_owned(), |at| at.to_string());
+    let mut out = output();
     writeln!(out, "cluster      {} ({})", printable(&plan.cluster), printable(&plan.cluster_name))?;
     writeln!(out, "generation   {}", plan.generation)?;
     writeln!(out, "server       {} (Raft ID {})", printable(&plan.id), plan.raft_id)?;
@@ -65,52 +58,40 @@ fn make(
     }
     for member in &plan.members {
         let role = if member.voter { "voter" } else { "learner" };
-        writeln!(
-            out,
-            "member       {} at {} ({role}, {})",
-            printable(&member.id),
-            printable(&member.host),
-            member.raft_id
-        )?;
+        let plan::PlannedMember { id, host, raft_id, .. } = member;
+        print_line(&format!("member       {id} at {host} ({role}, {raft_id})"))?;
     }
     if let Some(file) = file {
         writeln!(out, "plan         {}", file.display())?;
     }
-    Ok(())
+    Ok(End::Done)
 }
 
-fn compare(
-    out: &mut impl Write,
-    files: &[PathBuf],
-    file: Option<&Path>,
-    json: bool,
-) -> Result<(), Failure> {
+fn compare(files: &[PathBuf], file: Option<&Path>, json: bool) -> Outcome {
     let mut plans = Vec::new();
     for file in files {
-        plans.extend(plan::read(file)?);
+        plans.extend(plan_file::read(file)?);
     }
     let choice = choose(&plans)?;
     let best = chosen(&plans, &choice)?.clone();
-    let merged = plan::merged(plans);
+    let merged = plan::MergedPlans { plans, schema: plan::SCHEMA };
     if let Some(file) = file {
-        plan::write(file, &merged)?;
+        plan_file::write(file, &merged)?;
     }
     if json {
-        let missing: Vec<_> = choice.missing.iter().map(u64::to_string).collect();
+        let missing: Vec<_> = choice.missing.iter().map(ToString::to_string).collect();
         let lost: Vec<_> = history::lost(&merged.plans, &best).iter().collect();
         let donors = history::donors(&merged.plans, &best);
         let donors: Vec<_> = donors.iter().map(|plan| &plan.id).collect();
-        return print_json(
-            out,
-            &json!({
-                "best": best.id, "cluster": best.cluster, "generation": best.generation,
-                "majority": choice.majority, "may_lose": choice.may_lose, "missing": missing,
-                "outdated": choice.outdated, "plans": merged.plans, "schema": merged.schema,
-                "uncommitted": best.uncommitted(), "lost_slots": lost, "merge_from": donors,
-                "command": file.map(|file| quorum_command(&best, file)),
-            }),
-        );
+        return print_json(&json!({
+            "best": best.id, "cluster": best.cluster, "generation": best.generation,
+            "majority": choice.majority, "may_lose": choice.may_lose, "missing": missing,
+            "outdated": choice.outdated, "plans": merged.plans, "schema": merged.schema,
+            "uncommitted": best.uncommitted(), "lost_slots": lost, "merge_from": donors,
+            "command": file.map(|file| quorum_command(&best, file)),
+        }));
     }
+    let mut out = output();
     for plan in &merged.plans {
         let last = plan.last.map_or_else(|| "nothing".to_owned(), |at| at.to_string());
         let id = printable(&plan.id);
@@ -128,21 +109,15 @@ fn compare(
     if let Some(file) = file {
         let command = quorum_command(&best, file);
         writeln!(out, "on server {id}, with the merged plan there: {}", printable(&command))?;
-        for step in history::steps(&merged.plans, &best) {
-            writeln!(out, "{}", printable(&step))?;
+        for step in merge_steps(&merged.plans, &best) {
+            print_line(&step)?;
         }
     }
-    Ok(())
+    Ok(End::Done)
 }
 
-fn quorum_command(best: &plan::Plan, merged: &Path) -> String {
-    let options = shell::words(&best.options);
-    let plan = shell::path(merged);
-    let cluster = shell::word(&best.cluster);
-    format!("rustchat recover quorum {options}--plan {plan} --accept-loss {cluster}")
-}
-
-fn print_json(out: &mut impl Write, document: &impl serde::Serialize) -> Result<(), Failure> {
+fn print_json(document: &impl serde::Serialize) -> Outcome {
     let text = serde_json::to_string(document).map_err(|why| Failure::text(Kind::Bug, why))?;
-    Ok(writeln!(out, "{}", printable_json(&text))?)
+    writeln!(output(), "{}", printable_json(&text))?;
+    Ok(End::Done)
 }

@@ -11,13 +11,13 @@ use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::shared_args::TargetArgs;
 use crate::config::ConfigError;
 use clap::Args;
+use rustchat_admin_api::METRICS;
 use rustchat_chat::text::printable_json;
 use rustchat_chat::text::units::duration;
 use rustchat_net::survey::{ask_all, read_back};
 use rustchat_os::clock::now_ms;
 use rustchat_report::timeline::Timeline;
 use rustchat_report::{document, judge, table};
-use rustchat_server::admin::api::METRICS;
 use serde_json::json;
 use std::io::Write;
 use std::path::PathBuf;
@@ -109,8 +109,8 @@ async fn cluster(
     let mut timeline = Timeline::of_whole_past();
     for row in &rows {
         timeline.add_events(row);
-        if let Some((_, why)) = &row.error {
-            bundle.lacks(format!("status and events of {}", row.addr), why);
+        if let Some(failure) = &row.error {
+            bundle.lacks(format!("status and events of {}", row.addr), &failure.text);
         }
     }
     read_back(&rows, &mut timeline, from_ms, args.within, security).await;

@@ -15,7 +15,7 @@ use directory::{KeyDirArgs, give_to_owner_of};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::text::printable;
 use rustchat_client_core::security::Pins;
-use rustchat_net::tls::{self, Identity, KeysError, NodeKeys, Validity};
+use rustchat_net::tls::{self, KeysError, NodeKeys, TlsIdentity, Validity};
 use serde_json::json;
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
@@ -241,7 +241,7 @@ fn show(key_dir: &KeyDirArgs, state: Option<&Path>, as_json: bool) -> Outcome {
 
 /// `None` if this user may not read them.
 fn server_keys(dir: &Path, node_id: NodeId) -> Result<Option<Arc<NodeKeys>>, Failure> {
-    match Identity::load(&tls::node_file(dir, node_id), node_id) {
+    match TlsIdentity::load(&tls::node_file(dir, node_id), node_id) {
         Err(KeysError::Io { error, .. }) if error.kind() == ErrorKind::PermissionDenied => Ok(None),
         loaded => Ok(Some(loaded?.keys())),
     }

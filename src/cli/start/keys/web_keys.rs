@@ -7,8 +7,8 @@ use crate::cli::machine::installed::Machine;
 use crate::cli::outcome::{Failure, Outcome};
 use crate::config::{self, Nodes};
 use clap::Args;
-use rustchat_net::tls::KeysError;
-use rustchat_net::tls::web_authority::{self, AUTHORITY_FILE, Host, Issued, KEY_FILE, SERVER_FILE};
+use rustchat_net::tls::web_authority::{self, AUTHORITY_FILE, Host, Issued, KEY_FILE};
+use rustchat_net::tls::{KeysError, WEB_FILE};
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -41,12 +41,12 @@ pub(super) fn run(args: &WebKeysArgs) -> Outcome {
     let dir = args.key_dir.dir()?;
     let issued = issue(&dir, &nodes, &args.hosts, args.replace)?;
     // An installed server owns its directory of keys.
-    give_to_owner_of(&dir.metadata()?, &dir.join(SERVER_FILE))?;
+    give_to_owner_of(&dir.metadata()?, &dir.join(WEB_FILE))?;
     let file = |name| shell::path(&dir.join(name));
     let mut lines = vec![format!(
         "{}: for {}, valid until {}.\nCopy it to each server's keys, and set web = \
          \"0.0.0.0:443\" there. A server that has the file loads a new one by itself.",
-        file(SERVER_FILE),
+        file(WEB_FILE),
         listed(&issued.hosts),
         issued.last_valid_day
     )];
@@ -58,7 +58,7 @@ pub(super) fn run(args: &WebKeysArgs) -> Outcome {
     let names = |all: &BTreeSet<Host>| all.iter().map(Host::to_string).collect::<Vec<_>>();
     let document = json!({
         "authority": dir.join(AUTHORITY_FILE).to_string_lossy(),
-        "certificate": dir.join(SERVER_FILE).to_string_lossy(),
+        "certificate": dir.join(WEB_FILE).to_string_lossy(),
         "fingerprint": issued.fingerprint,
         "hosts": names(&issued.hosts),
         "left_out": names(&issued.left_out),

@@ -87,11 +87,11 @@ fn port(name: &'static str, port: u16, result: &io::Result<SocketAddr>) -> Check
 async fn identity(node: &Node, address: SocketAddr, security: Security) -> Vec<CheckResult> {
     let row = ask(address.to_string(), TIMEOUT, None, security).await;
     let Some(status) = row.fresh() else {
-        let why = row.error.map(|(_, text)| text).unwrap_or_default();
+        let why = row.error.map(|failure| failure.text).unwrap_or_default();
         return vec![CheckResult::new("answer", false, why)];
     };
-    let text = format!("server {} of cluster {:?}", status.node_id(), status.cluster_name);
-    let answer = CheckResult::new("answer", status.node_id() == node.node_id, text);
+    let text = format!("server {} of cluster {:?}", status.node_id, status.cluster_name);
+    let answer = CheckResult::new("answer", status.node_id == node.node_id, text);
     let clock = row.skew_ms.map(|skew| {
         let off = Duration::from_millis(skew.unsigned_abs());
         // The server read its clock at some time during the request.

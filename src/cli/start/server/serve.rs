@@ -19,7 +19,7 @@ use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
 use rustchat_net::security::Security;
 use rustchat_net::survey;
-use rustchat_net::tls::Identity;
+use rustchat_net::tls::TlsIdentity;
 use rustchat_raft as raft;
 use rustchat_report::NodeReport;
 use rustchat_server as server;
@@ -96,7 +96,7 @@ async fn serve(args: &ServeArgs, has_joined: &mut bool) -> Outcome {
     };
     let log = start_log(&running)?;
     start.logs = true;
-    if let Err(why) = server::admin::install() {
+    if let Err(why) = rustchat_admin::install_metrics() {
         tracing::warn!(why, "cannot set up metrics");
     }
     for warning in &running.settings.warnings {
@@ -146,7 +146,13 @@ async fn serve(args: &ServeArgs, has_joined: &mut bool) -> Outcome {
             stop_joined.cancel();
         }
     });
-    let served = Box::pin(server::run(config, stop.clone(), ready, pulse.clone()));
+    let served = Box::pin(server::run(
+        config,
+        Some(Arc::new(rustchat_admin::Admin)),
+        stop.clone(),
+        ready,
+        pulse.clone(),
+    ));
     let attend = ServerLoop {
         args,
         running,
@@ -179,9 +185,8 @@ async fn prepare(
     start: &mut Start<'_>,
     args: &ServeArgs,
     running: &Effective,
-) -> Result<Option<(Data, Option<Arc<Identity>>)>, Failure> {
-    let new = args.new;
-    let rejoin = args.rejoin;
+) -> Result<Option<(Data, Option<Arc<TlsIdentity>>)>, Failure> {
+    let ServeArgs { new, rejoin, .. } = *args;
     let of_data = running.clone();
     let find = move || data::find(&of_data, new, rejoin);
     let Some(data) = start.until("looking for the data", find).await? else { return Ok(None) };
@@ -323,12 +328,6 @@ fn server_config(
     shards: watch::Receiver<ShardSettings>,
     reload_failed: watch::Receiver<bool>,
 ) -> ServerConfig {
-    let node_config = |node: &Node| raft::NodeConfig {
-        node_id: node.node_id,
-        host: node.host.clone(),
-        peer: node.peer,
-        client: node.client,
-    };
     ServerConfig {
         cluster_name: running.nodes.cluster.clone(),
         cluster: data.cluster,
@@ -336,7 +335,7 @@ fn server_config(
         founding_id: data.id,
         first_commands: Vec::new(),
         node_id: running.own.node_id,
-        nodes: running.nodes.nodes.iter().map(node_config).collect(),
+        nodes: running.nodes.nodes.iter().map(Node::address).collect(),
         client_listen: running.client_listen,
         peer_listen: running.peer_listen,
         admin_listen: running.admin.value,
@@ -407,7 +406,7 @@ async fn print_start(
             print_line(&format!("for nodes.conf: cluster_id = \"{}\"", now.cluster));
         }
         print_line(&format!("server {leader} leads in term {}", now.term));
-        if let Some(url) = report.details.web_urls.first() {
+        if let Some(url) = now.web_urls.first() {
             print_line(&format!("the page for browsers is at {url}"));
         }
         if now.registration == "open" {
@@ -427,7 +426,7 @@ async fn print_joined(own: SocketAddr, security: Security) {
         if let Some(status) = report.status
             && is_joined(&status)
         {
-            return print_line(&format!("server {} has joined", status.node_id()));
+            return print_line(&format!("server {} has joined", status.node_id));
         }
         tokio::time::sleep(JOIN_POLL_INTERVAL).await;
     }
@@ -435,7 +434,7 @@ async fn print_joined(own: SocketAddr, security: Security) {
 
 /// Whether the server has taken its predecessor's place, and votes or awaits `member promote`.
 fn is_joined(status: &Status) -> bool {
-    let is_own = |member: &&MemberView| member.server.node_id() == status.node_id();
+    let is_own = |member: &&MemberView| member.server.node_id == status.node_id;
     match status.members.iter().filter(is_own).collect::<Vec<_>>()[..] {
         [only] => only.raft_id == status.raft_id && (only.voter || only.held),
         _ => false,

@@ -7,7 +7,6 @@
 
 use rustchat_raft::NodeStatus;
 use rustchat_server::Liveness;
-use rustchat_wire::code::Role;
 use std::io;
 use std::os::unix::net::UnixDatagram;
 use std::time::{Duration, Instant};
@@ -200,7 +199,7 @@ impl Notifier {
 /// Formats the status, such as `follower t42 leader n2 lag 0`.
 fn describe(node: Option<&NodeStatus>) -> String {
     let Some(node) = node else { return "waiting for the database".to_owned() };
-    let role = Role::from(node.role).code();
+    let role = node.role.code();
     let leader = match node.leader {
         Some(node_id) => format!("leader n{node_id}"),
         None => format!("no leader, {} of {} up", node.live, node.voters),
@@ -216,7 +215,7 @@ mod tests {
 
     fn pulse(beats: u64, leader: Option<u32>) -> Liveness {
         let node = NodeStatus {
-            role: rustchat_raft::Role::Follower,
+            role: rustchat_wire::code::Role::Follower,
             term: 42,
             leader: leader.map(NodeId),
             commit: LogIndex(9),

@@ -10,7 +10,7 @@ use crate::cli::machine::installed::CONFIG_DIR;
 use crate::cli::machine::service_user;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::config;
-use rustchat_net::tls::web_authority::SERVER_FILE;
+use rustchat_net::tls::WEB_FILE;
 use std::fs::{self, File, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::{PermissionsExt, fchown, lchown};
@@ -65,7 +65,7 @@ fn describe(files: &Files) -> Result<String, String> {
     let key = |node: &config::Node| format!("keys/node-{}.pem", node.node_id);
     let own = nodes.nodes.iter().find(|node| files.contains_key(&key(node)));
     let own = own.ok_or("it has no server key")?;
-    let optional = [invitations::FILE, ADDED_LATER, SERVER_FILE].map(|name| format!("keys/{name}"));
+    let optional = [invitations::FILE, ADDED_LATER, WEB_FILE].map(|name| format!("keys/{name}"));
     let private = [&optional[..], &[key(own)]].concat();
     match files.keys().find(|name| !needed.contains(&name.as_str()) && !private.contains(name)) {
         Some(other) => Err(format!("it has the file {other:?}")),

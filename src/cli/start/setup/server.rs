@@ -8,7 +8,7 @@ use crate::cli::machine::archive::{Files, failed};
 use crate::cli::outcome::Failure;
 use crate::config::{Nodes, SINGLE_ADMIN_PORT, SINGLE_CLIENT_PORT, SINGLE_PEER_PORT};
 use rustchat_chat::ids::NodeId;
-use rustchat_net::tls::web_authority::SERVER_FILE;
+use rustchat_net::tls::WEB_FILE;
 use std::net::IpAddr;
 use std::path::Path;
 
@@ -63,7 +63,7 @@ pub(super) fn files(
     let mut values = web.settings(nodes, node_id);
     values.extend([("node", node_id.0.into()), ("data", quoted(&data.to_string_lossy()))]);
     let mut files = Files::from([(SETTINGS.to_owned(), settings(&values).into_bytes())]);
-    let optional = [invitations::FILE, SERVER_FILE].map(|name| format!("keys/{name}"));
+    let optional = [invitations::FILE, WEB_FILE].map(|name| format!("keys/{name}"));
     let optional = optional.into_iter().filter(|name| dir.join(name).exists());
     let names = [NODES.to_owned(), AUTHORITY.to_owned(), format!("keys/node-{node_id}.pem")];
     for name in names.into_iter().chain(optional) {

@@ -13,7 +13,7 @@ import { confirm, form, openDialog, submit } from "./dialog.js";
 const MOST_SHOWN = 200;
 const LEVELS = {
   [Notify.MENTIONS]: "Mentions and replies",
-  [Notify.EVERYTHING]: "Every message",
+  [Notify.ALL]: "Every message",
   [Notify.NOTHING]: "Nothing",
 };
 const ROLES = {

@@ -34,7 +34,7 @@ const NEW_ROOM = { title: "New room…", about: "", open: async () => undefined 
  * @param {Info[]} rooms Those that the user may join.
  * @returns {Choice[]}
  */
-function known(chat, model, rooms) {
+function allChoices(chat, model, rooms) {
   const { online, byKey, active } = model.people;
   const own = [...model.conversations.values()].sort(
     (a, b) => b.alerts - a.alerts || b.lastAtMs - a.lastAtMs,
@@ -156,7 +156,7 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
     return found?.user && model.direct(found.user, found.name).key;
   };
   const draw = () => {
-    const byTitle = new Map(known(chat, model, rooms).map((choice) => [choice.title, choice]));
+    const byTitle = new Map(allChoices(chat, model, rooms).map((choice) => [choice.title, choice]));
     choices = [...offered.values()]
       .sort((a, b) => Number(!b.isStranger) - Number(!a.isStranger))
       .flatMap(({ title }) => byTitle.get(title) ?? [])
@@ -184,7 +184,7 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
   };
   /** Only typing adds choices, and none moves, so no message changes what Enter opens. */
   const offer = () => {
-    for (const choice of known(chat, model, rooms))
+    for (const choice of allChoices(chat, model, rooms))
       if (!offered.has(choice.title)) offered.set(choice.title, choice);
     draw();
   };

@@ -10,15 +10,15 @@ export function showUnsent(chat) {
   const list = h("div");
   const dialog = openDialog("Unsent messages", [list]);
   /** @type {Map<number | undefined, {section: HTMLElement, row: HTMLElement}>} */
-  const known = new Map();
+  const drawn = new Map();
   dialog.follow(() => {
     if (chat.outbox.length === 0) dialog.close();
     const sections = chat.outbox.map((entry) => {
-      const row = known.get(entry.key)?.row ?? h("div", { class: "unsent", tabindex: -1 });
+      const row = drawn.get(entry.key)?.row ?? h("div", { class: "unsent", tabindex: -1 });
       const section =
-        known.get(entry.key)?.section ??
+        drawn.get(entry.key)?.section ??
         h("div", {}, h("h3", {}, foreign(`To ${entry.title}`)), row);
-      known.set(entry.key, { section, row });
+      drawn.set(entry.key, { section, row });
       drawUnsent(row, chat, entry);
       return section;
     });

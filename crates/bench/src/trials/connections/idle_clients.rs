@@ -164,7 +164,7 @@ async fn follow(mut events: Receiver<ClientEvent>, number: usize, shared: Arc<Id
     while let Some(event) = events.recv().await {
         let ClientEvent::Connection(connection) = event else { continue };
         let node_id = match connection {
-            Connection::Ready { seat, .. } => Some(NodeId(seat)),
+            Connection::Ready { node_id, .. } => Some(node_id),
             Connection::Failed(why) => {
                 shared.failed.lock().get_or_insert(why.to_string());
                 None

@@ -128,7 +128,7 @@ async fn kill(
 ) -> anyhow::Result<Kill> {
     let nodes = settled(plan, None).await?;
     let leader = leader(&nodes).context("no leader")?;
-    let others = nodes.iter().map(|node| node.node_id()).filter(|node_id| *node_id != leader);
+    let others = nodes.iter().map(|node| node.node_id).filter(|node_id| *node_id != leader);
     let node_id = match role {
         Victim::Leader => leader,
         Victim::Follower => {
@@ -169,8 +169,8 @@ async fn kill(
 
 /// The leader's node ID, if all servers agree on it.
 fn leader(nodes: &[Status]) -> Option<NodeId> {
-    let leader = nodes.first()?.leader_id()?;
-    nodes.iter().all(|node| node.leader_id() == Some(leader)).then_some(leader)
+    let leader = nodes.first()?.leader?;
+    nodes.iter().all(|node| node.leader == Some(leader)).then_some(leader)
 }
 
 /// Waits until all servers except `down` agree on a leader and have applied everything that is
@@ -184,8 +184,8 @@ async fn settled(plan: &ConnectionsPlan, down: Option<NodeId>) -> anyhow::Result
     while begin.elapsed() < DEADLINE {
         look.tick().await;
         let nodes = statuses_of(&servers, plan.finding.security).await;
-        let commit = nodes.iter().map(Status::commit_index).max();
-        let even = nodes.iter().all(|node| Some(node.applied_index()) >= commit);
+        let commit = nodes.iter().map(|node| node.commit).max();
+        let even = nodes.iter().all(|node| Some(node.applied) >= commit);
         let led = leader(&nodes).is_some_and(|leader| Some(leader) != down);
         if nodes.len() == servers.len() && even && led {
             return Ok(nodes);

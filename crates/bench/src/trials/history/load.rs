@@ -152,17 +152,17 @@ async fn receive(
         let run: Run = match event.with_context(|| format!("{} ended", person.name))? {
             ClientEvent::Messages(run) => run,
             ClientEvent::Connection(Connection::Failed(error)) => return Err(error.into()),
-            ClientEvent::Connection(Connection::Ready { seat, .. }) => {
-                person.node_id = NodeId(seat);
+            ClientEvent::Connection(Connection::Ready { node_id, .. }) => {
+                person.node_id = node_id;
                 continue;
             }
             _ => continue,
         };
         let last = last.entry(run.conversation).or_default();
-        if run.first() != *last + 1 {
-            bail!("{}: message {} came after {last}", person.name, run.first());
+        if run.first_seq != *last + 1 {
+            bail!("{}: message {} came after {last}", person.name, run.first_seq);
         }
-        *last = run.last();
+        *last = run.last_seq();
         got += run.count();
         let mut stored = stored.lock();
         stored.messages += run.count();

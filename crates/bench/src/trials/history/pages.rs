@@ -34,15 +34,16 @@ pub(in crate::trials) async fn time_page(
     seqs: SeqRange,
 ) -> anyhow::Result<u64> {
     let last_start = seqs.to.saturating_sub(PAGE - 1).max(seqs.from);
-    let from = rand::rng().random_range(seqs.from.0..=last_start.0);
-    let to = seqs.to.0.min(from + PAGE - 1);
+    let from = seqs.from + rand::rng().random_range(0..=last_start.since(seqs.from));
+    let to = seqs.to.min(from + (PAGE - 1));
+    let page = SeqRange::new(from, to);
     let begin = Instant::now();
-    let runs = reader.client.history(conversation, from, to, false).await?;
+    let runs = reader.client.history(conversation, page, false).await?;
     let took = u64::try_from(begin.elapsed().as_nanos())?.max(1);
     let count: u64 = runs.iter().map(Run::count).sum();
     let first = runs.first().map(|run| run.first_seq);
     ensure!(
-        first == Some(from) && count == to + 1 - from,
+        first == Some(from) && count == page.count(),
         "messages {from} to {to} were asked for: {count} came, from {first:?} on"
     );
     Ok(took)

@@ -14,8 +14,9 @@ pub use report::{PresenceBounds, Traffic};
 use report::{PresenceFigures, SentBytes};
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::limits;
-use rustchat_client_core::{Client, Finding, Presence, PresenceSettings};
+use rustchat_client_core::{Client, ClientEvent, Finding, Presence, PresenceSettings};
 use std::time::{Duration, Instant};
+use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, timeout};
 
 /// Members of each small room. Every client is in one, and in one room with all clients.
@@ -71,9 +72,9 @@ async fn enter(plan: &PresencePlan) -> anyhow::Result<Vec<PresenceClient>> {
     let accounts = (0..plan.clients).map(|n| account(format!("bench-{tag:08x}-{n}")));
     let logged_in = log_in_all(&plan.finding, accounts.collect(), plan.progress).await?;
     let mut clients = Vec::new();
-    for BenchClient { client, mut events, .. } in logged_in {
-        // Drain the events, or the client stops reading from its server.
-        tokio::spawn(async move { while events.recv().await.is_some() {} });
+    let mut views = Vec::new();
+    for BenchClient { client, events, .. } in logged_in {
+        views.push(follow_presence(events));
         clients.push(client);
     }
     let hall = &format!("#bench-{tag:08x}");
@@ -95,9 +96,9 @@ async fn enter(plan: &PresencePlan) -> anyhow::Result<Vec<PresenceClient>> {
     }
     let settings = PresenceSettings { visible: true, others: true };
     clients.iter().for_each(|client| client.set_presence(settings));
-    let knowing = clients.chunks(MEMBERS).flat_map(|members| {
+    let knowing = views.chunks(MEMBERS).flat_map(|members| {
         let others = members.len() - 1;
-        members.iter().map(move |client| knows(client, others, plan.clients))
+        members.iter().map(move |view| knows(view.clone(), others, plan.clients))
     });
     timeout(DEADLINE, try_join_all(knowing))
         .await
@@ -105,15 +106,31 @@ async fn enter(plan: &PresencePlan) -> anyhow::Result<Vec<PresenceClient>> {
     Ok(people)
 }
 
+/// Takes all events, or the client would stop reading from its server.
+fn follow_presence(mut events: mpsc::Receiver<ClientEvent>) -> watch::Receiver<Presence> {
+    let (latest, view) = watch::channel(Presence::default());
+    tokio::spawn(async move {
+        while let Some(event) = events.recv().await {
+            if let ClientEvent::Presence(presence) = event {
+                latest.send_replace(presence);
+            }
+        }
+    });
+    view
+}
+
 /// Waits until the client knows that the others in its small room are online, and how many are
 /// online in the room with all clients.
-async fn knows(client: &Client, others: usize, all: u32) -> anyhow::Result<()> {
+async fn knows(
+    mut presence: watch::Receiver<Presence>,
+    others: usize,
+    all: u32,
+) -> anyhow::Result<()> {
     let is_small = all as usize <= limits::ROOM_SHARED_MARKERS;
     let knows = |presence: &Presence| {
         let counted = is_small || presence.rooms.values().any(|online| *online == all);
         presence.online.len() >= others && counted
     };
-    let mut presence = client.presence();
     drop(presence.wait_for(knows).await?);
     Ok(())
 }

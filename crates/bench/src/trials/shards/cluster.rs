@@ -6,8 +6,7 @@ use crate::trials::ClusterControl;
 use crate::trials::history::HistoryPlan;
 use anyhow::ensure;
 use rustchat_client_core::Finding;
-use rustchat_wire::placement::is_settled;
-use rustchat_wire::shard_status::ShardStatus;
+use rustchat_wire::status::{ShardStatus, is_settled};
 use std::time::{Duration, Instant};
 
 /// The capacities of both clusters, ordered by node ID.

@@ -8,7 +8,7 @@ use crate::trials::probe::Probe;
 use anyhow::Context;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::{SLOTS, Slots};
-use rustchat_wire::shard_status::{HolderView, ShardStatus};
+use rustchat_wire::status::{HolderView, ShardStatus};
 use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
 

@@ -11,7 +11,7 @@ use hdrhistogram::Histogram;
 use rand::seq::IndexedRandom;
 use rustchat_chat::ids::{Seq, SeqRange};
 use rustchat_chat::shards::{ranges, slot_of};
-use rustchat_wire::shard_status::ShardStatus;
+use rustchat_wire::status::ShardStatus;
 
 pub(super) async fn run(
     plan: &HistoryPlan,
@@ -21,7 +21,7 @@ pub(super) async fn run(
     let mut local = Vec::new();
     let mut remote = Vec::new();
     for reader in readers {
-        let held = map.server(reader.node_id.0).context("a server is not in the plan")?.held;
+        let held = map.server(reader.node_id).context("a server is not in the plan")?.held;
         for &(conversation, last) in &reader.conversations {
             for seqs in ranges(SeqRange::new(Seq::FIRST, last)) {
                 let is_held = held.contains(slot_of(conversation, seqs.from));

@@ -69,7 +69,7 @@ pub struct Pages {
     pub remote: Latency,
 }
 
-/// What adding a server has cost.
+/// The cost of adding a server.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Growth {
     pub capacity: u32,

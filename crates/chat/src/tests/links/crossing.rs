@@ -159,7 +159,7 @@ fn same_messages(one: &Cluster, two: &Cluster, from: UserId, to: UserId) {
         let seqs: Vec<u64> = cluster
             .between(from, to)
             .iter()
-            .flat_map(|run| run.first_seq..=run.last_seq())
+            .flat_map(|run| run.first_seq.0..=run.last_seq().0)
             .collect();
         assert!(seqs.iter().copied().eq(1..=seqs.len() as u64), "{seqs:?}");
     }
@@ -172,7 +172,7 @@ fn marked_messages(of: &Cluster, reader: UserId, writer: UserId) -> [Option<(Dev
     [mark.map_or(Seq::ZERO, |m| m.delivered), mark.map_or(Seq::ZERO, |m| m.read)].map(|upto| {
         let runs = of.between(reader, writer).into_iter().filter(|run| run.sender == writer);
         let mut seqs = runs.flat_map(|run| {
-            (0..run.count()).map(|n| (run.first() + n, (run.device, run.first_number + n)))
+            (0..run.count()).map(|n| (run.first_seq + n, (run.device, run.first_number + n)))
         });
         seqs.rfind(|(seq, _)| *seq <= upto).map(|(_, id)| id)
     })

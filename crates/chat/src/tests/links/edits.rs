@@ -2,19 +2,18 @@
 
 use super::{Cluster, device_of, following, hash_of, messages};
 use crate::command::{Command, Send, Target};
-use crate::ids::{MessageId, UserId};
-use crate::links::{Export, KNOWS_EDITS, KNOWS_ROOMS, Messages};
-use crate::messages::{Body, KIND_DELETED, KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use crate::ids::{Format, MessageId, UserId};
+use crate::links::{Export, LinkFeatures, Messages};
+use crate::messages::{Body, BodyKind};
 use crate::refusal::Refusal;
-use crate::state::FORMAT;
 
 /// Two upgraded clusters that trust each other. The first one knows user 1 of the other, and that
 /// cluster's feature bits.
-fn linked(features: u64) -> (Cluster, Cluster) {
+fn linked(features: LinkFeatures) -> (Cluster, Cluster) {
     let mut west = Cluster::founded(1, 2);
     let mut east = Cluster::founded(2, 2);
-    west.apply(vec![Command::SetFormat(FORMAT)]);
-    east.apply(vec![Command::SetFormat(FORMAT)]);
+    west.apply(vec![Command::SetFormat(Format::CURRENT)]);
+    east.apply(vec![Command::SetFormat(Format::CURRENT)]);
     west.trust(&east);
     east.trust(&west);
     west.add_remote_user(&east, 1);
@@ -41,43 +40,45 @@ fn post(from: &mut Cluster, to: UserId, body: Body) -> Option<Refusal> {
     refusals.iter().find(|refused| refused.0 == first_number).map(|refused| refused.1)
 }
 
-fn kinds(cluster: &Cluster) -> Vec<u32> {
+fn kinds(cluster: &Cluster) -> Vec<BodyKind> {
     let bodies = cluster.history.iter().flat_map(|run| &run.bodies);
     bodies.map(|body| body.kind).collect()
 }
 
 #[test]
 fn a_cluster_that_does_not_know_edits_gets_none() {
-    let (mut west, mut east) = linked(0);
+    let (mut west, mut east) = linked(LinkFeatures::empty());
     let bob = east.user(1);
     assert_eq!(post(&mut west, bob, Body::text("helo")), None);
     let edit = Body::edit("hello", message(&west, 1));
     assert_eq!(post(&mut west, bob, edit.clone()), Some(Refusal::NoEditsThere));
     let reply = Body::reply("again", message(&west, 1));
     assert_eq!(post(&mut west, bob, reply), None);
-    assert!(west.exports.iter().flatten().all(|export| export.needs() & KNOWS_EDITS == 0));
+    assert!(
+        west.exports.iter().flatten().all(|export| !export.needs().contains(LinkFeatures::EDITS))
+    );
     let cluster = east.id;
-    let features = KNOWS_EDITS;
+    let features = LinkFeatures::EDITS;
     west.apply(vec![Command::SetLinkFeatures { cluster, features }]);
     assert_eq!(post(&mut west, bob, edit), None);
     east.pull_all(&west);
-    assert_eq!(kinds(&east).last(), Some(&KIND_EDIT));
+    assert_eq!(kinds(&east).last(), Some(&BodyKind::Edit));
     assert_eq!(kinds(&east), kinds(&west));
 }
 
 #[test]
 fn a_late_command_takes_back_nothing_that_a_cluster_knows() {
-    let (mut west, east) = linked(KNOWS_EDITS);
-    for features in [0, KNOWS_ROOMS] {
+    let (mut west, east) = linked(LinkFeatures::EDITS);
+    for features in [LinkFeatures::empty(), LinkFeatures::ROOMS] {
         west.apply(vec![Command::SetLinkFeatures { cluster: east.id, features }]);
     }
-    assert_eq!(west.link(&east).features, KNOWS_ROOMS | KNOWS_EDITS);
+    assert_eq!(west.link(&east).features, LinkFeatures::ROOMS | LinkFeatures::EDITS);
     west.agrees();
 }
 
 #[test]
 fn another_cluster_changes_only_messages_of_its_own_users() {
-    let (west, mut east) = linked(KNOWS_EDITS);
+    let (west, mut east) = linked(LinkFeatures::EDITS);
     let ours = message(&east, 1);
     let theirs = message(&west, 1);
     let bodies = vec![
@@ -90,13 +91,16 @@ fn another_cluster_changes_only_messages_of_its_own_users() {
     let items = vec![Export::Messages(Messages { bodies, ..messages(&west, &east, 1, &[]) })];
     let import = following(&east, &west, items);
     east.apply(vec![Command::Import(import)]);
-    assert_eq!(kinds(&east)[1..], [KIND_DELETED, KIND_DELETED, KIND_REACTION, KIND_DELETION]);
+    assert_eq!(
+        kinds(&east)[1..],
+        [BodyKind::Deleted, BodyKind::Deleted, BodyKind::Reaction, BodyKind::Deletion]
+    );
     east.agrees();
 }
 
 #[test]
 fn deletion_before_the_pull_keeps_the_chain_intact() {
-    let (mut west, mut east) = linked(KNOWS_EDITS);
+    let (mut west, mut east) = linked(LinkFeatures::EDITS);
     let bob = east.user(1);
     for text in ["one", "secret", "three"] {
         assert_eq!(post(&mut west, bob, Body::text(text)), None);
@@ -109,7 +113,7 @@ fn deletion_before_the_pull_keeps_the_chain_intact() {
     exports[1] = Export::Deleted { messages, hash };
     east.pull_all(&west);
     assert_eq!(east.link(&west).imported.hash, west.link(&east).exported.hash);
-    assert_eq!(kinds(&east)[1], KIND_DELETED);
+    assert_eq!(kinds(&east)[1], BodyKind::Deleted);
     assert_eq!(post(&mut west, bob, Body::text("four")), None);
     east.pull_all(&west);
     assert_eq!(kinds(&east).len(), 4);

@@ -12,14 +12,13 @@ use super::orders::restored;
 use super::{Cluster, device_of};
 use crate::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting, SessionRef, Target};
 use crate::event::{Event, Outcome};
-use crate::ids::{ChangeId, DeviceId, MessageId, UserId};
-use crate::links::{KNOWS_EDITS, KNOWS_ROOMS};
-use crate::messages::{Body, KIND_NOTE};
+use crate::ids::{ChangeId, DeviceId, Format, MessageId, UserId};
+use crate::links::LinkFeatures;
+use crate::messages::{Body, BodyKind};
 use crate::refusal::Refusal;
-use crate::rooms::RoomState;
+use crate::rooms::{RoomState, Switch};
 use crate::rows::RoomRole::{self, Banned, Invited, Member};
 use crate::scripts::{seeds, up_to};
-use crate::state::FORMAT;
 use rand::Rng;
 use rand::rngs::StdRng;
 use std::collections::BTreeSet;
@@ -36,10 +35,10 @@ impl Cluster {
     /// Allows rooms here, and in the links to all clusters known so far.
     fn upgrade(&mut self) {
         let others: Vec<_> = self.state.links().map(|link| link.cluster).collect();
-        let features = KNOWS_ROOMS | KNOWS_EDITS;
+        let features = LinkFeatures::ROOMS | LinkFeatures::EDITS;
         let know = |cluster| Command::SetLinkFeatures { cluster, features };
         let know = others.into_iter().map(know);
-        self.apply(std::iter::once(Command::SetFormat(FORMAT)).chain(know).collect());
+        self.apply(std::iter::once(Command::SetFormat(Format::CURRENT)).chain(know).collect());
     }
 
     /// The device of a local user. It stays theirs when the cluster gets a new ID.
@@ -87,9 +86,9 @@ impl Cluster {
     fn lines(&self) -> Vec<HistoryEntry> {
         let mut lines: Vec<HistoryEntry> = Vec::new();
         for run in self.history.iter().filter(|run| run.conversation == self.room().row.id) {
-            assert_eq!(run.first_seq, lines.len() as u64 + 1, "the seqs have a gap");
+            assert_eq!(run.first_seq.0, lines.len() as u64 + 1, "the seqs have a gap");
             lines.extend((0..).zip(&run.bodies).map(|(n, body)| {
-                let is_message = body.kind != KIND_NOTE;
+                let is_message = body.kind != BodyKind::Note;
                 let message = is_message.then(|| (run.id(n), body.clone()));
                 HistoryEntry { sender: run.sender, message }
             }));
@@ -99,7 +98,7 @@ impl Cluster {
 
     fn texts(&self) -> Vec<String> {
         let bodies = self.lines().into_iter().filter_map(|line| line.message);
-        bodies.map(|(_, body)| String::from_utf8(body.data.to_vec()).unwrap()).collect()
+        bodies.map(|(_, body)| String::from_utf8(body.data().to_vec()).unwrap()).collect()
     }
 
     /// The accepted messages of all users, without those that the owner refused later.
@@ -181,9 +180,9 @@ fn decide(world: &mut World, rng: &mut StdRng) {
     let user = world.clusters[at].user(rng.random_range(1..=USERS));
     let owner = &mut world.clusters[0];
     let setting = match rng.random_range(0..10) {
-        0 => RoomSetting::Archived(rng.random_bool(0.3)),
-        1 => RoomSetting::Moderated(rng.random_bool(0.3)),
-        2 => RoomSetting::SharedHistory(rng.random()),
+        0 => RoomSetting::Switch(Switch::Archived, rng.random_bool(0.3)),
+        1 => RoomSetting::Switch(Switch::Moderated, rng.random_bool(0.3)),
+        2 => RoomSetting::Switch(Switch::SharedHistory, rng.random()),
         3 => RoomSetting::Topic(format!("after {}", world.written)),
         _ if user == owner.user(1) => return,
         _ => {

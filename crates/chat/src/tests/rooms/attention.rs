@@ -7,15 +7,16 @@ use crate::command::{
     ResolveDeletions, RoomAction, RoomSetting, SetAttribute, UserAction,
 };
 use crate::event::Event;
+use crate::feature::Feature;
 use crate::ids::{ChangeId, MessageId, Seq, SeqRange};
 use crate::limits;
 use crate::messages::Body;
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::rows::RoomRole::{self, Invited, Member};
 use crate::rows::{Pin, Profile, UnreadMark};
 use crate::scripts::{CLUSTER, device, user};
 use crate::space::{Adjustment, HistoryAdjustment, SpaceCommand};
-use crate::state::SHARDS_FORMAT;
 
 impl World {
     fn request(&mut self, by: u64, attribute: Attribute) -> Command {
@@ -94,7 +95,8 @@ fn in_large_rooms_moderators_mention_everybody_and_members_if_an_owner_allows_it
     assert!(!reaches_all(&mut world, 6) && reaches_all(&mut world, 1));
     for (by, on, reaches) in [(6, true, false), (ALICE, true, true), (ADMIN, false, false)] {
         let version = world.state.room(OPS).unwrap().row.version;
-        let request = world.request(by, Attribute::OpenMentions { room: OPS, on, version });
+        let setting = RoomSetting::Switch(Switch::MentionAll, on);
+        let request = world.order(by, OPS, RoomAction::Set { setting, version });
         world.unchecked(request);
         assert_eq!(reaches_all(&mut world, 6), reaches, "set by {by}");
     }
@@ -173,7 +175,7 @@ fn those_who_may_set_the_topic_pin_until_a_deletion_or_retention() {
     let mut world = three();
     let [old, deleted, kept] = [(); 3].map(|()| world.post(BOB, Body::text("the runbook")));
     assert_eq!(world.pin(BOB, old, true), Err(Refusal::NotAllowed));
-    assert_eq!(world.set(ALICE, OPS, RoomSetting::OpenTopic(true)), Ok(()));
+    assert_eq!(world.set(ALICE, OPS, RoomSetting::Switch(Switch::OpenTopic, true)), Ok(()));
     for pin in [kept, old, deleted, old] {
         assert_eq!(world.pin(BOB, pin, true), Ok(()));
     }
@@ -239,8 +241,16 @@ fn a_late_duplicate_undoes_no_later_attribute_and_deleting_the_user_erases_all()
 }
 
 #[test]
+fn mention_all_is_refused_like_an_attribute_even_before_there_are_rooms() {
+    let mut world = World::of_format(crate::ids::Format::FIRST);
+    let setting = RoomSetting::Switch(Switch::MentionAll, true);
+    let action = RoomAction::Set { setting, version: 0 };
+    assert_eq!(world.change(BOB, OPS, action), Err(Refusal::OldServers));
+}
+
+#[test]
 fn an_earlier_format_has_no_attributes_and_still_gives_out_the_name_all() {
-    let mut world = World::of_format(SHARDS_FORMAT);
+    let mut world = World::of_format(Feature::Shards.since());
     assert_eq!(world.attribute(BOB, Attribute::Away("out".to_owned())), Err(Refusal::OldServers));
     assert!(world.state.free_name("all").is_ok());
     for name in ["all", "here", "channel", "everyone"] {

@@ -3,6 +3,7 @@
 use super::{ADMIN, World};
 use crate::command::{Command, RoomAction};
 use crate::event::Event;
+use crate::feature::Feature;
 use crate::ids::ConversationId;
 use crate::limits;
 use crate::name::{RoomName, UserName};
@@ -10,7 +11,6 @@ use crate::refusal::Refusal;
 use crate::rooms::checks::Obstacle;
 use crate::rows::{Room, RoomMember, RoomRole, User, Write};
 use crate::scripts::user;
-use crate::state::{SAFEGUARDS_FORMAT, SHARDS_FORMAT};
 use crate::tests::loaded;
 
 const ALICE: u64 = 1;
@@ -84,14 +84,14 @@ fn creating_and_leaving_rooms_for_ever_takes_bounded_space() {
 
 #[test]
 fn the_upgrade_frees_the_places_of_ended_rooms() {
-    let mut world = World::of_format(SHARDS_FORMAT);
+    let mut world = World::of_format(Feature::Shards.since());
     world.state.meta.last_conversation = limits::ROOMS as u64;
     for id in (1..=limits::ROOMS as u64).map(ConversationId) {
         world.state.load(Write::Room(Room { id, ..Room::default() }));
     }
     let name = RoomName::exact("ops").unwrap();
     assert_eq!(world.state.check_new_room(None, &name, false), Err(Obstacle::Rooms));
-    world.state.apply(0, &[Command::SetFormat(SAFEGUARDS_FORMAT)]);
+    world.state.apply(0, &[Command::SetFormat(Feature::StrictRooms.since())]);
     assert!(create(&mut world, ALICE, "ops").is_ok());
 }
 

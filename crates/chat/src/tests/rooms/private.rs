@@ -2,12 +2,13 @@
 
 use super::{ADMIN, World, register};
 use crate::command::{Command, RoomSetting};
+use crate::feature::Feature;
 use crate::ids::ConversationId;
 use crate::limits;
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::rows::RoomRole::{self, Member};
 use crate::scripts::user;
-use crate::state::{SAFEGUARDS_FORMAT, SHARDS_FORMAT};
 
 const ALICE: u64 = 1;
 const BOB: u64 = 2;
@@ -30,12 +31,12 @@ fn name(name: &str) -> RoomSetting {
 fn the_history_is_shared_only_while_a_room_is_public() {
     let mut world = World::new();
     assert_eq!(world.create(ALICE, "hr", false), Ok(()));
-    assert_eq!(world.set(ALICE, HR, RoomSetting::Private(true)), Ok(()));
+    assert_eq!(world.set(ALICE, HR, RoomSetting::Switch(Switch::Private, true)), Ok(()));
     assert!(!newcomer_reads(&mut world, HR, BOB));
-    assert_eq!(world.set(ALICE, HR, RoomSetting::SharedHistory(true)), Ok(()));
+    assert_eq!(world.set(ALICE, HR, RoomSetting::Switch(Switch::SharedHistory, true)), Ok(()));
     assert_eq!(world.say(ALICE, HR, "for those whom we invite"), Ok(()));
     let secret = world.state.last_seq(HR).unwrap();
-    assert_eq!(world.set(ALICE, HR, RoomSetting::Private(false)), Ok(()));
+    assert_eq!(world.set(ALICE, HR, RoomSetting::Switch(Switch::Private, false)), Ok(()));
     assert!(newcomer_reads(&mut world, HR, CAROL));
     assert!(world.member(HR, CAROL).visible_from > secret);
 }
@@ -44,9 +45,11 @@ fn the_history_is_shared_only_while_a_room_is_public() {
 fn a_private_room_is_never_a_default_room() {
     let mut world = World::new();
     assert_eq!(world.create(ALICE, "hr", false), Ok(()));
-    for setting in
-        [RoomSetting::Default(true), RoomSetting::Private(true), RoomSetting::Default(true)]
-    {
+    for setting in [
+        RoomSetting::Switch(Switch::Default, true),
+        RoomSetting::Switch(Switch::Private, true),
+        RoomSetting::Switch(Switch::Default, true),
+    ] {
         assert_eq!(world.set(ADMIN, HR, setting), Ok(()));
     }
     world.apply(&register("stranger", 6));
@@ -55,14 +58,14 @@ fn a_private_room_is_never_a_default_room() {
 
 #[test]
 fn the_upgrade_closes_rooms_that_an_earlier_format_left_open() {
-    let mut world = World::of_format(SHARDS_FORMAT);
+    let mut world = World::of_format(Feature::Shards.since());
     let [later, default, shared] = [1, 2, 3].map(ConversationId);
     for (name, private) in [("later", false), ("default", true), ("shared", true)] {
         assert_eq!(world.create(ALICE, name, private), Ok(()));
     }
-    assert_eq!(world.set(ALICE, later, RoomSetting::Private(true)), Ok(()));
-    assert_eq!(world.set(ADMIN, default, RoomSetting::Default(true)), Ok(()));
-    assert_eq!(world.set(ALICE, shared, RoomSetting::SharedHistory(true)), Ok(()));
+    assert_eq!(world.set(ALICE, later, RoomSetting::Switch(Switch::Private, true)), Ok(()));
+    assert_eq!(world.set(ADMIN, default, RoomSetting::Switch(Switch::Default, true)), Ok(()));
+    assert_eq!(world.set(ALICE, shared, RoomSetting::Switch(Switch::SharedHistory, true)), Ok(()));
     assert_eq!(world.set(ALICE, shared, name("renamed")), Ok(()));
     world.apply(&register("early", 6));
     assert!(newcomer_reads(&mut world, later, BOB), "older servers apply the same log");
@@ -70,7 +73,7 @@ fn the_upgrade_closes_rooms_that_an_earlier_format_left_open() {
     let row = &world.state.room(shared).unwrap().row;
     assert!(row.creator.is_none() && row.former_names.is_empty());
 
-    world.apply(&Command::SetFormat(SAFEGUARDS_FORMAT));
+    world.apply(&Command::SetFormat(Feature::StrictRooms.since()));
     world.apply(&register("late", 7));
     assert!(!newcomer_reads(&mut world, later, CAROL));
     assert_eq!(world.state.room(default).unwrap().role(user(7)), RoomRole::None);
@@ -84,7 +87,7 @@ fn the_former_name_of_a_private_room_passes_only_to_another_private_room_of_its_
     let lunch = ConversationId(2);
     assert_eq!(world.create(ALICE, "hr", false), Ok(()));
     assert_eq!(world.create(BOB, "lunch", false), Ok(()));
-    for setting in [name("people"), RoomSetting::Private(true), name("staff")] {
+    for setting in [name("people"), RoomSetting::Switch(Switch::Private, true), name("staff")] {
         assert_eq!(world.set(ALICE, HR, setting), Ok(()));
     }
     for former in ["hr", "people"] {

@@ -8,6 +8,7 @@ use crate::limits;
 use crate::messages::Body;
 use crate::name::RoomName;
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::rooms::note::Note;
 use crate::rows::RoomRole::{self, Banned, Invited, Member, Moderator, Owner};
 use crate::rows::{Notify, Write};
@@ -157,17 +158,20 @@ fn a_room_in_which_nobody_wrote_ends_with_its_last_member() {
 fn new_users_are_in_the_default_rooms() {
     let mut world = World::new();
     assert_eq!(world.create(ADMIN, "ops", false), Ok(()));
-    assert_eq!(world.set(ADMIN, OPS, RoomSetting::Default(true)), Ok(()));
+    assert_eq!(world.set(ADMIN, OPS, RoomSetting::Switch(Switch::Default, true)), Ok(()));
     world.apply(&register("frank", 6));
     world.apply(&register("grace", 7));
     assert_eq!((world.member(OPS, 6).role, world.member(OPS, 7).role), (Owner, Member));
     assert_eq!(world.unread(OPS, 6), (0, 0));
-    assert_eq!(world.set(6, OPS, RoomSetting::Default(false)), Err(Refusal::NotAllowed));
+    assert_eq!(
+        world.set(6, OPS, RoomSetting::Switch(Switch::Default, false)),
+        Err(Refusal::NotAllowed)
+    );
     for number in [6, 7] {
         assert_eq!(world.role(number, OPS, number, RoomRole::None), Ok(()));
     }
     assert_eq!(id_of(&world, "ops"), Some(OPS), "it waits for the next ones");
-    assert_eq!(world.set(ADMIN, OPS, RoomSetting::Archived(true)), Ok(()));
+    assert_eq!(world.set(ADMIN, OPS, RoomSetting::Switch(Switch::Archived, true)), Ok(()));
     world.apply(&register("heidi", 8));
     assert_eq!(world.state.room(OPS).unwrap().role(user(8)), RoomRole::None);
 }
@@ -178,13 +182,13 @@ fn archived_default_rooms_do_not_get_round_their_limit() {
     let rooms: Vec<_> = (1..=limits::DEFAULT_ROOMS as u64 + 1).map(ConversationId).collect();
     for room in &rooms {
         assert_eq!(world.create(ADMIN, &format!("room{}", room.0), false), Ok(()));
-        assert_eq!(world.set(ADMIN, *room, RoomSetting::Default(true)), Ok(()));
+        assert_eq!(world.set(ADMIN, *room, RoomSetting::Switch(Switch::Default, true)), Ok(()));
         if *room == OPS {
-            assert_eq!(world.set(ADMIN, OPS, RoomSetting::Archived(true)), Ok(()));
+            assert_eq!(world.set(ADMIN, OPS, RoomSetting::Switch(Switch::Archived, true)), Ok(()));
         }
     }
-    assert_eq!(world.set(ADMIN, OPS, RoomSetting::Archived(false)), Ok(()));
-    assert!(world.state.room(OPS).unwrap().row.archived, "there are enough");
+    assert_eq!(world.set(ADMIN, OPS, RoomSetting::Switch(Switch::Archived, false)), Ok(()));
+    assert!(world.state.room(OPS).unwrap().row.is(Switch::Archived), "there are enough");
 }
 
 #[test]
@@ -195,7 +199,10 @@ fn settings_belong_to_owners_and_topics_to_moderators() {
     assert_eq!(world.set(BOB, OPS, topic("deploys")), Err(Refusal::NotAllowed));
     assert_eq!(world.role(ALICE, OPS, BOB, Moderator), Ok(()));
     assert_eq!(world.set(BOB, OPS, topic("deploys")), Ok(()));
-    assert_eq!(world.set(BOB, OPS, RoomSetting::Private(true)), Err(Refusal::NotAllowed));
+    assert_eq!(
+        world.set(BOB, OPS, RoomSetting::Switch(Switch::Private, true)),
+        Err(Refusal::NotAllowed)
+    );
     assert_eq!(world.set(BOB, OPS, topic("two\nlines")), Err(Refusal::TopicInvalid));
     let long = "x".repeat(limits::TOPIC_BYTES + 1);
     assert_eq!(world.set(BOB, OPS, topic(&long)), Err(Refusal::TopicInvalid));
@@ -214,14 +221,14 @@ fn settings_belong_to_owners_and_topics_to_moderators() {
 #[test]
 fn archived_and_moderated_rooms_are_read() {
     let mut world = three();
-    assert_eq!(world.set(ALICE, OPS, RoomSetting::Moderated(true)), Ok(()));
+    assert_eq!(world.set(ALICE, OPS, RoomSetting::Switch(Switch::Moderated, true)), Ok(()));
     assert_eq!(world.say(BOB, OPS, "hello"), Err(Refusal::NotAllowed));
     assert_eq!(world.say(ALICE, OPS, "hello"), Ok(()));
-    assert_eq!(world.set(ALICE, OPS, RoomSetting::Archived(true)), Ok(()));
+    assert_eq!(world.set(ALICE, OPS, RoomSetting::Switch(Switch::Archived, true)), Ok(()));
     assert_eq!(world.say(ALICE, OPS, "hello"), Err(Refusal::Archived));
     assert_eq!(world.role(DAVE, OPS, DAVE, Member), Err(Refusal::Archived));
     assert_eq!(world.role(BOB, OPS, BOB, RoomRole::None), Ok(()));
-    assert_eq!(world.set(ALICE, OPS, RoomSetting::Archived(false)), Ok(()));
+    assert_eq!(world.set(ALICE, OPS, RoomSetting::Switch(Switch::Archived, false)), Ok(()));
     assert_eq!(world.role(DAVE, OPS, DAVE, Member), Ok(()));
 }
 
@@ -233,7 +240,7 @@ fn messages_from_before_sharing_stay_hidden() {
     assert_eq!(world.role(BOB, OPS, BOB, Member), Ok(()));
     let bob = world.member(OPS, BOB).clone();
     assert_eq!(bob.visible_from, bob.since, "from joining on");
-    assert_eq!(world.set(ALICE, OPS, RoomSetting::SharedHistory(true)), Ok(()));
+    assert_eq!(world.set(ALICE, OPS, RoomSetting::Switch(Switch::SharedHistory, true)), Ok(()));
     let shared_from = world.state.room(OPS).unwrap().row.last_seq;
     assert_eq!(world.say(ALICE, OPS, "for everybody"), Ok(()));
     assert_eq!(world.role(ALICE, OPS, CAROL, Invited), Ok(()));
@@ -355,7 +362,7 @@ fn authors_edit_and_delete_and_moderators_delete_too() {
     assert_eq!(world.send(BOB, OPS, vec![edit.clone()]), Ok(()));
     assert_eq!(world.send(ALICE, OPS, vec![deletion.clone()]), Ok(()));
     assert_eq!(world.unread(OPS, CAROL), (1, 0), "of two changes and a message");
-    assert_eq!(world.set(ALICE, OPS, RoomSetting::Moderated(true)), Ok(()));
+    assert_eq!(world.set(ALICE, OPS, RoomSetting::Switch(Switch::Moderated, true)), Ok(()));
     assert_eq!(world.send(BOB, OPS, vec![edit]), Err(Refusal::NotAllowed));
     assert_eq!(world.send(BOB, OPS, vec![deletion]), Ok(()), "also where they may not write");
     assert_eq!(world.role(BOB, OPS, BOB, RoomRole::None), Ok(()));

@@ -3,15 +3,16 @@
 use super::{BOT, OPS, change, team};
 use crate::command::{AccountCommand, Command, HookPost, Send, SessionRef, Target, UserAction};
 use crate::event::{Event, Outcome};
+use crate::feature::Feature;
 use crate::files::{FileCommand, FileInfo, FileLimits, FileRefusal, Upload, UploadId};
-use crate::ids::{ConversationId, MessageId};
+use crate::ids::{ConversationId, Format, MessageId};
 use crate::limits::{DEVICE_UPLOADS, FILE_BYTES, FILE_CHUNK, UPLOAD_TIME};
 use crate::messages::Body;
 use crate::refusal::Refusal;
 use crate::rows::Write;
 use crate::scripts::{self, device, user};
 use crate::space::{Adjustment, HistoryAdjustment, SpaceCommand};
-use crate::state::{FORMAT, SHARDS_FORMAT, State};
+use crate::state::State;
 use std::cell::Cell;
 
 const SIZE: u64 = FILE_CHUNK + 10;
@@ -84,7 +85,7 @@ fn expire(state: &mut State, after_ms: u64) -> usize {
 
 #[test]
 fn only_the_next_whole_chunk_of_the_current_session_counts() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     let upload = upload(&state, 1, 1, SIZE);
     assert_eq!(chunk(&mut state, &upload, 0, FILE_CHUNK), None);
     assert_eq!(begin(&mut state, &upload), Ok(0));
@@ -108,23 +109,23 @@ fn only_the_next_whole_chunk_of_the_current_session_counts() {
 
 #[test]
 fn a_message_gets_only_a_complete_upload_of_its_device_and_only_once() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     let partial = upload(&state, 1, 1, SIZE);
     begin(&mut state, &partial).unwrap();
-    assert_eq!(post(&mut state, 1, &partial), Err(Refusal::MessageLost));
+    assert_eq!(post(&mut state, 1, &partial), Err(Refusal::UploadGone));
     let whole = complete(&mut state, 1, 2);
-    assert_eq!(post(&mut state, 2, &whole), Err(Refusal::MessageLost));
+    assert_eq!(post(&mut state, 2, &whole), Err(Refusal::UploadGone));
     let (id, body) = post(&mut state, 1, &whole).unwrap();
     assert_eq!(body, Body::text("see\n[file: trace.txt, 64 KiB]"));
     assert_eq!(state.file_of(id).unwrap().stored(), SIZE);
-    assert_eq!(post(&mut state, 1, &whole), Err(Refusal::MessageLost));
+    assert_eq!(post(&mut state, 1, &whole), Err(Refusal::UploadGone));
     let (typed, _) = send(&mut state, 1, whole.to, body).unwrap();
     assert_eq!(state.file_of(typed), None);
 }
 
 #[test]
 fn each_limit_refuses_the_beginning_and_is_named() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     let number = Cell::new(0);
     let attempt = |state: &mut State, by, size| {
         number.set(number.get() + 1);
@@ -149,7 +150,7 @@ fn each_limit_refuses_the_beginning_and_is_named() {
 
 #[test]
 fn a_file_goes_with_the_deletion_of_its_message_and_its_shelf_is_used_again() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     let first = complete(&mut state, 2, 1);
     let (id, _) = post(&mut state, 2, &first).unwrap();
     let used = state.bytes_of(user(2));
@@ -168,7 +169,7 @@ fn a_file_goes_with_the_deletion_of_its_message_and_its_shelf_is_used_again() {
 #[test]
 fn files_expire_by_a_cut_an_age_a_refusal_or_a_silent_device() {
     let day_ms = UPLOAD_TIME.as_secs() * 1000;
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     let [cut, aged, refused, _idle] = [1, 2, 3, 4].map(|number| complete(&mut state, 1, number));
     let (id, _) = post(&mut state, 1, &cut).unwrap();
     let remove_upto = state.last_seq(OPS).unwrap();
@@ -191,7 +192,7 @@ fn files_expire_by_a_cut_an_age_a_refusal_or_a_silent_device() {
 
 #[test]
 fn the_open_uploads_of_a_deleted_user_expire_at_once() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     complete(&mut state, 2, 1);
     complete(&mut state, 3, 1);
     change(&mut state, 2, UserAction::Delete).unwrap();
@@ -200,7 +201,7 @@ fn the_open_uploads_of_a_deleted_user_expire_at_once() {
 
 #[test]
 fn a_further_upload_replaces_the_idlest_one_of_its_device() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     let all: Vec<_> = (0..=DEVICE_UPLOADS as u8).map(|n| upload(&state, 1, n, SIZE)).collect();
     let (last, earlier) = all.split_last().unwrap();
     earlier.iter().for_each(|upload| assert_eq!(begin(&mut state, upload), Ok(0)));
@@ -212,7 +213,7 @@ fn a_further_upload_replaces_the_idlest_one_of_its_device() {
 
 #[test]
 fn only_the_idlest_uploads_whose_space_helps_are_in_the_way() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     for (by, number) in [(2, 1), (1, 2), (1, 3)] {
         let open = upload(&state, by, number, 1000);
         begin(&mut state, &open).unwrap();
@@ -234,7 +235,7 @@ fn only_the_idlest_uploads_whose_space_helps_are_in_the_way() {
 
 #[test]
 fn a_hook_posts_a_file_without_a_quota_and_never_the_body_of_a_lost_one() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     apply(&mut state, Command::Space(SpaceCommand::SetQuota { settings: 0, user: None, quota: 1 }));
     let upload = complete(&mut state, BOT, 1);
     let mut post = |id| {
@@ -245,13 +246,13 @@ fn a_hook_posts_a_file_without_a_quota_and_never_the_body_of_a_lost_one() {
         apply(&mut state, Command::Account(AccountCommand::HookPost(post.clone())));
         state.hook_outcome(&post).unwrap()
     };
-    assert_eq!([post(1), post(1), post(2)], [Ok(()), Ok(()), Err(Refusal::MessageLost)]);
+    assert_eq!([post(1), post(1), post(2)], [Ok(()), Ok(()), Err(Refusal::UploadGone)]);
     assert_eq!(expire(&mut state, UPLOAD_TIME.as_secs() * 2000), 1);
 }
 
 #[test]
 fn before_the_upgrade_there_are_no_files_and_their_kind_means_nothing() {
-    let mut state = team(SHARDS_FORMAT);
+    let mut state = team(Feature::Shards.since());
     let upload = upload(&state, 1, 1, SIZE);
     assert_eq!(begin(&mut state, &upload), Err(Refusal::OldServers.into()));
     set_limits(&mut state, FileLimits { file_bytes: 1, ..FileLimits::default() });

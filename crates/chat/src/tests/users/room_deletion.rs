@@ -2,12 +2,13 @@
 
 use super::{BOT, OPS, team};
 use crate::command::Command;
-use crate::ids::ChangeId;
+use crate::feature::Feature;
+use crate::ids::{ChangeId, Format};
 use crate::name::RoomName;
 use crate::refusal::Refusal;
 use crate::rooms::checks::Obstacle;
 use crate::scripts::{device, user};
-use crate::state::{FORMAT, SHARDS_FORMAT, State};
+use crate::state::State;
 
 fn delete(state: &mut State, created_by: ChangeId) -> Option<Result<(), Refusal>> {
     state.apply(0, &[Command::DeleteRoom { room: OPS, created_by }]);
@@ -17,7 +18,7 @@ fn delete(state: &mut State, created_by: ChangeId) -> Option<Result<(), Refusal>
 
 #[test]
 fn nobody_reads_or_posts_and_the_name_of_a_private_room_does_not_become_public() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     let created_by = state.room(OPS).unwrap().row.created_by;
     assert_eq!(delete(&mut state, created_by), Some(Ok(())));
     assert!((1..=3).all(|number| state.visibility(user(number), OPS).is_err()));
@@ -33,10 +34,10 @@ fn nobody_reads_or_posts_and_the_name_of_a_private_room_does_not_become_public()
 
 #[test]
 fn another_room_with_the_id_stays_and_so_does_any_before_the_upgrade() {
-    let mut state = team(FORMAT);
+    let mut state = team(Format::CURRENT);
     delete(&mut state, ChangeId([9; 16]));
     assert!(state.visibility(user(1), OPS).is_ok());
-    let mut state = team(SHARDS_FORMAT);
+    let mut state = team(Feature::Shards.since());
     let created_by = state.room(OPS).unwrap().row.created_by;
     assert_eq!(delete(&mut state, created_by), Some(Err(Refusal::OldServers)));
     assert!(state.visibility(user(1), OPS).is_ok());

@@ -52,7 +52,7 @@ fn a_renewal_keeps_the_authority_and_the_hosts() {
     assert!(first.has_new_authority && !second.has_new_authority);
     assert_eq!(second.fingerprint, first.fingerprint);
     assert_eq!(second.left_out, hosts(&["10.0.0.4"]));
-    let certificate = file::part(&dir.join(SERVER_FILE), CERTIFICATE_TAG).unwrap();
+    let certificate = file::part(&dir.join(file::WEB_FILE), CERTIFICATE_TAG).unwrap();
     for host in ["chat.example", "four.chat.example", "10.0.0.1"] {
         assert!(is_trusted(dir, &certificate, host), "{host}");
     }

@@ -3,7 +3,7 @@
 use super::*;
 use futures::stream::{FuturesOrdered, FuturesUnordered, StreamExt as _};
 use rustchat_chat::limits::{PEER_APPENDS, PEER_CONTROL_HANDLERS, PEER_LANE_BYTES};
-use rustchat_wire::peer::PRESENCE;
+use rustchat_wire::peer::PeerFeatures;
 
 const PART: usize = 256 * 1024;
 
@@ -107,9 +107,9 @@ async fn a_server_is_sent_only_message_kinds_that_it_knows() {
         let hello = move |to| PeerHello { features, ..hello(node_id, to) };
         start_with_hello(node_id, &nodes, gate.clone(), Arc::new(|_, _| Ok(())), Arc::new(hello))
     };
-    let one = knowing(NodeId(1), PRESENCE);
-    let _two = knowing(NodeId(2), PRESENCE);
-    let _older = knowing(NodeId(3), 0);
+    let one = knowing(NodeId(1), PeerFeatures::PRESENCE);
+    let _two = knowing(NodeId(2), PeerFeatures::PRESENCE);
+    let _older = knowing(NodeId(3), PeerFeatures::empty());
     until_peers(&one, 2, DEADLINE).await;
     let send = |to| one.send(to, MessageKind::Presence, Bytes::new());
     assert_eq!((send(NodeId(3)), send(NodeId(2))), (Err(CallError::NotConnected), Ok(())));

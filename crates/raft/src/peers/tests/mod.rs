@@ -6,14 +6,14 @@ mod review;
 mod unknown_peers;
 
 use super::*;
-use crate::NodeConfig;
 use async_trait::async_trait;
 use bytes::Bytes;
+use rustchat_chat::ids::RaftId;
 use rustchat_chat::limits::PEER_SILENCE;
 use rustchat_testing::listener::Port;
 use rustchat_testing::tcp_proxy::{Flow, TcpProxy};
 use rustchat_wire::message::ServerAddress;
-use rustchat_wire::peer::MessageKind;
+use rustchat_wire::peer::{MessageKind, PeerFeatures};
 use std::net::SocketAddr;
 use std::sync::atomic::AtomicU32;
 use std::time::Duration;
@@ -86,9 +86,9 @@ fn network() -> [u8; 2] {
     [100 + (n / 250 % 100) as u8, (1 + n % 250) as u8]
 }
 
-fn node_configs(n: u32) -> Vec<NodeConfig> {
+fn node_configs(n: u32) -> Vec<ServerAddress> {
     let [a, b] = network();
-    let node = |node_id| NodeConfig {
+    let node = |node_id| ServerAddress {
         node_id,
         host: format!("127.{a}.{b}.{node_id}"),
         peer: PORT,
@@ -97,7 +97,7 @@ fn node_configs(n: u32) -> Vec<NodeConfig> {
     (1..=n).map(NodeId).map(node).collect()
 }
 
-fn address(nodes: &[NodeConfig], node_id: NodeId) -> SocketAddr {
+fn address(nodes: &[ServerAddress], node_id: NodeId) -> SocketAddr {
     let node = &nodes[node_id.0 as usize - 1];
     format!("{}:{}", node.host, node.peer).parse().unwrap()
 }
@@ -106,19 +106,19 @@ fn hello(node_id: NodeId, to_node_id: NodeId) -> PeerHello {
     PeerHello {
         min: 1,
         max: 1,
-        features: u64::MAX,
+        features: PeerFeatures::all(),
         node_id,
-        raft_id: node_id.0.into(),
+        raft_id: RaftId::new(node_id, 0),
         cluster_name: "west".into(),
         to_node_id,
-        address: ServerAddress { seat: node_id.0, ..ServerAddress::default() },
+        address: ServerAddress { node_id, ..ServerAddress::default() },
         ..PeerHello::default()
     }
 }
 
 fn start_with(
     node_id: NodeId,
-    nodes: &[NodeConfig],
+    nodes: &[ServerAddress],
     handler: Arc<dyn Handler>,
     accept: Accept,
 ) -> Node {
@@ -127,7 +127,7 @@ fn start_with(
 
 fn start_with_hello(
     node_id: NodeId,
-    nodes: &[NodeConfig],
+    nodes: &[ServerAddress],
     handler: Arc<dyn Handler>,
     accept: Accept,
     hello: MakeHello,
@@ -144,7 +144,7 @@ fn start_with_hello(
     Node { mesh: Mesh::start(config, hello, accept, handler, token.clone()).unwrap(), token }
 }
 
-fn start(node_id: NodeId, nodes: &[NodeConfig], handler: Arc<dyn Handler>) -> Node {
+fn start(node_id: NodeId, nodes: &[ServerAddress], handler: Arc<dyn Handler>) -> Node {
     start_with(node_id, nodes, handler, Arc::new(|_, _| Ok(())))
 }
 
@@ -245,7 +245,7 @@ async fn shutdown_ends_all_tasks_including_waiting_handlers() {
 async fn a_server_without_the_feature_gets_no_requests() {
     let nodes = node_configs(2);
     let gate = Gate::new(|_| false);
-    let old = Arc::new(|to| PeerHello { features: 0, ..hello(NodeId(2), to) });
+    let old = Arc::new(|to| PeerHello { features: PeerFeatures::empty(), ..hello(NodeId(2), to) });
     let _two = start_with_hello(NodeId(2), &nodes, gate.clone(), Arc::new(|_, _| Ok(())), old);
     let one = start(NodeId(1), &nodes, gate.clone());
     until_usable(&one, NodeId(2), DEADLINE).await;

@@ -2,6 +2,7 @@
 
 use super::*;
 use rustchat_testing::tcp_proxy::From;
+use rustchat_wire::message::ServerAddress;
 
 const RETURN: Duration = Duration::from_secs(1);
 
@@ -142,12 +143,12 @@ async fn a_call_has_a_deadline_and_the_round_trip_is_known() {
     assert_eq!(answer, Err(CallError::Timeout));
     let connection = one.shared.connection(NodeId(2)).unwrap();
     assert_eq!(connection.waiting(), 0, "nobody waits any more");
-    let known = async {
+    let measured = async {
         while one.health(NodeId(2)).and_then(|health| health.round_trip).is_none() {
             tokio::task::yield_now().await;
         }
     };
-    within(DEADLINE, "the round trip", known).await;
+    within(DEADLINE, "the round trip", measured).await;
     assert!(one.health(NodeId(2)).unwrap().heard.elapsed() < PEER_SILENCE);
     assert_eq!(one.health(NodeId(3)), None);
 }
@@ -161,7 +162,8 @@ async fn a_server_that_has_moved_is_dialled_at_the_address_it_announces() {
     old[1].host.clone_from(&nodes[2].host);
     let gate = Gate::new(|_| false);
     let one = start(NodeId(1), &old, gate.clone());
-    let there = ServerAddress { seat: 2, host: nodes[1].host.clone(), client: 1, peer: PORT };
+    let there =
+        ServerAddress { node_id: NodeId(2), host: nodes[1].host.clone(), client: 1, peer: PORT };
     let announces: MakeHello =
         Arc::new(move |to| PeerHello { address: there.clone(), ..hello(NodeId(2), to) });
     let two = start_with_hello(NodeId(2), &nodes[..2], gate, Arc::new(|_, _| Ok(())), announces);

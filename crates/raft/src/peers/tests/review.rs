@@ -60,9 +60,9 @@ async fn a_cluster_learned_late_ends_the_connection_with_another_one() {
     let reason = format!("it belongs to the cluster {}, this server to {}", id(2), id(1));
     until_refused(&two, NodeId(3), true, &reason).await;
     // The third server notices it on its own or is told, whichever comes first.
-    let mut known = three.refusals();
-    let known = known.wait_for(|all| all.contains_key(&NodeId(2)));
-    within(DEADLINE, "the third knows it too", known).await.unwrap();
+    let mut refusals = three.refusals();
+    let refused = refusals.wait_for(|all| all.contains_key(&NodeId(2)));
+    within(DEADLINE, "the third knows it too", refused).await.unwrap();
     assert_eq!(two.peers().borrow().keys().copied().collect::<Vec<_>>(), [NodeId(1)]);
     until_usable(&two, NodeId(1), DEADLINE).await;
     assert_eq!(two.established(), made, "the connection within the cluster stays");

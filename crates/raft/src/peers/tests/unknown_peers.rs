@@ -23,8 +23,8 @@ pub(super) async fn until_refused(node: &Mesh, node_id: NodeId, by_us: bool, rea
     let mut refusals = node.refusals();
     let expected = PeerRefusal { by_us, reason: reason.into() };
     let what = format!("node {} knows that {node_id}: {reason}", node.shared.node_id);
-    let known = refusals.wait_for(|all| all.get(&node_id) == Some(&expected));
-    within(DEADLINE, &what, known).await.unwrap();
+    let refused = refusals.wait_for(|all| all.get(&node_id) == Some(&expected));
+    within(DEADLINE, &what, refused).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -14,8 +14,7 @@ use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_chat::limits;
 use rustchat_raft::SubmitError;
 use rustchat_store::disk::DiskSpace;
-use rustchat_wire::log;
-use rustchat_wire::message::ServerMsg;
+use rustchat_wire::message::Reply;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -29,9 +28,6 @@ pub(crate) struct Driver {
     pub mailbox: Mailbox,
     pub queries: FuturesUnordered<BoxFuture<'static, QueryResult>>,
     pub permits: Permits,
-    /// Set while the outputs of a fetch are executed that also asks for later changes. The
-    /// session's messages have no field for that.
-    pub with_changes: bool,
     /// Set at the login.
     pub device: Option<DeviceId>,
     /// The bytes of this session's messages that wait to be committed. Set at the login.
@@ -50,15 +46,13 @@ impl Driver {
         permits: Permits,
     ) -> Self {
         let mailbox = sessions.hub.attach();
-        let queries = FuturesUnordered::new();
         Self {
             sessions,
             peer,
             via,
             mailbox,
-            queries,
+            queries: FuturesUnordered::new(),
             permits,
-            with_changes: false,
             device: None,
             pending_bytes: None,
             session_share: None,
@@ -107,7 +101,7 @@ impl Driver {
             Output::Ask(query) => {
                 let queries = Arc::clone(&self.sessions.queries);
                 let peer = self.peer.ip();
-                let answer = queries::answer(queries, peer, query, self.with_changes);
+                let answer = queries::answer(queries, peer, query);
                 self.queries.push(Box::pin(answer));
             }
             Output::BeginLogin(device) => self.mailbox.begin_login(device),
@@ -133,8 +127,8 @@ impl Driver {
         None
     }
 
-    fn count(&self, message: &ServerMsg) {
-        if let ServerMsg::Ack(ack) = message {
+    fn count(&self, message: &Reply) {
+        if let Reply::Ack(ack) = message {
             let committed =
                 ack.outcomes.iter().filter(|run| matches!(run.outcome, Outcome::Committed { .. }));
             let messages = committed.map(|run| u64::from(run.count)).sum();
@@ -157,18 +151,13 @@ impl Driver {
         if let Some(permit) = &mut self.permits.before_login {
             permit.begin_login();
         }
-        let messages = match command {
-            Command::Send(_) if busy => return true,
-            Command::Send(send) => {
-                let is_full = self.sessions.server.node.disk_space() != DiskSpace::Enough;
-                if is_full && session.hold_for_space(send.first_number, Instant::now()) {
-                    return true;
-                }
-                send.bodies.len()
+        if let Command::Send(send) = command {
+            let is_full = self.sessions.server.node.disk_space() != DiskSpace::Enough;
+            if busy || (is_full && session.hold_for_space(send.first_number, Instant::now())) {
+                return true;
             }
-            _ => 1,
-        };
-        match self.sessions.server.node.submit(log::encode_command(command), messages) {
+        }
+        match self.sessions.server.submit(command) {
             Ok(()) => busy,
             Err(error) => {
                 session.on_submit_failed(command, error, Instant::now());

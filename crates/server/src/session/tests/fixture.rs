@@ -13,6 +13,7 @@ use rustchat_store::Store;
 use rustchat_store::memory::Memory;
 use rustchat_store::record::LogId;
 use rustchat_wire::log::encode_command;
+use rustchat_wire::message::ServerFeatures;
 use std::sync::Arc;
 
 /// Runs a future on a store in memory, which never blocks.
@@ -67,7 +68,7 @@ impl Server {
             cluster_name: "west".to_owned(),
             node_id: NodeId(node_id),
             servers: Vec::new(),
-            features: 0,
+            features: ServerFeatures::empty(),
             state,
             presence: Default::default(),
             read_limit: self.read_limit.clone(),

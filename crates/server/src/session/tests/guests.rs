@@ -1,4 +1,4 @@
-//! What relayed connections may be used for: those of guests here, and those of local users who
+//! The allowed uses of relayed connections: those of guests here, and those of local users who
 //! connect through another cluster.
 
 use super::fixture::Server;
@@ -11,7 +11,7 @@ use rustchat_chat::ids::{ClusterId, DeviceId, LoginId, NodeId, UserId};
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::key::DeviceKey;
 use rustchat_wire::message::{
-    Challenge, ClientMsg, ClusterState, Credentials, Hello, Purpose, ServerAddress, ServerMsg,
+    Challenge, ClusterState, Credentials, Hello, Purpose, Reply, Request, ServerAddress,
 };
 use tokio::time::Instant;
 
@@ -20,18 +20,18 @@ const ALICE: UserId = UserId { cluster: CLUSTER, number: 1 };
 const DEVICE: DeviceId = DeviceId([1; 16]);
 
 fn session(server: &Server) -> Session {
-    let cluster = ClusterState { leader: Some(1), term: 1, live: 1, voters: 1 };
+    let cluster = ClusterState { leader: Some(NodeId(1)), term: 1, live: 1, voters: 1 };
     Session::new(server.context(1), cluster, [9; 32], Instant::now())
 }
 
-fn outputs_after(session: &mut Session, message: ClientMsg) -> Vec<Output> {
+fn outputs_after(session: &mut Session, message: Request) -> Vec<Output> {
     session.on_frame(message, Instant::now());
     session.outputs()
 }
 
 fn refused(outputs: &[Output]) -> Option<Refusal> {
     outputs.iter().find_map(|output| match output {
-        Output::Send(ServerMsg::Refused { refusal, .. }) => Some(*refusal),
+        Output::Send(Reply::SessionRefused { refusal, .. }) => Some(*refusal),
         _ => None,
     })
 }
@@ -53,17 +53,17 @@ fn with_a_key(key: &DeviceKey) -> Server {
 fn carried(server: &Server, user: UserId, device: u8) -> (Session, Challenge) {
     let mut session = session(server).through(Entrance::RelayedFor(user));
     let asked =
-        outputs_after(&mut session, ClientMsg::Hello(Hello { placed: false, ..hello(device) }));
+        outputs_after(&mut session, Request::Hello(Hello { placed: false, ..hello(device) }));
     assert_eq!(asked, [Output::Ask(Query::Destination { placed: true })], "it stays here");
     session.on_answer(QueryResult::Destination(Destination::Here, None), Instant::now());
     match &session.outputs()[..] {
-        [Output::Send(ServerMsg::Welcome(welcome))] => (session, welcome.challenge),
+        [Output::Send(Reply::Welcome(welcome))] => (session, welcome.challenge),
         other => panic!("{other:?}"),
     }
 }
 
-fn shown(name: &str, device: u8, signature: Bytes) -> ClientMsg {
-    ClientMsg::Token { name: name.to_owned(), token: Bytes::from(vec![device; 32]), signature }
+fn shown(name: &str, device: u8, signature: Bytes) -> Request {
+    Request::Token { name: name.to_owned(), token: Bytes::from(vec![device; 32]), signature }
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn a_relayed_client_needs_the_token_of_a_device_with_a_key() {
     let server = with_a_key(&key);
     let credentials =
         Credentials { name: "alice".into(), password: "secret".into(), ..Default::default() };
-    for message in [ClientMsg::Login(credentials.clone()), ClientMsg::Register(credentials)] {
+    for message in [Request::Login(credentials.clone()), Request::Register(credentials)] {
         let outputs = outputs_after(&mut carried(&server, ALICE, 1).0, message);
         assert_eq!(refused(&outputs), Some(Refusal::Protocol), "no password is even looked at");
         assert!(outputs.contains(&Output::Close));
@@ -104,17 +104,17 @@ fn a_relayed_client_only_chats_and_is_never_redirected() {
     let server = server(Vec::new());
     for purpose in [Purpose::Where, Purpose::Status, Purpose::Link, Purpose::Visit] {
         let mut session = session(&server).through(Entrance::RelayedFor(ALICE));
-        let outputs = outputs_after(&mut session, ClientMsg::Hello(Hello { purpose, ..hello(1) }));
+        let outputs = outputs_after(&mut session, Request::Hello(Hello { purpose, ..hello(1) }));
         assert_eq!(refused(&outputs), Some(Refusal::Protocol), "{purpose:?}");
     }
     let mut session = session(&server).through(Entrance::RelayedFor(ALICE));
-    outputs_after(&mut session, ClientMsg::Hello(hello(1)));
+    outputs_after(&mut session, Request::Hello(hello(1)));
     session.on_answer(
         QueryResult::Destination(Destination::At(NodeId(2)), Some(ServerAddress::default())),
         Instant::now(),
     );
     let outputs = session.outputs();
-    assert!(matches!(outputs[0], Output::Send(ServerMsg::GoAway { .. })), "{outputs:?}");
+    assert!(matches!(outputs[0], Output::Send(Reply::GoAway { .. })), "{outputs:?}");
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn a_guest_is_placed_like_anybody_and_then_handed_over() {
     };
     let placed = |destination, address| {
         let mut session = session(&server);
-        let asked = outputs_after(&mut session, ClientMsg::Hello(guest.clone()));
+        let asked = outputs_after(&mut session, Request::Hello(guest.clone()));
         assert_eq!(asked, [Output::Ask(Query::Destination { placed: false })]);
         session.on_answer(QueryResult::Destination(destination, address), Instant::now());
         session.outputs()
@@ -137,19 +137,19 @@ fn a_guest_is_placed_like_anybody_and_then_handed_over() {
     // Another cluster may use any server. Guests are sent to one that has room.
     let mut link = session(&server);
     let outputs =
-        outputs_after(&mut link, ClientMsg::Hello(Hello { purpose: Purpose::Link, ..hello(1) }));
+        outputs_after(&mut link, Request::Hello(Hello { purpose: Purpose::Link, ..hello(1) }));
     assert!(matches!(outputs[1], Output::HandOff { to: PeerKind::Cluster, .. }), "{outputs:?}");
     // A guest is accepted even without a leader here: its home cluster may have one.
     for destination in [Destination::Here, Destination::Nowhere] {
         let outputs = placed(destination, None);
-        let [Output::Send(ServerMsg::Welcome(welcome)), Output::HandOff { to, challenge }] =
+        let [Output::Send(Reply::Welcome(welcome)), Output::HandOff { to, challenge }] =
             &outputs[..]
         else {
             panic!("{outputs:?}")
         };
         assert_eq!((*to, *challenge), (PeerKind::Guest, welcome.challenge));
     }
-    let other = ServerAddress { seat: 2, ..ServerAddress::default() };
+    let other = ServerAddress { node_id: NodeId(2), ..ServerAddress::default() };
     let outputs = placed(Destination::At(NodeId(2)), Some(other.clone()));
-    assert_eq!(outputs, [Output::Send(ServerMsg::Redirect(other)), Output::Close]);
+    assert_eq!(outputs, [Output::Send(Reply::Redirect(other)), Output::Close]);
 }

@@ -3,16 +3,16 @@
 use super::fixture::{Server, block_on};
 use super::login::{hello, register, server};
 use crate::placement::Destination;
-use crate::session::queries;
+use crate::session::outcomes::outcomes;
 use crate::session::{Failure, Output, PasswordChange, Query, QueryResult, Session, Verified};
 use bytes::Bytes;
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Command;
+use rustchat_chat::ids::{Format, NodeId, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::scripts::seeds;
-use rustchat_chat::state::FORMAT;
-use rustchat_wire::message::{ClientMsg, ClusterState, Cursor};
+use rustchat_wire::message::{ClusterState, Cursor, Request};
 use rustchat_wire::random;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -37,11 +37,11 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
         Query::Barrier => QueryResult::Barrier(result(fine)),
         Query::Applied(_) => QueryResult::Applied(fine),
         Query::Page(change) => {
-            let page = block_on(queries::page(&server.history, change));
+            let page = block_on(server.history.pushes(change));
             QueryResult::Page(change.conversation, page.map_err(|_| failure))
         }
         Query::Outcomes { device, from, to } => {
-            let found = queries::outcomes(&server.history, &server.state, device, from, to);
+            let found = outcomes(&server.history, &server.state, device, from, to);
             QueryResult::Outcomes(block_on(found).map_err(|_| failure))
         }
         Query::Futile(_, changes) => QueryResult::Futile(result(fine).map(|()| changes)),
@@ -60,31 +60,31 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
     }
 }
 
-/// What a correct client would send next, or any other message.
-fn message(rng: &mut StdRng, k: usize) -> ClientMsg {
+/// A correct client's next message, or any other.
+fn message(rng: &mut StdRng, k: usize) -> Request {
     let token = Bytes::from(vec![2; 32]);
     match k {
-        0 if rng.random_bool(0.9) => ClientMsg::Hello(hello(2)),
+        0 if rng.random_bool(0.9) => Request::Hello(hello(2)),
         1 if rng.random_bool(0.8) => {
-            ClientMsg::Token { name: "bob".to_owned(), token, signature: Bytes::new() }
+            Request::Token { name: "bob".to_owned(), token, signature: Bytes::new() }
         }
         2 if rng.random_bool(0.8) => {
             let cursor = Cursor::default();
             let received =
-                random::list(rng, 0, |rng| (random::conversation(rng), random::number(rng)));
-            ClientMsg::Resume { cursor, have: received }
+                random::list(rng, 0, |rng| (random::conversation(rng), Seq(random::number(rng))));
+            Request::Resume { cursor, have: received }
         }
-        _ => random::client_msg(rng),
+        _ => random::request(rng),
     }
 }
 
 #[test]
 fn nothing_a_client_says_ends_the_server_or_fills_it() {
-    let server = server(vec![register("carol", 3), Command::SetFormat(FORMAT)]);
+    let server = server(vec![register("carol", 3), Command::SetFormat(Format::CURRENT)]);
     let mut live = 0;
     seeds(3_000, |rng| {
         let mut now = Instant::now();
-        let cluster = ClusterState { leader: Some(1), term: 1, live: 1, voters: 1 };
+        let cluster = ClusterState { leader: Some(NodeId(1)), term: 1, live: 1, voters: 1 };
         let mut session = Session::new(server.context(1), cluster, rng.random(), now);
         for k in 0..30 {
             now += Duration::from_millis(rng.random_range(0..400));

@@ -5,24 +5,24 @@ use super::fixture::{Server, block_on};
 use crate::hub::Mailbox;
 use crate::irc::bridge::Bridge;
 use crate::irc::history;
-use crate::irc::positions::Position;
+use crate::irc::positions::ReplayPosition;
 use crate::placement::Destination;
 use crate::session::futile::futile;
-use crate::session::{Output, Query, QueryResult, Session, queries};
+use crate::session::outcomes::outcomes;
+use crate::session::{Output, Query, QueryResult, Session};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rustchat_chat::command::{Command, Register};
-use rustchat_chat::ids::{ClusterId, LoginId, Seq, SeqRange};
-use rustchat_chat::messages::KIND_TEXT;
+use rustchat_chat::ids::{ClusterId, Format, LoginId, NodeId, Seq, SeqRange};
+use rustchat_chat::messages::BodyKind;
 use rustchat_chat::scripts::seeds;
-use rustchat_chat::state::FORMAT;
 use rustchat_irc::input::Message;
 use rustchat_irc::token::DeviceToken;
 use rustchat_irc::{Action, Translator};
 use rustchat_raft::SubmitError;
-use rustchat_wire::client::encode_server;
-use rustchat_wire::message::{ClusterState, ServerMsg};
+use rustchat_wire::client::encode_reply;
+use rustchat_wire::message::{ClusterState, Reply};
 use rustchat_wire::stored::decode_runs;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
@@ -86,7 +86,7 @@ impl<'a> World<'a> {
             servers: [1, 2].map(Server::new),
             connections: Default::default(),
             seen: Default::default(),
-            log: vec![vec![found, Command::SetFormat(FORMAT)], users],
+            log: vec![vec![found, Command::SetFormat(Format::CURRENT)], users],
             submitted: VecDeque::new(),
             now: Instant::now(),
             healthy: true,
@@ -102,7 +102,7 @@ impl<'a> World<'a> {
         let server = self.rng.random_range(0..2);
         let context = self.servers[server].context(1);
         let mailbox = self.servers[server].hub.attach();
-        let cluster = ClusterState { leader: Some(1), term: 1, live: 2, voters: 2 };
+        let cluster = ClusterState { leader: Some(NodeId(1)), term: 1, live: 2, voters: 2 };
         let session = Session::new(context.clone(), cluster, self.rng.random(), self.now);
         let mut translator = Translator::new("west.rustchat".into(), [0; 16], self.now.into_std());
         let name = NAMES[who];
@@ -166,7 +166,7 @@ impl<'a> World<'a> {
                 break;
             }
         }
-        // What the client has not read is lost with the connection.
+        // Unread lines are lost with the connection.
         while !self.fails(0.2) && self.read_line(who, &mut connection) {}
         self.connections[who] = Some(connection).filter(|c| !c.bridge.translator.is_closed());
     }
@@ -183,7 +183,7 @@ impl<'a> World<'a> {
                     bridge.translator.on_answer(answer.unwrap());
                 }
                 Some(Action::Replayed(device, index, gaps)) => {
-                    let command = Position { index, gaps }.command(device);
+                    let command = ReplayPosition { index, gaps }.command(device);
                     self.submitted.push_back(Command::Account(command));
                 }
                 _ => {}
@@ -217,23 +217,27 @@ impl<'a> World<'a> {
         let answer = match query {
             Query::Destination { .. } => QueryResult::Destination(Destination::Here, None),
             Query::Page(request) => {
-                let page = block_on(queries::page(history, request));
+                let page = block_on(history.pushes(request));
                 QueryResult::Page(request.conversation, Ok(page.unwrap()))
             }
             Query::Outcomes { device, from, to } => {
-                let found = block_on(queries::outcomes(history, state, device, from, to));
+                let found = block_on(outcomes(history, state, device, from, to));
                 QueryResult::Outcomes(Ok(found.unwrap()))
             }
             Query::Futile(user, changes) => {
                 QueryResult::Futile(Ok(block_on(futile(history, state, user, &changes)).unwrap()))
             }
             Query::Rooms(list) => {
-                QueryResult::Request(encode_server(&state.read(|r| list.answer(&r.state))))
+                QueryResult::Request(encode_reply(&state.read(|r| list.answer(&r.state))))
             }
             Query::Lookup { request, .. } => {
                 let refusal = rustchat_chat::refusal::Refusal::NoSuchUser;
                 let text = String::new();
-                QueryResult::Request(encode_server(&ServerMsg::Refused { request, refusal, text }))
+                QueryResult::Request(encode_reply(&Reply::RequestRefused {
+                    request,
+                    refusal,
+                    text,
+                }))
             }
             other => panic!("{other:?} was not asked for by any client"),
         };
@@ -294,8 +298,8 @@ impl<'a> World<'a> {
         let runs = ids.into_iter().flat_map(values).flat_map(|(_, v)| decode_runs(v).unwrap().0);
         let mut texts = BTreeMap::new();
         for run in runs.filter(|run| run.device != token(MALLORY).device) {
-            for (offset, body) in (0..).zip(&run.bodies).filter(|(_, b)| b.kind == KIND_TEXT) {
-                let text = String::from_utf8_lossy(&body.data).into_owned();
+            for (offset, body) in (0..).zip(&run.bodies).filter(|(_, b)| b.kind == BodyKind::Text) {
+                let text = String::from_utf8_lossy(body.data()).into_owned();
                 texts.insert(run.id(offset).to_string(), text);
             }
         }

@@ -3,9 +3,7 @@
 use super::fixture::{Server, block_on};
 use crate::hub::{SessionEvent, SessionEvents};
 use crate::placement::Destination;
-use crate::session::{
-    Entrance, Failure, Output, PeerKind, Query, QueryResult, Session, Verified, queries,
-};
+use crate::session::{Entrance, Failure, Output, PeerKind, Query, QueryResult, Session, Verified};
 use bytes::Bytes;
 use rustchat_chat::command::{AddDevice, Advance, Attach, Command, Register, Send, Target};
 use rustchat_chat::event::Event;
@@ -17,10 +15,10 @@ use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::Registration;
 use rustchat_client_core::key::DeviceKey;
-use rustchat_wire::client::decode_server;
+use rustchat_wire::client::decode_reply;
 use rustchat_wire::message::{
-    Challenge, ClientMsg, ClusterState, Credentials, Cursor, Hello, Purpose, SendRun,
-    ServerAddress, ServerMsg,
+    Challenge, ClientFeatures, ClusterState, Credentials, Cursor, Hello, Purpose, Reply, Request,
+    SendRun, ServerAddress,
 };
 use std::time::Duration;
 use tokio::time::Instant;
@@ -55,7 +53,7 @@ pub(super) fn hello(device: u8) -> Hello {
     Hello {
         min: 1,
         max: 1,
-        features: 0,
+        features: ClientFeatures::empty(),
         purpose: Purpose::Chat,
         device: Some(DeviceId([device; 16])),
         placed: true,
@@ -65,11 +63,11 @@ pub(super) fn hello(device: u8) -> Hello {
 }
 
 fn session(server: &Server) -> Session {
-    let cluster = ClusterState { leader: Some(1), term: 1, live: 1, voters: 1 };
+    let cluster = ClusterState { leader: Some(NodeId(1)), term: 1, live: 1, voters: 1 };
     Session::new(server.context(1), cluster, [9; 32], Instant::now())
 }
 
-fn outputs_after(session: &mut Session, message: ClientMsg) -> Vec<Output> {
+fn outputs_after(session: &mut Session, message: Request) -> Vec<Output> {
     session.on_frame(message, Instant::now());
     session.outputs()
 }
@@ -80,10 +78,10 @@ pub(super) fn welcomed(server: &Server, device: u8) -> Session {
 
 pub(super) fn welcomed_after(server: &Server, hello: Hello) -> Session {
     let mut session = session(server);
-    let asked = outputs_after(&mut session, ClientMsg::Hello(hello));
+    let asked = outputs_after(&mut session, Request::Hello(hello));
     assert_eq!(asked, [Output::Ask(Query::Destination { placed: true })]);
     session.on_answer(QueryResult::Destination(Destination::Here, None), Instant::now());
-    assert!(matches!(&session.outputs()[..], [Output::Send(ServerMsg::Welcome(_))]));
+    assert!(matches!(&session.outputs()[..], [Output::Send(Reply::Welcome(_))]));
     session
 }
 
@@ -93,13 +91,13 @@ fn credentials(name: &str) -> Credentials {
     Credentials { name, password, ..Credentials::default() }
 }
 
-pub(super) fn shown(name: &str, token: Bytes) -> ClientMsg {
-    ClientMsg::Token { name: name.to_owned(), token, signature: Bytes::new() }
+pub(super) fn shown(name: &str, token: Bytes) -> Request {
+    Request::Token { name: name.to_owned(), token, signature: Bytes::new() }
 }
 
 pub(super) fn refusal(outputs: &[Output]) -> Option<(Refusal, bool)> {
     outputs.iter().find_map(|output| match output {
-        Output::Send(ServerMsg::Refused { refusal, .. }) => {
+        Output::Send(Reply::SessionRefused { refusal, .. }) => {
             Some((*refusal, outputs.contains(&Output::Close)))
         }
         _ => None,
@@ -115,10 +113,10 @@ fn a_hello_that_does_not_fit_is_refused() {
         (Hello { device: None, ..hello(1) }, Refusal::Protocol),
     ];
     for (hello, expected) in cases {
-        let outputs = outputs_after(&mut session(&server), ClientMsg::Hello(hello.clone()));
+        let outputs = outputs_after(&mut session(&server), Request::Hello(hello.clone()));
         assert_eq!(refusal(&outputs), Some((expected, true)), "{hello:?}");
     }
-    let early = outputs_after(&mut session(&server), ClientMsg::Login(credentials("alice")));
+    let early = outputs_after(&mut session(&server), Request::Login(credentials("alice")));
     assert_eq!(refusal(&early), Some((Refusal::Protocol, true)));
 }
 
@@ -126,7 +124,7 @@ fn a_hello_that_does_not_fit_is_refused() {
 fn a_browser_may_only_chat() {
     let server = server(Vec::new());
     let greet = |purpose| {
-        let hello = ClientMsg::Hello(Hello { purpose, ..hello(1) });
+        let hello = Request::Hello(Hello { purpose, ..hello(1) });
         outputs_after(&mut session(&server).through(Entrance::Web), hello)
     };
     for purpose in [Purpose::Where, Purpose::Status, Purpose::Link, Purpose::Visit, Purpose::Admin]
@@ -142,8 +140,8 @@ fn another_cluster_is_handed_over() {
     let server = server(Vec::new());
     let mut session = session(&server);
     let outputs =
-        outputs_after(&mut session, ClientMsg::Hello(Hello { purpose: Purpose::Link, ..hello(1) }));
-    let Output::Send(ServerMsg::Welcome(welcome)) = &outputs[0] else { panic!("{outputs:?}") };
+        outputs_after(&mut session, Request::Hello(Hello { purpose: Purpose::Link, ..hello(1) }));
+    let Output::Send(Reply::Welcome(welcome)) = &outputs[0] else { panic!("{outputs:?}") };
     let handed = Output::HandOff { to: PeerKind::Cluster, challenge: welcome.challenge };
     assert_eq!(outputs[1..], [handed]);
     assert!(session.is_closed());
@@ -153,14 +151,15 @@ fn another_cluster_is_handed_over() {
 fn a_client_is_redirected_to_its_assigned_server() {
     let server = server(Vec::new());
     let mut session = session(&server);
-    let asked = outputs_after(&mut session, ClientMsg::Hello(Hello { placed: false, ..hello(1) }));
+    let asked = outputs_after(&mut session, Request::Hello(Hello { placed: false, ..hello(1) }));
     assert_eq!(asked, [Output::Ask(Query::Destination { placed: false })]);
-    let address = ServerAddress { seat: 2, host: "there".to_owned(), client: 1, peer: 2 };
+    let address =
+        ServerAddress { node_id: NodeId(2), host: "there".to_owned(), client: 1, peer: 2 };
     session.on_answer(
         QueryResult::Destination(Destination::At(NodeId(2)), Some(address.clone())),
         Instant::now(),
     );
-    let redirect = Output::Send(ServerMsg::Redirect(address));
+    let redirect = Output::Send(Reply::Redirect(address));
     assert_eq!(session.outputs(), [redirect, Output::Close]);
 }
 
@@ -170,7 +169,7 @@ fn wrong_password_and_unknown_user_get_one_answer() {
     let mut answers = Vec::new();
     for name in ["alice", "nobody"] {
         let mut session = welcomed(&server, 1);
-        let asked = outputs_after(&mut session, ClientMsg::Login(credentials(name)));
+        let asked = outputs_after(&mut session, Request::Login(credentials(name)));
         assert!(matches!(&asked[..], [Output::Ask(Query::Verify { .. })]), "{name}: {asked:?}");
         session.on_answer(QueryResult::Verified(Ok(None)), Instant::now());
         answers.push(session.outputs());
@@ -190,7 +189,7 @@ fn who_may_not_register_learns_of_a_name_only_with_its_password() {
         let answer = |name: &str, verified: Option<Verified>| {
             let mut session = welcomed(&server, 9);
             let credentials = Credentials { invite: invite.to_owned(), ..credentials(name) };
-            let asked = outputs_after(&mut session, ClientMsg::Register(credentials));
+            let asked = outputs_after(&mut session, Request::Register(credentials));
             assert_eq!(asked, [Output::Ask(Query::Barrier)], "{name}");
             session.on_answer(QueryResult::Barrier(Ok(())), Instant::now());
             let asked = session.outputs();
@@ -209,16 +208,15 @@ fn who_may_not_register_learns_of_a_name_only_with_its_password() {
 fn a_registration_whose_answer_was_lost_becomes_a_login() {
     let server = server(Vec::new());
     // From another device, the name is taken.
-    let outputs =
-        outputs_after(&mut welcomed(&server, 9), ClientMsg::Register(credentials("alice")));
+    let outputs = outputs_after(&mut welcomed(&server, 9), Request::Register(credentials("alice")));
     assert_eq!(refusal(&outputs), Some((Refusal::NameTaken, false)));
     // From the same device, the password decides.
     let mut session = welcomed(&server, 1);
-    let asked = outputs_after(&mut session, ClientMsg::Register(credentials("alice")));
+    let asked = outputs_after(&mut session, Request::Register(credentials("alice")));
     assert!(matches!(&asked[..], [Output::Ask(Query::Verify { .. })]), "{asked:?}");
     session.on_answer(QueryResult::Verified(Ok(None)), Instant::now());
     assert_eq!(refusal(&session.outputs()), Some((Refusal::NameTaken, false)));
-    outputs_after(&mut session, ClientMsg::Register(credentials("alice")));
+    outputs_after(&mut session, Request::Register(credentials("alice")));
     let alice = UserId { number: 1, ..BOB };
     let proven = Verified { user: alice, passwords: 0, token: [3; 32] };
     session.on_answer(QueryResult::Verified(Ok(Some(proven))), Instant::now());
@@ -231,9 +229,9 @@ fn a_registration_whose_answer_was_lost_becomes_a_login() {
 fn a_login_gets_the_time_of_the_password_queue_once() {
     let server = server(Vec::new());
     let mut session = welcomed(&server, 1);
-    outputs_after(&mut session, ClientMsg::Login(credentials("alice")));
+    outputs_after(&mut session, Request::Login(credentials("alice")));
     session.on_answer(QueryResult::Verified(Ok(None)), Instant::now());
-    outputs_after(&mut session, ClientMsg::Login(credentials("alice")));
+    outputs_after(&mut session, Request::Login(credentials("alice")));
     session.on_tick(Instant::now() + limits::LOGIN_TIME);
     assert!(!session.is_closed());
     session.on_tick(Instant::now() + limits::LOGIN_TIME + limits::PASSWORD_QUEUE_TIME);
@@ -248,13 +246,13 @@ fn a_login_that_takes_too_long_or_cannot_be_decided_ends() {
     session.on_tick(Instant::now() + limits::LOGIN_TIME);
     assert!(session.is_closed());
     let mut session = welcomed(&server, 1);
-    outputs_after(&mut session, ClientMsg::Login(credentials("alice")));
+    outputs_after(&mut session, Request::Login(credentials("alice")));
     session.on_answer(QueryResult::Verified(Err(Failure::NoQuorum)), Instant::now());
     assert!(session.is_closed());
     let mut session = welcomed(&server, 1);
-    outputs_after(&mut session, ClientMsg::Login(credentials("alice")));
+    outputs_after(&mut session, Request::Login(credentials("alice")));
     session.on_answer(QueryResult::Verified(Err(Failure::Busy(70))), Instant::now());
-    assert_eq!(session.outputs(), [Output::Send(ServerMsg::Busy { retry_after_ms: 70 })]);
+    assert_eq!(session.outputs(), [Output::Send(Reply::Busy { retry_after_ms: 70 })]);
     assert!(!session.is_closed());
 }
 
@@ -262,7 +260,7 @@ fn a_login_that_takes_too_long_or_cannot_be_decided_ends() {
 fn a_lost_registration_is_submitted_again_until_the_state_shows_it() {
     let server = server(Vec::new());
     let mut session = welcomed(&server, 5);
-    outputs_after(&mut session, ClientMsg::Register(credentials("eve")));
+    outputs_after(&mut session, Request::Register(credentials("eve")));
     let hashed = QueryResult::Hashed(Ok(("hash".to_owned(), [5; 32])));
     session.on_answer(hashed, Instant::now());
     let is_register = |o: &Output| matches!(o, Output::Submit(Command::Register(_)));
@@ -272,7 +270,7 @@ fn a_lost_registration_is_submitted_again_until_the_state_shows_it() {
     assert_eq!(session.outputs().iter().filter(|o| is_register(o)).count(), 1);
     session.on_tick(later + Duration::from_secs(1));
     let outputs = applied(&server, &mut session);
-    let known = |o: &Output| matches!(o, Output::Send(ServerMsg::Authenticated { .. }));
+    let known = |o: &Output| matches!(o, Output::Send(Reply::Authenticated { .. }));
     assert!(outputs.iter().any(known) && session.is_logged_in(), "{outputs:?}");
 }
 
@@ -293,7 +291,7 @@ pub(super) fn let_in(server: &Server, session: &mut Session, device: u8) {
     let name = ["alice", "bob", "carol"][usize::from(device) - 1];
     session.on_frame(shown(name, token), Instant::now());
     let outputs = applied(server, session);
-    let known = |o: &Output| matches!(o, Output::Send(ServerMsg::Authenticated { .. }));
+    let known = |o: &Output| matches!(o, Output::Send(Reply::Authenticated { .. }));
     assert!(outputs.iter().any(known), "{outputs:?}");
 }
 
@@ -302,19 +300,20 @@ fn pushed(server: &Server, device: u8, received: Vec<(ConversationId, u64)>) -> 
     let mut session = welcomed(server, device);
     let_in(server, &mut session, device);
     let cursor = Cursor { cluster: CLUSTER, generation: 1, positions: Vec::new() };
-    let mut todo = outputs_after(&mut session, ClientMsg::Resume { cursor, have: received });
+    let have = received.into_iter().map(|(id, seq)| (id, Seq(seq))).collect();
+    let mut todo = outputs_after(&mut session, Request::Resume { cursor, have });
     let mut frames = Vec::new();
     loop {
         while let Some(output) = todo.pop() {
             match output {
                 Output::Ask(Query::Page(expected)) => {
                     let at = expected.conversation;
-                    let page = block_on(queries::page(&server.history, expected)).unwrap();
+                    let page = block_on(server.history.pushes(expected)).unwrap();
                     session.on_answer(QueryResult::Page(at, Ok(page)), Instant::now());
                 }
-                Output::Encoded(bytes) => match decode_server(bytes).unwrap() {
-                    ServerMsg::Push { runs, .. } => {
-                        let seqs = runs.iter().flat_map(|r| r.first_seq..=r.last_seq());
+                Output::Encoded(bytes) => match decode_reply(bytes).unwrap() {
+                    Reply::Push { runs, .. } => {
+                        let seqs = runs.iter().flat_map(|r| r.first_seq.0..=r.last_seq().0);
                         frames.push(seqs.collect());
                     }
                     other => panic!("{other:?}"),
@@ -370,7 +369,7 @@ fn ready(server: &Server, device: u8) -> Session {
     let mut session = welcomed(server, device);
     let_in(server, &mut session, device);
     let cursor = Cursor::default();
-    outputs_after(&mut session, ClientMsg::Resume { cursor, have: Vec::new() });
+    outputs_after(&mut session, Request::Resume { cursor, have: Vec::new() });
     while session.advance(Instant::now()) {}
     drop(session.outputs());
     session
@@ -387,7 +386,7 @@ fn duplicate_sends_do_not_use_up_the_window() {
     let server = server(log);
     let mut session = ready(&server, 1);
     let submits = |outputs: &[Output]| outputs.iter().any(|o| matches!(o, Output::Submit(_)));
-    let send = |runs| ClientMsg::Send { runs, confirmed: 0 };
+    let send = |runs| Request::Send { runs, confirmed: 0 };
     let outputs = outputs_after(&mut session, send(vec![run(1, window)]));
     assert!(!submits(&outputs), "it is known");
     assert!(outputs.iter().any(|o| matches!(o, Output::Ask(Query::Outcomes { .. }))), "looked up");
@@ -402,7 +401,7 @@ fn more_than_the_window_is_refused() {
     let server = server(Vec::new());
     let mut session = ready(&server, 2);
     let window = limits::WINDOW_MESSAGES as usize;
-    let send = |runs| ClientMsg::Send { runs, confirmed: 0 };
+    let send = |runs| Request::Send { runs, confirmed: 0 };
     outputs_after(&mut session, send(vec![run(1, window)]));
     assert!(!session.is_closed());
     outputs_after(&mut session, send(vec![run(1, 10)]));
@@ -476,18 +475,18 @@ fn a_session_ends_when_the_state_shows_a_newer_one_of_its_device() {
     server.state.write(|r| r.state.apply(9, &[attach]));
     session.on_behind(Instant::now());
     assert!(session.is_closed());
-    let refused = |o: &Output| matches!(o, Output::Send(ServerMsg::GoAway { .. }));
+    let refused = |o: &Output| matches!(o, Output::Send(Reply::GoAway { .. }));
     assert!(session.outputs().iter().any(refused));
 }
 
 /// A new session, and what its client must sign.
 fn challenge_of(server: &Server, seed: u8) -> (Session, Challenge) {
-    let cluster = ClusterState { leader: Some(1), term: 1, live: 1, voters: 1 };
+    let cluster = ClusterState { leader: Some(NodeId(1)), term: 1, live: 1, voters: 1 };
     let mut session = Session::new(server.context(1), cluster, [seed; 32], Instant::now());
-    outputs_after(&mut session, ClientMsg::Hello(hello(1)));
+    outputs_after(&mut session, Request::Hello(hello(1)));
     session.on_answer(QueryResult::Destination(Destination::Here, None), Instant::now());
     match &session.outputs()[..] {
-        [Output::Send(ServerMsg::Welcome(welcome))] => (session, welcome.challenge),
+        [Output::Send(Reply::Welcome(welcome))] => (session, welcome.challenge),
         other => panic!("{other:?}"),
     }
 }
@@ -511,7 +510,7 @@ fn a_device_with_a_key_must_sign_what_this_connection_wants_signed() {
     let mut attempts = vec![Bytes::new(), other.sign(CLUSTER, ALICE, &challenge)];
     attempts.push(key.sign(CLUSTER, DeviceId([2; 16]), &challenge));
     attempts.push(key.sign(ClusterId([8; 16]), ALICE, &challenge));
-    let token = |signature| ClientMsg::Token {
+    let token = |signature| Request::Token {
         name: "alice".to_owned(),
         token: Bytes::from(vec![1; 32]),
         signature,
@@ -543,6 +542,6 @@ fn a_login_ends_if_the_cluster_was_recovered_after_the_welcome() {
     assert!(server.apply(&[Vec::new(), Vec::new(), entry]));
     session.on_tick(Instant::now());
     let outputs = session.outputs();
-    let is_closed = matches!(outputs[..], [Output::Send(ServerMsg::GoAway { .. }), Output::Close]);
+    let is_closed = matches!(outputs[..], [Output::Send(Reply::GoAway { .. }), Output::Close]);
     assert!(is_closed, "{outputs:?}");
 }

@@ -9,13 +9,12 @@ use bytes::Bytes;
 use rustchat_chat::command::{
     AccountCommand, AddToken, ChangeUser, Command, Requester, UserAction,
 };
-use rustchat_chat::ids::{ChangeId, ClusterId, DeviceId, LogIndex, UserId};
+use rustchat_chat::feature::Feature;
+use rustchat_chat::ids::{ChangeId, ClusterId, DeviceId, Format, LogIndex, NodeId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::state::{FORMAT, SHARDS_FORMAT};
 use rustchat_os::clock::now_ms;
-use rustchat_wire::additions::Request;
-use rustchat_wire::message::{ClientMsg, ClusterState, Hello, READ_ONLY, ServerMsg};
+use rustchat_wire::message::{ClientFeatures, ClusterState, Hello, Reply, Request};
 use rustchat_wire::web::{LinkSecret, Pairing, link_hash};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -26,7 +25,7 @@ const SECRET: LinkSecret = [5; 32];
 const INVALID: Option<(Refusal, bool)> = Some((Refusal::UnknownDevice, false));
 
 /// Alice has made a token with this hash for her phone, `age` ago.
-fn with_token(format: u32, token_hash: [u8; 32], age: Duration) -> Server {
+fn with_token(format: Format, token_hash: [u8; 32], age: Duration) -> Server {
     let server = server(vec![Command::SetFormat(format)]);
     let add = AccountCommand::AddToken(AddToken {
         by: Requester::Operator,
@@ -44,22 +43,23 @@ fn with_token(format: u32, token_hash: [u8; 32], age: Duration) -> Server {
 }
 
 fn with_link() -> Server {
-    with_token(FORMAT, link_hash(&SECRET), Duration::ZERO)
+    with_token(Format::CURRENT, link_hash(&SECRET), Duration::ZERO)
 }
 
 /// The session of a phone that has said hello. Each number gives other random values.
 fn phone(server: &Server, number: u8, entrance: Entrance, leader: Option<u32>) -> Session {
-    let cluster = ClusterState { leader, term: 1, live: 1, voters: 3 };
+    let cluster = ClusterState { leader: leader.map(NodeId), term: 1, live: 1, voters: 3 };
     let now = Instant::now();
     let mut session = Session::new(server.context(1), cluster, [number; 32], now).through(entrance);
-    session.on_frame(ClientMsg::Hello(Hello { features: READ_ONLY, ..hello(9) }), now);
+    session
+        .on_frame(Request::Hello(Hello { features: ClientFeatures::READ_ONLY, ..hello(9) }), now);
     session.on_answer(QueryResult::Destination(Destination::Here, None), now);
-    assert!(matches!(session.outputs()[..], [.., Output::Send(ServerMsg::Welcome(_))]));
+    assert!(matches!(session.outputs()[..], [.., Output::Send(Reply::Welcome(_))]));
     session
 }
 
 fn send_link(session: &mut Session, secret: LinkSecret) -> Vec<Output> {
-    session.on_request(Request::Pair(Pairing { secret, key: None }), Instant::now());
+    session.on_frame(Request::Pair(Pairing { secret, key: None }), Instant::now());
     session.outputs()
 }
 
@@ -83,7 +83,7 @@ fn commit(server: &Server, (mut session, outputs): (Session, Vec<Output>)) -> Op
     let events = applied.events.into_iter().map(SessionEvent::Event).collect();
     session.on_events(SessionEvents { index: LogIndex(9), events }, Instant::now());
     session.outputs().into_iter().find_map(|output| match output {
-        Output::Send(ServerMsg::Authenticated { user: ALICE, token, .. }) => Some(token),
+        Output::Send(Reply::Authenticated { user: ALICE, token, .. }) => Some(token),
         _ => None,
     })
 }
@@ -118,7 +118,7 @@ fn of_two_logins_at_the_same_time_only_the_first_wins() {
 
 #[test]
 fn a_link_expires() {
-    let at_age = |age| refusal_of(&with_token(FORMAT, link_hash(&SECRET), age), SECRET);
+    let at_age = |age| refusal_of(&with_token(Format::CURRENT, link_hash(&SECRET), age), SECRET);
     assert_eq!(at_age(limits::DEVICE_LINK_TIME - Duration::from_secs(60)), None);
     assert_eq!(at_age(limits::DEVICE_LINK_TIME + Duration::from_secs(1)), INVALID);
 }
@@ -140,7 +140,7 @@ fn an_administrator_ends_a_link_even_during_its_login() {
 #[test]
 fn a_token_is_no_link_and_a_link_no_token() {
     let secret = Bytes::from_static(&SECRET);
-    let server = with_token(FORMAT, *blake3::hash(&SECRET).as_bytes(), Duration::ZERO);
+    let server = with_token(Format::CURRENT, *blake3::hash(&SECRET).as_bytes(), Duration::ZERO);
     assert_eq!(refusal_of_token(&server, secret.clone()), None);
     assert_eq!(refusal_of(&server, SECRET), INVALID);
     assert_eq!(refusal_of_token(&with_link(), secret), Some(Refusal::BadCredentials));
@@ -150,13 +150,13 @@ fn a_token_is_no_link_and_a_link_no_token() {
 fn a_link_needs_a_leader_and_a_direct_connection() {
     let server = with_link();
     let read_only = send_link(&mut phone(&server, 1, Entrance::Web, None), SECRET);
-    assert!(matches!(read_only[..], [Output::Send(ServerMsg::GoAway { .. }), Output::Close]));
+    assert!(matches!(read_only[..], [Output::Send(Reply::GoAway { .. }), Output::Close]));
     let relayed = send_link(&mut phone(&server, 1, Entrance::RelayedFor(ALICE), Some(1)), SECRET);
     assert_eq!(refusal(&relayed), Some((Refusal::Protocol, true)));
 }
 
 #[test]
 fn a_link_waits_until_all_servers_are_upgraded() {
-    let server = with_token(SHARDS_FORMAT, link_hash(&SECRET), Duration::ZERO);
+    let server = with_token(Feature::Shards.since(), link_hash(&SECRET), Duration::ZERO);
     assert_eq!(refusal_of(&server, SECRET), Some((Refusal::OldServers, false)));
 }

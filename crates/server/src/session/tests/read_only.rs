@@ -9,15 +9,16 @@ use bytes::Bytes;
 use rustchat_chat::command::{
     AccountCommand, AddDevice, ChangeUser, Command, Target, UserAction as Action,
 };
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LoginId, Position, UserId};
+use rustchat_chat::ids::{
+    ClusterId, ConversationId, DeviceId, Format, LogIndex, LoginId, NodeId, Position, Seq, UserId,
+};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::state::FORMAT;
 use rustchat_client_core::key::DeviceKey;
 use rustchat_wire::message::{
-    ClientMsg, ClusterState, Credentials, Cursor, Fetch, Hello, IS_READ_ONLY, MarkEntry, READ_ONLY,
-    SendRun, ServerMsg, Welcome,
+    ClientFeatures, ClusterState, Credentials, Cursor, Fetch, Hello, MarkEntry, Reply, Request,
+    SendRun, ServerFeatures, Welcome,
 };
 use tokio::time::Instant;
 
@@ -26,9 +27,9 @@ const BOB: UserId = UserId { cluster: CLUSTER, number: 2 };
 const DEVICE: DeviceId = DeviceId([2; 16]);
 const TALK: ConversationId = ConversationId(1);
 const ALONE: ClusterState = ClusterState { leader: None, term: 1, live: 1, voters: 3 };
-const LED: ClusterState = ClusterState { leader: Some(2), term: 2, live: 2, voters: 3 };
+const LED: ClusterState = ClusterState { leader: Some(NodeId(2)), term: 2, live: 2, voters: 3 };
 
-fn outputs_after(session: &mut Session, message: ClientMsg) -> Vec<Output> {
+fn outputs_after(session: &mut Session, message: Request) -> Vec<Output> {
     session.on_frame(message, Instant::now());
     session.outputs()
 }
@@ -37,45 +38,50 @@ fn new_session(server: &Server, cluster: ClusterState) -> Session {
     Session::new(server.context(1), cluster, [9; 32], Instant::now())
 }
 
-fn greet(session: &mut Session, device: u8, features: u64) -> Vec<Output> {
-    drop(outputs_after(session, ClientMsg::Hello(Hello { features, ..hello(device) })));
+fn greet(session: &mut Session, device: u8, features: ClientFeatures) -> Vec<Output> {
+    drop(outputs_after(session, Request::Hello(Hello { features, ..hello(device) })));
     session.on_answer(QueryResult::Destination(Destination::Here, None), Instant::now());
     session.outputs()
 }
 
 fn welcome(outputs: &[Output]) -> &Welcome {
-    let [Output::Send(ServerMsg::Welcome(welcome))] = outputs else { panic!("{outputs:?}") };
+    let [Output::Send(Reply::Welcome(welcome))] = outputs else { panic!("{outputs:?}") };
     welcome
 }
 
-fn token(name: &str, byte: u8) -> ClientMsg {
+fn token(name: &str, byte: u8) -> Request {
     let token = Bytes::from(vec![byte; 32]);
-    ClientMsg::Token { name: name.to_owned(), token, signature: Bytes::new() }
+    Request::Token { name: name.to_owned(), token, signature: Bytes::new() }
 }
 
 fn refusal(outputs: &[Output]) -> Option<Refusal> {
     match outputs {
-        [Output::Send(ServerMsg::Refused { refusal, .. }), ..] => Some(*refusal),
+        [
+            Output::Send(
+                Reply::SessionRefused { refusal, .. } | Reply::RequestRefused { refusal, .. },
+            ),
+            ..,
+        ] => Some(*refusal),
         _ => None,
     }
 }
 
 fn is_sent_away(outputs: &[Output]) -> bool {
-    matches!(outputs, [.., Output::Send(ServerMsg::GoAway { .. }), Output::Close])
+    matches!(outputs, [.., Output::Send(Reply::GoAway { .. }), Output::Close])
 }
 
 /// A read-only session of a client that has seen more of the log than the server.
 fn reading(server: &Server, name: &str, device: u8) -> Session {
     let mut session = new_session(server, ALONE);
-    drop(greet(&mut session, device, READ_ONLY));
+    drop(greet(&mut session, device, ClientFeatures::READ_ONLY));
     let outputs = outputs_after(&mut session, token(name, device));
     let is_let_in = matches!(outputs[..], [Output::FinishLogin { .. }, Output::Send(_)]);
     assert!(is_let_in, "{outputs:?}");
-    let positions = vec![Position { group: 0, index: 1000 }];
+    let positions = vec![Position { group: 0, index: LogIndex(1000) }];
     let cursor = Cursor { cluster: CLUSTER, generation: 1, positions };
-    session.on_frame(ClientMsg::Resume { cursor, have: Vec::new() }, Instant::now());
+    session.on_frame(Request::Resume { cursor, have: Vec::new() }, Instant::now());
     while session.advance(Instant::now()) {}
-    assert!(session.outputs().iter().any(|o| matches!(o, Output::Send(ServerMsg::Ready(_)))));
+    assert!(session.outputs().iter().any(|o| matches!(o, Output::Send(Reply::Ready(_)))));
     session
 }
 
@@ -83,15 +89,15 @@ fn reading(server: &Server, name: &str, device: u8) -> Session {
 fn only_a_client_that_asks_a_server_without_a_leader_is_read_only() {
     let server = talk();
     for (cluster, features, relayed_for, expected) in [
-        (ALONE, READ_ONLY, None, true),
-        (ALONE, 0, None, false),
-        (LED, READ_ONLY, None, false),
-        (ALONE, READ_ONLY, Some(BOB), false),
+        (ALONE, ClientFeatures::READ_ONLY, None, true),
+        (ALONE, ClientFeatures::empty(), None, false),
+        (LED, ClientFeatures::READ_ONLY, None, false),
+        (ALONE, ClientFeatures::READ_ONLY, Some(BOB), false),
     ] {
         let mut session = new_session(&server, cluster)
             .through(relayed_for.map_or(Entrance::ClientPort, Entrance::RelayedFor));
         let outputs = greet(&mut session, 2, features);
-        assert_eq!(welcome(&outputs).features & IS_READ_ONLY != 0, expected);
+        assert_eq!(welcome(&outputs).features.contains(ServerFeatures::READ_ONLY), expected);
     }
 }
 
@@ -99,7 +105,10 @@ fn only_a_client_that_asks_a_server_without_a_leader_is_read_only() {
 fn the_local_state_decides_who_may_read() {
     let change = |action| {
         let change = ChangeUser { user: BOB, version: 0, action };
-        vec![Command::SetFormat(FORMAT), Command::Account(AccountCommand::ChangeUser(change))]
+        vec![
+            Command::SetFormat(Format::CURRENT),
+            Command::Account(AccountCommand::ChangeUser(change)),
+        ]
     };
     let with_key = Command::AddDevice(AddDevice {
         user: BOB,
@@ -121,7 +130,7 @@ fn the_local_state_decides_who_may_read() {
         (change(Action::Delete), 2, token("bob", 2), Some(Refusal::UnknownDevice)),
     ] {
         let mut session = new_session(&server(log.clone()), ALONE);
-        drop(greet(&mut session, device, READ_ONLY));
+        drop(greet(&mut session, device, ClientFeatures::READ_ONLY));
         assert_eq!(refusal(&outputs_after(&mut session, login)), expected, "{log:?}");
         assert_eq!(session.is_logged_in(), expected.is_none());
     }
@@ -131,9 +140,9 @@ fn the_local_state_decides_who_may_read() {
 fn no_password_is_checked() {
     let name = "bob".to_owned();
     let credentials = Credentials { name, password: "secret".into(), ..Credentials::default() };
-    for login in [ClientMsg::Login(credentials.clone()), ClientMsg::Register(credentials)] {
+    for login in [Request::Login(credentials.clone()), Request::Register(credentials)] {
         let mut session = new_session(&talk(), ALONE);
-        drop(greet(&mut session, 2, READ_ONLY));
+        drop(greet(&mut session, 2, ClientFeatures::READ_ONLY));
         assert!(is_sent_away(&outputs_after(&mut session, login)));
     }
 }
@@ -141,10 +150,17 @@ fn no_password_is_checked() {
 #[test]
 fn only_members_read() {
     let server = talk();
-    let fetch = Fetch { request: 5, conversation: TALK, from: 1, to: 9, current: false };
-    let of_bob = outputs_after(&mut reading(&server, "bob", 2), ClientMsg::Fetch(fetch));
+    let fetch = Fetch {
+        request: 5,
+        conversation: TALK,
+        from: Seq(1),
+        to: Seq(9),
+        current: false,
+        with_changes: false,
+    };
+    let of_bob = outputs_after(&mut reading(&server, "bob", 2), Request::Fetch(fetch));
     assert_eq!(of_bob, [Output::Ask(Query::History(BOB, fetch))]);
-    let of_carol = outputs_after(&mut reading(&server, "carol", 3), ClientMsg::Fetch(fetch));
+    let of_carol = outputs_after(&mut reading(&server, "carol", 3), Request::Fetch(fetch));
     assert_eq!(refusal(&of_carol), Some(Refusal::NotMember));
 }
 
@@ -153,11 +169,11 @@ fn nothing_is_written() {
     let server = talk();
     let to = Target::Conversation(TALK);
     let runs = vec![SendRun { group: 0, first_number: 1, to, bodies: vec![Body::text("hi")] }];
-    let mark = MarkEntry { conversation: TALK, user: None, delivered: 1, read: 1 };
+    let mark = MarkEntry { conversation: TALK, user: None, delivered: Seq(1), read: Seq(1) };
     for write in [
-        ClientMsg::Send { runs, confirmed: 0 },
-        ClientMsg::Mark(vec![mark]),
-        ClientMsg::Revoke { request: 5, device: DEVICE },
+        Request::Send { runs, confirmed: 0 },
+        Request::Mark(vec![mark]),
+        Request::Revoke { request: 5, device: DEVICE },
     ] {
         let ordinary = outputs_after(&mut session(&server, Caller::Resumed(2)), write.clone());
         assert!(matches!(ordinary[..], [Output::Submit(_) | Output::Marks(_)]), "{ordinary:?}");
@@ -169,9 +185,9 @@ fn nothing_is_written() {
         let outputs = session.outputs();
         assert!(is_sent_away(&outputs) && outputs.len() == 3, "{outputs:?}");
     }
-    let certify = ClientMsg::Certify { request: 5 };
+    let certify = Request::Certify { request: 5 };
     let outputs = outputs_after(&mut reading(&server, "bob", 2), certify);
-    assert_eq!(refusal(&outputs), Some(Refusal::Overloaded));
+    assert_eq!(refusal(&outputs), Some(Refusal::NoMajority));
 }
 
 #[test]
@@ -188,7 +204,7 @@ fn new_and_open_sessions_end_at_the_limit() {
             session.on_tick(session.next_tick().unwrap());
             assert_eq!(is_sent_away(&session.outputs()), is_over);
         }
-        let greeted = greet(&mut new_session(&server, ALONE), 2, READ_ONLY);
+        let greeted = greet(&mut new_session(&server, ALONE), 2, ClientFeatures::READ_ONLY);
         assert_eq!(is_sent_away(&greeted), is_over);
     }
 }

@@ -6,15 +6,15 @@ use crate::session::{Output, Query, Session, queries};
 use rustchat_chat::command::{
     ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target,
 };
-use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, Seq, UserId};
+use rustchat_chat::ids::{
+    ChangeId, ClusterId, ConversationId, DeviceId, Format, MessageId, Seq, UserId,
+};
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::RoomRole;
-use rustchat_chat::state::FORMAT;
-use rustchat_wire::client::decode_server;
+use rustchat_wire::client::decode_reply;
 use rustchat_wire::message::{
-    ClientMsg, Cursor, EDITS, Fetch, HAS_EDITS, Hello, MarkEntry, PRESENCE, ROOMS, SendRun,
-    ServerMsg,
+    ClientFeatures, Cursor, Fetch, Hello, MarkEntry, Reply, Request, SendRun, ServerFeatures,
 };
 use tokio::time::Instant;
 
@@ -59,13 +59,13 @@ pub(super) fn session(server: &Server, who: Caller) -> Session {
     }
     let cursor = Cursor::default();
     let received = Vec::new();
-    session.on_frame(ClientMsg::Resume { cursor, have: received }, Instant::now());
+    session.on_frame(Request::Resume { cursor, have: received }, Instant::now());
     while session.advance(Instant::now()) {}
     drop(session.outputs());
     session
 }
 
-fn gets(server: &Server, who: Caller, message: ClientMsg) -> Effect {
+fn gets(server: &Server, who: Caller, message: Request) -> Effect {
     let mut session = session(server, who);
     session.on_frame(message, Instant::now());
     let outputs = session.outputs();
@@ -74,7 +74,7 @@ fn gets(server: &Server, who: Caller, message: ClientMsg) -> Effect {
     }
     match outputs.into_iter().next() {
         None => Effect::Nothing,
-        Some(Output::Send(ServerMsg::Refused { request: 5, refusal, .. })) => {
+        Some(Output::Send(Reply::RequestRefused { request: 5, refusal, .. })) => {
             Effect::Refused(refusal)
         }
         Some(Output::Ask(
@@ -82,7 +82,7 @@ fn gets(server: &Server, who: Caller, message: ClientMsg) -> Effect {
             | Query::Message { conversation: ROOM, .. },
         )) => Effect::Page,
         Some(Output::Ask(Query::Lookup { user, .. })) => Effect::Found(user.number),
-        Some(Output::Send(ServerMsg::Devices { devices, .. })) => {
+        Some(Output::Send(Reply::Devices { devices, .. })) => {
             Effect::Devices(devices.iter().map(|device| device.id.0[0]).collect())
         }
         Some(Output::Marks(advances)) => Effect::Moves(advances[0].user.number),
@@ -110,17 +110,24 @@ fn everybody_reads_what_the_table_says_and_nothing_else() {
     let server = talk();
     let request = 5;
     let fetch = |conversation, current| {
-        ClientMsg::Fetch(Fetch { request, conversation, from: 1, to: 9, current })
+        Request::Fetch(Fetch {
+            request,
+            conversation,
+            from: Seq(1),
+            to: Seq(9),
+            current,
+            with_changes: false,
+        })
     };
     let one = |conversation| {
         let message = MessageId::default();
-        ClientMsg::FetchMessage { request, conversation, message }
+        Request::FetchMessage { request, conversation, message, with_changes: false }
     };
     let mark = |conversation, user| {
-        ClientMsg::Mark(vec![MarkEntry { conversation, user, delivered: 1, read: 1 }])
+        Request::Mark(vec![MarkEntry { conversation, user, delivered: Seq(1), read: Seq(1) }])
     };
     let bob = Some(UserId { cluster: ClusterId([7; 16]), number: 2 });
-    let lookup = ClientMsg::Lookup { request, name: "bob".to_owned() };
+    let lookup = Request::Lookup { request, name: "bob".to_owned() };
     let alice = Caller::Resumed(1);
     let other = Caller::Resumed(2);
     let stranger = Caller::Resumed(3);
@@ -135,7 +142,7 @@ fn everybody_reads_what_the_table_says_and_nothing_else() {
         ),
         (lookup, [Effect::Found(1), Effect::Found(2), Effect::Found(3)]),
         (
-            ClientMsg::Devices { request },
+            Request::Devices { request },
             [Effect::Devices(vec![1]), Effect::Devices(vec![2]), Effect::Devices(vec![3])],
         ),
         // Alice wrote the message, so it counts as read by her.
@@ -160,12 +167,13 @@ fn everybody_reads_what_the_table_says_and_nothing_else() {
 fn edits_are_accepted_once_all_servers_are_upgraded() {
     let mut server = talk();
     let enter = |server: &Server, device| {
-        let hello = Hello { features: ROOMS | EDITS, ..hello(device) };
+        let hello =
+            Hello { features: ClientFeatures::ROOMS | ClientFeatures::EDITS, ..hello(device) };
         let mut session = welcomed_after(server, hello);
         let_in(server, &mut session, device);
         let cursor = Cursor::default();
         let received = Vec::new();
-        session.on_frame(ClientMsg::Resume { cursor, have: received }, Instant::now());
+        session.on_frame(Request::Resume { cursor, have: received }, Instant::now());
         while session.advance(Instant::now()) {}
         drop(session.outputs());
         session
@@ -174,19 +182,22 @@ fn edits_are_accepted_once_all_servers_are_upgraded() {
         let to = Target::Conversation(ROOM);
         let bodies = vec![Body::edit("x", MessageId::default())];
         let runs = vec![SendRun { group: 0, first_number, to, bodies }];
-        ClientMsg::Send { runs, confirmed: first_number - 1 }
+        Request::Send { runs, confirmed: first_number - 1 }
     };
     let refused = |output: &Output| {
-        matches!(output, Output::Send(ServerMsg::Refused { refusal: Refusal::NoEditsYet, .. }))
+        matches!(output, Output::Send(Reply::SessionRefused { refusal: Refusal::NoEditsYet, .. }))
     };
     let mut early = enter(&server, 1);
     let mut late = enter(&server, 2);
     early.on_frame(edit(2), Instant::now());
     assert!(early.outputs().iter().any(refused));
-    let log = [vec![Vec::new(); 4], vec![vec![Command::SetFormat(FORMAT)]]].concat();
+    let log = [vec![Vec::new(); 4], vec![vec![Command::SetFormat(Format::CURRENT)]]].concat();
     while server.apply(&log) {}
-    late.on_frame(ClientMsg::Ping(1), Instant::now());
-    let announces_edits = |output: &Output| matches!(output, Output::Send(ServerMsg::Features(now)) if now & HAS_EDITS != 0);
+    late.on_frame(Request::Ping(1), Instant::now());
+    let announces_edits = |output: &Output| match output {
+        Output::Send(Reply::Features(now)) => now.contains(ServerFeatures::EDITS),
+        _ => false,
+    };
     assert!(late.outputs().iter().any(announces_edits));
     late.on_frame(edit(1), Instant::now());
     let outputs = late.outputs();
@@ -202,14 +213,11 @@ fn a_stranger_is_told_of_nothing() {
         let_in(&server, &mut session, device);
         let cursor = Cursor::default();
         let received = Vec::new();
-        session.on_frame(ClientMsg::Resume { cursor, have: received }, Instant::now());
+        session.on_frame(Request::Resume { cursor, have: received }, Instant::now());
         while session.advance(Instant::now()) {}
         let outputs = session.outputs();
         let announces_edits = outputs.iter().filter(|output| {
-            matches!(
-                output,
-                Output::Send(ServerMsg::Conversations(_)) | Output::Ask(Query::Page(_))
-            )
+            matches!(output, Output::Send(Reply::Conversations(_)) | Output::Ask(Query::Page(_)))
         });
         announces_edits.count()
     };
@@ -233,7 +241,7 @@ pub(super) fn with_a_room() -> Server {
     let role = |role| RoomAction::SetRole { user: user(2), role };
     server(vec![
         register("carol", 3),
-        Command::SetFormat(FORMAT),
+        Command::SetFormat(Format::CURRENT),
         change(1, 1, RoomAction::Create { name, topic, private: true }),
         Command::Send(Send {
             device: DeviceId([1; 16]),
@@ -252,19 +260,26 @@ pub(super) fn with_a_room() -> Server {
 #[test]
 fn a_private_room_is_read_by_its_members_from_their_joining_on() {
     let server = with_a_room();
-    let fetch = Fetch { request: 5, conversation: ROOM, from: 1, to: 9, current: false };
+    let fetch = Fetch {
+        request: 5,
+        conversation: ROOM,
+        from: Seq(1),
+        to: Seq(9),
+        current: false,
+        with_changes: false,
+    };
     let first = |device| {
         let mut session = session(&server, Caller::Resumed(device));
-        session.on_frame(ClientMsg::Fetch(fetch), Instant::now());
+        session.on_frame(Request::Fetch(fetch), Instant::now());
         match &session.outputs()[..] {
             [Output::Ask(Query::History(_, fetch))] => Ok(fetch.from),
-            [Output::Send(ServerMsg::Refused { refusal, .. })] => Err(*refusal),
+            [Output::Send(Reply::RequestRefused { refusal, .. })] => Err(*refusal),
             other => panic!("{other:?}"),
         }
     };
     let joined = server.state.read(|r| r.state.room(ROOM).unwrap().member(user(2)).unwrap().since);
     assert!(joined > Seq(2), "after alice has written");
-    assert_eq!([first(1), first(2)], [Ok(1), Ok(joined.0)]);
+    assert_eq!([first(1), first(2)], [Ok(Seq::FIRST), Ok(joined)]);
     assert_eq!(first(3), Err(Refusal::NoSuchConversation));
 }
 
@@ -282,32 +297,39 @@ fn set_role(server: &Server, number: u64, role: RoomRole) {
 #[test]
 fn a_page_is_refused_if_the_user_was_removed_after_the_request() {
     let server = with_a_room();
-    let fetch = Fetch { request: 5, conversation: ROOM, from: 1, to: 9, current: true };
+    let fetch = Fetch {
+        request: 5,
+        conversation: ROOM,
+        from: Seq(1),
+        to: Seq(9),
+        current: true,
+        with_changes: false,
+    };
     let page = || {
         let page = queries::history(&server.history, &server.state, user(2), fetch);
-        decode_server(block_on(page).unwrap()).unwrap()
+        decode_reply(block_on(page).unwrap()).unwrap()
     };
-    assert!(matches!(page(), ServerMsg::History { runs, .. } if !runs.is_empty()));
+    assert!(matches!(page(), Reply::History { runs, .. } if !runs.is_empty()));
     set_role(&server, 2, RoomRole::None);
-    assert!(matches!(page(), ServerMsg::Refused { request: 5, .. }));
+    assert!(matches!(page(), Reply::RequestRefused { request: 5, .. }));
 }
 
 #[test]
 fn only_members_are_told_who_else_is_in_a_private_room_and_online() {
     let server = with_a_room();
     for (number, role, members) in [(2, RoomRole::None, 0), (3, RoomRole::Invited, 1)] {
-        let features = ROOMS | PRESENCE;
+        let features = ClientFeatures::ROOMS | ClientFeatures::PRESENCE;
         let mut session = welcomed_after(&server, Hello { features, ..hello(number) });
         let_in(&server, &mut session, number);
         let cursor = Cursor::default();
         let received = Vec::new();
-        session.on_frame(ClientMsg::Resume { cursor, have: received }, Instant::now());
+        session.on_frame(Request::Resume { cursor, have: received }, Instant::now());
         while session.advance(Instant::now()) {}
         drop(session.outputs());
         set_role(&server, number.into(), role);
         session.on_room_changed(ROOM, Some(user(number.into())));
         match &session.outputs()[..] {
-            [Output::Send(ServerMsg::Conversations(infos))] => {
+            [Output::Send(Reply::Conversations(infos))] => {
                 assert_eq!(infos[0].members.len(), members, "{role:?}");
             }
             other => panic!("{other:?}"),
@@ -323,10 +345,10 @@ fn a_private_room_is_listed_for_its_members_alone() {
         let mut session = session(&server, Caller::Resumed(device));
         let search = "#OP".to_owned();
         let after = String::new();
-        session.on_frame(ClientMsg::Rooms { request: 5, search, after }, Instant::now());
+        session.on_frame(Request::Rooms { request: 5, search, after }, Instant::now());
         let [Output::Ask(Query::Rooms(list))] = &session.outputs()[..] else { panic!("no query") };
         match server.state.read(|r| list.answer(&r.state)) {
-            ServerMsg::RoomList { rooms, more: false, .. } => rooms.len(),
+            Reply::RoomList { rooms, more: false, .. } => rooms.len(),
             other => panic!("{other:?}"),
         }
     };
@@ -341,7 +363,7 @@ fn a_room_is_reported_as_missing_only_after_a_quorum_read() {
         let mut session = session(&server, Caller::Resumed(device));
         let search = search.to_owned();
         let after = String::new();
-        session.on_frame(ClientMsg::Rooms { request: 5, search, after }, Instant::now());
+        session.on_frame(Request::Rooms { request: 5, search, after }, Instant::now());
         matches!(session.outputs()[..], [Output::Ask(Query::Rooms(_))])
     };
     assert!(waits(1, "new") && waits(3, "ops"));
@@ -351,15 +373,18 @@ fn a_room_is_reported_as_missing_only_after_a_quorum_read() {
 #[test]
 fn a_client_from_before_rooms_hears_of_none() {
     let server = with_a_room();
-    for features in [0, ROOMS] {
+    for features in [ClientFeatures::empty(), ClientFeatures::ROOMS] {
         let mut session = welcomed_after(&server, Hello { features, ..hello(2) });
         let_in(&server, &mut session, 2);
         let cursor = Cursor::default();
         let received = Vec::new();
-        session.on_frame(ClientMsg::Resume { cursor, have: received }, Instant::now());
+        session.on_frame(Request::Resume { cursor, have: received }, Instant::now());
         while session.advance(Instant::now()) {}
         let announces_edits =
-            |output: &Output| matches!(output, Output::Send(ServerMsg::Conversations(_)));
-        assert_eq!(session.outputs().iter().any(announces_edits), features == ROOMS);
+            |output: &Output| matches!(output, Output::Send(Reply::Conversations(_)));
+        assert_eq!(
+            session.outputs().iter().any(announces_edits),
+            features == ClientFeatures::ROOMS
+        );
     }
 }

@@ -1,15 +1,15 @@
-//! What rooms cost: the memory of a server, and the bytes of a login.
+//! The cost of rooms: the memory of a server, and the bytes of a login.
 
 use crate::session::describe::describe;
 use bytes::Bytes;
 use rustchat_chat::command::{ChangeRoom, Command, Register, Requester, RoomAction};
-use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, LoginId};
+use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, Format, LoginId};
 use rustchat_chat::name::RoomName;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::scripts::{CLUSTER, user};
-use rustchat_chat::state::{FORMAT, State};
-use rustchat_wire::client::encode_server;
-use rustchat_wire::message::ServerMsg;
+use rustchat_chat::state::State;
+use rustchat_wire::client::encode_reply;
+use rustchat_wire::message::Reply;
 use std::ops::Bound;
 use std::slice;
 
@@ -17,7 +17,7 @@ use std::slice;
 fn with_users(count: u64) -> State {
     let mut state = State::default();
     let found = Command::InitCluster { cluster: CLUSTER, name: "west".to_owned() };
-    state.apply(1, &[found, Command::SetFormat(FORMAT)]);
+    state.apply(1, &[found, Command::SetFormat(Format::CURRENT)]);
     for number in 1..=count {
         let id = u128::from(number).to_be_bytes();
         let register = Register {
@@ -74,6 +74,6 @@ fn a_login_with_two_hundred_large_rooms_takes_at_most_100_kb() {
     let rooms = state.rooms_from(Bound::Unbounded);
     let all: Vec<_> = rooms.map(|room| describe(&state, room, user(1), true)).collect();
     assert_eq!(all.len(), 200);
-    let bytes = encode_server(&ServerMsg::Conversations(all)).len();
+    let bytes = encode_reply(&Reply::Conversations(all)).len();
     assert!(bytes <= 100_000, "{bytes} bytes");
 }

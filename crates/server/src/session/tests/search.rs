@@ -12,18 +12,18 @@ use rustchat_chat::command::{
     ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target,
 };
 use rustchat_chat::ids::{
-    ChangeId, ClusterId, ConversationId, DeviceId, MessageId, Seq, SeqRange, UserId,
+    ChangeId, ClusterId, ConversationId, DeviceId, Format, MessageId, Seq, SeqRange, UserId,
 };
 use rustchat_chat::limits;
-use rustchat_chat::messages::{Body, KIND_EDIT, KIND_TEXT, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::scripts::{self, seeds};
 use rustchat_chat::search::Pattern;
-use rustchat_chat::state::{FORMAT, Listed};
-use rustchat_wire::client::decode_server;
+use rustchat_chat::state::Listed;
+use rustchat_wire::client::decode_reply;
 use rustchat_wire::history_filter::HistoryFilter;
-use rustchat_wire::message::{ClientMsg, Search, ServerMsg};
+use rustchat_wire::message::{Reply, Request, Search};
 use rustchat_wire::stored::decode_runs;
 use std::cmp::Reverse;
 use std::ops::Bound;
@@ -65,7 +65,9 @@ fn reader(server: &Server) -> Reader {
 fn may_read(server: &Server, user: UserId, run: &Run) -> bool {
     let id = run.conversation;
     server.state.read(|r| match r.state.room(id) {
-        Some(room) => room.present_member(user).is_some_and(|own| run.first() >= own.visible_from),
+        Some(room) => {
+            room.present_member(user).is_some_and(|own| run.first_seq >= own.visible_from)
+        }
         None => r.state.conversation(id).is_some_and(|direct| direct.row.members.contains(&user)),
     })
 }
@@ -74,8 +76,8 @@ fn may_read(server: &Server, user: UserId, run: &Run) -> bool {
 fn with_last_texts(mut runs: Vec<Run>) -> Vec<Run> {
     let mut edits: Vec<(MessageId, UserId, Bytes)> = Vec::new();
     for run in &runs {
-        let bodies = run.bodies.iter().filter(|body| body.kind == KIND_EDIT);
-        edits.extend(bodies.filter_map(|b| Some((b.refers_to?, run.sender, b.data.clone()))));
+        let bodies = run.bodies.iter().filter(|body| body.kind == BodyKind::Edit);
+        edits.extend(bodies.filter_map(|b| Some((b.refers_to?, run.sender, b.data().clone()))));
     }
     for run in &mut runs {
         let first = run.id(0);
@@ -84,8 +86,8 @@ fn with_last_texts(mut runs: Vec<Run>) -> Vec<Run> {
             let id = MessageId { number, ..first };
             let last = edits.iter().rev().find(|(of, by, _)| (*of, *by) == (id, sender));
             match (body.kind, last) {
-                (KIND_TEXT, Some((_, _, text))) => body.data = text.clone(),
-                (KIND_EDIT, _) => *body = body.deleted(),
+                (BodyKind::Text, Some((_, _, text))) => *body = body.with_data(text.clone()),
+                (BodyKind::Edit, _) => *body = body.deleted(),
                 _ => {}
             }
         }
@@ -124,7 +126,7 @@ fn read_everything(server: &Server, order: &SearchOrder) -> Expected {
         let runs = values.into_iter().flat_map(|(_, value)| decode_runs(value).unwrap().0);
         let runs: Vec<Run> = runs.collect();
         let mut late = runs.iter().filter(|run| run.at_ms >= order.before_ms);
-        has_late_edits |= late.any(|run| run.bodies.iter().any(|body| body.kind == KIND_EDIT));
+        has_late_edits |= late.any(|run| run.bodies.iter().any(|body| body.kind == BodyKind::Edit));
         for run in with_last_texts(runs) {
             results.extend(filter.matches(run, &mut space));
         }
@@ -214,7 +216,7 @@ fn edited_messages_are_found_once_by_their_last_text_and_deleted_ones_never() {
         Command::Send(Send { device, epoch: 1, group: 0, first_number, confirmed, to, bodies })
     };
     let server = server(vec![
-        Command::SetFormat(FORMAT),
+        Command::SetFormat(Format::CURRENT),
         send(1, vec![Body::text("the dsk is full"), Body::text("disk 2"), Body::text("disk 3")]),
         send(4, vec![Body::edit("the disk is full", id(1)), Body::edit("nothing", id(2))]),
         send(6, vec![Body::edit("the disk is nearly full", id(1)), Body::deletion(id(3))]),
@@ -227,12 +229,12 @@ fn edited_messages_are_found_once_by_their_last_text_and_deleted_ones_never() {
         while RUNTIME.block_on(finder.step(&reader(&server))).unwrap() {
             found.extend(finder.take());
         }
-        let text = |run: &Run| String::from_utf8_lossy(&run.bodies[0].data).into_owned();
+        let text = |run: &Run| String::from_utf8_lossy(run.bodies[0].data()).into_owned();
         found.iter().map(|run| (run.first_seq, text(run))).collect::<Vec<_>>()
     };
-    assert_eq!(found("disk"), [(1, "the disk is nearly full".to_owned())]);
+    assert_eq!(found("disk"), [(Seq(1), "the disk is nearly full".to_owned())]);
     assert_eq!((found("dsk"), found("3")), (Vec::new(), Vec::new()));
-    assert_eq!(found("nothing"), [(2, "nothing".to_owned())]);
+    assert_eq!(found("nothing"), [(Seq(2), "nothing".to_owned())]);
 }
 
 /// Alice has written in a private room before Bob has joined it. Carol was never there.
@@ -272,10 +274,10 @@ fn a_search_is_checked_before_it_starts() {
             place: conversation.to_owned(),
             ..Search::default()
         };
-        session.on_frame(ClientMsg::Search(search), Instant::now());
+        session.on_frame(Request::Search(search), Instant::now());
         match &session.outputs()[..] {
             [Output::Search(order)] => Ok((order.author, order.conversation)),
-            [Output::Send(ServerMsg::Refused { request: 5, refusal, .. })] => Err(*refusal),
+            [Output::Send(Reply::RequestRefused { request: 5, refusal, .. })] => Err(*refusal),
             other => panic!("{other:?}"),
         }
     };
@@ -328,14 +330,14 @@ fn few_searches_run_at_a_time_and_each_ends_with_its_client() {
         let mut found = 0;
         let mut end = None;
         while let Some(frame) = frames.recv().await {
-            match decode_server(frame).unwrap() {
-                ServerMsg::Matches(matches) => found += matches.runs.len(),
+            match decode_reply(frame).unwrap() {
+                Reply::Matches(matches) => found += matches.runs.len(),
                 other => end = Some(other),
             }
         }
         assert_eq!(found, MESSAGES);
         let searched = MESSAGES as u64;
-        assert_eq!(end, Some(ServerMsg::Searched { request: 5, searched, more: false }));
+        assert_eq!(end, Some(Reply::Searched { request: 5, searched, more: false }));
         drop(running);
         timeout(Duration::from_secs(20), searches.ended()).await.unwrap();
     });

@@ -1,4 +1,4 @@
-//! What members see of edits and reactions on each path, and which of them a session lets pass.
+//! The edits and reactions that members see on each path, and which of them a session lets pass.
 
 use super::fixture::{Server, block_on};
 use super::login::{hello, let_in, register, welcomed_after};
@@ -10,15 +10,17 @@ use rustchat_chat::command::{
     ChangeRoom, Command, Requester, RoomAction, RoomSetting, Send, Target,
 };
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, MessageId, Seq, UserId};
-use rustchat_chat::messages::{Body, KIND_NOTE, Run};
+use rustchat_chat::ids::{
+    ChangeId, ClusterId, ConversationId, DeviceId, Format, MessageId, Seq, UserId,
+};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::space::{Adjustment, HistoryAdjustment, SpaceCommand};
-use rustchat_chat::state::FORMAT;
 use rustchat_irc::query::{self, Anchor, Selection};
-use rustchat_wire::client::decode_server;
-use rustchat_wire::message::{ClientMsg, Cursor, EDITS, Fetch, Hello, ROOMS, SendRun, ServerMsg};
+use rustchat_wire::client::decode_reply;
+use rustchat_wire::message::{ClientFeatures, Cursor, Fetch, Hello, Reply, Request, SendRun};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -40,8 +42,8 @@ fn message(who: u8, number: u64) -> MessageId {
 /// The texts of messages, edits and reactions.
 fn texts(runs: &[Run]) -> Vec<String> {
     let bodies = runs.iter().flat_map(|run| &run.bodies);
-    let bodies = bodies.filter(|body| body.has_content() && body.kind != KIND_NOTE);
-    bodies.map(|body| String::from_utf8_lossy(&body.data).into_owned()).collect()
+    let bodies = bodies.filter(|body| body.has_content() && body.kind != BodyKind::Note);
+    bodies.map(|body| String::from_utf8_lossy(body.data()).into_owned()).collect()
 }
 
 struct Chat {
@@ -53,7 +55,7 @@ impl Chat {
     fn new() -> Self {
         let mut chat = Self { server: Server::new(1), log: Vec::new() };
         let found = Command::InitCluster { cluster: CLUSTER, name: "west".to_owned() };
-        chat.commit(vec![found, Command::SetFormat(FORMAT)]);
+        chat.commit(vec![found, Command::SetFormat(Format::CURRENT)]);
         chat.commit(vec![register("alice", ALICE), register("bob", BOB)]);
         for (room, name, private) in [(BOARD, "board", true), (OPS, "ops", false)] {
             let name = name.to_owned();
@@ -98,21 +100,35 @@ impl Chat {
 
     fn fetch(&self, who: u8, conversation: ConversationId) -> Vec<Run> {
         let from = self.server.state.read(|r| r.state.removed_upto(conversation)).next().0;
-        let fetch = Fetch { request: 1, conversation, from, to: u64::MAX, current: false };
+        let fetch = Fetch {
+            request: 1,
+            conversation,
+            from: Seq(from),
+            to: Seq::MAX,
+            current: false,
+            with_changes: false,
+        };
         let page = queries::history(&self.server.history, &self.server.state, user(who), fetch);
-        match decode_server(block_on(page).unwrap()).unwrap() {
-            ServerMsg::History { runs, .. } => runs,
+        match decode_reply(block_on(page).unwrap()).unwrap() {
+            Reply::History { runs, .. } => runs,
             other => panic!("{other:?}"),
         }
     }
 
     /// A page with its later changes, and the seq at which it ends.
-    fn page(&self, who: u8, conversation: ConversationId, to: u64) -> (Vec<Run>, u64) {
-        let fetch = Fetch { request: 1, conversation, from: 1, to, current: false };
+    fn page(&self, who: u8, conversation: ConversationId, to: u64) -> (Vec<Run>, Seq) {
+        let fetch = Fetch {
+            request: 1,
+            conversation,
+            from: Seq(1),
+            to: Seq(to),
+            current: false,
+            with_changes: false,
+        };
         let Server { history, state, .. } = &self.server;
         let page = block_on(queries::history_with_changes(history, state, user(who), fetch));
-        match decode_server(page.unwrap()).unwrap() {
-            ServerMsg::History { runs, to, .. } => (runs, to),
+        match decode_reply(page.unwrap()).unwrap() {
+            Reply::History { runs, to, .. } => (runs, to),
             other => panic!("{other:?}"),
         }
     }
@@ -147,14 +163,14 @@ struct Online {
 
 impl Online {
     fn new(chat: &mut Chat, who: u8) -> Self {
-        let hello = Hello { features: ROOMS | EDITS, ..hello(who) };
+        let hello = Hello { features: ClientFeatures::ROOMS | ClientFeatures::EDITS, ..hello(who) };
         let mut session = welcomed_after(&chat.server, hello);
         let_in(&chat.server, &mut session, who);
         let mailbox = chat.server.hub.attach();
         let now = Instant::now();
         mailbox.finish_login(user(who), DeviceId([who; 16]), u64::MAX);
-        let received = vec![(BOARD, 0), (OPS, 0)];
-        session.on_frame(ClientMsg::Resume { cursor: Cursor::default(), have: received }, now);
+        let received = vec![(BOARD, Seq::ZERO), (OPS, Seq::ZERO)];
+        session.on_frame(Request::Resume { cursor: Cursor::default(), have: received }, now);
         let pushed = Vec::new();
         let outcomes = Vec::new();
         let mut online =
@@ -183,7 +199,7 @@ impl Online {
         match output {
             Output::Ask(Query::Page(request)) => {
                 self.pages_read += 1;
-                let page = block_on(queries::page(history, request)).unwrap();
+                let page = block_on(history.pushes(request)).unwrap();
                 self.session.on_answer(QueryResult::Page(request.conversation, Ok(page)), self.now);
             }
             Output::Ask(Query::Futile(..)) if self.failing_checks > 0 => {
@@ -197,11 +213,11 @@ impl Online {
                 self.session.on_answer(QueryResult::Futile(Ok(found)), self.now);
             }
             Output::Submit(command) => chat.commit(vec![command]),
-            Output::Encoded(frame) => match decode_server(frame).unwrap() {
-                ServerMsg::Push { runs, .. } => self.pushed.extend(runs),
+            Output::Encoded(frame) => match decode_reply(frame).unwrap() {
+                Reply::Push { runs, .. } => self.pushed.extend(runs),
                 other => panic!("{other:?}"),
             },
-            Output::Send(ServerMsg::Ack(ack)) => {
+            Output::Send(Reply::Ack(ack)) => {
                 for run in ack.outcomes {
                     let result = match run.outcome {
                         Outcome::Refused(refusal) => Err(refusal),
@@ -223,7 +239,7 @@ impl Online {
     ) -> Vec<Result<(), Refusal>> {
         let confirmed = chat.last_number(who);
         let run = SendRun { group: 0, first_number: confirmed + 1, to, bodies: bodies.into() };
-        self.session.on_frame(ClientMsg::Send { runs: vec![run], confirmed }, self.now);
+        self.session.on_frame(Request::Send { runs: vec![run], confirmed }, self.now);
         self.run(chat);
         std::mem::take(&mut self.outcomes)
     }
@@ -355,7 +371,7 @@ fn moderators_delete_the_notes_with_free_text_even_in_an_archived_room() {
     let settings = [
         RoomSetting::Topic("secret".to_owned()),
         RoomSetting::Topic("secret 3".to_owned()),
-        RoomSetting::Archived(true),
+        RoomSetting::Switch(Switch::Archived, true),
     ];
     chat.post(OPS, &[Body::text("secret 2")]);
     for (setting, version) in settings.into_iter().zip(0..) {
@@ -363,7 +379,7 @@ fn moderators_delete_the_notes_with_free_text_even_in_an_archived_room() {
     }
     let with = |chat: &Chat, text: &str| {
         let runs = chat.fetch(BOB, OPS);
-        runs.iter().find(|run| run.bodies[0].data == text).map(|run| run.id(0))
+        runs.iter().find(|run| run.bodies[0].data() == text).map(|run| run.id(0))
     };
     let deletions =
         ["topic secret", "secret 2", "created"].map(|it| Body::deletion(with(&chat, it).unwrap()));
@@ -400,7 +416,7 @@ fn a_page_brings_the_later_changes_of_the_messages_that_its_reader_sees() {
     chat.post(BOARD, &[deleted, edit, reaction].map(Body::deletion));
     let (runs, end) = chat.page(BOB, BOARD, to);
     assert_eq!(texts(&runs), ["kept", "kept 3", "kept!"]);
-    assert_eq!(end, to);
+    assert_eq!(end, Seq(to));
     let all = ["hidden", "kept", "hidden 3", "hidden!", "kept 3", "kept!"];
     assert_eq!(texts(&chat.page(ALICE, BOARD, to).0), all);
 }

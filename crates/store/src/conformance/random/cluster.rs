@@ -9,16 +9,17 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rustchat_chat::command::Command;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::files::FileCommand;
-use rustchat_chat::ids::NodeId;
-use rustchat_chat::messages::{Body, KIND_DELETION};
+use rustchat_chat::ids::{Format, NodeId, RaftId};
+use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::rows::Write;
 use rustchat_chat::shards::{RANGE_MESSAGES, ShardCommand, Slot, Slots};
-use rustchat_chat::state::{FORMAT, SHARDS_FORMAT, State};
+use rustchat_chat::state::State;
 use std::rc::Rc;
 
 /// The Raft ID of the store under test. Server 2 holds all slots.
-pub(super) const SERVER: u64 = 1;
+pub(super) const SERVER: RaftId = RaftId(1);
 /// Part of every text.
 pub(super) const WORD: &str = "text";
 /// The content of the uploads that get no message.
@@ -71,7 +72,7 @@ impl Cluster {
     pub(super) async fn new(rng: &mut StdRng, has_files: bool) -> Self {
         let mut sample = Sample::new();
         let mut entries = sample.secrets();
-        let format = if rng.random_bool(0.8) { FORMAT } else { SHARDS_FORMAT };
+        let format = if rng.random_bool(0.8) { Format::CURRENT } else { Feature::Shards.since() };
         entries.push(sample.step(&[Command::SetFormat(format)]));
         if rng.random_bool(0.25) {
             sample.skip_to(RANGE_MESSAGES - 6);
@@ -147,7 +148,7 @@ impl Cluster {
             let body = match (earlier, rng.random_range(0..10)) {
                 (Some(id), 0..3) => Body::edit(text(number), id),
                 (Some(id), 3) => Body::deletion(id),
-                (Some(id), 4) => Body { data: text(number).into(), ..Body::deletion(id) },
+                (Some(id), 4) => Body::deletion(id).with_data(text(number)),
                 (Some(id), 5) => Body::reaction("+1", id),
                 _ => Body::text(text(number)),
             };
@@ -180,7 +181,7 @@ impl Cluster {
     async fn say(&mut self, place: usize, bodies: Vec<Body>) {
         let numbered = bodies.iter().zip(self.sample.number() + 1..);
         let what = numbered.map(|(body, number)| match body.refers_to {
-            Some(id) => format!(" <{number}> of kind {} for <{}>", body.kind, id.number),
+            Some(id) => format!(" <{number}> of kind {} for <{}>", body.kind.code(), id.number),
             None => format!(" <{number}>"),
         });
         let what = format!("in place {place}:{}", what.collect::<String>());
@@ -237,5 +238,7 @@ fn deleted_by(entry: &SampleEntry) -> impl Iterator<Item = u64> {
         _ => None,
     });
     let bodies = runs.flatten().flat_map(|run| &run.bodies);
-    bodies.filter(|body| body.kind == KIND_DELETION).filter_map(|body| Some(body.refers_to?.number))
+    bodies
+        .filter(|body| body.kind == BodyKind::Deletion)
+        .filter_map(|body| Some(body.refers_to?.number))
 }

@@ -214,7 +214,7 @@ async fn pages(
         let Some(((_, last), _)) = page.last_key_value() else { break };
         let wanted = SeqRange::new(from, seqs.to);
         from = *last + 1;
-        all.extend(page.into_values().filter(|run| wanted.contains(run.first())));
+        all.extend(page.into_values().filter(|run| wanted.contains(run.first_seq)));
     }
     Ok(all)
 }
@@ -234,7 +234,7 @@ async fn same_answers(
     let find = async |store: &dyn Store| -> Read<Vec<Run>> {
         let found = store.find(id, seqs, &filter, WHOLE).await?.runs;
         let mut found = with_last_texts(store, found, &filter).await?;
-        found.retain(|run| seqs.contains(run.first()));
+        found.retain(|run| seqs.contains(run.first_seq));
         Ok(found)
     };
     assert_same(&find(store).await?, &find(full).await?, "the matches");

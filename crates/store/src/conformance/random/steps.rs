@@ -1,4 +1,4 @@
-//! What a server does with its store, in the order of calls that the real one keeps.
+//! A server's uses of its store, in the order of calls that the real one keeps.
 
 use super::cluster::{Moment, SERVER};
 use super::{Server, reads};
@@ -8,7 +8,7 @@ use crate::samples::{append, entry, shed_all};
 use crate::shards::{Adoption, filter_page};
 use crate::{Removals, StoreError, Sweeper, transfer};
 use rand::Rng;
-use rustchat_chat::ids::{LogIndex, SeqRange};
+use rustchat_chat::ids::{LogIndex, RaftId, SeqRange};
 use rustchat_chat::shards::{ShardCommand, ranges};
 use rustchat_wire::peer::export::ExportKey;
 use rustchat_wire::raft::SnapshotProgress;
@@ -116,7 +116,7 @@ impl Server<'_> {
     }
 
     async fn save_vote(&mut self, term: u64, committed: bool) -> Done {
-        let vote = Vote { term, node: 2, committed };
+        let vote = Vote { term, node: RaftId(2), committed };
         if self.store().vote().is_none_or(|ours| ours.term < term) {
             self.survive()?;
             self.store().save_vote(vote).await?;

@@ -3,15 +3,16 @@
 
 use crate::damage::{Damage, LOST_VALUE, unless_damaged};
 use crate::disk::Disk;
-use crate::embedded::bytes_to_import;
 use crate::embedded::failure::{catching, closed, failed};
 use crate::embedded::history_tables::{History, copied, key_of};
 use crate::embedded::layered::OpenTables;
-use crate::embedded::state_tables::{CHECKPOINT, StateShared, hash_key, open_database};
+use crate::embedded::state_tables::{
+    CHECKPOINT, StateShared, bytes_to_import, hash_key, open_database,
+};
 use crate::embedded::write_buffer::number;
 use crate::history_row::HistoryRow;
 use crate::record::{Row, Table};
-use crate::{StoreError, change_index, tables};
+use crate::{StoreError, change_index, tables, unreadable};
 use bytes::Bytes;
 use fjall::{Database, Guard, Keyspace, PersistMode};
 use rustchat_wire::stored;
@@ -47,8 +48,8 @@ pub(super) fn readable_rows(
 /// Writes the rows that say how far the history reaches.
 fn restore_positions(db: &Database, state: &Keyspace, history: &History) -> Result<(), StoreError> {
     let Some(checkpoint) = state.get(CHECKPOINT).map_err(failed)? else { return Ok(()) };
-    let checkpoint = stored::decode_checkpoint(Bytes::copy_from_slice(&checkpoint))
-        .map_err(tables::unreadable)?;
+    let checkpoint =
+        stored::decode_checkpoint(Bytes::copy_from_slice(&checkpoint)).map_err(unreadable)?;
     let mut batch = db.batch();
     history.put_upto(&mut batch, &checkpoint);
     if let Some(applied) = checkpoint.applied {

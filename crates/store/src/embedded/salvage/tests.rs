@@ -1,7 +1,6 @@
 //! Flips bits in real files, and compares the repaired store with a sound one.
 
 use super::*;
-use crate::damage::{self, reliable_page};
 use crate::deletions::carry_out_postponed;
 use crate::embedded::dir::STATE;
 use crate::embedded::{Embedded, open, reclaim};
@@ -11,6 +10,7 @@ use crate::record::Row;
 use crate::samples::{SECRET, Sample, SampleEntry, noise, seqs, take_all, texts};
 use crate::shards::Adoption;
 use crate::{Removals, Store, Sweeper};
+use crate::{reliable_page, repair};
 use fjall::{AbstractTree as _, Keyspace};
 use rustchat_chat::ids::{LogIndex, NodeId, Seq};
 use std::os::unix::fs::FileExt as _;
@@ -82,8 +82,8 @@ impl Fixture {
 
     /// Takes what is unreadable from these earlier rows, and from the sound copy.
     async fn repair(&self, earlier: &Memory) {
-        damage::adopt_exports(&self.store, &rows(earlier).await.unwrap()).await.unwrap();
-        damage::adopt_exports(&self.store, &rows(&self.sound).await.unwrap()).await.unwrap();
+        repair::adopt_exports(&self.store, &rows(earlier).await.unwrap()).await.unwrap();
+        repair::adopt_exports(&self.store, &rows(&self.sound).await.unwrap()).await.unwrap();
         for (id, last, _) in self.sample.state.histories() {
             let copy = earlier.history(id, seqs(1, last.0), usize::MAX).await.unwrap();
             assert!(Adoption::begin(&self.store).await.write(id, copy, Seq::ZERO).await.unwrap());
@@ -118,7 +118,7 @@ async fn flip_delete_and_repair(files: &[usize], percents: &[u64]) {
     assert!(!format!("{:?}", first.map(texts)).contains(SECRET), "{what}");
     fixture.repair(&earlier).await;
     fixture.assert_sound(&what).await;
-    assert!(damage::forget(&fixture.store, fixture.store.damage().count()).await.unwrap());
+    assert!(repair::forget_damage(&fixture.store, fixture.store.damage().count()).await.unwrap());
     fixture.reopen().await;
     assert_eq!(fixture.store.damage().get(), None, "{what}");
 }

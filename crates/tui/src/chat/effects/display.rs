@@ -28,7 +28,7 @@ const NOTIFIER: &str = "notify-send";
 /// Timeout for that program.
 const NOTIFIER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Where the chat appears: on a screen, or as lines.
+/// The output of the chat: a screen, or lines.
 pub(crate) trait Surface {
     /// Draws everything again.
     fn redraw(&mut self);
@@ -86,13 +86,13 @@ impl Display {
     /// # Errors
     /// The terminal is gone, or was restored because a thread panicked.
     pub(crate) fn draw(&mut self, model: &mut Model, input: &mut Input) -> io::Result<()> {
-        if model.is_composing {
+        if model.terminal.is_composing {
             return Ok(());
         }
         if self.screen.is_lent() {
             self.screen.take_back()?;
             input.resume()?;
-            model.size = self.screen.size();
+            model.terminal.size = self.screen.size();
         }
         self.prepare_picture(model);
         let theme = &self.theme;

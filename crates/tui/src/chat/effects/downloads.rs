@@ -3,7 +3,7 @@
 use super::logs::{self, HEAD};
 use super::{disk, images, programs};
 use crate::chat::effect::Destination;
-use crate::chat::model::files::Progress;
+use crate::chat::model::transfers::Progress;
 use crate::chat::model::viewer::{Canvas, Viewed};
 use crate::chat::msg::{FileMsg, Msg};
 use crate::terminal::contained;

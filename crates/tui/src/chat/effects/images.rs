@@ -250,10 +250,10 @@ mod tests {
 
     #[test]
     fn four_formats_are_known_by_their_content() {
-        for known in [ImageFormat::Png, ImageFormat::Jpeg, ImageFormat::Gif, ImageFormat::WebP] {
-            let bytes = encoded(flag(), known);
-            assert_eq!(decoded(&bytes).unwrap().size, (64, 32), "{known:?}");
-            assert!(matches!(decoded(&bytes[..20]), Err(NotShown::Damaged(_))), "{known:?}");
+        for format in [ImageFormat::Png, ImageFormat::Jpeg, ImageFormat::Gif, ImageFormat::WebP] {
+            let bytes = encoded(flag(), format);
+            assert_eq!(decoded(&bytes).unwrap().size, (64, 32), "{format:?}");
+            assert!(matches!(decoded(&bytes[..20]), Err(NotShown::Damaged(_))), "{format:?}");
         }
         for other in ["<svg onload='alert(1)'/>", "<html>", "BM", "II*\0", "P1 is a text"] {
             assert_eq!(format(other.as_bytes()), None, "{other}");

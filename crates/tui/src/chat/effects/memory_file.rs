@@ -1,8 +1,8 @@
 //! Saves the state for the next start in one file of the user's state directory, which all windows
 //! share. Attachments that are no files of the user's lie in a directory beside it.
 
+use crate::chat::model::conversation::tray::Blob;
 use crate::chat::model::memory::Memory;
-use crate::chat::model::tray::Blob;
 use rustchat_os::files;
 use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder, File, OpenOptions};
@@ -16,8 +16,8 @@ pub(crate) struct MemoryFile {
     path: PathBuf,
     blobs: PathBuf,
     /// The content when this process last read or wrote it.
-    known: Memory,
-    /// An attachment of `known` could not be written.
+    synced: Memory,
+    /// An attachment of `synced` could not be written.
     lacks_blobs: bool,
 }
 
@@ -26,11 +26,11 @@ impl MemoryFile {
     pub(crate) fn open(user_dir: &Path) -> (Self, Memory) {
         let path = user_dir.join("screen.json");
         let blobs = user_dir.join("attachments");
-        let mut known = read(&path);
-        for blob in known.blobs() {
+        let mut synced = read(&path);
+        for blob in synced.blobs() {
             blob.data = fs::read(path_of(&blobs, blob)).unwrap_or_default().into();
         }
-        (Self { path, blobs, known: known.clone(), lacks_blobs: false }, known)
+        (Self { path, blobs, synced: synced.clone(), lacks_blobs: false }, synced)
     }
 
     /// Writes this process's changes, and keeps those that other windows made in the meantime.
@@ -39,7 +39,7 @@ impl MemoryFile {
     /// The file cannot be written.
     pub(crate) fn save(&mut self, mut memory: Memory) -> io::Result<()> {
         memory.trim();
-        if memory == self.known && !self.lacks_blobs {
+        if memory == self.synced && !self.lacks_blobs {
             return Ok(());
         }
         let lock = private(&self.path.with_extension("lock"))?;
@@ -48,10 +48,10 @@ impl MemoryFile {
         let blobs_saved = memory.blobs().try_for_each(|blob| self.save_blob(blob));
         let mut all = read(&self.path);
         all.switch_to(&memory.user);
-        self.known.switch_to(&memory.user);
-        let keys = self.known.conversations.keys().chain(memory.conversations.keys());
+        self.synced.switch_to(&memory.user);
+        let keys = self.synced.conversations.keys().chain(memory.conversations.keys());
         for key in keys {
-            let old = self.known.conversations.get(key);
+            let old = self.synced.conversations.get(key);
             let new = memory.conversations.get(key);
             match new {
                 _ if old == new => {}
@@ -59,17 +59,17 @@ impl MemoryFile {
                 None => drop(all.conversations.remove(key)),
             }
         }
-        if memory.open != self.known.open {
+        if memory.open != self.synced.open {
             all.open.clone_from(&memory.open);
         }
-        if memory.hides_presence != self.known.hides_presence {
+        if memory.hides_presence != self.synced.hides_presence {
             all.hides_presence = memory.hides_presence;
         }
-        if memory.ignores_presence != self.known.ignores_presence {
+        if memory.ignores_presence != self.synced.ignores_presence {
             all.ignores_presence = memory.ignores_presence;
         }
         files::replace(&self.path, &serde_json::to_vec(&all)?, files::PRIVATE)?;
-        self.known = memory;
+        self.synced = memory;
         self.lacks_blobs = blobs_saved.is_err();
         let used: BTreeSet<_> = all.blobs().map(|blob| path_of(&self.blobs, blob)).collect();
         let found = fs::read_dir(&self.blobs).into_iter().flatten().flatten();

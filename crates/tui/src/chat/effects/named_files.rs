@@ -1,7 +1,7 @@
 //! Tells the files that a text names from its caption. These functions block.
 
 use super::disk::expand;
-use crate::chat::model::tray::{Attachment, LocalFile};
+use crate::chat::model::conversation::tray::{AttachedFiles, LocalFile};
 use crate::chat::msg::Named;
 use crate::chat::text::paths::{self, Candidate};
 use rustchat_net::dns::host_name;
@@ -13,7 +13,7 @@ pub(super) enum Arguments {
         caption: String,
     },
     /// A word may be a file or a part of the caption, so the user must see the result first.
-    Unclear(Vec<Attachment>),
+    Unclear(Vec<AttachedFiles>),
 }
 
 /// Returns the file at a path or URL, and whether it is a regular one.
@@ -25,12 +25,12 @@ fn look_up(word: &str) -> Result<(LocalFile, bool), String> {
     };
     let unreadable = |why| format!("cannot read {path}: {why}");
     let absolute = std::path::absolute(expand(&path)).map_err(unreadable)?;
-    let known = absolute.metadata().map_err(unreadable)?;
-    if known.is_dir() {
+    let metadata = absolute.metadata().map_err(unreadable)?;
+    if metadata.is_dir() {
         return Err(format!("{path} is a directory: send an archive of it"));
     }
     let path = absolute.into_os_string().into_string().unwrap_or(path);
-    Ok((LocalFile::Path { path, size: known.len() }, known.is_file()))
+    Ok((LocalFile::Path { path, size: metadata.len() }, metadata.is_file()))
 }
 
 /// One of the two names may lack the domain.
@@ -55,7 +55,7 @@ fn may_be_dropped(path: &str) -> bool {
 /// The files at the absolute paths in a text.
 pub(super) fn in_text(text: &str) -> Named {
     let mut named = Named::default();
-    let Attachment { files, caption, replaced } = &mut named.attachment;
+    let AttachedFiles { files, caption, replaced } = &mut named.attachment;
     text.clone_into(replaced);
     let mut searched = 0;
     let mut copied = 0;
@@ -112,8 +112,8 @@ pub(super) fn in_command(text: &str) -> Result<Arguments, String> {
     if files.is_empty() && !is_failed_drop {
         return Ok(Arguments::Clear { files: vec![first], caption: caption.to_owned() });
     }
-    let others = Attachment { files, replaced: caption.to_owned(), caption: others.caption };
-    Ok(Arguments::Unclear(vec![Attachment::of(first), others]))
+    let others = AttachedFiles { files, replaced: caption.to_owned(), caption: others.caption };
+    Ok(Arguments::Unclear(vec![AttachedFiles::of(first), others]))
 }
 
 /// The files that the first words name, also by relative paths, and the text after them.

@@ -3,7 +3,7 @@
 
 use super::uploads::Copier;
 use crate::chat::model::ChatKey;
-use crate::chat::model::tray::Upload;
+use crate::chat::model::conversation::tray::Upload;
 use crate::chat::msg::{FileMsg, Msg, UploadStep};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;

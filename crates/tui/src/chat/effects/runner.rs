@@ -11,9 +11,10 @@ use crate::chat::model::ChatKey;
 use crate::chat::model::list::Collection;
 use crate::chat::model::memory::Memory;
 use crate::chat::msg::Msg;
-use rustchat_chat::ids::MessageId;
+use rustchat_chat::command::Attribute;
+use rustchat_chat::ids::{MessageId, SeqRange};
 use rustchat_chat::limits;
-use rustchat_client_core::{Client, LocalId, Withdrawal};
+use rustchat_client_core::{Client, LocalId, WaitingState, Withdrawal};
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinHandle, spawn_blocking};
 use tokio_util::sync::CancellationToken;
@@ -67,8 +68,8 @@ impl EffectRunner {
             }),
             Effect::History { chat, conversation, from, to, current } => {
                 self.ask(move |client| async move {
-                    let result =
-                        client.history_with_changes(conversation, from.0, to.0, current).await;
+                    let seqs = SeqRange { from, to };
+                    let result = client.history_with_changes(conversation, seqs, current).await;
                     Msg::Page { chat, result }
                 });
             }
@@ -76,12 +77,28 @@ impl EffectRunner {
                 let result = client.message_with_changes(conversation, message).await;
                 Msg::Quote { chat, message, result }
             }),
-            effect @ (Effect::Join { .. }
-            | Effect::Create { .. }
-            | Effect::ChangeRoom { .. }
-            | Effect::Invite { .. }
-            | Effect::Rooms { .. }
-            | Effect::Members { .. }) => self.ask_about_rooms(effect),
+            Effect::Join { chat, name } => self.ask(move |client| async move {
+                Msg::Joined { chat, result: client.join_room(&name).await }
+            }),
+            Effect::Create { chat, name, topic, private } => self.ask(move |client| async move {
+                match client.create_room(&name, &topic, private).await {
+                    Ok(()) => Msg::EffectDone(Ok(rooms::created(&name, private))),
+                    Err(error) => Msg::Joined { chat, result: Err(error) },
+                }
+            }),
+            Effect::ChangeRoom { room, order, command } => self.ask(move |client| async move {
+                Msg::RoomChanged { command, result: change_room(&client, room, order).await }
+            }),
+            Effect::Invite { room, names } => self.ask(move |client| async move {
+                Msg::Invited { outcomes: invite(&client, room, names).await }
+            }),
+            Effect::Rooms { search, purpose } => self.ask(move |client| async move {
+                let result = client.rooms(&search).await;
+                Msg::Rooms { search, purpose, result }
+            }),
+            Effect::Members { room } => self.ask(move |client| async move {
+                Msg::Members { room, result: client.room_members(room).await }
+            }),
             Effect::FindMembers(query) => self.ask(move |client| async move {
                 Msg::FoundMembers { result: rooms::find_members(&client, &query).await, query }
             }),
@@ -94,7 +111,8 @@ impl EffectRunner {
                 Msg::EffectDone(result.map(|()| done).map_err(|why| format!("Not changed: {why}")))
             }),
             Effect::MarkUnread { chat, mark } => self.ask(move |client| async move {
-                Msg::MarkedUnread { chat, result: client.mark_unread(mark).await }
+                let result = client.set_attribute(Attribute::UnreadMark(mark)).await;
+                Msg::MarkedUnread { chat, result }
             }),
             Effect::Search(effect) => self.search(effect),
             Effect::OpenLink(link) => {
@@ -103,7 +121,7 @@ impl EffectRunner {
             Effect::Inspect { chat, conversation, seq } => self.ask(move |client| async move {
                 Msg::Inspected { chat, seq, saved: client.saved(conversation, seq).await }
             }),
-            Effect::Mark { conversation, read } => self.client.mark(conversation, read.0, read.0),
+            Effect::Mark { conversation, read } => self.client.mark(conversation, read, read),
             Effect::SetPresence(settings) => self.client.set_presence(settings),
             Effect::Writing(conversation) => self.client.writing(conversation),
             Effect::Remember(memory) => {
@@ -132,41 +150,7 @@ impl EffectRunner {
 
     /// Spawns a task that is cancelled when the screen closes.
     pub(crate) fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) {
-        let stop = self.stop.clone();
-        self.tasks.spawn(async move {
-            tokio::select! {
-                () = work => {}
-                () = stop.cancelled() => {}
-            }
-        });
-    }
-
-    fn ask_about_rooms(&self, effect: Effect) {
-        match effect {
-            Effect::Join { chat, name } => self.ask(move |client| async move {
-                Msg::Joined { chat, result: client.join_room(&name).await }
-            }),
-            Effect::Create { chat, name, topic, private } => self.ask(move |client| async move {
-                match client.create_room(&name, &topic, private).await {
-                    Ok(()) => Msg::EffectDone(Ok(rooms::created(&name, private))),
-                    Err(error) => Msg::Joined { chat, result: Err(error) },
-                }
-            }),
-            Effect::ChangeRoom { room, order, command } => self.ask(move |client| async move {
-                Msg::RoomChanged { command, result: change_room(&client, room, order).await }
-            }),
-            Effect::Invite { room, names } => self.ask(move |client| async move {
-                Msg::Invited { outcomes: invite(&client, room, names).await }
-            }),
-            Effect::Rooms { search, purpose } => self.ask(move |client| async move {
-                let result = client.rooms(&search).await;
-                Msg::Rooms { search, purpose, result }
-            }),
-            Effect::Members { room } => self.ask(move |client| async move {
-                Msg::Members { room, result: client.room_members(room).await }
-            }),
-            _ => {}
-        }
+        self.tasks.spawn(self.stop.clone().run_until_cancelled_owned(work));
     }
 
     fn search(&self, effect: SearchEffect) {
@@ -186,14 +170,12 @@ impl EffectRunner {
         // This cancels the previous search.
         self.search.send_replace(number);
         let mut current = self.search.subscribe();
-        let stop = self.stop.clone();
         let searching = search(self.client.clone(), number, query, self.answers.clone());
-        self.tasks.spawn(async move {
+        self.spawn(async move {
             let replaced = async { drop(current.wait_for(|current| *current != number).await) };
             tokio::select! {
                 () = searching => {}
                 () = replaced => {}
-                () = stop.cancelled() => {}
             }
         });
     }
@@ -303,19 +285,21 @@ async fn collect(client: Client, of: Collection) -> Msg {
 
 async fn withdraw(client: Client, ids: Vec<LocalId>, edit: Option<ChatKey>) -> Msg {
     let mut taken = Vec::new();
+    let mut had_failed = true;
     let mut late = 0;
     let mut last = None;
     for id in ids {
         match client.withdraw(id).await {
             Ok(Withdrawal::Withdrawn(message)) => {
                 taken.push(id);
+                had_failed &= matches!(message.state, WaitingState::Failed(_));
                 last = Some(message.body);
             }
             Ok(Withdrawal::TooLate) => late += 1,
             Err(why) => return Msg::EffectDone(Err(format!("A message still waits: {why}"))),
         }
     }
-    Msg::Withdrawn { taken, late, edit: edit.zip(last) }
+    Msg::Withdrawn { taken, had_failed, late, edit: edit.zip(last) }
 }
 
 /// Saves the newest state to disk whenever it changes. Returns whether the last one is saved.

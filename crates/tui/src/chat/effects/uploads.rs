@@ -3,7 +3,7 @@
 use super::named_files::{self, Arguments};
 use super::{disk, programs};
 use crate::chat::model::ChatKey;
-use crate::chat::model::tray::{Attachment, Blob, LocalFile, Upload};
+use crate::chat::model::conversation::tray::{AttachedFiles, Blob, LocalFile, Upload};
 use crate::chat::msg::{FileMsg, Msg, Named, UploadStep};
 use rustchat_chat::ids::MessageId;
 use rustchat_client_core::{Client, FileError, NewFile, Recipient};
@@ -113,10 +113,10 @@ pub(super) async fn attach(chat: ChatKey, text: String, image_name: String) -> M
     let result = if named.attachment.files.is_empty() && named.problem.is_none() {
         programs::copied_image().await.map(|png| {
             let image = LocalFile::Clipboard(Blob::new(image_name, png.into()));
-            Named { attachment: Attachment::of(image), problem: None }
+            Named { attachment: AttachedFiles::of(image), problem: None }
         })
     } else {
         Ok(named)
     };
-    Msg::File(FileMsg::Attachment { chat, result })
+    Msg::File(FileMsg::Attached { chat, result })
 }

@@ -1,8 +1,8 @@
 //! Gathers what is scattered over the history: the user's mentions, a room's pins, and threads.
 
-use super::{jump, list, navigation};
+use super::{Outcome, list};
 use crate::chat::effect::Effect;
-use crate::chat::model::list::{Collection, Entry, List, ListKind, Place};
+use crate::chat::model::list::{Collection, Entry, List, ListKind, ListedMessage};
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::runs::{body_text, messages_of};
 use crate::chat::model::{At, Chat, ChatKey, Content, Model, PageRequest};
@@ -27,7 +27,7 @@ impl Found {
     fn in_run(run: &Run) -> Option<Self> {
         Some(Self {
             conversation: run.conversation,
-            seq: run.first(),
+            seq: run.first_seq,
             at_ms: run.at_ms,
             author: run.sender_name.clone(),
             text: one_line(&body_text(run.bodies.first()?)),
@@ -35,12 +35,12 @@ impl Found {
     }
 
     fn in_chat(chat: &Chat, seq: Seq) -> Option<Self> {
-        let message = chat.known(seq).filter(|message| !chat.is_never_unread(message))?;
+        let message = chat.messages.find(seq).filter(|message| !chat.is_never_unread(message))?;
         Some(Self {
             conversation: chat.id?,
             seq,
             at_ms: message.at_ms,
-            author: chat.name_of(message.sender),
+            author: chat.roster.name_of(message.sender),
             text: one_line(chat.text_of(message)?),
         })
     }
@@ -48,16 +48,16 @@ impl Found {
 
 /// Opens a list of messages. The server fills it, or else the loaded messages do.
 pub(super) fn open_list(model: &mut Model, of: Collection, effects: &mut Vec<Effect>) {
-    let title = match (of, model.current()) {
+    let title = match (of, model.chats.current()) {
         (Collection::Pins(_), Some(chat)) => format!("pins of {}", chat.title),
         _ => "mentions and replies".to_owned(),
     };
-    let kind = ListKind::Messages { of, places: Vec::new() };
+    let kind = ListKind::Messages { of, targets: Vec::new() };
     model.overlays.open(Overlay::List(List::new(kind, title)));
     if !model.ready() && fill_with_loaded(model, of) {
         return;
     }
-    if model.ready() || model.details.is_some() {
+    if model.ready() || model.chats.details().is_some() {
         effects.push(Effect::Collect(of));
     } else {
         model.overlays.close(Layer::FullScreen);
@@ -77,10 +77,10 @@ fn fill_with_loaded(model: &mut Model, of: Collection) -> bool {
     let mut found = Vec::new();
     for chat in model.chats.iter().filter(|chat| chat.is_joined()) {
         let seqs: Vec<Seq> = match of {
-            Collection::Mentions => chat.mentioned.iter().rev().copied().collect(),
+            Collection::Mentions => chat.attention.mentioned().iter().rev().copied().collect(),
             Collection::Pins(room) if chat.id != Some(room) => continue,
             Collection::Pins(_) => {
-                pinned(chat).into_iter().rev().filter_map(|id| chat.seq_of(id)).collect()
+                pinned(chat).into_iter().rev().filter_map(|id| chat.messages.seq_of(id)).collect()
             }
         };
         found.extend(seqs.into_iter().filter_map(|seq| Found::in_chat(chat, seq)));
@@ -99,7 +99,7 @@ fn fill_with_loaded(model: &mut Model, of: Collection) -> bool {
 
 /// The pinned messages, the newest last. Until a server reports them, the loaded notes tell.
 fn pinned(chat: &Chat) -> Vec<MessageId> {
-    if chat.has_details {
+    if chat.attention.has_details {
         return chat.pins.iter().map(|pin| pin.message).collect();
     }
     let mut pinned = Vec::new();
@@ -125,72 +125,54 @@ fn fill(
     let invitations = invitations.map(|chat| {
         let detail = "new · you are invited".to_owned();
         (
-            Place { chat: chat.key, seq: None },
+            ListedMessage { chat: chat.key, seq: None },
             Entry { name: chat.title.clone(), detail, user: None },
         )
     });
     let messages = result.iter().flatten().filter_map(|found| entry(model, of, found));
-    let (places, entries) = invitations.chain(messages).unzip();
-    let waiting = ListKind::Messages { of, places: Vec::new() };
+    let (targets, entries) = invitations.chain(messages).unzip();
+    let waiting = ListKind::Messages { of, targets: Vec::new() };
     let list = list::fill(model, &waiting, result.map(|_| entries))?;
-    list.kind = ListKind::Messages { of, places };
+    list.kind = ListKind::Messages { of, targets };
     Some(list)
 }
 
-fn entry(model: &Model, of: Collection, found: &Found) -> Option<(Place, Entry)> {
-    let chat = model.chats.iter().find(|chat| chat.id == Some(found.conversation))?;
+fn entry(model: &Model, of: Collection, found: &Found) -> Option<(ListedMessage, Entry)> {
+    let chat = model.chats.by_id(found.conversation)?;
     let at = model.local(found.at_ms);
     let time = match at.date() == model.local(model.now_ms).date() {
         true => model.settings.clock.text(&at).trim_start().to_owned(),
         false => at.strftime("%-d %b").to_string(),
     };
-    let Found { author, text, .. } = found;
-    let (name, detail) = match of {
+    let (name, new) = match of {
         // `/unpin` counts the pins that a server has reported.
-        Collection::Pins(_) if !chat.has_details => {
-            ("-".to_owned(), format!("{time} · {author}: {text}"))
-        }
-        Collection::Pins(_) => {
-            let number = chat.pins.iter().rev().position(|pin| pin.seq == found.seq)? + 1;
-            (number.to_string(), format!("{time} · {author}: {text}"))
-        }
-        Collection::Mentions => {
-            let new = if found.seq > chat.read { "new · " } else { "" };
-            (chat.title.clone(), format!("{new}{time} · {author}: {text}"))
-        }
+        Collection::Pins(_) if !chat.attention.has_details => ("-".to_owned(), ""),
+        Collection::Pins(_) => (chat.pins.number_of(found.seq)?.to_string(), ""),
+        Collection::Mentions if found.seq > chat.read.upto => (chat.title.clone(), "new · "),
+        Collection::Mentions => (chat.title.clone(), ""),
     };
-    Some((Place { chat: chat.key, seq: Some(found.seq) }, Entry { name, detail, user: None }))
-}
-
-/// Goes to an entry of a list of messages.
-pub(super) fn go(model: &mut Model, Place { chat, seq }: Place) {
-    let Some(id) = model.chat_mut(chat).and_then(|chat| chat.id) else { return };
-    match seq.map(|seq| jump::to_message(model, id, seq)) {
-        None => navigation::open(model, chat),
-        Some(Err(why)) => model.show_error(why),
-        Some(Ok(())) => {}
-    }
+    let detail = format!("{new}{time} · {}: {}", found.author, found.text);
+    Some((
+        ListedMessage { chat: chat.key, seq: Some(found.seq) },
+        Entry { name, detail, user: None },
+    ))
 }
 
 /// Opens the thread of a message, and asks the server for what is not loaded.
-pub(super) fn open_thread(
-    model: &mut Model,
-    at: At,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+pub(super) fn open_thread(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outcome {
     let is_ready = model.ready();
-    let chat = model.current_mut().ok_or("No conversation is open")?;
+    let chat = model.chats.current_mut().ok_or("No conversation is open")?;
     let At::Committed(seq) = at else {
         return Err("That message has not been sent yet".to_owned());
     };
     let message = chat.messages.get(&seq).filter(|message| !message.is_note());
     let message = message.ok_or("Only messages have threads")?.id;
-    chat.open_thread(message);
+    chat.viewport.open_thread(&chat.messages, message);
     if chat.is_fully_loaded() {
         return Ok(());
     }
     let Some(conversation) = chat.id else { return Ok(()) };
-    match &mut chat.thread {
+    match &mut chat.viewport.thread {
         Some(thread) if is_ready => {
             thread.is_loading = true;
             effects.push(Effect::Thread { conversation, message, as_of: chat.last_seq });
@@ -207,7 +189,8 @@ pub(super) fn on_thread(
     as_of: Seq,
     result: Result<Vec<Run>, ClientError>,
 ) {
-    let Some(key) = model.current().filter(|chat| chat.is_in_thread(message)).map(|it| it.key)
+    let Some(key) =
+        model.chats.current().filter(|chat| chat.viewport.is_in_thread(message)).map(|it| it.key)
     else {
         return;
     };
@@ -216,21 +199,20 @@ pub(super) fn on_thread(
         Vec::new()
     });
     put_thread(model, key, &runs, as_of);
-    let Some(chat) = model.chat_mut(key) else { return };
-    let view = (chat.scroll, chat.selection.take());
-    chat.open_thread(message);
-    (chat.scroll, chat.selection) = view;
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
+    let view = (chat.viewport.scroll, chat.viewport.selection.take());
+    chat.viewport.open_thread(&chat.messages, message);
+    (chat.viewport.scroll, chat.viewport.selection) = view;
 }
 
 /// Puts the messages into the timeline, but not their changes: each would split a gap.
 fn put_thread(model: &mut Model, key: ChatKey, runs: &[Run], as_of: Seq) {
-    let me = model.me;
     for run in runs {
         let messages = messages_of(model, key, run);
         let is_change = messages.iter().any(|(_, message)| message.is_change());
         let to = if is_change { Seq::ZERO } else { Seq::MAX };
-        if let Some(chat) = model.chat_mut(key) {
-            chat.put_answer(me, messages, PageRequest { to, as_of });
+        if let Some(chat) = model.chats.by_key_mut(key) {
+            chat.put_answer(model.me, messages, PageRequest { to, as_of });
         }
     }
 }

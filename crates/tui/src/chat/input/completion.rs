@@ -18,7 +18,7 @@ const RECENT: usize = 200;
 const BEFORE_WORD: [char; 4] = [',', '(', '[', '"'];
 
 /// The word before the cursor.
-struct Typed<'a> {
+struct TypedWord<'a> {
     /// The input before the word and its sign.
     before: &'a str,
     /// Whether it has an `@`.
@@ -27,7 +27,7 @@ struct Typed<'a> {
     word: &'a str,
 }
 
-impl<'a> Typed<'a> {
+impl<'a> TypedWord<'a> {
     fn of(model: &'a Model) -> Self {
         let text = model.editor().before_cursor();
         let before =
@@ -46,13 +46,13 @@ impl<'a> Typed<'a> {
     }
 
     /// The candidates that begin with the word, each once, and an equal one first.
-    fn matching(&self, known: impl IntoIterator<Item = String>) -> Vec<Word> {
+    fn matching(&self, candidates: impl IntoIterator<Item = String>) -> Vec<Word> {
         let word = self.word.to_lowercase();
         let mut seen = BTreeSet::new();
-        let fits = known.into_iter().filter(|text| text.to_lowercase().starts_with(&word));
+        let fits = candidates.into_iter().filter(|text| text.to_lowercase().starts_with(&word));
         let new = fits.filter(|text| seen.insert(text.clone()));
         let mut words: Vec<_> = new.map(|text| Word { shown: text.clone(), text }).collect();
-        words.sort_by_key(|known| known.text != word);
+        words.sort_by_key(|candidate| candidate.text != word);
         words
     }
 }
@@ -64,7 +64,7 @@ pub(super) fn complete(model: &mut Model, effects: &mut Vec<Effect>) {
         let path = paths::first(typed).0;
         return effects.push(Effect::File(FileEffect::Complete { input, path }));
     }
-    let typed = Typed::of(model);
+    let typed = TypedWord::of(model);
     if let Some(name) = typed.word.strip_prefix(':').filter(|name| !name.is_empty()) {
         let found = emoji::beginning(&name.to_lowercase());
         return complete_emoji(model, typed.word.len(), &found);
@@ -97,26 +97,26 @@ pub(super) fn complete(model: &mut Model, effects: &mut Vec<Effect>) {
 
 /// After `/topic ` or `/name `, inserts the text to edit.
 fn insert_present_value(model: &mut Model) {
-    let room = model.current().and_then(|chat| chat.room.as_ref());
+    let room = model.chats.current().and_then(|chat| chat.room.as_ref());
     let value = match (commands::call(&model.editor().as_typed()), room) {
         // Its first word would name another room.
         (Some(Call::Topic { room: "", text: "" }), Some(room))
             if room.info.topic.starts_with('#') =>
         {
-            format!("{} {}", model.current().map_or("", |chat| &chat.title), room.info.topic)
+            format!("{} {}", model.chats.current().map_or("", |chat| &chat.title), room.info.topic)
         }
         (Some(Call::Topic { room: "", text: "" }), Some(room)) => room.info.topic.clone(),
-        (Some(Call::Name { text: "" }), _) => model.full_name(model.me).to_owned(),
+        (Some(Call::Name { text: "" }), _) => model.people.full_name(model.me).to_owned(),
         _ => return,
     };
     model.editor_mut().insert_text(&value);
 }
 
 /// Whether the word is outside of code, in a message for a room.
-fn may_mention(model: &Model, typed: &Typed<'_>) -> bool {
+fn may_mention(model: &Model, typed: &TypedWord<'_>) -> bool {
     let recipient = match commands::call(typed.before) {
         Some(Call::Msg { name, .. }) => name,
-        _ => model.current().map_or("", |chat| &chat.title),
+        _ => model.chats.current().map_or("", |chat| &chat.title),
     };
     recipient.starts_with('#') && !markup::ends_in_code(typed.before)
 }
@@ -128,7 +128,7 @@ fn as_mention(word: Word) -> Word {
 /// Lists the names that fit while one is typed after an `@`. The input stays as it is until the
 /// user chooses one.
 pub(super) fn offer(model: &mut Model) {
-    let typed = Typed::of(model);
+    let typed = TypedWord::of(model);
     if !typed.has_sign || markup::ends_in_code(typed.before) || model.overlays.has(Layer::Search) {
         return;
     }
@@ -138,12 +138,14 @@ pub(super) fn offer(model: &mut Model) {
     }
 }
 
-/// What the word may become, the most likely first. Names have no other source.
-fn candidates(model: &Model, typed: &Typed<'_>) -> Vec<Word> {
+/// The completions of the word, the most likely first. Names have no other source.
+fn candidates(model: &Model, typed: &TypedWord<'_>) -> Vec<Word> {
     let here = || {
         // A whole name stays, also if it is the beginning of a member's.
         let whole = Some(typed.word.to_lowercase()).filter(|name| model.user_named(name).is_some());
-        typed.matching(model.current().map(people).unwrap_or_default().into_iter().chain(whole))
+        typed.matching(
+            model.chats.current().map(people).unwrap_or_default().into_iter().chain(whole),
+        )
     };
     let users = || {
         let peers = model.chats.iter().map(|chat| chat.title.clone());
@@ -183,7 +185,7 @@ fn by_full_name(model: &Model, word: &str) -> Vec<Word> {
 
 /// Completes the name of a room, given those that the servers know.
 pub(super) fn complete_room(model: &mut Model, mut rooms: Vec<String>) {
-    let typed = Typed::of(model);
+    let typed = TypedWord::of(model);
     rooms.extend(own_rooms(model));
     if !typed.word.starts_with('#') {
         rooms.iter_mut().for_each(|name| name.replace_range(..1, ""));
@@ -213,7 +215,7 @@ pub(super) fn complete_path(model: &mut Model, input: &str, found: &[String]) {
         return;
     }
     let length = typed.len();
-    let known = paths::first(typed).0.len();
+    let typed_bytes = paths::first(typed).0.len();
     let common = common_beginning(found.iter().map(String::as_str));
     match found {
         [] => model.show_info("No file begins like this"),
@@ -221,7 +223,7 @@ pub(super) fn complete_path(model: &mut Model, input: &str, found: &[String]) {
             model.editor_mut().replace_before(length, &paths::escaped(path));
             model.editor_mut().end_word();
         }
-        _ if common.len() > known => {
+        _ if common.len() > typed_bytes => {
             model.editor_mut().replace_before(length, &paths::escaped(common))
         }
         _ => {
@@ -254,10 +256,9 @@ fn people(chat: &Chat) -> Vec<String> {
         }
     }
     // Skip senders whose name is unknown, which appear as `user N`.
-    let speakers = speakers.into_iter().map(|user| chat.name_of(user));
+    let speakers = speakers.into_iter().map(|user| chat.roster.name_of(user));
     let speakers = speakers.filter(|name| !name.contains(' '));
-    let members = chat.members.iter().map(|member| member.name.clone());
-    speakers.chain(members).chain(chat.names.values().cloned()).collect()
+    speakers.chain(chat.roster.names().cloned()).collect()
 }
 
 /// Replaces the `length` bytes before the cursor by the only emoji that fits, or lets the user
@@ -267,10 +268,9 @@ fn complete_emoji(model: &mut Model, length: usize, found: &[(&str, &str)]) {
         [] => model.show_info("No emoji has this name"),
         [(_, emoji)] => model.editor_mut().replace_before(length, emoji),
         _ => {
-            let word = |(name, emoji): &(&str, &str)| {
-                let text = (*emoji).to_owned();
-                let shown = format!("{emoji} {name}");
-                Word { text, shown }
+            let word = |(name, emoji): &(&str, &str)| Word {
+                text: (*emoji).to_owned(),
+                shown: format!("{emoji} {name}"),
             };
             choice::open(model, length, found.iter().map(word).collect());
         }
@@ -280,7 +280,7 @@ fn complete_emoji(model: &mut Model, length: usize, found: &[(&str, &str)]) {
 /// Completes the word to the common beginning of its candidates. If it is that already, the user
 /// may choose.
 fn finish(model: &mut Model, words: Vec<Word>) {
-    let length = Typed::of(model).word.len();
+    let length = TypedWord::of(model).word.len();
     if words.is_empty() {
         return;
     }

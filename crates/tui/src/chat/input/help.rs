@@ -1,18 +1,18 @@
 //! Opens, filters and scrolls the help.
 
+use super::message_actions;
 use crate::chat::model::Model;
-use crate::chat::model::filter::Filter;
-use crate::chat::model::overlay::{Layer, Overlay};
+use crate::chat::model::overlay::{Help, Layer, Overlay};
 use crate::chat::view::help::last_page;
 use crate::keymap::Action;
 
 pub(super) fn open(model: &mut Model, filter: &str) {
-    model.overlays.open(Overlay::Help { first_line: 0, filter: Filter::new(filter) });
+    model.overlays.open(Overlay::Help(message_actions::help(filter)));
 }
 
 /// Returns false if the help is not open.
 pub(super) fn type_text(model: &mut Model, text: &str) -> bool {
-    let Some(Overlay::Help { first_line, filter }) = model.overlays.front_mut() else {
+    let Some(Overlay::Help(Help { first_line, filter, .. })) = model.overlays.front_mut() else {
         return false;
     };
     if text == " " && filter.text().is_empty() {
@@ -26,9 +26,9 @@ pub(super) fn type_text(model: &mut Model, text: &str) -> bool {
 
 /// Returns true if the key has its usual meaning.
 pub(super) fn press(model: &mut Model, action: Action) -> bool {
-    let page = model.size.1.saturating_sub(4).max(1);
+    let page = model.terminal.size.1.saturating_sub(4).max(1);
     let last = last_page(model);
-    let Some(Overlay::Help { first_line, filter }) = model.overlays.front_mut() else {
+    let Some(Overlay::Help(Help { first_line, filter, .. })) = model.overlays.front_mut() else {
         return true;
     };
     let to = match action {

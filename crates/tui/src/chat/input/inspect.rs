@@ -10,8 +10,8 @@ use rustchat_client_core::Saved;
 
 /// Shows what this screen knows about a message, and asks the servers for the rest.
 pub(super) fn ask(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
-    let Some(chat) = model.current() else { return };
-    let mut details = vec![known(model, chat, at)];
+    let Some(chat) = model.chats.current() else { return };
+    let mut details = vec![local_details(model, chat, at)];
     if model.ready()
         && let (At::Committed(seq), Some(conversation)) = (at, chat.id)
     {
@@ -23,21 +23,23 @@ pub(super) fn ask(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
 
 /// Handles the answer to [`Effect::Inspect`], unless the user has moved on.
 pub(super) fn on_answer(model: &mut Model, key: ChatKey, seq: Seq, saved: &Saved) {
-    let selection = model.current().filter(|chat| chat.key == key).and_then(Chat::selected);
-    let known = selection.filter(|selection| selection.at == At::Committed(seq));
-    if let Some(known) = known.and_then(|selection| selection.details.first().cloned()) {
-        show(model, vec![known, words(saved)]);
+    let selection = model.chats.current().filter(|chat| chat.key == key).and_then(Chat::selected);
+    let selection = selection.filter(|selection| selection.at == At::Committed(seq));
+    if let Some(local) = selection.and_then(|selection| selection.details.first().cloned()) {
+        show(model, vec![local, words(saved)]);
     }
 }
 
 fn show(model: &mut Model, details: Vec<String>) {
-    if let Some(selection) = model.current_mut().and_then(|chat| chat.selection.as_mut()) {
+    if let Some(selection) =
+        model.chats.current_mut().and_then(|chat| chat.viewport.selection.as_mut())
+    {
         selection.details = details;
     }
     selection::show(model);
 }
 
-fn known(model: &Model, chat: &Chat, at: At) -> String {
+fn local_details(model: &Model, chat: &Chat, at: At) -> String {
     let (reference, at_ms, id) = match at {
         At::Committed(seq) => {
             let message = chat.messages.get(&seq);
@@ -45,7 +47,7 @@ fn known(model: &Model, chat: &Chat, at: At) -> String {
             (format!("{}/{seq}", chat.title), at_ms, id)
         }
         At::Unsent(id) => {
-            let at_ms = chat.pending.get(&id).map(|pending| pending.at_ms);
+            let at_ms = chat.own.pending.get(&id).map(|pending| pending.at_ms);
             (format!("for {}", chat.title), at_ms, None)
         }
     };
@@ -55,7 +57,7 @@ fn known(model: &Model, chat: &Chat, at: At) -> String {
     parts.into_iter().flatten().collect::<Vec<_>>().join(" · ")
 }
 
-/// Where a message is saved, in words.
+/// Says where a message is saved.
 fn words(saved: &Saved) -> String {
     let Saved { index, at_most, term, on, servers } = saved;
     let most = if *at_most { " at most" } else { "" };

@@ -1,16 +1,17 @@
 //! Answering, editing and deleting messages, and reacting to them. An answer, an edit or a reaction
 //! is written in the input, like any message.
 
+use super::Outcome;
 use super::sending::write;
 use crate::chat::effect::Effect;
-use crate::chat::model::files::caption;
+use crate::chat::model::conversation::message::MessageText;
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{At, Chat, ChatKey, IntentKind, Message, Model};
 use crate::chat::text::{emoji, long};
 use crate::chat::view::hints::{self, intent_summary};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
-use rustchat_chat::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::LocalId;
 
@@ -19,7 +20,7 @@ const EDITED: &str = "Edited. Earlier versions stay in exports; only /delete rem
 
 /// The open conversation and its message or topic at `at`, if that is committed and not deleted.
 fn committed(model: &Model, at: At) -> Result<(&Chat, &Message), String> {
-    let chat = model.current().ok_or("No conversation is open")?;
+    let chat = model.chats.current().ok_or("No conversation is open")?;
     let At::Committed(seq) = at else {
         return Err("That message has not been sent yet".to_owned());
     };
@@ -38,49 +39,49 @@ pub(super) fn committed_text(model: &Model, at: At) -> Result<(&Chat, &Message),
 
 fn begin(model: &mut Model, kind: IntentKind, message: MessageId, text: &str) {
     end_selection(model);
-    if let Some(chat) = model.current_mut() {
-        chat.intend(kind, message, text);
+    if let Some(chat) = model.chats.current_mut() {
+        chat.draft.intend(kind, message, text);
     }
-    if model.is_plain && kind == IntentKind::Reply {
+    if model.terminal.is_plain && kind == IntentKind::Reply {
         let text = intent_summary(model).unwrap_or_default();
         model.show_info(text);
     }
 }
 
 /// Makes the next text that is sent a reply to this message.
-pub(super) fn reply(model: &mut Model, at: At) -> Result<(), String> {
+pub(super) fn reply(model: &mut Model, at: At) -> Outcome {
     let id = committed_text(model, at)?.1.id;
     begin(model, IntentKind::Reply, id, "");
     Ok(())
 }
 
 /// Puts a message of the user into the input. What is sent then replaces it.
-pub(super) fn edit(model: &mut Model, at: At) -> Result<(), String> {
+pub(super) fn edit(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outcome {
+    if let At::Unsent(id) = at {
+        end_selection(model);
+        return edit_unsent(model, id, effects);
+    }
     let (chat, message) = committed_text(model, at)?;
     if Some(message.sender) != model.me {
         return Err("Only the author can edit a message".to_owned());
     }
     let id = message.id;
-    let text = caption(chat.text_of(message).unwrap_or_default()).to_owned();
+    let text = chat.present_text(message).map_or("", MessageText::caption).to_owned();
     begin(model, IntentKind::Edit, id, &text);
     Ok(())
 }
 
 /// Withdraws a message of the open conversation, and puts it into the input.
-pub(super) fn edit_unsent(
-    model: &Model,
-    id: LocalId,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
-    if model.uploads.contains_key(&id) {
+pub(super) fn edit_unsent(model: &Model, id: LocalId, effects: &mut Vec<Effect>) -> Outcome {
+    if model.transfers.upload(id).is_some() {
         return Err("A caption can be edited once its file is sent. /discard cancels it".to_owned());
     }
-    effects.push(Effect::Withdraw { ids: vec![id], edit: model.open });
+    effects.push(Effect::Withdraw { ids: vec![id], edit: model.chats.open_key() });
     Ok(())
 }
 
 /// Lets the user type a reaction.
-pub(super) fn react(model: &mut Model, at: At) -> Result<(), String> {
+pub(super) fn react(model: &mut Model, at: At) -> Outcome {
     let id = committed_text(model, at)?.1.id;
     // Tab completes the name of an emoji.
     begin(model, IntentKind::React, id, ":");
@@ -105,10 +106,10 @@ fn deletable(model: &Model, at: At) -> Result<(&Chat, MessageId), String> {
 pub(super) fn deletion_question(model: &Model, at: At, again: &str) -> Result<String, String> {
     let (chat, id) = deletable(model, at)?;
     let question = |text: &str| format!("Deletes \"{text}\" for everybody: {again}");
-    Ok(question(&hints::fitted(model, &chat.quoted(model.me, &model.name, id), &question(""))))
+    Ok(question(&hints::fitted(model, &model.quoted(chat, id), &question(""))))
 }
 
-pub(super) fn delete(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Result<(), String> {
+pub(super) fn delete(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outcome {
     let (chat, id) = deletable(model, at)?;
     let key = chat.key;
     let texts = chat.own_texts(model.me, id);
@@ -124,7 +125,7 @@ pub(super) fn send_reaction(
     message: MessageId,
     text: &str,
     effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+) -> Outcome {
     let text = text.trim();
     // The input begins with a colon, and many people type another one.
     let text = text.strip_prefix(':').filter(|rest| rest.starts_with(':')).unwrap_or(text);
@@ -132,9 +133,8 @@ pub(super) fn send_reaction(
     if text.len() > limits::REACTION_BYTES || text.contains('\n') {
         return Err("A reaction is an emoji or a word".to_owned());
     }
-    let me = model.me;
-    let chat = model.chat_mut(key).ok_or("This conversation is gone")?;
-    let bodies = match chat.own_reactions(me, message, text).as_slice() {
+    let chat = model.chats.by_key_mut(key).ok_or("This conversation is gone")?;
+    let bodies = match chat.own_reactions(model.me, message, text).as_slice() {
         [] => vec![Body::reaction(text, message)],
         own => own.iter().copied().map(Body::deletion).collect(),
     };
@@ -144,21 +144,22 @@ pub(super) fn send_reaction(
 
 /// Sends an edit or a reaction from the input. Returns false if the input holds neither.
 pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> bool {
-    let Some((key, intent)) = model.current().and_then(|c| Some((c.key, c.intent.clone()?))) else {
+    let Some((key, intent)) =
+        model.chats.current().and_then(|c| Some((c.key, c.draft.intent.clone()?)))
+    else {
         return false;
     };
-    let text = &match model.current().and_then(Chat::edited_file_line) {
-        Some(line) if text.trim().is_empty() => line.to_owned(),
-        Some(line) => format!("{text}\n{line}"),
+    let text = &match model.chats.current().and_then(Chat::edited_file) {
+        Some(file) if text.trim().is_empty() => file.to_string(),
+        Some(file) => format!("{text}\n{file}"),
         None => text.to_owned(),
     };
     let done = match intent.kind {
         IntentKind::Reply => return false,
         IntentKind::React => send_reaction(model, key, intent.message, text, effects),
         IntentKind::Edit if long::fits(text) => {
-            let chat = model.current();
-            let before =
-                chat.and_then(|chat| chat.text_of(chat.known(chat.seq_of(intent.message)?)?));
+            let chat = model.chats.current();
+            let before = chat.and_then(|chat| chat.text_of(chat.messages.by_id(intent.message)?));
             if before != Some(text.as_str()) {
                 write(model, key, vec![Body::edit(text.as_str(), intent.message)], effects);
                 model.show_info(EDITED);
@@ -172,8 +173,8 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
     };
     match done {
         Ok(()) => {
-            if let Some(chat) = model.chat_mut(key) {
-                chat.forget_intent();
+            if let Some(chat) = model.chats.by_key_mut(key) {
+                chat.draft.forget_intent();
             }
         }
         Err(why) => model.show_error(why),
@@ -184,13 +185,14 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
 /// Converts texts from the input to bodies. If a reply is in progress or a thread is open, the
 /// first body is a reply.
 pub(super) fn messages(model: &mut Model, key: ChatKey, texts: Vec<String>) -> Vec<Body> {
-    answers(texts, model.chat_mut(key).and_then(take_answered))
+    answers(texts, model.chats.by_key_mut(key).and_then(take_answered))
 }
 
 /// The message that the next one answers. Ends a reply in progress.
 pub(super) fn take_answered(chat: &mut Chat) -> Option<MessageId> {
-    let intended = chat.intent.take_if(|intent| intent.kind == IntentKind::Reply);
-    intended.map(|intent| intent.message).or(chat.thread.as_ref().map(|thread| thread.root))
+    let intended = chat.draft.intent.take_if(|intent| intent.kind == IntentKind::Reply);
+    let root = chat.viewport.thread.as_ref().map(|thread| thread.root);
+    intended.map(|intent| intent.message).or(root)
 }
 
 /// Converts texts to bodies, of which the first one replies to `message`.
@@ -205,16 +207,16 @@ pub(super) fn answers(texts: Vec<String>, mut message: Option<MessageId>) -> Vec
 /// Restores the intent of a withdrawn message. Returns false if the caller still has to restore its
 /// text, as for ordinary messages and replies.
 pub(super) fn restore(model: &mut Model, key: ChatKey, body: &Body) -> bool {
-    let Some(chat) = model.chat_mut(key) else { return false };
-    chat.cancel_change();
+    let Some(chat) = model.chats.by_key_mut(key) else { return false };
+    chat.draft.cancel_change();
     let Some(message) = body.refers_to else { return false };
-    let text = String::from_utf8_lossy(&body.data);
+    let text = String::from_utf8_lossy(body.caption());
     match body.kind {
-        KIND_EDIT => chat.intend(IntentKind::Edit, message, caption(&text)),
-        KIND_REACTION => chat.intend(IntentKind::React, message, &text),
-        KIND_DELETION => {}
+        BodyKind::Edit => chat.draft.intend(IntentKind::Edit, message, &text),
+        BodyKind::Reaction => chat.draft.intend(IntentKind::React, message, &text),
+        BodyKind::Deletion => {}
         _ => {
-            chat.intend(IntentKind::Reply, message, "");
+            chat.draft.intend(IntentKind::Reply, message, "");
             // The caller restores the text, as for any message.
             return false;
         }

@@ -10,7 +10,7 @@ use crate::chat::model::commands::{Call, call};
 use crate::chat::model::list::Collection;
 use crate::chat::model::overlay::{Confirmation, Layer, Overlay};
 use crate::chat::model::selection::end_selection;
-use crate::chat::model::{Chat, Model, Scroll};
+use crate::chat::model::{Chat, ChatKey, Model, Scroll};
 use crate::chat::text::bundle;
 use crate::chat::view::layout::input_width;
 use crate::editor::{Edit, Editor, is_command, unescaped};
@@ -23,7 +23,7 @@ use rustchat_chat::rows::RoomRole;
 const QUIT_MS: u64 = 2_000;
 
 pub(super) fn press(model: &mut Model, key: KeyEvent, effects: &mut Vec<Effect>) {
-    model.jump = None;
+    model.navigation.jump = None;
     let action = model.settings.keymap.action(key);
     if !matches!(action, Some(Action::Interrupt | Action::DeleteOrQuit)) {
         model.activity.quit_until_ms = 0;
@@ -35,7 +35,7 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, effects: &mut Vec<Effect>)
         return;
     }
     let passes = match model.overlays.front() {
-        Some(Overlay::Help { .. }) => action.is_some_and(|it| help::press(model, it)),
+        Some(Overlay::Help(_)) => action.is_some_and(|it| help::press(model, it)),
         Some(Overlay::List(_)) => action.is_some_and(|it| list::press(model, it, effects)),
         Some(Overlay::Viewer(_)) => viewer::press(model, key, action, effects),
         _ => true,
@@ -70,11 +70,11 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
         Action::Complete => completion::complete(model, effects),
         Action::Next => navigation::step(model, 1),
         Action::Previous => navigation::step(model, -1),
-        Action::Nth(n) => match model.nth(n.into()) {
+        Action::Nth(n) => match model.chats.nth(n.into()) {
             Some(chat) => navigation::open(model, chat.key),
             None => model.show_info(format!("No conversation {n}")),
         },
-        Action::Last => match model.last {
+        Action::Last => match model.chats.previous() {
             Some(key) => navigation::open(model, key),
             None => model.show_info("No other conversation was open"),
         },
@@ -99,7 +99,7 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
         }
         Action::Escape if model.flash.take().is_some() => {}
         Action::Escape if forget_intent(model) => {}
-        Action::Escape if model.current_mut().is_some_and(Chat::close_thread) => {}
+        Action::Escape if model.close_thread() => {}
         Action::Escape => navigation::scroll_to(model, Scroll::Bottom),
         Action::Help => help::open(model, ""),
         Action::Switcher => switcher::open(model, ""),
@@ -129,14 +129,14 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
 
 /// Removes the attachment, or else the intent. Returns false if there was neither.
 fn forget_intent(model: &mut Model) -> bool {
-    !model.overlays.has(Layer::Search)
-        && model.current_mut().is_some_and(|chat| chat.detach() || chat.forget_intent())
+    let Some(Chat { draft, .. }) = model.chats.current_mut() else { return false };
+    !model.overlays.has(Layer::Search) && (draft.detach() || draft.forget_intent())
 }
 
 fn change(model: &mut Model, edit: Edit) {
-    let mut cut = std::mem::take(&mut model.cut);
+    let mut cut = std::mem::take(&mut model.input.cut);
     model.editor_mut().edit(edit, &mut cut);
-    model.cut = cut;
+    model.input.cut = cut;
     if edit == Edit::DeleteBack {
         completion::offer(model);
     }
@@ -148,7 +148,7 @@ fn ask_quit(model: &mut Model, effects: &mut Vec<Effect>) {
         return;
     }
     model.activity.quit_until_ms = model.now_ms + QUIT_MS;
-    let waiting = match model.unsent().waiting {
+    let waiting = match model.chats.unsent().waiting {
         0 => String::new(),
         1 => ". 1 message waits here and goes out next time".to_owned(),
         n => format!(". {n} messages wait here and go out next time"),
@@ -161,7 +161,7 @@ fn ask_quit(model: &mut Model, effects: &mut Vec<Effect>) {
 /// `previous_ms` is the time of the line before.
 pub(super) fn line(model: &mut Model, text: &str, previous_ms: u64, effects: &mut Vec<Effect>) {
     model.overlays.close(Layer::FullScreen);
-    model.jump = None;
+    model.navigation.jump = None;
     let goes_on = model.editor().text().ends_with('\n');
     if is_command(text) && !goes_on {
         sending::set_aside(model);
@@ -182,21 +182,22 @@ pub(super) fn line(model: &mut Model, text: &str, previous_ms: u64, effects: &mu
         return model.show_info(question);
     }
     enter(model, effects);
-    sending::restore_draft(model);
+    model.input.restore_draft(&mut model.chats);
 }
 
 /// Handles Enter: runs a command or sends the text. On an error, the text stays.
 fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
     let text = model.editor().as_typed();
     let has_file = |chat: &Chat| {
-        !chat.attached().is_empty() || !model.is_plain && chat.edited_file_line().is_some()
+        !chat.draft.attached().is_empty()
+            || !model.terminal.is_plain && chat.edited_file().is_some()
     };
-    if text.trim().is_empty() && !model.current().is_some_and(has_file) {
-        if model.is_plain && forget_intent(model) {
+    if text.trim().is_empty() && !model.chats.current().is_some_and(has_file) {
+        if model.terminal.is_plain && forget_intent(model) {
             return model.show_info("Cancelled. Your next line is an ordinary message");
         }
         let invited = |chat: &&Chat| chat.role() == Some(RoomRole::Invited);
-        if let Some(name) = model.current().filter(invited).map(|chat| chat.title.clone()) {
+        if let Some(name) = model.chats.current().filter(invited).map(|chat| chat.title.clone()) {
             rooms::join(model, &name, effects);
         }
         return;
@@ -212,13 +213,11 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
         model.overlays.open(Overlay::Confirmation(Confirmation::Command(text)));
         return;
     }
-    let Some(key) = model.open else {
+    let Some(key) = model.chats.open_key() else {
         model.show_error("No conversation is open. /msg NAME starts one");
         return;
     };
-    let missing =
-        |chat: &Chat| chat.unresolved.as_ref().is_some_and(|unresolved| unresolved.missing);
-    if let Some(chat) = model.current().filter(|chat| missing(chat)) {
+    if let Some(chat) = model.chats.current().filter(|chat| chat.is_missing()) {
         let title = chat.title.clone();
         model.show_error(if title.starts_with('#') {
             lookups::no_room(&title)
@@ -227,7 +226,7 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
         });
         return;
     }
-    if let Some(why) = model.current().and_then(rooms::why_closed) {
+    if let Some(why) = model.chats.current().and_then(rooms::why_closed) {
         model.show_error(why);
         return;
     }
@@ -238,15 +237,15 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
         Ok(texts) => texts,
         Err(why) => {
             // The offer needs Tab, which plain mode does not handle.
-            model.show_error(if model.is_plain { why } else { bundle::offer(body(&text)) });
+            model.show_error(if model.terminal.is_plain {
+                why
+            } else {
+                bundle::offer(body(&text))
+            });
             return;
         }
     };
-    model.overlays.close(Layer::Confirmation);
-    model.flash = None;
-    drop(model.editor_mut().take());
-    let bodies = intent::messages(model, key, texts);
-    write(model, key, bodies, effects);
+    send(model, key, texts, effects);
 }
 
 /// Why a text may have been meant as a command. A paste is usually a path or code, but a pasted
@@ -273,8 +272,12 @@ fn body(text: &str) -> &str {
 
 /// Sends a text that is too long for one message as a [`bundle`] of parts.
 fn send_folded(model: &mut Model, effects: &mut Vec<Effect>) {
-    let Some(key) = model.open else { return };
+    let Some(key) = model.chats.open_key() else { return };
     let texts = bundle::split(body(&model.editor().as_typed()));
+    send(model, key, texts, effects);
+}
+
+fn send(model: &mut Model, key: ChatKey, texts: Vec<String>, effects: &mut Vec<Effect>) {
     model.overlays.close(Layer::Confirmation);
     model.flash = None;
     drop(model.editor_mut().take());

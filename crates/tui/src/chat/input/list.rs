@@ -2,12 +2,11 @@
 
 use super::events::members;
 use super::rooms::join;
-use super::{catch_up, completion, navigation, queue, switcher};
+use super::{completion, jump, navigation, queue, switcher};
 use crate::chat::effect::{Effect, RoomsFor};
-use crate::chat::model::list::{Entry, List, ListKind};
+use crate::chat::model::list::{Entry, List, ListKind, ListedMessage};
 use crate::chat::model::overlay::{Layer, Overlay};
-use crate::chat::model::room::Room;
-use crate::chat::model::{Chat, Model};
+use crate::chat::model::{Chat, Model, Room};
 use crate::chat::text::names::rank;
 use crate::editor::Edit;
 use crate::keymap::Action;
@@ -42,9 +41,9 @@ pub(super) fn open_members(
 
 /// Requests rooms to offer to a user without conversations.
 pub(super) fn request_offers(model: &mut Model) -> Option<Effect> {
-    let asks = model.ready() && model.chats.is_empty() && model.offers.is_none();
+    let asks = model.ready() && model.chats.is_empty() && model.navigation.offers.is_none();
     asks.then(|| {
-        model.offers = Some(Vec::new());
+        model.navigation.offers = Some(Vec::new());
         Effect::Rooms { search: String::new(), purpose: RoomsFor::Welcome }
     })
 }
@@ -64,7 +63,7 @@ pub(super) fn on_rooms(
             }
             fill(model, &ListKind::Rooms(search.to_owned()), rooms);
         }
-        (RoomsFor::Welcome, Ok(rooms)) => model.offers = Some(rooms),
+        (RoomsFor::Welcome, Ok(rooms)) => model.navigation.offers = Some(rooms),
         (RoomsFor::Completion(text), Ok(rooms)) if model.editor().before_cursor() == text => {
             completion::complete_room(model, rooms.into_iter().map(|room| room.name).collect());
         }
@@ -81,12 +80,12 @@ pub(super) fn on_members(
     if let Ok(all) = &result {
         members::learn(model, room, all);
     }
-    let last = model.by_id(room).and_then(|chat| last_message(chat));
-    let me = model.me;
+    let last = model.chats.by_id_mut(room).and_then(|chat| last_message(chat));
     let entries = result.map(|mut all| {
         all.sort_by(|a, b| (Reverse(a.role), &a.name).cmp(&(Reverse(b.role), &b.name)));
-        let last = |user: UserId| if Some(user) == me { None } else { last };
-        let entry = |it: &Member| Entry::of_member(it, &model.about(Some(it.user)), last(it.user));
+        let last = |user: UserId| if Some(user) == model.me { None } else { last };
+        let entry =
+            |it: &Member| Entry::of_member(it, &model.people.about(Some(it.user)), last(it.user));
         all.iter().map(entry).collect()
     });
     fill(model, &ListKind::Members(room), entries);
@@ -95,7 +94,7 @@ pub(super) fn on_members(
 /// Sequence number of the user's last message, if the members share how far they have read.
 fn last_message(chat: &Chat) -> Option<Seq> {
     let is_shared = chat.room.as_ref().is_some_and(Room::shares_markers);
-    (is_shared && chat.last_own > Seq::ZERO).then_some(chat.last_own)
+    (is_shared && chat.own.last > Seq::ZERO).then_some(chat.own.last)
 }
 
 /// Fills the open list if it waits for this answer, and returns it.
@@ -115,7 +114,7 @@ pub(super) fn fill<'a>(
 /// Adds text to the filter. Returns false if no list is open.
 pub(super) fn type_text(model: &mut Model, text: &str) -> bool {
     // In plain mode, a list is open only until it is printed.
-    if model.is_plain {
+    if model.terminal.is_plain {
         return false;
     }
     let Some(list) = model.overlays.list_mut() else { return false };
@@ -130,7 +129,7 @@ pub(super) fn press(model: &mut Model, action: Action, effects: &mut Vec<Effect>
     if queue::press(model, action, effects) {
         return false;
     }
-    let page = usize::from(model.size.1.saturating_sub(2)).max(1);
+    let page = usize::from(model.terminal.size.1.saturating_sub(2)).max(1);
     let Some(list) = model.overlays.list_mut() else { return true };
     let at = list.selected;
     match action {
@@ -163,11 +162,11 @@ pub(super) fn press(model: &mut Model, action: Action, effects: &mut Vec<Effect>
 fn choose(model: &mut Model, effects: &mut Vec<Effect>) {
     let Some(list) = model.overlays.list() else { return };
     let Some(index) = list.chosen() else { return };
-    if let ListKind::Messages { places, .. } = &list.kind
-        && let Some(&place) = places.get(index)
+    if let ListKind::Messages { targets, .. } = &list.kind
+        && let Some(&target) = targets.get(index)
     {
         model.overlays.close(Layer::FullScreen);
-        return catch_up::go(model, place);
+        return go(model, target);
     }
     if let ListKind::Switcher { keys } = &list.kind
         && let Some(&Some(key)) = keys.get(index)
@@ -185,5 +184,15 @@ fn choose(model: &mut Model, effects: &mut Vec<Effect>) {
     } else {
         let key = model.chat_for(&Recipient::Named(name));
         navigation::open(model, key);
+    }
+}
+
+/// Goes to an entry of a list of messages.
+fn go(model: &mut Model, ListedMessage { chat, seq }: ListedMessage) {
+    let Some(id) = model.chats.by_key_mut(chat).and_then(|chat| chat.id) else { return };
+    match seq.map(|seq| jump::to_message(model, id, seq)) {
+        None => navigation::open(model, chat),
+        Some(Err(why)) => model.show_error(why),
+        Some(Ok(())) => {}
     }
 }

@@ -43,7 +43,7 @@ pub(super) fn found(
     result: Result<FoundUser, ClientError>,
     effects: &mut Vec<Effect>,
 ) {
-    let unresolved = model.chat_mut(key).and_then(|chat| chat.unresolved.as_ref());
+    let unresolved = model.chats.by_key_mut(key).and_then(|chat| chat.unresolved.as_ref());
     // No pending lookup: the conversation arrived before the answer.
     let Some(name) = unresolved.map(|unresolved| unresolved.name.clone()) else { return };
     let user = match result {
@@ -59,10 +59,10 @@ pub(super) fn found(
         c.key != key && (c.peer == Some(user.user) || c.id.is_some() && c.id == user.conversation)
     };
     if let Some(other) = model.chats.iter().find(same).map(|chat| chat.key) {
-        model.merge(key, other);
+        model.chats.merge(key, other);
         return;
     }
-    if let Some(chat) = model.chat_mut(key) {
+    if let Some(chat) = model.chats.by_key_mut(key) {
         chat.peer = Some(user.user);
         chat.id = chat.id.or(user.conversation);
         chat.title = user.name;
@@ -74,22 +74,22 @@ pub(super) fn found(
 /// Handles an unknown recipient, or a room that cannot be joined. Returns the text to the input,
 /// where the name can be corrected.
 pub(super) fn missing(model: &mut Model, key: ChatKey, why: &str, effects: &mut Vec<Effect>) {
-    let open = model.open;
-    let Some(chat) = model.chats.iter_mut().find(|chat| chat.key == key) else { return };
+    let open = model.chats.open_key();
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
     // The input cannot take a file back, and the outbox may have its only copy.
-    let has_file = chat.pending.keys().any(|id| model.uploads.contains_key(id));
+    let has_file = chat.own.pending.keys().any(|id| model.transfers.upload(*id).is_some());
     let Some(unresolved) = &mut chat.unresolved else { return model.show_error(why) };
     if std::mem::replace(&mut unresolved.missing, true) {
         return;
     }
     let name = unresolved.name.clone();
-    let texts: Vec<_> = chat.pending.values().map(|pending| pending.text.to_string()).collect();
-    if open == Some(key) && chat.editor.is_empty() && texts.len() < 2 && !has_file {
-        chat.editor.set(&match texts.first() {
+    let texts: Vec<_> = chat.own.pending.values().map(|pending| pending.text.to_string()).collect();
+    if open == Some(key) && chat.draft.editor.is_empty() && texts.len() < 2 && !has_file {
+        chat.draft.editor.set(&match texts.first() {
             None if name.starts_with('#') => format!("/join {name}"),
             text => format!("/msg {name} {}", text.map_or("", String::as_str)),
         });
-        let ids: Vec<_> = std::mem::take(&mut chat.pending).into_keys().collect();
+        let ids: Vec<_> = std::mem::take(&mut chat.own.pending).into_keys().collect();
         effects.extend((!ids.is_empty()).then_some(Effect::Withdraw { ids, edit: None }));
     }
     model.show_error(why);

@@ -3,9 +3,10 @@
 use crate::chat::effect::{Effect, MemberQuery, MembersFor};
 use crate::chat::model::notices::notice;
 use crate::chat::model::{Chat, ChatKey, Content, Model, Scroll};
-use rustchat_chat::messages::{Body, KIND_EDIT, KIND_TEXT, Run};
+use rustchat_chat::ids::Format;
+use rustchat_chat::messages::{Body, BodyKind, Run};
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::RoomRole;
-use rustchat_chat::state::FORMAT;
 use rustchat_chat::text::mentions::{self, Mentions};
 use rustchat_wire::message::Member;
 
@@ -17,19 +18,19 @@ pub(super) fn on_sent(model: &mut Model, run: &Run, effects: &mut Vec<Effect>) {
         return;
     }
     for body in &run.bodies {
-        let Some(chat) = model.chats.iter().find(|it| it.id == Some(run.conversation)) else {
+        let Some(chat) = model.chats.by_id(run.conversation) else {
             return;
         };
         let key = chat.key;
-        let mut names = addressed(model, chat, &String::from_utf8_lossy(&body.data));
+        let mut names = addressed(model, chat, &String::from_utf8_lossy(body.data()));
         let mut remarks = Vec::new();
-        if body.kind == KIND_EDIT {
+        if body.kind == BodyKind::Edit {
             remarks.extend(added_by_edit(model, chat, body, names));
-        } else if body.kind == KIND_TEXT {
+        } else if body.kind == BodyKind::Text {
             remarks.extend(take_surplus(model, body, &mut names));
             names.retain(|name| is_disabled(model, name) || !has_member(chat, name));
             if chat.room.is_none() {
-                remarks = unreached(model, chat, &names, &chat.members);
+                remarks = unreached(model, chat, &names, &chat.roster.members);
             } else if !names.is_empty() {
                 let rooms = vec![run.conversation];
                 let purpose = MembersFor::Mentions(key);
@@ -47,7 +48,7 @@ pub(super) fn on_members(
     names: &[String],
     found: Option<&[Member]>,
 ) {
-    let Some(chat) = model.chats.iter().find(|chat| chat.key == key) else { return };
+    let Some(chat) = model.chats.by_key(key) else { return };
     let remarks = match found {
         Some(members) => unreached(model, chat, names, members),
         None => vec![format!("{} may not be in {}: see /who", names.join(", "), chat.title)],
@@ -81,7 +82,7 @@ fn addressed(model: &Model, chat: &Chat, text: &str) -> Vec<String> {
 
 /// Removes the names that are beyond the servers' limit for one message.
 fn take_surplus(model: &Model, body: &Body, names: &mut Vec<String>) -> Option<String> {
-    let counted = Mentions::in_body(body, FORMAT);
+    let counted = Mentions::in_body(body, Format::CURRENT);
     let is_surplus = |name: &mut String| {
         let mut local = counted.names_in(&model.network.cluster_name, true);
         !name.contains('@') && !local.any(|counted| counted.as_str() == name)
@@ -97,7 +98,7 @@ fn added_by_edit(
     edit: &Body,
     mut names: Vec<String>,
 ) -> Option<String> {
-    let Content::Text(original) = &chat.known(chat.seq_of(edit.refers_to?)?)?.content else {
+    let Content::Text(original) = &chat.messages.by_id(edit.refers_to?)?.content else {
         return None;
     };
     let before = addressed(model, chat, original);
@@ -113,10 +114,9 @@ fn unreached(model: &Model, chat: &Chat, names: &[String], members: &[Member]) -
     let mut outsiders = Vec::new();
     for name in names {
         let guest = format!("{name}@");
-        let mut known = chat.members.iter().map(|it| &it.name).chain(chat.names.values());
-        let guest = known.find(|known| known.starts_with(&guest));
+        let guest = chat.roster.names().find(|other| other.starts_with(&guest));
         let role = members.iter().find(|member| member.name == *name).map(|member| member.role);
-        let is_in_directory = !model.people.is_empty() && !name.contains('@');
+        let is_in_directory = model.people.all().next().is_some() && !name.contains('@');
         remarks.push(match (role, guest) {
             _ if is_disabled(model, name) => format!("{name} is disabled and is not told"),
             (Some(role), _) if role.is_present() => continue,
@@ -139,7 +139,7 @@ fn unreached(model: &Model, chat: &Chat, names: &[String], members: &[Member]) -
 
 fn unknown(model: &Model, name: &str) -> String {
     let mut names = model.colleagues().map(|person| &person.name);
-    match names.find(|known| strsim::osa_distance(known, name) == 1) {
+    match names.find(|other| strsim::osa_distance(other, name) == 1) {
         Some(similar) => format!("Nobody is called @{name}. Did you mean @{similar}?"),
         None => format!("Nobody is called @{name}. /people lists everybody"),
     }
@@ -151,7 +151,7 @@ fn outside(chat: &Chat, names: &[&str]) -> Option<String> {
     let invite = format!("/invite {}", names.join(" "));
     let (place, advice) = match &chat.room {
         None => ("this conversation", format!("/msg {first} writes to them")),
-        Some(room) if room.info.private && room.info.role < RoomRole::Moderator => {
+        Some(room) if room.is(Switch::Private) && room.info.role < RoomRole::Moderator => {
             (chat.title.as_str(), format!("A moderator can {invite}"))
         }
         Some(_) => (chat.title.as_str(), format!("{invite} invites them")),
@@ -160,25 +160,24 @@ fn outside(chat: &Chat, names: &[&str]) -> Option<String> {
 }
 
 fn has_member(chat: &Chat, name: &str) -> bool {
-    chat.members.iter().any(|member| member.name == name)
+    chat.roster.members.iter().any(|member| member.name == name)
 }
 
 fn is_disabled(model: &Model, name: &str) -> bool {
-    model.people.values().any(|person| person.name == name && person.is_disabled)
+    model.people.all().any(|person| person.name == name && person.is_disabled)
 }
 
 fn tell(model: &mut Model, key: ChatKey, remarks: &[String]) {
     if remarks.is_empty() {
         return;
     }
-    let now_ms = model.now_ms;
-    let Some(chat) = model.chat_mut(key) else { return };
-    remarks.iter().for_each(|remark| notice(chat, now_ms, remark, false));
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
+    remarks.iter().for_each(|remark| notice(chat, model.now_ms, remark, false));
     let title = chat.title.clone();
-    let is_at_end = chat.scroll == Scroll::Bottom;
-    if model.open != Some(key) {
+    let is_at_end = chat.viewport.scroll == Scroll::Bottom;
+    if !model.chats.is_open(key) {
         model.show_error(format!("Not everybody whom you mentioned in {title} is told: see there"));
-    } else if !model.is_plain && (!is_at_end || model.is_covered()) {
+    } else if !model.terminal.is_plain && (!is_at_end || model.is_covered()) {
         model.show_error(remarks.join(" · "));
     }
 }

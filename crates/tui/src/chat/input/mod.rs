@@ -15,6 +15,7 @@ mod keys;
 mod list;
 mod lookups;
 mod mentions;
+mod message_actions;
 mod message_keys;
 mod mouse;
 mod navigation;
@@ -32,3 +33,6 @@ pub(super) mod typing;
 pub(super) mod update;
 mod uploads;
 mod viewer;
+
+/// The result of a key or a command. An error tells the user why nothing was done.
+type Outcome = Result<(), String>;

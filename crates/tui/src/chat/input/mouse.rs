@@ -1,15 +1,15 @@
 //! Optional mouse support: the wheel scrolls, and a click opens a conversation or a link.
 
-use super::{message_keys, navigation};
+use super::{message_actions, navigation};
 use crate::chat::effect::Effect;
 use crate::chat::model::Model;
-use crate::chat::model::overlay::{Layer, Overlay};
+use crate::chat::model::overlay::{Help, Layer, Overlay};
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::viewer::Viewed;
+use crate::chat::view::frame::Frame;
 use crate::chat::view::help;
 use crate::chat::view::layout::{Layout, viewer_area};
 use crate::chat::view::sidebar::Sidebar;
-use crate::chat::view::timeline::Frame;
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::{Position, Rect};
 
@@ -17,10 +17,10 @@ use ratatui::layout::{Position, Rect};
 const STEP: i16 = 3;
 
 pub(super) fn on_mouse(model: &mut Model, event: MouseEvent, effects: &mut Vec<Effect>) {
-    model.jump = None;
+    model.navigation.jump = None;
     let at = Position::new(event.column, event.row);
     if matches!(event.kind, MouseEventKind::Down(_)) {
-        model.letters.take_word();
+        model.input.letters.take_word();
         end_selection(model);
     }
     match event.kind {
@@ -48,15 +48,16 @@ fn wheel(model: &mut Model, at: Position, lines: i16) {
                 pager.scroll(lines.into(), page);
             }
         }
-        Some(Overlay::Help { first_line, .. }) => {
+        Some(Overlay::Help(Help { first_line, .. })) => {
             *first_line = first_line.saturating_add_signed(lines).min(last_page);
         }
         Some(Overlay::List(list)) => {
             list.select(list.selected.saturating_add_signed(lines.signum().into()));
         }
         _ if is_in_sidebar => {
-            model.sidebar.top = model.sidebar.top.saturating_add_signed(lines.into());
-            model.sidebar.scrolled_in = model.open;
+            model.navigation.sidebar.top =
+                model.navigation.sidebar.top.saturating_add_signed(lines.into());
+            model.navigation.sidebar.scrolled_in = model.chats.open_key();
         }
         _ => navigation::scroll(model, lines.into()),
     }
@@ -73,13 +74,13 @@ fn click(model: &mut Model, at: Position, effects: &mut Vec<Effect>) {
         }
         return;
     }
-    let Some((layout, chat)) = Layout::of(model).zip(model.current()) else { return };
+    let Some((layout, chat)) = Layout::of(model).zip(model.chats.current()) else { return };
     let is_covered = model.overlays.has(Layer::Search) || model.overlays.has(Layer::Choice);
     let link = Frame::new(model, layout.timeline).link_at(chat, layout.timeline, at);
     if !is_covered
         && layout.timeline.contains(at)
         && let Some(link) = link
     {
-        message_keys::open(model, (*link).to_owned(), effects);
+        message_actions::open(model, (*link).to_owned(), effects);
     }
 }

@@ -3,9 +3,9 @@
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{Chat, ChatKey, Model, Scroll, UnreadLine};
+use crate::chat::view::frame::Frame;
 use crate::chat::view::layout::Layout;
 use crate::chat::view::sidebar::Sidebar;
-use crate::chat::view::timeline::Frame;
 use rustchat_chat::rows::RoomRole;
 
 /// Rows that stay visible when scrolling by one screen.
@@ -32,23 +32,22 @@ pub(super) fn toggle_members(model: &mut Model) {
 
 /// Opens a conversation. If more is unread than fits, it starts at the first unread message.
 pub(super) fn open(model: &mut Model, key: ChatKey) {
-    if model.open == Some(key) {
+    if model.chats.is_open(key) {
         return;
     }
-    let left = model.open;
-    if let Some(left) = model.current_mut() {
+    let left = model.chats.open_key();
+    if let Some(left) = model.chats.current_mut() {
         // Keep the unread line until everything below it is read.
         if left.unread() == 0 {
-            left.unread_line = None;
+            left.read.line = None;
         }
-        left.selection = None;
-        left.close_thread();
-        left.code_column = 0;
+        left.viewport.selection = None;
+        left.viewport.close_thread();
+        left.viewport.code_column = 0;
     }
     model.overlays.close(Layer::Choice);
-    model.sidebar.scrolled_in = None;
-    model.last = left;
-    model.open = Some(key);
+    model.navigation.sidebar.scrolled_in = None;
+    model.chats.switch_to(Some(key));
     if let Some(left) = left {
         forget_blank(model, left);
     }
@@ -59,7 +58,7 @@ pub(super) fn open(model: &mut Model, key: ChatKey) {
 /// Opens the conversation of the last time. Without one, opens the user's only room. Among several
 /// the user chooses, because opening one marks it as read.
 pub(super) fn open_at_start(model: &mut Model) {
-    if !model.is_starting {
+    if !model.navigation.is_starting {
         return;
     }
     let is_ready = model.ready();
@@ -68,34 +67,40 @@ pub(super) fn open_at_start(model: &mut Model) {
         (only, None) if is_ready => only,
         _ => None,
     };
-    let last = model.last_open().filter(|chat| chat.is_joined() && !chat.is_closed);
+    let last = model.last_open().filter(|chat| chat.is_joined() && !chat.listing.is_closed);
     // A draft without a conversation would be hidden.
-    if model.home.is_empty()
+    if model.input.home.is_empty()
         && let Some(chat) = last.or(room)
     {
         open(model, chat.key);
         // The login may have brought unread messages since it was opened.
         show_unread(model);
     }
-    model.is_starting = !is_ready;
+    model.navigation.is_starting = !is_ready;
 }
 
 /// Scrolls to the first unread message, or to the end.
 fn show_unread(model: &mut Model) {
-    if let Some(chat) = model.current_mut() {
+    if let Some(chat) = model.chats.current_mut() {
         if chat.unread() == 0 {
-            chat.unread_line = None;
+            chat.read.line = None;
         }
-        chat.scroll = chat.unread_line.map_or(Scroll::Bottom, UnreadLine::scroll);
+        chat.viewport.scroll = chat.read.line.map_or(Scroll::Bottom, UnreadLine::scroll);
     }
 }
 
 /// Call it before the user's activity is recorded. An unattended chat follows the end, so unread
 /// messages may have passed.
 pub(super) fn show_missed(model: &mut Model) {
-    let has_followed =
-        |chat: &Chat| chat.scroll == Scroll::Bottom && chat.unread() > 0 && chat.thread.is_none();
-    if !model.watched() && !model.is_plain && model.current().is_some_and(has_followed) {
+    let has_followed = |chat: &Chat| {
+        chat.viewport.scroll == Scroll::Bottom
+            && chat.unread() > 0
+            && chat.viewport.thread.is_none()
+    };
+    if !model.watched()
+        && !model.terminal.is_plain
+        && model.chats.current().is_some_and(has_followed)
+    {
         show_unread(model);
     }
 }
@@ -103,8 +108,8 @@ pub(super) fn show_missed(model: &mut Model) {
 /// Closes the open conversation.
 pub(super) fn close(model: &mut Model) {
     end_selection(model);
-    model.current_mut().map(Chat::close_thread);
-    model.last = model.open.take();
+    model.close_thread();
+    model.chats.switch_to(None);
     model.activity.viewing = None;
 }
 
@@ -112,22 +117,19 @@ pub(super) fn close(model: &mut Model) {
 /// left. Text that was written there stays.
 pub(super) fn forget_blank(model: &mut Model, key: ChatKey) {
     let gone = |c: &Chat| {
-        let missing =
-            c.is_empty() && c.unresolved.as_ref().is_some_and(|unresolved| unresolved.missing);
+        let missing = c.is_empty() && c.is_missing();
         let left = c.role().is_some_and(|role| role <= RoomRole::None);
-        c.key == key && !c.has_draft() && c.pending.is_empty() && (missing || left)
+        c.key == key && c.draft.is_empty() && c.own.pending.is_empty() && (missing || left)
     };
     model.chats.retain(|chat| !gone(chat));
-    let there = |key: &ChatKey| model.chats.iter().any(|chat| chat.key == *key);
-    model.last = model.last.filter(there);
 }
 
 pub(super) fn step(model: &mut Model, by: isize) {
-    let count = isize::try_from(model.listed().len()).unwrap_or(0);
+    let count = isize::try_from(model.chats.listed().len()).unwrap_or(0);
     if count == 0 {
         return;
     }
-    let at = model.chats.iter().position(|c| Some(c.key) == model.open);
+    let at = model.chats.iter().position(|c| model.chats.is_open(c.key));
     let to = match at.and_then(|at| isize::try_from(at).ok()) {
         Some(at) => (at + by).rem_euclid(count),
         None if by > 0 => 0,
@@ -141,25 +143,25 @@ pub(super) fn step(model: &mut Model, by: isize) {
 /// Opens the conversation with the oldest unread message. Rooms without alerts come last, and muted
 /// ones are skipped.
 pub(super) fn next_unread(model: &mut Model) {
-    let me = model.me;
     let oldest = |chat: &&Chat| {
-        let mut above = chat.messages.shown(chat.read + 1..);
-        let first = above.find(|(_, m)| chat.is_news(me, m)).map_or(u64::MAX, |(_, m)| m.at_ms);
+        let mut above = chat.messages.shown(chat.read.upto + 1..);
+        let first =
+            above.find(|(_, m)| chat.is_news(model.me, m)).map_or(u64::MAX, |(_, m)| m.at_ms);
         (chat.alerts() == 0, first)
     };
-    let is_open = |chat: &Chat| Some(chat.key) == model.open;
+    let is_open = |chat: &Chat| model.chats.is_open(chat.key);
     let has_news = |chat: &Chat| chat.unread() > 0 || chat.mentions() > 0;
     let others = model.chats.iter().filter(|c| has_news(c) && !c.is_muted() && !is_open(c));
     match others.min_by_key(oldest).map(|chat| chat.key) {
         Some(key) => open(model, key),
-        None if model.current().is_some_and(|c| c.unread() > 0) => first_unread(model),
+        None if model.chats.current().is_some_and(|c| c.unread() > 0) => first_unread(model),
         None => model.show_info("No unread messages"),
     }
 }
 
 pub(super) fn first_unread(model: &mut Model) {
-    model.current_mut().map(Chat::close_thread);
-    match model.current().and_then(|chat| chat.unread_line) {
+    model.close_thread();
+    match model.chats.current().and_then(|chat| chat.read.line) {
         Some(line) => scroll_to(model, line.scroll()),
         None => model.show_info("No unread messages here"),
     }
@@ -176,31 +178,31 @@ pub(super) fn scroll_page_up(model: &mut Model) {
 
 pub(super) fn scroll(model: &mut Model, lines: i64) {
     let Some(layout) = Layout::of(model) else { return };
-    let Some(chat) = model.current() else { return };
+    let Some(chat) = model.chats.current() else { return };
     let to = Frame::new(model, layout.timeline).scrolled(chat, lines);
     scroll_to(model, to);
 }
 
 /// Scrolls the blocks of code sideways; negative is to the left.
 pub(super) fn scroll_code(model: &mut Model, steps: isize) {
-    let Some((layout, chat)) = Layout::of(model).zip(model.current()) else { return };
+    let Some((layout, chat)) = Layout::of(model).zip(model.chats.current()) else { return };
     let frame = Frame::new(model, layout.timeline);
     let most = frame.code_overflow(chat, &frame.window(chat));
-    if let Some(chat) = model.current_mut() {
-        let from = chat.code_column.min(most);
-        chat.code_column = from.saturating_add_signed(steps * CODE_STEP).min(most);
+    if let Some(chat) = model.chats.current_mut() {
+        let from = chat.viewport.code_column.min(most);
+        chat.viewport.code_column = from.saturating_add_signed(steps * CODE_STEP).min(most);
     }
 }
 
 /// Keeps the list of conversations where it is drawn, so that it moves on from there.
 pub(super) fn settle_sidebar(model: &mut Model) {
     if let Some(area) = Layout::of(model).and_then(|layout| layout.sidebar) {
-        model.sidebar.top = Sidebar::new(model, area).top;
+        model.navigation.sidebar.top = Sidebar::new(model, area).top;
     }
 }
 
 pub(super) fn scroll_to(model: &mut Model, to: Scroll) {
-    if let Some(chat) = model.current_mut() {
-        chat.scroll = to;
+    if let Some(chat) = model.chats.current_mut() {
+        chat.viewport.scroll = to;
     }
 }

@@ -4,17 +4,13 @@
 
 use crate::cells;
 use crate::chat::effect::{DisplayChange, Effect, Notification};
-use crate::chat::model::{Chat, Model, Notified};
+use crate::chat::model::{Chat, Model};
 use crate::chat::settings::{NotifyMethod, When};
 use crate::chat::text::long::one_line;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::rows::{Notify, RoomRole};
 
-/// Messages that arrive within this time share a notification, in milliseconds.
-const GATHER_MS: u64 = 500;
-/// Minimum time between two notifications, in milliseconds.
-const PAUSE_MS: u64 = 3_000;
-/// Where the terminal reports no focus, a direct message is silent this long after a key, in
+/// If the terminal reports no focus, a direct message is silent this long after a key, in
 /// milliseconds.
 const TALKING_MS: u64 = 10_000;
 /// Longest title of a notification, in cells.
@@ -26,7 +22,7 @@ const TITLE: &str = "rustchat";
 
 /// Returns the notifications and title changes that are due.
 pub(super) fn watch(model: &mut Model) -> Vec<Effect> {
-    if model.is_composing {
+    if model.terminal.is_composing {
         // The editor has the terminal. Notifications wait until it exits.
         return Vec::new();
     }
@@ -46,7 +42,7 @@ fn terminal_title(model: &Model) -> String {
         return String::new();
     }
     let alerting = model.chats.iter().filter(|chat| chat.alerts() > 0);
-    match (model.unread(), alerting.map(Chat::mentions).sum::<u64>()) {
+    match (model.chats.unread(), alerting.map(Chat::mentions).sum::<u64>()) {
         (0, _) => TITLE.to_owned(),
         (unread, 0) => format!("({unread}) {TITLE}"),
         (unread, mentions) => format!("({unread} @{mentions}) {TITLE}"),
@@ -55,65 +51,45 @@ fn terminal_title(model: &Model) -> String {
 
 /// Whether a conversation has messages of which the user is still to be notified.
 pub(super) fn is_due(model: &Model, chat: &Chat) -> bool {
-    let is_open = model.open == Some(chat.key);
+    let is_open = model.chats.is_open(chat.key);
     let is_seen = || match model.settings.notifications.when {
         // Only the messages of the open conversation are printed.
-        _ if model.is_plain => is_open,
+        _ if model.terminal.is_plain => is_open,
         When::Never => true,
         _ if !model.watched() || may_be_missed(model, chat) => false,
         When::Unfocused => true,
         // While no conversation is open, the screen says what is unread.
-        When::Elsewhere => model.open.is_none() || is_open && !model.is_covered(),
+        When::Elsewhere => model.chats.open_key().is_none() || is_open && !model.is_covered(),
     };
     chat.unnotified() > 0 && !is_seen()
 }
 
 /// Without reports of the focus, only a later key shows that the user has not turned away.
 fn may_be_missed(model: &Model, chat: &Chat) -> bool {
-    let since_key_ms = chat.arrived_ms.saturating_sub(model.activity.key_at_ms);
+    let since_key_ms = chat.attention.arrived_ms.saturating_sub(model.activity.key_at_ms);
     model.activity.focus.is_none()
         && match chat.room {
-            Some(_) => since_key_ms > 0 && chat.mentions_after(chat.notified.last_seq) > 0,
+            Some(_) => {
+                since_key_ms > 0 && chat.mentions_after(chat.attention.notified.last_seq) > 0
+            }
             None => since_key_ms > TALKING_MS,
         }
 }
 
 fn due_notification(model: &mut Model) -> Option<Notification> {
-    let now_ms = model.now_ms;
     let due: Vec<bool> = model.chats.iter().map(|chat| is_due(model, chat)).collect();
     for (chat, _) in model.chats.iter_mut().zip(&due).filter(|(_, is_due)| !**is_due) {
-        chat.notified = Notified { alerts: chat.alerts(), last_seq: chat.last_seq };
+        chat.set_notified();
     }
-    if !due.contains(&true) {
-        model.notifier.pending_since_ms = None;
-        return None;
-    }
-    let since = *model.notifier.pending_since_ms.get_or_insert(now_ms);
-    let is_early = now_ms.saturating_sub(since) < GATHER_MS;
-    if is_early || now_ms.saturating_sub(model.notifier.last_ms) < PAUSE_MS {
+    if !model.notifier.poll(due.contains(&true), model.now_ms) {
         return None;
     }
     let notification = summary(model);
-    model.chats.iter_mut().for_each(|chat| {
-        chat.notified = Notified { alerts: chat.alerts(), last_seq: chat.last_seq }
-    });
-    model.notifier.pending_since_ms = None;
-    model.notifier.last_ms = now_ms;
+    model.chats.iter_mut().for_each(Chat::set_notified);
     Some(notification)
 }
 
 impl Chat {
-    /// Counts the messages that the user was not notified of. The alerts may also rise without a
-    /// new message, as when a room is no longer muted, and stay despite one: not all mentions are
-    /// kept.
-    fn unnotified(&self) -> u64 {
-        let Notified { alerts, last_seq } = self.notified;
-        if self.alerts() == 0 || self.last_seq <= last_seq && self.is_joined() {
-            return 0;
-        }
-        self.alerts().saturating_sub(alerts).max(self.mentions_after(last_seq))
-    }
-
     /// The newest message that matches the notification settings, in one line.
     fn newest(&self, me: Option<UserId>) -> Option<String> {
         if self.role() == Some(RoomRole::Invited) {
@@ -122,9 +98,10 @@ impl Chat {
         let only_mentions =
             self.room.as_ref().is_some_and(|room| room.info.notify == Notify::Mentions);
         let (_, message) = self.messages.shown(..).rev().find(|(seq, message)| {
-            (!only_mentions || self.mentioned.contains(seq)) && self.is_news(me, message)
+            (!only_mentions || self.attention.mentioned().contains(seq))
+                && self.is_news(me, message)
         })?;
-        let from = self.room.as_ref().map(|_| format!("{}: ", self.name_of(message.sender)));
+        let from = self.room.as_ref().map(|_| format!("{}: ", self.roster.name_of(message.sender)));
         Some(from.unwrap_or_default() + &one_line(self.text_of(message)?))
     }
 }

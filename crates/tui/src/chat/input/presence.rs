@@ -1,5 +1,6 @@
-//! What the user shares about being online and writing.
+//! Whether the user shares being online and writing.
 
+use super::Outcome;
 use crate::chat::effect::Effect;
 use crate::chat::model::memory::presence_settings;
 use crate::chat::model::{ChatKey, Model};
@@ -13,24 +14,24 @@ pub(super) fn command(
     switch: &str,
     whose: &str,
     effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+) -> Outcome {
     let is_off = match switch {
         "on" => false,
         "off" => true,
         "" if whose.is_empty() => {
-            model.show_info(sentence(presence_settings(&model.memory)));
+            model.show_info(sentence(presence_settings(&model.saved.memory)));
             return Ok(());
         }
         _ => return Err(USAGE.to_owned()),
     };
     if whose != "others" {
-        model.memory.hides_presence = is_off;
+        model.saved.memory.hides_presence = is_off;
     }
     if whose != "me" {
-        model.memory.ignores_presence = is_off;
+        model.saved.memory.ignores_presence = is_off;
     }
     model.mark_unsaved();
-    let settings = presence_settings(&model.memory);
+    let settings = presence_settings(&model.saved.memory);
     effects.push(Effect::SetPresence(settings));
     model.show_info(sentence(settings));
     Ok(())
@@ -47,16 +48,16 @@ const fn sentence(settings: PresenceSettings) -> &'static str {
 
 /// Bytes of the message that is being written in the open conversation.
 pub(super) fn draft_length(model: &Model) -> usize {
-    model.current().map_or(0, |chat| chat.editor.text().len())
+    model.chats.current().map_or(0, |chat| chat.draft.editor.text().len())
 }
 
 /// Reports that the user is writing if a key has changed the draft, rather than a search query.
 /// `before` is the length of the draft in the conversation `open` before the key, in bytes.
 pub(super) fn on_key(model: &Model, open: Option<ChatKey>, before: usize) -> Option<Effect> {
-    let chat = model.current().filter(|chat| Some(chat.key) == open)?;
-    let text = chat.editor.text();
-    let is_command = chat.editor.is_command();
-    if text.len() == before || text.is_empty() || is_command || model.memory.hides_presence {
+    let chat = model.chats.current().filter(|chat| Some(chat.key) == open)?;
+    let text = chat.draft.editor.text();
+    let is_command = chat.draft.editor.is_command();
+    if text.len() == before || text.is_empty() || is_command || model.saved.memory.hides_presence {
         return None;
     }
     chat.id.map(Effect::Writing)

@@ -1,7 +1,7 @@
 //! The command `/queue`: lists the uncommitted own messages of all conversations, and edits or
 //! withdraws them.
 
-use super::{intent, navigation};
+use super::{Outcome, intent, navigation};
 use crate::chat::effect::Effect;
 use crate::chat::model::list::{Entry, List, ListKind, QueuedMessage};
 use crate::chat::model::overlay::{Layer, Overlay};
@@ -15,10 +15,10 @@ pub(super) fn queue(
     action: &str,
     number: &str,
     effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+) -> Outcome {
     let all = waiting(model);
     if all.is_empty() {
-        let text = match model.chats.iter().find(|chat| !chat.tray.uploads.is_empty()) {
+        let text = match model.chats.iter().find(|chat| !chat.draft.tray.uploads.is_empty()) {
             Some(chat) => format!("A file for {} is not read yet. It is shown there", chat.title),
             None => "No queued messages: the servers have everything that you wrote".to_owned(),
         };
@@ -28,7 +28,7 @@ pub(super) fn queue(
     if action.is_empty() && number.is_empty() {
         let entries = all.iter().filter_map(|id| entry(model, *id)).collect();
         let title = "your queued messages".to_owned();
-        model.queue_listed.clone_from(&all);
+        model.input.queue_listed.clone_from(&all);
         let kind = ListKind::Waiting(all);
         model
             .overlays
@@ -37,7 +37,7 @@ pub(super) fn queue(
     }
     let usage = "/queue, /queue edit NUMBER or /queue drop NUMBER";
     let number: usize = number.parse().map_err(|_| usage)?;
-    let listed = if model.queue_listed.is_empty() { &all } else { &model.queue_listed };
+    let listed = if model.input.queue_listed.is_empty() { &all } else { &model.input.queue_listed };
     let chosen = number.checked_sub(1).and_then(|at| listed.get(at)).copied();
     let chosen = chosen.ok_or_else(|| {
         format!("No message {number}: the list had {}. /queue lists them again", listed.len())
@@ -89,7 +89,7 @@ fn withdraw(
 /// All queued messages, in the order in which they were written.
 fn waiting(model: &Model) -> Vec<QueuedMessage> {
     let ids = |chat: &Chat| {
-        let waits = chat.pending.iter().filter(|(_, pending)| !pending.accepted);
+        let waits = chat.own.pending.iter().filter(|(_, pending)| !pending.accepted);
         waits.map(|(id, _)| QueuedMessage { chat: chat.key, id: *id }).collect::<Vec<_>>()
     };
     let mut all: Vec<_> = model.chats.iter().flat_map(ids).collect();
@@ -98,8 +98,8 @@ fn waiting(model: &Model) -> Vec<QueuedMessage> {
 }
 
 fn entry(model: &Model, QueuedMessage { chat: key, id }: QueuedMessage) -> Option<Entry> {
-    let chat = model.chats.iter().find(|chat| chat.key == key)?;
-    let pending = chat.pending.get(&id)?;
+    let chat = model.chats.by_key(key)?;
+    let pending = chat.own.pending.get(&id)?;
     let written = written(model, pending.at_ms);
     let text = pending.text.split_whitespace().take(100).collect::<Vec<_>>().join(" ");
     let detail = format!("written {written} · {} · {text}", state(pending));

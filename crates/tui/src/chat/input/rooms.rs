@@ -3,10 +3,10 @@
 use super::lookups::{self, missing};
 use super::navigation;
 use crate::chat::effect::Effect;
-use crate::chat::model::room::Room;
 use crate::chat::model::{Chat, ChatKey, Model};
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::ClientError;
 
@@ -15,7 +15,7 @@ pub(super) fn join(model: &mut Model, name: &str, effects: &mut Vec<Effect>) {
     let key = model.chat_named(name);
     navigation::open(model, key);
     let is_ready = model.ready();
-    let Some(chat) = model.chat_mut(key) else { return };
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
     if chat.room.is_some() && chat.is_joined() {
         return;
     }
@@ -38,15 +38,15 @@ pub(super) fn on_joined(
     result: Result<ConversationId, ClientError>,
     effects: &mut Vec<Effect>,
 ) {
-    let Some(chat) = model.chat_mut(key) else { return };
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
     let name = chat.title.clone();
     let is_unresolved = chat.unresolved.is_some();
     let why = match result {
         Ok(id) => {
-            let known = model.by_id(id).map(|chat| chat.key);
-            if let Some(other) = known.filter(|other| *other != key) {
-                model.merge(key, other);
-            } else if let Some(chat) = model.chat_mut(key) {
+            let existing = model.chats.by_id(id).map(|chat| chat.key);
+            if let Some(other) = existing.filter(|other| *other != key) {
+                model.chats.merge(key, other);
+            } else if let Some(chat) = model.chats.by_key_mut(key) {
                 chat.id = Some(id);
                 chat.unresolved = None;
             }
@@ -89,17 +89,17 @@ pub(super) fn on_invited(model: &mut Model, outcomes: Vec<(String, Result<(), St
 
 /// Why the user cannot write here; `None` if they can.
 pub(super) fn why_closed(chat: &Chat) -> Option<String> {
-    let Room { info: room, has_ended, .. } = chat.room.as_ref()?;
+    let room = chat.room.as_ref()?;
     let name = &chat.title;
-    let is_archived = || format!("{name} is archived: it can only be read");
-    match room.role {
-        _ if *has_ended => Some(format!("{name} no longer exists")),
+    match room.info.role {
+        _ if room.has_ended => Some(format!("{name} no longer exists")),
         RoomRole::Invited => Some(format!("You are only invited to {name}: /join accepts")),
         RoomRole::Banned => Some(format!("You are banned from {name}: ask one of its moderators")),
         RoomRole::None => Some(format!("You are not in {name}: /join rejoins it")),
-        RoomRole::Member if room.moderated && !room.archived => {
+        _ if room.is(Switch::Archived) => Some(format!("{name} is archived: it can only be read")),
+        RoomRole::Member if room.is(Switch::Moderated) => {
             Some(format!("Only moderators write in {name}: /who lists them"))
         }
-        RoomRole::Member | RoomRole::Moderator | RoomRole::Owner => room.archived.then(is_archived),
+        RoomRole::Member | RoomRole::Moderator | RoomRole::Owner => None,
     }
 }

@@ -2,23 +2,24 @@
 //! searching, and the user can jump to each in its conversation. While the search is open, the
 //! input holds the query.
 
-use super::jump;
+use super::{Outcome, jump};
 use crate::chat::effect::{Effect, SearchEffect};
-use crate::chat::model::Model;
-use crate::chat::model::export;
 use crate::chat::model::overlay::{Layer, Overlay};
-use crate::chat::model::search::{Hit, Progress, Search};
+use crate::chat::model::search::{Hit, Search, SearchProgress};
 use crate::chat::model::selection::end_selection;
+use crate::chat::model::{Model, export};
 use crate::chat::msg::SearchMsg;
 use crate::chat::view::layout::Layout;
 use crate::chat::view::search;
 use crate::keymap::Action;
+use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::search::Pattern;
 use rustchat_chat::text::colours;
 use rustchat_client_core::export::ExportRequest;
+use rustchat_client_core::export::transcript::ExportFormat;
 use rustchat_client_core::{QueryError, SearchPart, SearchQuery};
-use rustchat_report::transcript::Format;
+use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 
 /// Results that are printed in plain mode.
@@ -32,12 +33,12 @@ pub(super) fn open(model: &mut Model) {
 }
 
 /// Runs `/search [WORDS]`.
-pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Outcome {
     if !text.is_empty() {
         start(model, text, effects).map_err(|error| error.to_string())?;
         model.search.query.set(text);
     }
-    match (model.is_plain, text.is_empty()) {
+    match (model.terminal.is_plain, text.is_empty()) {
         // The results are written as they come.
         (true, false) => {}
         (true, true) => return Err("/search WORDS: the words are missing".to_owned()),
@@ -48,31 +49,32 @@ pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> R
 
 fn start(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Result<(), QueryError> {
     let query = SearchQuery::parse(text, model.now_ms, &model.zone)?;
-    let query = if model.is_plain { SearchQuery { limit: PLAIN_HITS, ..query } } else { query };
-    let offline_hits = is_offline(model).then(|| model.loaded_hits(&query));
+    let query =
+        if model.terminal.is_plain { SearchQuery { limit: PLAIN_HITS, ..query } } else { query };
+    let offline_hits = is_offline(model).then(|| loaded_hits(model, &query));
     let search = &mut model.search;
     search.number = search.number.wrapping_add(1).max(1);
     text.clone_into(&mut search.asked);
     search.next_pattern = Some(Pattern::new(&query.words).unwrap_or_default());
-    if model.is_plain {
+    if model.terminal.is_plain {
         search.begin_results();
     }
     if let Some(hits) = offline_hits {
         stop(search, effects);
         search.begin_results();
         search.hits = hits;
-        search.progress = Progress::Offline;
+        search.progress = SearchProgress::Offline;
     } else {
-        search.progress = Progress::Looking(0);
+        search.progress = SearchProgress::Looking(0);
         effects.push(Effect::Search(SearchEffect::Start { number: search.number, query }));
     }
     Ok(())
 }
 
 fn stop(search: &mut Search, effects: &mut Vec<Effect>) {
-    if matches!(search.progress, Progress::Looking(_)) {
+    if matches!(search.progress, SearchProgress::Looking(_)) {
         search.begin_results();
-        search.progress = Progress::Done { more: true };
+        search.progress = SearchProgress::Done { more: true };
         effects.push(Effect::Search(SearchEffect::Stop));
     }
 }
@@ -87,8 +89,8 @@ const fn is_offline(model: &Model) -> bool {
 pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
     let is_open = model.overlays.has(Layer::Search);
     let has_wrong_source = match model.search.progress {
-        Progress::Looking(_) => is_offline(model),
-        Progress::Offline => is_open && !is_offline(model),
+        SearchProgress::Looking(_) => is_offline(model),
+        SearchProgress::Offline => is_open && !is_offline(model),
         _ => false,
     };
     let search = &mut model.search;
@@ -159,7 +161,7 @@ pub(super) fn press(model: &mut Model, action: Option<Action>, effects: &mut Vec
 fn close(model: &mut Model, effects: &mut Vec<Effect>) {
     model.overlays.close(Layer::Search);
     let search = &mut model.search;
-    let was_running = matches!(search.progress, Progress::Looking(_));
+    let was_running = matches!(search.progress, SearchProgress::Looking(_));
     stop(search, effects);
     if was_running && search.hits.is_empty() {
         search.asked.clear();
@@ -192,17 +194,17 @@ pub(super) fn on_msg(model: &mut Model, msg: SearchMsg) {
         SearchMsg::Exported(Err(why)) => return model.show_error(format!("/export: {why}")),
     };
     let search = &mut model.search;
-    if number != search.number || !matches!(search.progress, Progress::Looking(_)) {
+    if number != search.number || !matches!(search.progress, SearchProgress::Looking(_)) {
         return;
     }
     search.begin_results();
     search.progress = match part {
         Ok(SearchPart::Found { runs, back_to_ms, .. }) => {
             search.hits.extend(runs.iter().filter_map(hit));
-            Progress::Looking(back_to_ms)
+            SearchProgress::Looking(back_to_ms)
         }
-        Ok(SearchPart::End { more, .. }) => Progress::Done { more },
-        Err(error) => Progress::Failed(error.to_string()),
+        Ok(SearchPart::End { more, .. }) => SearchProgress::Done { more },
+        Err(error) => SearchProgress::Failed(error.to_string()),
     };
 }
 
@@ -210,37 +212,61 @@ fn hit(run: &Run) -> Option<Hit> {
     let body = run.bodies.first()?;
     Some(Hit {
         conversation: run.conversation,
-        seq: run.first(),
+        seq: run.first_seq,
         at_ms: run.at_ms,
         sender: run.sender,
         sender_name: run.sender_name.clone(),
-        text: colours::strip(&String::from_utf8_lossy(&body.data)).into_owned(),
+        text: colours::strip(&String::from_utf8_lossy(body.data())).into_owned(),
     })
 }
 
 /// Runs `/export FILE`: writes the open conversation. The file's extension selects the format.
-pub(super) fn export(
-    model: &mut Model,
-    file: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
-    let chat = model.current().filter(|chat| chat.id.is_some());
+pub(super) fn export(model: &mut Model, file: &str, effects: &mut Vec<Effect>) -> Outcome {
+    let chat = model.chats.current().filter(|chat| chat.id.is_some());
     let chat = chat.ok_or("Open a conversation with messages first")?;
     let conversation = match chat.peer {
-        Some(peer) => chat.name_of(peer),
+        Some(peer) => chat.roster.name_of(peer),
         None => chat.title.clone(),
     };
-    let format = Format::of_file(Path::new(file));
+    let format = ExportFormat::of_file(Path::new(file));
     if !model.ready() {
         let text = export::of_loaded(model, chat, &conversation, format);
         effects.push(Effect::Search(SearchEffect::ExportLoaded { text, file: file.into() }));
         return Ok(());
     }
     let own_name = model.name.clone();
-    let from_ms = 0;
-    let to_ms = u64::MAX;
-    let order = ExportRequest { conversation, own_name, from_ms, to_ms, format };
+    let order = ExportRequest { conversation, own_name, from_ms: 0, to_ms: u64::MAX, format };
     effects.push(Effect::Search(SearchEffect::Export { order, file: PathBuf::from(file) }));
     model.show_info(format!("Writing {file} …"));
     Ok(())
+}
+
+/// Searches the loaded messages. Returns the newest first.
+fn loaded_hits(model: &Model, query: &SearchQuery) -> Vec<Hit> {
+    let pattern = Pattern::new(&query.words).unwrap_or_default();
+    let most = if query.limit == 0 { limits::SEARCH_RESULTS } else { query.limit as usize };
+    let mut scratch = String::new();
+    let mut hits = Vec::new();
+    for chat in model.chats.iter() {
+        let Some(conversation) = chat.id else { continue };
+        let name = chat.peer.map_or_else(|| chat.title.clone(), |peer| chat.roster.name_of(peer));
+        let found = chat.messages.range(..).rev().filter_map(|(seq, message)| {
+            if chat.is_deleted(message) {
+                return None;
+            }
+            let text = chat.text_of(message)?;
+            let text = pattern.matches(text.as_bytes(), &mut scratch).then_some(text)?;
+            let sender = message.sender;
+            let sender_name = model.author(chat, message);
+            let at_ms = message.at_ms;
+            query.selects(&sender_name, &name, at_ms).then(|| {
+                let text = text.to_owned();
+                Hit { conversation, seq: *seq, at_ms, sender, sender_name, text }
+            })
+        });
+        hits.extend(found.take(most));
+    }
+    hits.sort_by_key(|hit| Reverse((hit.at_ms, hit.conversation, hit.seq)));
+    hits.truncate(most);
+    hits
 }

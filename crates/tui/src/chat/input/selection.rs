@@ -2,17 +2,17 @@
 
 use crate::chat::model::selection::{END, release_keys};
 use crate::chat::model::{At, Model, Scroll, Selection};
+use crate::chat::view::frame::Frame;
 use crate::chat::view::layout::Layout;
-use crate::chat::view::timeline::Frame;
 
 /// Selects the last message in view.
 pub(super) fn start(model: &mut Model) {
     let Some(layout) = Layout::of(model) else { return };
-    let Some(chat) = model.current() else {
+    let Some(chat) = model.chats.current() else {
         return model.show_info("No conversation is open");
     };
     let newest = || chat.above(END);
-    let last = match chat.scroll {
+    let last = match chat.viewport.scroll {
         Scroll::Bottom => newest(),
         Scroll::At { .. } => {
             let last = Frame::new(model, layout.timeline).window(chat).last;
@@ -27,8 +27,9 @@ pub(super) fn start(model: &mut Model) {
 
 /// Selects a message of the open conversation and brings it into view.
 pub(super) fn select(model: &mut Model, at: At) {
-    if let Some(chat) = model.current_mut() {
-        chat.selection = Some(Selection { at, link: 0, details: Vec::new(), has_keys: true });
+    if let Some(chat) = model.chats.current_mut() {
+        chat.viewport.selection =
+            Some(Selection { at, link: 0, details: Vec::new(), has_keys: true });
     }
     show(model);
 }
@@ -36,8 +37,8 @@ pub(super) fn select(model: &mut Model, at: At) {
 /// Marks a message that was found, and shows what was said before and after it.
 pub(super) fn select_in_context(model: &mut Model, at: At) {
     let height = Layout::of(model).map_or(0, |layout| layout.timeline.height);
-    if let (Some(chat), At::Committed(seq)) = (model.current_mut(), at) {
-        chat.scroll = Scroll::At { seq, line: -i64::from(height / 3) };
+    if let (Some(chat), At::Committed(seq)) = (model.chats.current_mut(), at) {
+        chat.viewport.scroll = Scroll::At { seq, line: -i64::from(height / 3) };
     }
     point_out(model, at);
 }
@@ -51,9 +52,9 @@ pub(super) fn point_out(model: &mut Model, at: At) {
 /// Brings the selected message into view.
 pub(super) fn show(model: &mut Model) {
     let Some(layout) = Layout::of(model) else { return };
-    let Some(chat) = model.current() else { return };
+    let Some(chat) = model.chats.current() else { return };
     let scroll = Frame::new(model, layout.timeline).showing_selected(chat);
-    if let Some(chat) = model.current_mut() {
-        chat.scroll = scroll;
+    if let Some(chat) = model.chats.current_mut() {
+        chat.viewport.scroll = scroll;
     }
 }

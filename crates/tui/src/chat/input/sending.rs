@@ -2,21 +2,21 @@
 
 use crate::chat::effect::Effect;
 use crate::chat::model::overlay::{Confirmation, Overlay};
-use crate::chat::model::{ChatKey, Model, Scroll, SetAside};
+use crate::chat::model::{ChatKey, Model, Scroll};
 use crate::chat::text::long;
 use crate::editor::{is_command, unescaped};
 use rustchat_chat::messages::Body;
 
 /// Sends messages to a conversation, in order.
 pub(super) fn write(model: &mut Model, key: ChatKey, bodies: Vec<Body>, out: &mut Vec<Effect>) {
-    let Some(chat) = model.chat_mut(key) else { return };
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
     if bodies.is_empty() {
         return;
     }
     if let Some(to) = chat.recipient() {
         // A change is displayed at its target message, so it does not scroll.
         if !bodies.iter().all(Body::is_change) {
-            chat.scroll = Scroll::Bottom;
+            chat.viewport.scroll = Scroll::Bottom;
         }
         out.push(Effect::Write { chat: key, to, bodies });
     }
@@ -25,34 +25,20 @@ pub(super) fn write(model: &mut Model, key: ChatKey, bodies: Vec<Body>, out: &mu
 /// Sets the draft aside for a command. Also cancels an edit, or text typed much later would replace
 /// the message.
 pub(super) fn set_aside(model: &mut Model) {
-    if let Some(chat) = model.current_mut() {
-        chat.cancel_change();
+    if let Some(chat) = model.chats.current_mut() {
+        chat.draft.cancel_change();
     }
     let draft = model.editor().as_typed();
     if draft.is_empty() || is_command(&draft) {
         return;
     }
     model.editor_mut().clear();
-    let intent = model.current_mut().and_then(|chat| chat.intent.take());
-    model.aside = Some(SetAside { chat: model.open, draft, intent });
-}
-
-/// Restores the draft that a command replaced, once the input is empty.
-pub(super) fn restore_draft(model: &mut Model) {
-    let Some(SetAside { chat: key, draft, intent }) = model.aside.take() else { return };
-    match model.chats.iter_mut().find(|chat| Some(chat.key) == key) {
-        Some(chat) if chat.editor.is_empty() && chat.intent.is_none() => {
-            chat.editor.set(&draft);
-            chat.intent = intent;
-        }
-        None if model.home.is_empty() => model.home.set(&draft),
-        _ => model.aside = Some(SetAside { chat: key, draft, intent }),
-    }
+    model.input.set_aside(draft, &mut model.chats);
 }
 
 /// Opens the input in the user's editor.
 pub(super) fn compose(model: &mut Model, effects: &mut Vec<Effect>) {
-    model.is_composing = true;
+    model.terminal.is_composing = true;
     effects.push(Effect::Compose(unescaped(&model.editor().as_typed()).to_owned()));
 }
 

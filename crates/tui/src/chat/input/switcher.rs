@@ -39,16 +39,16 @@ pub(super) fn best(model: &Model, search: &str) -> Option<ChatKey> {
 
 /// The matches, best first: conversations, then people from the directory or from rooms.
 fn found(model: &Model, search: &str) -> (Vec<Option<ChatKey>>, Vec<Entry>) {
-    let fit = |name: &str, user: Option<UserId>| rank(search, name, model.full_name(user));
-    let chats = if search.is_empty() { model.listed() } else { &model.chats };
+    let fit = |name: &str, user: Option<UserId>| rank(search, name, model.people.full_name(user));
+    let chats = if search.is_empty() { model.chats.listed() } else { &model.chats };
     let chats = chats.iter().filter_map(|chat| {
         let is_own = chat.peer.is_some() && chat.peer == model.me;
         let fit = fit(if is_own { &model.name } else { &chat.title }, chat.peer)?;
-        let order = (Some(chat.key) != model.last, Reverse(chat.latest_ms));
+        let order = (Some(chat.key) != model.chats.previous(), Reverse(chat.listing.latest_ms));
         Some((fit, order, Some(chat.key), entry(model, chat)))
     });
     let titles: BTreeSet<&str> = model.chats.iter().map(|chat| chat.title.as_str()).collect();
-    let members = model.chats.iter().flat_map(|chat| &chat.members);
+    let members = model.chats.iter().flat_map(|chat| &chat.roster.members);
     let members = members.map(|member| (member.name.as_str(), member.user));
     let all = members.chain(model.colleagues().map(|person| (person.name.as_str(), person.user)));
     let others =
@@ -56,7 +56,7 @@ fn found(model: &Model, search: &str) -> (Vec<Option<ChatKey>>, Vec<Entry>) {
     let others: BTreeMap<&str, UserId> = others.collect();
     let people = others.into_iter().filter_map(|(name, user)| {
         let fit = fit(name, Some(user))?;
-        let mut parts = model.about(Some(user));
+        let mut parts = model.people.about(Some(user));
         parts.push("no conversation yet".to_owned());
         let entry = Entry { name: name.to_owned(), detail: parts.join(" · "), user: Some(user) };
         Some((fit, (true, Reverse(0)), None, entry))
@@ -73,11 +73,12 @@ fn entry(model: &Model, chat: &Chat) -> Entry {
         (is_invited, "invited".to_owned()),
         (chat.mentions() > 0 && !is_invited, format!("{} mention you", chat.mentions())),
         (chat.is_muted(), "muted".to_owned()),
-        (chat.has_draft(), "draft".to_owned()),
+        (!chat.draft.is_empty(), "draft".to_owned()),
         (chat.unsent().waiting > 0, format!("{} queued", chat.unsent().waiting)),
         (chat.unsent().failed > 0, format!("{} failed", chat.unsent().failed)),
     ];
     let parts = parts.into_iter().filter(|(is_so, _)| *is_so).map(|(_, text)| text);
-    let detail = model.about(chat.peer).into_iter().chain(parts).collect::<Vec<_>>().join(" · ");
+    let detail =
+        model.people.about(chat.peer).into_iter().chain(parts).collect::<Vec<_>>().join(" · ");
     Entry { name: chat.title.clone(), detail, user: chat.peer }
 }

@@ -1,6 +1,7 @@
 //! Fixes the targets of a command when it is begun, so that a message that arrives meanwhile is
 //! never hit.
 
+use super::Outcome;
 use crate::chat::model::commands::{self, Call};
 use crate::chat::model::{Chat, Model};
 use crate::chat::view::hints::command_summary;
@@ -12,14 +13,14 @@ const CHARACTER_MS: u64 = 500;
 
 /// Fixes the targets when the input has become a command, and releases them afterwards.
 pub(super) fn fix(model: &mut Model) {
-    let Some(chat) = model.current_mut() else { return };
-    if !chat.editor.is_command() {
-        chat.targets_upto = None;
-        chat.selected_before = chat.selected().map(|selection| selection.at);
-    } else if chat.targets_upto.is_none() {
-        chat.targets_upto = Some(last_shown(chat));
+    let Some(chat) = model.chats.current_mut() else { return };
+    if !chat.draft.editor.is_command() {
+        chat.draft.targets_upto = None;
+        chat.draft.selected_before = chat.selected().map(|selection| selection.at);
+    } else if chat.draft.targets_upto.is_none() {
+        chat.draft.targets_upto = Some(last_shown(chat));
         // An earlier error would cover the target.
-        if !model.is_plain {
+        if !model.terminal.is_plain {
             model.flash = None;
         }
     }
@@ -32,7 +33,7 @@ fn last_shown(chat: &Chat) -> Seq {
 /// Plain mode gets a line only when it is complete. So if a message arrived while a command that
 /// others would notice may have been typed, this asks before the command runs. `previous_ms` is the
 /// time of the line before.
-pub(super) fn confirm_line(model: &mut Model, previous_ms: u64) -> Result<(), String> {
+pub(super) fn confirm_line(model: &mut Model, previous_ms: u64) -> Outcome {
     let typed = model.editor().as_typed();
     let acts_at_once = match commands::call(&typed) {
         Some(Call::Open { .. } | Call::Pin { .. }) => true,
@@ -42,8 +43,8 @@ pub(super) fn confirm_line(model: &mut Model, previous_ms: u64) -> Result<(), St
     let typing_ms = LINE_MS + CHARACTER_MS * typed.chars().count() as u64;
     let begun_ms = previous_ms.max(model.now_ms.saturating_sub(typing_ms));
     let is_in_doubt =
-        |chat: &Chat| chat.arrived_ms > begun_ms && chat.targets(false).nth(1).is_some();
-    if !acts_at_once || !model.current().is_some_and(is_in_doubt) {
+        |chat: &Chat| chat.attention.arrived_ms > begun_ms && chat.targets(false).nth(1).is_some();
+    if !acts_at_once || !model.chats.current().is_some_and(is_in_doubt) {
         return Ok(());
     }
     let Some(action) = command_summary(model, &typed) else { return Ok(()) };

@@ -1,8 +1,8 @@
 //! Follows files from Enter until they are in the outbox.
 
-use super::{intent, rooms};
+use super::{Outcome, intent, rooms};
 use crate::chat::effect::{Effect, FileEffect};
-use crate::chat::model::tray::{Attachment, Upload};
+use crate::chat::model::conversation::tray::{AttachedFiles, Upload};
 use crate::chat::model::{Chat, IntentKind, Model, Scroll};
 use crate::chat::msg::UploadStep;
 use crate::chat::text::long;
@@ -14,15 +14,10 @@ use rustchat_chat::limits;
 const RETURN_MS: u64 = 3_000;
 
 /// Sends files to the open conversation.
-pub(super) fn send(
-    model: &mut Model,
-    mut upload: Upload,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
-    model.last_upload_id += 1;
-    upload.id = model.last_upload_id;
+pub(super) fn send(model: &mut Model, mut upload: Upload, effects: &mut Vec<Effect>) -> Outcome {
+    upload.id = model.transfers.next_upload_id();
     upload.entered_ms = model.now_ms;
-    let chat = model.current_mut().ok_or("No conversation is open. /msg NAME starts one")?;
+    let chat = model.chats.current_mut().ok_or("No conversation is open. /msg NAME starts one")?;
     if let Some(why) = rooms::why_closed(chat) {
         return Err(why);
     }
@@ -31,36 +26,36 @@ pub(super) fn send(
         return Err(format!("Too long: a caption must fit into one message of {most}"));
     }
     let to = chat.recipient().ok_or("This conversation is gone")?;
-    chat.scroll = Scroll::Bottom;
+    chat.viewport.scroll = Scroll::Bottom;
     upload.answers = intent::take_answered(chat).map(|id| id.to_string()).unwrap_or_default();
-    chat.tray.uploads.push(upload.clone());
+    chat.draft.tray.uploads.push(upload.clone());
     effects.push(Effect::File(FileEffect::Upload { to, upload }));
     Ok(())
 }
 
 /// Reads the failed files of the open conversation again. Returns false if there are none.
 pub(super) fn retry(model: &mut Model, effects: &mut Vec<Effect>) -> bool {
-    let mut id = model.last_upload_id;
-    let Some(chat) = model.current_mut() else { return false };
+    let mut has_failed = false;
+    let Some(chat) = model.chats.current_mut() else { return false };
     let Some(to) = chat.recipient() else { return false };
-    for upload in chat.tray.uploads.iter_mut().filter(|upload| upload.failure.is_some()) {
-        id += 1;
-        upload.id = id;
+    for upload in chat.draft.tray.uploads.iter_mut().filter(|upload| upload.failure.is_some()) {
+        has_failed = true;
+        upload.id = model.transfers.next_upload_id();
         upload.failure = None;
         effects.push(Effect::File(FileEffect::Upload { to: to.clone(), upload: upload.clone() }));
     }
-    std::mem::replace(&mut model.last_upload_id, id) < id
+    has_failed
 }
 
 /// Removes the last entry of the open conversation's tray, or all. Returns false if it is empty.
 pub(super) fn discard(model: &mut Model, all: bool, effects: &mut Vec<Effect>) -> bool {
-    let Some(chat) = model.current_mut() else { return false };
+    let Some(chat) = model.chats.current_mut() else { return false };
     let mut names = Vec::new();
     while all || names.is_empty() {
-        if let Some(upload) = chat.tray.uploads.pop() {
+        if let Some(upload) = chat.draft.tray.uploads.pop() {
             effects.push(Effect::File(FileEffect::Discard(upload.id)));
             names.push(upload.names());
-        } else if let Some(attachment) = chat.tray.attached.pop() {
+        } else if let Some(attachment) = chat.draft.tray.attached.pop() {
             names.extend(attachment.files.iter().map(|file| file.name().to_owned()));
         } else {
             break;
@@ -74,16 +69,17 @@ pub(super) fn discard(model: &mut Model, all: bool, effects: &mut Vec<Effect>) -
 
 pub(super) fn on_step(model: &mut Model, id: u64, step: UploadStep) {
     model.mark_unsaved();
+    let open = model.chats.open_key();
     let found = model.chats.iter_mut().find_map(|chat| {
-        let at = chat.tray.uploads.iter().position(|upload| upload.id == id)?;
+        let at = chat.draft.tray.uploads.iter().position(|upload| upload.id == id)?;
         Some((chat, at))
     });
     let Some((chat, at)) = found else { return };
-    let is_free = Some(chat.key) == model.open
-        && chat.editor.is_empty()
-        && chat.intent.is_none()
-        && chat.tray.attached.is_empty();
-    let mut upload = chat.tray.uploads.remove(at);
+    let is_free = Some(chat.key) == open
+        && chat.draft.editor.is_empty()
+        && chat.draft.intent.is_none()
+        && chat.draft.tray.attached.is_empty();
+    let mut upload = chat.draft.tray.uploads.remove(at);
     let is_recent = model.now_ms.saturating_sub(upload.entered_ms) < RETURN_MS;
     match step {
         UploadStep::Found { files, caption } => {
@@ -105,13 +101,13 @@ pub(super) fn on_step(model: &mut Model, id: u64, step: UploadStep) {
             upload.failure = Some("the files need your check, in an empty input".to_owned());
         }
         UploadStep::Failed(why) if is_free && is_recent => {
-            give_back(chat, upload, model.is_plain);
+            give_back(chat, upload, model.terminal.is_plain);
             return model.show_error(format!("Not sent: {why}"));
         }
         UploadStep::Failed(why) => upload.failure = Some(why),
     }
     let error = upload.failure.as_ref().map(|why| format!("Not sent to {}: {why}", chat.title));
-    chat.tray.uploads.insert(at, upload);
+    chat.draft.tray.uploads.insert(at, upload);
     if let Some(error) = error {
         model.show_error(error);
     }
@@ -120,21 +116,21 @@ pub(super) fn on_step(model: &mut Model, id: u64, step: UploadStep) {
 fn give_back(chat: &mut Chat, upload: Upload, is_plain: bool) {
     let Upload { files, caption, answers, command, .. } = upload;
     let Some(text) = command else {
-        let attachment = Attachment { files, caption, replaced: String::new() };
+        let attachment = AttachedFiles { files, caption, replaced: String::new() };
         return attach_again(chat, vec![attachment], &answers);
     };
     attach_again(chat, Vec::new(), &answers);
     // In line mode an empty line would run it again.
     if !is_plain {
-        chat.editor.set(&format!("/upload {text}"));
+        chat.draft.editor.set(&format!("/upload {text}"));
     }
 }
 
-fn attach_again(chat: &mut Chat, mut attachments: Vec<Attachment>, answers: &str) {
-    chat.editor.set_pasted(attachments.last().map_or("", |last| &last.caption));
+fn attach_again(chat: &mut Chat, mut attachments: Vec<AttachedFiles>, answers: &str) {
+    chat.draft.editor.set_pasted(attachments.last().map_or("", |last| &last.caption));
     attachments.retain(|attachment| !attachment.files.is_empty());
-    chat.tray.attached = attachments;
+    chat.draft.tray.attached = attachments;
     if let Some(message) = MessageId::parse(answers) {
-        chat.intend(IntentKind::Reply, message, "");
+        chat.draft.intend(IntentKind::Reply, message, "");
     }
 }

@@ -2,7 +2,7 @@
 //! in the view of a file, and only if it stands alone. All other text goes whole to the field in
 //! front.
 
-use super::{completion, help, list, message_keys, uploads, viewer};
+use super::{completion, help, list, message_actions, message_keys, uploads, viewer};
 use crate::chat::effect::Effect;
 use crate::chat::model::Model;
 use crate::chat::model::overlay::{Layer, Overlay};
@@ -30,31 +30,31 @@ fn meaning(model: &Model, c: char) -> Meaning {
             if VIEWER_ACTIONS.contains(c) { Meaning::Action } else { Meaning::Move }
         }
         None if model.is_selecting() && matches!(c, 'j' | 'k') => Meaning::Move,
-        None if message_keys::verb(model, c).is_some() => Meaning::Action,
+        None if message_actions::find(model, c).is_some() => Meaning::Action,
         _ => Meaning::Text,
     }
 }
 
 pub(super) fn character(model: &mut Model, c: char, effects: &mut Vec<Effect>) {
-    model.letters.on_character(model.now_ms);
-    let follows_letter = model.letters.held_until_ms().is_some();
+    model.input.letters.on_character(model.now_ms);
+    let follows_letter = model.input.letters.held_until_ms().is_some();
     if c == '/' && !follows_letter {
         // It begins a command or a search, whatever moved the view before.
-        model.letters.take_word();
+        model.input.letters.take_word();
     }
     match meaning(model, c) {
         Meaning::Move if !follows_letter => {
             if c != '/' {
-                model.letters.push(c);
+                model.input.letters.push(c);
             }
             run(model, c, effects);
         }
-        Meaning::Action if !follows_letter => model.letters.hold(c),
+        Meaning::Action if !follows_letter => model.input.letters.hold(c),
         _ => {
-            let mut word = model.letters.take_word();
+            let mut word = model.input.letters.take_word();
             if model.is_selecting() && model.overlays.has(Layer::Confirmation) {
                 // The letter that asked has had no effect, and began this word.
-                word.extend(model.letters.take_before_pause());
+                word.extend(model.input.letters.take_before_pause());
             }
             word.push(c);
             if !put_in_overlay(model, &word) {
@@ -76,16 +76,16 @@ pub(super) fn run(model: &mut Model, letter: char, effects: &mut Vec<Effect>) {
 /// Call it for each key that types nothing. Returns false if the key is Enter, and must be repeated
 /// because a slow typist's first letter may have acted as a command.
 pub(super) fn may_pass(model: &mut Model, action: Option<Action>) -> bool {
-    model.letters.take_word();
+    model.input.letters.take_word();
     let is_message = !model.editor().is_empty()
         && !model.editor().is_command()
         && !model.overlays.has(Layer::FullScreen)
         && !model.overlays.has(Layer::Search);
     if !is_message {
-        model.letters.take_before_pause();
+        model.input.letters.take_before_pause();
     }
     if action == Some(Action::Send)
-        && let Some(letter) = model.letters.take_doubtful(model.now_ms)
+        && let Some(letter) = model.input.letters.take_doubtful(model.now_ms)
     {
         model.show_error(format!(
             "Your \"{letter}\" was a command and is not in this text. Enter again sends it"
@@ -123,7 +123,7 @@ fn insert(model: &mut Model, c: char) {
 
 /// Text that is far too long is attached as a file or rejected: editing it would be slow.
 pub(super) fn paste(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
-    model.letters.take_word();
+    model.input.letters.take_word();
     if put_in_overlay(model, text) {
         return;
     }

@@ -12,14 +12,15 @@ use crate::chat::model::activity::Viewing;
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::selection::release_keys;
 use crate::chat::model::unread::{UNREAD_SHOWN, expire_mutes_and_marks};
-use crate::chat::model::{Model, Scroll, outage};
+use crate::chat::model::{Chat, Model, Scroll};
 use crate::chat::msg::{FileMsg, Msg};
 use crate::chat::text::clipboard;
+use crate::chat::view::frame::Frame;
 use crate::chat::view::layout::Layout;
-use crate::chat::view::timeline::{Frame, Window};
+use crate::chat::view::timeline::Window;
 use crate::keymap;
 use crossterm::event::{KeyEventKind, MouseEventKind};
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_client_core::{ClientError, Connection};
 use rustchat_wire::message::Member;
 
@@ -32,7 +33,7 @@ const PLAIN_QUESTION_MS: u64 = 60_000;
 pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     let mut effects = Vec::new();
     if ends_word(model, &msg)
-        && let Some(letter) = model.letters.release()
+        && let Some(letter) = model.input.letters.release()
     {
         on_input(model, |model| typing::run(model, letter, &mut effects));
     }
@@ -45,17 +46,17 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::Key(key) if key.kind == KeyEventKind::Release => {}
         Msg::Key(key) => {
-            let open = model.open;
+            let open = model.chats.open_key();
             let length = presence::draft_length(model);
             on_input(model, |model| keys::press(model, key, &mut effects));
-            model.activity.touched |= open.is_some() && open == model.open;
+            model.activity.touched |= open.is_some() && open == model.chats.open_key();
             effects.extend(presence::on_key(model, open, length));
         }
         Msg::Line(text) => {
-            let open = model.open;
+            let open = model.chats.open_key();
             let previous_ms = model.activity.key_at_ms;
             on_input(model, |model| keys::line(model, &text, previous_ms, &mut effects));
-            model.activity.touched |= open.is_some() && open == model.open;
+            model.activity.touched |= open.is_some() && open == model.chats.open_key();
         }
         Msg::Mouse(event) => {
             touch(model);
@@ -65,7 +66,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             model.activity.touched = true;
             on_input(model, |model| typing::paste(model, &text, &mut effects));
         }
-        Msg::Resize(columns, rows) => model.size = (columns, rows),
+        Msg::Resize(columns, rows) => model.terminal.size = (columns, rows),
         Msg::Focus(focused) => {
             release_keys(model);
             if focused {
@@ -74,14 +75,15 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             model.activity.focus = Some(focused);
             model.activity.focus_at_ms = model.now_ms;
         }
-        Msg::Client(event) => events::on_event(model, event),
+        Msg::Client(event) => events::on_event(model, event, &mut effects),
         Msg::Ended => model.network.connection = Connection::Failed(ClientError::Closed),
-        Msg::Waiting(all) => waiting::on_waiting(model, all, &mut effects),
         Msg::Committed { ids, first, conversation, first_seq, at_ms } => {
             waiting::on_committed(model, &ids, first, conversation, first_seq, at_ms);
         }
         Msg::NotSent { chat, bodies, why } => waiting::not_sent(model, chat, &bodies, &why),
-        Msg::Withdrawn { taken, late, edit } => waiting::on_withdrawn(model, &taken, late, edit),
+        Msg::Withdrawn { taken, had_failed, late, edit } => {
+            waiting::on_withdrawn(model, &taken, had_failed, late, edit)
+        }
         Msg::Found { chat, result } => lookups::found(model, chat, result, &mut effects),
         Msg::Page { chat, result } => pages::on_page(model, chat, result),
         Msg::Quote { chat, message, result } => pages::on_quote(model, chat, message, &result),
@@ -98,10 +100,6 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Members { room, result } => list::on_members(model, room, result),
         Msg::Search(msg) => search::on_msg(model, msg),
         Msg::File(msg) => on_file(model, msg),
-        Msg::Warning(text) => events::on_warning(model, text),
-        Msg::Presence(presence) => model.presence = presence,
-        Msg::People(people) => model.people = people,
-        Msg::Details(all) => attributes::on_details(model, all),
         Msg::Collected { of, result } => catch_up::on_list(model, of, result),
         Msg::Thread { message, as_of, result } => {
             catch_up::on_thread(model, message, as_of, result)
@@ -121,7 +119,9 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
 /// Whether the message shows that a held letter stands alone.
 fn ends_word(model: &Model, msg: &Msg) -> bool {
     match msg {
-        Msg::Now(now_ms) => model.letters.held_until_ms().is_some_and(|until| until <= *now_ms),
+        Msg::Now(now_ms) => {
+            model.input.letters.held_until_ms().is_some_and(|until| until <= *now_ms)
+        }
         Msg::Key(key) => key.kind != KeyEventKind::Release && keymap::typed(*key).is_none(),
         Msg::Mouse(event) => matches!(event.kind, MouseEventKind::Down(_)),
         Msg::Paste(_) | Msg::Focus(_) => true,
@@ -151,24 +151,21 @@ fn on_found_members(
 fn on_file(model: &mut Model, msg: FileMsg) {
     match msg {
         FileMsg::Upload { id, step } => tray::on_step(model, id, step),
-        FileMsg::Uploads(all) => model.uploads = all.into_iter().map(|it| (it.id, it)).collect(),
         FileMsg::Completions { input, paths } => completion::complete_path(model, &input, &paths),
         FileMsg::Examined(attachment) => uploads::offer(model, &attachment),
-        FileMsg::Attachment { chat, result } => uploads::on_attachment(model, chat, result),
-        FileMsg::Saving { message, progress } => {
-            model.downloads.entry(message).and_modify(|download| download.progress = progress);
-        }
+        FileMsg::Attached { chat, result } => uploads::on_attachment(model, chat, result),
+        FileMsg::Saving { message, progress } => model.transfers.on_progress(message, progress),
         FileMsg::Saved { message, result } => downloads::on_saved(model, message, result),
         FileMsg::Content { message, content } => viewer::on_content(model, message, content),
         FileMsg::Picture { message, result } => viewer::on_picture(model, message, result),
-        FileMsg::Graphics(graphics) => model.graphics = graphics,
+        FileMsg::Graphics(graphics) => model.terminal.graphics = graphics,
     }
 }
 
 /// Handles a key, a line or a paste. A question can be answered only by the next one of these, and
 /// only while it is shown: a later Enter was meant for something else.
 fn on_input(model: &mut Model, handle: impl FnOnce(&mut Model)) {
-    let is_shown = if model.is_plain {
+    let is_shown = if model.terminal.is_plain {
         model.now_ms.saturating_sub(model.activity.key_at_ms) < PLAIN_QUESTION_MS
     } else {
         model.flash.is_some()
@@ -193,14 +190,14 @@ fn on_input(model: &mut Model, handle: impl FnOnce(&mut Model)) {
 fn touch(model: &mut Model) {
     navigation::show_missed(model);
     model.activity.key_at_ms = model.now_ms;
-    model.is_starting = false;
+    model.navigation.is_starting = false;
     model.flash = model.flash.take().filter(|flash| flash.error);
     model.mark_unsaved();
 }
 
 /// Puts the text from the user's editor into the input.
 fn composed(model: &mut Model, result: Result<String, String>) {
-    model.is_composing = false;
+    model.terminal.is_composing = false;
     match result {
         Ok(text) if model.editor().is_command() => {
             model.editor_mut().set(&clipboard::clean(&text));
@@ -218,9 +215,8 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     if model.flash.as_ref().is_some_and(|flash| flash.until_ms <= model.now_ms) {
         model.flash = None;
     }
-    outage::watch(model);
-    waiting::expire(model);
-    model.arrange();
+    model.network.watch_outage(model.now_ms);
+    model.chats.arrange();
     navigation::open_at_start(model);
     navigation::settle_sidebar(model);
     let mut effects = lookups::look_up(model);
@@ -234,7 +230,9 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     effects.extend(settle_view(model));
     // After the view, which changes what is unread.
     effects.extend(notify::watch(model));
-    effects.extend(model.memory_to_save().map(Effect::Remember));
+    if model.saved.poll(model.now_ms) {
+        effects.push(Effect::Remember(model.memory()));
+    }
     effects
 }
 
@@ -246,23 +244,23 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
         model.activity.viewing = None;
         return effects;
     };
-    let watched = model.watched() && !model.is_covered() && !model.is_starting;
-    let me = model.me;
+    let watched = model.watched() && !model.is_covered() && !model.navigation.is_starting;
     let now_ms = model.now_ms;
     let ready = model.ready();
-    let Some(chat) = model.current() else { return effects };
+    let Some(chat) = model.chats.current() else { return effects };
     let key = chat.key;
     let frame = Frame::new(model, layout.timeline);
     // Unread messages arrive after their count. Until then, the last row is not the end.
     let shows_end = |window: Window| {
         let has_end =
-            chat.messages.contains_key(&chat.last_seq) && !window.has_gap_after(chat.read);
+            chat.messages.contains_key(&chat.last_seq) && !window.has_gap_after(chat.read.upto);
         window.at_bottom && (chat.unread() == 0 || has_end)
     };
-    let bottom = chat.scroll == Scroll::Bottom || shows_end(frame.window(chat));
+    let bottom = chat.viewport.scroll == Scroll::Bottom || shows_end(frame.window(chat));
     let lacks = ready && !chat.is_fully_loaded();
-    let view = lacks.then(|| (frame.window(chat), chat.may_fetch(now_ms).then(|| frame.gap(chat))));
-    let newest = if model.is_plain { UNREAD_SHOWN } else { 0 };
+    let view =
+        lacks.then(|| (frame.window(chat), chat.paging.may_fetch(now_ms).then(|| frame.gap(chat))));
+    let newest = if model.terminal.is_plain { UNREAD_SHOWN } else { 0 };
     // Passing through a conversation does not count as reading it: the user must stay, or press a
     // key.
     model.activity.viewing = match model.activity.viewing.filter(|viewing| viewing.chat == key) {
@@ -271,24 +269,31 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
         viewing => viewing.or(Some(Viewing { chat: key, since_ms: now_ms })),
     };
     // A message that is to ring stays unread until it has.
-    let seen = model.has_seen(key) && model.current().is_some_and(|it| !notify::is_due(model, it));
-    let Some(chat) = model.current_mut() else { return effects };
+    let seen =
+        model.has_seen(key) && model.chats.current().is_some_and(|it| !notify::is_due(model, it));
+    let Some(chat) = model.chats.current_mut() else { return effects };
     if bottom {
-        chat.scroll = Scroll::Bottom;
-        let last = chat.last_seq;
-        // Notes are never unread. Reporting each as read would cost a log entry per viewer.
-        let can_be_unread = || chat.messages.shown(chat.read + 1..).any(|(_, m)| !m.is_quiet());
-        if seen
-            && chat.read < last
-            && chat.messages.contains_key(&last)
-            && (chat.unread() > 0 || can_be_unread())
-        {
-            chat.set_read(me, last);
-            effects.extend(chat.id.map(|conversation| Effect::Mark { conversation, read: last }));
+        chat.viewport.scroll = Scroll::Bottom;
+        if seen {
+            effects.extend(read_to_end(chat, model.me));
         }
     }
     if let Some((window, gap)) = view {
         effects.extend(pages::request(chat, &window, gap.flatten(), newest, now_ms));
     }
     effects
+}
+
+/// Moves the read marker to the last message, unless that is not loaded and so was not seen.
+fn read_to_end(chat: &mut Chat, me: Option<UserId>) -> Option<Effect> {
+    let last = chat.last_seq;
+    if chat.read.upto >= last || !chat.messages.contains_key(&last) {
+        return None;
+    }
+    // Notes are never unread. Reporting each as read would cost a log entry per viewer.
+    if chat.unread() == 0 && chat.messages.shown(chat.read.upto + 1..).all(|(_, m)| m.is_quiet()) {
+        return None;
+    }
+    chat.set_read(me, last);
+    Some(Effect::Mark { conversation: chat.id?, read: last })
 }

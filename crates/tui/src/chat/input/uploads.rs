@@ -1,22 +1,17 @@
 //! Chooses files. Enter sends one only after `/upload` or the key that attaches it, so a pasted path
 //! stays a text until the user decides otherwise.
 
-use super::tray;
+use super::{Outcome, tray};
 use crate::chat::effect::{Effect, FileEffect};
-use crate::chat::model::commands;
+use crate::chat::model::conversation::tray::{AttachedFiles, Blob, LocalFile, Upload, label};
 use crate::chat::model::overlay::Layer;
-use crate::chat::model::tray::{Attachment, Blob, LocalFile, Upload, label};
-use crate::chat::model::{ChatKey, Model};
+use crate::chat::model::{ChatKey, Model, commands};
 use crate::chat::msg::Named;
 use crate::chat::text::{long, paths};
 use crate::keymap::Action;
 
 /// Runs `/upload PATH… [CAPTION]`.
-pub(super) fn command(
-    model: &mut Model,
-    rest: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+pub(super) fn command(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Outcome {
     if paths::first(rest).0.is_empty() {
         return Err("/upload PATH [CAPTION]: the path is missing".to_owned());
     }
@@ -25,13 +20,13 @@ pub(super) fn command(
 
 /// Sends the attached files with this caption. Returns false if the input is only a text.
 pub(super) fn enter(model: &mut Model, caption: &str, effects: &mut Vec<Effect>) -> bool {
-    let Some(chat) = model.current_mut() else { return false };
-    if chat.tray.examined.as_deref() == Some(chat.editor.text()) {
+    let Some(chat) = model.chats.current_mut() else { return false };
+    if chat.draft.tray.examined.as_deref() == Some(chat.draft.editor.text()) {
         model.show_info("Not sent yet: the file is still being attached");
         return true;
     }
-    chat.tray.refused = None;
-    let files = chat.attached();
+    chat.draft.tray.refused = None;
+    let files = chat.draft.attached();
     if files.is_empty() {
         return false;
     }
@@ -40,7 +35,7 @@ pub(super) fn enter(model: &mut Model, caption: &str, effects: &mut Vec<Effect>)
         Ok(()) => {
             model.flash = None;
             drop(model.editor_mut().take());
-            model.current_mut().into_iter().for_each(|chat| chat.tray.attached.clear());
+            model.chats.current_mut().into_iter().for_each(|chat| chat.draft.tray.attached.clear());
         }
         Err(why) => model.show_error(why),
     }
@@ -50,12 +45,12 @@ pub(super) fn enter(model: &mut Model, caption: &str, effects: &mut Vec<Effect>)
 /// The open conversation, if its input is on a screen and is no edit or command. A path that a
 /// terminal types instead of pasting it only looks like one.
 fn receiver(model: &Model) -> Option<ChatKey> {
-    let chat = model.current()?;
-    let is_busy = model.is_plain
+    let chat = model.chats.current()?;
+    let is_busy = model.terminal.is_plain
         || model.overlays.has(Layer::Search)
         || model.overlays.has(Layer::FullScreen)
-        || chat.is_changing()
-        || commands::parse(&chat.editor.as_typed()).is_some();
+        || chat.draft.is_changing()
+        || commands::parse(&chat.draft.editor.as_typed()).is_some();
     (!is_busy).then_some(chat.key)
 }
 
@@ -73,9 +68,9 @@ pub(super) fn attach(model: &mut Model, effects: &mut Vec<Effect>) {
     let mut text = model.editor().text().to_owned();
     if !long::fits(&text) {
         let attachment = of_text(model, &text);
-        return add(model, chat, Attachment { replaced: text, ..attachment });
+        return add(model, chat, AttachedFiles { replaced: text, ..attachment });
     }
-    let Some(tray) = model.chat_mut(chat).map(|chat| &mut chat.tray) else { return };
+    let Some(tray) = model.chats.by_key_mut(chat).map(|chat| &mut chat.draft.tray) else { return };
     if tray.examined.as_ref() == Some(&text) {
         return;
     }
@@ -96,9 +91,9 @@ pub(super) fn attach_paste(model: &mut Model, text: &str) -> bool {
     true
 }
 
-fn of_text(model: &Model, text: &str) -> Attachment {
+fn of_text(model: &Model, text: &str) -> AttachedFiles {
     let blob = Blob::new(new_name(model, "paste", "txt"), text.to_owned().into());
-    Attachment::of(LocalFile::Paste(blob))
+    AttachedFiles::of(LocalFile::Paste(blob))
 }
 
 fn new_name(model: &Model, kind: &str, extension: &str) -> String {
@@ -107,15 +102,15 @@ fn new_name(model: &Model, kind: &str, extension: &str) -> String {
 
 /// Handles the answer to [`FileEffect::Attach`].
 pub(super) fn on_attachment(model: &mut Model, key: ChatKey, result: Result<Named, String>) {
-    let Some(chat) = model.chat_mut(key) else { return };
-    let examined = chat.tray.examined.take();
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
+    let examined = chat.draft.tray.examined.take();
     let Named { attachment, problem } = match result {
         Ok(named) => named,
         Err(why) => return model.show_error(why),
     };
     let mut next = String::new();
     if attachment.files.is_empty() {
-        chat.tray.refused = examined;
+        chat.draft.tray.refused = examined;
         if let Some(key) = offered_key(model) {
             next = format!(". {key} again attaches the clipboard's image instead");
         }
@@ -128,17 +123,17 @@ pub(super) fn on_attachment(model: &mut Model, key: ChatKey, result: Result<Name
 }
 
 /// Paths that the user has meanwhile sent or changed are not attached.
-fn add(model: &mut Model, key: ChatKey, attachment: Attachment) {
-    let Some(chat) = model.chat_mut(key) else { return };
+fn add(model: &mut Model, key: ChatKey, attachment: AttachedFiles) {
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
     if !attachment.replaced.is_empty() {
-        let Some(typed) = chat.editor.text().strip_prefix(&attachment.replaced) else {
+        let Some(typed) = chat.draft.editor.text().strip_prefix(&attachment.replaced) else {
             return model.show_error("Not attached: the input has changed");
         };
         let text = format!("{}{typed}", attachment.caption);
-        chat.editor.set_pasted(&text);
+        chat.draft.editor.set_pasted(&text);
     }
-    chat.selection = None;
-    chat.tray.attached.push(attachment);
+    chat.viewport.selection = None;
+    chat.draft.tray.attached.push(attachment);
     model.flash = None;
     model.mark_unsaved();
 }
@@ -152,7 +147,7 @@ pub(super) fn examine_paste(model: &Model) -> Option<Effect> {
 }
 
 /// Handles the answer to [`FileEffect::Examine`].
-pub(super) fn offer(model: &mut Model, attachment: &Attachment) {
+pub(super) fn offer(model: &mut Model, attachment: &AttachedFiles) {
     if let Some(key) = offered_key(model)
         && !attachment.files.is_empty()
         && model.editor().text() == attachment.replaced

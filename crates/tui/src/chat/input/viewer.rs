@@ -1,10 +1,10 @@
 //! Opens the full-screen view of a file, handles its keys, and requests what it lacks.
 
-use super::downloads;
+use super::{Outcome, downloads};
 use crate::chat::effect::{Destination, Effect, FileEffect};
-use crate::chat::model::files::{NamedFile, Progress};
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::pager::Pager;
+use crate::chat::model::transfers::{NamedFile, Progress};
 use crate::chat::model::viewer::{Canvas, Image, Picture, Viewed, Viewer};
 use crate::chat::model::{Chat, Model, targets};
 use crate::chat::text::clipboard;
@@ -18,8 +18,8 @@ use rustchat_chat::limits;
 use std::sync::Arc;
 
 /// Runs `/view [N]`.
-pub(super) fn command(model: &mut Model, number: &str) -> Result<(), String> {
-    if model.is_plain {
+pub(super) fn command(model: &mut Model, number: &str) -> Outcome {
+    if model.terminal.is_plain {
         return Err("/view needs a screen; /save saves the file".to_owned());
     }
     open(model, targets::file(model, number)?);
@@ -74,7 +74,7 @@ pub(super) fn press(
         }
         (content @ (Viewed::Binary | Viewed::Nothing(_)), Some(Action::Send), _) => {
             *content = Viewed::Loading(Progress::default());
-            model.loading_for_viewer = Some(file.message);
+            model.transfers.load_for_viewer(Some(file.message));
             effects.push(Effect::File(FileEffect::ViewAsText(file.message)));
             Ok(())
         }
@@ -86,12 +86,7 @@ pub(super) fn press(
     false
 }
 
-fn move_in(
-    pager: &mut Pager,
-    action: Option<Action>,
-    typed: Option<char>,
-    page: Size,
-) -> Result<(), String> {
+fn move_in(pager: &mut Pager, action: Option<Action>, typed: Option<char>, page: Size) -> Outcome {
     let rows = usize::from(page.height).cast_signed();
     match (action, typed) {
         (Some(Action::Up | Action::LineUp), _) | (_, Some('k')) => pager.scroll(-1, page),
@@ -131,7 +126,7 @@ fn type_query(
     action: Option<Action>,
     typed: Option<char>,
     page: Size,
-) -> Result<(), String> {
+) -> Outcome {
     let Some(mut query) = pager.typed.take() else { return Ok(()) };
     match action {
         Some(Action::Escape | Action::Interrupt) => return Ok(()),
@@ -151,7 +146,7 @@ fn type_query(
     Ok(())
 }
 
-fn find(pager: &mut Pager, is_forward: bool, page: Size) -> Result<(), String> {
+fn find(pager: &mut Pager, is_forward: bool, page: Size) -> Outcome {
     if pager.find(is_forward, page) {
         return Ok(());
     }
@@ -209,18 +204,17 @@ pub(super) fn on_picture(
 /// screen.
 pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
     if let Some(viewer) = model.overlays.viewer()
-        && model.current().is_none_or(|chat| is_deleted(chat, viewer.file.message))
+        && model.chats.current().is_none_or(|chat| is_deleted(chat, viewer.file.message))
     {
         close_deleted(model);
         model.show_info("The message with that file was deleted");
     }
     let loading = model.overlays.viewer().filter(|it| matches!(it.content, Viewed::Loading(_)));
     let loading = loading.map(|viewer| viewer.file.message);
-    if model.loading_for_viewer != loading {
-        model.loading_for_viewer = loading;
+    if model.transfers.load_for_viewer(loading) {
         effects.push(Effect::File(FileEffect::View(loading)));
     }
-    let graphics = model.settings.images.unwrap_or(model.graphics);
+    let graphics = model.settings.images.unwrap_or(model.terminal.graphics);
     let area = viewer_area(model);
     let Some(Viewer { file, content: Viewed::Image(image) }) = model.overlays.viewer_mut() else {
         return;
@@ -248,5 +242,5 @@ fn close_deleted(model: &mut Model) {
 
 /// Retention removes a message without a trace.
 fn is_deleted(chat: &Chat, id: MessageId) -> bool {
-    chat.seq_of(id).and_then(|seq| chat.known(seq)).is_none_or(|message| chat.is_deleted(message))
+    chat.messages.by_id(id).is_none_or(|message| chat.is_deleted(message))
 }

@@ -1,40 +1,14 @@
 //! Whether the user is at the screen, and what was done to get their attention.
 
-use super::overlay::Layer;
-use super::{ChatKey, Model};
+use super::conversation::ChatKey;
 
-/// The end of a conversation counts as read after being visible for this long.
-const SEEN_MS: u64 = 1_500;
-/// The user counts as present for this long after a key. A terminal keeps its focus when they walk
-/// away.
-const PRESENT_MS: u64 = 60_000;
+/// Messages that arrive within this time share a notification, in milliseconds.
+const GATHER_MS: u64 = 500;
 
-impl Model {
-    /// Whether somebody is at the screen.
-    pub(crate) fn watched(&self) -> bool {
-        self.activity.focus != Some(false)
-            && self.now_ms.saturating_sub(self.activity.present_at_ms()) < PRESENT_MS
-    }
+/// Minimum time between two notifications, in milliseconds.
+const PAUSE_MS: u64 = 3_000;
 
-    /// Whether something hides the open conversation's timeline.
-    pub(crate) fn is_covered(&self) -> bool {
-        self.overlays.has(Layer::FullScreen)
-            || self.overlays.has(Layer::Search)
-            || self.current().is_some_and(|chat| chat.thread.is_some())
-            || self.is_composing
-    }
-
-    /// Whether the end of this conversation counts as read: it has been in view for long enough, or
-    /// a key was pressed there. Cases: `tests/shared/read.json`.
-    pub(crate) fn has_seen(&self, key: ChatKey) -> bool {
-        let is_long = |since_ms: u64| self.now_ms.saturating_sub(since_ms) >= SEEN_MS;
-        self.activity.viewing.is_some_and(|it| it.chat == key && is_long(it.since_ms))
-            && self.watched()
-            && !self.is_covered()
-    }
-}
-
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Activity {
     /// Whether the terminal has focus; `None` if it never reported that.
     pub focus: Option<bool>,
@@ -49,16 +23,9 @@ pub(crate) struct Activity {
 }
 
 impl Activity {
-    pub(super) const fn new(now_ms: u64) -> Self {
-        Self {
-            focus: None,
-            focus_at_ms: 0,
-            // Starting the program counts as a key press.
-            key_at_ms: now_ms,
-            quit_until_ms: 0,
-            viewing: None,
-            touched: false,
-        }
+    pub(super) fn new(now_ms: u64) -> Self {
+        // Starting the program counts as a key press.
+        Self { key_at_ms: now_ms, ..Self::default() }
     }
 
     /// When the user last did something at the terminal.
@@ -79,7 +46,29 @@ pub(crate) struct Notifier {
     /// The title set on the terminal; empty if its original title is shown.
     pub terminal_title: String,
     /// Since when a notification is pending.
-    pub pending_since_ms: Option<u64>,
+    pending_since_ms: Option<u64>,
     /// Time of the last notification.
-    pub last_ms: u64,
+    last_ms: u64,
+}
+
+impl Notifier {
+    pub(super) const fn is_pending(&self) -> bool {
+        self.pending_since_ms.is_some()
+    }
+
+    /// Returns true if it is time for a notification, which then counts as given.
+    pub(crate) fn poll(&mut self, has_news: bool, now_ms: u64) -> bool {
+        if !has_news {
+            self.pending_since_ms = None;
+            return false;
+        }
+        let since_ms = *self.pending_since_ms.get_or_insert(now_ms);
+        let is_early = now_ms.saturating_sub(since_ms) < GATHER_MS;
+        if is_early || now_ms.saturating_sub(self.last_ms) < PAUSE_MS {
+            return false;
+        }
+        self.pending_since_ms = None;
+        self.last_ms = now_ms;
+        true
+    }
 }

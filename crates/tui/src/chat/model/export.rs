@@ -2,15 +2,15 @@
 
 use super::{Change, Chat, Content, Message, Model};
 use rustchat_chat::ids::{MessageId, Seq};
-use rustchat_chat::messages::{Body, KIND_NOTE, Run};
-use rustchat_report::transcript::{Format, Transcript};
+use rustchat_chat::messages::{Body, BodyKind, Run};
+use rustchat_client_core::export::transcript::{ExportFormat, Transcript};
 use std::collections::BTreeSet;
 
 const CAVEAT: &str = "No server answered. These are only the messages that the chat had loaded, \
                       without the events of the cluster.";
 
 /// The text of the export.
-pub(crate) fn of_loaded(model: &Model, chat: &Chat, title: &str, format: Format) -> String {
+pub(crate) fn of_loaded(model: &Model, chat: &Chat, title: &str, format: ExportFormat) -> String {
     let deleted = deleted(chat);
     let run = |(seq, message): (&Seq, &Message)| {
         let is_gone = deleted.contains(&message.id) || deleted.contains(&message.displayed_id());
@@ -19,11 +19,11 @@ pub(crate) fn of_loaded(model: &Model, chat: &Chat, title: &str, format: Format)
             sender if Some(sender) == model.me => model.name.clone(),
             // An administrator has no name.
             sender if sender.number == 0 => String::new(),
-            sender => chat.name_of(sender),
+            sender => chat.roster.name_of(sender),
         };
         Run {
             conversation: chat.id.unwrap_or_default(),
-            first_seq: seq.0,
+            first_seq: *seq,
             at_ms: message.at_ms,
             sender: message.sender,
             sender_name,
@@ -46,9 +46,11 @@ pub(crate) fn of_loaded(model: &Model, chat: &Chat, title: &str, format: Format)
 
 /// The model keeps the text of a message that was deleted after it was loaded, and its edits.
 fn deleted(chat: &Chat) -> BTreeSet<MessageId> {
-    let known = chat.messages.range(..).chain(&chat.detached);
-    let ids = known.filter_map(|(_, message)| match message.content {
-        Content::Change(Change::Deletion) => message.about.filter(|id| chat.seq_of(*id).is_none()),
+    let messages = chat.messages.range(..).chain(chat.messages.detached());
+    let ids = messages.filter_map(|(_, message)| match message.content {
+        Content::Change(Change::Deletion) => {
+            message.about.filter(|id| chat.messages.seq_of(*id).is_none())
+        }
         _ => chat.is_gone(message).then_some(message.id),
     });
     ids.collect()
@@ -61,11 +63,11 @@ fn body(message: &Message) -> Body {
         Content::Note { note: Some(note), reason } => {
             note.body_with(reason.as_deref().unwrap_or_default())
         }
-        Content::Note { note: None, .. } => Body { kind: KIND_NOTE, ..Body::text("") },
+        Content::Note { note: None, .. } => Body::new(BodyKind::Note, "", None),
         Content::Change(Change::Edit(text)) => Body::edit(&**text, target),
         Content::Change(Change::Reaction(text)) => Body::reaction(&**text, target),
         Content::Change(Change::Deletion) => Body::deletion(target),
         Content::Deleted | Content::Change(Change::Nothing) => Body::text("").deleted(),
     };
-    Body { refers_to: message.about, ..body }
+    body.referring_to(message.about)
 }

@@ -1,9 +1,8 @@
 //! The list of conversations, and lists to choose from: rooms to join, members to write to,
 //! conversations, or queued messages.
 
-use super::conversation::Chat;
+use super::conversation::ChatKey;
 use super::filter::Filter;
-use super::parts::ChatKey;
 use crate::chat::text::names::rank;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::rooms::note::role_word;
@@ -11,33 +10,6 @@ use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::LocalId;
 use rustchat_wire::message::{ConversationInfo, Member};
 use std::cmp::Reverse;
-
-/// The parts of the list of conversations, from top to bottom.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Section {
-    Starred,
-    Rooms,
-    People,
-}
-
-impl Chat {
-    pub(crate) fn section(&self) -> Section {
-        match (self.is_starred, self.title.starts_with('#')) {
-            (true, _) => Section::Starred,
-            (false, true) => Section::Rooms,
-            (false, false) => Section::People,
-        }
-    }
-}
-
-/// Scroll position of the list of conversations.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct SidebarScroll {
-    /// Index of the first row in view.
-    pub top: usize,
-    /// The conversation that was open when the user scrolled. Any other is kept in view.
-    pub scrolled_in: Option<ChatKey>,
-}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {
@@ -59,7 +31,7 @@ pub(crate) enum ListKind {
     /// Own messages that wait.
     Waiting(Vec<QueuedMessage>),
     /// Messages from all over the history.
-    Messages { of: Collection, places: Vec<Place> },
+    Messages { of: Collection, targets: Vec<ListedMessage> },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -131,8 +103,8 @@ impl Entry {
     /// `about` is from the directory, and `last` is the user's last message in the room.
     pub(crate) fn of_member(member: &Member, about: &[String], last: Option<Seq>) -> Self {
         let state = match last {
-            Some(seq) if member.read_seq() >= seq => " · has read your last message",
-            Some(seq) if member.delivered_seq() >= seq => " · has received your last message",
+            Some(seq) if member.read >= seq => " · has read your last message",
+            Some(seq) if member.delivered >= seq => " · has received your last message",
             _ => "",
         };
         let role = role_word(member.role);
@@ -155,9 +127,9 @@ pub(crate) enum Collection {
     Pins(ConversationId),
 }
 
-/// Where an entry of such a list leads.
+/// The message to which an entry of such a list leads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct ListedMessage {
     pub chat: ChatKey,
     /// `None` for an invitation.
     pub seq: Option<Seq>,

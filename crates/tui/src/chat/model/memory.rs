@@ -1,7 +1,7 @@
-//! What is saved for the next start: drafts, sent texts and stars.
+//! The state that is saved for the next start: drafts, sent texts and stars.
 
-use super::attention::UnreadAgain;
-use super::tray::{Blob, Tray};
+use super::conversation::read_state::UnreadAgain;
+use super::conversation::tray::{Blob, Tray};
 use crate::chat::settings::PresenceChoice;
 use rustchat_chat::limits;
 use rustchat_client_core::PresenceSettings;
@@ -13,6 +13,10 @@ use std::collections::BTreeMap;
 const CONVERSATIONS: usize = 4_096;
 /// Maximum bytes of sent texts saved. The newest conversations come first.
 pub(crate) const SENT_BYTES: usize = 16 * limits::BODY_BYTES;
+/// Saves once typing has paused for this long.
+const PAUSE_MS: u64 = 400;
+/// Saves at least this often while typing goes on.
+const TYPING_MS: u64 = 1_500;
 /// Key of the text written while no conversation is open.
 pub(super) const HOME: &str = "home";
 
@@ -112,4 +116,40 @@ impl PresenceChoice {
 /// The presence settings saved on this machine.
 pub(crate) const fn presence_settings(memory: &Memory) -> PresenceSettings {
     PresenceSettings { visible: !memory.hides_presence, others: !memory.ignores_presence }
+}
+
+/// The times of the first and the last change since the state was last saved.
+#[derive(Clone, Copy, Debug)]
+struct Unsaved {
+    first_ms: u64,
+    last_ms: u64,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct SavedState {
+    /// State saved by earlier processes that no conversation has taken over yet.
+    pub memory: Memory,
+    /// The state as it was loaded, until the user's ID shows whether it is theirs.
+    pub(super) restored: Memory,
+    unsaved: Option<Unsaved>,
+}
+
+impl SavedState {
+    pub(super) const fn is_behind(&self) -> bool {
+        self.unsaved.is_some()
+    }
+
+    pub(super) fn on_change(&mut self, now_ms: u64) {
+        let first_ms = self.unsaved.map_or(now_ms, |unsaved| unsaved.first_ms);
+        self.unsaved = Some(Unsaved { first_ms, last_ms: now_ms });
+    }
+
+    /// Returns true once typing has paused, and regularly while it goes on. The caller then saves.
+    pub(crate) fn poll(&mut self, now_ms: u64) -> bool {
+        let is_due = |unsaved: &mut Unsaved| {
+            now_ms.saturating_sub(unsaved.last_ms) >= PAUSE_MS
+                || now_ms.saturating_sub(unsaved.first_ms) >= TYPING_MS
+        };
+        self.unsaved.take_if(is_due).is_some()
+    }
 }

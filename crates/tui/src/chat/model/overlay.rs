@@ -1,17 +1,14 @@
-//! What is open in front of the conversation and gets the keys first.
+//! Overlays are open in front of the conversation, and get the keys first.
 
+use super::conversation::message::At;
 use super::filter::Filter;
 use super::list::List;
-use super::message::At;
 use super::viewer::Viewer;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Overlay {
-    Help {
-        first_line: u16,
-        filter: Filter,
-    },
+    Help(Help),
     /// Rooms, members, conversations or queued messages.
     List(List),
     Viewer(Viewer),
@@ -21,6 +18,14 @@ pub(crate) enum Overlay {
     Choice(Choice),
     /// A question that only the next key or line can answer.
     Confirmation(Confirmation),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Help {
+    pub first_line: u16,
+    pub filter: Filter,
+    /// The letter and the text of each action on a selected message.
+    pub actions: Vec<(String, &'static str)>,
 }
 
 /// The order of overlays, from back to front.
@@ -36,7 +41,7 @@ pub(crate) enum Layer {
 impl Overlay {
     const fn layer(&self) -> Layer {
         match self {
-            Self::Help { .. } | Self::List(_) | Self::Viewer(_) => Layer::FullScreen,
+            Self::Help(_) | Self::List(_) | Self::Viewer(_) => Layer::FullScreen,
             Self::Search => Layer::Search,
             Self::Choice(_) => Layer::Choice,
             Self::Confirmation(_) => Layer::Confirmation,

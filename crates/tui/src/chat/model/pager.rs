@@ -28,7 +28,7 @@ pub(crate) struct Pager {
     top: Position,
     /// The first column in view; `None` while lines are wrapped.
     column: Option<usize>,
-    /// What was searched for last.
+    /// The last query.
     pub query: String,
     /// The query that is being typed.
     pub typed: Option<String>,

@@ -1,35 +1,41 @@
-//! The directory of the cluster's users.
+//! The directory of the cluster's users, and their presence.
 
-use super::Model;
 use rustchat_chat::ids::UserId;
-use rustchat_client_core::Person;
+use rustchat_client_core::{PeopleUpdate, Presence};
+use rustchat_wire::message::Person;
+use std::collections::BTreeMap;
 
-impl Model {
-    /// The users to whom the user can write, in no order.
-    pub(crate) fn colleagues(&self) -> impl Iterator<Item = &Person> {
-        self.people.values().filter(|person| !person.is_disabled && Some(person.user) != self.me)
+#[derive(Debug, Default)]
+pub(crate) struct People {
+    /// The cluster's users; empty until a server that has a directory has answered.
+    directory: BTreeMap<UserId, Person>,
+    /// Who else is online and who is writing.
+    pub presence: Presence,
+}
+
+impl People {
+    pub(crate) fn update(&mut self, update: PeopleUpdate) {
+        update.apply_to(&mut self.directory);
     }
 
-    /// Users of other clusters are not in the directory, but may be in a conversation.
-    pub(crate) fn user_named(&self, name: &str) -> Option<UserId> {
-        let people = self.people.values().map(|person| (&person.name, person.user));
-        let members = self.chats.iter().flat_map(|it| &it.members).map(|it| (&it.name, it.user));
-        people.chain(members).find(|(known, _)| *known == name).map(|(_, user)| user)
+    pub(crate) fn get(&self, user: UserId) -> Option<&Person> {
+        self.directory.get(&user)
+    }
+
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Person> {
+        self.directory.values()
     }
 
     /// Empty if it is unknown.
     pub(crate) fn full_name(&self, user: Option<UserId>) -> &str {
-        user.and_then(|user| self.people.get(&user)).map_or("", |person| &person.full_name)
+        user.and_then(|user| self.directory.get(&user)).map_or("", |person| &person.full_name)
     }
 
-    /// Why the user is away, if they are.
-    pub(crate) fn away(&self) -> Option<&str> {
-        Some(self.people.get(&self.me?)?.away.as_str()).filter(|text| !text.is_empty())
-    }
-
-    /// What the directory says about a user, besides the name. All of it is untrusted.
+    /// The directory's facts about a user, besides the name. All of it is untrusted.
     pub(crate) fn about(&self, user: Option<UserId>) -> Vec<String> {
-        let Some(person) = user.and_then(|user| self.people.get(&user)) else { return Vec::new() };
+        let Some(person) = user.and_then(|user| self.directory.get(&user)) else {
+            return Vec::new();
+        };
         let away =
             if person.away == AWAY { AWAY.to_owned() } else { format!("away: {}", person.away) };
         let facts = [

@@ -1,21 +1,15 @@
 //! Converts between the model and the state that is saved for the next start.
 
-use super::conversation::Chat;
+use super::conversation::UnresolvedName;
+use super::conversation::tray::Tray;
 use super::memory::{HOME, Memory, SavedChat};
-use super::parts::{ChatKey, UnresolvedName};
-use super::tray::Tray;
-use super::{Model, Unsaved};
+use super::{Chat, ChatKey, Model};
 use crate::chat::text::{bundle, long};
 use crate::editor::{Editor, is_command, unescaped};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, UserId};
 use rustchat_client_core::Recipient;
 use std::collections::BTreeMap;
-
-/// Saves once typing has paused for this long.
-const PAUSE_MS: u64 = 400;
-/// Saves at least this often while typing goes on.
-const TYPING_MS: u64 = 1_500;
 
 /// A key for the conversation that stays the same after a restart.
 fn key_of(chat: &Chat, me: Option<UserId>) -> Option<String> {
@@ -30,19 +24,20 @@ fn key_of(chat: &Chat, me: Option<UserId>) -> Option<String> {
 impl Model {
     /// Loads what earlier processes saved. Conversations with a draft are shown at once.
     pub(crate) fn restore(&mut self, memory: Memory) {
-        self.restored = memory.clone();
+        self.saved.restored = memory.clone();
         self.load(memory);
     }
 
     fn load(&mut self, memory: Memory) {
-        self.memory = Memory { namesakes: BTreeMap::new(), ..memory };
-        if let Some(home) = self.memory.conversations.remove(HOME) {
-            let draft = if self.home.is_empty() { home.draft } else { self.home.draft() };
-            self.home = Editor::restored(&draft, home.sent);
+        self.saved.memory = Memory { namesakes: BTreeMap::new(), ..memory };
+        if let Some(home) = self.saved.memory.conversations.remove(HOME) {
+            let draft =
+                if self.input.home.is_empty() { home.draft } else { self.input.home.draft() };
+            self.input.home = Editor::restored(&draft, home.sent);
         }
         let listed: Vec<_> = self.chats.iter().map(|chat| chat.key).collect();
         listed.into_iter().for_each(|key| self.recall(key));
-        let drafts = self.memory.conversations.iter().filter(|(_, saved)| saved.has_draft());
+        let drafts = self.saved.memory.conversations.iter().filter(|(_, saved)| saved.has_draft());
         let drafts: Vec<_> = drafts.map(|(key, _)| key.clone()).collect();
         for key in &drafts {
             self.revive(key);
@@ -51,34 +46,33 @@ impl Model {
 
     /// Replaces the restored state if it is that of another user with the same name.
     pub(super) fn take_memory_of(&mut self, me: UserId) {
-        let mut restored = std::mem::take(&mut self.restored);
-        self.memory.user = me.to_string();
+        let mut restored = std::mem::take(&mut self.saved.restored);
+        self.saved.memory.user = me.to_string();
         let Some(other) = parse_user(&restored.user).filter(|user| *user != me) else { return };
-        self.chats.retain_mut(|chat| {
+        self.chats.retain(|chat| {
             let key = key_of(chat, Some(other));
             if key.is_none_or(|key| !restored.conversations.contains_key(&key)) {
                 return true;
             }
-            chat.editor = Editor::default();
-            chat.intent = None;
-            chat.tray = Tray::default();
-            chat.room.is_some() || !chat.pending.is_empty()
+            chat.draft.editor = Editor::default();
+            chat.draft.intent = None;
+            chat.draft.tray = Tray::default();
+            chat.room.is_some() || !chat.own.pending.is_empty()
         });
-        self.open = self.current().map(|chat| chat.key);
-        self.last = None;
+        self.chats.forget_previous();
         if let Some(home) = restored.conversations.get(HOME) {
-            let text = self.home.draft();
+            let text = self.input.home.draft();
             let typed = text.strip_prefix(home.draft.trim_end_matches('\n')).unwrap_or(&text);
-            self.home = Editor::restored(typed, Vec::new());
+            self.input.home = Editor::restored(typed, Vec::new());
         }
-        restored.switch_to(&self.memory.user);
+        restored.switch_to(&self.saved.memory.user);
         self.load(restored);
         self.mark_unsaved();
     }
 
     /// Shows the saved conversation with this recipient again, if there is one.
     pub(super) fn remembered(&mut self, to: &Recipient) -> Option<ChatKey> {
-        let mut all = self.memory.conversations.iter();
+        let mut all = self.saved.memory.conversations.iter();
         let found = match to {
             Recipient::Known(Target::Conversation(id)) => {
                 let id = id.to_string();
@@ -95,26 +89,21 @@ impl Model {
     }
 
     fn revive(&mut self, name: &str) -> Option<ChatKey> {
-        let saved = self.memory.conversations.get(name)?;
+        let saved = self.saved.memory.conversations.get(name)?;
         let id = u64::from_str_radix(&saved.id, 16).ok().map(ConversationId);
         let mut peer = None;
         let mut unresolved = None;
         match name.split_once(' ')? {
             ("user", user) => peer = Some(parse_user(user)?),
-            ("name", name) => {
-                unresolved =
-                    Some(UnresolvedName { name: name.to_owned(), asked: false, missing: false });
-            }
+            ("name", name) => unresolved = Some(UnresolvedName::new(name)),
             _ if id.is_some() => {}
             _ => return None,
         }
-        let title = saved.title.clone();
-        let key = self.add(title);
-        if let Some(chat) = self.chat_mut(key) {
-            chat.id = id;
-            chat.peer = peer;
-            chat.unresolved = unresolved;
-        }
+        let chat = self.chats.add(saved.title.clone());
+        chat.id = id;
+        chat.peer = peer;
+        chat.unresolved = unresolved;
+        let key = chat.key;
         self.recall_from(key, name);
         Some(key)
     }
@@ -122,50 +111,49 @@ impl Model {
     /// Restores the saved state of a conversation.
     pub(crate) fn recall(&mut self, key: ChatKey) {
         let me = self.me;
-        let name = self.chats.iter().find(|c| c.key == key).and_then(|chat| key_of(chat, me));
+        let name = self.chats.by_key(key).and_then(|chat| key_of(chat, me));
         if let Some(name) = name {
             self.recall_from(key, &name);
         }
     }
 
     fn recall_from(&mut self, key: ChatKey, name: &str) {
-        let Some(saved) = self.memory.conversations.remove(name) else { return };
-        let Some(chat) = self.chat_mut(key) else { return };
-        chat.tray.append(saved.tray);
-        chat.is_starred |= saved.starred;
-        chat.is_closed = saved.closed;
-        chat.latest_ms = chat.latest_ms.max(saved.latest_ms);
-        chat.muted_until_ms = saved.muted_until_ms;
+        let Some(saved) = self.saved.memory.conversations.remove(name) else { return };
+        let Some(chat) = self.chats.by_key_mut(key) else { return };
+        chat.draft.tray.append(saved.tray);
+        chat.listing.is_starred |= saved.starred;
+        chat.listing.is_closed = saved.closed;
+        chat.listing.latest_ms = chat.listing.latest_ms.max(saved.latest_ms);
+        chat.attention.muted_until_ms = saved.muted_until_ms;
         if saved.unread_again.count > 0 {
-            chat.set_unread_again(saved.unread_again);
+            chat.read.mark.set(saved.unread_again);
         }
-        if chat.editor.is_empty() && chat.editor.history().is_empty() {
-            chat.editor = Editor::restored(&saved.draft, saved.sent);
-            chat.restore_reply(MessageId::parse(&saved.answers));
+        if chat.draft.editor.is_empty() && chat.draft.editor.history().is_empty() {
+            chat.draft.editor = Editor::restored(&saved.draft, saved.sent);
+            chat.draft.restore_reply(MessageId::parse(&saved.answers));
         }
     }
 
     /// The conversation that an earlier process had open last, once it is known.
     pub(crate) fn last_open(&self) -> Option<&Chat> {
-        self.chats
-            .iter()
-            .find(|chat| key_of(chat, self.me).is_some_and(|it| it == self.memory.open))
+        let open = &self.saved.memory.open;
+        self.chats.iter().find(|chat| key_of(chat, self.me).as_ref() == Some(open))
     }
 
     /// Everything to be saved.
     pub(crate) fn memory(&self) -> Memory {
-        let mut memory = self.memory.clone();
-        let is_missing = |chat: &Chat| chat.unresolved.as_ref().is_some_and(|name| name.missing);
-        let chats = self.chats.iter().filter(|chat| !is_missing(chat) || !chat.tray.is_empty());
+        let mut memory = self.saved.memory.clone();
+        let chats =
+            self.chats.iter().filter(|chat| !chat.is_missing() || !chat.draft.tray.is_empty());
         // Without a server the user may stay unknown, and the keys of rooms need the cluster.
         let me = self.me.or_else(|| parse_user(&memory.user));
         let each = chats.filter_map(|chat| Some((key_of(chat, me)?, chat.saved())));
         memory.conversations.extend(each);
-        if let Some(open) = self.current().and_then(|chat| key_of(chat, self.me)) {
+        if let Some(open) = self.chats.current().and_then(|chat| key_of(chat, self.me)) {
             memory.open = open;
         }
-        let draft = self.home.draft();
-        let sent = self.home.history().to_vec();
+        let draft = self.input.home.draft();
+        let sent = self.input.home.history().to_vec();
         if !draft.is_empty() || !sent.is_empty() {
             memory
                 .conversations
@@ -180,29 +168,16 @@ impl Model {
             return;
         }
         let is_meant = |typed: &str| texts.iter().any(|text| has_sent(typed, text));
-        let editors = self.chats.iter_mut().map(|chat| &mut chat.editor);
-        editors.chain([&mut self.home]).for_each(|editor| editor.forget(is_meant));
-        for saved in self.memory.conversations.values_mut() {
+        let editors = self.chats.iter_mut().map(|chat| &mut chat.draft.editor);
+        editors.chain([&mut self.input.home]).for_each(|editor| editor.forget(is_meant));
+        for saved in self.saved.memory.conversations.values_mut() {
             saved.sent.retain(|typed| !is_meant(typed));
         }
         self.mark_unsaved();
     }
 
-    /// Marks the state as unsaved.
     pub(crate) fn mark_unsaved(&mut self) {
-        let first_ms = self.unsaved.map_or(self.now_ms, |unsaved| unsaved.first_ms);
-        self.unsaved = Some(Unsaved { first_ms, last_ms: self.now_ms });
-    }
-
-    /// Returns the state to save once typing has paused, and regularly while it goes on.
-    pub(crate) fn memory_to_save(&mut self) -> Option<Memory> {
-        let Unsaved { first_ms, last_ms } = self.unsaved?;
-        let now = self.now_ms;
-        if now.saturating_sub(last_ms) < PAUSE_MS && now.saturating_sub(first_ms) < TYPING_MS {
-            return None;
-        }
-        self.unsaved = None;
-        Some(self.memory())
+        self.saved.on_change(self.now_ms);
     }
 }
 
@@ -229,23 +204,19 @@ fn parse_user(text: &str) -> Option<UserId> {
 impl Chat {
     /// The state to save for the next start.
     fn saved(&self) -> SavedChat {
-        let (draft, answers) = self.draft();
+        let (draft, answers) = self.draft.saved();
         SavedChat {
             title: self.title.clone(),
             id: self.id.map(|id| id.to_string()).unwrap_or_default(),
-            starred: self.is_starred,
-            closed: self.is_closed,
-            latest_ms: self.latest_ms,
+            starred: self.listing.is_starred,
+            closed: self.listing.is_closed,
+            latest_ms: self.listing.latest_ms,
             draft,
-            tray: self.tray.saved(),
+            tray: self.draft.tray.saved(),
             answers: answers.map(|id| id.to_string()).unwrap_or_default(),
-            sent: self.editor.history().to_vec(),
-            muted_until_ms: self.muted_until_ms,
-            unread_again: if self.mark_sync.is_local() {
-                self.unread_again
-            } else {
-                Default::default()
-            },
+            sent: self.draft.editor.history().to_vec(),
+            muted_until_ms: self.attention.muted_until_ms,
+            unread_again: self.read.mark.unsent().unwrap_or_default(),
         }
     }
 }

@@ -1,12 +1,9 @@
 //! Turns the runs that a server sends into the messages of a conversation.
 
-use super::Model;
-use super::conversation::Chat;
-use super::message::{Change, Content, Message};
-use super::parts::ChatKey;
-use super::room::Room;
-use rustchat_chat::ids::{Seq, UserId};
-use rustchat_chat::messages::{Body, KIND_DELETION, KIND_NOTE, KIND_TEXT, Run};
+use super::conversation::message::MessageText;
+use super::{Change, Chat, ChatKey, Content, Message, Model, Room};
+use rustchat_chat::ids::{Format, Seq, UserId};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::name::UserName;
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rows::RoomRole;
@@ -15,11 +12,10 @@ use rustchat_chat::text::mentions::Mentions;
 
 /// Adds a run of messages to its conversation.
 pub(crate) fn put_run(model: &mut Model, key: ChatKey, run: &Run) {
-    let me = model.me;
     let messages = messages_of(model, key, run);
-    let Some(chat) = model.chat_mut(key) else { return };
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
     for (seq, message) in messages {
-        chat.put(me, seq, message);
+        chat.put(model.me, seq, message);
     }
 }
 
@@ -27,33 +23,29 @@ pub(crate) fn put_run(model: &mut Model, key: ChatKey, run: &Run) {
 /// the run shows as deleted from the input history.
 pub(crate) fn messages_of(model: &mut Model, key: ChatKey, run: &Run) -> Vec<(Seq, Message)> {
     let me = model.me;
-    let own = model.name.clone();
-    let cluster = model.network.cluster_name.clone();
-    let Some(chat) = model.chat_mut(key) else { return Vec::new() };
-    if !run.sender_name.is_empty() && !chat.names.contains_key(&run.sender) {
-        chat.names.insert(run.sender, run.sender_name.clone());
-    }
+    let cluster = &model.network.cluster_name;
+    let Some(chat) = model.chats.by_key_mut(key) else { return Vec::new() };
+    chat.roster.add_sender(run);
     // Users from before and after a restore have different cluster IDs, but names without an `@`.
     let is_same_cluster = me.is_none_or(|me| me.cluster == run.sender.cluster)
-        || UserName::exact(&chat.name_of(run.sender)).is_ok();
+        || UserName::exact(&chat.roster.name_of(run.sender)).is_ok();
     let is_named = |found: &Mentions| {
-        found.names_in(&cluster, is_same_cluster).any(|name| name.as_str() == own)
+        found.names_in(cluster, is_same_cluster).any(|name| name.as_str() == model.name)
     };
     let mut messages = Vec::new();
     let mut deleted = Vec::new();
     for (seq, body) in run.messages() {
         let content = chat.content(body);
-        if !chat.has_details && chat.room.is_some() && Some(run.sender) != me {
-            let found = Mentions::in_body(body, rustchat_chat::state::FORMAT);
+        if !chat.attention.has_details && chat.room.is_some() && Some(run.sender) != me {
+            let found = Mentions::in_body(body, Format::CURRENT);
             if is_named(&found) || found.all && chat.may_mention_all(run.sender) {
-                chat.guess_mention(seq);
+                chat.attention.guess_mention(seq);
             }
         }
-        let id = run.id(seq.since(run.first()));
-        let at_ms = run.at_ms;
-        let sender = run.sender;
-        let message = Message { id, at_ms, sender, about: body.refers_to, content };
-        if body.kind == KIND_DELETION
+        let id = run.id(seq.since(run.first_seq));
+        let message =
+            Message { id, at_ms: run.at_ms, sender: run.sender, about: body.refers_to, content };
+        if body.kind == BodyKind::Deletion
             && let Some(target) = body.refers_to
         {
             deleted.append(&mut chat.own_texts(me, target));
@@ -68,12 +60,12 @@ pub(crate) fn messages_of(model: &mut Model, key: ChatKey, run: &Run) -> Vec<(Se
 
 /// The text of a message, or a placeholder for a kind that this version does not know.
 pub(crate) fn body_text(body: &Body) -> Box<str> {
-    if body.kind == KIND_TEXT {
-        colours::strip(&String::from_utf8_lossy(&body.data)).into()
+    if body.kind == BodyKind::Text {
+        colours::strip(&String::from_utf8_lossy(body.data())).into()
     } else if let Some(words) = body.in_words() {
         words.into()
     } else {
-        format!("(message of kind {}: update rustchat to read it)", body.kind).into()
+        format!("(message of kind {}: update rustchat to read it)", body.kind.code()).into()
     }
 }
 
@@ -85,19 +77,19 @@ impl Chat {
         if body.is_deleted() {
             return Content::Deleted;
         }
-        if self.room.is_some() && body.kind == KIND_NOTE {
+        if self.room.is_some() && body.kind == BodyKind::Note {
             return Content::Note {
                 note: Note::of(body),
                 reason: Note::reason(body).map(Box::from),
             };
         }
-        Content::Text(body_text(body))
+        Content::Text(MessageText::new(body_text(body)))
     }
 
     /// Whether `@all` of this sender mentions everybody on a server before version 0.3.0. In a
     /// large room whose members are not known yet, errs on the side of highlighting.
     fn may_mention_all(&self, sender: UserId) -> bool {
-        let member = self.members.iter().find(|member| member.user == sender);
+        let member = self.roster.member(sender);
         self.room.as_ref().is_some_and(Room::shares_markers)
             || member.is_none_or(|member| member.role >= RoomRole::Moderator)
     }

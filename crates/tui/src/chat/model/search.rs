@@ -1,12 +1,8 @@
 //! The last search and its results.
 
-use super::Model;
 use crate::editor::Editor;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
-use rustchat_chat::limits;
 use rustchat_chat::search::Pattern;
-use rustchat_client_core::SearchQuery;
-use std::cmp::Reverse;
 
 /// A message that was found. All texts are untrusted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +18,7 @@ pub(crate) struct Hit {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Progress {
+pub(crate) enum SearchProgress {
     /// No search has run yet.
     #[default]
     Nothing,
@@ -50,7 +46,7 @@ pub(crate) struct Search {
     pub next_pattern: Option<Pattern>,
     pub hits: Vec<Hit>,
     pub selected: usize,
-    pub progress: Progress,
+    pub progress: SearchProgress,
     /// Grows with each search.
     pub number: u32,
 }
@@ -63,38 +59,5 @@ impl Search {
             self.hits.clear();
             self.selected = 0;
         }
-    }
-}
-
-impl Model {
-    /// Searches the loaded messages. Returns the newest first.
-    pub(crate) fn loaded_hits(&self, query: &SearchQuery) -> Vec<Hit> {
-        let pattern = Pattern::new(&query.words).unwrap_or_default();
-        let most = if query.limit == 0 { limits::SEARCH_RESULTS } else { query.limit as usize };
-        let mut scratch = String::new();
-        let mut hits = Vec::new();
-        for chat in &self.chats {
-            let Some(conversation) = chat.id else { continue };
-            let place = chat.peer.map_or_else(|| chat.title.clone(), |peer| chat.name_of(peer));
-            let found = chat.messages.range(..).rev().filter_map(|(seq, message)| {
-                if chat.is_deleted(message) {
-                    return None;
-                }
-                let text = chat.text_of(message)?;
-                let text = pattern.matches(text.as_bytes(), &mut scratch).then_some(text)?;
-                let sender = message.sender;
-                let is_own = Some(sender) == self.me;
-                let sender_name = if is_own { self.name.clone() } else { chat.name_of(sender) };
-                let at_ms = message.at_ms;
-                query.selects(&sender_name, &place, at_ms).then(|| {
-                    let text = text.to_owned();
-                    Hit { conversation, seq: *seq, at_ms, sender, sender_name, text }
-                })
-            });
-            hits.extend(found.take(most));
-        }
-        hits.sort_by_key(|hit| Reverse((hit.at_ms, hit.conversation, hit.seq)));
-        hits.truncate(most);
-        hits
     }
 }

@@ -1,9 +1,6 @@
 //! Which messages can be selected, and in which order.
 
-use super::Model;
-use super::conversation::Chat;
-use super::message::{At, Message};
-use super::parts::Selection;
+use super::{At, Chat, Message, Model, Selection};
 use rustchat_chat::ids::Seq;
 use rustchat_client_core::LocalId;
 
@@ -19,13 +16,13 @@ impl Chat {
                 let message = self.messages.get(&seq)?;
                 self.text_of(message).or_else(|| self.topic_of(message))
             }
-            At::Unsent(id) => self.pending.get(&id).map(|pending| &*pending.text),
+            At::Unsent(id) => self.own.pending.get(&id).map(|pending| &*pending.text),
         }
     }
 
     /// The selected message, if it is still there.
     pub(crate) fn selected(&self) -> Option<&Selection> {
-        self.selection.as_ref().filter(|selection| self.text_at(selection.at).is_some())
+        self.viewport.selection.as_ref().filter(|selection| self.text_at(selection.at).is_some())
     }
 
     /// All that can be selected, the newest first.
@@ -37,7 +34,7 @@ impl Chat {
     pub(crate) fn above(&self, at: At) -> Option<At> {
         let (end, unsent) = match at {
             At::Committed(seq) => (seq, None),
-            At::Unsent(id) => (Seq::MAX, self.pending.range(..id).next_back()),
+            At::Unsent(id) => (Seq::MAX, self.own.pending.range(..id).next_back()),
         };
         let is_text = |(_, message): &(&Seq, &Message)| is_selectable(message);
         let committed = || self.in_view(..end).rev().find(is_text);
@@ -53,7 +50,7 @@ impl Chat {
             }
             At::Unsent(id) => (None, LocalId(id.0.saturating_add(1))),
         };
-        let unsent = || self.pending.range(first..).next();
+        let unsent = || self.own.pending.range(first..).next();
         let committed = committed.map(|(seq, _)| At::Committed(*seq));
         committed.or_else(|| unsent().map(|(id, _)| At::Unsent(*id)))
     }
@@ -65,14 +62,16 @@ fn is_selectable(message: &Message) -> bool {
 
 /// Goes back to writing.
 pub(crate) fn end_selection(model: &mut Model) {
-    if let Some(chat) = model.current_mut() {
-        chat.selection = None;
+    if let Some(chat) = model.chats.current_mut() {
+        chat.viewport.selection = None;
     }
 }
 
 /// Goes back to writing, but the message stays marked.
 pub(crate) fn release_keys(model: &mut Model) {
-    if let Some(selection) = model.current_mut().and_then(|chat| chat.selection.as_mut()) {
+    if let Some(selection) =
+        model.chats.current_mut().and_then(|chat| chat.viewport.selection.as_mut())
+    {
         selection.has_keys = false;
     }
 }
@@ -80,6 +79,6 @@ pub(crate) fn release_keys(model: &mut Model) {
 impl Model {
     /// Whether letters are commands for a selected message.
     pub(crate) fn is_selecting(&self) -> bool {
-        self.current().and_then(Chat::selected).is_some_and(|selection| selection.has_keys)
+        self.chats.current().and_then(Chat::selected).is_some_and(|selection| selection.has_keys)
     }
 }

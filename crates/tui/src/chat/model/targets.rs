@@ -1,11 +1,9 @@
 //! Finds the message, link or file that a command such as `/react` acts on.
 
-use super::Model;
-use super::conversation::Chat;
-use super::files::NamedFile;
-use super::message::{At, Message};
+use super::transfers::NamedFile;
+use super::{At, Chat, Message, Model};
 use crate::chat::text::links;
-use rustchat_chat::ids::Seq;
+use rustchat_chat::ids::{Seq, UserId};
 
 /// The message that a command acts on if it has no number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,7 +19,7 @@ pub(crate) enum Usual {
 impl Chat {
     /// Whether the message was there when the command was begun, possibly as an unsent one.
     fn may_be_target(&self, seq: Seq) -> bool {
-        self.targets_upto.is_none_or(|upto| seq <= upto) || self.written.contains_key(&seq)
+        self.draft.targets_upto.is_none_or(|upto| seq <= upto) || self.own.written_ms(seq).is_some()
     }
 
     /// The messages whose links and files a command counts; the newest first.
@@ -37,7 +35,7 @@ impl Chat {
     }
 
     fn selected_file(&self) -> Option<NamedFile> {
-        self.file_at(self.selected_before?)
+        self.file_at(self.draft.selected_before?)
     }
 
     /// The messages, or else the topics, that a command counts; the newest first.
@@ -47,14 +45,24 @@ impl Chat {
                 let is_topic = self.messages.get(seq).is_some_and(|message| message.is_note());
                 is_topic == topics && self.may_be_target(*seq)
             }
-            At::Unsent(id) => !topics && self.pending.get(id).is_some_and(|own| !own.is_change),
+            At::Unsent(id) => !topics && self.own.pending.get(id).is_some_and(|own| !own.is_change),
         })
+    }
+
+    /// Whether `user` wrote the message at `at`.
+    fn is_by(&self, user: Option<UserId>, at: At) -> bool {
+        match at {
+            At::Committed(seq) => {
+                self.messages.get(&seq).is_some_and(|message| Some(message.sender) == user)
+            }
+            At::Unsent(_) => true,
+        }
     }
 }
 
 /// The N-th last message; without a number, the usual one.
 pub(crate) fn find(model: &Model, nth: &str, usual: Usual) -> Result<At, String> {
-    let chat = model.current().ok_or("No conversation is open")?;
+    let chat = model.chats.current().ok_or("No conversation is open")?;
     let mut all = chat.targets(false);
     let is_own = |at: &At| chat.is_by(model.me, *at);
     let at = match usual {
@@ -73,11 +81,11 @@ pub(crate) fn to_delete(model: &Model, topic: &str, nth: &str) -> Result<At, Str
         return find(model, nth, Usual::OwnCommitted);
     }
     let before = number(nth)? - 1;
-    let at = model.current().and_then(|chat| chat.targets(true).nth(before));
+    let at = model.chats.current().and_then(|chat| chat.targets(true).nth(before));
     Ok(at.ok_or("There is no such topic among the loaded messages")?)
 }
 
-/// What `/open` opens.
+/// The target of `/open`.
 pub(crate) enum Openable {
     Link(String),
     File(NamedFile),
@@ -96,13 +104,13 @@ pub(crate) fn number(rest: &str) -> Result<usize, String> {
 pub(crate) fn link(model: &Model, rest: &str) -> Result<String, String> {
     let number = number(rest)?;
     let links = |chat| Chat::counted(chat).flat_map(move |message| Chat::links_of(chat, message));
-    let link = model.current().and_then(|chat| links(chat).nth(number - 1));
+    let link = model.chats.current().and_then(|chat| links(chat).nth(number - 1));
     Ok(link.ok_or("There is no such link among the loaded messages")?.to_owned())
 }
 
 /// The N-th last file; without a number, that of the selected message, or else the last one.
 pub(crate) fn file(model: &Model, nth: &str) -> Result<NamedFile, String> {
-    let chat = model.current().ok_or("No conversation is open")?;
+    let chat = model.chats.current().ok_or("No conversation is open")?;
     let mut files = chat.counted().filter_map(|message| chat.file_of(message));
     let (found, such) = match nth {
         "" => (chat.selected_file().or_else(|| files.next()), ""),
@@ -111,7 +119,7 @@ pub(crate) fn file(model: &Model, nth: &str) -> Result<NamedFile, String> {
     found.ok_or(format!("There is no {such}file among the loaded messages"))
 }
 
-/// What the argument of `/open` selects. Without one, a file counts if it is selected, or if no
+/// The target of `/open`. Without an argument, a file counts if it is selected, or if no
 /// link follows it.
 pub(crate) fn openable(model: &Model, kind: &str, nth: &str) -> Result<Openable, String> {
     let is_file_last = |chat: &Chat| {
@@ -119,7 +127,7 @@ pub(crate) fn openable(model: &Model, kind: &str, nth: &str) -> Result<Openable,
         let last = chat.counted().find(|it| has_file(it) || chat.links_of(it).next().is_some());
         chat.selected_file().is_some() || last.is_some_and(has_file)
     };
-    if kind == "file" || nth.is_empty() && model.current().is_some_and(is_file_last) {
+    if kind == "file" || nth.is_empty() && model.chats.current().is_some_and(is_file_last) {
         return file(model, nth).map(Openable::File);
     }
     link(model, nth).map(Openable::Link)

@@ -1,37 +1,54 @@
 //! Which messages count as unread, and the line above them.
 
-use super::Model;
-use super::attention::UnreadAgain;
-use super::conversation::Chat;
-use super::message::Message;
-use super::parts::{ChatKey, Scroll, UnreadLine};
+use super::overlay::Layer;
+use super::{Chat, ChatKey, Message, Model, Scroll, UnreadAgain, UnreadLine};
 use rustchat_chat::ids::{Seq, UserId};
 
 /// Unread messages shown when a conversation is opened. `/older` shows the others.
 pub(crate) const UNREAD_SHOWN: usize = 50;
 
-/// Ends expired mutes, and clears a conversation's unread mark once the user has seen it. A
-/// mark from another device needs a key here, or a screen that was left open would undo it.
-pub(crate) fn expire_mutes_and_marks(model: &mut Model) {
-    let now_ms = model.now_ms;
-    let is_over = |chat: &&mut Chat| (1..=now_ms).contains(&chat.muted_until_ms);
-    model.chats.iter_mut().filter(is_over).for_each(|chat| chat.muted_until_ms = 0);
-    let key_at_ms = model.activity.key_at_ms;
-    if let Some(open) = model.open
-        && model.has_seen(open)
-        && let Some(chat) = model.chat_mut(open)
-        && chat.unread_again.count > 0
-        && chat.mark_sync.received_ms.is_none_or(|received_ms| received_ms < key_at_ms)
-    {
-        chat.set_unread_again(UnreadAgain::default());
-        model.mark_unsaved();
+/// The end of a conversation counts as read after being visible for this long.
+const SEEN_MS: u64 = 1_500;
+
+/// The user counts as present for this long after a key. A terminal keeps its focus when they walk
+/// away.
+const PRESENT_MS: u64 = 60_000;
+
+impl Model {
+    /// Whether somebody is at the screen.
+    pub(crate) fn watched(&self) -> bool {
+        self.activity.focus != Some(false)
+            && self.now_ms.saturating_sub(self.activity.present_at_ms()) < PRESENT_MS
+    }
+
+    /// Whether something hides the open conversation's timeline.
+    pub(crate) fn is_covered(&self) -> bool {
+        self.overlays.has(Layer::FullScreen)
+            || self.overlays.has(Layer::Search)
+            || self.chats.current().is_some_and(|chat| chat.viewport.thread.is_some())
+            || self.terminal.is_composing
+    }
+
+    /// Whether the end of this conversation counts as read: it has been in view for long enough, or
+    /// a key was pressed there. Cases: `tests/shared/read.json`.
+    pub(crate) fn has_seen(&self, key: ChatKey) -> bool {
+        let is_long = |since_ms: u64| self.now_ms.saturating_sub(since_ms) >= SEEN_MS;
+        self.activity.viewing.is_some_and(|it| it.chat == key && is_long(it.since_ms))
+            && self.watched()
+            && !self.is_covered()
     }
 }
 
-impl UnreadLine {
-    /// The position that shows the line, below one row of what was read.
-    pub(crate) const fn scroll(self) -> Scroll {
-        Scroll::At { seq: self.first, line: -2 }
+/// Ends expired mutes, and clears a conversation's unread mark once the user has seen it.
+pub(crate) fn expire_mutes_and_marks(model: &mut Model) {
+    model.chats.iter_mut().for_each(|chat| chat.attention.end_expired_mute(model.now_ms));
+    if let Some(open) = model.chats.open_key()
+        && model.has_seen(open)
+        && let Some(chat) = model.chats.by_key_mut(open)
+        && chat.read.mark.ends_when_seen(model.activity.key_at_ms)
+    {
+        chat.read.mark.set(UnreadAgain::default());
+        model.mark_unsaved();
     }
 }
 
@@ -52,7 +69,8 @@ impl Chat {
 
     /// The newest messages from others that the user has read, at most `limit`.
     pub(crate) fn last_read(&self, me: Option<UserId>, limit: usize) -> Option<UnreadAgain> {
-        let read = self.messages.shown(..=self.read).rev().filter(|(_, m)| self.is_news(me, m));
+        let read =
+            self.messages.shown(..=self.read.upto).rev().filter(|(_, m)| self.is_news(me, m));
         let seqs: Vec<Seq> = read.take(limit).map(|(seq, _)| *seq).collect();
         let count = u64::try_from(seqs.len()).unwrap_or(u64::MAX);
         seqs.last().map(|first| UnreadAgain { first: *first, count })
@@ -65,23 +83,23 @@ pub(crate) fn update_unread_line(model: &mut Model, key: ChatKey) {
     if model.has_seen(key) {
         return;
     }
-    let me = model.me;
-    let is_covered = model.is_covered() && !model.is_plain;
-    let Some(chat) = model.chat_mut(key) else { return };
+    let is_covered = model.is_covered() && !model.terminal.is_plain;
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
     let unread = chat.unread();
     if unread == 0 {
         return;
     }
-    let known = chat.unread_line.map(|line| line.first).filter(|first| *first > chat.read);
-    let first = match chat.unread_again.count {
-        0 => chat.first_unread(me, known.unwrap_or(chat.read.next())),
-        _ => chat.unread_again.first,
+    let still_unread =
+        chat.read.line.map(|line| line.first).filter(|first| *first > chat.read.upto);
+    let first = match chat.read.mark.get().count {
+        0 => chat.first_unread(model.me, still_unread.unwrap_or(chat.read.upto.next())),
+        _ => chat.read.mark.get().first,
     };
     let line = UnreadLine { first, count: unread };
-    let is_at_line = chat.unread_line.is_some_and(|before| before.scroll() == chat.scroll);
-    let is_passing = is_covered && chat.scroll == Scroll::Bottom;
-    if chat.thread.is_none() && (is_at_line && known.is_some() || is_passing) {
-        chat.scroll = line.scroll();
+    let is_at_line = chat.read.line.is_some_and(|before| before.scroll() == chat.viewport.scroll);
+    let is_passing = is_covered && chat.viewport.scroll == Scroll::Bottom;
+    if chat.viewport.thread.is_none() && (is_at_line && still_unread.is_some() || is_passing) {
+        chat.viewport.scroll = line.scroll();
     }
-    chat.unread_line = Some(line);
+    chat.read.line = Some(line);
 }

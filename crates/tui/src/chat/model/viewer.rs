@@ -1,7 +1,7 @@
 //! The full-screen view of a file.
 
-use super::files::{NamedFile, Progress};
 use super::pager::Pager;
+use super::transfers::{NamedFile, Progress};
 use crate::chat::settings::Graphics;
 use image::RgbImage;
 use ratatui::buffer::Buffer;
@@ -78,7 +78,7 @@ impl Zoom {
     }
 }
 
-/// Where and how an image is drawn.
+/// The area and the manner in which an image is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Canvas {
     pub area: Rect,
@@ -91,7 +91,7 @@ pub(crate) struct Canvas {
 pub(crate) struct Picture {
     pub canvas: Canvas,
     pub cells: Buffer,
-    /// What the terminal needs to forget the image, besides a cleared screen.
+    /// The sequence that makes the terminal forget the image, besides a cleared screen.
     pub erase: String,
 }
 

@@ -1,6 +1,7 @@
 //! The chat without a screen, for screen readers and dumb terminals: writes one line for each
 //! event, and reads lines. The commands are those of the screen.
 
+mod answers;
 pub(super) mod lines;
 pub(super) mod printer;
 
@@ -10,7 +11,7 @@ use super::effects::memory_file::MemoryFile;
 use super::effects::notifications::NotifyMethods;
 use super::effects::runner::EffectRunner;
 use super::ending;
-use super::event_loop::{LoopStep, Reports, handle_batch, pause};
+use super::event_loop::{Events, LoopStep, handle_batch, pause};
 use super::model::Model;
 use super::msg::Msg;
 use super::settings::{NotifyMethod, Reload};
@@ -48,29 +49,32 @@ pub(super) async fn show(
     let mut exit_signals = ExitSignals::listen().context("signals cannot be handled")?;
     let mut input = Lines::open().context("the terminal cannot be read")?;
     let (mut runner, mut answers) = EffectRunner::new(client.clone(), file);
-    let lines = Vec::new();
-    let commands = String::new();
-    let mut output = PlainOutput { lines, commands, notify_methods: notify_methods(), reload };
+    let mut output = PlainOutput {
+        lines: Vec::new(),
+        commands: String::new(),
+        notify_methods: notify_methods(),
+        reload,
+    };
     let mut printer = Printer::default();
-    model.is_plain = true;
+    model.terminal.is_plain = true;
     let mut greeting =
         Some(format!("You are {}. /help lists the commands, /quit exits", model.name));
-    let mut reports = Reports::new(client, events);
+    let mut events = Events::new(client, events);
     let failed = loop {
         let mut batch = VecDeque::new();
         tokio::select! {
-            () = exit_signals.signal_while(model.is_composing) => break None,
-            typed = input.next(), if !model.is_composing => match typed {
+            () = exit_signals.signal_while(model.terminal.is_composing) => break None,
+            typed = input.next(), if !model.terminal.is_composing => match typed {
                 Some(typed) => batch.push_back(printer.typed(model, typed)),
                 None => break None,
             },
             Some(msg) = answers.recv() => batch.push_back(msg),
-            messages = reports.next() => batch.extend(messages),
+            messages = events.next() => batch.extend(messages),
             () = pause(printer.next_update_in(model)) => {}
         }
         let next = handle_batch(model, batch, &mut runner, &mut output);
         // The user's editor may have the terminal. A closed terminal ends the chat.
-        let is_there = model.is_composing || {
+        let is_there = model.terminal.is_composing || {
             output.lines.extend(printer.lines(model));
             // If the login needs a password, the chat ends and starts again.
             let has_begun = model.ready() || !output.lines.is_empty();

@@ -1,12 +1,11 @@
 //! Decides which lines to write: compares the model with what was written before.
 
+use super::answers::{self, PrintedSearch, text_lines};
 use super::lines::Typed;
 use crate::cells;
-use crate::chat::model::filter::Filter;
-use crate::chat::model::list::{List, ListKind, members_text};
+use crate::chat::model::list::members_text;
 use crate::chat::model::network::quorum;
-use crate::chat::model::overlay::{Layer, Overlay};
-use crate::chat::model::search::Progress;
+use crate::chat::model::overlay::{Help, Layer, Overlay};
 use crate::chat::model::timers::TICK_MS;
 use crate::chat::model::unread::UNREAD_SHOWN;
 use crate::chat::model::{
@@ -14,11 +13,11 @@ use crate::chat::model::{
     Scroll, commands,
 };
 use crate::chat::msg::Msg;
+use crate::chat::view::frame::Frame;
 use crate::chat::view::hints::{intent_summary, reactions};
 use crate::chat::view::layout::Layout;
 use crate::chat::view::row::Row;
-use crate::chat::view::timeline::Frame;
-use crate::chat::view::{help, presence, status, tray};
+use crate::chat::view::{presence, status, tray};
 use rustchat_chat::ids::Seq;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::text::markup;
@@ -48,9 +47,7 @@ pub(crate) struct Printer {
     date: String,
     time: String,
     draft: String,
-    /// The lines about the files in the tray.
-    attached: Vec<String>,
-    uploads: Debounced<Vec<String>>,
+    tray: PrintedTray,
     connection: Debounced<String>,
     /// The last own message in the open conversation, and its state.
     state: Debounced<(Seq, Option<String>)>,
@@ -67,12 +64,29 @@ pub(crate) struct Printer {
     has_pasted: bool,
 }
 
-/// What was printed of the last search.
-#[derive(Clone, Copy, Debug, Default)]
-struct PrintedSearch {
-    number: u32,
-    hits: usize,
-    has_ended: bool,
+/// The lines about the files in the tray.
+#[derive(Debug, Default)]
+struct PrintedTray {
+    attached: Vec<String>,
+    uploads: Debounced<Vec<String>>,
+}
+
+impl PrintedTray {
+    /// Files that the next line would send, and those that are slow to read or have failed.
+    fn print(&mut self, model: &Model, out: &mut Vec<String>) {
+        let Some(chat) = model.chats.current() else { return };
+        let uploads: Vec<_> =
+            chat.draft.tray.uploads.iter().map(|upload| tray::upload(upload, FILE_LINE)).collect();
+        let after_ms = if uploads.is_empty() { 0 } else { STATE_MS };
+        out.extend(self.uploads.report(uploads, model.now_ms, after_ms).unwrap_or_default());
+        let attached: Vec<_> =
+            chat.draft.attached().iter().map(|file| tray::attached(file, FILE_LINE)).collect();
+        if attached != self.attached && !attached.is_empty() {
+            out.extend(attached.iter().cloned());
+            out.push("Your next line, or an empty one, sends that. /discard removes it".to_owned());
+        }
+        self.attached = attached;
+    }
 }
 
 /// A value that is reported only after it has been stable for a while.
@@ -120,8 +134,8 @@ impl Printer {
         };
         self.wants_older = text.trim().eq_ignore_ascii_case("/older");
         let first = self.written.start;
-        if let Some(chat) = model.current_mut() {
-            chat.scroll = match self.wants_older {
+        if let Some(chat) = model.chats.current_mut() {
+            chat.viewport.scroll = match self.wants_older {
                 true if !self.written.is_empty() => Scroll::At { seq: first, line: 0 },
                 _ => Scroll::Bottom,
             };
@@ -141,26 +155,26 @@ impl Printer {
         // A list stays open until the server has sent its entries.
         if model.overlays.list().is_none_or(|list| list.entries.is_some()) {
             match model.overlays.close(Layer::FullScreen) {
-                Some(Overlay::Help { filter, .. }) => out.extend(commands(&filter)),
-                Some(Overlay::List(list)) => out.extend(entries(model, &list)),
+                Some(Overlay::Help(Help { filter, .. })) => out.extend(answers::commands(&filter)),
+                Some(Overlay::List(list)) => out.extend(answers::entries(model, &list)),
                 _ => {}
             }
         }
-        self.search(model, &mut out);
-        if model.open != self.open {
+        self.search.print(model, &mut out);
+        if model.chats.open_key() != self.open {
             self.open(model, &mut out);
         }
         self.thread(model, &mut out);
-        if let Some(chat) = model.current() {
+        if let Some(chat) = model.chats.current() {
             self.older(model, chat, &mut out);
             self.messages(model, chat, &mut out);
             self.notices(chat, &mut out);
             self.selection(model, chat, &mut out);
-            let state = (chat.last_own, own_state(model, chat));
+            let state = (chat.own.last, own_state(model, chat));
             out.extend(self.state.report(state, now_ms, STATE_MS).and_then(|(_, text)| text));
         }
         out.extend(model.flash.take().map(|flash| flash.text));
-        self.tray(model, &mut out);
+        self.tray.print(model, &mut out);
         let draft = model.editor().text();
         if draft != self.draft && !draft.ends_with('\n') {
             draft.clone_into(&mut self.draft);
@@ -176,29 +190,13 @@ impl Printer {
     pub(crate) fn next_update_in(&self, model: &Model) -> Option<u64> {
         let waits = self.connection.next.is_some()
             || self.state.next.is_some()
-            || self.uploads.next.is_some();
+            || self.tray.uploads.next.is_some();
         if waits { Some(TICK_MS) } else { model.next_update_in() }
-    }
-
-    /// Files that the next line would send, and those that are slow to read or have failed.
-    fn tray(&mut self, model: &Model, out: &mut Vec<String>) {
-        let Some(chat) = model.current() else { return };
-        let uploads: Vec<_> =
-            chat.tray.uploads.iter().map(|upload| tray::upload(upload, FILE_LINE)).collect();
-        let after_ms = if uploads.is_empty() { 0 } else { STATE_MS };
-        out.extend(self.uploads.report(uploads, model.now_ms, after_ms).unwrap_or_default());
-        let attached: Vec<_> =
-            chat.attached().iter().map(|file| tray::attached(file, FILE_LINE)).collect();
-        if attached != self.attached && !attached.is_empty() {
-            out.extend(attached.iter().cloned());
-            out.push("Your next line, or an empty one, sends that. /discard removes it".to_owned());
-        }
-        self.attached = attached;
     }
 
     /// A hint about the pending draft.
     fn hint(&self, model: &Model) -> &'static str {
-        let intent = model.current().and_then(|chat| chat.intent.as_ref());
+        let intent = model.chats.current().and_then(|chat| chat.draft.intent.as_ref());
         match intent.map(|intent| intent.kind) {
             _ if self.has_pasted => "An empty line sends it, another line is added to it",
             Some(IntentKind::Edit) => {
@@ -212,8 +210,8 @@ impl Printer {
     fn open(&mut self, model: &Model, out: &mut Vec<String>) {
         let connection = std::mem::take(&mut self.connection);
         let search = self.search;
-        *self = Self { open: model.open, connection, search, ..Self::default() };
-        let Some(chat) = model.current() else {
+        *self = Self { open: model.chats.open_key(), connection, search, ..Self::default() };
+        let Some(chat) = model.chats.current() else {
             return out.push("No conversation is open. /switch lists them".to_owned());
         };
         let unread = match chat.unread() {
@@ -232,50 +230,20 @@ impl Printer {
                 word.map_or_else(String::new, |word| format!(", {word}"))
             }
         };
-        let about: String = model.about(chat.peer).iter().flat_map(|fact| [", ", fact]).collect();
+        let about: String =
+            model.people.about(chat.peer).iter().flat_map(|fact| [", ", fact]).collect();
         let pins = if chat.pins.is_empty() { "" } else { ". /pins lists its pins" };
         out.push(format!("Now in {}{about}{online}{unread}{room}{pins}", chat.title));
         // Announce a reply in progress.
-        if chat.editor.is_empty() {
+        if chat.draft.editor.is_empty() {
             out.extend(intent_summary(model));
         }
         if chat.role() == Some(RoomRole::Invited) {
             out.push("You are invited: /join accepts, /leave declines".to_owned());
         }
         // Do not report the state of messages sent before the conversation was opened.
-        self.state.reported = Some((chat.last_own, own_state(model, chat)));
+        self.state.reported = Some((chat.own.last, own_state(model, chat)));
         self.notice = answers(chat).next_back().cloned();
-    }
-
-    /// Results of a search that have arrived, each with the `/go` command for it.
-    fn search(&mut self, model: &Model, out: &mut Vec<String>) {
-        let search = &model.search;
-        let PrintedSearch { number, hits, has_ended } = self.search;
-        let written = if number == search.number { hits } else { 0 };
-        for hit in search.hits.iter().skip(written) {
-            let (title, author) = hit.origin(model);
-            let at = model.local(hit.at_ms);
-            let day = at.strftime("%-d %b %Y");
-            let time = model.settings.clock.text(&at);
-            let time = format!("{day} {}", time.trim_start());
-            let title = title.map_or_else(String::new, |title| format!("{title}/"));
-            let begin = format!("{time}, {author}, /go {title}{}: ", hit.seq);
-            out.extend(text_lines(&begin, &hit.text));
-        }
-        let ends = !matches!(search.progress, Progress::Nothing | Progress::Looking(_));
-        if ends && !(has_ended && number == search.number) {
-            let found = search.hits.len();
-            out.push(match &search.progress {
-                Progress::Failed(why) => why.clone(),
-                Progress::Offline => format!("Offline: {found} found on this machine"),
-                Progress::Done { more: true } => {
-                    format!("{found} found, and maybe older ones: add before:DATE")
-                }
-                _ => format!("{found} found"),
-            });
-        }
-        self.search =
-            PrintedSearch { number: search.number, hits: search.hits.len(), has_ended: ends };
     }
 
     /// New messages, or the last ones of a conversation that was just opened.
@@ -294,7 +262,7 @@ impl Printer {
         }
         let is_new = self.written.is_empty() && !self.has_typed;
         for (seq, message) in chat.messages.range(self.written.end..) {
-            let is_typed = chat.written.contains_key(seq) && chat.waited_since(*seq).is_none();
+            let is_typed = chat.own.written_ms(*seq).is_some() && chat.waited_since(*seq).is_none();
             // Skip messages that the user has just typed: the terminal has echoed them. In a newly
             // opened conversation, skip changes: its messages are printed in their current form.
             let is_shown = if is_new { !message.is_change() } else { !is_typed };
@@ -307,12 +275,13 @@ impl Printer {
 
     /// Prints a thread once it is loaded, and closes it.
     fn thread(&mut self, model: &mut Model, out: &mut Vec<String>) {
-        let is_loaded = |chat: &&Chat| chat.thread.as_ref().is_some_and(|it| !it.is_loading);
-        let Some(chat) = model.current().filter(is_loaded) else { return };
+        let is_loaded =
+            |chat: &&Chat| chat.viewport.thread.as_ref().is_some_and(|it| !it.is_loading);
+        let Some(chat) = model.chats.current().filter(is_loaded) else { return };
         out.push("Start of the thread".to_owned());
         chat.in_view(..).for_each(|(seq, message)| self.message(model, chat, *seq, message, out));
         out.push("End of the thread".to_owned());
-        model.current_mut().map(Chat::close_thread);
+        model.close_thread();
     }
 
     /// Prints earlier messages after `/older`, once they are loaded.
@@ -384,14 +353,14 @@ impl Printer {
         let stamp = if stamp.is_empty() { String::new() } else { format!("{stamp} ") };
         self.date = date;
         self.time = time;
-        let name = name(model, chat, message);
+        let name = model.signature(chat, message);
         let quoted = || {
-            let quoted = message.about.map(|id| chat.quoted(model.me, &model.name, id));
+            let quoted = message.about.map(|id| model.quoted(chat, id));
             cells::clip(&quoted.unwrap_or_default(), QUOTE)
         };
         match &message.content {
             Content::Text(_) | Content::Deleted => {
-                let mentions = chat.mentioned.contains(&seq);
+                let mentions = chat.attention.mentioned().contains(&seq);
                 let mut begin =
                     format!("{stamp}{name}{}", if mentions { " mentions you" } else { "" });
                 if message.about.is_some() {
@@ -401,7 +370,7 @@ impl Printer {
                     let time = model.settings.clock.text(&model.local(ms));
                     begin.push_str(&format!(", written {}", time.trim_start()));
                 }
-                if chat.is_pinned(seq) {
+                if chat.pins.has(seq) {
                     begin.push_str(", pinned");
                 }
                 if chat.is_edited(message) {
@@ -464,7 +433,7 @@ fn answers(chat: &Chat) -> impl DoubleEndedIterator<Item = &Notice> {
 
 /// The first message to show of a conversation that was just opened. All later ones are loaded.
 fn first_shown(chat: &Chat) -> Option<Seq> {
-    let unread = chat.unread_line.map(|line| line.first);
+    let unread = chat.read.line.map(|line| line.first);
     let mut first = None;
     for (count, (&seq, _)) in chat.messages.range(..).rev().enumerate() {
         let is_gap = first.is_some_and(|first| seq + 1 != first);
@@ -477,24 +446,6 @@ fn first_shown(chat: &Chat) -> Option<Seq> {
     first
 }
 
-fn name(model: &Model, chat: &Chat, message: &Message) -> String {
-    if Some(message.sender) == model.me {
-        model.name.clone()
-    } else if message.is_note() && message.sender.number == 0 {
-        "an administrator".to_owned()
-    } else {
-        chat.name_of(message.sender)
-    }
-}
-
-/// The lines of a text. Those after the first are indented, so that none can pass for another
-/// event.
-fn text_lines(begin: &str, text: &str) -> Vec<String> {
-    let mut lines = text.lines();
-    let first = format!("{begin}{}", lines.next().unwrap_or_default());
-    std::iter::once(first).chain(lines.map(|line| format!("  {line}"))).collect()
-}
-
 /// The state of the connection in words.
 fn connection(model: &Model) -> String {
     let has_leader = model.network.cluster.is_none_or(|state| state.leader.is_some());
@@ -502,9 +453,7 @@ fn connection(model: &Model) -> String {
         true if model.ready() && has_leader => {
             format!("Connected to {}", model.network.cluster_name)
         }
-        true if model.ready() => {
-            "The servers are electing a leader. New messages wait here".to_owned()
-        }
+        true if model.ready() => status::ELECTING.to_owned(),
         _ => status::connection(model).0,
     }
 }
@@ -517,78 +466,20 @@ fn own_state(model: &Model, chat: &Chat) -> Option<String> {
             if waiting == 1 { ("message waits", "it") } else { ("messages wait", "them") };
         return Some(format!("Your {messages} here until the servers have saved {them}"));
     }
-    if chat.pending.values().any(|pending| pending.accepted) {
+    if chat.own.pending.values().any(|pending| pending.accepted) {
         let title = &chat.title;
         return Some(format!(
             "Your message is saved by the servers, and waits to appear in {title}"
         ));
     }
-    if chat.last_own == Seq::ZERO {
+    if chat.own.last == Seq::ZERO {
         return None;
     }
-    let state = match chat.state(model.me, chat.last_own) {
+    let state = match chat.state(model.me, chat.own.last) {
         MessageState::Read => "read",
         MessageState::Delivered => "delivered",
         _ => "saved by the servers",
     };
-    let reach = chat.reach(model.me, chat.last_own).filter(|reach| reach.others > 1);
+    let reach = chat.reach(model.me, chat.own.last).filter(|reach| reach.others > 1);
     Some(format!("Your message is {}", reach.and_then(Reach::words).as_deref().unwrap_or(state)))
-}
-
-/// The commands, without keys.
-fn commands(filter: &Filter) -> Vec<String> {
-    let commands =
-        help::commands().into_iter().filter(|(usage, help)| filter.matches([usage, help]));
-    let mut lines = vec![
-        "Each line is sent to the open conversation. End it with \\ to continue the message on the \
-         next line"
-            .to_owned(),
-    ];
-    lines.extend(commands.map(|(name, help)| format!("{}: {help}", name.trim_end())));
-    lines
-}
-
-/// The entries of a list, with what to do next.
-fn entries(model: &Model, list: &List) -> Vec<String> {
-    if let Some(failure) = &list.failure {
-        return vec![failure.clone()];
-    }
-    let is_people =
-        matches!(list.kind, ListKind::Switcher { .. }) && !list.filter.text().is_empty();
-    let next = match list.kind {
-        _ if is_people => "/msg NAME writes to one",
-        ListKind::Messages { .. } => "Type the /go command of one to read on from there",
-        ListKind::Rooms(_) => "/join NAME joins one",
-        ListKind::Members(_) => "/msg NAME writes to one",
-        ListKind::Switcher { .. } => "/switch NAME opens one",
-        ListKind::Waiting(_) => "/queue edit NUMBER changes one, /queue drop NUMBER withdraws it",
-    };
-    let entries = list.entries.as_deref().unwrap_or_default();
-    let title = if matches!(list.kind, ListKind::Switcher { .. }) {
-        if is_people { "people" } else { "conversations" }
-    } else {
-        list.title.as_str()
-    };
-    let mut lines = vec![format!("{title}: {}", entries.len())];
-    for (number, entry) in (1..).zip(entries) {
-        let begin = match &list.kind {
-            ListKind::Messages { places, .. } => {
-                let place = places.get(number - 1).and_then(|place| {
-                    let chat = model.chats.iter().find(|chat| chat.key == place.chat)?;
-                    Some(format!("{number}, /go {}/{}", chat.title, place.seq?))
-                });
-                place.unwrap_or_else(|| entry.name.clone())
-            }
-            ListKind::Waiting(_) => format!("{number}, to {}", entry.name),
-            _ => entry.name.clone(),
-        };
-        let detail = entry.detail.replace(" · ", ", ");
-        let online = entry.user.and_then(|user| presence::word(model, user));
-        let parts = [online.unwrap_or_default(), detail.as_str()];
-        let detail =
-            parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(", ");
-        lines.push(if detail.is_empty() { begin } else { format!("{begin}: {detail}") });
-    }
-    lines.extend((!entries.is_empty()).then(|| next.to_owned()));
-    lines
 }

@@ -124,23 +124,27 @@ fn a_muted_conversation_is_quiet_until_its_time_is_over() {
     b.msg(Msg::Focus(false));
     b.say(1, BOB, 1, &["quiet"]);
     b.after(9_000);
-    assert_eq!((notifications(&mut b).len(), b.model.unread()), (0, 0));
+    assert_eq!((notifications(&mut b).len(), b.model.chats.unread()), (0, 0));
     assert!(b.screen().contains("bob             1 │"), "{}", b.screen());
     // It is saved for the next start.
     let memory = b.model.memory();
     let mut again = Bench::cold(80, 24);
     again.model.restore(memory);
     again.talk(1, &[ALICE, BOB], 1, 0);
-    assert_eq!(again.model.unread(), 0);
+    assert_eq!(again.model.chats.unread(), 0);
     b.after(30 * 60_000);
-    assert_eq!((notifications(&mut b).len(), b.model.unread()), (0, 1), "that message is old");
+    assert_eq!(
+        (notifications(&mut b).len(), b.model.chats.unread()),
+        (0, 1),
+        "that message is old"
+    );
     b.say(1, BOB, 2, &["loud"]);
     b.after(500);
     assert_eq!(notifications(&mut b), ["bob | loud"]);
     for (typed, muted) in [("/notify_none", true), ("/notify_all", false)] {
         b.keys(typed);
         b.keys("enter");
-        assert_eq!(b.model.current().unwrap().is_muted(), muted, "{typed}: {}", b.flash());
+        assert_eq!(b.model.chats.current().unwrap().is_muted(), muted, "{typed}: {}", b.flash());
     }
     b.keys("/notify_mentions enter");
     assert_eq!(b.flash(), "In a direct conversation, use /notify all or /notify none");
@@ -183,12 +187,12 @@ fn read_messages_can_be_unread_again() {
     assert!(b.screen().contains("── 2 new ──"), "{}", b.screen());
     b.after(READ_AFTER_MS);
     b.after(250);
-    assert_eq!(b.model.unread(), 0, "seen once more");
+    assert_eq!(b.model.chats.unread(), 0, "seen once more");
 
     let mut b = Bench::cold(80, 24);
     b.model.restore(memory);
     b.talk(1, &[ALICE, BOB], 4, 4);
-    assert_eq!(b.model.unread(), 2, "after a restart, too");
+    assert_eq!(b.model.chats.unread(), 2, "after a restart, too");
     b.keys("/markunread enter");
     assert_eq!(b.flash(), "No conversation is open");
 }

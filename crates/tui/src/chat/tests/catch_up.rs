@@ -1,13 +1,14 @@
 //! Mentions as the server reports them, threads, pins, and read and unread marks.
 
 use super::*;
-use crate::chat::effect::DisplayChange;
+use crate::chat::effect::{DisplayChange, RoomOrder};
 use crate::chat::model::Chat;
 use crate::chat::model::list::Collection;
-use rustchat_chat::command::Attribute;
+use rustchat_chat::command::{Attribute, RoomAction, RoomSetting};
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::rows::{Pin, UnreadMark};
-use rustchat_client_core::{ClientError, Details};
+use rustchat_client_core::ClientError;
+use rustchat_wire::message::Details;
 
 const OPS: u64 = 2;
 const CAROL: u64 = 3;
@@ -17,7 +18,7 @@ fn in_ops(last: u64) -> Bench {
     let mut b = Bench::cold(80, 24);
     b.talk(1, &[ALICE, BOB], 0, 0);
     b.tell(ClientEvent::Conversation(room(OPS, "ops", &[ALICE, BOB, CAROL], last, last)));
-    b.msg(Msg::Details(Some(Default::default())));
+    b.tell(ClientEvent::Details(DetailsUpdate::All(Some(Default::default()))));
     b.ready(2);
     b.keys("/switch_ops enter");
     b.after(5_000);
@@ -26,9 +27,11 @@ fn in_ops(last: u64) -> Bench {
 }
 
 fn details(b: &mut Bench, change: impl FnOnce(&mut Details)) {
-    let mut all = b.model.details.clone().unwrap();
-    change(all.entry(conversation(OPS)).or_default());
-    b.msg(Msg::Details(Some(all)));
+    let id = conversation(OPS);
+    let mut details = b.model.chats.details().unwrap().get(&id).cloned().unwrap_or_default();
+    details.conversation = id;
+    change(&mut details);
+    b.tell(ClientEvent::Details(DetailsUpdate::One(details)));
 }
 
 fn mention(b: &mut Bench, seq: u64, body: Body) {
@@ -105,7 +108,7 @@ fn an_invitation_rings_and_tab_opens_it() {
     assert_eq!(b.model.notifier.terminal_title, "(1 @1) rustchat");
     assert!(rings(&mut b).is_empty());
     b.keys("tab");
-    assert_eq!(b.model.current().unwrap().title, "#board");
+    assert_eq!(b.model.chats.current().unwrap().title, "#board");
 }
 
 #[test]
@@ -168,8 +171,8 @@ fn the_list_of_mentions_leads_to_their_messages() {
     b.msg(Msg::Collected { of: Collection::Mentions, result: Ok(found) });
     shows(&b, &["#ops", "14:08 · bob: @alice look at db2", "14:02 · carol: yes"]);
     b.keys("down enter");
-    assert_eq!(b.model.current().unwrap().title, "#ops");
-    assert_eq!(b.model.jump.unwrap().seq, Seq(7));
+    assert_eq!(b.model.chats.current().unwrap().title, "#ops");
+    assert_eq!(b.model.navigation.jump.unwrap().seq, Seq(7));
 }
 
 #[test]
@@ -179,7 +182,7 @@ fn read_all_marks_every_conversation() {
     b.say(1, BOB, 1, &["one", "two"]);
     mention(&mut b, 1, Body::text("three"));
     b.keys("/read_all enter");
-    assert_eq!((b.flash(), b.model.unread()), ("Marked 3 messages as read", 0));
+    assert_eq!((b.flash(), b.model.chats.unread()), ("Marked 3 messages as read", 0));
     for (n, read) in [(1, Seq(2)), (OPS, Seq(1))] {
         assert!(b.effects.contains(&Effect::Mark { conversation: conversation(n), read }));
     }
@@ -233,7 +236,7 @@ fn the_newest_pin_stands_below_the_title_with_its_last_text() {
     let mut b = in_ops(500);
     let pins = [3, 7].map(|seq| Pin { message: id(seq), seq: Seq(seq) });
     details(&mut b, |details| details.pins = pins.to_vec());
-    let key = b.model.open.unwrap();
+    let key = b.model.chats.open_key().unwrap();
     let asked = Effect::Quote { chat: key, conversation: conversation(OPS), message: id(7) };
     assert!(b.effects.contains(&asked), "{:?}", b.effects);
     let result = Ok(vec![stored(BOB, 7, Body::text("runbook 1"))]);
@@ -266,12 +269,12 @@ fn sent_marks(b: &mut Bench) -> Vec<(u64, u64)> {
 #[test]
 fn an_unread_mark_is_kept_here_until_a_server_has_it() {
     let mut b = in_ops(0);
-    let key = b.model.open.unwrap();
+    let key = b.model.chats.open_key().unwrap();
     b.post(OPS, BOB, 1, vec![Body::text("one"), Body::text("two")]);
     b.keys("/markunread_2 enter");
     assert_eq!(sent_marks(&mut b), [(1, 2)]);
     b.msg(Msg::MarkedUnread { chat: key, result: Err(ClientError::Timeout) });
-    details(&mut b, |details| details.open_mentions = true);
+    details(&mut b, |details| details.switches.set(Switch::MentionAll, true));
     assert_eq!(chat(&b, "#ops").unread(), 2);
     let is_saved =
         |b: &Bench| b.model.memory().conversations.values().any(|it| it.unread_again.count > 0);
@@ -293,4 +296,27 @@ fn an_unread_mark_of_another_device_stays_until_a_key_is_pressed_there() {
     b.keys("x");
     b.after(0);
     assert_eq!((chat(&b, "#ops").unread(), sent_marks(&mut b)), (0, vec![(0, 0)]));
+}
+
+#[test]
+fn a_switch_is_shown_and_set() {
+    let mut b = Bench::new(100, 24, 0);
+    let mut ops = room(OPS, "ops", &[ALICE, BOB], 0, 0);
+    ops.room.as_mut().unwrap().switches =
+        [Switch::Private, Switch::Moderated, Switch::Archived].into_iter().collect();
+    b.tell(ClientEvent::Conversation(ops));
+    b.tell(ClientEvent::Details(DetailsUpdate::All(Some(Default::default()))));
+    details(&mut b, |details| details.switches.set(Switch::MentionAll, true));
+    b.keys("/switch_ops enter /mentionall enter");
+    assert_eq!(
+        b.flash(),
+        "In #ops, every member may use @all. Owners change that: /mentionall on or off"
+    );
+    assert!(b.screen().contains("  archived, private, 2 members"), "{}", b.screen());
+    b.keys("/mentionall_off enter");
+    let setting = RoomSetting::Switch(Switch::MentionAll, false);
+    let action = RoomAction::Set { setting, version: 0 };
+    let off = RoomOrder::Action { action, done: String::new() };
+    let is_off = |it: &Effect| matches!(it, Effect::ChangeRoom { order, .. } if *order == off);
+    assert!(b.effects.iter().any(is_off), "{:?}", b.effects);
 }

@@ -92,7 +92,8 @@ fn a_command_acts_on_the_conversation_that_it_names() {
     let mut b = owner();
     b.keys("/close_bob enter /star_db enter /mute_#db enter /topic_#db enter");
     assert_eq!(changes(&mut b), []);
-    let listed = b.model.listed().iter().map(|it| (&*it.title, it.is_starred, it.is_muted()));
+    let listed =
+        b.model.chats.listed().iter().map(|it| (&*it.title, it.listing.is_starred, it.is_muted()));
     assert_eq!(listed.collect::<Vec<_>>(), [("#db", true, true), ("#ops", false, false)]);
     assert!(b.screen().contains("topic of #db: replica 2"));
 
@@ -103,7 +104,7 @@ fn a_command_acts_on_the_conversation_that_it_names() {
     let action = RoomAction::Remove { user: UserId::default(), reason: "back soon".into() };
     let leave = RoomOrder::Action { action, done: "You have left #db".into() };
     assert_eq!(changes(&mut b), [(DB, kick), (DB, leave)]);
-    assert_eq!(b.model.current().unwrap().title, "#ops");
+    assert_eq!(b.model.chats.current().unwrap().title, "#ops");
 }
 
 #[test]
@@ -123,7 +124,7 @@ fn a_guarded_command_needs_a_second_enter() {
         assert_eq!(changes(&mut b)[0].0, room);
     }
     let mut b = owner();
-    b.model.current_mut().unwrap().members[1].role = RoomRole::Owner;
+    b.model.chats.current_mut().unwrap().roster.members[1].role = RoomRole::Owner;
     b.keys("/leave enter");
     assert_eq!(changes(&mut b).len(), 1);
 }
@@ -133,7 +134,7 @@ fn a_whole_name_wins_over_a_longer_one_that_was_used_last() {
     for keys in ["ctrl+g carol enter", "/switch_carol enter", "/people_carol enter enter"] {
         let mut b = owner();
         b.keys(&format!("/msg_carolina enter /switch_ops enter {keys}"));
-        assert_eq!(b.model.current().unwrap().title, "carol", "{keys}");
+        assert_eq!(b.model.chats.current().unwrap().title, "carol", "{keys}");
     }
 }
 

@@ -79,7 +79,7 @@ fn the_removal_of_a_reaction_waits_under_that_name() {
     b.post(7, ALICE, 2, vec![Body::reaction("👍", id(BOB, 1))]);
     b.queue(7, 9, "");
     b.waiting[0].body = Body::deletion(id(ALICE, 2));
-    b.msg(Msg::Waiting(b.waiting.clone()));
+    b.report_waiting();
     b.keys("/queue enter");
     assert!(b.screen().contains("removed 👍"), "{}", b.screen());
 }

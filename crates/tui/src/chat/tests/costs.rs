@@ -1,7 +1,7 @@
 //! A key costs what is on the screen, and an idle chat nothing.
 
 use super::*;
-use crate::chat::model::loaded::READS;
+use crate::chat::model::conversation::loaded::READS;
 
 const CHANGES: u64 = 50_000;
 
@@ -90,5 +90,5 @@ fn a_mute_wakes_the_chat_when_it_ends() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("alt+1 /mute_1h enter");
     assert_eq!(run_until_idle(&mut b), 3_600_000);
-    assert!(!b.model.current().unwrap().is_muted());
+    assert!(!b.model.chats.current().unwrap().is_muted());
 }

@@ -2,13 +2,12 @@
 
 use super::*;
 use crate::chat::effect::{Destination, DisplayChange, FileEffect};
+use crate::chat::model::conversation::tray::Upload;
 use crate::chat::model::pager::Pager;
-use crate::chat::model::tray::Upload;
 use crate::chat::model::viewer::Viewed;
 use crate::chat::msg::FileMsg;
 use rustchat_chat::files::{FileInfo, FileRefusal};
 use rustchat_chat::ids::MessageId;
-use rustchat_client_core::WaitingFile;
 use rustchat_testing::hostile;
 
 /// The conversation with bob is open, and has these messages of his.
@@ -124,8 +123,8 @@ fn a_waiting_file_shows_its_progress_and_then_the_limit() {
     let mut b = with(&[]);
     let report = |b: &mut Bench, failure| {
         let to = Recipient::Named("bob".into());
-        let file = WaitingFile::new(LocalId(1), to, FileInfo::new("a", 100, [0; 32]), 50, failure);
-        b.msg(Msg::File(FileMsg::Uploads(vec![file])));
+        let info = FileInfo::new("a", 100, [0; 32]);
+        b.files = vec![WaitingFile { id: LocalId(1), to, info, stored: 50, failure }];
     };
     report(&mut b, None);
     b.queue(1, 1, "[file: a, 100 B]");

@@ -150,8 +150,8 @@ fn names_titles_reasons_and_errors_are_displayed_harmlessly() {
         let server = text.clone();
         let ready = |cluster: String| Connection::Ready {
             server: server.clone(),
-            seat: 2,
-            via: Some(Via { cluster: cluster.clone(), seat: 1 }),
+            node_id: NodeId(2),
+            via: Some(Via { cluster: cluster.clone(), node_id: NodeId(1) }),
             cluster,
             user: user(ALICE),
         };
@@ -201,7 +201,7 @@ fn names_titles_reasons_and_errors_are_displayed_harmlessly() {
             b.msg(Msg::Found { chat, result });
             drawn(&b, name);
         }
-        let chat = b.model.open.unwrap();
+        let chat = b.model.chats.open_key().unwrap();
         let why = ClientError::State(text.clone());
         b.msg(Msg::NotSent { chat, bodies: vec![Body::text(text.clone())], why });
         drawn(&b, name);

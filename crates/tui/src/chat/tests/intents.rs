@@ -10,7 +10,7 @@ fn id(seq: u64) -> MessageId {
     run(1, BOB, seq, &[]).id(0)
 }
 
-/// What was sent since the last call.
+/// The bodies sent since the last call.
 fn sent(b: &mut Bench) -> Vec<Body> {
     let effects = std::mem::take(&mut b.effects).into_iter();
     let bodies = effects.map(|effect| match effect {
@@ -195,7 +195,7 @@ fn a_sign_chooses_between_a_room_and_a_user_of_the_same_name() {
         ("ctrl+u /switch_bob enter", "bob"),
     ] {
         b.keys(keys);
-        assert_eq!(b.model.current().unwrap().title, title, "{keys}");
+        assert_eq!(b.model.chats.current().unwrap().title, title, "{keys}");
     }
     assert_eq!(b.flash(), "A room and a user have this name: write #bob or @bob");
 }
@@ -237,8 +237,8 @@ fn commands_name_a_message_by_its_number() {
 #[test]
 fn a_withdrawn_answer_and_a_saved_draft_still_answer() {
     let mut b = bench();
-    let edit = b.model.open.map(|chat| (chat, Body::reply("grate", id(1))));
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(1)], late: 0, edit });
+    let edit = b.model.chats.open_key().map(|chat| (chat, Body::reply("grate", id(1))));
+    b.msg(Msg::Withdrawn { taken: vec![LocalId(1)], had_failed: false, late: 0, edit });
     assert_eq!(b.text(), "grate");
     let memory = b.model.memory();
     let mut b = Bench::cold(100, 24);
@@ -252,7 +252,7 @@ fn a_withdrawn_answer_and_a_saved_draft_still_answer() {
 #[test]
 fn a_text_that_comes_back_never_becomes_part_of_an_edit() {
     let mut b = bench();
-    let chat = b.model.open.unwrap();
+    let chat = b.model.chats.open_key().unwrap();
     b.keys("ctrl+o e");
     let why = ClientError::Refused(Refusal::Overloaded);
     b.msg(Msg::NotSent { chat, bodies: vec![Body::text("lost?")], why });
@@ -261,7 +261,7 @@ fn a_text_that_comes_back_never_becomes_part_of_an_edit() {
     assert_eq!((sent(&mut b), b.text()), (vec![Body::edit("thakns!", id(2))], "lost?"));
     b.keys("ctrl+u ctrl+o e");
     let edit = Some((chat, Body::text("it waited")));
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(1)], late: 0, edit });
+    b.msg(Msg::Withdrawn { taken: vec![LocalId(1)], had_failed: false, late: 0, edit });
     b.keys("enter");
     assert_eq!(sent(&mut b), [Body::text("it waited")]);
 }

@@ -1,24 +1,13 @@
 //! Logs in messages, in the viewer and in an export without a server.
 
+use super::files::{id, with};
 use super::*;
 use crate::chat::effect::{FileEffect, SearchEffect};
 use crate::chat::model::pager::Pager;
 use crate::chat::model::viewer::Viewed;
 use crate::chat::msg::FileMsg;
-use rustchat_chat::ids::MessageId;
 
 const COLOURED: &str = "\x1b[01;31m\x1b[KERROR\x1b[m\x1b[K \x1b[3mhost\x1b[0m=db1";
-
-fn with(texts: &[&str]) -> Bench {
-    let mut b = Bench::new(80, 24, 0);
-    b.say(1, BOB, 1, texts);
-    b.keys("ctrl+n");
-    b
-}
-
-fn id(seq: u64) -> MessageId {
-    run(1, BOB, seq, &[]).id(0)
-}
 
 fn viewing(content: Viewed) -> Bench {
     let mut b = with(&["[file: a.log, 1 KiB]"]);

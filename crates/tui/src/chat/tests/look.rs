@@ -22,7 +22,7 @@ fn in_room(columns: u16, rows: u16) -> Bench {
 }
 
 fn post(b: &mut Bench, from: u64, body: Body) {
-    let seq = b.model.by_id(conversation(OPS)).unwrap().last_seq.0 + 1;
+    let seq = b.model.chats.by_id_mut(conversation(OPS)).unwrap().last_seq.0 + 1;
     b.post(OPS, from, seq, vec![body]);
 }
 
@@ -201,7 +201,7 @@ fn the_wheel_scrolls_the_list_and_a_click_leaves_it_there() {
     assert_eq!(list(&b)[0], "↑ 12 more");
     let at = position(&b, "…30");
     mouse(&mut b, MouseEventKind::Down(MouseButton::Left), at);
-    assert_eq!(b.model.current().unwrap().id, Some(conversation(30)));
+    assert_eq!(b.model.chats.current().unwrap().id, Some(conversation(30)));
     assert_eq!(position(&b, "…30"), at);
 }
 

@@ -1,7 +1,7 @@
 //! Whoever is addressed is told, or the writer is.
 
 use super::*;
-use rustchat_client_core::Person;
+use rustchat_wire::message::Person;
 
 const OPS: u64 = 7;
 const CAROL: u64 = 3;
@@ -11,15 +11,14 @@ const DAVE: u64 = 4;
 fn in_room() -> Bench {
     let mut b = Bench::new(80, 24, 0);
     let person = |number| {
-        let mut person = Person::default();
-        person.user = user(number);
-        person.name = name(number).to_owned();
+        let mut person =
+            Person { user: user(number), name: name(number).to_owned(), ..Person::default() };
         if number == CAROL {
             person.full_name = "Carol Müller".to_owned();
         }
-        (user(number), person)
+        person
     };
-    b.msg(Msg::People((ALICE..=DAVE).map(person).collect()));
+    b.tell(ClientEvent::People(PeopleUpdate::Changed((ALICE..=DAVE).map(person).collect())));
     b.tell(ClientEvent::Conversation(room(OPS, "ops", &[ALICE, BOB], 0, 0)));
     b.keys("/switch_ops enter");
     b
@@ -33,7 +32,7 @@ fn notices(b: &mut Bench, member: &Member) -> String {
             b.msg(Msg::FoundMembers { query, result });
         }
     }
-    let all = b.model.chats.iter().flat_map(|chat| &chat.notices);
+    let all = b.model.chats.iter().flat_map(|chat| chat.notices.iter());
     all.flat_map(|notice| notice.parts.clone()).collect()
 }
 

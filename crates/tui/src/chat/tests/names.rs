@@ -3,6 +3,7 @@
 use super::{ALICE, BOB, Bench, conversation, member, user};
 use crate::chat::effect::Effect;
 use crate::chat::msg::Msg;
+use rustchat_chat::ids::Seq;
 use rustchat_chat::rows::{Kind, RoomRole};
 use rustchat_client_core::{ClientEvent, FoundUser, Recipient};
 use rustchat_wire::message::{ConversationInfo, Member};
@@ -16,7 +17,7 @@ fn rename(bench: &mut Bench, n: u64, number: u64, name: &str) {
         id: conversation(n),
         kind: Kind::Direct,
         members: vec![member(ALICE, RoomRole::None), other],
-        last_seq: 0,
+        last_seq: Seq::ZERO,
         title: String::new(),
         last_at_ms: 0,
         room: None,
@@ -24,7 +25,7 @@ fn rename(bench: &mut Bench, n: u64, number: u64, name: &str) {
 }
 
 fn pending(bench: &mut Bench) -> [usize; 2] {
-    [1, 2].map(|n| bench.model.by_id(conversation(n)).unwrap().pending.len())
+    [1, 2].map(|n| bench.model.chats.by_id(conversation(n)).unwrap().own.pending.len())
 }
 
 #[test]
@@ -41,7 +42,7 @@ fn a_waiting_message_moves_to_the_present_owner_of_its_name() {
     b.write("bob".into(), 1, "hi");
     assert_eq!(pending(&mut b), [0, 1]);
     b.keys("/msg_bob enter");
-    assert_eq!(b.model.current().unwrap().peer, Some(user(CAROL)));
+    assert_eq!(b.model.chats.current().unwrap().peer, Some(user(CAROL)));
 }
 
 #[test]
@@ -49,8 +50,8 @@ fn a_message_is_not_shown_in_a_conversation_that_it_did_not_reach() {
     let mut b = Bench::new(80, 24, 0);
     b.write("bob".into(), 1, "hi");
     b.commit(2, 1, 1);
-    let chat = b.model.by_id(conversation(1)).unwrap();
-    assert!(chat.messages.first_seq().is_none() && chat.pending.is_empty());
+    let chat = b.model.chats.by_id_mut(conversation(1)).unwrap();
+    assert!(chat.messages.first_seq().is_none() && chat.own.pending.is_empty());
 }
 
 #[test]
@@ -58,9 +59,9 @@ fn a_user_without_a_conversation_is_looked_up_each_time() {
     let mut b = Bench::new(80, 24, 0);
     for number in [CAROL, 4] {
         b.keys("/msg_oncall enter");
-        let chat = b.model.open.unwrap();
+        let chat = b.model.chats.open_key().unwrap();
         let found = FoundUser { user: user(number), name: "oncall".to_owned(), conversation: None };
         b.msg(Msg::Found { chat, result: Ok(found) });
-        assert_eq!(b.model.current().unwrap().peer, Some(user(number)));
+        assert_eq!(b.model.chats.current().unwrap().peer, Some(user(number)));
     }
 }

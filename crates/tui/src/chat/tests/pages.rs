@@ -4,14 +4,14 @@ use super::*;
 use crate::chat::plain::lines::Typed;
 use crate::chat::plain::printer::Printer;
 use rustchat_chat::ids::MessageId;
-use rustchat_chat::messages::{KIND_DELETION, KIND_EDIT, KIND_REACTION};
+use rustchat_chat::messages::BodyKind;
 use rustchat_client_core::ClientError;
 
 fn id(seq: u64) -> MessageId {
     run(1, BOB, seq, &[]).id(0)
 }
 
-/// What bob has written to alice, as a server stores it.
+/// Bob's messages to alice, as a server stores them.
 struct Stored(Vec<Body>);
 
 impl Stored {
@@ -20,7 +20,7 @@ impl Stored {
         for seq in self.last() + 1..=last {
             let given = bodies.iter().find(|(at, _)| *at == seq).map(|(_, body)| body.clone());
             let body = given.unwrap_or_else(|| Body::text(format!("message {seq}.")));
-            if body.kind == KIND_DELETION
+            if body.kind == BodyKind::Deletion
                 && let Some(target) = body.refers_to
             {
                 let target = &mut self.0[usize::try_from(target.number).unwrap() - 1];
@@ -38,11 +38,11 @@ impl Stored {
     fn page(&self, from: u64, to: u64) -> Vec<Run> {
         let all = || (1..).zip(&self.0);
         let is_unresolved = |(seq, body): &(u64, &Body)| {
-            let changes = matches!(body.kind, KIND_EDIT | KIND_REACTION)
+            let changes = matches!(body.kind, BodyKind::Edit | BodyKind::Reaction)
                 && body.refers_to.is_some_and(|id| (from..=to).contains(&id.number));
             let is_replaced = || {
                 let mut later = all().filter(|(later, _)| later > seq).map(|(_, later)| later);
-                let is_edit = |body: &Body| body.kind == KIND_EDIT;
+                let is_edit = |body: &Body| body.kind == BodyKind::Edit;
                 is_edit(body) && later.any(|it| is_edit(it) && it.refers_to == body.refers_to)
             };
             (from..=to).contains(seq) || changes && !is_replaced()
@@ -116,7 +116,7 @@ fn a_page_shows_the_later_changes_of_its_messages() {
         b.keys(keys);
         stored.serve(&mut b);
         shows(&b, "cancelled  edited [ok 1]");
-        let chat = b.model.current().unwrap();
+        let chat = b.model.chats.current().unwrap();
         assert_eq!((chat.unread(), chat.messages.contains_key(&Seq(500))), (1_000 - read, false));
     }
 }
@@ -160,7 +160,7 @@ fn plain_mode_writes_a_message_once_its_changes_and_its_quote_are_known() {
     let mut b = Bench::new(100, 24, 1_000);
     // As from the cache of recent messages, before the changes were made.
     b.say(1, BOB, 1, &["first", "at 14:00"]);
-    b.model.is_plain = true;
+    b.model.terminal.is_plain = true;
     let mut printer = Printer::default();
     let mut lines = Vec::new();
     for line in ["/switch bob", "/go 2"] {

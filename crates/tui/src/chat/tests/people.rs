@@ -2,17 +2,17 @@
 
 use super::*;
 use rustchat_chat::command::Attribute;
-use rustchat_client_core::{Person, Presence};
+use rustchat_client_core::Presence;
+use rustchat_wire::message::Person;
 
 const CAROL: u64 = 3;
 const DAVE: u64 = 4;
 
 fn change(b: &mut Bench, number: u64, change: impl FnOnce(&mut Person)) {
-    let mut people = b.model.people.clone();
-    let person = people.entry(user(number)).or_default();
+    let mut person = b.model.people.get(user(number)).cloned().unwrap_or_default();
     (person.user, person.name) = (user(number), name(number).to_owned());
-    change(person);
-    b.msg(Msg::People(people));
+    change(&mut person);
+    b.tell(ClientEvent::People(PeopleUpdate::Changed(vec![person])));
 }
 
 /// Alice talks to bob, and shares nothing with carol and dave.
@@ -26,9 +26,9 @@ fn with_directory() -> Bench {
 }
 
 fn is_online(b: &mut Bench, number: u64) {
-    let mut presence = Presence::default();
-    (presence.known, presence.online) = (true, [user(number)].into());
-    b.msg(Msg::Presence(presence));
+    let presence =
+        Presence { is_known: true, online: [user(number)].into(), ..Presence::default() };
+    b.tell(ClientEvent::Presence(presence));
 }
 
 fn attributes(b: &mut Bench) -> Vec<Attribute> {
@@ -47,7 +47,7 @@ fn the_switcher_and_completion_find_a_colleague_who_shares_no_room() {
     b.keys("ctrl+u ctrl+g ibarra");
     assert!(b.screen().contains("Carol Ibarra · no conversation yet"), "{}", b.screen());
     b.keys("enter");
-    assert_eq!(b.model.current().unwrap().title, "carol");
+    assert_eq!(b.model.chats.current().unwrap().title, "carol");
     change(&mut b, DAVE, |dave| dave.is_disabled = true);
     b.keys("/people enter");
     let listed = b.model.overlays.list().unwrap().entries.iter().flatten();
@@ -119,12 +119,12 @@ fn me_sends_an_action() {
 fn a_closed_conversation_stays_off_the_list_until_there_is_a_message() {
     let mut b = with_directory();
     b.keys("/close enter");
-    assert!(b.model.listed().is_empty());
+    assert!(b.model.chats.listed().is_empty());
     let mut again = Bench::cold(80, 24);
     again.model.restore(b.model.memory());
     again.talk(1, &[ALICE, BOB], 0, 0);
     again.ready(2);
-    assert!(again.model.listed().is_empty(), "{}", again.screen());
+    assert!(again.model.chats.listed().is_empty(), "{}", again.screen());
     again.say(1, BOB, 1, &["hello"]);
-    assert_eq!(again.model.listed().len(), 1);
+    assert_eq!(again.model.chats.listed().len(), 1);
 }

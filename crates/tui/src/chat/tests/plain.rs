@@ -18,7 +18,7 @@ struct PlainOutput {
 impl PlainOutput {
     fn new(last: u64) -> Self {
         let mut bench = Bench::new(80, 24, last);
-        bench.model.is_plain = true;
+        bench.model.terminal.is_plain = true;
         let mut output = Self { bench, printer: Printer::default() };
         output.lines();
         output.after(1_000);
@@ -131,7 +131,10 @@ fn a_draft_outlives_commands() {
     output.line("/edit");
     assert_eq!(output.bench.text(), "thakns");
     output.line("/status");
-    assert!(output.bench.model.current().unwrap().intent.is_none(), "the edit has ended");
+    assert!(
+        output.bench.model.chats.current().unwrap().draft.intent.is_none(),
+        "the edit has ended"
+    );
     assert_eq!(output.bench.text(), "one\ntwo");
     output.line("/editor");
     assert!(output.bench.effects.contains(&Effect::Compose("one\ntwo".into())));
@@ -168,7 +171,7 @@ fn a_saved_draft_is_not_sent_with_the_first_line() {
     output.line("half a thought\\");
     let memory = output.bench.model.memory();
     let mut bench = Bench::cold(80, 24);
-    bench.model.is_plain = true;
+    bench.model.terminal.is_plain = true;
     bench.model.restore(memory);
     bench.ready(2);
     bench.talk(1, &[ALICE, BOB], 0, 0);
@@ -192,7 +195,7 @@ fn lists_and_help_are_lines_too() {
     assert!(help.contains(&"/msg NAME [TEXT]: write to somebody, or to a #ROOM".to_owned()));
     assert!(!help.iter().any(|line| line.contains("ctrl+")), "{help:?}");
     output.line("/unread");
-    assert_eq!(output.bench.model.current().unwrap().title, "carol");
+    assert_eq!(output.bench.model.chats.current().unwrap().title, "carol");
     output.bench.queue(2, 1, "waits");
     let queue = output.line("/queue");
     assert_eq!(queue[0], "your queued messages: 1");
@@ -216,8 +219,7 @@ fn rooms_that_clusters_share_are_used_in_lines() {
     assert_eq!(output.line("here I am"), [""; 0]);
     output.bench.queue(7, 1, "here I am");
     output.bench.waiting[0].state = WaitingState::Accepted { number: 1 };
-    let waiting = output.bench.waiting.clone();
-    output.bench.msg(Msg::Waiting(waiting));
+    output.bench.report_waiting();
     assert_eq!(output.lines(), [""; 0]);
     let saved = "Your message is saved by the servers";
     assert_eq!(output.after(500), [format!("{saved}, and waits to appear in #ops@west")]);
@@ -232,6 +234,22 @@ fn rooms_that_clusters_share_are_used_in_lines() {
         let expected = Effect::Invite { room: conversation(8), names: vec![name.into()] };
         assert!(output.bench.effects.contains(&expected), "{:?}", output.bench.effects);
     }
+}
+
+#[test]
+fn a_message_that_another_cluster_placed_during_an_absence_is_not_printed_again() {
+    let mut output = PlainOutput::new(0);
+    output.bench.tell(ClientEvent::Conversation(room(7, "ops@west", &[ALICE], 0, 0)));
+    output.line("/switch ops@w");
+    output.line("here I am");
+    output.bench.queue(7, 1, "here I am");
+    output.bench.waiting[0].state = WaitingState::Accepted { number: 1 };
+    output.bench.report_waiting();
+    output.bench.waiting.clear();
+    output.bench.report_waiting();
+    output.bench.commit(7, 1, 1);
+    output.bench.post(7, ALICE, 1, vec![Body::text("here I am")]);
+    assert_eq!(output.lines(), [""; 0]);
 }
 
 #[test]
@@ -252,7 +270,7 @@ fn commands_copy_and_inspect_a_message_by_its_number() {
     assert_eq!(details[0], "bob: see https://example.org/a");
     assert!(details[1].starts_with("bob/1, 23 Nov 2026 14:02:01, read, ID "), "{details:?}");
     assert_eq!(details[2..], ["asking the servers …"]);
-    let chat = output.bench.model.open.unwrap();
+    let chat = output.bench.model.chats.open_key().unwrap();
     let saved = Saved { on: vec![NodeId(1), NodeId(3)], servers: 3, ..Saved::default() };
     output.bench.msg(Msg::Inspected { chat, seq: Seq(1), saved });
     assert_eq!(output.lines(), ["on n1 n3 of 3 servers"]);
@@ -331,10 +349,8 @@ fn a_search_and_who_is_online_are_lines_too() {
     output.bench.msg(found(SearchPart::End { searched: 9, more: false }));
     assert_eq!(output.lines(), ["1 found"]);
     assert_eq!(output.lines(), [""; 0]);
-    let mut online = Presence::default();
-    online.known = true;
-    online.online = [user(BOB)].into();
-    output.bench.msg(Msg::Presence(online));
+    let online = Presence { is_known: true, online: [user(BOB)].into(), ..Presence::default() };
+    output.bench.tell(ClientEvent::Presence(online));
     assert_eq!(output.line("/switch")[1], "bob: online");
     assert_eq!(output.line("/switch bob"), ["Now in bob, online"]);
 }

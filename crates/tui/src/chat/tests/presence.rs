@@ -19,12 +19,13 @@ fn together(columns: u16, rows: u16) -> Bench {
 fn tell(b: &mut Bench, online: &[u64], writing: &[u64]) {
     let online = online.iter();
     let writing = writing.iter();
-    let mut presence = Presence::default();
-    presence.known = true;
-    presence.online = online.map(|who| user(*who)).collect();
-    presence.rooms = [(conversation(OPS), 31)].into();
-    presence.writing = writing.map(|who| (conversation(OPS), user(*who))).collect();
-    b.msg(Msg::Presence(presence));
+    let presence = Presence {
+        is_known: true,
+        online: online.map(|who| user(*who)).collect(),
+        rooms: [(conversation(OPS), 31)].into(),
+        writing: writing.map(|who| (conversation(OPS), user(*who))).collect(),
+    };
+    b.tell(ClientEvent::Presence(presence));
 }
 
 fn has(b: &Bench, text: &str) -> bool {
@@ -43,7 +44,7 @@ fn marks_show_who_is_online() {
         assert!(screen.contains(text), "{text}: {screen}");
     }
     // Without a connection, presence is unknown.
-    b.msg(Msg::Presence(Presence::default()));
+    b.tell(ClientEvent::Presence(Presence::default()));
     let screen = b.screen();
     assert!(!screen.contains(['●', '○']) && screen.contains("3 members │"), "{screen}");
 }
@@ -56,7 +57,7 @@ fn a_long_name_leaves_room_for_the_mark() {
         id: conversation(3),
         kind: Kind::Direct,
         members: vec![member(ALICE, RoomRole::None), named("maximiliane-von-und-zu")],
-        last_seq: 0,
+        last_seq: Seq::ZERO,
         title: String::new(),
         last_at_ms: 0,
         room: None,

@@ -25,7 +25,7 @@ fn expect(screen: &str, expected: &str) {
     assert!(screen == expected, "\n{screen}\n--- expected:\n{expected}");
 }
 
-/// What was copied since the last call.
+/// The texts copied since the last call.
 fn copied(b: &mut Bench) -> Vec<String> {
     let copied = b.effects.iter().filter_map(|effect| match effect {
         Effect::Display(DisplayChange::Copy(text)) => Some(text.clone()),
@@ -165,7 +165,8 @@ fn characters_are_commands_only_while_a_message_is_selected() {
     assert_eq!(b.flash(), "No messages here");
     b.say(1, BOB, 1, &["one", "two", "three"]);
     b.keys("dra ctrl+o ft ctrl+o up up up up");
-    let selected = |b: &Bench| b.model.current().unwrap().selected().map(|known| known.at);
+    let selected =
+        |b: &Bench| b.model.chats.current().unwrap().selected().map(|selection| selection.at);
     assert_eq!((selected(&b), b.text()), (Some(At::Committed(Seq(1))), "draft"));
     b.keys("?");
     assert!(b.screen().contains("Selected message (Ctrl+O)"), "{}", b.screen());
@@ -193,7 +194,7 @@ fn the_selected_message_stays_in_view() {
     assert!(b.screen().contains("message 21."), "{}", b.screen());
     b.keys("end");
     assert!(b.screen().contains("message 60."), "{}", b.screen());
-    assert_eq!(b.model.current().unwrap().scroll, Scroll::Bottom);
+    assert_eq!(b.model.chats.current().unwrap().viewport.scroll, Scroll::Bottom);
 }
 
 #[test]
@@ -225,14 +226,14 @@ fn only_known_details_are_shown() {
     let mut b = reader(120, 40);
     b.say(1, BOB, 1, &["one", "two"]);
     b.keys("ctrl+o i");
-    let chat = b.model.open.unwrap();
+    let chat = b.model.chats.open_key().unwrap();
     let conversation = conversation(1);
     assert!(b.effects.contains(&Effect::Inspect { chat, conversation, seq: Seq(2) }));
     let id = run(1, BOB, 1, &["one", "two"]).id(1);
     let joined = |b: &Bench| b.screen().replace(['\n', '│'], " ");
     let squeezed = |text: String| text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let known = format!("~ bob/2 · 23 Nov 2026 14:02:01 · read · ID {id} ~ asking the servers …");
-    assert!(squeezed(joined(&b)).contains(&known), "{}", b.screen());
+    let details = format!("~ bob/2 · 23 Nov 2026 14:02:01 · read · ID {id} ~ asking the servers …");
+    assert!(squeezed(joined(&b)).contains(&details), "{}", b.screen());
     let saved = Saved {
         index: Some(LogIndex(48)),
         on: vec![NodeId(1), NodeId(3)],
@@ -266,7 +267,7 @@ fn going_to_a_message_loads_what_surrounds_it() {
     serve(&mut b, &mut asked);
     assert!(asked.contains(&(499_950, 500_049)), "{asked:?}");
     assert!(asked.len() < 5, "{asked:?}");
-    let selected = b.model.current().unwrap().selected().map(|known| known.at);
+    let selected = b.model.chats.current().unwrap().selected().map(|selection| selection.at);
     assert_eq!(selected, Some(At::Committed(Seq(500_000))));
     for n in [499_997, 500_000, 500_003] {
         assert!(b.screen().contains(&format!("message {n}.")), "{}", b.screen());
@@ -322,7 +323,7 @@ fn the_editor_takes_the_text_and_brings_it_back() {
     assert!(b.effects.contains(&Effect::Compose("draft".into())));
     b.say(1, BOB, 1, &["meanwhile"]);
     b.after(READ_AFTER_MS);
-    assert_eq!(b.model.unread(), 1, "nobody sees the screen");
+    assert_eq!(b.model.chats.unread(), 1, "nobody sees the screen");
     b.msg(Msg::Composed(Ok("a longer\n\x1bdraft\n".into())));
     assert_eq!((b.sent(), b.text()), (vec![], "a longer\ndraft"));
     b.keys("ctrl+x");

@@ -76,7 +76,7 @@ fn busy(columns: u16, rows: u16) -> Bench {
     b.ready(2);
     b.post(OPS, 3, 6, texts(&["it is back"]));
     b.keys("/switch_#ops enter");
-    let open = b.model.open.unwrap();
+    let open = b.model.chats.open_key().unwrap();
     let sender_name = String::from("bob");
     let bodies = vec![Note::Created.body(), Body::text("hello")];
     let page = Run { sender_name, bodies, ..run(OPS, BOB, 1, &[]) };
@@ -172,7 +172,7 @@ fn the_server_counts_at_login_and_the_screen_from_then_on() {
     let say = Body::text;
     b.post(OPS, BOB, 5, vec![say("a"), note(), say("alice: b"), note(), say("c"), say("d")]);
     assert_eq!(counts(&b), (4, 1), "they are counted already");
-    assert_eq!(b.model.unread(), 1, "only mentions, unless the user wants more");
+    assert_eq!(b.model.chats.unread(), 1, "only mentions, unless the user wants more");
     b.post(OPS, 3, 11, vec![note()]);
     b.post(OPS, BOB, 12, texts(&["@all look"]));
     b.post(OPS, ALICE, 13, texts(&["I do, @alice"]));
@@ -183,14 +183,14 @@ fn the_server_counts_at_login_and_the_screen_from_then_on() {
     b.mark(OPS, ALICE, 13, 13);
     assert_eq!(counts(&b), (0, 0));
     // The room comes again with other settings, before the server knows what was read.
-    describe(&mut b, ConversationInfo { last_seq: 13, ..ops }, |info| {
+    describe(&mut b, ConversationInfo { last_seq: Seq(13), ..ops }, |info| {
         info.unread = 6;
         info.mentions = 2;
         info.notify = Notify::All;
     });
     assert_eq!(counts(&b), (0, 0));
     b.post(OPS, BOB, 14, texts(&["new"]));
-    assert_eq!((counts(&b), b.model.unread()), ((1, 0), 1));
+    assert_eq!((counts(&b), b.model.chats.unread()), ((1, 0), 1));
 }
 
 #[test]
@@ -210,7 +210,7 @@ fn each_room_counts_what_the_user_wants() {
         let dim = b.theme.style(Role::Dim).fg;
         assert_eq!(Some(b.draw()[(3, 3)].fg) == dim, notify == Notify::Nothing);
         b.keys("tab");
-        assert_eq!(b.model.current().map_or("", |chat| &chat.title), tab, "{notify:?}");
+        assert_eq!(b.model.chats.current().map_or("", |chat| &chat.title), tab, "{notify:?}");
     }
 }
 
@@ -282,8 +282,8 @@ fn unpushed_messages_are_loaded_on_reading() {
     let mut b = Bench::cold(80, 24);
     b.talk(1, &[ALICE, BOB], 0, 0);
     describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1_000, 400), |info| {
-        info.visible_from = 301;
-        info.pushed_from = 801;
+        info.visible_from = Seq(301);
+        info.pushed_from = Seq(801);
     });
     b.ready(2);
     let pushed = (801..=1_000).map(|n| Body::text(format!("message {n}."))).collect();
@@ -335,7 +335,7 @@ fn a_message_to_another_cluster_has_its_mark_at_once_and_its_place_later() {
     b.keys("/switch_ops enter");
     b.queue(OPS, 1, "can you hear me?");
     b.waiting[0].state = WaitingState::Accepted { number: 1 };
-    b.msg(Msg::Waiting(b.waiting.clone()));
+    b.report_waiting();
     b.post(OPS, BOB, 1, texts(&["anybody there?"]));
     let screen = b.screen();
     let row = |text: &str| screen.lines().position(|row| row.contains(text)).expect(&screen);
@@ -372,7 +372,7 @@ fn a_room_of_another_cluster_is_found_and_named_like_any_other() {
     };
     assert!(b.effects.iter().any(is_notification), "{:?}", b.effects);
     b.keys("/switch enter opw enter dra");
-    assert_eq!((b.model.current().unwrap().title.as_str(), b.text()), ("#ops@west", "dra"));
+    assert_eq!((b.model.chats.current().unwrap().title.as_str(), b.text()), ("#ops@west", "dra"));
     let mut again = Bench::cold(80, 24);
     again.model.restore(b.model.memory());
     tell(&mut again);
@@ -481,7 +481,9 @@ fn a_topic_can_be_read_in_full_and_edited() {
 #[test]
 fn a_private_room_is_left_only_after_a_second_enter() {
     let mut b = in_ops(&[BOB, ALICE], 1);
-    describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1, 1), |info| info.private = true);
+    describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1, 1), |info| {
+        info.switches.set(Switch::Private, true)
+    });
     assert!(b.screen().lines().next().unwrap().ends_with("private, 2 members"), "{}", b.screen());
     let ordered = |b: &Bench| b.effects.iter().any(|e| matches!(e, Effect::ChangeRoom { .. }));
     b.keys("/leave enter");
@@ -494,7 +496,7 @@ fn a_private_room_is_left_only_after_a_second_enter() {
 fn a_room_is_joined_by_name_and_what_is_typed_next_belongs_there() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("/join_Ops enter hello enter");
-    let open = b.model.open.unwrap();
+    let open = b.model.chats.open_key().unwrap();
     assert!(b.effects.contains(&Effect::Join { chat: open, name: "#ops".into() }));
     let to = Recipient::Named("#ops".into());
     let written = Effect::Write { chat: open, to, bodies: vec![Body::text("hello")] };
@@ -525,7 +527,7 @@ fn a_room_that_does_not_exist_brings_the_command_back() {
         let mut b = Bench::new(80, 24, 0);
         b.keys(typed);
         b.keys("enter");
-        let chat = b.model.open.unwrap();
+        let chat = b.model.chats.open_key().unwrap();
         b.msg(Msg::Joined { chat, result: Err(ClientError::Refused(refusal)) });
         assert!(b.flash().starts_with(says), "{}", b.flash());
         assert_eq!(b.text(), "/join #oops");
@@ -540,16 +542,16 @@ fn an_invitation_is_accepted_with_enter() {
     let lounge = room(4, "lounge", &[BOB], 9, 0);
     describe(&mut b, lounge, |info| (info.role, info.unread) = (RoomRole::Invited, 0));
     assert_eq!(b.flash(), "You are invited to #lounge: /join #lounge accepts");
-    assert_eq!((b.model.unread(), titles(&b)[0]), (1, "#lounge"));
+    assert_eq!((b.model.chats.unread(), titles(&b)[0]), (1, "#lounge"));
     b.keys("/switch_lounge enter");
     let text = "You are invited to #lounge. Enter joins, /leave declines";
     assert!(b.screen().contains(text), "{}", b.screen());
     b.keys("hi enter");
     assert_eq!((b.flash(), b.text()), ("You are only invited to #lounge: /join accepts", "hi"));
     b.keys("ctrl+u enter");
-    let chat = b.model.open.unwrap();
+    let chat = b.model.chats.open_key().unwrap();
     assert!(b.effects.contains(&Effect::Join { chat, name: "#lounge".into() }));
-    describe(&mut b, room(4, "lounge", &[BOB, ALICE], 10, 10), |info| info.visible_from = 10);
+    describe(&mut b, room(4, "lounge", &[BOB, ALICE], 10, 10), |info| info.visible_from = Seq(10));
     b.post(4, ALICE, 10, vec![Note::Joined.body()]);
     assert!(b.screen().contains("* alice joined"), "{}", b.screen());
 }
@@ -607,7 +609,7 @@ fn rooms_are_chosen_from_a_list() {
         assert!(screen.contains("> #news   120 members · what is new"), "{screen}");
         assert!(screen.contains("  #ops    2 members · joined"), "{screen}");
         b.keys("down down up enter");
-        let chat = b.model.open.unwrap();
+        let chat = b.model.chats.open_key().unwrap();
         assert!(b.effects.contains(&Effect::Join { chat, name: "#news".into() }), "{screen}");
         assert!(b.model.overlays.list().is_none());
         b.keys("f2 x");
@@ -622,14 +624,14 @@ fn members_are_listed_with_what_they_have_read() {
     b.commit(OPS, 1, 1);
     b.keys("/who enter");
     assert!(b.effects.contains(&Effect::Members { room: conversation(OPS) }));
-    let read = Member { read: 1, delivered: 1, ..member(3, RoomRole::Member) };
+    let read = Member { read: Seq(1), delivered: Seq(1), ..member(3, RoomRole::Member) };
     let members = vec![member(ALICE, RoomRole::Member), member(BOB, RoomRole::Owner), read];
     b.msg(Msg::Members { room: conversation(OPS), result: Ok(members) });
     let screen = b.screen();
     assert!(screen.contains("> bob     owner\n"), "{screen}");
     assert!(screen.contains("  carol   member · has read your last message"), "{screen}");
     b.keys("end enter");
-    assert_eq!(b.model.current().unwrap().title, "carol");
+    assert_eq!(b.model.chats.current().unwrap().title, "carol");
 }
 
 #[test]

@@ -77,7 +77,9 @@ fn the_members_of_a_room_are_on_the_right_of_a_wide_screen() {
     let texts = |b: &Bench| b.screen().lines().nth(2).unwrap().to_owned();
     b.keys("/members enter");
     b.talk(9, &[ALICE, BOB, 3], 0, 0);
-    b.model.open = b.model.chats.iter().find(|c| c.members.len() == 3).map(|c| c.key);
+    b.model
+        .chats
+        .return_to(b.model.chats.iter().find(|c| c.roster.members.len() == 3).map(|c| c.key));
     assert!(b.screen().lines().next().unwrap().ends_with("│ MEMBERS"), "{}", b.screen());
     assert!(texts(&b).ends_with("│ bob"), "{}", b.screen());
 }
@@ -134,7 +136,8 @@ fn the_first_screen_shows_hints() {
 /// The last row but one, and the role of the connection's text in it.
 fn status(b: &Bench) -> (String, Role) {
     let (text, role) = connection(&b.model);
-    let row = b.screen().lines().nth(usize::from(b.model.size.1) - 2).unwrap_or("").to_owned();
+    let row =
+        b.screen().lines().nth(usize::from(b.model.terminal.size.1) - 2).unwrap_or("").to_owned();
     assert!(row.starts_with(&format!(" {}", text.chars().take(20).collect::<String>())), "{row}");
     (row, role)
 }
@@ -225,7 +228,7 @@ fn a_narrow_status_line_keeps_connection_and_unread() {
     b.cluster(None, 9, 1);
     let row = status(&b).0;
     assert_eq!(row, " No majority (1 of 3 servers up): ma… │ unread 7 │ 1 queued");
-    b.model.size = (46, 10);
+    b.model.terminal.size = (46, 10);
     let row = status(&b).0;
     assert_eq!(row, " No majority (1 of 3 servers up):… │ unread 7");
 }
@@ -241,7 +244,7 @@ fn a_long_list_keeps_the_open_one_in_view_and_counts_the_hidden() {
             members: [(ALICE, "alice".to_owned()), (n, format!("user{n:02}"))]
                 .map(|(u, name)| Member { name, ..member(u, RoomRole::None) })
                 .into(),
-            last_seq: n % 2,
+            last_seq: Seq(n % 2),
             title: String::new(),
             last_at_ms: 0,
             room: None,
@@ -264,10 +267,10 @@ fn guest(columns: u16, rows: u16) -> Bench {
     let mut b = Bench::cold(columns, rows);
     b.tell(ClientEvent::Connection(Connection::Ready {
         server: "127.0.0.1:7102".into(),
-        seat: 1,
+        node_id: NodeId(1),
         cluster: "east".into(),
         user: user(ALICE),
-        via: Some(Via { cluster: "west".into(), seat: 2 }),
+        via: Some(Via { cluster: "west".into(), node_id: NodeId(2) }),
     }));
     b.talk(1, &[ALICE, BOB], 3, 3);
     b.say(1, BOB, 3, &["what was said before"]);
@@ -303,7 +306,7 @@ fn a_guest_whose_home_is_away_sees_what_works_and_what_does_not() {
         let status_text = "east cannot be reached through west; new messages wait here";
         assert!(status(&b).0.starts_with(&format!(" {status_text} ")), "{}", status(&b).0);
         let notices = |b: &Bench| {
-            let notices = &b.model.current().unwrap().notices;
+            let notices = &b.model.chats.current().unwrap().notices;
             let parts = notices.iter().flat_map(|notice| &notice.parts);
             parts.filter(|part| part.contains("you can read the messages here")).count()
         };

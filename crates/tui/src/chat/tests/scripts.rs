@@ -64,7 +64,7 @@ fn written(b: &mut Bench) -> Vec<(Recipient, String)> {
 }
 
 fn title(b: &Bench) -> &str {
-    &b.model.current().unwrap().title
+    &b.model.chats.current().unwrap().title
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn somebody_new_can_be_written_to_at_once() {
         b.keys("and_more enter");
         assert_eq!(written(&mut b), [(named("carol"), "and more".to_owned())]);
         b.write(named("carol"), 2, "and more");
-        assert_eq!(b.model.unsent(), UnsentCounts { waiting: 2, failed: 0 });
+        assert_eq!(b.model.chats.unsent(), UnsentCounts { waiting: 2, failed: 0 });
         assert!(b.screen().contains("│ 2 queued"), "{}", b.screen());
         b.ready(2);
         // Carol's conversation may be here already, or arrive with the first message.
@@ -91,7 +91,7 @@ fn somebody_new_can_be_written_to_at_once() {
         b.talk(7, &[ALICE, 3], 1, 0);
         assert_eq!(b.model.chats.len(), 1);
         let unsent = UnsentCounts { waiting: 1, failed: 0 };
-        assert_eq!((title(&b), b.model.unsent()), ("carol", unsent));
+        assert_eq!((title(&b), b.model.chats.unsent()), ("carol", unsent));
         b.keys("third enter");
         let to = Recipient::Known(Target::Conversation(conversation(7)));
         assert_eq!(written(&mut b), [(to, "third".to_owned())]);
@@ -127,7 +127,7 @@ fn an_unknown_name_returns_the_text_to_the_input() {
     let withdrawn = Effect::Withdraw { ids: vec![LocalId(1)], edit: None };
     assert!(b.effects.contains(&withdrawn), "{:?}", b.effects);
     b.waiting.clear();
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(1)], late: 0, edit: None });
+    b.msg(Msg::Withdrawn { taken: vec![LocalId(1)], had_failed: false, late: 0, edit: None });
     assert_eq!(b.flash(), "No user carrol");
     b.keys("ctrl+u no enter");
     assert_eq!(b.sent(), Vec::<String>::new());
@@ -139,7 +139,7 @@ fn an_unknown_name_returns_the_text_to_the_input() {
 fn no_answer_moves_what_is_being_typed() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("ctrl+n /msg_carol enter for_carol");
-    let chat = b.model.open.unwrap();
+    let chat = b.model.chats.open_key().unwrap();
     b.keys("alt+1 for_bob");
     let found = |number, name: &str| {
         Ok(rustchat_client_core::FoundUser {
@@ -155,7 +155,7 @@ fn no_answer_moves_what_is_being_typed() {
     assert_eq!((title(&b), b.text()), ("carol", "for carol"));
     // A conversation with the same user arrives before the answer.
     b.keys("ctrl+u /msg_dave enter for_dave");
-    let chat = b.model.open.unwrap();
+    let chat = b.model.chats.open_key().unwrap();
     b.talk(5, &[ALICE, 4], 0, 0);
     b.msg(Msg::Found { chat, result: found(4, "dave") });
     assert_eq!((title(&b), b.text()), ("dave", "for dave"));
@@ -204,16 +204,16 @@ fn a_waiting_message_can_be_taken_back() {
         found.expect("something is taken back")
     };
     b.keys("/edit enter");
-    assert_eq!(withdrawn(&mut b), (vec![LocalId(3)], b.model.open));
+    assert_eq!(withdrawn(&mut b), (vec![LocalId(3)], b.model.chats.open_key()));
     b.waiting.pop();
-    let edit = b.model.open.map(|chat| (chat, Body::text("three")));
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(3)], late: 0, edit });
-    assert_eq!((b.text(), b.model.unsent().waiting), ("three", 2));
+    let edit = b.model.chats.open_key().map(|chat| (chat, Body::text("three")));
+    b.msg(Msg::Withdrawn { taken: vec![LocalId(3)], had_failed: false, late: 0, edit });
+    assert_eq!((b.text(), b.model.chats.unsent().waiting), ("three", 2));
     b.keys("ctrl+u /discard enter");
     assert_eq!(withdrawn(&mut b), (vec![LocalId(2)], None));
     b.keys("/discard_all enter");
     assert_eq!(withdrawn(&mut b).0, [LocalId(1), LocalId(2)]);
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(2)], late: 1, edit: None });
+    b.msg(Msg::Withdrawn { taken: vec![LocalId(2)], had_failed: false, late: 1, edit: None });
     assert_eq!(b.flash(), "1 message removed; 1 message may have arrived");
 }
 
@@ -270,7 +270,7 @@ fn moving_through_conversations() {
         ("/switch_nobody enter", "bob"),
     ] {
         b.keys(keys);
-        assert_eq!(b.model.current().unwrap().title, title, "{keys}");
+        assert_eq!(b.model.chats.current().unwrap().title, title, "{keys}");
     }
     assert!(b.flash().contains("No conversation \"nobody\""), "{}", b.flash());
 }
@@ -286,11 +286,11 @@ fn tab_goes_to_the_oldest_unread_and_completes_what_is_written() {
     let carol = b.model.chats.iter_mut().find(|chat| chat.title == "carol").unwrap();
     let mut later = carol.messages.get(&Seq(1)).unwrap().clone();
     later.at_ms += 5;
-    carol.messages.insert(Seq(1), later);
+    carol.messages.add(Seq(1), later);
     b.keys("tab");
-    assert_eq!(b.model.current().unwrap().title, "bob");
+    assert_eq!(b.model.chats.current().unwrap().title, "bob");
     b.keys("tab");
-    assert_eq!(b.model.current().unwrap().title, "carol");
+    assert_eq!(b.model.chats.current().unwrap().title, "carol");
     b.keys("/ms tab ca tab hi enter");
     assert_eq!(b.sent(), ["hi"]);
     b.keys("/re tab");
@@ -346,13 +346,13 @@ fn a_failed_message_can_be_sent_again_or_dropped() {
     b.refuse(2, Refusal::NotMember);
     assert!(b.screen().contains("! lost"), "{}", b.screen());
     assert!(b.screen().contains("▸ not sent: you are not a member"), "{}", b.screen());
-    assert_eq!(b.model.unsent(), UnsentCounts { waiting: 1, failed: 2 });
+    assert_eq!(b.model.chats.unsent(), UnsentCounts { waiting: 1, failed: 2 });
     b.keys("/retry enter /discard enter");
     let failed = vec![LocalId(1), LocalId(2)];
     assert!(b.effects.contains(&Effect::Retry(failed.clone())), "{:?}", b.effects);
     let withdrawn = Effect::Withdraw { ids: failed.clone(), edit: None };
     assert!(b.effects.contains(&withdrawn), "{:?}", b.effects);
-    b.msg(Msg::Withdrawn { taken: failed, late: 0, edit: None });
+    b.msg(Msg::Withdrawn { taken: failed, had_failed: true, late: 0, edit: None });
     assert_eq!(b.flash(), "2 failed messages removed");
 }
 
@@ -360,7 +360,7 @@ fn a_failed_message_can_be_sent_again_or_dropped() {
 fn a_text_that_did_not_reach_the_disk_comes_back() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("ctrl+n");
-    let chat = b.model.open.unwrap();
+    let chat = b.model.chats.open_key().unwrap();
     b.keys("next");
     let why = rustchat_client_core::ClientError::State("disk full".into());
     b.msg(Msg::NotSent { chat, bodies: vec![Body::text("dear bob")], why });
@@ -391,7 +391,7 @@ fn every_key_of_the_help_does_something() {
         b.say(1, BOB, 1, &texts);
         b.say(2, 3, 1, &texts);
         b.keys("alt+2 alt+1 sent enter one_two left alt+enter");
-        b.model.cut = "cut".into();
+        b.model.input.cut = "cut".into();
         match binding.action {
             keymap::Action::Complete | keymap::Action::Interrupt => b.keys("ctrl+c"),
             keymap::Action::Down | keymap::Action::Edit(Edit::CutToEnd) => b.keys("up"),
@@ -412,8 +412,9 @@ fn every_key_of_the_help_does_something() {
             _ => {}
         }
         let state = |b: &Bench| {
-            let chat =
-                b.model.current().map(|c| (c.key, c.scroll, c.code_column, c.selection.clone()));
+            let chat = b.model.chats.current().map(|c| {
+                (c.key, c.viewport.scroll, c.viewport.code_column, c.viewport.selection.clone())
+            });
             let editor = b.model.editor();
             let text = (editor.text().to_owned(), editor.before_cursor().len());
             let model = &b.model;

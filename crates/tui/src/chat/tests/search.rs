@@ -5,8 +5,8 @@ use crate::chat::effect::SearchEffect;
 use crate::chat::msg::SearchMsg;
 use crate::chat::settings::Clock;
 use rustchat_client_core::export::ExportRequest;
+use rustchat_client_core::export::transcript::ExportFormat;
 use rustchat_client_core::{Connection, SearchPart};
-use rustchat_report::transcript::Format;
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -78,7 +78,9 @@ fn results_fill_the_timeline_of_a_small_screen() {
 fn a_wide_screen_keeps_its_lists_beside_the_results() {
     let mut b = Bench::new(120, 40, 0);
     b.tell(ClientEvent::Conversation(room(11, "ops", &[ALICE, BOB, 3], 0, 0)));
-    b.model.open = b.model.chats.iter().find(|chat| chat.room.is_some()).map(|chat| chat.key);
+    b.model
+        .chats
+        .return_to(b.model.chats.iter().find(|chat| chat.room.is_some()).map(|chat| chat.key));
     b.keys("f8 /search_disk enter");
     found(&mut b, (1..=50).rev().map(|seq| run(1, BOB, seq, &["disk full"])).collect());
     let shown = |b: &Bench| right(b).iter().filter(|row| row.contains("disk full")).count();
@@ -97,7 +99,7 @@ fn enter_opens_the_message_with_those_around_it() {
     b.keys("alt+2 a_draft ctrl+s disk enter");
     found(&mut b, vec![run(1, BOB, 200, &["disk 200"])]);
     b.keys("enter");
-    let chat = b.model.open.unwrap();
+    let chat = b.model.chats.open_key().unwrap();
     let id = conversation(1);
     let current = false;
     let page = Effect::History { chat, conversation: id, from: Seq(150), to: Seq(249), current };
@@ -220,7 +222,7 @@ fn the_open_conversation_is_exported() {
     let own_name = "alice".to_owned();
     let from_ms = 0;
     let to_ms = u64::MAX;
-    let format = Format::Json;
+    let format = ExportFormat::Json;
     let order = ExportRequest { conversation, own_name, from_ms, to_ms, format };
     let export = SearchEffect::Export { order, file: "out age.json".into() };
     assert!(b.effects.contains(&Effect::Search(export)), "{:?}", b.effects);

@@ -55,9 +55,9 @@ fn strange_room(rng: &mut StdRng) -> ConversationInfo {
     details.members = rng.random_range(0..600);
     details.unread = rng.random_range(0..=last);
     details.mentions = rng.random_range(0..17);
-    details.visible_from = rng.random_range(0..last + 2);
-    details.archived = rng.random();
-    details.moderated = rng.random();
+    details.visible_from = Seq(rng.random_range(0..last + 2));
+    details.switches.set(Switch::Archived, rng.random());
+    details.switches.set(Switch::Moderated, rng.random());
     info
 }
 
@@ -105,18 +105,19 @@ fn step_in_rooms(b: &mut Bench, rng: &mut StdRng) {
         }
         3 => b.msg(Msg::Members { room: id, result: Ok(strange_room(rng).members) }),
         4 => {
-            let chat = b.model.open.unwrap_or(ChatKey(9));
+            let chat = b.model.chats.open_key().unwrap_or(ChatKey(9));
             let missing = ClientError::Refused(Refusal::NoSuchConversation);
             let result = if rng.random() { Ok(id) } else { Err(missing) };
             b.msg(Msg::Joined { chat, result });
         }
         5 => {
-            let mut presence = Presence::default();
-            presence.known = rng.random();
-            presence.online = (0..5).filter(|_| rng.random()).map(user).collect();
-            presence.rooms = [(id, rng.random_range(0..600))].into();
-            presence.writing = (0..5).filter(|_| rng.random()).map(|who| (id, user(who))).collect();
-            b.msg(Msg::Presence(presence));
+            let presence = Presence {
+                is_known: rng.random(),
+                online: (0..5).filter(|_| rng.random()).map(user).collect(),
+                rooms: [(id, rng.random_range(0..600))].into(),
+                writing: (0..5).filter(|_| rng.random()).map(|who| (id, user(who))).collect(),
+            };
+            b.tell(ClientEvent::Presence(presence));
         }
         _ => b.keys(COMMANDS[rng.random_range(0..COMMANDS.len())]),
     }
@@ -165,7 +166,7 @@ fn step(b: &mut Bench, rng: &mut StdRng) {
         }
         19 => b.ready(2),
         20 => {
-            let chat = b.model.open.unwrap_or(ChatKey(9));
+            let chat = b.model.chats.open_key().unwrap_or(ChatKey(9));
             let texts = vec![pick(rng); 30];
             let result = if rng.random() {
                 Ok(vec![run(1, BOB, rng.random_range(1..300), &texts)])
@@ -196,7 +197,7 @@ fn step(b: &mut Bench, rng: &mut StdRng) {
 
 fn check(b: &Bench, seed: u64, at: usize) {
     let buf = b.draw();
-    let (w, h) = b.model.size;
+    let (w, h) = b.model.terminal.size;
     for cell in buf.content() {
         let bad = |c: char| {
             c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
@@ -254,15 +255,15 @@ fn every_size_can_be_drawn() {
         let columns = (1..=120).chain((121..=300).step_by(17));
         for w in columns {
             for h in (1..=12).chain([24, 40, 100]) {
-                b.model.size = (w, h);
+                b.model.terminal.size = (w, h);
                 check(&b, 0, usize::from(w) * 1000 + usize::from(h));
             }
         }
-        b.model.size = (80, 24);
+        b.model.terminal.size = (80, 24);
     }
     b.keys("f1");
     for (w, h) in [(40, 8), (41, 9), (300, 100)] {
-        b.model.size = (w, h);
+        b.model.terminal.size = (w, h);
         check(&b, 0, 0);
     }
 }

@@ -7,7 +7,7 @@ use crate::chat::settings::{Clock, Settings};
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 
 fn title(b: &Bench) -> &str {
-    b.model.current().map_or("", |chat| &chat.title)
+    b.model.chats.current().map_or("", |chat| &chat.title)
 }
 
 /// Conversations with bob, carol and dave.
@@ -85,7 +85,7 @@ fn the_switcher_finds_by_a_part_of_the_name() {
 fn a_thousand_conversations_are_searched_at_once() {
     let mut b = Bench::cold(80, 24);
     for n in 0..1_000 {
-        b.model.add(format!("#room-{n}"));
+        b.model.chats.add(format!("#room-{n}"));
     }
     b.keys("ctrl+g r997 enter");
     assert_eq!(title(&b), "#room-997");
@@ -105,14 +105,14 @@ fn queued_messages_can_be_read_edited_and_withdrawn() {
     assert!(screen.contains("written 14:02 · waits here · to carol"), "{screen}");
     assert!(screen.contains("written 15:02 · waits here · late"), "{screen}");
     b.keys("down enter");
-    let edit = b.model.open;
+    let edit = b.model.chats.open_key();
     assert_eq!(title(&b), "carol");
     assert!(b.effects.contains(&Effect::Withdraw { ids: vec![LocalId(2)], edit }));
     b.keys("/queue enter delete");
     assert!(b.effects.contains(&Effect::Withdraw { ids: vec![LocalId(1)], edit: None }));
     b.keys("/queue_drop_3 enter");
     assert!(b.effects.contains(&Effect::Withdraw { ids: vec![LocalId(3)], edit: None }));
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(2)], late: 0, edit: None });
+    b.msg(Msg::Withdrawn { taken: vec![LocalId(2)], had_failed: false, late: 0, edit: None });
     b.keys("/queue_drop_2 enter");
     assert_eq!(b.flash(), "Message 2 no longer waits. /queue lists those that do");
     b.keys("ctrl+u /queue_edit_9 enter");
@@ -134,8 +134,8 @@ fn the_mouse_scrolls_and_opens() {
     b.say(1, BOB, 1, &["word"; 60]);
     let mut mouse = |kind, column, row| {
         b.msg(Msg::Mouse(MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE }));
-        let chat = b.model.current().unwrap();
-        (chat.title.clone(), chat.scroll == Scroll::Bottom)
+        let chat = b.model.chats.current().unwrap();
+        (chat.title.clone(), chat.viewport.scroll == Scroll::Bottom)
     };
     let down = MouseEventKind::Down(MouseButton::Left);
     assert_eq!(mouse(MouseEventKind::ScrollUp, 30, 5), ("bob".into(), false));

@@ -9,14 +9,14 @@ use rustchat_chat::space::placeholders;
 fn start(memory: Memory) -> Bench {
     let mut b = Bench::cold(80, 24);
     b.model.restore(memory);
-    b.model.is_starting = true;
+    b.model.navigation.is_starting = true;
     b.talk(1, &[ALICE, BOB], 0, 0);
     b.tell(ClientEvent::Conversation(room(2, "a", &[ALICE, BOB], 1, 0)));
     b
 }
 
 fn title(b: &Bench) -> Option<&str> {
-    b.model.current().map(|chat| chat.title.as_str())
+    b.model.chats.current().map(|chat| chat.title.as_str())
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn the_last_conversation_opens_at_once_and_then_at_its_first_unread_message() {
     b.ready(1);
     b.after(5_000);
     assert!(b.screen().contains("── 60 new ──"), "{}", b.screen());
-    assert_eq!(b.model.current().unwrap().unread(), 60);
+    assert_eq!(b.model.chats.current().unwrap().unread(), 60);
 }
 
 #[test]

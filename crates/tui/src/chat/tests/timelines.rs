@@ -32,7 +32,7 @@ fn serve(b: &mut Bench, asked: &mut Vec<(u64, u64)>) {
             asked.push((from, to));
             let texts: Vec<String> = (from..=to).map(|n| format!("message {n}")).collect();
             let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
-            let chat = b.model.open.unwrap();
+            let chat = b.model.chats.open_key().unwrap();
             b.msg(Msg::Page { chat, result: Ok(vec![run(1, BOB, from, &texts)]) });
         }
     }
@@ -95,7 +95,7 @@ fn committed_never_shows_before_the_cluster_says_so() {
     b.tell(ClientEvent::Connection(Connection::Discovering));
     b.ready(3);
     assert!(b.screen().contains(" . a\n"), "{}", b.screen());
-    assert_eq!(b.model.unsent(), UnsentCounts { waiting: 1, failed: 0 });
+    assert_eq!(b.model.chats.unsent(), UnsentCounts { waiting: 1, failed: 0 });
 }
 
 #[test]
@@ -103,7 +103,7 @@ fn the_first_message_makes_the_conversation() {
     let mut b = Bench::cold(80, 24);
     b.ready(2);
     b.keys("/msg_bob_hi enter");
-    let chat = b.model.open.unwrap();
+    let chat = b.model.chats.open_key().unwrap();
     let found =
         rustchat_client_core::FoundUser { user: user(BOB), name: "bob".into(), conversation: None };
     b.msg(Msg::Found { chat, result: Ok(found) });
@@ -112,10 +112,10 @@ fn the_first_message_makes_the_conversation() {
     b.say(7, ALICE, 1, &["hi"]);
     b.talk(7, &[ALICE, BOB], 1, 0);
     assert_eq!(b.model.chats.len(), 1);
-    assert_eq!(b.model.unread(), 0, "an own message is not unread");
+    assert_eq!(b.model.chats.unread(), 0, "an own message is not unread");
     assert_eq!(b.screen().matches(" hi\n").count(), 1, "{}", b.screen());
     let to = Recipient::Known(Target::Conversation(conversation(7)));
-    assert_eq!(b.model.current().unwrap().recipient(), Some(to));
+    assert_eq!(b.model.chats.current().unwrap().recipient(), Some(to));
 }
 
 #[test]
@@ -123,18 +123,18 @@ fn unread_counts_others_above_the_own_mark() {
     let mut b = Bench::cold(80, 24);
     b.ready(2);
     b.talk(1, &[ALICE, BOB], 10, 4);
-    assert_eq!(b.model.unread(), 6);
+    assert_eq!(b.model.chats.unread(), 6);
     b.say(1, BOB, 5, &["a", "b"]);
     b.say(1, ALICE, 7, &["mine"]);
-    assert_eq!(b.model.unread(), 5);
+    assert_eq!(b.model.chats.unread(), 5);
     b.say(1, ALICE, 7, &["mine"]);
-    assert_eq!(b.model.unread(), 5, "a repeat changes nothing");
+    assert_eq!(b.model.chats.unread(), 5, "a repeat changes nothing");
     b.mark(1, ALICE, 6, 6);
-    assert_eq!(b.model.unread(), 3, "read on another device");
+    assert_eq!(b.model.chats.unread(), 3, "read on another device");
     b.mark(1, ALICE, 6, 5);
-    assert_eq!(b.model.unread(), 3, "marks only move forward");
+    assert_eq!(b.model.chats.unread(), 3, "marks only move forward");
     b.mark(1, ALICE, 10, 10);
-    assert_eq!(b.model.unread(), 0);
+    assert_eq!(b.model.chats.unread(), 0);
 }
 
 /// Time after which the end of a conversation counts as read, in milliseconds.
@@ -190,7 +190,7 @@ fn passing_by_is_not_reading() {
     for key in ["tab", "tab", "tab", "ctrl+n", "ctrl+n", "alt+1", "alt+2", "ctrl+p"] {
         b.keys(key);
         b.after(READ_AFTER_MS - 1);
-        assert_eq!((marks(&b).len(), b.model.unread()), (0, 3), "{key}");
+        assert_eq!((marks(&b).len(), b.model.chats.unread()), (0, 3), "{key}");
     }
     // A window that has focus only briefly does not count as read.
     b.msg(Msg::Focus(false));
@@ -198,13 +198,13 @@ fn passing_by_is_not_reading() {
     b.after(READ_AFTER_MS - 1);
     assert_eq!(marks(&b).len(), 0);
     b.keys("h");
-    assert_eq!((marks(&b).len(), b.model.unread()), (1, 2), "somebody answers");
+    assert_eq!((marks(&b).len(), b.model.chats.unread()), (1, 2), "somebody answers");
     b.keys("tab");
     b.after(READ_AFTER_MS);
-    assert_eq!((marks(&b).len(), b.model.unread()), (1, 2), "the text was completed");
+    assert_eq!((marks(&b).len(), b.model.chats.unread()), (1, 2), "the text was completed");
     b.keys("ctrl+u tab");
     b.after(READ_AFTER_MS);
-    assert_eq!((marks(&b).len(), b.model.unread()), (2, 1), "somebody stays");
+    assert_eq!((marks(&b).len(), b.model.chats.unread()), (2, 1), "somebody stays");
 }
 
 #[test]
@@ -233,12 +233,12 @@ fn many_unread_open_at_the_first_of_them() {
     b.keys("tab");
     let screen = b.screen();
     assert!(screen.contains("── 60 new ──") && screen.contains("message 1."), "{screen}");
-    assert_eq!(b.model.unread(), 60, "nothing counts as read yet");
+    assert_eq!(b.model.chats.unread(), 60, "nothing counts as read yet");
     assert!(screen.contains("↓ 44 new"), "{screen}");
     for _ in 0..4 {
         b.keys("pgdn");
     }
-    assert_eq!((b.model.unread(), marks(&b)), (0, vec![60]));
+    assert_eq!((b.model.chats.unread(), marks(&b)), (0, vec![60]));
     b.keys("f6");
     assert!(b.screen().contains("── 60 new ──"), "{}", b.screen());
 }
@@ -251,7 +251,7 @@ fn many_unread_open_at_the_first_of_them_also_before_they_have_arrived() {
     b.say(1, BOB, 1, &["the first"]);
     b.say(1, BOB, 2, &["a later one"; 59]);
     assert!(b.screen().contains("the first"), "{}", b.screen());
-    assert_eq!(b.model.unread(), 60);
+    assert_eq!(b.model.chats.unread(), 60);
 }
 
 #[test]
@@ -271,10 +271,10 @@ fn a_client_with_nothing_pages_back_through_five_thousand() {
         }
     }
     assert!(b.screen().contains("Start of your conversation with bob"), "{}", b.screen());
-    assert_eq!(b.model.current().unwrap().messages.len(), 5_000);
+    assert_eq!(b.model.chats.current().unwrap().messages.len(), 5_000);
     assert!(asked.iter().all(|(from, to)| to - from < 100), "pages of at most a hundred");
     assert_eq!(asked.len(), 50, "each page once");
-    assert_eq!(b.model.unread(), 0);
+    assert_eq!(b.model.chats.unread(), 0);
 }
 
 #[test]
@@ -295,7 +295,7 @@ fn going_to_the_first_message_loads_from_there_and_not_everything() {
         serve(&mut b, &mut asked);
     }
     assert!(asked.contains(&(101, 200)) && asked.contains(&(201, 300)), "{asked:?}");
-    assert!(b.model.current().unwrap().messages.len() < 1_000);
+    assert!(b.model.chats.current().unwrap().messages.len() < 1_000);
     b.keys("ctrl+end");
     assert!(b.screen().contains("message 1000000"), "{}", b.screen());
 }
@@ -304,7 +304,7 @@ fn going_to_the_first_message_loads_from_there_and_not_everything() {
 fn a_page_that_fails_is_asked_for_again_later() {
     let mut b = Bench::new(80, 24, 300);
     b.keys("ctrl+n");
-    let chat = b.model.open.unwrap();
+    let chat = b.model.chats.open_key().unwrap();
     let fail = |b: &mut Bench| {
         b.effects.clear();
         b.msg(Msg::Page { chat, result: Err(rustchat_client_core::ClientError::Timeout) });
@@ -340,7 +340,7 @@ fn the_view_stays_put_when_messages_come_and_pages_load() {
     serve(&mut b, &mut asked);
     assert_eq!(timeline(&b), before, "after older pages came");
     b.keys("end");
-    assert_eq!(b.model.current().unwrap().scroll, Scroll::Bottom);
+    assert_eq!(b.model.chats.current().unwrap().viewport.scroll, Scroll::Bottom);
     assert!(!b.screen().contains('↓'), "{}", b.screen());
     b.say(1, BOB, 451, &["followed"]);
     assert!(b.screen().contains("followed"), "{}", b.screen());
@@ -364,7 +364,7 @@ fn scrolling_up_and_down_comes_back_to_the_same_rows() {
     for _ in 0..20 {
         b.keys("pgdn");
     }
-    assert_eq!(b.model.current().unwrap().scroll, Scroll::Bottom);
+    assert_eq!(b.model.chats.current().unwrap().viewport.scroll, Scroll::Bottom);
 }
 
 #[test]
@@ -405,7 +405,7 @@ fn a_regained_quorum_is_reported() {
     b.cluster(Some(1), 8, 1);
     b.after(12_300);
     b.cluster(Some(1), 8, 2);
-    let parts = &b.model.current().unwrap().notices[0].parts;
+    let parts = &b.model.chats.current().unwrap().notices[0].parts;
     assert_eq!(parts[0], "no majority: 1 of 3 servers up; new messages wait here");
     assert_eq!(parts[1], "2 of 3 servers are up again after at least 12.3s");
 }
@@ -418,7 +418,7 @@ fn a_flapping_cluster_does_not_fill_the_screen() {
         b.cluster(None, term, 3);
         b.cluster(Some(u32::try_from(term % 3 + 1).unwrap()), term, 3);
     }
-    let notices = &b.model.current().unwrap().notices;
+    let notices = &b.model.chats.current().unwrap().notices;
     assert_eq!(notices.len(), 1);
     assert!(notices[0].parts.len() <= 6, "{notices:?}");
 }
@@ -441,7 +441,7 @@ fn conversations_that_arrive_during_the_login_have_the_right_name() {
     b.talk(1, &[ALICE, BOB], 2, 1);
     b.say(1, BOB, 2, &["hi"]);
     b.ready(2);
-    assert_eq!((b.model.chats[0].title.as_str(), b.model.unread()), ("bob", 1));
+    assert_eq!((b.model.chats[0].title.as_str(), b.model.chats.unread()), ("bob", 1));
     assert_eq!(b.model.chats[0].peer, Some(user(BOB)));
 }
 
@@ -467,9 +467,9 @@ fn memory_stays_bounded_and_evicted_messages_are_reloaded() {
     for page in 0..50 {
         b.say(1, BOB, 1 + page * 500, &texts);
     }
-    let loaded = b.model.current().unwrap().messages.len();
+    let loaded = b.model.chats.current().unwrap().messages.len();
     assert!(loaded <= 20_000, "{loaded}");
-    assert_eq!(b.model.unread(), 0);
+    assert_eq!(b.model.chats.unread(), 0);
     b.keys("ctrl+home");
     assert_eq!(history(&b).len(), 1, "{:?}", b.effects.last());
 }
@@ -491,7 +491,7 @@ fn edits_and_reactions_are_shown_with_their_message() {
     ] {
         b.tell(ClientEvent::Messages(Run { bodies: vec![body], ..run(1, from, seq, &[]) }));
     }
-    assert_eq!(b.model.unread(), 1);
+    assert_eq!(b.model.chats.unread(), 1);
     b.keys("ctrl+n");
     let screen = b.screen();
     for text in
@@ -502,4 +502,19 @@ fn edits_and_reactions_are_shown_with_their_message() {
     for text in ["aut", "wrong", "forged", "oops"] {
         assert!(!screen.contains(text), "{text}\n{screen}");
     }
+}
+
+#[test]
+fn a_warning_precedes_its_messages_and_is_shown_once_below_them() {
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("ctrl+n");
+    b.queue(1, 1, "first");
+    b.queue(1, 2, "second");
+    for number in [1, 2] {
+        b.tell(ClientEvent::Warning("bob is disabled".into()));
+        b.commit(1, number, number);
+    }
+    let screen = b.screen();
+    assert_eq!(screen.matches("bob is disabled").count(), 1, "{screen}");
+    assert!(screen.find("second").unwrap() < screen.find("disabled").unwrap(), "{screen}");
 }

@@ -4,7 +4,7 @@ use super::files::{id, with};
 use super::*;
 use crate::chat::effect::FileEffect;
 use crate::chat::effects::memory_file::MemoryFile;
-use crate::chat::model::tray::{Attachment, Blob, LocalFile, Upload};
+use crate::chat::model::conversation::tray::{AttachedFiles, Blob, LocalFile, Upload};
 use crate::chat::msg::{FileMsg, Named, UploadStep};
 use crate::chat::plain::printer::Printer;
 use rustchat_client_core::ClientError;
@@ -12,18 +12,18 @@ use std::path::Path;
 
 const DROPPED: &str = "see /var/log/a.log";
 
-fn dropped() -> Attachment {
+fn dropped() -> AttachedFiles {
     let files = vec![LocalFile::Path { path: "/var/log/a.log".into(), size: 3 }];
-    Attachment { files, replaced: DROPPED.into(), caption: "see ".into() }
+    AttachedFiles { files, replaced: DROPPED.into(), caption: "see ".into() }
 }
 
 fn image() -> LocalFile {
     LocalFile::Clipboard(Blob::new("image.png".into(), "pixels".into()))
 }
 
-fn answer(b: &mut Bench, attachment: Attachment, problem: Option<String>) {
-    let chat = b.model.open.unwrap();
-    b.msg(Msg::File(FileMsg::Attachment { chat, result: Ok(Named { attachment, problem }) }));
+fn answer(b: &mut Bench, attachment: AttachedFiles, problem: Option<String>) {
+    let chat = b.model.chats.open_key().unwrap();
+    b.msg(Msg::File(FileMsg::Attached { chat, result: Ok(Named { attachment, problem }) }));
 }
 
 fn step(b: &mut Bench, upload: &Upload, step: UploadStep) {
@@ -65,7 +65,7 @@ fn after_a_path_that_fails_only_a_second_key_takes_the_clipboard() {
         assert!(
             matches!(&b.file_effects()[..], [FileEffect::Attach { text, .. }] if text == expected)
         );
-        answer(&mut b, Attachment::default(), Some("/var is a directory".into()));
+        answer(&mut b, AttachedFiles::default(), Some("/var is a directory".into()));
         b.shows("Not attached: /var is a directory");
     }
 }
@@ -97,7 +97,7 @@ fn a_file_that_fails_does_not_join_the_next_message() {
     let mut b = with(&[]);
     b.msg(Msg::Paste(format!("{DROPPED}both")));
     answer(&mut b, dropped(), None);
-    answer(&mut b, Attachment::of(image()), None);
+    answer(&mut b, AttachedFiles::of(image()), None);
     b.effects.clear();
     b.keys("enter next");
     let upload = b.upload();
@@ -113,13 +113,13 @@ fn a_file_that_fails_does_not_join_the_next_message() {
     assert_eq!((again.files, again.caption), (vec![image()], String::new()));
     b.keys("/discard enter");
     assert_eq!(b.file_effects(), [FileEffect::Discard(again.id)]);
-    assert_eq!(b.model.unsent(), UnsentCounts::default());
+    assert_eq!(b.model.chats.unsent(), UnsentCounts::default());
 }
 
 #[test]
 fn line_mode_names_the_files_that_an_empty_line_sends() {
     let mut b = with(&[]);
-    b.model.is_plain = true;
+    b.model.terminal.is_plain = true;
     b.msg(Msg::Line(format!("/upload {DROPPED}")));
     let upload = b.upload();
     step(&mut b, &upload, UploadStep::Unclear(vec![dropped()]));
@@ -136,7 +136,7 @@ fn what_was_not_stored_comes_back_as_what_it_was() {
     {
         let mut b = with(&[]);
         b.say(1, ALICE, 1, &["old"]);
-        let chat = b.model.open.unwrap();
+        let chat = b.model.chats.open_key().unwrap();
         b.msg(Msg::NotSent { chat, bodies: vec![body.clone()], why: ClientError::Closed });
         b.keys("enter");
         let is_same = |it: &Effect| matches!(it, Effect::Write { bodies, .. } if bodies[0] == body);
@@ -148,7 +148,7 @@ fn what_was_not_stored_comes_back_as_what_it_was() {
 fn an_image_alone_is_a_draft_and_leaves_the_disk_once_it_is_sent() {
     let dir = tempfile::tempdir().unwrap();
     let mut b = with(&[]);
-    answer(&mut b, Attachment::of(image()), None);
+    answer(&mut b, AttachedFiles::of(image()), None);
     start(dir.path()).1.save(b.model.memory()).unwrap();
 
     let (mut b, mut file) = start(dir.path());
@@ -193,7 +193,7 @@ fn drafts_of_an_earlier_version_go_to_the_first_user_and_to_no_namesake() {
 #[test]
 fn many_files_fit_on_the_smallest_screen() {
     let mut b = with(&[]);
-    answer(&mut b, Attachment { files: vec![image(); 30], ..Attachment::default() }, None);
+    answer(&mut b, AttachedFiles { files: vec![image(); 30], ..AttachedFiles::default() }, None);
     b.shows("and 25 more");
     b.msg(Msg::Resize(40, 8));
     b.shows("and 29 more");

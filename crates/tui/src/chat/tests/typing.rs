@@ -114,14 +114,14 @@ fn step(b: &mut Bench, rng: &mut impl Rng) {
 
 fn arrive(b: &mut Bench, rng: &mut impl Rng) {
     let n = *[1, OPS].choose(rng).unwrap();
-    let seq = b.model.by_id(conversation(n)).unwrap().last_seq.0 + 1;
+    let seq = b.model.chats.by_id_mut(conversation(n)).unwrap().last_seq.0 + 1;
     b.say(n, *[ALICE, BOB].choose(rng).unwrap(), seq, &[*TEXTS.choose(rng).unwrap()]);
 }
 
 /// The text of the field in front.
 fn field(b: &Bench) -> &str {
     match b.model.overlays.front() {
-        Some(Overlay::Help { filter, .. }) => filter.text(),
+        Some(Overlay::Help(help)) => help.filter.text(),
         Some(Overlay::List(list)) => list.filter.text(),
         Some(Overlay::Viewer(viewer)) => match &viewer.content {
             Viewed::Text(pager) => &pager.query,
@@ -142,14 +142,14 @@ fn after_any_steps_a_sentence_is_sent_whole_or_stands_whole_in_a_field() {
         if b.model.editor().is_command() || b.text().starts_with(':') {
             // The sentence would continue a command or a reaction that stands in the input.
             b.model.editor_mut().clear();
-            b.model.current_mut().unwrap().cancel_change();
+            b.model.chats.current_mut().unwrap().draft.cancel_change();
         }
         let before = b.screen();
         assert_eq!(before.contains("letters are commands"), b.model.is_selecting(), "{before}");
         let has_letters = b.model.is_selecting() || b.model.overlays.viewer().is_some();
         let is_covered =
             b.model.overlays.has(Layer::FullScreen) || b.model.overlays.has(Layer::Search);
-        let open = b.model.open;
+        let open = b.model.chats.open_key();
         b.effects.clear();
 
         let sentence = *SENTENCES.choose(rng).unwrap();
@@ -175,7 +175,8 @@ fn after_any_steps_a_sentence_is_sent_whole_or_stands_whole_in_a_field() {
             | Effect::Display(DisplayChange::Title(_) | DisplayChange::Notify(_)) => true,
             _ => false,
         };
-        let is_rest_unchanged = b.effects.iter().all(is_harmless) && b.model.open == open;
+        let is_rest_unchanged =
+            b.effects.iter().all(is_harmless) && b.model.chats.open_key() == open;
         let sent = b.sent();
         assert!(sent.iter().all(|text| text.contains(sentence)), "{context}");
         if !has_letters || 2 * pace_ms < WORD_GAP_MS {
@@ -230,7 +231,7 @@ fn typing_and_pasting_filter_a_list_and_a_whole_name_comes_first() {
         answer(&mut b);
         b.msg(Msg::Paste(pasted.to_owned()));
         b.keys("enter");
-        assert_eq!(b.model.current().unwrap().title, opened);
+        assert_eq!(b.model.chats.current().unwrap().title, opened);
         assert_eq!(b.sent(), [""; 0]);
     }
 }

@@ -5,9 +5,10 @@ use crate::chat::effect::DisplayChange;
 use crate::chat::model::Chat;
 use crate::chat::text::shared_cases::check;
 use rustchat_chat::ids::MessageId;
+use rustchat_chat::messages::BodyKind;
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rows::Pin;
-use rustchat_client_core::Details;
+use rustchat_wire::message::Details;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -47,10 +48,8 @@ fn notes(count: usize) -> Vec<Body> {
 }
 
 fn set_details(b: &mut Bench, mentions: Vec<Seq>, pins: Vec<Pin>) {
-    let mut details = Details::default();
-    details.mentions.extend(mentions);
-    details.pins.extend(pins);
-    b.msg(Msg::Details(Some([(conversation(OPS), details)].into())));
+    let details = Details { mentions, pins, ..Details::default() };
+    b.tell(ClientEvent::Details(DetailsUpdate::All(Some([(conversation(OPS), details)].into()))));
 }
 
 /// The screen has these texts, in this order.
@@ -72,13 +71,13 @@ struct History {
 fn body_of(entry: &str) -> Body {
     let (kind, about) = entry.split_once(' ').unwrap_or((entry, ""));
     match (kind, about.parse().ok().map(id)) {
-        ("text" | "own", refers_to) => Body { refers_to, ..Body::text("hello") },
+        ("text" | "own", refers_to) => Body::text("hello").referring_to(refers_to),
         ("edit", Some(about)) => Body::edit("hi", about),
         ("reaction", Some(about)) => Body::reaction("👍", about),
         ("deletion", Some(about)) => Body::deletion(about),
         ("note", None) => Note::Created.body(),
         ("tombstone", None) => Body::text("hello").deleted(),
-        ("unknown", None) => Body { kind: 99, ..Body::text("hello") },
+        ("unknown", None) => Body::new(BodyKind::Unknown(99), "hello", None),
         _ => panic!("no such entry: {entry}"),
     }
 }
@@ -93,7 +92,7 @@ fn only_the_texts_of_others_are_unread() {
         }
         b.mark(OPS, ALICE, history.read, history.read);
         b.keys("/switch_#ops enter");
-        let first = ops(&b).unread_line.map(|line| line.first.0);
+        let first = ops(&b).read.line.map(|line| line.first.0);
         json!({ "unread": ops(&b).unread(), "mentions": ops(&b).mentions(), "first": first })
     });
 }
@@ -121,7 +120,7 @@ fn a_message_is_read_only_if_somebody_sees_it() {
         let now = Msg::Now(b.model.now_ms + sight.idle_ms);
         update(&mut b.model, now);
         b.post(OPS, BOB, 61, lines(1));
-        assert_eq!(ops(&b).unread_line.is_some(), ops(&b).unread() > 0);
+        assert_eq!(ops(&b).read.line.is_some(), ops(&b).unread() > 0);
         json!(ops(&b).unread() == 0)
     });
 }
@@ -207,7 +206,7 @@ fn notes_tell_the_pins_until_a_server_does() {
     b.keys("/pins enter");
     shows(&b, &["none among the loaded messages"]);
     let notes = [(Note::Pinned(2), 1), (Note::Pinned(2), 2), (Note::Unpinned, 1)];
-    let bodies = notes.map(|(note, seq)| Body { refers_to: Some(id(seq)), ..note.body() });
+    let bodies = notes.map(|(note, seq)| note.body().referring_to(Some(id(seq))));
     b.post(OPS, BOB, 3, bodies.into());
     b.keys("/pins enter");
     shows(&b, &["pins of #ops", "bob: line 2."]);
@@ -226,6 +225,6 @@ fn a_user_who_returns_sees_what_has_passed_before_it_is_read() {
         b.msg(arrival);
         b.after(2_000);
         assert!(b.screen().contains("the first"), "{}", b.screen());
-        assert_eq!(b.model.current().unwrap().unread(), 41);
+        assert_eq!(b.model.chats.current().unwrap().unread(), 41);
     }
 }

@@ -31,7 +31,7 @@ pub(crate) fn split(text: &str) -> Vec<String> {
     parts.iter().zip(1..).map(|(part, number)| format!("{}\n{part}", header(number))).collect()
 }
 
-/// Where the next part ends: after a line, else after a space, else between characters.
+/// The end of the next part: after a line, else after a space, else between characters.
 fn cut(text: &str) -> usize {
     if text.len() <= PART {
         return text.len();

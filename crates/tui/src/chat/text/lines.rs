@@ -103,7 +103,7 @@ impl MarkedLine {
     }
 }
 
-/// What the lines of a text depend on.
+/// Everything that the lines of a text depend on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Format {
     /// Cells of a line of prose.
@@ -176,8 +176,8 @@ fn spans(parts: &[Part<'_>]) -> Vec<Span> {
     let mut last_link: Option<Arc<str>> = None;
     let span = |part: &Part<'_>| {
         // A label can have many parts, which share their address.
-        let known = last_link.take().filter(|known| Some(&**known) == part.link);
-        last_link = known.or_else(|| part.link.map(Arc::from));
+        let same_link = last_link.take().filter(|same_link| Some(&**same_link) == part.link);
+        last_link = same_link.or_else(|| part.link.map(Arc::from));
         let text = cells::expand(part.text, &mut column);
         Span { text, mark: part.mark, link: last_link.clone() }
     };

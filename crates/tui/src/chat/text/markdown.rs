@@ -4,8 +4,7 @@
 //! stop the screens of all its readers.
 
 use super::links;
-use rustchat_chat::text::markup;
-use rustchat_chat::text::mentions;
+use rustchat_chat::text::{markup, mentions};
 use std::ops::Range;
 
 /// How a part of a message is shown.
@@ -226,7 +225,7 @@ fn bullet(text: &str) -> usize {
 /// Marks bold and italic text. Both delimiters must be at word boundaries, so that `2*3*4`, `*.rs`
 /// and `snake_case` stay as they are.
 fn mark_emphasis(line: &str, marks: &mut [u8]) {
-    // Where emphasis of each kind has begun.
+    // The start of the open emphasis of each kind.
     let mut open: [Option<usize>; EMPHASIS.len()] = [None; EMPHASIS.len()];
     let mut before = None;
     let mut at = 0;

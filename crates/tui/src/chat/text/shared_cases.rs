@@ -4,14 +4,14 @@ use super::markdown::{Line, Mark, Part, parse};
 use super::names::{self, Rank};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use rustchat_chat::files::{FileLine, edited_text, safe_name};
-use rustchat_chat::messages::{Body, KIND_NOTE};
+use rustchat_chat::files::safe_name;
+use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::rooms::note::Note;
+use rustchat_chat::rooms::note_text::{self, Sentence};
 use rustchat_chat::text;
 use rustchat_chat::text::units;
 use rustchat_chat::users::password;
 use rustchat_client_core::SearchQuery;
-use rustchat_report::note_text::{self, Sentence};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::cmp::Reverse;
@@ -93,13 +93,19 @@ fn hostile_file_names_become_harmless() {
 
 #[test]
 fn an_edit_keeps_the_line_of_a_file() {
-    check("text", "edits", |[original, edit]: [String; 2]| json!(edited_text(&original, &edit)));
+    check("text", "edits", |[original, edit]: [String; 2]| {
+        let mut body = Body::text(original);
+        body.apply_edit(&Body::text(edit));
+        json!(String::from_utf8_lossy(body.data()))
+    });
 }
 
 #[test]
 fn only_the_last_line_names_a_file() {
     check("text", "fileLines", |text: String| {
-        json!(FileLine::of(&text).map(|line| [line.caption, line.name, line.size]))
+        let body = Body::text(text);
+        let caption = String::from_utf8_lossy(body.caption());
+        json!(body.file().map(|file| (caption, &file.name, &file.size)))
     });
 }
 
@@ -128,7 +134,7 @@ fn the_best_name_comes_first() {
 }
 
 fn sentence(by: &str, text: &str) -> Sentence {
-    let body = Body { kind: KIND_NOTE, ..Body::text(text) };
+    let body = Body::new(BodyKind::Note, text.to_owned(), None);
     Sentence::new(by, Note::of(&body).as_ref(), Note::reason(&body), "a message")
 }
 

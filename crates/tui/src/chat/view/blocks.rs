@@ -3,21 +3,20 @@
 //! after the last message. Changes of messages have no block.
 
 use super::files;
+use super::frame::{Frame, TAIL};
 use super::hints::reactions;
 use super::row::{Author, Label, Row, Sign, TextRow};
-use super::timeline::{Frame, TAIL};
 use crate::cells;
-use crate::chat::model::files::Progress;
+use crate::chat::model::transfers::Progress;
 use crate::chat::model::{At, Chat, Message, MessageState, Notice, Pending, Reach};
 use crate::chat::text::emoji;
 use crate::chat::text::lines::{self, Format, LineKind, MarkedLine};
 use crate::keymap::Action;
 use crate::theme::Role;
-use rustchat_chat::files::FileLine;
 use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::rooms::note_text;
 use rustchat_chat::text::markup;
 use rustchat_client_core::{LocalId, WaitingFile};
-use rustchat_report::note_text;
 use std::ops::Range;
 
 /// Messages of the same minute show the time once.
@@ -44,7 +43,7 @@ pub(super) struct Block {
 
 /// Who wrote a message, and when.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Origin {
+pub(super) struct Byline {
     /// `None` for a note.
     pub author: Option<Author>,
     pub at_ms: u64,
@@ -53,9 +52,9 @@ pub(super) struct Origin {
 /// A message to be laid out.
 struct MessageView<'a> {
     at: At,
-    origin: Origin,
+    byline: Byline,
     /// Of the message directly above, unless another row is between them.
-    above: Option<Origin>,
+    above: Option<Byline>,
     /// The message that it answers.
     about: Option<MessageId>,
     text: &'a str,
@@ -87,31 +86,27 @@ impl Frame<'_> {
         Block { lead, rows }
     }
 
-    /// The origin of a message, unless a notice separates it from the block at `below`.
-    fn above(&self, chat: &Chat, (seq, message): (&Seq, &Message), below: Seq) -> Option<Origin> {
-        notices_after(chat, *seq..below).next().is_none().then(|| self.origin(chat, message))
+    /// The byline of a message, unless a notice separates it from the block at `below`.
+    fn above(&self, chat: &Chat, (seq, message): (&Seq, &Message), below: Seq) -> Option<Byline> {
+        notices_after(chat, *seq..below).next().is_none().then(|| self.byline(chat, message))
     }
 
-    pub(super) fn origin(&self, chat: &Chat, message: &Message) -> Origin {
+    pub(super) fn byline(&self, chat: &Chat, message: &Message) -> Byline {
         let author = (!message.is_note()).then(|| self.author(chat, message));
-        Origin { author, at_ms: message.at_ms }
+        Byline { author, at_ms: message.at_ms }
     }
 
     fn author(&self, chat: &Chat, message: &Message) -> Author {
-        let user = Some(message.sender).filter(|sender| Some(*sender) != self.me);
-        let name = match user {
-            None => self.name.to_owned(),
-            Some(user) if message.is_note() && user.number == 0 => "an administrator".to_owned(),
-            Some(user) if self.people.get(&user).is_some_and(|person| person.is_bot) => {
-                format!("{} [bot]", chat.name_of(user))
-            }
-            Some(user) => chat.name_of(user),
-        };
+        let user = Some(message.sender).filter(|sender| Some(*sender) != self.model.me);
+        let mut name = self.model.signature(chat, message);
+        if user.and_then(|user| self.model.people.get(user)).is_some_and(|person| person.is_bot) {
+            name.push_str(" [bot]");
+        }
         Author { user, name }
     }
 
     /// The time of a message; empty if the one above is of the same minute.
-    fn new_time(&self, above: Option<&Origin>, at_ms: u64) -> String {
+    fn new_time(&self, above: Option<&Byline>, at_ms: u64) -> String {
         let is_shown = above.is_some_and(|above| above.at_ms / MINUTE_MS == at_ms / MINUTE_MS);
         if is_shown { String::new() } else { self.time(at_ms) }
     }
@@ -121,21 +116,21 @@ impl Frame<'_> {
         chat: &'a Chat,
         seq: Seq,
         message: &Message,
-        above: Option<Origin>,
+        above: Option<Byline>,
     ) -> MessageView<'a> {
         let at = At::Committed(seq);
-        let is_own = Some(message.sender) == self.me;
+        let is_own = Some(message.sender) == self.model.me;
         let is_deleted = chat.is_deleted(message);
         // Markers only move forward, so the last own message stands for all before it.
-        let is_last_own = is_own && seq == chat.last_own;
-        let is_mention = !is_own && !is_deleted && chat.mentioned.contains(&seq);
-        let root = chat.thread.as_ref().map(|thread| thread.root);
-        let state = is_last_own.then(|| Sign::State(chat.state(self.me, seq)));
+        let is_last_own = is_own && seq == chat.own.last;
+        let is_mention = !is_own && !is_deleted && chat.attention.mentioned().contains(&seq);
+        let root = chat.viewport.thread.as_ref().map(|thread| thread.root);
+        let state = is_last_own.then(|| Sign::State(chat.state(self.model.me, seq)));
         let reach =
-            if is_last_own && chat.room.is_some() { chat.reach(self.me, seq) } else { None };
+            if is_last_own && chat.room.is_some() { chat.reach(self.model.me, seq) } else { None };
         MessageView {
             at,
-            origin: Origin { author: Some(self.author(chat, message)), at_ms: message.at_ms },
+            byline: Byline { author: Some(self.author(chat, message)), at_ms: message.at_ms },
             above,
             about: message.about.filter(|about| !is_deleted && Some(*about) != root),
             text: chat.text_at(at).unwrap_or_default(),
@@ -150,24 +145,24 @@ impl Frame<'_> {
         &self,
         id: LocalId,
         pending: &'a Pending,
-        above: Option<Origin>,
+        above: Option<Byline>,
     ) -> MessageView<'a> {
         let state = match (&pending.refused, pending.accepted) {
             (Some(_), _) => MessageState::Failed,
             (None, true) => MessageState::Committed,
             (None, false) => MessageState::Queued,
         };
-        let author = Author { user: None, name: self.name.to_owned() };
+        let author = Author { user: None, name: self.model.name.clone() };
         let failure = |why| vec![Label::new(format!("▸ not sent: {why}"), Role::Error)];
         let bar = |file: &WaitingFile| {
             let progress = Progress { done: file.stored, size: file.info.size };
             vec![Label::new(files::bar(progress), Role::Queued)]
         };
-        let label =
-            pending.refused.as_ref().map(failure).or_else(|| self.uploads.get(&id).map(bar));
+        let upload = self.model.transfers.upload(id);
+        let label = pending.refused.as_ref().map(failure).or_else(|| upload.map(bar));
         MessageView {
             at: At::Unsent(id),
-            origin: Origin { author: Some(author), at_ms: pending.at_ms },
+            byline: Byline { author: Some(author), at_ms: pending.at_ms },
             above,
             // A change needs no quote, because its text describes it.
             about: if pending.is_change { None } else { pending.about },
@@ -208,28 +203,28 @@ impl Frame<'_> {
         if before.is_none_or(|(_, before)| !self.is_same_day(before.at_ms, message.at_ms)) {
             rows.push(Row::Date(self.date(message.at_ms)));
         }
-        let marked = chat
-            .unread_line
-            .filter(|line| line.first <= seq && before.is_none_or(|(last, _)| *last < line.first));
+        let is_here = |first| first <= seq && before.is_none_or(|(last, _)| *last < first);
+        let marked = chat.read.line.filter(|line| is_here(line.first));
         rows.extend(marked.map(|line| Row::Unread(line.count)));
         rows
     }
 
     fn is_same_day(&self, a_ms: u64, b_ms: u64) -> bool {
-        a_ms / QUARTER_MS == b_ms / QUARTER_MS || self.local(a_ms).date() == self.local(b_ms).date()
+        a_ms / QUARTER_MS == b_ms / QUARTER_MS
+            || self.model.local(a_ms).date() == self.model.local(b_ms).date()
     }
 
-    /// What follows a message: whether it was edited or pinned, its reactions, and when it was
+    /// A message's labels: whether it was edited or pinned, its reactions, and when it was
     /// written if it has waited.
     fn labels(&self, chat: &Chat, seq: Seq, message: &Message) -> Vec<Vec<Label>> {
         let dim = |text: String| vec![Label::new(text, Role::Dim)];
         let mut labels = Vec::from_iter(chat.is_edited(message).then(|| dim("edited".to_owned())));
-        labels.extend(chat.is_pinned(seq).then(|| dim("pinned".to_owned())));
+        labels.extend(chat.pins.has(seq).then(|| dim("pinned".to_owned())));
         let reactions = chat.reactions(message);
-        let is_unfolded = chat.unfolded.contains(&At::Committed(seq));
+        let is_unfolded = chat.viewport.is_unfolded(At::Committed(seq));
         let most = if is_unfolded { REACTIONS_UNFOLDED } else { REACTIONS };
         labels.extend(reactions.iter().take(most).map(|reaction| {
-            let is_own = self.me.is_some_and(|me| reaction.by.contains_key(&me));
+            let is_own = self.model.me.is_some_and(|me| reaction.by.contains_key(&me));
             let edge = if is_own { Role::Good } else { Role::Dim };
             vec![
                 Label::new("[", edge),
@@ -242,7 +237,11 @@ impl Frame<'_> {
             labels.push(dim(format!("▸ {} more", reactions.len() - most)));
         }
         labels.extend(chat.waited_since(seq).map(|ms| {
-            dim(format!("written {} {}", self.local(ms).strftime("%a"), self.time(ms).trim_start()))
+            dim(format!(
+                "written {} {}",
+                self.model.local(ms).strftime("%a"),
+                self.time(ms).trim_start()
+            ))
         }));
         labels
     }
@@ -262,7 +261,7 @@ impl Frame<'_> {
             && !is_selected(chat, above)
             && !is_selected(chat, below)
             && !below.0.is_multiple_of(NOTES)
-            && chat.unread_line.is_none_or(|line| line.first != below)
+            && chat.read.line.is_none_or(|line| line.first != below)
             && notices_after(chat, above..below).next().is_none()
             && self.is_same_day(a.at_ms, b.at_ms)
     }
@@ -310,7 +309,7 @@ impl Frame<'_> {
         let mut above =
             if lead == 0 { last.and_then(|last| self.above(chat, last, TAIL)) } else { None };
         let mut above_ms = last.map(|(_, message)| message.at_ms);
-        for (id, pending) in &chat.pending {
+        for (id, pending) in &chat.own.pending {
             // A waiting message may be days old.
             if above_ms
                 .replace(pending.at_ms)
@@ -320,7 +319,7 @@ impl Frame<'_> {
                 above = None;
             }
             let view = self.unsent(*id, pending, above.take());
-            above = Some(view.origin.clone());
+            above = Some(view.byline.clone());
             self.push_message(chat, &mut rows, view);
             for notice in chat.notices.iter().filter(|it| preceding_unsent(chat, it) == Some(*id)) {
                 rows.extend(self.notice(&notice.parts.join(" · ")));
@@ -340,11 +339,11 @@ impl Frame<'_> {
             ..TextRow::default()
         };
         let mut texts = self.text_rows(chat, &view, &blank);
-        let Origin { author, at_ms } = view.origin;
+        let Byline { author, at_ms } = view.byline;
         let continues = view.above.as_ref().is_some_and(|above| {
             above.author == author
                 && above.at_ms.abs_diff(at_ms) < PAUSE_MS
-                // Where the time stands beside the name, a long run still needs one now and then.
+                // If the time stands beside the name, a long run still needs one now and then.
                 && (columns.name.is_some() || above.at_ms / QUARTER_MS == at_ms / QUARTER_MS)
         });
         let sign = if self.bare { view.sign } else { None };
@@ -390,7 +389,7 @@ impl Frame<'_> {
             false => text,
         };
         let asked = chat.selected().into_iter().flat_map(|selection| selection.details.clone());
-        let texts = reactions(chat, self.me).map(spelled).into_iter().chain(asked);
+        let texts = reactions(chat, self.model.me).map(spelled).into_iter().chain(asked);
         texts.flat_map(|text| self.notice(&text)).collect()
     }
 
@@ -399,21 +398,21 @@ impl Frame<'_> {
         let width = self.columns(chat).width;
         let mut rows = Vec::new();
         if let Some(about) = view.about {
-            let quoted = format!("> {}", chat.quoted(self.me, self.name, about));
+            let quoted = format!("> {}", self.model.quoted(chat, about));
             rows.push(TextRow { line: MarkedLine::quote(&quoted, width), ..blank.clone() });
         }
-        let Some(file) = FileLine::of(view.text) else {
+        let Some((caption, file)) = chat.attachment_at(view.at) else {
             rows.extend(self.lines(chat, view, view.text, blank));
             return rows;
         };
-        if !file.caption.is_empty() {
-            rows.extend(self.lines(chat, view, file.caption, blank));
+        if !caption.is_empty() {
+            rows.extend(self.lines(chat, view, caption, blank));
         }
         let shown_by = match view.at {
-            At::Committed(seq) => files::shown_by(chat, seq, self.keymap),
+            At::Committed(seq) => files::shown_by(chat, seq, &self.model.settings.keymap),
             At::Unsent(_) => None,
         };
-        let labels = files::line(&file, shown_by.as_deref(), width);
+        let labels = files::line(file, shown_by.as_deref(), width);
         rows.push(TextRow { labels, ..blank.clone() });
         rows
     }
@@ -429,16 +428,16 @@ impl Frame<'_> {
         let width = self.columns(chat).width;
         let mut rows = Vec::new();
         let action = if self.reading.markdown { markup::action(text) } else { None };
-        let action = action.zip(view.origin.author.as_ref());
+        let action = action.zip(view.byline.author.as_ref());
         let action = action.map(|(action, author)| format!("* {} {action}", author.name));
         let text = action.as_deref().unwrap_or(text);
         let format = Format { width, link_width: self.width, reading: self.reading };
-        let lines = self.cache.lines(text, format, self.name);
-        let is_whole = !self.reading.folds || chat.unfolded.contains(&view.at);
+        let lines = self.model.terminal.lines.lines(text, format, &self.model.name);
+        let is_whole = !self.reading.folds || chat.viewport.is_unfolded(view.at);
         let shown = if is_whole { lines.len() } else { lines::folded(text, lines.len()) };
         rows.extend(lines.iter().take(shown).map(|line| match line.kind {
             LineKind::Code { widest, .. } => {
-                let first = chat.code_column.min(widest.saturating_sub(width));
+                let first = chat.viewport.code_column.min(widest.saturating_sub(width));
                 TextRow {
                     line: line.slice(first..first + width),
                     has_more_left: first > 0 && line.width() > 0,
@@ -449,7 +448,8 @@ impl Frame<'_> {
             LineKind::Prose | LineKind::Link => TextRow { line: line.clone(), ..blank.clone() },
         }));
         if shown < lines.len() {
-            let hint = match (chat.selected(), self.keymap.first_key(Action::Select)) {
+            let hint = match (chat.selected(), self.model.settings.keymap.first_key(Action::Select))
+            {
                 (Some(selection), _) if selection.at == view.at => " · enter shows them".to_owned(),
                 (None, Some(key)) => format!(" · select it ({key}), enter"),
                 _ => String::new(),
@@ -493,7 +493,7 @@ fn push_labels(rows: &mut Vec<TextRow>, labels: Vec<Label>, blank: &TextRow, wid
 }
 
 fn is_selected(chat: &Chat, seq: Seq) -> bool {
-    chat.selection.as_ref().is_some_and(|selection| selection.at == At::Committed(seq))
+    chat.viewport.selection.as_ref().is_some_and(|selection| selection.at == At::Committed(seq))
 }
 
 /// The notices that follow the committed messages of this range.
@@ -504,5 +504,5 @@ fn notices_after(chat: &Chat, seqs: Range<Seq>) -> impl Iterator<Item = &Notice>
 
 /// The unsent own message that the notice follows.
 fn preceding_unsent(chat: &Chat, notice: &Notice) -> Option<LocalId> {
-    chat.pending.range(..=notice.below?).next_back().map(|(id, _)| *id)
+    chat.own.pending.range(..=notice.below?).next_back().map(|(id, _)| *id)
 }

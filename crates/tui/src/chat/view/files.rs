@@ -2,11 +2,11 @@
 
 use super::row::Label;
 use crate::cells;
-use crate::chat::model::files::Progress;
+use crate::chat::model::transfers::Progress;
 use crate::chat::model::{Chat, Model};
 use crate::keymap::{Action, Keymap};
 use crate::theme::Role;
-use rustchat_chat::files::FileLine;
+use rustchat_chat::files::Attachment;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::text::printable;
 
@@ -34,10 +34,10 @@ pub(super) fn shown_by(chat: &Chat, seq: Seq, keymap: &Keymap) -> Option<String>
 }
 
 /// The line of a file in `width` cells. It says how to see the file, as far as the name leaves room.
-pub(super) fn line(file: &FileLine<'_>, shown_by: Option<&str>, width: usize) -> Vec<Label> {
+pub(super) fn line(file: &Attachment, shown_by: Option<&str>, width: usize) -> Vec<Label> {
     let size = format!("  {}", file.size);
     let free = width.saturating_sub(cells::width(&size) + 2);
-    let name = short_name(file.name, free);
+    let name = short_name(&file.name, free);
     let hints = shown_by.map(|key| [format!(" · {key} shows it"), format!(" · {key}")]);
     let fits = |hint: &String| cells::width(&name) + cells::width(hint) <= free;
     let hint = hints.into_iter().flatten().find(fits);
@@ -61,11 +61,11 @@ pub(super) fn bar(progress: Progress) -> String {
     format!("{} {}%", cells.collect::<String>(), progress.of(100))
 }
 
-/// What is being saved, and how far.
+/// Says what is being saved, and how far.
 pub(super) fn downloads(model: &Model) -> Option<String> {
-    let first = model.downloads.values().next()?;
+    let first = model.transfers.downloads().next()?;
     let name = short_name(&first.name, STATUS_NAME);
-    let others = match model.downloads.len() - 1 {
+    let others = match model.transfers.downloads().count() - 1 {
         0 => String::new(),
         more => format!(" and {more} more"),
     };

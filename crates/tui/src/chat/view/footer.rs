@@ -32,7 +32,7 @@ impl Painter<'_> {
         }
         let start = self.hint(buf) + 1;
         let mut free = Rect { x: start, width: area.right().saturating_sub(start + 2), ..area };
-        let Some((chat, window)) = self.model.current().zip(window) else { return };
+        let Some((chat, window)) = self.model.chats.current().zip(window) else { return };
         for (text, role) in self.below(chat, window).into_iter().chain(self.sideways(chat, window))
         {
             if cells::width(&text) + 2 <= usize::from(free.width) {
@@ -76,10 +76,10 @@ impl Painter<'_> {
 
     /// Says what is further down, while the user has scrolled up.
     fn below(&self, chat: &Chat, window: &Window) -> Option<(String, Role)> {
-        if chat.scroll == Scroll::Bottom {
+        if chat.viewport.scroll == Scroll::Bottom {
             return None;
         }
-        let below = chat.in_view(window.last.max(chat.read).next()..);
+        let below = chat.in_view(window.last.max(chat.read.upto).next()..);
         Some(match below.filter(|(_, message)| chat.is_news(self.model.me, message)).count() {
             0 => ("↓ End".to_owned(), Role::Text),
             new => (format!("↓ {new} new"), Role::Unread),
@@ -90,7 +90,7 @@ impl Painter<'_> {
     fn sideways(&self, chat: &Chat, window: &Window) -> Option<(String, Role)> {
         let (action, side) = match self.frame().code_overflow(chat, window) {
             0 => return None,
-            overflow if chat.code_column < overflow => (Action::CodeRight, "more code"),
+            overflow if chat.viewport.code_column < overflow => (Action::CodeRight, "more code"),
             _ => (Action::CodeLeft, "back"),
         };
         Some((format!("{}: {side}", self.model.settings.keymap.first_key(action)?), Role::Text))

@@ -11,13 +11,18 @@ use crate::paint;
 use crate::theme::Role;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
+use rustchat_chat::rooms::Switch;
+
+/// The title names every other switch that is on.
+const UNNAMED: [Switch; 4] =
+    [Switch::Moderated, Switch::SharedHistory, Switch::Default, Switch::MentionAll];
 
 impl Painter<'_> {
     pub(super) fn header(&self, buf: &mut Buffer, chat: &Chat, window: &Window) {
         self.title(buf, chat);
         self.pin(buf, chat);
         self.header_rule(buf);
-        self.top_origin(buf, chat, window);
+        self.top_byline(buf, chat, window);
     }
 
     /// The name has priority over the numbers of members, and those over the topic.
@@ -35,9 +40,9 @@ impl Painter<'_> {
             free.width = start.saturating_sub(x + 2);
         }
         let about = match &chat.room {
-            _ if chat.thread.is_some() => "› thread".to_owned(),
+            _ if chat.viewport.thread.is_some() => "› thread".to_owned(),
             Some(room) => room.info.topic.clone(),
-            None => self.model.about(chat.peer).join(" · "),
+            None => self.model.people.about(chat.peer).join(" · "),
         };
         let about = cells::clip(&about, usize::from(free.width));
         paint::put(buf, free, (x, area.y), &about, self.style(Role::Text));
@@ -53,7 +58,7 @@ impl Painter<'_> {
         let more =
             if others.is_empty() { String::new() } else { format!(" +{} /pins", others.len()) };
         let end = paint::put_right(buf, area, area.y, &more, dim);
-        let text = chat.known(pin.seq).and_then(|message| chat.text_of(message));
+        let text = chat.messages.find(pin.seq).and_then(|message| chat.text_of(message));
         let text = cells::clip(&one_line(text.unwrap_or("…")), usize::from(end.saturating_sub(x)));
         paint::put(buf, area, (x, area.y), &text, self.style(Role::Text));
     }
@@ -63,8 +68,8 @@ impl Painter<'_> {
             let word = chat.peer.and_then(|peer| presence::word(self.model, peer));
             return word.unwrap_or_default().to_owned();
         };
-        let signs = [(room.info.archived, "archived, "), (room.info.private, "private, ")];
-        let signs = signs.into_iter().filter(|(is_so, _)| *is_so).map(|(_, sign)| sign);
+        let shown = Switch::ALL.iter().rev().filter(|it| room.is(**it) && !UNNAMED.contains(it));
+        let signs = shown.flat_map(|switch| [switch.word(), ", "]);
         let members = match presence::online(self.model, chat) {
             Some(online) => format!("{online} of {} online", room.info.members),
             None => members_text(room.info.members),
@@ -85,18 +90,18 @@ impl Painter<'_> {
     }
 
     /// Says who wrote the topmost message and when, as far as that has scrolled out of view.
-    fn top_origin(&self, buf: &mut Buffer, chat: &Chat, window: &Window) {
+    fn top_byline(&self, buf: &mut Buffer, chat: &Chat, window: &Window) {
         let frame = self.frame();
         let Some(area) = self.layout.header_rule else { return };
-        let Some(origin) = frame.top_origin(chat, window) else { return };
+        let Some(byline) = frame.top_byline(chat, window) else { return };
         let dim = self.style(Role::Dim);
-        let date = frame.date(origin.at_ms);
-        let text = format!(" {date} {} ", frame.time(origin.at_ms).trim_start());
+        let date = frame.date(byline.at_ms);
+        let text = format!(" {date} {} ", frame.time(byline.at_ms).trim_start());
         let right = Rect { width: area.width - 1, ..area };
         let end = paint::put_right(buf, right, area.y, &text, dim);
         let is_nameless =
             matches!(window.rows.first(), Some(Row::Text(row)) if row.author.is_none());
-        if is_nameless && let Some(author) = origin.author {
+        if is_nameless && let Some(author) = byline.author {
             let free = Rect { width: end.saturating_sub(area.x + 1), ..area };
             let blank = Rect { width: coordinate(cells::width(&author.name) + 2), ..area };
             paint::fill(buf, blank.intersection(free), dim);

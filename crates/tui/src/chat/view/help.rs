@@ -1,11 +1,10 @@
 //! The text of the help, generated from the tables of keys and commands.
 
-use super::overlay::text_width;
+use super::layout::text_width;
 use crate::cells;
 use crate::chat::model::Model;
 use crate::chat::model::commands::{COMMANDS, Command};
-use crate::chat::model::message_keys::MESSAGE_KEYS;
-use crate::chat::model::overlay::Overlay;
+use crate::chat::model::overlay::{Help, Overlay};
 use crate::editor::Edit;
 use crate::keymap::{Action, BINDINGS, Binding};
 
@@ -25,7 +24,7 @@ const MAIN_KEYS: [Action; 10] = [
 
 /// A line of the help.
 #[derive(Default)]
-pub(super) struct Line {
+pub(super) struct HelpLine {
     /// Keys, a command, or a heading.
     pub keys: String,
     pub text: String,
@@ -34,7 +33,9 @@ pub(super) struct Line {
 
 /// The first line of the last page of the help.
 pub(crate) fn last_page(model: &Model) -> u16 {
-    cells::coordinate(lines(model).len()).saturating_sub(model.size.1.saturating_sub(4).max(1))
+    let Some(Overlay::Help(help)) = model.overlays.front() else { return 0 };
+    let lines = cells::coordinate(lines(model, help).len());
+    lines.saturating_sub(model.terminal.size.1.saturating_sub(4).max(1))
 }
 
 /// Width of the column of keys, in an overlay of this width.
@@ -43,7 +44,7 @@ pub(super) fn key_width(width: u16) -> usize {
 }
 
 /// The lines of the help, wrapped for the terminal.
-pub(super) fn lines(model: &Model) -> Vec<Line> {
+pub(super) fn lines(model: &Model, help: &Help) -> Vec<HelpLine> {
     let binding = |binding: &Binding| (model.settings.keymap.keys(binding), binding.help);
     let main = MAIN_KEYS.iter().filter_map(|main| BINDINGS.iter().find(|it| it.action == *main));
     let others = BINDINGS.iter().filter(|it| !MAIN_KEYS.contains(&it.action));
@@ -51,7 +52,7 @@ pub(super) fn lines(model: &Model) -> Vec<Line> {
         all.iter().map(|(sign, help)| ((*sign).to_owned(), *help)).collect()
     };
     let mut selection = own(SELECTING);
-    selection.extend(MESSAGE_KEYS.iter().map(|it| (it.key.to_string(), it.help)));
+    selection.extend_from_slice(&help.actions);
     let parts = [
         ("Main keys", main.map(binding).collect()),
         (SELECTION, selection),
@@ -61,38 +62,36 @@ pub(super) fn lines(model: &Model) -> Vec<Line> {
         ("Your last message", own(SIGNS)),
         ("Other marks", own(MARKS)),
     ];
-    let width = text_width(model.size.0);
+    let width = text_width(model.terminal.size.0);
     let mut out = Vec::new();
     for (heading, mut entries) in parts {
-        if let Some(Overlay::Help { filter, .. }) = model.overlays.front() {
-            entries.retain(|(keys, text)| filter.matches([keys, text]));
-        }
+        entries.retain(|(keys, text)| help.filter.matches([keys, text]));
         if entries.is_empty() {
             continue;
         }
-        out.extend((!out.is_empty()).then(Line::default));
-        out.push(Line { keys: heading.to_owned(), text: String::new(), is_heading: true });
+        out.extend((!out.is_empty()).then(HelpLine::default));
+        out.push(HelpLine { keys: heading.to_owned(), text: String::new(), is_heading: true });
         for (keys, text) in entries {
             push_entry(&mut out, keys.trim_end(), text, width);
         }
     }
     if out.is_empty() {
-        out.push(Line { text: "No match".to_owned(), ..Line::default() });
+        out.push(HelpLine { text: "No match".to_owned(), ..HelpLine::default() });
     }
     out
 }
 
 /// Keys that are wider than their column get lines of their own.
-fn push_entry(out: &mut Vec<Line>, keys: &str, text: &str, width: u16) {
+fn push_entry(out: &mut Vec<HelpLine>, keys: &str, text: &str, width: u16) {
     let column = key_width(width);
     let width = usize::from(width);
     let mut beside = keys.to_owned();
     if cells::width(keys) + 2 > column {
-        let line = |keys| Line { keys, ..Line::default() };
+        let line = |keys| HelpLine { keys, ..HelpLine::default() };
         out.extend(cells::wrap(&std::mem::take(&mut beside), width).into_iter().map(line));
     }
     for text in cells::wrap(text, width.saturating_sub(column)) {
-        out.push(Line { keys: std::mem::take(&mut beside), text, is_heading: false });
+        out.push(HelpLine { keys: std::mem::take(&mut beside), text, is_heading: false });
     }
 }
 
@@ -104,8 +103,8 @@ pub(crate) fn commands() -> Vec<(String, &'static str)> {
 }
 
 /// Index of the help line at which the keys for a selected message begin.
-pub(crate) fn of_selection(model: &Model) -> u16 {
-    let heading = lines(model).iter().position(|line| line.keys == SELECTION);
+pub(crate) fn of_selection(model: &Model, help: &Help) -> u16 {
+    let heading = lines(model, help).iter().position(|line| line.keys == SELECTION);
     heading.and_then(|at| u16::try_from(at).ok()).unwrap_or(0)
 }
 

@@ -4,9 +4,10 @@ use super::files::short_name;
 use super::layout::RULE_MARGIN;
 use crate::cells;
 use crate::chat::model::commands::{self, Call};
-use crate::chat::model::files::NamedFile;
+use crate::chat::model::conversation::tray;
 use crate::chat::model::targets::{self, Openable, Usual};
-use crate::chat::model::{At, Chat, IntentKind, MessageState, Model, tray};
+use crate::chat::model::transfers::NamedFile;
+use crate::chat::model::{At, Chat, IntentKind, MessageState, Model};
 use rustchat_chat::ids::UserId;
 
 /// Maximum width of the quoted message in the line above the input, in cells.
@@ -17,27 +18,27 @@ const NAMED: (usize, usize) = (20, 50);
 
 /// Clips a quoted message, so that it fits into the line above the input beside the text `rest`.
 pub(crate) fn fitted(model: &Model, quoted: &str, rest: &str) -> String {
-    let left = usize::from(model.size.0).saturating_sub(cells::width(rest) + RULE_MARGIN);
-    cells::clip(quoted, if model.is_plain { QUOTE } else { left.clamp(QUOTE / 2, QUOTE) })
+    let left = usize::from(model.terminal.size.0).saturating_sub(cells::width(rest) + RULE_MARGIN);
+    cells::clip(quoted, if model.terminal.is_plain { QUOTE } else { left.clamp(QUOTE / 2, QUOTE) })
 }
 
 /// Describes the reply, edit or reaction in progress.
 pub(crate) fn intent_summary(model: &Model) -> Option<String> {
-    let chat = model.current()?;
-    let intent = chat.intent.as_ref()?;
+    let chat = model.chats.current()?;
+    let intent = chat.draft.intent.as_ref()?;
     let what = match intent.kind {
         IntentKind::Reply => "Answering",
         IntentKind::Edit => "Editing",
         IntentKind::React => "Reacting to",
     };
-    let quoted = cells::clip(&chat.quoted(model.me, &model.name, intent.message), QUOTE);
-    let back = if model.is_plain { ", an empty line" } else { " · Esc" };
+    let quoted = cells::clip(&model.quoted(chat, intent.message), QUOTE);
+    let back = if model.terminal.is_plain { ", an empty line" } else { " · Esc" };
     Some(format!("{what} {quoted}{back} cancels"))
 }
 
 /// Says what Enter does with the attachment.
 pub(super) fn attachment_summary(model: &Model) -> Option<String> {
-    let files = Some(model.current()?.attached()).filter(|files| !files.is_empty())?;
+    let files = Some(model.chats.current()?.draft.attached()).filter(|files| !files.is_empty())?;
     let label = &tray::label(&files);
     let rest = " with your text · Esc cancels";
     Some(format!("Enter sends {}{rest}", fitted(model, label, &format!("Enter sends {rest}"))))
@@ -45,17 +46,15 @@ pub(super) fn attachment_summary(model: &Model) -> Option<String> {
 
 /// The selected message in words, for the line below the messages.
 pub(super) fn selection_summary(model: &Model) -> Option<String> {
-    let chat = model.current()?;
+    let chat = model.chats.current()?;
     let selection = chat.selected()?;
     let at = selection.at;
     let (who, at_ms) = match at {
         At::Committed(seq) => {
             let message = chat.messages.get(&seq)?;
-            let is_own = Some(message.sender) == model.me;
-            let name = if is_own { model.name.clone() } else { chat.name_of(message.sender) };
-            (name, message.at_ms)
+            (model.author(chat, message), message.at_ms)
         }
-        At::Unsent(id) => (model.name.clone(), chat.pending.get(&id)?.at_ms),
+        At::Unsent(id) => (model.name.clone(), chat.own.pending.get(&id)?.at_ms),
     };
     let time = model.settings.clock.text(&model.local(at_ms));
     let state = message_state(model, chat, at);
@@ -72,8 +71,9 @@ pub(super) fn selection_summary(model: &Model) -> Option<String> {
 pub(crate) fn reactions(chat: &Chat, me: Option<UserId>) -> Option<String> {
     let At::Committed(seq) = chat.selected()?.at else { return None };
     let all = chat.reactions(chat.messages.get(&seq)?);
-    let name =
-        |user: &UserId| if Some(*user) == me { "you".to_owned() } else { chat.name_of(*user) };
+    let name = |user: &UserId| {
+        if Some(*user) == me { "you".to_owned() } else { chat.roster.name_of(*user) }
+    };
     let each = all.iter().take(NAMED.0).map(|reaction| {
         let mut names: Vec<_> = reaction.by.keys().take(NAMED.1).map(name).collect();
         let more = reaction.by.len() - names.len();
@@ -85,7 +85,7 @@ pub(crate) fn reactions(chat: &Chat, me: Option<UserId>) -> Option<String> {
 
 /// Says what Enter and Esc do in a thread.
 pub(super) fn thread_summary(model: &Model) -> Option<String> {
-    model.current()?.thread.as_ref()?;
+    model.chats.current()?.viewport.thread.as_ref()?;
     Some("What you write answers this thread · Esc goes back".to_owned())
 }
 
@@ -94,7 +94,7 @@ pub(crate) fn message_state(model: &Model, chat: &Chat, at: At) -> String {
     let seq = match at {
         At::Committed(seq) => seq,
         At::Unsent(id) => {
-            let pending = chat.pending.get(&id);
+            let pending = chat.own.pending.get(&id);
             return match pending.map(|p| (&p.refused, p.accepted, p.sent)) {
                 Some((Some(why), ..)) => format!("not sent: {why}"),
                 Some((None, true, _)) => {
@@ -107,7 +107,7 @@ pub(crate) fn message_state(model: &Model, chat: &Chat, at: At) -> String {
     };
     let is_own = chat.messages.get(&seq).is_some_and(|message| Some(message.sender) == model.me);
     if !is_own {
-        return if seq > chat.read { "unread".to_owned() } else { "read".to_owned() };
+        return if seq > chat.read.upto { "unread".to_owned() } else { "read".to_owned() };
     }
     let in_room = chat.room.as_ref().and_then(|_| chat.reach(model.me, seq)?.words());
     in_room.unwrap_or_else(|| {
@@ -120,7 +120,7 @@ pub(crate) fn message_state(model: &Model, chat: &Chat, at: At) -> String {
     })
 }
 
-/// What a typed command would do, such as `Reacts to bob: shall I restart?`. `None` if it has no
+/// The effect of a typed command, such as `Reacts to bob: shall I restart?`. `None` if it has no
 /// target.
 pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
     let with_file =
@@ -148,9 +148,9 @@ pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
         }
         _ => return None,
     };
-    let chat = model.current()?;
+    let chat = model.chats.current()?;
     let quoted = match at.ok()? {
-        At::Committed(seq) => chat.quoted(model.me, &model.name, chat.messages.get(&seq)?.id),
+        At::Committed(seq) => model.quoted(chat, chat.messages.get(&seq)?.id),
         at @ At::Unsent(_) => format!("{}: {}", model.name, chat.text_at(at)?.lines().next()?),
     };
     Some(format!("{verb} {}", fitted(model, &quoted, verb)))

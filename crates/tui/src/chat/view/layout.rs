@@ -10,6 +10,8 @@ pub(super) const SMALLEST: (u16, u16) = (40, 8);
 /// The width of the list of conversations, from each width of the terminal on.
 const SIDEBARS: [(u16, u16); 3] = [(110, 24), (76, 22), (60, 16)];
 const MEMBERS: u16 = 20;
+/// Widest text of an overlay, in cells.
+const OVERLAY: u16 = 90;
 /// The members are not shown if they would leave less than this for the timeline.
 const NARROWEST_TIMELINE: u16 = 38;
 /// From this height on, a line separates the title from the messages.
@@ -51,23 +53,23 @@ pub(crate) struct Layout {
 
 /// Width of the input's text, in cells.
 pub(crate) fn input_width(model: &Model) -> usize {
-    usize::from(model.size.0.saturating_sub(PROMPT + 1))
+    usize::from(model.terminal.size.0.saturating_sub(PROMPT + 1))
 }
 
 /// The area of a shown file: between its title, and its keys and the status line. Empty if the
 /// terminal is too small.
 pub(crate) fn viewer_area(model: &Model) -> Rect {
-    let (w, h) = model.size;
+    let (w, h) = model.terminal.size;
     if is_too_small(model) { Rect::ZERO } else { Rect::new(0, 1, w, h - 3) }
 }
 
 const fn is_too_small(model: &Model) -> bool {
-    model.size.0 < SMALLEST.0 || model.size.1 < SMALLEST.1
+    model.terminal.size.0 < SMALLEST.0 || model.terminal.size.1 < SMALLEST.1
 }
 
 /// The rows of the current hint or error; none if it fits into the line below the messages.
 pub(super) fn long_hint(model: &Model) -> Vec<String> {
-    let width = usize::from(model.size.0);
+    let width = usize::from(model.terminal.size.0);
     let text = model.flash.as_ref().map(|flash| &flash.text);
     let text = text.filter(|text| cells::width(text) + RULE_MARGIN > width);
     text.map(|text| cells::wrap(text, width.saturating_sub(2))).unwrap_or_default()
@@ -76,7 +78,7 @@ pub(super) fn long_hint(model: &Model) -> Vec<String> {
 impl Layout {
     /// The layout for the model's terminal size; `None` if that is too small.
     pub(crate) fn of(model: &Model) -> Option<Self> {
-        let (w, h) = model.size;
+        let (w, h) = model.terminal.size;
         if is_too_small(model) {
             return None;
         }
@@ -86,9 +88,9 @@ impl Layout {
         let panes = model.settings.panes;
         let sidebar = SIDEBARS.iter().find(|(from, _)| w >= *from && !panes.bare && !panes.no_list);
         let sidebar = sidebar.map_or(0, |(_, width)| *width);
-        let has_members = model.current().is_some_and(|chat| match chat.role() {
+        let has_members = model.chats.current().is_some_and(|chat| match chat.role() {
             Some(role) => role.is_present(),
-            None => !chat.members.is_empty(),
+            None => !chat.roster.members.is_empty(),
         });
         let fits = w - sidebar >= NARROWEST_TIMELINE + MEMBERS;
         let members = if panes.members && has_members && fits && !panes.bare { MEMBERS } else { 0 };
@@ -96,8 +98,9 @@ impl Layout {
         let tray = cells::coordinate(tray.len());
         let body = h - input - tray - hint - 2;
         let header_rule = u16::from(h >= WITH_HEADER_RULE && body > 3);
-        let pin =
-            u16::from(body > WITH_PIN && model.current().is_some_and(|it| !it.pins.is_empty()));
+        let pin = u16::from(
+            body > WITH_PIN && model.chats.current().is_some_and(|it| !it.pins.is_empty()),
+        );
         let top = 1 + pin + header_rule;
         let middle = w - sidebar - members;
         let some = |rect: Rect| (!rect.is_empty()).then_some(rect);
@@ -117,6 +120,11 @@ impl Layout {
     }
 }
 
+/// Width of an overlay's text on a terminal with this many columns.
+pub(super) fn text_width(columns: u16) -> u16 {
+    columns.saturating_sub(2).min(OVERLAY)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -128,7 +136,7 @@ mod tests {
         for w in 1..=160 {
             for h in 1..=60 {
                 let mut model = Model::new("alice".into(), TimeZone::UTC, (w, h), 0);
-                model.home.set(&"x\n".repeat(usize::from(h)));
+                model.input.home.set(&"x\n".repeat(usize::from(h)));
                 model.show_error("a long error ".repeat(usize::from(w % 20)));
                 let Some(l) = Layout::of(&model) else {
                     assert!(w < 40 || h < 8, "{w}x{h}");

@@ -2,8 +2,7 @@
 
 use super::names::Names;
 use super::{Painter, presence};
-use crate::chat::model::Chat;
-use crate::chat::model::room::Room;
+use crate::chat::model::{Chat, Room};
 use crate::paint;
 use crate::theme::Role;
 use ratatui::buffer::Buffer;
@@ -12,7 +11,7 @@ use rustchat_chat::rows::RoomRole;
 use rustchat_wire::message::Member;
 
 /// A row of the members' column.
-enum Row<'a> {
+enum MemberRow<'a> {
     Heading(&'static str),
     Member(&'a Member),
     /// The number of members that do not fit on the screen, or are not known.
@@ -20,20 +19,22 @@ enum Row<'a> {
 }
 
 /// The members by role; `height` rows at most.
-fn member_rows(chat: &Chat, height: usize) -> Vec<Row<'_>> {
+fn member_rows(chat: &Chat, height: usize) -> Vec<MemberRow<'_>> {
     let mut rows = Vec::new();
-    for group in chat.members.chunk_by(|a, b| a.role == b.role) {
-        rows.extend(group.first().map(|member| Row::Heading(heading(member.role))));
-        rows.extend(group.iter().map(Row::Member));
+    for group in chat.roster.members.chunk_by(|a, b| a.role == b.role) {
+        rows.extend(group.first().map(|member| MemberRow::Heading(heading(member.role))));
+        rows.extend(group.iter().map(MemberRow::Member));
     }
     if rows.is_empty() {
         let count = chat.room.as_ref().map_or(0, |room| room.info.members);
-        rows.push(Row::Heading("MEMBERS"));
-        rows.push(Row::More(usize::try_from(count).unwrap_or(usize::MAX)));
+        rows.push(MemberRow::Heading("MEMBERS"));
+        rows.push(MemberRow::More(usize::try_from(count).unwrap_or(usize::MAX)));
     }
     if rows.len() > height {
         let hidden = rows.split_off(height.saturating_sub(1));
-        rows.push(Row::More(hidden.iter().filter(|row| matches!(row, Row::Member(_))).count()));
+        rows.push(MemberRow::More(
+            hidden.iter().filter(|row| matches!(row, MemberRow::Member(_))).count(),
+        ));
     }
     rows
 }
@@ -50,8 +51,7 @@ const fn heading(role: RoomRole) -> &'static str {
 
 /// The names of all who are in a conversation or have written there.
 pub(super) fn names(chat: &Chat) -> Names<'_> {
-    let members = chat.members.iter().map(|member| &member.name);
-    members.chain(chat.names.values()).map(String::as_str).collect()
+    chat.roster.names().map(String::as_str).collect()
 }
 
 impl Painter<'_> {
@@ -59,7 +59,7 @@ impl Painter<'_> {
         let Some(area) = self.layout.members else { return };
         paint::side(buf, Rect { width: 1, ..area }, self.style(Role::Rule));
         let area = Rect { x: area.x + 2, width: area.width - 2, ..area };
-        let Some(chat) = self.model.current() else { return };
+        let Some(chat) = self.model.chats.current() else { return };
         let rows = member_rows(chat, usize::from(area.height));
         let names = names(chat);
         // In larger rooms, servers report the presence only of the users in the directory.
@@ -68,12 +68,14 @@ impl Painter<'_> {
         for (y, row) in (area.top()..area.bottom()).zip(rows) {
             let at = (area.x, y);
             match row {
-                Row::Heading(text) => paint::put(buf, area, at, text, dim),
-                Row::More(count) => paint::put(buf, area, at, &format!("{count}: see /who"), dim),
-                Row::Member(member) => {
+                MemberRow::Heading(text) => paint::put(buf, area, at, text, dim),
+                MemberRow::More(count) => {
+                    paint::put(buf, area, at, &format!("{count}: see /who"), dim)
+                }
+                MemberRow::Member(member) => {
                     let name = names.shorten(&member.name, usize::from(area.width) - 2);
                     let x = paint::put(buf, area, at, &name, self.name_style(Some(member.user)));
-                    let is_known = is_small || self.model.people.contains_key(&member.user);
+                    let is_known = is_small || self.model.people.get(member.user).is_some();
                     let mark =
                         if is_known { presence::mark(self.model, member.user) } else { None };
                     let (mark, role) = mark.unwrap_or(("", Role::Text));

@@ -1,8 +1,9 @@
 //! Draws the timeline and its rows.
 
 use super::Painter;
+use super::frame::Columns;
 use super::row::{Author, Row, Sign, TextRow};
-use super::timeline::{Columns, Window};
+use super::timeline::Window;
 use crate::cells::{self, coordinate};
 use crate::chat::model::{Chat, MessageState};
 use crate::chat::text::lines::LineKind;

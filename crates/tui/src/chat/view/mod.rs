@@ -4,6 +4,7 @@
 mod blocks;
 mod files;
 mod footer;
+pub(super) mod frame;
 mod header;
 pub(super) mod help;
 pub(super) mod hints;
@@ -46,7 +47,7 @@ pub(super) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
     if model.overlays.has(Layer::Search) {
         painter.header_rule(buf);
         painter.search(buf);
-    } else if let Some(chat) = model.current() {
+    } else if let Some(chat) = model.chats.current() {
         let window = window.insert(painter.frame().window(chat));
         painter.header(buf, chat, window);
         painter.timeline(buf, chat, window);
@@ -57,9 +58,7 @@ pub(super) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
     painter.rule(buf, window.as_ref());
     let cursor = painter.input_and_status(buf);
     match model.overlays.front() {
-        Some(Overlay::Help { first_line, filter }) => {
-            painter.help(buf, area, usize::from(*first_line), filter)
-        }
+        Some(Overlay::Help(help)) => painter.help(buf, area, help),
         Some(Overlay::List(list)) => painter.list(buf, area, list),
         Some(Overlay::Viewer(viewer)) => painter.viewer(buf, area, viewer),
         _ => {}
@@ -90,7 +89,7 @@ impl Painter<'_> {
         self.theme.style(role)
     }
 
-    fn frame(&self) -> timeline::Frame<'_> {
-        timeline::Frame::new(self.model, self.layout.timeline)
+    fn frame(&self) -> frame::Frame<'_> {
+        frame::Frame::new(self.model, self.layout.timeline)
     }
 }

@@ -1,23 +1,17 @@
 //! Overlays that cover the screen: the help, and lists to choose from.
 
+use super::layout::text_width;
 use super::names::Names;
 use super::{Painter, help, presence};
-use crate::chat::model::filter::Filter;
 use crate::chat::model::list::{Collection, List, ListKind};
+use crate::chat::model::overlay::Help;
 use crate::theme::Role;
 use crate::{cells, paint};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-/// Widest text of an overlay, in cells.
-const WIDTH: u16 = 90;
 /// Words of a choice that are visible at a time.
 const WORDS: usize = 8;
-
-/// Width of an overlay's text on a terminal with this many columns.
-pub(super) fn text_width(columns: u16) -> u16 {
-    columns.saturating_sub(2).min(WIDTH)
-}
 
 impl Painter<'_> {
     /// Clears the screen except for a title and a footer, and returns the area between them.
@@ -30,11 +24,13 @@ impl Painter<'_> {
         Rect::new((area.width - width) / 2, 1, width, area.height.saturating_sub(2))
     }
 
-    pub(crate) fn help(&self, buf: &mut Buffer, area: Rect, first: usize, filter: &Filter) {
+    pub(crate) fn help(&self, buf: &mut Buffer, area: Rect, help: &Help) {
         let foot = "Typing filters, Esc closes, PgUp and PgDn scroll";
-        let inner = self.overlay(buf, area, &filter.after("help"), foot);
-        let lines = help::lines(self.model);
-        for (y, line) in (inner.top()..inner.bottom()).zip(lines.iter().skip(first)) {
+        let inner = self.overlay(buf, area, &help.filter.after("help"), foot);
+        let lines = help::lines(self.model, help);
+        for (y, line) in
+            (inner.top()..inner.bottom()).zip(lines.iter().skip(help.first_line.into()))
+        {
             let role = if line.is_heading { Role::Unread } else { Role::Title };
             paint::put(buf, inner, (inner.x, y), &line.keys, self.style(role));
             let second = inner.x + cells::coordinate(help::key_width(inner.width));

@@ -84,7 +84,7 @@ pub(crate) struct TextRow {
     /// The line of code continues beyond the left edge.
     pub has_more_left: bool,
     pub has_more_right: bool,
-    /// What follows the text, such as reactions.
+    /// These follow the text, such as reactions.
     pub labels: Vec<Label>,
     /// At the right edge: how many members have read the message.
     pub receipt: String,

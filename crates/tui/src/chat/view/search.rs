@@ -3,7 +3,7 @@
 use super::Painter;
 use super::names::Names;
 use crate::chat::model::Model;
-use crate::chat::model::search::{Hit, Progress};
+use crate::chat::model::search::{Hit, SearchProgress};
 use crate::theme::Role;
 use crate::{cells, paint};
 use ratatui::buffer::Buffer;
@@ -42,7 +42,7 @@ impl Painter<'_> {
             let right = Rect { width: header.width - 1, ..header };
             paint::put_right(buf, right, header.y, keys, self.style(Role::Dim));
         }
-        if search.progress == Progress::Nothing {
+        if search.progress == SearchProgress::Nothing {
             for (y, hint) in (area.top()..area.bottom()).zip(HINTS) {
                 paint::put(buf, area, (area.x + 2, y), hint, self.style(Role::Dim));
             }
@@ -112,16 +112,16 @@ impl Painter<'_> {
             count => format!("{count} found"),
         };
         match &search.progress {
-            Progress::Nothing => String::new(),
-            Progress::Looking(_) if search.next_pattern.is_some() => "searching …".to_owned(),
-            Progress::Looking(0) => format!("{found} so far, searching …"),
-            Progress::Looking(at_ms) => {
+            SearchProgress::Nothing => String::new(),
+            SearchProgress::Looking(_) if search.next_pattern.is_some() => "searching …".to_owned(),
+            SearchProgress::Looking(0) => format!("{found} so far, searching …"),
+            SearchProgress::Looking(at_ms) => {
                 format!("{found} so far, searching before {} …", self.day(*at_ms))
             }
-            Progress::Done { more: false } => found,
-            Progress::Done { more: true } => format!("{found}; there may be older ones"),
-            Progress::Offline => format!("offline: {found} on this machine"),
-            Progress::Failed(why) => why.clone(),
+            SearchProgress::Done { more: false } => found,
+            SearchProgress::Done { more: true } => format!("{found}; there may be older ones"),
+            SearchProgress::Offline => format!("offline: {found} on this machine"),
+            SearchProgress::Failed(why) => why.clone(),
         }
     }
 }
@@ -153,10 +153,10 @@ fn excerpt(text: &str, pattern: &Pattern, available: usize) -> [String; 3] {
 impl Hit {
     /// The name of its conversation, and that of its author.
     pub(crate) fn origin(&self, model: &Model) -> (Option<String>, String) {
-        let chat = model.chats.iter().find(|chat| chat.id == Some(self.conversation));
+        let chat = model.chats.by_id(self.conversation);
         let author = match chat {
             _ if Some(self.sender) == model.me => model.name.clone(),
-            Some(chat) if self.sender_name.is_empty() => chat.name_of(self.sender),
+            Some(chat) if self.sender_name.is_empty() => chat.roster.name_of(self.sender),
             _ => self.sender_name.clone(),
         };
         (chat.map(|chat| chat.title.clone()), author)

@@ -2,11 +2,10 @@
 
 use super::names::Names;
 use super::{Painter, presence};
-use crate::cells;
-use crate::chat::model::list::Section;
+use crate::chat::model::chats::Section;
 use crate::chat::model::{Chat, ChatKey, Model, UnsentCounts};
-use crate::paint;
 use crate::theme::Role;
+use crate::{cells, paint};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use rustchat_chat::rows::RoomRole;
@@ -15,7 +14,7 @@ use rustchat_chat::rows::RoomRole;
 const SHORTEST_NAME: usize = 6;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Row {
+enum SidebarRow {
     Blank,
     Heading(Section),
     /// A conversation, by its index in the model.
@@ -24,7 +23,7 @@ enum Row {
 
 /// The rows of the list, and which of them are in view.
 pub(crate) struct Sidebar {
-    rows: Vec<Row>,
+    rows: Vec<SidebarRow>,
     /// Index of the first row in view.
     pub top: usize,
     /// The part of the screen below the user's name.
@@ -38,19 +37,19 @@ impl Sidebar {
         let height = usize::from(area.height);
         let mut rows = Vec::new();
         let mut section = None;
-        for (at, chat) in model.listed().iter().enumerate() {
+        for (at, chat) in model.chats.listed().iter().enumerate() {
             if section.replace(chat.section()) != Some(chat.section()) {
-                rows.extend([Row::Blank, Row::Heading(chat.section())]);
+                rows.extend([SidebarRow::Blank, SidebarRow::Heading(chat.section())]);
             }
-            rows.push(Row::Chat(at));
+            rows.push(SidebarRow::Chat(at));
         }
         if rows.len() > height {
-            rows.retain(|row| *row != Row::Blank);
+            rows.retain(|row| *row != SidebarRow::Blank);
         }
-        let mut top = model.sidebar.top;
+        let mut top = model.navigation.sidebar.top;
         let is_open =
-            |row: &Row| matches!(row, Row::Chat(at) if Some(model.chats[*at].key) == model.open);
-        if model.sidebar.scrolled_in != model.open
+            |row: &SidebarRow| chat_of(model, *row).is_some_and(|it| model.chats.is_open(it.key));
+        if model.navigation.sidebar.scrolled_in != model.chats.open_key()
             && let Some(open) = rows.iter().position(is_open)
         {
             // The first and the last row may say how much is hidden.
@@ -60,7 +59,7 @@ impl Sidebar {
     }
 
     /// The rows above, in and below the view. Hidden ones are summed up in the first or last row.
-    fn parts(&self) -> [&[Row]; 3] {
+    fn parts(&self) -> [&[SidebarRow]; 3] {
         let height = usize::from(self.area.height);
         let has_summaries = height > 2;
         let start = self.top + usize::from(has_summaries && self.top > 0);
@@ -70,7 +69,7 @@ impl Sidebar {
     }
 
     /// The rows in view, each with its row of the screen.
-    fn visible(&self) -> impl Iterator<Item = (u16, Row)> {
+    fn visible(&self) -> impl Iterator<Item = (u16, SidebarRow)> {
         let [above, shown, _] = self.parts();
         (self.area.y + cells::coordinate(above.len() - self.top)..).zip(shown.iter().copied())
     }
@@ -82,8 +81,8 @@ impl Sidebar {
     }
 }
 
-fn chat_of(model: &Model, row: Row) -> Option<&Chat> {
-    let Row::Chat(at) = row else { return None };
+fn chat_of(model: &Model, row: SidebarRow) -> Option<&Chat> {
+    let SidebarRow::Chat(at) = row else { return None };
     model.chats.get(at)
 }
 
@@ -111,11 +110,11 @@ impl Painter<'_> {
             let area = row_at(y);
             paint::fill(buf, area, self.style(Role::Text));
             match row {
-                Row::Blank => {}
-                Row::Heading(section) => {
+                SidebarRow::Blank => {}
+                SidebarRow::Heading(section) => {
                     paint::put(buf, area, (area.x + 1, y), heading(section), self.style(Role::Dim));
                 }
-                Row::Chat(at) => self.entry(buf, area, at + 1, &model.chats[at], &names),
+                SidebarRow::Chat(at) => self.entry(buf, area, at + 1, &model.chats[at], &names),
             }
         }
     }
@@ -133,7 +132,7 @@ impl Painter<'_> {
 
     /// A row for hidden conversations: their number, and their unread messages that concern the
     /// user.
-    fn hidden(&self, buf: &mut Buffer, area: Rect, arrow: &str, rows: &[Row]) {
+    fn hidden(&self, buf: &mut Buffer, area: Rect, arrow: &str, rows: &[SidebarRow]) {
         let chats = || rows.iter().filter_map(|row| chat_of(self.model, *row));
         if chats().next().is_none() {
             return;
@@ -151,11 +150,11 @@ impl Painter<'_> {
     /// dropped first.
     fn marks(&self, chat: &Chat) -> Vec<(String, Role)> {
         let UnsentCounts { waiting, failed } = chat.unsent();
-        let open = Some(chat.key) == self.model.open;
+        let open = self.model.chats.is_open(chat.key);
         let pen = if self.theme.letters { "e" } else { "✎" };
         let counted = if chat.alerts() > 0 { Role::Unread } else { Role::Dim };
         let marks = [
-            (chat.has_draft() && !open, pen.to_owned(), Role::Dim),
+            (!chat.draft.is_empty() && !open, pen.to_owned(), Role::Dim),
             (waiting > 0, ".".to_owned(), Role::Queued),
             (failed > 0, "!".to_owned(), Role::Error),
             (chat.role() == Some(RoomRole::Invited), "invited".to_owned(), Role::Unread),
@@ -167,7 +166,7 @@ impl Painter<'_> {
     }
 
     fn entry(&self, buf: &mut Buffer, area: Rect, number: usize, chat: &Chat, names: &Names<'_>) {
-        let is_open = Some(chat.key) == self.model.open;
+        let is_open = self.model.chats.is_open(chat.key);
         let style = |role| self.style(if is_open { Role::Selected } else { role });
         paint::fill(buf, area, style(Role::Text));
         let number = if number <= 9 { number.to_string() } else { " ".to_owned() };

@@ -15,7 +15,7 @@ const SEPARATOR: usize = 3;
 const REASON: usize = 36;
 /// Cells for the names beside the unread count.
 const NAMES: usize = 40;
-const ELECTING: &str = "The servers are electing a leader. New messages wait here";
+pub(crate) const ELECTING: &str = "The servers are electing a leader. New messages wait here";
 
 /// The state of the connection in words, and the role that sets its colour.
 pub(crate) fn connection(model: &Model) -> (String, Role) {
@@ -46,7 +46,7 @@ fn no_majority(live: u32, voters: u32) -> String {
 /// For a guest whose own cluster is unreachable. This takes the whole line, because it already says
 /// what is queued.
 fn away(model: &Model, home: &str, via: &str) -> String {
-    match model.unsent().waiting {
+    match model.chats.unsent().waiting {
         0 => format!("{home} cannot be reached through {via}; new messages wait here"),
         n => {
             let them = if n == 1 { "it is" } else { "they are" };
@@ -111,7 +111,7 @@ pub(super) fn fit(model: &Model, width: usize) -> (String, Vec<(String, Role)>) 
 /// rooms hides them.
 fn unread_names(model: &Model, width: usize) -> String {
     let unread = || model.chats.iter().filter(|chat| chat.alerts() > 0);
-    if unread().all(|chat| Some(chat.key) == model.open) {
+    if unread().all(|chat| model.chats.is_open(chat.key)) {
         return String::new();
     }
     let mut names: Vec<_> = unread().map(|chat| chat.title.as_str()).collect();
@@ -127,7 +127,7 @@ fn unread_names(model: &Model, width: usize) -> String {
 /// The other items, most important first.
 fn items(model: &Model) -> Vec<(String, Role)> {
     let mut out = Vec::new();
-    let unread = model.unread();
+    let unread = model.chats.unread();
     if unread > 0 {
         out.push((format!("unread {unread}"), Role::Unread));
     }
@@ -137,7 +137,7 @@ fn items(model: &Model) -> Vec<(String, Role)> {
         out.push((long::counter(length), role));
     }
     out.extend(files::downloads(model).map(|text| (text, Role::Queued)));
-    let UnsentCounts { waiting, failed } = model.unsent();
+    let UnsentCounts { waiting, failed } = model.chats.unsent();
     if failed > 0 {
         out.push((format!("{failed} failed"), Role::Error));
     }

@@ -1,70 +1,14 @@
 //! Which rows of a conversation are in view, and scrolling. [`super::blocks`] makes the rows.
 
-use super::blocks::Origin;
+use super::blocks::Byline;
+use super::frame::{Frame, TAIL};
 use super::row::Row;
 use crate::cells;
-use crate::chat::model::{At, Chat, Model, Scroll};
-use crate::chat::settings::{Clock, Reading};
-use crate::chat::text::lines::{LineCache, LineKind, MarkedLine};
-use crate::keymap::Keymap;
-use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use crate::chat::model::{At, Chat, Scroll};
+use crate::chat::text::lines::LineKind;
 use ratatui::layout::{Position, Rect};
-use rustchat_chat::ids::{Seq, UserId};
-use rustchat_client_core::{LocalId, Person, WaitingFile};
-use std::collections::BTreeMap;
+use rustchat_chat::ids::Seq;
 use std::sync::Arc;
-
-/// Stands in for a sequence number: the block after the last message.
-pub(super) const TAIL: Seq = Seq::MAX;
-/// From this width of the terminal on, names are beside the texts and not above them.
-const WIDE_TERMINAL: u16 = 100;
-/// The same for the timeline, which the side columns can make narrow.
-const WIDE_TIMELINE: u16 = 76;
-/// Cells for a time and a name together. A longer name has a row of its own.
-const TIME_AND_NAME: usize = 17;
-/// Cells for the sign of a message, and the space after it.
-const SIGN: usize = 3;
-
-/// The columns of a conversation's timeline, in cells.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Columns {
-    /// Width of the names beside the texts; `None` if they are above them.
-    pub name: Option<usize>,
-    /// Where texts begin. Nothing that a user writes is further left, except for long links.
-    pub text: usize,
-    /// Width of the texts.
-    pub width: usize,
-}
-
-impl Columns {
-    /// Where this line begins.
-    pub(super) fn of(self, line: &MarkedLine) -> usize {
-        if line.kind == LineKind::Link { 0 } else { self.text }
-    }
-}
-
-/// What the timeline depends on, besides the conversation.
-#[derive(Clone, Copy)]
-pub(crate) struct Frame<'a> {
-    pub me: Option<UserId>,
-    pub name: &'a str,
-    pub people: &'a BTreeMap<UserId, Person>,
-    pub uploads: &'a BTreeMap<LocalId, WaitingFile>,
-    pub keymap: &'a Keymap,
-    pub zone: &'a TimeZone,
-    pub clock: &'a Clock,
-    /// Cells in a row.
-    pub width: usize,
-    /// Rows in the window.
-    pub height: usize,
-    pub reading: Reading,
-    pub cache: &'a LineCache,
-    /// Shows texts as written and without indentation, for selecting with the mouse.
-    pub bare: bool,
-    /// Names are beside the texts.
-    pub is_wide: bool,
-}
 
 /// A row of the timeline. Positions are ordered from top to bottom.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -112,62 +56,9 @@ impl Window {
     }
 }
 
-impl<'a> Frame<'a> {
-    pub(crate) fn new(model: &'a Model, area: Rect) -> Self {
-        let bare = model.settings.panes.bare;
-        let reading = model.settings.reading;
-        let written = Reading { markdown: false, folds: false, ..reading };
-        Self {
-            me: model.me,
-            name: &model.name,
-            people: &model.people,
-            uploads: &model.uploads,
-            keymap: &model.settings.keymap,
-            zone: &model.zone,
-            clock: &model.settings.clock,
-            width: usize::from(area.width),
-            height: usize::from(area.height),
-            reading: if bare { written } else { reading },
-            cache: &model.lines,
-            bare,
-            is_wide: !bare && model.size.0 >= WIDE_TERMINAL && area.width >= WIDE_TIMELINE,
-        }
-    }
-
-    pub(super) fn columns(&self, chat: &Chat) -> Columns {
-        if self.bare {
-            return Columns { name: None, text: 0, width: self.width };
-        }
-        let name = self.is_wide.then(|| self.name_width(chat));
-        let text = name.map_or(0, |name| 1 + self.clock.width() + 1 + name + 1) + SIGN;
-        Columns { name, text, width: self.width.saturating_sub(text + 1).max(1) }
-    }
-
-    fn name_width(&self, chat: &Chat) -> usize {
-        let most = TIME_AND_NAME - self.clock.width();
-        if chat.room.is_some() {
-            // A fixed width, so that texts do not shift when members join or leave.
-            return most;
-        }
-        let names = chat.members.iter().map(|m| m.name.as_str()).chain([self.name]);
-        names.map(cells::width).max().unwrap_or(0).min(most)
-    }
-
-    pub(super) fn time(&self, at_ms: u64) -> String {
-        self.clock.text(&self.local(at_ms))
-    }
-
-    pub(super) fn date(&self, at_ms: u64) -> String {
-        self.local(at_ms).strftime("%a %-d %b %Y").to_string()
-    }
-
-    pub(super) fn local(&self, at_ms: u64) -> Zoned {
-        let at = i64::try_from(at_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-        at.unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(self.zone.clone())
-    }
-
+impl Frame<'_> {
     pub(crate) fn window(&self, chat: &Chat) -> Window {
-        let top = match chat.scroll {
+        let top = match chat.viewport.scroll {
             Scroll::Bottom => self.bottom_top(chat),
             Scroll::At { seq, line } => {
                 let top = self.resolve(chat, seq, line);
@@ -295,11 +186,13 @@ impl<'a> Frame<'a> {
 
     /// The scroll position after moving as little as possible to show the selected message.
     pub(crate) fn showing_selected(&self, chat: &Chat) -> Scroll {
-        let Some((beginning, ending)) = self.tops_for_selected(chat) else { return chat.scroll };
+        let Some((beginning, ending)) = self.tops_for_selected(chat) else {
+            return chat.viewport.scroll;
+        };
         let top = self.window(chat).top;
         // If the message is taller than the window, its first lines are shown.
         let to = top.max(ending).min(beginning);
-        if to == top { chat.scroll } else { self.anchor(chat, to) }
+        if to == top { chat.viewport.scroll } else { self.anchor(chat, to) }
     }
 
     /// The scroll position after moving by at most `lines` rows to a hidden part of the selected
@@ -320,11 +213,11 @@ impl<'a> Frame<'a> {
     }
 
     /// Who wrote the message at the top of the window, and when; `None` above the first message.
-    pub(super) fn top_origin(&self, chat: &Chat, window: &Window) -> Option<Origin> {
+    pub(super) fn top_byline(&self, chat: &Chat, window: &Window) -> Option<Byline> {
         let mut rows = window.rows.iter().take_while(|row| !matches!(row, Row::Date(_)));
         rows.find(|row| matches!(row, Row::Name { .. } | Row::Text(_) | Row::Note { .. }))?;
         let (_, message) = chat.in_view(..=window.top.seq).next_back()?;
-        (window.top.seq != TAIL).then(|| self.origin(chat, message))
+        (window.top.seq != TAIL).then(|| self.byline(chat, message))
     }
 
     /// How far the code in view can be scrolled sideways, in cells.
@@ -351,7 +244,7 @@ impl<'a> Frame<'a> {
             Row::Gap(first, last) => Some((*first, *last)),
             _ => None,
         })?;
-        let asked = match chat.scroll {
+        let asked = match chat.viewport.scroll {
             Scroll::At { seq, .. } if (first..=last).contains(&seq) => Some(seq),
             Scroll::At { seq: Seq::ZERO, .. } if first == chat.first() => Some(first),
             Scroll::At { .. } | Scroll::Bottom => None,

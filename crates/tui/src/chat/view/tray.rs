@@ -3,22 +3,22 @@
 use super::files::short_name;
 use crate::cells;
 use crate::chat::model::Model;
+use crate::chat::model::conversation::tray::{LocalFile, Upload};
 use crate::chat::model::overlay::Layer;
-use crate::chat::model::tray::{LocalFile, Upload};
 use crate::theme::Role;
 use rustchat_chat::text::units::size_in_words;
 
 /// At most `height` rows of `width` cells.
 pub(super) fn rows(model: &Model, width: usize, height: usize) -> Vec<(String, Role)> {
-    let Some(chat) = model.current() else { return Vec::new() };
+    let Some(chat) = model.chats.current() else { return Vec::new() };
     if model.overlays.has(Layer::Search) {
         return Vec::new();
     }
     let mut rows = Vec::new();
-    for file in chat.attached() {
+    for file in chat.draft.attached() {
         rows.push((attached(&file, width), Role::Link));
     }
-    for it in &chat.tray.uploads {
+    for it in &chat.draft.tray.uploads {
         let role = if it.failure.is_some() { Role::Error } else { Role::Queued };
         rows.push((upload(it, width), role));
     }

@@ -1,4 +1,4 @@
-//! What the screen says where there are no messages: above the first one, and while no conversation
+//! The texts for a screen with no messages: above the first one, and while no conversation
 //! is open.
 
 use super::Painter;
@@ -14,7 +14,7 @@ use rustchat_chat::rows::RoomRole;
 impl Painter<'_> {
     /// The text above the first message.
     pub(super) fn start(&self, chat: &Chat) -> String {
-        if let Some(thread) = &chat.thread {
+        if let Some(thread) = &chat.viewport.thread {
             let text =
                 if thread.is_loading { "Loading the thread …" } else { "Start of the thread" };
             return text.to_owned();
@@ -26,8 +26,8 @@ impl Painter<'_> {
         let is_cut = chat
             .room
             .as_ref()
-            .is_some_and(|room| (Seq::FIRST..chat.first()).contains(&Seq(room.info.since)));
-        if chat.is_joined() && (is_cut || chat.removed_upto > Seq::ZERO) {
+            .is_some_and(|room| (Seq::FIRST..chat.first()).contains(&room.info.since));
+        if chat.is_joined() && (is_cut || chat.paging.removed_upto > Seq::ZERO) {
             return "Earlier messages are no longer kept".to_owned();
         }
         if let Some(room) = &chat.room {
@@ -59,7 +59,7 @@ impl Painter<'_> {
 
     pub(super) fn welcome(&self, buf: &mut Buffer, area: Rect) {
         let model = self.model;
-        let unread = model.unread();
+        let unread = model.chats.unread();
         let second = match model.network.outage {
             Some(Outage::Looking) if model.network.node_id.is_none() => "Looking for a server …",
             Some(Outage::Silence) if model.network.node_id.is_none() => {
@@ -91,7 +91,7 @@ impl Painter<'_> {
         let model = self.model;
         let with = model.chats.iter().filter(|c| c.alerts() > 0).count();
         let others: u64 = model.chats.iter().filter(|c| !c.is_muted()).map(Chat::unread).sum();
-        match (model.unread(), with, model.chats.len()) {
+        match (model.chats.unread(), with, model.chats.len()) {
             (0, _, 0) if model.network.node_id.is_none() => format!("Welcome, {}.", model.name),
             (0, _, 0) => format!("Welcome, {}. No messages yet.", model.name),
             (0, _, _) if others > 0 => format!("{others} unread in rooms: press Tab to read them"),
@@ -111,7 +111,7 @@ impl Painter<'_> {
         let mut lines: Vec<String> = invitations
             .map(|chat| format!("You are invited to {0}: /join {0} accepts", chat.title))
             .collect();
-        let offers = self.model.offers.iter().flatten();
+        let offers = self.model.navigation.offers.iter().flatten();
         let mut rooms = offers.map(|room| format!("  {}  {}", room.name, room.detail)).peekable();
         if self.model.chats.is_empty() && rooms.peek().is_some() {
             lines.push("These rooms are open to you. F2 chooses one:".to_owned());

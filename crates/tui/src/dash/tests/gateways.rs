@@ -1,14 +1,14 @@
 //! The gateways, on the dashboard.
 
 use super::{answer, at, healthy, screen};
-use crate::dash::model::Model;
-use crate::dash::update::{Msg, update};
+use crate::dash::model::Dashboard;
+use crate::dash::update::{DashMsg, update};
 use crate::dash::view::plain;
 use rustchat_wire::code::GatewayKind;
-use rustchat_wire::status_details::{GatewayProblem, GatewayStatus};
+use rustchat_wire::status::{GatewayProblem, GatewayStatus};
 
 /// All gateways of all servers have these problems.
-fn with_problems(texts: &[String]) -> Model {
+fn with_problems(texts: &[String]) -> Dashboard {
     let problem =
         |text: &String| GatewayProblem { cause: "certificate_unusable".into(), text: text.clone() };
     let gateway = |kind: GatewayKind| GatewayStatus {
@@ -25,14 +25,14 @@ fn with_problems(texts: &[String]) -> Model {
             status.reasons.push("gateway_unusable".to_owned());
         }
         let mut row = answer(status);
-        row.details.gateways = GatewayKind::ALL.map(gateway).into();
-        update(&mut model, Msg::Answer(Box::new(row)));
+        row.status.as_mut().unwrap().gateways = GatewayKind::ALL.map(gateway).into();
+        update(&mut model, DashMsg::Answer(Box::new(row)));
     }
     model
 }
 
 #[track_caller]
-fn assert_shows(model: &Model, texts: &[&str]) {
+fn assert_shows(model: &Dashboard, texts: &[&str]) {
     let shown = screen(model, 80, 24);
     for text in texts {
         assert!(shown.contains(text), "{text} is not in\n{shown}");

@@ -1,13 +1,13 @@
 //! Every key in the help has an effect, and changes need a confirmation.
 
 use super::*;
-use crate::dash::admin::{Action, Dialog, consequence};
+use crate::dash::admin::{ClusterAction, Dialog, consequence};
 use crate::dash::effect::Play;
-use crate::dash::keys::{KEYS, When};
+use crate::dash::keys::{KEYS, KeyCondition};
 use crate::dash::model::Replay;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-fn press(model: &mut Model, name: &str) -> Vec<Effect> {
+fn press(model: &mut Dashboard, name: &str) -> Vec<DashEffect> {
     let code = match name {
         "Enter" => KeyCode::Enter,
         "Esc" => KeyCode::Esc,
@@ -17,21 +17,21 @@ fn press(model: &mut Model, name: &str) -> Vec<Effect> {
         "→" => KeyCode::Right,
         name => KeyCode::Char(name.chars().next().unwrap()),
     };
-    update(model, Msg::Key(KeyEvent::new(code, KeyModifiers::NONE)))
+    update(model, DashMsg::Key(KeyEvent::new(code, KeyModifiers::NONE)))
 }
 
-pub(super) fn type_in(model: &mut Model, text: &str) -> Vec<Effect> {
+pub(super) fn type_in(model: &mut Dashboard, text: &str) -> Vec<DashEffect> {
     text.chars().flat_map(|c| press(model, &c.to_string())).collect()
 }
 
 /// A dashboard on which every key has an effect.
-fn busy() -> Model {
+fn busy() -> Dashboard {
     let mut model = electing();
     model.admin = true;
     model.replay = Some(Replay { at: 3, of: 9, paused: false });
     model.settings.filter = "n".into();
-    model.settings.wide = true;
-    model.settings.shift = 8;
+    model.settings.table.wide = true;
+    model.settings.table.shift = 8;
     model.settings.view = crate::dash::settings::View::Sessions;
     type_in(&mut model, "j");
     model
@@ -43,7 +43,7 @@ fn every_key_in_the_help_does_something_that_is_seen() {
     press(&mut model, "?");
     let help = screen(&model, 120, 40);
     for (keys, what, when) in KEYS {
-        assert_eq!(help.contains(what), when != When::Sharded, "{what:?} in\n{help}");
+        assert_eq!(help.contains(what), when != KeyCondition::Sharded, "{what:?} in\n{help}");
         for key in keys {
             let mut model = busy();
             // Start from a state that this key changes.
@@ -62,7 +62,7 @@ fn every_key_in_the_help_does_something_that_is_seen() {
             if *key == "!" {
                 // One node has no problems.
                 let mut healthy = status(3, "follower", 42, Some(2));
-                healthy.links = vec![1, 2];
+                healthy.links = vec![NodeId(1), NodeId(2)];
                 tell(&mut model, healthy);
             }
             let before = model.settings.clone();
@@ -90,10 +90,10 @@ fn only_useful_keys_are_in_the_help() {
 
 #[test]
 fn keys_that_quit_and_keys_that_do_not() {
-    assert_eq!(press(&mut healthy(), "q"), [Effect::Quit]);
+    assert_eq!(press(&mut healthy(), "q"), [DashEffect::Quit]);
     for c in ['c', 'd'] {
         let key = KeyEvent::new(KeyCode::Char(c), KeyModifiers::CONTROL);
-        assert_eq!(update(&mut healthy(), Msg::Key(key)), [Effect::Quit]);
+        assert_eq!(update(&mut healthy(), DashMsg::Key(key)), [DashEffect::Quit]);
     }
     let mut model = healthy();
     assert_eq!(press(&mut model, "Esc"), []);
@@ -121,7 +121,7 @@ fn a_frozen_screen_ignores_new_answers() {
     let mut model = healthy();
     press(&mut model, "f");
     let before = row(&model, 2);
-    update(&mut model, Msg::Now(NOW + 3000));
+    update(&mut model, DashMsg::Now(NOW + 3000));
     tell(&mut model, status(2, "candidate", 50, None));
     assert_eq!(row(&model, 2), before);
     assert!(screen(&model, 80, 24).contains("FROZEN 3.0s"));
@@ -151,10 +151,10 @@ fn a_change_shows_the_quorum_and_needs_the_name_typed() {
     assert_eq!(press(&mut model, "Enter"), [], "nothing is typed");
     type_in(&mut model, "n1");
     assert_eq!(press(&mut model, "Enter"), [], "another name");
-    update(&mut model, Msg::Key(KeyEvent::new(KeyCode::Backspace, KeyModifiers::NONE)));
+    update(&mut model, DashMsg::Key(KeyEvent::new(KeyCode::Backspace, KeyModifiers::NONE)));
     type_in(&mut model, "2");
-    assert_eq!(press(&mut model, "Enter"), [Effect::Act(Action::Remove(NodeId(2)))]);
-    update(&mut model, Msg::Acted(Err("it would lose the quorum".into())));
+    assert_eq!(press(&mut model, "Enter"), [DashEffect::Act(ClusterAction::Remove(NodeId(2)))]);
+    update(&mut model, DashMsg::Notice(Err("it would lose the quorum".into())));
     assert!(screen(&model, 80, 24).contains("it would lose the quorum"));
     type_in(&mut model, "T");
     press(&mut model, "Esc");
@@ -169,12 +169,16 @@ fn the_quorum_after_a_change() {
         let lines = consequence(&model.state, action).into_iter().map(|(text, _)| text);
         lines.collect::<Vec<_>>().join(" ")
     };
-    let lost = then(Action::Remove(NodeId(2)));
+    let lost = then(ClusterAction::Remove(NodeId(2)));
     assert!(lost.contains("then: 2 of 2 needed, 1 live, NO QUORUM"), "{lost}");
-    assert!(then(Action::Remove(NodeId(3))).contains("then: 2 of 2 needed, 2 live, can lose 0"));
-    assert!(then(Action::Remove(NodeId(3))).contains("n3 does not answer"));
-    assert!(then(Action::Drain(NodeId(2))).contains("then: 2 of 3 needed, 2 live, can lose 0"));
-    assert!(then(Action::Promote(NodeId(2))).contains("then: 3 of 4 needed"));
+    assert!(
+        then(ClusterAction::Remove(NodeId(3))).contains("then: 2 of 2 needed, 2 live, can lose 0")
+    );
+    assert!(then(ClusterAction::Remove(NodeId(3))).contains("n3 does not answer"));
+    assert!(
+        then(ClusterAction::Drain(NodeId(2))).contains("then: 2 of 3 needed, 2 live, can lose 0")
+    );
+    assert!(then(ClusterAction::Promote(NodeId(2))).contains("then: 3 of 4 needed"));
 }
 
 #[test]
@@ -187,21 +191,21 @@ fn a_drained_node_offers_undrain_and_the_leader_no_transfer() {
     drained.draining = true;
     tell(&mut model, drained);
     type_in(&mut model, "jD");
-    assert_eq!(model.settings.dialog, Some(Dialog::new(Action::Undrain(NodeId(2)))));
+    assert_eq!(model.settings.dialog, Some(Dialog::new(ClusterAction::Undrain(NodeId(2)))));
 }
 
 #[test]
 fn the_recording_is_played_by_keys() {
     let mut model = busy();
     for (key, play) in [("Space", Play::Toggle), ("←", Play::Back), ("→", Play::Forward)] {
-        assert_eq!(press(&mut model, key), [Effect::Play(play)]);
+        assert_eq!(press(&mut model, key), [DashEffect::Play(play)]);
     }
 }
 
 #[test]
 fn views_details_and_every_event() {
     let mut model = electing();
-    let shows = |model: &Model, parts: &[&str]| {
+    let shows = |model: &Dashboard, parts: &[&str]| {
         let text = screen(model, 120, 40);
         for part in parts {
             assert!(text.contains(part), "{part:?} is not in\n{text}");

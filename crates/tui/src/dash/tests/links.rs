@@ -1,7 +1,7 @@
 //! Links to other clusters, on the dashboard.
 
 use super::{NOW, at, healthy, screen, tell};
-use crate::dash::model::Model;
+use crate::dash::model::Dashboard;
 use crate::dash::view;
 use rustchat_chat::ids::ClusterId;
 use rustchat_wire::code::LinkTrust;
@@ -25,7 +25,7 @@ fn link(n: u8, name: &str, trust: &str, line: &str) -> LinkView {
 }
 
 /// n1 leads, and the nodes report these clusters.
-fn linked(clusters: &[LinkView]) -> Model {
+fn linked(clusters: &[LinkView]) -> Dashboard {
     let mut model = healthy();
     for node_id in 1..=3 {
         let mut status = at(60, node_id, if node_id == 1 { "leader" } else { "follower" }, 41);

@@ -9,15 +9,15 @@ mod screens;
 mod shards;
 
 use super::cluster::ClusterView;
-use super::effect::Effect;
-use super::model::Model;
-use super::update::{Msg, update};
+use super::effect::DashEffect;
+use super::model::Dashboard;
+use super::update::{DashMsg, update};
 use super::view;
 use crate::theme::Theme;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use rustchat_chat::ids::{ClusterId, NodeId};
-use rustchat_report::{FailureCause, NodeReport};
+use rustchat_chat::ids::{ClusterId, LogIndex, NodeId, RaftId};
+use rustchat_report::{Failure, FailureCause, NodeReport};
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::status::{Elections, Event, LastLeader, Load, MemberView, PeerView, Status};
 use std::time::Duration;
@@ -30,20 +30,30 @@ fn address(node_id: u32) -> String {
 }
 
 fn server(node_id: u32) -> ServerAddress {
-    ServerAddress { seat: node_id, host: format!("127.0.0.{node_id}"), client: 7101, peer: 7201 }
+    ServerAddress {
+        node_id: NodeId(node_id),
+        host: format!("127.0.0.{node_id}"),
+        client: 7101,
+        peer: 7201,
+    }
 }
 
 fn member(node_id: u32) -> MemberView {
-    MemberView { raft_id: node_id.into(), server: server(node_id), voter: true, held: false }
+    MemberView {
+        raft_id: RaftId(node_id.into()),
+        server: server(node_id),
+        voter: true,
+        held: false,
+    }
 }
 
 fn peer(node_id: u32, leads: bool) -> PeerView {
     PeerView {
-        seat: node_id,
+        node_id: NodeId(node_id),
         live: true,
         heard_ms: Some(120),
         round_trip_us: Some(400),
-        matched: leads.then_some(88_410),
+        matched: leads.then_some(LogIndex(88_410)),
         refusal: String::new(),
     }
 }
@@ -51,15 +61,15 @@ fn peer(node_id: u32, leads: bool) -> PeerView {
 fn status(node_id: u32, role: &str, term: u64, leader: Option<u32>) -> Status {
     let leads = role == "leader";
     Status {
-        seat: node_id,
+        node_id: NodeId(node_id),
         role: role.into(),
         term,
-        vote: leader,
-        leader,
+        vote: leader.map(NodeId),
+        leader: leader.map(NodeId),
         last_term: term,
-        last_index: 88_412,
-        commit: 88_410,
-        applied: 88_410,
+        last_index: LogIndex(88_412),
+        commit: LogIndex(88_410),
+        applied: LogIndex(88_410),
         sessions: 210 + node_id,
         cluster: ClusterId([0x7f; 16]),
         cluster_name: "west".into(),
@@ -67,14 +77,14 @@ fn status(node_id: u32, role: &str, term: u64, leader: Option<u32>) -> Status {
         servers: (1..=3).map(server).collect(),
         members: (1..=3).map(member).collect(),
         peers: (1..=3).filter(|other| *other != node_id).map(|other| peer(other, leads)).collect(),
-        links: (1..=3).filter(|other| *other != node_id).collect(),
-        raft_id: node_id.into(),
+        links: (1..=3).filter(|other| *other != node_id).map(NodeId).collect(),
+        raft_id: RaftId(node_id.into()),
         voters: 3,
         live: 3,
         store: "embedded".into(),
         version: "0.1.0".into(),
         build: "ab12cd34".into(),
-        snapshot_index: 80_000,
+        snapshot_index: LogIndex(80_000),
         heartbeat_age_ms: (!leads).then_some(230),
         quorum_ack_age_ms: leads.then_some(90),
         resident_bytes: 96 << 20,
@@ -97,10 +107,10 @@ fn event(node_id: u32, at_ms: u64, term: u64, kind: &str, peer: Option<u32>, cau
     Event {
         id: at_ms * 1000 + u64::from(node_id),
         at_ms,
-        seat: node_id,
+        node_id: NodeId(node_id),
         term,
         kind: kind.into(),
-        peer,
+        peer: peer.map(NodeId),
         cause: cause.into(),
         ..Event::default()
     }
@@ -114,8 +124,8 @@ fn answered(mut event: Event, granted: bool, took_ms: u64) -> Event {
 
 fn answer(status: Status) -> NodeReport {
     NodeReport {
-        addr: address(status.seat),
-        node_id: Some(status.node_id()),
+        addr: address(status.node_id.0),
+        node_id: Some(status.node_id),
         status: Some(Box::new(status)),
         round_trip: Some(Duration::from_micros(500)),
         skew_ms: Some(0),
@@ -123,14 +133,14 @@ fn answer(status: Status) -> NodeReport {
     }
 }
 
-fn tell(model: &mut Model, status: Status) -> Vec<Effect> {
-    update(model, Msg::Answer(Box::new(answer(status))))
+fn tell(model: &mut Dashboard, status: Status) -> Vec<DashEffect> {
+    update(model, DashMsg::Answer(Box::new(answer(status))))
 }
 
-fn fail(model: &mut Model, node_id: u32, cause: FailureCause) -> Vec<Effect> {
-    let error = Some((cause, "Connection refused".to_owned()));
+fn fail(model: &mut Dashboard, node_id: u32, cause: FailureCause) -> Vec<DashEffect> {
+    let error = Some(Failure { cause, text: "Connection refused".to_owned() });
     let row = NodeReport { addr: address(node_id), error, ..NodeReport::default() };
-    update(model, Msg::Answer(Box::new(row)))
+    update(model, DashMsg::Answer(Box::new(row)))
 }
 
 /// The status of a node of the healthy cluster at a given second. Its counters keep growing.
@@ -149,11 +159,11 @@ fn at(second: u64, node_id: u32, role: &str, term: u64) -> Status {
 }
 
 /// A cluster that n1 has led for twelve minutes, observed for one minute until `NOW`.
-fn healthy() -> Model {
-    let mut model = Model::new(vec![address(1)], NOW - 60_000);
-    update(&mut model, Msg::Poll(NOW - 60_000));
+fn healthy() -> Dashboard {
+    let mut model = Dashboard::new(vec![address(1)], NOW - 60_000);
+    update(&mut model, DashMsg::Poll(NOW - 60_000));
     for second in 0..=60 {
-        update(&mut model, Msg::Now(NOW - 60_000 + second * 1000));
+        update(&mut model, DashMsg::Now(NOW - 60_000 + second * 1000));
         for node_id in 1..=3 {
             let role = if node_id == 1 { "leader" } else { "follower" };
             let mut status = at(second, node_id, role, 41);
@@ -190,10 +200,10 @@ fn born(node_id: u32) -> Vec<Event> {
 }
 
 /// n1 was killed two seconds ago; n2 campaigns.
-fn electing() -> Model {
+fn electing() -> Dashboard {
     let mut model = healthy();
     for second in 1..=2 {
-        update(&mut model, Msg::Now(NOW + second * 1000));
+        update(&mut model, DashMsg::Now(NOW + second * 1000));
         fail(&mut model, 1, FailureCause::Refused);
         for node_id in 2..=3 {
             let (role, term) = match (second, node_id) {
@@ -205,12 +215,12 @@ fn electing() -> Model {
             status.heartbeat_age_ms = Some(second * 1000);
             status.leader = None;
             status.live = 2;
-            status.links = vec![5 - node_id];
-            if let Some(dead) = status.peers.iter_mut().find(|p| p.seat == 1) {
+            status.links = vec![NodeId(5 - node_id)];
+            if let Some(dead) = status.peers.iter_mut().find(|p| p.node_id == NodeId(1)) {
                 dead.live = false;
                 dead.heard_ms = Some(second * 1000 + 90);
             }
-            status.vote = if second == 1 { Some(1) } else { Some(2) };
+            status.vote = if second == 1 { Some(NodeId(1)) } else { Some(NodeId(2)) };
             status.reasons = vec!["no_leader".into()];
             if node_id == 3 {
                 status.reasons.push("slow_disk".into());
@@ -218,7 +228,7 @@ fn electing() -> Model {
             }
             status.elections.leaderless_ms = Some(second * 1000);
             status.elections.last_leader = Some(LastLeader {
-                seat: 1,
+                node_id: NodeId(1),
                 term: 41,
                 lost_at_ms: NOW,
                 cause: "connection_lost".into(),
@@ -249,10 +259,10 @@ fn lost(node_id: u32) -> Vec<Event> {
 }
 
 /// n2 stopped answering 41 s ago and n1 was killed 6 s ago: only n3 is left.
-fn no_quorum() -> Model {
+fn no_quorum() -> Dashboard {
     let mut model = healthy();
     for second in 1..=41 {
-        update(&mut model, Msg::Now(NOW + second * 1000));
+        update(&mut model, DashMsg::Now(NOW + second * 1000));
         fail(&mut model, 2, FailureCause::Timeout);
         let killed = second >= 36;
         if killed {
@@ -270,7 +280,7 @@ fn no_quorum() -> Model {
             status.links = vec![];
         }
         for peer in &mut status.peers {
-            let silent = if peer.seat == 2 { second } else { second.saturating_sub(35) };
+            let silent = if peer.node_id == NodeId(2) { second } else { second.saturating_sub(35) };
             peer.live = silent == 0;
             peer.heard_ms = Some(silent * 1000 + 100);
         }
@@ -285,20 +295,20 @@ fn no_quorum() -> Model {
 }
 
 /// n1 and n3 lead in the same term, and n2 follows one of them.
-fn split() -> Model {
+fn split() -> Dashboard {
     let mut model = healthy();
-    update(&mut model, Msg::Now(NOW + 1000));
+    update(&mut model, DashMsg::Now(NOW + 1000));
     tell(&mut model, at(61, 1, "leader", 41));
     tell(&mut model, at(61, 2, "follower", 41));
     let mut other = at(61, 3, "leader", 41);
-    other.leader = Some(3);
-    other.vote = Some(3);
+    other.leader = Some(NodeId(3));
+    other.vote = Some(NodeId(3));
     tell(&mut model, other);
     model
 }
 
 /// The screen as text.
-fn screen(model: &Model, width: u16, height: u16) -> String {
+fn screen(model: &Dashboard, width: u16, height: u16) -> String {
     let theme = Theme::choose(Some("dark"), |_| None).unwrap();
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
     terminal.draw(|frame| view::draw(model, &theme, frame)).unwrap();
@@ -310,7 +320,7 @@ fn screen(model: &Model, width: u16, height: u16) -> String {
     lines.collect()
 }
 
-fn row(model: &Model, node_id: u32) -> String {
+fn row(model: &Dashboard, node_id: u32) -> String {
     let text = screen(model, 120, 40);
     let found = text.lines().find(|line| {
         line.starts_with([' ', '>']) && line[1..].starts_with(&format!("n{node_id} "))
@@ -318,6 +328,6 @@ fn row(model: &Model, node_id: u32) -> String {
     found.unwrap_or_else(|| panic!("no n{node_id} in\n{text}")).to_owned()
 }
 
-fn state(model: &Model) -> &ClusterView {
+fn state(model: &Dashboard) -> &ClusterView {
     &model.state
 }

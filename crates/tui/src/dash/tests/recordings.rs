@@ -18,7 +18,8 @@ fn recording() -> Vec<Round> {
                 (0..5, 1) => ("leader", 41, Some(1)),
                 (0..5, _) => ("follower", 41, Some(1)),
                 (5.., 1) => {
-                    let error = Some((FailureCause::Refused, "refused".to_owned()));
+                    let error =
+                        Some(Failure { cause: FailureCause::Refused, text: "refused".to_owned() });
                     rows.push(NodeReport { addr: address(1), error, ..NodeReport::default() });
                     continue;
                 }
@@ -92,7 +93,7 @@ fn the_player_steps_forward_and_back() {
     let mut player = Player::new(recording());
     let mut model = player.model();
     player.finish(&mut model);
-    let below = |model: &Model| screen(model, 120, 40).lines().skip(1).collect::<String>();
+    let below = |model: &Dashboard| screen(model, 120, 40).lines().skip(1).collect::<String>();
     let end = below(&model);
     for _ in 0..3 {
         player.play(&mut model, Play::Back);

@@ -8,10 +8,10 @@ use rustchat_report::judge::Verdict;
 
 #[test]
 fn members_are_learned_and_asked_at_once() {
-    let mut model = Model::new(vec![address(1)], NOW);
-    assert_eq!(update(&mut model, Msg::Poll(NOW)), [Effect::Ask(address(1), 0)]);
+    let mut model = Dashboard::new(vec![address(1)], NOW);
+    assert_eq!(update(&mut model, DashMsg::Poll(NOW)), [DashEffect::Ask(address(1), 0)]);
     let asks = tell(&mut model, status(1, "leader", 41, Some(1)));
-    assert_eq!(asks, [Effect::Ask(address(2), 0), Effect::Ask(address(3), 0)]);
+    assert_eq!(asks, [DashEffect::Ask(address(2), 0), DashEffect::Ask(address(3), 0)]);
 }
 
 #[test]
@@ -33,11 +33,11 @@ fn roles_that_lasted_milliseconds_are_shown_for_a_moment_each_and_in_order() {
     elected.events = vec![event(2, NOW + 2004, 42, "elected", None, "connection_lost")];
     // The candidate reported these events before it won.
     let begin = NOW + 2100;
-    update(&mut model, Msg::Now(begin));
+    update(&mut model, DashMsg::Now(begin));
     assert!(row(&model, 2).contains("PRECANDIDATE"), "{}", row(&model, 2));
     tell(&mut model, elected);
-    let role = |model: &mut Model, ms| {
-        update(model, Msg::Now(begin + ms));
+    let role = |model: &mut Dashboard, ms| {
+        update(model, DashMsg::Now(begin + ms));
         row(model, 2).split_whitespace().nth(1).unwrap().to_owned()
     };
     assert_eq!(role(&mut model, TRANSIENT_ROLE_MS / 2), "PRECANDIDATE");
@@ -46,7 +46,7 @@ fn roles_that_lasted_milliseconds_are_shown_for_a_moment_each_and_in_order() {
 
     // Everything happens between two answers.
     let mut model = healthy();
-    update(&mut model, Msg::Now(NOW + 400));
+    update(&mut model, DashMsg::Now(NOW + 400));
     let mut elected = status(2, "leader", 42, Some(2));
     elected.events = vec![
         event(2, NOW + 389, 42, "timeout", None, "connection_lost"),
@@ -59,7 +59,7 @@ fn roles_that_lasted_milliseconds_are_shown_for_a_moment_each_and_in_order() {
     let begin = NOW + 400;
     let mut seen = Vec::new();
     for ms in (0..=1200).step_by(200) {
-        update(&mut model, Msg::Now(begin + ms));
+        update(&mut model, DashMsg::Now(begin + ms));
         let role = row(&model, 2).split_whitespace().nth(1).unwrap().to_owned();
         if seen.last() != Some(&role) {
             seen.push(role);
@@ -70,8 +70,8 @@ fn roles_that_lasted_milliseconds_are_shown_for_a_moment_each_and_in_order() {
 
 #[test]
 fn events_from_before_the_start_are_not_replayed() {
-    let mut model = Model::new(vec![address(1)], NOW);
-    update(&mut model, Msg::Poll(NOW));
+    let mut model = Dashboard::new(vec![address(1)], NOW);
+    update(&mut model, DashMsg::Poll(NOW));
     let mut leader = status(1, "leader", 41, Some(1));
     leader.events = born(1);
     tell(&mut model, leader);
@@ -81,14 +81,14 @@ fn events_from_before_the_start_are_not_replayed() {
 #[test]
 fn polls_do_not_overlap_and_speed_up_without_a_leader() {
     let mut model = healthy();
-    update(&mut model, Msg::Poll(NOW + 500));
+    update(&mut model, DashMsg::Poll(NOW + 500));
     assert!(state(&model).nodes.iter().all(|node| node.asking));
-    assert_eq!(update(&mut model, Msg::Poll(NOW + 5000)), [], "none has answered");
+    assert_eq!(update(&mut model, DashMsg::Poll(NOW + 5000)), [], "none has answered");
     tell(&mut model, at(61, 2, "follower", 41));
     tell(&mut model, at(61, 3, "follower", 41));
     fail(&mut model, 1, FailureCause::Refused);
     assert!(state(&model).judgement.leader.is_none());
-    let asked = |model: &mut Model, ms| update(model, Msg::Poll(NOW + 5000 + ms)).len();
+    let asked = |model: &mut Dashboard, ms| update(model, DashMsg::Poll(NOW + 5000 + ms)).len();
     assert_eq!(asked(&mut model, 50), 3, "it was long ago");
     for node_id in [2, 3] {
         tell(&mut model, at(61, node_id, "follower", 41));
@@ -100,28 +100,28 @@ fn polls_do_not_overlap_and_speed_up_without_a_leader() {
 #[test]
 fn only_new_events_are_asked_for() {
     let mut model = healthy();
-    let asks = update(&mut model, Msg::Poll(NOW + 1000));
+    let asks = update(&mut model, DashMsg::Poll(NOW + 1000));
     let last = born(1).last().unwrap().id;
-    assert!(asks.contains(&Effect::Ask(address(1), last)), "{asks:?}");
+    assert!(asks.contains(&DashEffect::Ask(address(1), last)), "{asks:?}");
 }
 
 #[test]
 fn a_stale_answer_is_not_shown_as_current() {
     let mut model = healthy();
-    update(&mut model, Msg::Now(NOW + 2600));
+    update(&mut model, DashMsg::Now(NOW + 2600));
     assert_eq!(verdict(&model), Verdict::Unreachable);
     assert!(row(&model, 1).contains("NO ANSWER"), "{}", row(&model, 1));
 }
 
 #[test]
 fn a_node_under_two_names_is_one_row() {
-    let mut model = Model::new(vec!["localhost:7101".into(), address(2)], NOW);
-    update(&mut model, Msg::Poll(NOW));
+    let mut model = Dashboard::new(vec!["localhost:7101".into(), address(2)], NOW);
+    update(&mut model, DashMsg::Poll(NOW));
     tell(&mut model, status(2, "follower", 41, Some(1)));
     assert_eq!(state(&model).nodes.len(), 4, "n1 may be localhost, nobody knows yet");
     let first =
         NodeReport { addr: "localhost:7101".into(), ..answer(status(1, "leader", 41, Some(1))) };
-    update(&mut model, Msg::Answer(Box::new(first)));
+    update(&mut model, DashMsg::Answer(Box::new(first)));
     let names: Vec<_> = state(&model).nodes.iter().map(|n| n.row.addr.as_str()).collect();
     assert_eq!(names, ["localhost:7101", "127.0.0.2:7101", "127.0.0.3:7101"]);
 }
@@ -130,14 +130,14 @@ fn a_node_under_two_names_is_one_row() {
 fn rates_come_from_two_answers_and_a_restart_gives_none() {
     let model = healthy();
     let node = &state(&model).nodes[1];
-    assert_eq!(node.cpu, Some(40), "40 ms of a second");
-    assert!(node.rate.is_some_and(|rate| rate > 0), "{node:?}");
+    assert_eq!(node.rates.cpu, Some(40), "40 ms of a second");
+    assert!(node.rates.entries.is_some_and(|rate| rate > 0), "{node:?}");
     let mut model = model;
     let mut young = at(61, 2, "follower", 41);
     young.uptime_ms = 100;
     tell(&mut model, young);
-    update(&mut model, Msg::Now(NOW + 1000));
-    assert_eq!(state(&model).nodes[1].cpu, None);
+    update(&mut model, DashMsg::Now(NOW + 1000));
+    assert_eq!(state(&model).nodes[1].rates.cpu, None);
 }
 
 #[test]
@@ -161,8 +161,8 @@ fn a_node_that_waits_for_its_database_is_shown_with_its_cause() {
 fn the_last_contact_is_kept_when_peers_stop_reporting_it() {
     let mut model = electing();
     let mut cut = status(2, "follower", 42, None);
-    cut.peers[0] = PeerView { seat: 1, ..PeerView::default() };
-    update(&mut model, Msg::Now(NOW + 4000));
+    cut.peers[0] = PeerView { node_id: NodeId(1), ..PeerView::default() };
+    update(&mut model, DashMsg::Now(NOW + 4000));
     tell(&mut model, cut);
     assert!(row(&model, 1).contains("conn_refused, seen by n2 4.0s ago"), "{}", row(&model, 1));
 }
@@ -184,7 +184,7 @@ fn an_old_leader_beside_a_new_one_is_called_stale() {
 #[test]
 fn a_long_election_shows_what_blocks_it() {
     let mut model = electing();
-    update(&mut model, Msg::Now(NOW + 9000));
+    update(&mut model, DashMsg::Now(NOW + 9000));
     for node_id in 2..=3 {
         let mut waiting = status(node_id, "follower", 43, None);
         waiting.elections.leaderless_ms = Some(9000);
@@ -202,12 +202,12 @@ fn a_long_election_shows_what_blocks_it() {
 
 #[test]
 fn a_total_outage_shows_every_error() {
-    let mut model = Model::new(vec![address(1), address(2)], NOW);
-    update(&mut model, Msg::Poll(NOW));
+    let mut model = Dashboard::new(vec![address(1), address(2)], NOW);
+    update(&mut model, DashMsg::Poll(NOW));
     assert!(screen(&model, 80, 24).contains("ASKING"));
     fail(&mut model, 1, FailureCause::Refused);
     fail(&mut model, 2, FailureCause::Timeout);
-    update(&mut model, Msg::Now(NOW + 3000));
+    update(&mut model, DashMsg::Now(NOW + 3000));
     let text = screen(&model, 160, 24);
     assert!(text.contains("NO DATA"), "{text}");
     assert!(text.contains("127.0.0.1:7101 (conn_refused), 127.0.0.2:7101 (timeout)"), "{text}");
@@ -238,19 +238,19 @@ fn narrow_screens_keep_the_diagnostic_columns() {
 
 #[test]
 fn the_marked_node_stays_visible_when_not_all_fit() {
-    let mut model = Model::new((1..=9).map(address).collect(), NOW);
-    update(&mut model, Msg::Poll(NOW));
+    let mut model = Dashboard::new((1..=9).map(address).collect(), NOW);
+    update(&mut model, DashMsg::Poll(NOW));
     for node_id in 1..=9 {
         let mut status =
             status(node_id, if node_id == 1 { "leader" } else { "follower" }, 41, Some(1));
         status.servers = (1..=9).map(server).collect();
         status.members = (1..=9).map(member).collect();
-        status.links = (1..=9).filter(|other| *other != node_id).collect();
+        status.links = (1..=9).filter(|other| *other != node_id).map(NodeId).collect();
         status.voters = 9;
         status.live = 9;
         tell(&mut model, status);
     }
-    update(&mut model, Msg::Now(NOW + 10));
+    update(&mut model, DashMsg::Now(NOW + 10));
     assert_eq!(verdict(&model), Verdict::Healthy);
     for node_id in 1..=9 {
         let text = screen(&model, 80, 9);
@@ -270,19 +270,19 @@ fn every_size_is_drawn_and_hostile_names_stay_text() {
     hostile.cluster_name = "\x1b[2J\u{202e}日本".repeat(20);
     hostile.store = "\u{9b}31m".into();
     hostile.why = "\x1b[31m".repeat(9);
-    hostile.last_index = u64::MAX;
-    hostile.commit = u64::MAX;
-    hostile.applied = u64::MAX;
+    hostile.last_index = LogIndex::MAX;
+    hostile.commit = LogIndex::MAX;
+    hostile.applied = LogIndex::MAX;
     hostile.events = vec![event(2, u64::MAX / 2000, u64::MAX, "\x1b[2J", Some(u32::MAX), "\x07")];
     hostile.events.extend(
         ["prevote", "elected", "lost_leader", "vote_asked", "new_leader"]
             .map(|kind| event(2, NOW, u64::MAX, kind, None, "\x1b[31m")),
     );
     tell(&mut model, hostile);
-    let error = Some((FailureCause::Other, "\x1b[31m".to_owned()));
+    let error = Some(Failure { cause: FailureCause::Other, text: "\x1b[31m".to_owned() });
     update(
         &mut model,
-        Msg::Answer(Box::new(NodeReport { addr: address(3), error, ..NodeReport::default() })),
+        DashMsg::Answer(Box::new(NodeReport { addr: address(3), error, ..NodeReport::default() })),
     );
     for view in ["1", "2", "3", "4", "5", "?", "w"] {
         keys::type_in(&mut model, view);

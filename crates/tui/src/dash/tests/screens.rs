@@ -1,11 +1,11 @@
 //! Expected screens for each state of the cluster, at two sizes.
 
 use super::{NOW, electing, healthy, no_quorum, screen, split};
-use crate::dash::model::Model;
-use crate::dash::update::{Msg, update};
+use crate::dash::model::Dashboard;
+use crate::dash::update::{DashMsg, update};
 
 #[track_caller]
-fn check(model: &Model, at_80: &str, at_120: &str) {
+fn check(model: &Dashboard, at_80: &str, at_120: &str) {
     let shown = [screen(model, 80, 24), screen(model, 120, 40)];
     assert!(shown == [&at_80[1..], &at_120[1..]], "\n{}", shown.concat());
 }
@@ -19,7 +19,7 @@ fn all_is_well() {
 fn the_leader_is_dead_and_another_one_campaigns() {
     let mut model = electing();
     // By now, the short-lived roles are no longer shown.
-    update(&mut model, Msg::Now(NOW + 2450));
+    update(&mut model, DashMsg::Now(NOW + 2450));
     check(&model, ELECTING_80, ELECTING_120);
 }
 

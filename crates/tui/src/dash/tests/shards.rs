@@ -2,14 +2,14 @@
 
 use super::keys::type_in;
 use super::{at, healthy, screen, tell};
-use crate::dash::admin::{Action, consequence};
-use crate::dash::model::Model;
+use crate::dash::admin::{ClusterAction, consequence};
+use crate::dash::model::Dashboard;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::shards::Slots;
-use rustchat_wire::shard_status::ShardStatus;
+use rustchat_wire::status::ShardStatus;
 
 /// n3 has an empty disk.
-fn repairing() -> Model {
+fn repairing() -> Dashboard {
     let mut model = healthy();
     let mut shards = ShardStatus::example(2, &["012", "013", "23"]);
     let third = &mut shards.servers[2];
@@ -51,7 +51,7 @@ fn a_small_screen_has_the_summary_and_a_view_with_the_servers() {
 fn the_confirmation_of_a_drain_warns_of_a_last_copy() {
     let model = repairing();
     let warns = |node_id| {
-        consequence(&model.state, Action::Drain(NodeId(node_id))).iter().any(|line| line.1)
+        consequence(&model.state, ClusterAction::Drain(NodeId(node_id))).iter().any(|line| line.1)
     };
     assert_eq!([1, 3].map(warns), [true, false]);
 }

@@ -12,7 +12,7 @@ use columns::{Column, Columns};
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 use placeholder::is_placeholder;
 use row::{Password, Problem, UserRow, mailbox, user_name};
-use rustchat_chat::limits::PASSWORD_BYTES;
+use rustchat_chat::users::password::check_length;
 use rustchat_chat::users::tokens::check_label;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -80,7 +80,7 @@ fn read_row(columns: &Columns, record: &Record) -> Result<UserRow, Problem> {
     // A password is never escaped, so an apostrophe is part of it.
     let password = match columns.cell(record, Column::Password) {
         "" => Password::Missing,
-        given if given.len() > PASSWORD_BYTES => return Err(Problem::Password),
+        given if check_length(given).is_err() => return Err(Problem::Password),
         given if is_placeholder(given) => Password::Placeholder,
         given => Password::Given(given.to_owned()),
     };

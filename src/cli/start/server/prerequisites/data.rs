@@ -8,7 +8,7 @@ use crate::cli::outcome::Failure;
 use crate::config::StoreUrl;
 use crate::config::founded::{self, Founded};
 use rustchat_chat::ids::ClusterId;
-use rustchat_net::tls::{self, Origin};
+use rustchat_net::tls::{self, KeyOrigin};
 use rustchat_raft::Founders;
 use rustix::fs::Access;
 use std::fs;
@@ -45,7 +45,7 @@ struct FoundingFacts {
     /// `cluster_id` of `nodes.conf`.
     named: Option<[u8; 16]>,
     /// The cluster that the keys were made for, and their age.
-    keys: Option<(Origin, Duration)>,
+    keys: Option<(KeyOrigin, Duration)>,
     /// The record of the cluster that this server wrote when it had data, and its file.
     record: Option<(Founded, PathBuf)>,
     /// Mount point of the file system on which the data directory would be created now.
@@ -345,7 +345,7 @@ mod tests {
         Data { pristine: true, founders: Founders::Majority, id: None, cluster: None }
     }
 
-    fn keys(days: u32) -> Option<(Origin, Duration)> {
+    fn keys(days: u32) -> Option<(KeyOrigin, Duration)> {
         let dir = tempfile::tempdir().unwrap();
         tls::make_keys(dir.path(), "west", SystemTime::now()).unwrap();
         Some((tls::origin_of(dir.path()).unwrap(), days * Duration::from_secs(24 * 3600)))

@@ -6,7 +6,7 @@ use crate::cli::console::shell;
 use crate::cli::machine::effective_config::Effective;
 use crate::cli::outcome::{Failure, Kind};
 use rustchat_chat::ids::NodeId;
-use rustchat_net::tls::{self, Identity, KeysError, Validity};
+use rustchat_net::tls::{self, KeysError, TlsIdentity, Validity};
 use std::fs;
 use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt;
@@ -23,7 +23,7 @@ use std::time::SystemTime;
 pub(crate) fn of_server(
     running: &Effective,
     had_data: bool,
-) -> Result<Option<Arc<Identity>>, Unready> {
+) -> Result<Option<Arc<TlsIdentity>>, Unready> {
     if running.settings.insecure_plain.value {
         return Ok(None);
     }
@@ -34,7 +34,8 @@ pub(crate) fn of_server(
     if alone && matches!(file.try_exists(), Ok(false)) {
         make(running, dir, node_id)?;
     }
-    let identity = Identity::load(&file, node_id).map_err(|why| unready(why, had_data, node_id))?;
+    let identity =
+        TlsIdentity::load(&file, node_id).map_err(|why| unready(why, had_data, node_id))?;
     let now = SystemTime::now();
     match identity.renew(alone, now).and_then(|made| Ok(made && identity.reload()?)) {
         Ok(false) => {}
@@ -87,7 +88,7 @@ pub(crate) fn check(running: &Effective) -> Result<Vec<String>, Failure> {
     if running.settings.insecure_plain.value || made {
         return Ok(Vec::new());
     }
-    let identity = Identity::load(&file, node_id).map_err(|why| failure(why, node_id))?;
+    let identity = TlsIdentity::load(&file, node_id).map_err(|why| failure(why, node_id))?;
     let keys = identity.keys();
     let from = keys.first_valid_day();
     let until = keys.last_valid_day();

@@ -5,15 +5,15 @@ use super::{Cluster, World, check, restored, sharing, step};
 use crate::command::{
     AccountCommand, ChangeUser, Command, Erase, Send, SessionRef, Target, UserAction,
 };
+use crate::feature::Feature;
 use crate::files::{FileCommand, FileInfo, Upload, UploadId};
-use crate::ids::{ChangeId, ConversationId, DeviceId, MessageId};
-use crate::links::KNOWS_ALL_DELETIONS;
+use crate::ids::{ChangeId, ConversationId, DeviceId, Format, MessageId};
+use crate::links::LinkFeatures;
 use crate::messages::Body;
 use crate::refusal::Refusal;
 use crate::rows::RoomRole::{self, Banned, Invited, Member};
 use crate::scripts::seeds;
 use crate::space::Retention;
-use crate::state::{FORMAT, SAFEGUARDS_FORMAT};
 use rand::Rng;
 use rand::seq::IndexedRandom;
 
@@ -22,7 +22,7 @@ const EAST: usize = 1;
 const NORTH: usize = 2;
 
 /// User 1 of each cluster is in a room of the west, which knows of these further features.
-fn three(features: u64) -> World {
+fn three(features: LinkFeatures) -> World {
     let mut world = sharing(3);
     world.settle();
     for at in [EAST, NORTH] {
@@ -47,7 +47,7 @@ impl Cluster {
         targets.map(|target| all.iter().position(|(id, _)| *id == target).unwrap()).collect()
     }
 
-    fn set_format(&mut self, format: u32) {
+    fn set_format(&mut self, format: Format) {
         self.state.meta.format = format;
         self.other.meta.format = format;
     }
@@ -87,7 +87,7 @@ impl Cluster {
 #[test]
 fn a_change_or_a_reply_refers_to_the_same_message_in_all_clusters() {
     seeds(20, |rng| {
-        let mut world = three(KNOWS_ALL_DELETIONS);
+        let mut world = three(LinkFeatures::ALL_DELETIONS);
         let mut accepted = 0;
         for _ in 0..40 {
             let (at, other) = world.two(rng);
@@ -117,7 +117,7 @@ fn a_change_or_a_reply_refers_to_the_same_message_in_all_clusters() {
         for cluster in &world.clusters {
             assert_eq!(cluster.messages().len(), accepted);
             assert_eq!(cluster.references(), world.clusters[WEST].references());
-            direct += cluster.history.iter().filter(|run| run.bodies[0].data == "direct").count();
+            direct += cluster.history.iter().filter(|run| run.bodies[0].data() == "direct").count();
             cluster.agrees();
         }
         assert_eq!(direct, 2 * 40);
@@ -127,7 +127,7 @@ fn a_change_or_a_reply_refers_to_the_same_message_in_all_clusters() {
 #[test]
 fn relayed_messages_arrive_once_and_in_order() {
     seeds(20, |rng| {
-        let mut world = three(KNOWS_ALL_DELETIONS);
+        let mut world = three(LinkFeatures::ALL_DELETIONS);
         (0..80).for_each(|_| step(&mut world, rng));
         world.settle();
         check(&world);
@@ -136,7 +136,7 @@ fn relayed_messages_arrive_once_and_in_order() {
 
 #[test]
 fn a_restored_owner_leaves_no_second_copy_that_a_deletion_would_miss() {
-    let mut world = three(KNOWS_ALL_DELETIONS);
+    let mut world = three(LinkFeatures::ALL_DELETIONS);
     let west = restored(&world.clusters[WEST], 5);
     assert_eq!(post(&mut world.clusters[EAST], Body::text("secret")), None);
     world.settle();
@@ -159,7 +159,7 @@ fn a_restored_owner_leaves_no_second_copy_that_a_deletion_would_miss() {
 
 #[test]
 fn an_erasure_removes_the_file_at_once_and_counts_only_what_the_owner_confirms() {
-    for (features, count) in [(0, 0), (KNOWS_ALL_DELETIONS, 1)] {
+    for (features, count) in [(LinkFeatures::empty(), 0), (LinkFeatures::ALL_DELETIONS, 1)] {
         let mut world = three(features);
         let east = &mut world.clusters[EAST];
         let id = east.send_file();
@@ -175,17 +175,17 @@ fn an_erasure_removes_the_file_at_once_and_counts_only_what_the_owner_confirms()
 #[test]
 fn a_file_outlasts_its_authors_stay_until_they_or_an_administrator_remove_it() {
     for (number, role) in [(0, RoomRole::None), (1, Banned)] {
-        let mut world = three(KNOWS_ALL_DELETIONS);
+        let mut world = three(LinkFeatures::ALL_DELETIONS);
         let id = world.clusters[EAST].send_file();
         world.settle();
         let guest = world.clusters[EAST].user(number);
         assert_eq!(world.clusters[WEST].set_role(1, guest, role), Ok(()));
         world.settle();
         for (format, user, conversation, is_removed) in [
-            (FORMAT, 1, 0, true),
-            (FORMAT, 2, 0, false),
-            (FORMAT, 1, 99, false),
-            (SAFEGUARDS_FORMAT, 1, 0, false),
+            (Format::CURRENT, 1, 0, true),
+            (Format::CURRENT, 2, 0, false),
+            (Format::CURRENT, 1, 99, false),
+            (Feature::StrictChanges.since(), 1, 0, false),
         ] {
             let mut east = world.clusters[EAST].clone();
             east.set_format(format);
@@ -210,9 +210,9 @@ fn a_file_outlasts_its_authors_stay_until_they_or_an_administrator_remove_it() {
 fn the_copies_of_a_deleted_room_keep_nothing_until_a_restore_brings_it_back() {
     let keeps = |of: &Cluster| of.room().row.space.retention == Retention::default();
     for old in [None, Some(WEST), Some(EAST)] {
-        let mut world = three(KNOWS_ALL_DELETIONS);
+        let mut world = three(LinkFeatures::ALL_DELETIONS);
         if let Some(at) = old {
-            world.clusters[at].set_format(SAFEGUARDS_FORMAT);
+            world.clusters[at].set_format(Feature::StrictChanges.since());
         }
         let everybody_north = world.clusters[NORTH].user(0);
         let west = &mut world.clusters[WEST];

@@ -6,6 +6,7 @@ use crate::ids::ConversationId;
 use crate::limits;
 use crate::name::RoomName;
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::rows::RoomRole::{Invited, Member};
 use crate::rows::{Room, Write};
 use crate::tests::links::Cluster;
@@ -20,7 +21,7 @@ fn only_those_who_have_joined_stay_and_later_guests_read_nothing_earlier() {
     let (mut west, mut east) = pair();
     let member = east.user(1);
     let other = east.user(2);
-    set(&mut west, RoomSetting::Private(true));
+    set(&mut west, RoomSetting::Switch(Switch::Private, true));
     west.say(1, &["secret".to_owned()]);
     east.pull_all(&west);
     assert_eq!(east.room().role(member), Member);
@@ -35,7 +36,7 @@ fn only_those_who_have_joined_stay_and_later_guests_read_nothing_earlier() {
 #[test]
 fn a_join_that_the_owner_has_not_seen_ends_before_the_first_private_message() {
     let (mut west, mut east) = pair();
-    set(&mut west, RoomSetting::Private(true));
+    set(&mut west, RoomSetting::Switch(Switch::Private, true));
     west.say(1, &["secret".to_owned()]);
     assert_eq!(east.set_role(2, east.user(2), Member), Ok(()));
     east.pull_all(&west);
@@ -48,7 +49,7 @@ fn a_cluster_without_members_gets_nothing_more() {
     world.settle();
     let mut east = world.clusters.pop().unwrap();
     let mut west = world.clusters.pop().unwrap();
-    set(&mut west, RoomSetting::Private(true));
+    set(&mut west, RoomSetting::Switch(Switch::Private, true));
     west.say(1, &["secret".to_owned()]);
     east.pull_all(&west);
     assert_eq!((east.texts().len(), &east.room().row.name), (0, &None));
@@ -57,12 +58,12 @@ fn a_cluster_without_members_gets_nothing_more() {
 #[test]
 fn opening_a_room_reveals_nothing_earlier_in_its_copy() {
     let (mut west, mut east) = pair();
-    set(&mut west, RoomSetting::Private(true));
-    set(&mut west, RoomSetting::SharedHistory(true));
+    set(&mut west, RoomSetting::Switch(Switch::Private, true));
+    set(&mut west, RoomSetting::Switch(Switch::SharedHistory, true));
     west.say(1, &["secret".to_owned()]);
     east.pull_all(&west);
     let secret = east.room().row.last_seq;
-    set(&mut west, RoomSetting::Private(false));
+    set(&mut west, RoomSetting::Switch(Switch::Private, false));
     east.pull_all(&west);
     assert_eq!(east.room().row.shared_from, Some(secret + 1));
 }

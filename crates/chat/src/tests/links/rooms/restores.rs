@@ -5,17 +5,17 @@ use super::{Cluster, restored};
 use crate::command::{
     AccountCommand, AddDevice, AddRemoteUser, ChangeUser, Command, Register, UserAction,
 };
-use crate::ids::{ClusterId, DeviceId, LoginId, Seq, UserId};
-use crate::links::{Export, KNOWS_EDITS, KNOWS_RENAMES, KNOWS_ROOMS, KNOWS_TURNED_DOWN};
+use crate::feature::Feature;
+use crate::ids::{ClusterId, DeviceId, Format, LoginId, Seq, UserId};
+use crate::links::{Export, LinkFeatures};
 use crate::messages::send_numbers::password_devices;
 use crate::name::UserName;
 use crate::rows::RoomRole::{Invited, Member};
 use crate::scripts::seeds;
-use crate::state::{FORMAT, SHARDS_FORMAT};
 use bytes::Bytes;
 use rand::Rng;
 
-fn founded(number: u8, format: u32) -> Cluster {
+fn founded(number: u8, format: Format) -> Cluster {
     let mut cluster = Cluster::founded(number, 1);
     cluster.apply(vec![Command::SetFormat(format)]);
     cluster
@@ -25,9 +25,9 @@ impl Cluster {
     /// Trusts another cluster, and learns what the leader does before its first pull.
     fn connect(&mut self, other: &Self) {
         self.trust(other);
-        let mut features = KNOWS_ROOMS | KNOWS_EDITS | KNOWS_RENAMES;
-        if other.state.meta().format > SHARDS_FORMAT {
-            features |= KNOWS_TURNED_DOWN;
+        let mut features = LinkFeatures::ROOMS | LinkFeatures::EDITS | LinkFeatures::RENAMES;
+        if other.state.meta().format > Feature::Shards.since() {
+            features |= LinkFeatures::TURNED_DOWN;
         }
         self.apply(vec![Command::SetLinkFeatures { cluster: other.id, features }]);
         self.claim(other, other.state.meta().former.clone());
@@ -67,7 +67,7 @@ impl Cluster {
     /// Number of stored messages that contain this text.
     fn count(&self, text: &str) -> usize {
         let bodies = self.history.iter().flat_map(|run| &run.bodies);
-        bodies.filter(|body| String::from_utf8_lossy(&body.data).contains(text)).count()
+        bodies.filter(|body| String::from_utf8_lossy(body.data()).contains(text)).count()
     }
 
     fn delete(&mut self, user: UserId) {
@@ -95,7 +95,7 @@ fn exchange(west: &mut Cluster, east: &mut Cluster) {
 #[ignore = "slow: tests/all"]
 fn users_of_every_former_id_write_and_are_written_to() {
     seeds(100, |rng| {
-        let mut clusters = [founded(1, FORMAT), founded(2, FORMAT)];
+        let mut clusters = [founded(1, Format::CURRENT), founded(2, Format::CURRENT)];
         let mut users = [0, 1].map(|at| vec![("user1".to_owned(), clusters[at].own_device(1))]);
         for step in 100..rng.random_range(101..130) {
             let at = rng.random_range(0..2);
@@ -132,9 +132,9 @@ fn users_of_every_former_id_write_and_are_written_to() {
 
 #[test]
 fn an_upgrade_delivers_what_was_turned_down_for_lack_of_a_former_id() {
-    let original = founded(1, SHARDS_FORMAT);
+    let original = founded(1, Feature::Shards.since());
     let mut west = restored(&original, 5);
-    let mut east = founded(2, SHARDS_FORMAT);
+    let mut east = founded(2, Feature::Shards.since());
     let alice = original.user(1);
     let device = west.own_device(1);
     let erin = east.user(1);
@@ -147,7 +147,7 @@ fn an_upgrade_delivers_what_was_turned_down_for_lack_of_a_former_id() {
     exchange(&mut west, &mut east);
     assert_eq!((east.count("early"), east.link(&west).turned_down), (0, 2));
 
-    east.apply(vec![Command::SetFormat(FORMAT)]);
+    east.apply(vec![Command::SetFormat(Format::CURRENT)]);
     east.connect(&west);
     west.say(1, &["in the room".to_owned()]);
     exchange(&mut west, &mut east);
@@ -162,7 +162,8 @@ fn an_upgrade_delivers_what_was_turned_down_for_lack_of_a_former_id() {
 
 #[test]
 fn a_cluster_gets_no_id_of_another_one() {
-    let [mut west, east, north, south] = [1, 2, 3, 4].map(|number| founded(number, FORMAT));
+    let [mut west, east, north, south] =
+        [1, 2, 3, 4].map(|number| founded(number, Format::CURRENT));
     west.connect(&east);
     west.connect(&north);
     let of_north = ClusterId([8; 16]);
@@ -181,8 +182,8 @@ fn a_cluster_gets_no_id_of_another_one() {
 
 #[test]
 fn the_sender_is_told_once_of_a_message_to_a_user_whom_a_restore_has_lost() {
-    let mut west = founded(1, FORMAT);
-    let mut east = founded(2, FORMAT);
+    let mut west = founded(1, Format::CURRENT);
+    let mut east = founded(2, Format::CURRENT);
     connect(&mut west, &mut east);
     let backup = east.clone();
     let device = west.own_device(1);
@@ -208,8 +209,8 @@ fn the_sender_is_told_once_of_a_message_to_a_user_whom_a_restore_has_lost() {
 
 #[test]
 fn a_deleted_user_gets_no_messages_until_a_restore_brings_them_back() {
-    let mut west = founded(1, FORMAT);
-    let mut east = founded(2, FORMAT);
+    let mut west = founded(1, Format::CURRENT);
+    let mut east = founded(2, Format::CURRENT);
     connect(&mut west, &mut east);
     let erin = east.user(1);
     let device = west.own_device(1);
@@ -234,8 +235,8 @@ fn a_deleted_user_gets_no_messages_until_a_restore_brings_them_back() {
 
 #[test]
 fn an_irc_client_does_not_reuse_numbers_that_a_restore_has_lost() {
-    let mut west = founded(1, FORMAT);
-    let mut east = founded(2, FORMAT);
+    let mut west = founded(1, Format::CURRENT);
+    let mut east = founded(2, Format::CURRENT);
     connect(&mut west, &mut east);
     let user = west.user(1);
     let backup = west.clone();

@@ -3,15 +3,15 @@
 use super::{World, pair, sharing};
 use crate::command::{Attribute, Command, Requester, Send, SessionRef, SetAttribute, Target};
 use crate::event::{Event, Outcome};
-use crate::ids::{ChangeId, ClusterId, ConversationId, Group, MessageId, UserId};
+use crate::feature::Feature;
+use crate::ids::{ChangeId, ClusterId, ConversationId, Format, Group, MessageId, Seq, UserId};
 use crate::limits;
 use crate::links::{Export, RoomExport, RoomUpdate, SharedSettings};
-use crate::messages::{Body, KIND_DELETION, KIND_EDIT, KIND_NOTE, KIND_REACTION, KIND_TEXT, Run};
+use crate::messages::{Body, BodyKind, Run};
 use crate::name::RoomName;
 use crate::refusal::Refusal;
 use crate::rows::Pin;
 use crate::rows::RoomRole::{self, Banned, Invited, Member, Moderator, Owner};
-use crate::state::{FORMAT, SAFEGUARDS_FORMAT};
 use crate::tests::links::{Cluster, device_of, following};
 
 /// Two clusters that trust each other. User 1 of the first one has created `#ops`.
@@ -86,7 +86,7 @@ fn a_cluster_that_does_not_know_rooms_gets_none() {
     let mut world = World::new(2);
     let east = world.clusters.pop().unwrap();
     let mut west = world.clusters.pop().unwrap();
-    west.apply(vec![Command::SetFormat(FORMAT)]);
+    west.apply(vec![Command::SetFormat(Format::CURRENT)]);
     west.create(1, false);
     for guest in [east.user(0), east.user(1)] {
         assert_eq!(west.set_role(1, guest, Invited), Err(Refusal::OldCluster));
@@ -219,7 +219,7 @@ fn run(sender: UserId, text: &str) -> Run {
     let number = u8::try_from(sender.number).unwrap();
     Run {
         conversation: ConversationId::default(),
-        first_seq: 1,
+        first_seq: Seq(1),
         at_ms: 1,
         sender,
         sender_name: format!("user{number}"),
@@ -399,7 +399,7 @@ fn a_copy_follows_the_pins_of_its_owner() {
     let (mut west, mut east) = pair();
     west.say(1, &["the runbook".to_owned(), "and more".to_owned()]);
     let run = west.history.last().unwrap().clone();
-    let pin = Pin { message: run.id(0), seq: run.first() };
+    let pin = Pin { message: run.id(0), seq: run.first_seq };
     for on in [true, false] {
         let device = west.own_device(1);
         let by = SessionRef { device, epoch: west.state.device(device).unwrap().row.epoch };
@@ -410,7 +410,7 @@ fn a_copy_follows_the_pins_of_its_owner() {
         })]);
         east.pull_all(&west);
         let copied = east.history.iter().find(|copy| copy.id(0) == pin.message).unwrap();
-        let expected = on.then_some(Pin { seq: copied.first(), ..pin });
+        let expected = on.then_some(Pin { seq: copied.first_seq, ..pin });
         assert_eq!(east.room().row.pins, Vec::from_iter(expected));
     }
     east.agrees();
@@ -442,7 +442,7 @@ fn a_guest_cluster_writes_and_moves_only_its_own_users() {
         let change = ChangeId([9; 16]);
         RoomUpdate::Moved { user, name, joins: false, change }
     };
-    let note = Body { kind: KIND_NOTE, ..Body::text("{}") };
+    let note = Body::new(BodyKind::Note, "{}", None);
     let bad = [
         RoomUpdate::Written(run(west.user(1), "forged")),
         RoomUpdate::Written(Run { origin: west.id, ..run(guest, "from elsewhere") }),
@@ -493,7 +493,7 @@ pub(super) fn message(of: &Cluster, number: u64) -> MessageId {
     MessageId { origin: of.id, device: of.own_device(1), group: 0, number }
 }
 
-fn kinds(of: &Cluster) -> Vec<u32> {
+fn kinds(of: &Cluster) -> Vec<BodyKind> {
     of.lines().into_iter().filter_map(|line| Some(line.message?.1.kind)).collect()
 }
 
@@ -513,7 +513,10 @@ fn both_clusters_edit_and_delete_in_a_room_by_the_same_rules() {
     // The owner of the room may delete what a guest has written.
     assert_eq!(post(&mut west, Body::deletion(theirs)), None);
     east.pull_all(&west);
-    assert_eq!(kinds(&west), [KIND_TEXT, KIND_TEXT, KIND_EDIT, KIND_REACTION, KIND_DELETION]);
+    assert_eq!(
+        kinds(&west),
+        [BodyKind::Text, BodyKind::Text, BodyKind::Edit, BodyKind::Reaction, BodyKind::Deletion]
+    );
     let all = west.lines();
     let copied = east.lines();
     assert_eq!(all[all.len() - copied.len()..], copied);
@@ -527,7 +530,7 @@ fn both_clusters_edit_and_delete_in_a_room_by_the_same_rules() {
 fn the_copy_takes_whatever_the_owner_has_accepted() {
     let (mut west, mut east) = pair();
     let long = "x".repeat(limits::REACTION_BYTES + 1);
-    let body = Body { kind: KIND_REACTION, ..Body::text(long.clone()) };
+    let body = Body::new(BodyKind::Reaction, long.clone(), None);
     assert_eq!(post(&mut west, body.clone()), None);
     assert_eq!(post(&mut east, body), None);
     assert_eq!(post(&mut east, Body::text("later")), None);
@@ -539,7 +542,7 @@ fn the_copy_takes_whatever_the_owner_has_accepted() {
 
 #[test]
 fn a_copy_knows_where_the_owner_has_a_message_of_a_third_cluster() {
-    for format in [SAFEGUARDS_FORMAT - 1, SAFEGUARDS_FORMAT] {
+    for format in [Format(5), Feature::StrictChanges.since()] {
         let mut world = sharing(3);
         world.clusters[2].state.meta.format = format;
         world.clusters[2].other.meta.format = format;
@@ -554,7 +557,7 @@ fn a_copy_knows_where_the_owner_has_a_message_of_a_third_cluster() {
         let room = copy.room().row.id;
         let original = &owner.room().row;
         assert!(id.number < original.last_seq.0, "the copy begins later");
-        if format < SAFEGUARDS_FORMAT {
+        if !format.supports(Feature::StrictChanges) {
             assert_eq!(id.device, copy.state.note_device(room), "as older servers store it");
         } else {
             let (link, room, seq) = copy.state.place_at_owner(room, id).unwrap();
@@ -601,7 +604,7 @@ fn guest_messages_cannot_be_changed_while_an_old_third_cluster_is_in_the_room() 
     world.settle();
     assert_eq!(unplaced(&world.clusters[1]), [(2, Refusal::ThirdCluster)]);
     for cluster in &world.clusters {
-        assert_eq!(kinds(cluster), [KIND_TEXT, KIND_TEXT, KIND_REACTION]);
+        assert_eq!(kinds(cluster), [BodyKind::Text, BodyKind::Text, BodyKind::Reaction]);
         cluster.agrees();
     }
 }

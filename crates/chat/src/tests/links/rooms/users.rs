@@ -2,7 +2,7 @@
 
 use super::{Cluster, pair};
 use crate::command::{AccountCommand, AddRemoteUser, ChangeUser, Command, UserAction};
-use crate::links::{KNOWS_RENAMES, Stop};
+use crate::links::{LinkFeatures, Stop};
 use crate::name::UserName;
 use crate::refusal::Refusal;
 use crate::scripts::seeds;
@@ -20,7 +20,10 @@ fn change(cluster: &mut Cluster, number: u64, action: UserAction) -> Result<(), 
 fn a_deleted_guest_leaves_the_room_once_its_cluster_can_follow() {
     let (mut west, mut east) = pair();
     assert_eq!(change(&mut east, 1, UserAction::Delete), Err(Refusal::NoRenamesThere));
-    east.apply(vec![Command::SetLinkFeatures { cluster: west.id, features: KNOWS_RENAMES }]);
+    east.apply(vec![Command::SetLinkFeatures {
+        cluster: west.id,
+        features: LinkFeatures::RENAMES,
+    }]);
     assert_eq!(change(&mut east, 1, UserAction::Delete), Ok(()));
     west.pull_all(&east);
     east.pull_all(&west);
@@ -36,7 +39,10 @@ fn a_name_never_ends_up_with_the_wrong_user() {
     let names = ["user1", "user2", "zoe"];
     seeds(100, |rng| {
         let (mut west, mut east) = pair();
-        east.apply(vec![Command::SetLinkFeatures { cluster: west.id, features: KNOWS_RENAMES }]);
+        east.apply(vec![Command::SetLinkFeatures {
+            cluster: west.id,
+            features: LinkFeatures::RENAMES,
+        }]);
         east.add_remote_user(&west, 1);
         east.send(east.own_device(2), west.user(1), &["hello".to_owned()]);
         for _ in 0..30 {

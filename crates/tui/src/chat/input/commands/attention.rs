@@ -1,13 +1,11 @@
-//! Slash commands for what asks for attention: muting conversations, marking them as read or
-//! unread, and closing them.
+//! Slash commands for what asks for attention: muting conversations, and marking them as read or
+//! unread.
 
-use super::{named, rooms};
+use super::named;
 use crate::chat::effect::Effect;
-use crate::chat::input::navigation;
-use crate::chat::model::attention::UnreadAgain;
-use crate::chat::model::{Chat, Model, UnreadLine};
+use crate::chat::input::{Outcome, navigation};
+use crate::chat::model::{Chat, Model, UnreadAgain, UnreadLine};
 use rustchat_chat::ids::UserId;
-use rustchat_chat::rows::RoomRole;
 use rustchat_chat::text::units;
 use std::time::Duration;
 
@@ -16,20 +14,19 @@ const MUTED: Duration = Duration::from_secs(3600);
 /// The expiry time of a permanent mute.
 const NEVER_EXPIRES: u64 = u64::MAX;
 
-pub(super) fn mute(model: &mut Model, room: &str, time: &str) -> Result<(), String> {
-    let now_ms = model.now_ms;
+pub(super) fn mute(model: &mut Model, room: &str, time: &str) -> Outcome {
     let time = match time {
         "off" => return set_muted(model, room, 0, ""),
         "" => MUTED,
         text => mute_time(text).ok_or("/mute [TIME]: a time such as 30m, 1h or 2d, or off")?,
     };
-    let until_ms = now_ms.saturating_add(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
+    let until_ms = model.now_ms.saturating_add(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
     set_muted(model, room, until_ms, &format!("is muted for {}", units::in_words(time)))
 }
 
 /// Runs `/notify` in a direct conversation. The servers store that setting only for rooms, so this
 /// mutes locally.
-pub(super) fn notify_direct(model: &mut Model, rest: &str) -> Result<(), String> {
+pub(super) fn notify_direct(model: &mut Model, rest: &str) -> Outcome {
     match rest {
         "all" => set_muted(model, "", 0, ""),
         "none" => set_muted(model, "", NEVER_EXPIRES, "is muted from now on"),
@@ -37,9 +34,9 @@ pub(super) fn notify_direct(model: &mut Model, rest: &str) -> Result<(), String>
     }
 }
 
-fn set_muted(model: &mut Model, name: &str, until_ms: u64, what: &str) -> Result<(), String> {
+fn set_muted(model: &mut Model, name: &str, until_ms: u64, what: &str) -> Outcome {
     let chat = named::chat_mut(model, name)?;
-    chat.muted_until_ms = until_ms;
+    chat.attention.muted_until_ms = until_ms;
     let what = if until_ms == 0 { "is no longer muted" } else { what };
     let text = format!("{} {what}, on this machine", chat.title);
     model.mark_unsaved();
@@ -53,7 +50,7 @@ fn mute_time(text: &str) -> Option<Duration> {
 }
 
 /// Marks the last messages as unread, and closes the conversation.
-pub(super) fn mark_unread(model: &mut Model, count: &str) -> Result<(), String> {
+pub(super) fn mark_unread(model: &mut Model, count: &str) -> Outcome {
     let count = match count {
         "" => 1,
         text => {
@@ -61,12 +58,12 @@ pub(super) fn mark_unread(model: &mut Model, count: &str) -> Result<(), String> 
             count.ok_or("/markunread [COUNT]: COUNT must be a number, at least 1")?
         }
     };
-    let me = model.me;
-    let chat = model.current_mut().ok_or("No conversation is open")?;
-    let again = chat.last_read(me, count).ok_or("There are no read messages from others here")?;
-    chat.set_unread_again(again);
-    let only_here = if chat.has_details { "" } else { ", on this machine only" };
-    chat.unread_line = Some(UnreadLine { first: again.first, count: again.count });
+    let chat = model.chats.current_mut().ok_or("No conversation is open")?;
+    let again =
+        chat.last_read(model.me, count).ok_or("There are no read messages from others here")?;
+    chat.read.mark.set(again);
+    let only_here = if chat.attention.has_details { "" } else { ", on this machine only" };
+    chat.read.line = Some(UnreadLine { first: again.first, count: again.count });
     let title = chat.title.clone();
     navigation::close(model);
     model.mark_unsaved();
@@ -75,20 +72,14 @@ pub(super) fn mark_unread(model: &mut Model, count: &str) -> Result<(), String> 
 }
 
 /// Runs `/read [all] [NAME]`.
-pub(super) fn read(
-    model: &mut Model,
-    all: &str,
-    name: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+pub(super) fn read(model: &mut Model, all: &str, name: &str, effects: &mut Vec<Effect>) -> Outcome {
     let only = match (all, name) {
         ("", name) => Some(named::chat(model, name)?.key),
         (_, "") => None,
         _ => return Err("Write either /read all or /read NAME".to_owned()),
     };
-    let me = model.me;
     let chats = model.chats.iter_mut().filter(|chat| only.is_none_or(|key| key == chat.key));
-    let count: u64 = chats.map(|chat| mark_read(chat, me, effects)).sum();
+    let count: u64 = chats.map(|chat| mark_read(chat, model.me, effects)).sum();
     model.show_info(match count {
         0 => "No unread messages".to_owned(),
         1 => "Marked 1 message as read".to_owned(),
@@ -98,42 +89,17 @@ pub(super) fn read(
 }
 
 /// Returns how many messages were unread.
-fn mark_read(chat: &mut Chat, me: Option<UserId>, effects: &mut Vec<Effect>) -> u64 {
+pub(super) fn mark_read(chat: &mut Chat, me: Option<UserId>, effects: &mut Vec<Effect>) -> u64 {
     let unread = chat.unread();
     if unread == 0 || !chat.is_joined() {
         return 0;
     }
     let Some(conversation) = chat.id else { return 0 };
-    chat.set_unread_again(UnreadAgain::default());
+    chat.read.mark.set(UnreadAgain::default());
     chat.set_read(me, chat.last_seq);
-    chat.unread_line = None;
+    chat.read.line = None;
     effects.push(Effect::Mark { conversation, read: chat.last_seq });
     unread
-}
-
-/// Takes a direct conversation off the list. As in IRC clients, closing a room leaves it.
-pub(super) fn close(
-    model: &mut Model,
-    name: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
-    let me = model.me;
-    let chat = named::chat_mut(model, name)?;
-    let key = chat.key;
-    if chat.role().is_some_and(|role| role > RoomRole::None) {
-        return rooms::leave(model, name, "", effects);
-    }
-    if !chat.pending.is_empty() {
-        return Err(format!("Messages to {} are not sent yet. /queue lists them", chat.title));
-    }
-    mark_read(chat, me, effects);
-    chat.is_closed = true;
-    let text = format!("{} is off the list until there is a new message", chat.title);
-    if model.open == Some(key) {
-        navigation::close(model);
-    }
-    model.show_info(text);
-    Ok(())
 }
 
 #[cfg(test)]

@@ -1,11 +1,11 @@
-//! The commands `/reply`, `/edit`, `/delete`, `/react` and `/me`.
+//! The commands `/reply`,  `/delete`, `/react` and `/me`.
 
 use crate::chat::effect::Effect;
 use crate::chat::input::sending::{self, write};
-use crate::chat::input::{intent, rooms};
+use crate::chat::input::{Outcome, intent, rooms};
+use crate::chat::model::Model;
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::targets::{self, Usual};
-use crate::chat::model::{At, Model};
 use crate::chat::view::hints;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::text::markup::ACTION;
@@ -16,7 +16,7 @@ pub(super) fn reply(
     number: &str,
     text: &str,
     effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+) -> Outcome {
     let at = targets::find(model, number, Usual::OfOthers)?;
     if text.is_empty() {
         return intent::reply(model, at);
@@ -32,8 +32,8 @@ pub(super) fn reply(
 }
 
 /// Runs `/me TEXT`. The message is this command itself, as from IRC.
-pub(super) fn me(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
-    let chat = model.current().ok_or("No conversation is open")?;
+pub(super) fn me(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Outcome {
+    let chat = model.chats.current().ok_or("No conversation is open")?;
     let key = chat.key;
     if let Some(why) = rooms::why_closed(chat) {
         return Err(why);
@@ -47,26 +47,13 @@ pub(super) fn me(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Re
     Ok(())
 }
 
-/// Runs `/edit [N]`. A message that still waits is withdrawn first.
-pub(super) fn edit(
-    model: &mut Model,
-    number: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
-    let at = targets::find(model, number, Usual::Own)?;
-    match at {
-        At::Unsent(id) => intent::edit_unsent(model, id, effects),
-        At::Committed(_) => intent::edit(model, at),
-    }
-}
-
 /// Runs `/delete [topic] [N]`.
 pub(super) fn delete(
     model: &mut Model,
     topic: &str,
     number: &str,
     effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+) -> Outcome {
     intent::delete(model, targets::to_delete(model, topic, number)?, effects)
 }
 
@@ -76,11 +63,15 @@ pub(super) fn react(
     number: &str,
     text: &str,
     effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+) -> Outcome {
     let at = targets::find(model, number, Usual::OfOthers)?;
     if text.is_empty() {
         let usage = "/react [N] EMOJI: the emoji is missing, such as :thumbsup:";
-        return if model.is_plain { Err(usage.to_owned()) } else { intent::react(model, at) };
+        return if model.terminal.is_plain {
+            Err(usage.to_owned())
+        } else {
+            intent::react(model, at)
+        };
     }
     let (chat, message) = intent::committed_text(model, at)?;
     let key = chat.key;
@@ -92,10 +83,10 @@ pub(super) fn react(
 
 /// Plain mode cannot show the target while the command is typed, so it does afterwards.
 fn name_target(model: &mut Model, verb: &str, id: MessageId) {
-    if model.is_plain
-        && let Some(chat) = model.current()
+    if model.terminal.is_plain
+        && let Some(chat) = model.chats.current()
     {
-        let quoted = hints::fitted(model, &chat.quoted(model.me, &model.name, id), verb);
+        let quoted = hints::fitted(model, &model.quoted(chat, id), verb);
         model.show_info(format!("{verb} {quoted}"));
     }
 }

@@ -15,7 +15,8 @@ use super::intent::edit_unsent;
 use super::navigation::{self, open};
 use super::rooms::join;
 use super::{
-    downloads, help, list, presence, queue, search, sending, switcher, tray, uploads, viewer,
+    Outcome, downloads, help, list, presence, queue, search, sending, switcher, tray, uploads,
+    viewer,
 };
 use crate::chat::effect::{DisplayChange, Effect};
 use crate::chat::model::commands::{Call, find, names, words};
@@ -23,10 +24,12 @@ use crate::chat::model::list::Collection;
 use crate::chat::model::network::Outage;
 use crate::chat::model::notices::answer;
 use crate::chat::model::overlay::Layer;
+use crate::chat::model::targets::{self, Usual};
 use crate::chat::model::{Model, Scroll, UnsentCounts};
 use crate::chat::view::status;
 use rustchat_chat::messages::Body;
 use rustchat_chat::name::{FullName, RoomName};
+use rustchat_chat::rooms::Switch;
 use rustchat_client_core::{Connection, LocalId, Recipient, Via};
 
 /// Runs the command in `text`. If it fails, the text stays in the input and the error is shown.
@@ -39,7 +42,7 @@ pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
         return;
     };
     // Clear the input first: the command may open another conversation, which has its own input.
-    let before = model.open;
+    let before = model.chats.open_key();
     let written = model.editor_mut().take();
     model.flash = None;
     let done = command.arguments(rest).and_then(|arguments| {
@@ -47,14 +50,13 @@ pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
         execute(model, command.call(&arguments)?, effects)
     });
     if let Err(why) = done {
-        model.open = before;
+        model.chats.return_to(before);
         model.editor_mut().set(&written);
         model.show_error(why);
     }
 }
 
-/// An error says what to do.
-fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Result<(), String> {
+fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outcome {
     match call {
         Call::Msg { name, text } => msg(model, name, text, effects)?,
         Call::Switch { name } => switch(model, name)?,
@@ -62,14 +64,14 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Resu
         Call::Older => navigation::scroll_page_up(model),
         Call::MarkUnread { count } => attention::mark_unread(model, count)?,
         Call::Read { all, name } => attention::read(model, all, name, effects)?,
-        Call::Close { name } => attention::close(model, name, effects)?,
+        Call::Close { name } => rooms::close(model, name, effects)?,
         Call::Clear => clear(model, effects),
         Call::Mentions => super::catch_up::open_list(model, Collection::Mentions, effects),
         Call::Thread { number } => catch_up::thread(model, number, effects)?,
         Call::Pin { number } => catch_up::pin(model, number, effects)?,
         Call::Unpin { number } => catch_up::unpin(model, number, effects)?,
         Call::Pins => catch_up::pins(model, effects)?,
-        Call::MentionAll { switch } => catch_up::mention_all(model, switch, effects)?,
+        Call::MentionAll { switch } => rooms::switch(model, Switch::MentionAll, switch, effects)?,
         Call::Me { text } => intent::me(model, text, effects)?,
         Call::People { search } => people::people(model, search),
         Call::Whois { name } => people::whois(model, name, effects)?,
@@ -125,7 +127,7 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Resu
     Ok(())
 }
 
-fn msg(model: &mut Model, name: &str, text: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+fn msg(model: &mut Model, name: &str, text: &str, effects: &mut Vec<Effect>) -> Outcome {
     if name.contains(',') {
         let all: Vec<_> = names(name).collect();
         return Err(format!(
@@ -158,9 +160,9 @@ fn msg(model: &mut Model, name: &str, text: &str, effects: &mut Vec<Effect>) -> 
     model.overlays.close(Layer::Confirmation);
     // By name: the conversation's title is old if a rename was missed while offline.
     if !texts.is_empty()
-        && let Some(chat) = model.chat_mut(key)
+        && let Some(chat) = model.chats.by_key_mut(key)
     {
-        chat.scroll = Scroll::Bottom;
+        chat.viewport.scroll = Scroll::Bottom;
         let bodies = texts.into_iter().map(Body::text).collect();
         effects.push(Effect::Write { chat: key, to: Recipient::Named(name), bodies });
     }
@@ -168,7 +170,7 @@ fn msg(model: &mut Model, name: &str, text: &str, effects: &mut Vec<Effect>) -> 
 }
 
 /// A whole name wins, then a number of the list, then the best match of a part.
-fn switch(model: &mut Model, name: &str) -> Result<(), String> {
+fn switch(model: &mut Model, name: &str) -> Outcome {
     if name.is_empty() {
         switcher::open(model, "");
         return Ok(());
@@ -178,7 +180,7 @@ fn switch(model: &mut Model, name: &str) -> Result<(), String> {
         Some(chat) => chat.key,
         None if model.user_named(&user).is_some() => model.chat_named(&user),
         None => {
-            let numbered = name.parse().ok().and_then(|number| model.nth(number));
+            let numbered = name.parse().ok().and_then(|number| model.chats.nth(number));
             let found = numbered.map(|chat| chat.key).or_else(|| switcher::best(model, name));
             found.ok_or(format!("No conversation {name:?}. /msg NAME starts one"))?
         }
@@ -188,7 +190,7 @@ fn switch(model: &mut Model, name: &str) -> Result<(), String> {
 }
 
 fn clear(model: &mut Model, effects: &mut Vec<Effect>) {
-    if let Some(chat) = model.current_mut() {
+    if let Some(chat) = model.chats.current_mut() {
         chat.notices.clear();
     }
     model.show_info("Cleared the program's own lines. Messages stay; /delete removes one");
@@ -224,17 +226,17 @@ fn discard(model: &mut Model, all: &str, effects: &mut Vec<Effect>) {
 }
 
 /// Runs `/edit`. Without an argument, the last unsent message takes precedence over sent ones.
-fn edit(model: &mut Model, number: &str, effects: &mut Vec<Effect>) -> Result<(), String> {
+fn edit(model: &mut Model, number: &str, effects: &mut Vec<Effect>) -> Outcome {
     let last = pending(model, false).pop().or_else(|| pending(model, true).pop());
     match last {
         Some(id) if number.is_empty() => edit_unsent(model, id, effects),
-        _ => intent::edit(model, number, effects),
+        _ => super::intent::edit(model, targets::find(model, number, Usual::Own)?, effects),
     }
 }
 
 /// Own messages of the open conversation that failed, or those that still wait on this machine.
 fn pending(model: &Model, failed: bool) -> Vec<LocalId> {
-    let all = model.current().into_iter().flat_map(|chat| &chat.pending);
+    let all = model.chats.current().into_iter().flat_map(|chat| &chat.own.pending);
     let matching = all.filter(|(_, p)| p.refused.is_some() == failed && !p.accepted);
     matching.map(|(id, _)| *id).collect()
 }
@@ -242,11 +244,11 @@ fn pending(model: &Model, failed: bool) -> Vec<LocalId> {
 /// Describes the connection in one sentence.
 fn sentence(model: &Model) -> String {
     let server = match &model.network.connection {
-        Connection::Ready { server, seat: node_id, cluster, via: Some(via), .. } => {
-            let Via { cluster: by, seat: at } = via;
+        Connection::Ready { server, node_id, cluster, via: Some(via), .. } => {
+            let Via { cluster: by, node_id: at } = via;
             format!("connected to n{node_id} of {cluster} via {by} n{at} at {server}")
         }
-        Connection::Ready { server, seat: node_id, .. } => {
+        Connection::Ready { server, node_id, .. } => {
             format!("connected to n{node_id} at {server}")
         }
         _ => status::connection(model).0,
@@ -265,8 +267,8 @@ fn sentence(model: &Model) -> String {
     if !model.network.cluster_name.is_empty() {
         parts.push(format!("cluster {}", model.network.cluster_name));
     }
-    let UnsentCounts { waiting, failed } = model.unsent();
-    parts.push(format!("{waiting} queued, {failed} failed, {} unread", model.unread()));
+    let UnsentCounts { waiting, failed } = model.chats.unsent();
+    parts.push(format!("{waiting} queued, {failed} failed, {} unread", model.chats.unread()));
     let waits = model.chats.iter().filter(|chat| chat.unsent().waiting > 0);
     let waits: Vec<_> =
         waits.map(|chat| format!("{} for {}", chat.unsent().waiting, chat.title)).collect();

@@ -9,9 +9,9 @@ use rustchat_wire::message::RoomInfo;
 
 /// The conversation of this name, if there is one. `#` selects a room, and `@` a user.
 pub(super) fn exact<'a>(model: &'a Model, name: &str) -> Result<Option<&'a Chat>, String> {
-    let is_exact = |known: &str| rank(name, known, "").is_some_and(Rank::is_exact);
+    let is_exact = |title: &str| rank(name, title, "").is_some_and(Rank::is_exact);
     let is_named = |chat: &&Chat| {
-        is_exact(&chat.title) || chat.peer.is_some_and(|peer| is_exact(&chat.name_of(peer)))
+        is_exact(&chat.title) || chat.peer.is_some_and(|peer| is_exact(&chat.roster.name_of(peer)))
     };
     let (rooms, users): (Vec<_>, Vec<_>) =
         model.chats.iter().filter(is_named).partition(|chat| chat.title.starts_with('#'));
@@ -28,7 +28,7 @@ pub(super) fn exact<'a>(model: &'a Model, name: &str) -> Result<Option<&'a Chat>
 /// The conversation of this name; without a name, the open one.
 pub(super) fn chat<'a>(model: &'a Model, name: &str) -> Result<&'a Chat, String> {
     if name.is_empty() {
-        return Ok(model.current().ok_or("No conversation is open")?);
+        return Ok(model.chats.current().ok_or("No conversation is open")?);
     }
     exact(model, name)?.ok_or_else(|| match name.starts_with('#') {
         true => format!("You are not in {name}. /rooms lists the rooms"),
@@ -38,7 +38,7 @@ pub(super) fn chat<'a>(model: &'a Model, name: &str) -> Result<&'a Chat, String>
 
 pub(super) fn chat_mut<'a>(model: &'a mut Model, name: &str) -> Result<&'a mut Chat, String> {
     let key = chat(model, name)?.key;
-    Ok(model.chat_mut(key).ok_or("This conversation is gone")?)
+    Ok(model.chats.by_key_mut(key).ok_or("This conversation is gone")?)
 }
 
 pub(super) struct NamedRoom {
@@ -51,7 +51,7 @@ pub(super) struct NamedRoom {
 /// The room of this name; without a name, the open one.
 pub(super) fn room(model: &Model, name: &str) -> Result<NamedRoom, String> {
     let chat =
-        if name.is_empty() { model.current() } else { Some(chat(model, &room_name(name)?)?) };
+        if name.is_empty() { model.chats.current() } else { Some(chat(model, &room_name(name)?)?) };
     let Some(Chat { id: Some(id), room: Some(room), title, .. }) = chat else {
         return Err("This works only in a room. /join #ROOM opens one, /rooms lists them".into());
     };

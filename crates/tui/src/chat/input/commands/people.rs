@@ -2,7 +2,7 @@
 
 use super::named::user_name;
 use crate::chat::effect::{Effect, MemberQuery, MembersFor};
-use crate::chat::input::{attributes, switcher};
+use crate::chat::input::{Outcome, attributes, switcher};
 use crate::chat::model::notices::answer;
 use crate::chat::model::people::AWAY;
 use crate::chat::model::{Chat, Model};
@@ -12,14 +12,12 @@ use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::users::tokens::LABEL_BYTES;
 
-type CommandResult = Result<(), String>;
-
 pub(super) fn people(model: &mut Model, search: &str) {
     switcher::open(model, &format!("@{}", search.trim_start_matches('@')));
 }
 
-pub(super) fn whois(model: &mut Model, name: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    let name = match model.current().and_then(|chat| Some(chat.name_of(chat.peer?))) {
+pub(super) fn whois(model: &mut Model, name: &str, effects: &mut Vec<Effect>) -> Outcome {
+    let name = match model.chats.current().and_then(|chat| Some(chat.roster.name_of(chat.peer?))) {
         Some(peer) if name.is_empty() => peer,
         _ => user_name("/whois", name)?,
     };
@@ -47,12 +45,12 @@ pub(crate) fn describe(
     found: Option<&[ConversationId]>,
 ) {
     let has_user = |chat: &&Chat| {
-        chat.members.iter().any(|member| member.user == user)
+        chat.roster.member(user).is_some()
             || chat.id.is_some_and(|id| found.unwrap_or_default().contains(&id))
     };
     let shared: Vec<_> = rooms(model).filter(has_user).map(|chat| chat.title.as_str()).collect();
     let mut facts = vec![name.to_owned()];
-    facts.extend(model.about(Some(user)));
+    facts.extend(model.people.about(Some(user)));
     facts.extend(presence::word(model, user).map(str::to_owned));
     facts.extend((!shared.is_empty()).then(|| format!("in {}", shared.join(" "))));
     facts.extend(found.is_none().then(|| "no answer about large rooms".to_owned()));
@@ -64,8 +62,8 @@ fn rooms(model: &Model) -> impl Iterator<Item = &Chat> {
 }
 
 /// Without a text, shows the full name.
-pub(super) fn name(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    let own = model.me.and_then(|me| model.people.get(&me)).map(|own| own.full_name.clone());
+pub(super) fn name(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Outcome {
+    let own = model.me.and_then(|me| model.people.get(me)).map(|own| own.full_name.clone());
     let (name, done) = match (rest, own.filter(|name| !name.is_empty())) {
         ("", None) => return Err("/name FULL NAME: the name is missing".to_owned()),
         ("", Some(own)) => {
@@ -81,7 +79,7 @@ pub(super) fn name(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
 }
 
 /// Without a text, toggles.
-pub(super) fn away(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
+pub(super) fn away(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Outcome {
     let text = if rest.is_empty() && model.away().is_none() { AWAY } else { rest };
     let done = if text.is_empty() { "You are back" } else { "You are away. /away alone ends that" };
     let attribute = Attribute::Away(text.to_owned());

@@ -2,6 +2,7 @@
 
 use super::named;
 use crate::chat::effect::{DisplayChange, Effect};
+use crate::chat::input::Outcome;
 use crate::chat::model::Model;
 use crate::chat::model::memory::presence_settings;
 use crate::chat::settings::Settings;
@@ -19,8 +20,8 @@ pub(crate) fn on_settings(
                 DisplayChange::Mouse(settings.mouse),
             ];
             effects.extend(changes.map(Effect::Display));
-            settings.presence.apply(&mut model.memory);
-            effects.push(Effect::SetPresence(presence_settings(&model.memory)));
+            settings.presence.apply(&mut model.saved.memory);
+            effects.push(Effect::SetPresence(presence_settings(&model.saved.memory)));
             model.use_settings(settings);
             if model.flash.is_none() {
                 model.show_info("Settings reloaded");
@@ -30,10 +31,10 @@ pub(crate) fn on_settings(
     }
 }
 
-pub(super) fn star(model: &mut Model, name: &str) -> Result<(), String> {
+pub(super) fn star(model: &mut Model, name: &str) -> Outcome {
     let chat = named::chat_mut(model, name)?;
-    chat.is_starred = !chat.is_starred;
-    let text = match chat.is_starred {
+    chat.listing.is_starred = !chat.listing.is_starred;
+    let text = match chat.listing.is_starred {
         true => format!("{} is starred; /star again removes the star", chat.title),
         false => format!("{} is no longer starred", chat.title),
     };

@@ -5,20 +5,21 @@ use super::attention;
 use super::named::{self, NamedRoom, room_name, user_name};
 use super::new_room::NewRoom;
 use crate::chat::effect::{Effect, RoleChange, RoomOrder};
-use crate::chat::input::{list, navigation, rooms};
+use crate::chat::input::{Outcome, list, navigation, rooms};
 use crate::chat::model::commands::names;
 use crate::chat::model::notices::answer;
 use crate::chat::model::{Model, Scroll};
 use rustchat_chat::command::{RoomAction, RoomSetting};
 use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::limits::ROOM_SHARED_MARKERS;
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rooms::note::role_of_word;
-use rustchat_chat::rows::Notify;
+use rustchat_chat::rows::{Notify, RoomRole};
 use rustchat_client_core::Recipient;
 
-type CommandResult = Result<(), String>;
-
-pub(super) fn join(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
-    let closed = model.current().filter(|chat| !chat.is_joined()).map(|chat| chat.title.clone());
+pub(super) fn join(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Outcome {
+    let closed =
+        model.chats.current().filter(|chat| !chat.is_joined()).map(|chat| chat.title.clone());
     let name = match (rest, closed) {
         ("", Some(name)) => name,
         ("", None) => return Err("/join #ROOM: the name is missing. /rooms lists them".to_owned()),
@@ -33,23 +34,24 @@ pub(super) fn leave(
     room: &str,
     reason: &str,
     effects: &mut Vec<Effect>,
-) -> CommandResult {
+) -> Outcome {
     let room = named::room(model, room)?;
     let action = RoleChange::Remove(reason.to_owned()).action(UserId::default());
     let done = unless_open(model, &room, format!("You have left {}", room.name));
     order(model, effects, room.id, "/leave", RoomOrder::Action { action, done })
 }
 
-pub(super) fn create(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> CommandResult {
+pub(super) fn create(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Outcome {
     let NewRoom { name, private, topic } = NewRoom::parse(rest)?;
     let name = room_name(name)?;
     model.check_ready()?;
     let chat = model.chat_for(&Recipient::Named(name.clone()));
-    if model.chat_mut(chat).is_some_and(|chat| chat.room.is_some()) {
+    if model.chats.by_key_mut(chat).is_some_and(|chat| chat.room.is_some()) {
         return Err(format!("{name} exists already: /join {name}"));
     }
     navigation::open(model, chat);
-    if let Some(unresolved) = model.chat_mut(chat).and_then(|chat| chat.unresolved.as_mut()) {
+    if let Some(unresolved) = model.chats.by_key_mut(chat).and_then(|chat| chat.unresolved.as_mut())
+    {
         unresolved.asked = true;
         unresolved.missing = false;
     }
@@ -57,7 +59,7 @@ pub(super) fn create(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -
     Ok(())
 }
 
-pub(super) fn who(model: &mut Model, room: &str, effects: &mut Vec<Effect>) -> CommandResult {
+pub(super) fn who(model: &mut Model, room: &str, effects: &mut Vec<Effect>) -> Outcome {
     let room = named::room(model, room)?;
     list::open_members(model, room.id, &room.name, effects);
     Ok(())
@@ -68,8 +70,8 @@ pub(super) fn notify(
     room: &str,
     level: &str,
     effects: &mut Vec<Effect>,
-) -> CommandResult {
-    if room.is_empty() && model.current().is_some_and(|chat| chat.room.is_none()) {
+) -> Outcome {
+    if room.is_empty() && model.chats.current().is_some_and(|chat| chat.room.is_none()) {
         return attention::notify_direct(model, level);
     }
     let NamedRoom { id: room, info, name } = named::room(model, room)?;
@@ -104,7 +106,7 @@ pub(super) fn topic(
     room: &str,
     text: &str,
     effects: &mut Vec<Effect>,
-) -> CommandResult {
+) -> Outcome {
     let room = named::room(model, room)?;
     let NamedRoom { name, info, .. } = &room;
     let topic = match text {
@@ -124,12 +126,45 @@ pub(super) fn topic(
     order(model, effects, room.id, "/topic", RoomOrder::Action { action, done })
 }
 
+/// Turns a switch of the open room on or off. Without a choice, shows it. The command is the
+/// switch's word without dashes.
+pub(super) fn switch(
+    model: &mut Model,
+    switch: Switch,
+    choice: &str,
+    effects: &mut Vec<Effect>,
+) -> Outcome {
+    let NamedRoom { id: room, info, name } = named::room(model, "")?;
+    if choice.is_empty() {
+        let room = model.chats.current().and_then(|chat| chat.room.as_ref());
+        let state = switch_state(switch, room.is_some_and(|room| room.is(switch)));
+        let who = if switch.needed_role() == RoomRole::Owner { "Owners" } else { "Moderators" };
+        let command = switch.word().replace('-', "");
+        model.show_info(format!("In {name}, {state}. {who} change that: /{command} on or off"));
+        return Ok(());
+    }
+    model.check_ready()?;
+    let setting = RoomSetting::Switch(switch, choice == "on");
+    let action = RoomAction::Set { setting, version: info.version };
+    let order = RoomOrder::Action { action, done: String::new() };
+    effects.push(Effect::ChangeRoom { room, order, command: "Not changed".to_owned() });
+    Ok(())
+}
+
+fn switch_state(switch: Switch, on: bool) -> String {
+    match switch {
+        Switch::MentionAll if on => "every member may use @all".to_owned(),
+        Switch::MentionAll => format!("@all is for moderators above {ROOM_SHARED_MARKERS} members"),
+        _ => format!("{} is {}", switch.word(), if on { "on" } else { "off" }),
+    }
+}
+
 pub(super) fn invite(
     model: &mut Model,
     list: &str,
     room: &str,
     effects: &mut Vec<Effect>,
-) -> CommandResult {
+) -> Outcome {
     let room = named::room(model, room)?.id;
     let mut invited: Vec<String> = Vec::new();
     for name in names(list) {
@@ -150,7 +185,7 @@ pub(super) fn kick(
     name: &str,
     reason: &str,
     effects: &mut Vec<Effect>,
-) -> CommandResult {
+) -> Outcome {
     let is_user = |word: &str| model.user_named(&word.to_lowercase()).is_some();
     if !reason.is_empty() && names(reason).all(is_user) {
         return Err("/kick takes one name, and then a reason. Repeat it for each".to_owned());
@@ -158,12 +193,7 @@ pub(super) fn kick(
     set_role(model, effects, "/kick", room, name, RoleChange::Remove(reason.to_owned()))
 }
 
-pub(super) fn ban(
-    model: &mut Model,
-    room: &str,
-    name: &str,
-    effects: &mut Vec<Effect>,
-) -> CommandResult {
+pub(super) fn ban(model: &mut Model, room: &str, name: &str, effects: &mut Vec<Effect>) -> Outcome {
     set_role(model, effects, "/ban", room, name, RoleChange::Ban)
 }
 
@@ -172,7 +202,7 @@ pub(super) fn unban(
     room: &str,
     name: &str,
     effects: &mut Vec<Effect>,
-) -> CommandResult {
+) -> Outcome {
     set_role(model, effects, "/unban", room, name, RoleChange::Unban)
 }
 
@@ -182,7 +212,7 @@ pub(super) fn role(
     name: &str,
     role: &str,
     effects: &mut Vec<Effect>,
-) -> CommandResult {
+) -> Outcome {
     let role = role_of_word(role).ok_or("/role NAME owner, moderator or member")?;
     set_role(model, effects, "/role", room, name, RoleChange::Set(role))
 }
@@ -194,7 +224,7 @@ fn set_role(
     room: &str,
     name: &str,
     change: RoleChange,
-) -> CommandResult {
+) -> Outcome {
     let room = named::room(model, room)?;
     let name = user_name(command, name)?;
     if name == model.name && matches!(change, RoleChange::Remove(_) | RoleChange::Ban) {
@@ -207,7 +237,11 @@ fn set_role(
 
 /// The open room shows a change in its timeline, and needs no status text.
 fn unless_open(model: &Model, room: &NamedRoom, done: String) -> String {
-    if model.current().is_some_and(|chat| chat.id == Some(room.id)) { String::new() } else { done }
+    if model.chats.current().is_some_and(|chat| chat.id == Some(room.id)) {
+        String::new()
+    } else {
+        done
+    }
 }
 
 fn order(
@@ -216,16 +250,37 @@ fn order(
     room: ConversationId,
     command: &str,
     order: RoomOrder,
-) -> CommandResult {
+) -> Outcome {
     request(model, effects, Effect::ChangeRoom { room, order, command: command.to_owned() })
 }
 
-fn request(model: &mut Model, effects: &mut Vec<Effect>, change: Effect) -> CommandResult {
+fn request(model: &mut Model, effects: &mut Vec<Effect>, change: Effect) -> Outcome {
     model.check_ready()?;
-    if let Some(chat) = model.current_mut() {
+    if let Some(chat) = model.chats.current_mut() {
         // The result appears at the end of the timeline.
-        chat.scroll = Scroll::Bottom;
+        chat.viewport.scroll = Scroll::Bottom;
     }
     effects.push(change);
+    Ok(())
+}
+
+/// Takes a direct conversation off the list. As in IRC clients, closing a room leaves it.
+pub(super) fn close(model: &mut Model, name: &str, effects: &mut Vec<Effect>) -> Outcome {
+    let me = model.me;
+    let chat = named::chat_mut(model, name)?;
+    let key = chat.key;
+    if chat.role().is_some_and(|role| role > RoomRole::None) {
+        return leave(model, name, "", effects);
+    }
+    if !chat.own.pending.is_empty() {
+        return Err(format!("Messages to {} are not sent yet. /queue lists them", chat.title));
+    }
+    attention::mark_read(chat, me, effects);
+    chat.listing.is_closed = true;
+    let text = format!("{} is off the list until there is a new message", chat.title);
+    if model.chats.is_open(key) {
+        navigation::close(model);
+    }
+    model.show_info(text);
     Ok(())
 }

@@ -1,30 +1,23 @@
 //! Slash commands for reading and copying messages.
 
 use crate::chat::effect::{Destination, Effect};
-use crate::chat::input::{downloads, inspect, jump, message_keys, selection, sending};
+use crate::chat::input::{Outcome, downloads, inspect, jump, message_actions, selection, sending};
+use crate::chat::model::conversation::bundles;
 use crate::chat::model::targets::{self, Openable, Usual};
-use crate::chat::model::{Chat, Model, bundles};
+use crate::chat::model::{Chat, Model};
 use rustchat_chat::ids::Seq;
 
-pub(super) fn copy(
-    model: &mut Model,
-    number: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+pub(super) fn copy(model: &mut Model, number: &str, effects: &mut Vec<Effect>) -> Outcome {
     let at = targets::find(model, number, Usual::Last)?;
-    let text = model.current().and_then(|chat| bundles::text(chat, at));
+    let text = model.chats.current().and_then(|chat| bundles::text(chat, at));
     let text = text.ok_or("There is no such message here")?;
-    message_keys::copy_text(model, &text, effects);
+    message_actions::copy_text(model, &text, effects);
     Ok(())
 }
 
-pub(super) fn url(
-    model: &mut Model,
-    number: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+pub(super) fn url(model: &mut Model, number: &str, effects: &mut Vec<Effect>) -> Outcome {
     let link = targets::link(model, number)?;
-    message_keys::copy_text(model, &link, effects);
+    message_actions::copy_text(model, &link, effects);
     Ok(())
 }
 
@@ -33,20 +26,20 @@ pub(super) fn open(
     file: &str,
     number: &str,
     effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+) -> Outcome {
     match targets::openable(model, file, number)? {
-        Openable::Link(link) => message_keys::open(model, link, effects),
+        Openable::Link(link) => message_actions::open(model, link, effects),
         Openable::File(file) => downloads::save(model, file, Destination::Desktop, effects)?,
     }
     Ok(())
 }
 
 /// Goes to a message by the reference that its details show, such as `#ops/812`.
-pub(super) fn go(model: &mut Model, position: &str) -> Result<(), String> {
+pub(super) fn go(model: &mut Model, position: &str) -> Outcome {
     let (name, seq) = position.rsplit_once('/').unwrap_or(("", position));
     let seq: Seq = seq.parse().map_err(|_| "/go NAME/NUMBER, as a message's details show it")?;
     let named = |chat: &&Chat| match name {
-        "" => Some(chat.key) == model.open,
+        "" => model.chats.is_open(chat.key),
         name => chat.title.eq_ignore_ascii_case(name.strip_prefix('@').unwrap_or(name)),
     };
     let found = model.chats.iter().find(named).and_then(|chat| chat.id);
@@ -54,11 +47,7 @@ pub(super) fn go(model: &mut Model, position: &str) -> Result<(), String> {
 }
 
 /// Selects a message and shows what is known about it.
-pub(super) fn inspect(
-    model: &mut Model,
-    number: &str,
-    effects: &mut Vec<Effect>,
-) -> Result<(), String> {
+pub(super) fn inspect(model: &mut Model, number: &str, effects: &mut Vec<Effect>) -> Outcome {
     let at = targets::find(model, number, Usual::Last)?;
     selection::point_out(model, at);
     inspect::ask(model, at, effects);
@@ -68,7 +57,7 @@ pub(super) fn inspect(
 pub(super) fn editor(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
     if text.is_empty() {
         // In plain mode, the draft was set aside for the command.
-        sending::restore_draft(model);
+        model.input.restore_draft(&mut model.chats);
     } else {
         model.editor_mut().set_pasted(text);
     }

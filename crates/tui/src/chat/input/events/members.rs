@@ -3,33 +3,19 @@
 
 use crate::chat::effect::Effect;
 use crate::chat::model::{Chat, Model};
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::name::EVERYBODY;
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rows::RoomRole;
 use rustchat_wire::message::Member;
-use std::cmp::Reverse;
-
-impl Chat {
-    pub(crate) fn has_all_members(&self) -> bool {
-        self.room.as_ref().is_none_or(|room| self.members.len() >= room.info.members as usize)
-    }
-
-    /// Sets the members: owners first, then by name.
-    pub(super) fn set_members(&mut self, mut members: Vec<Member>) {
-        members.retain(|member| member.role.is_present());
-        members.sort_by(|a, b| (Reverse(a.role), &a.name).cmp(&(Reverse(b.role), &b.name)));
-        self.members = members;
-    }
-}
 
 /// Requests the members of the open room, unless they are known or too many for one page.
 pub(crate) fn request(model: &mut Model) -> Option<Effect> {
     let is_ready = model.ready();
     // For a room of another cluster, the servers know only the local members.
-    let chat = model.current_mut().filter(|chat| is_ready && !chat.title.contains('@'))?;
+    let chat = model.chats.current_mut().filter(|chat| is_ready && !chat.title.contains('@'))?;
     let id = chat.id?;
     let room = chat.room.as_mut()?;
     let fits = usize::try_from(room.info.members).is_ok_and(|n| n <= limits::ROOM_PAGE);
@@ -42,12 +28,14 @@ pub(crate) fn request(model: &mut Model) -> Option<Effect> {
 
 /// Handles the answer to [`Effect::Members`].
 pub(crate) fn learn(model: &mut Model, id: ConversationId, members: &[Member]) {
-    let Some(chat) = model.by_id(id).filter(|chat| !chat.title.contains('@')) else { return };
+    let Some(chat) = model.chats.by_id_mut(id).filter(|chat| !chat.title.contains('@')) else {
+        return;
+    };
     let Some(room) = &mut chat.room else { return };
     let present = members.iter().filter(|member| member.role.is_present());
     room.info.members = u32::try_from(present.count()).unwrap_or(u32::MAX);
     if members.len() <= limits::ROOM_PAGE {
-        chat.set_members(members.to_vec());
+        chat.roster.set_members(members.to_vec());
     }
 }
 
@@ -61,17 +49,18 @@ pub(super) fn follow(chat: &mut Chat, run: &Run) {
 }
 
 fn follow_note(chat: &mut Chat, run: &Run, note: &Note) {
-    let Chat { room: Some(room), members, .. } = chat else { return };
-    let is_known = !members.is_empty();
+    let Some(room) = &mut chat.room else { return };
+    let members = &mut chat.roster.members;
+    let has_members = !members.is_empty();
     let count = &mut room.info.members;
     match note {
         Note::Joined => {
             *count = count.saturating_add(1);
-            if is_known && !members.iter().any(|member| member.user == run.sender) {
+            if has_members && !members.iter().any(|member| member.user == run.sender) {
                 let user = run.sender;
                 let name = run.sender_name.clone();
                 let role = RoomRole::Member;
-                members.push(Member { user, name, delivered: 0, read: 0, role });
+                members.push(Member { user, name, delivered: Seq::ZERO, read: Seq::ZERO, role });
             }
         }
         Note::Left => {
@@ -98,14 +87,16 @@ fn follow_note(chat: &mut Chat, run: &Run, note: &Note) {
         | Note::Renamed(_)
         | Note::Pinned(_)
         | Note::Unpinned
-        | Note::Set(..) => {}
+        | Note::Switch(..)
+        | Note::UnknownSwitch(..)
+        | Note::Deleted => {}
     }
-    if is_known {
+    if has_members {
         // Recount, because a removed user may have been only invited, and thus never counted.
         *count = u32::try_from(members.len()).unwrap_or(u32::MAX);
     }
     let members = std::mem::take(members);
-    chat.set_members(members);
+    chat.roster.set_members(members);
 }
 
 /// Finds the user among the members. Conversations arrive before the first `Ready`, which has the

@@ -3,9 +3,7 @@
 use crate::chat::effect::Effect;
 use crate::chat::model::runs::messages_of;
 use crate::chat::model::unread::update_unread_line;
-use crate::chat::model::{
-    Change, Chat, ChatKey, Content, Model, PageRequest, QuoteRequest, RetentionCheck,
-};
+use crate::chat::model::{Change, Chat, ChatKey, Content, Model, PageRequest, RetentionCheck};
 use crate::chat::view::timeline::{Gap, Window};
 use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::messages::Run;
@@ -15,15 +13,13 @@ use std::collections::BTreeSet;
 
 /// Messages per page of history.
 pub(crate) const PAGE: u64 = 100;
-/// A failed page or quote is requested again after this time, in milliseconds.
-const FETCH_AGAIN_MS: u64 = 1_000;
 /// The open conversation is checked for removed messages this often, in milliseconds.
 const RETENTION_CHECK_MS: u64 = 5 * 60_000;
 
 impl Chat {
     pub(crate) fn request_page(&mut self, from: Seq, to: Seq, current: bool) -> Option<Effect> {
         let conversation = self.id?;
-        self.fetching = Some(PageRequest { to, as_of: self.last_seq });
+        self.paging.begin_page(PageRequest { to, as_of: self.last_seq });
         Some(Effect::History { chat: self.key, conversation, from, to, current })
     }
 }
@@ -43,7 +39,7 @@ pub(crate) fn request(
     let shown: Vec<Seq> = shown.map(|(seq, _)| *seq).collect();
     let outdated = chat.outdated(&shown);
     let mut effects = request_quotes(chat, &shown, &outdated, now_ms);
-    if !chat.may_fetch(now_ms) {
+    if !chat.paging.may_fetch(now_ms) {
         return effects;
     }
     let mut outdated = outdated.into_iter().filter(|seq| chat.messages.contains_key(seq));
@@ -53,9 +49,8 @@ pub(crate) fn request(
         (None, Some(from)) => (from, outdated.rfind(|seq| *seq < from + PAGE).unwrap_or(from)),
         (None, None) => return effects,
     };
-    // The newest page is read through a quorum. After a failure, every second attempt asks the
-    // server alone, which is safe because later changes arrive like any message.
-    let current = to == chat.last_seq && chat.fetch_failures.is_multiple_of(2);
+    // Only the newest page needs a quorum.
+    let current = to == chat.last_seq && chat.paging.tries_quorum();
     effects.extend(chat.request_page(from, to, current));
     effects
 }
@@ -64,22 +59,23 @@ pub(crate) fn request(
 pub(crate) fn check_retention(model: &mut Model) -> Option<Effect> {
     let now_ms = model.now_ms;
     let next = RetentionCheck::At(now_ms + RETENTION_CHECK_MS);
-    for chat in &mut model.chats {
-        if chat.retention_check == RetentionCheck::Unplanned && chat.messages.first_seq().is_some()
+    for chat in model.chats.iter_mut() {
+        if chat.paging.retention_check == RetentionCheck::Unplanned
+            && chat.messages.first_seq().is_some()
         {
-            chat.retention_check = next;
+            chat.paging.retention_check = next;
         }
     }
+    let may_ask = |chat: &Chat| chat.is_joined() && chat.paging.may_fetch(now_ms);
     let is_ready = model.ready();
-    let chat =
-        model.current_mut().filter(|it| is_ready && it.is_joined() && it.may_fetch(now_ms))?;
+    let chat = model.chats.current_mut().filter(|chat| is_ready && may_ask(chat))?;
     let from = chat.messages.first_seq()?;
-    let to = match chat.retention_check {
+    let to = match chat.paging.retention_check {
         RetentionCheck::At(due_ms) if due_ms <= now_ms => from,
         RetentionCheck::Again => chat.last_seq.min(from + PAGE - 1),
         RetentionCheck::At(_) | RetentionCheck::Unplanned => return None,
     };
-    chat.retention_check = next;
+    chat.paging.retention_check = next;
     chat.request_page(from, to, false)
 }
 
@@ -90,22 +86,17 @@ fn request_quotes(
     now_ms: u64,
 ) -> Vec<Effect> {
     let Some(conversation) = chat.id else { return Vec::new() };
-    let may_ask = |id: &MessageId| {
-        chat.quote_requests.get(id).is_none_or(|request| match request {
-            QuoteRequest::Open(_) => false,
-            QuoteRequest::Failed(until_ms) => *until_ms <= now_ms,
-        })
-    };
-    let is_old = |seq| chat.detached.contains_key(&seq) && outdated.contains(&seq);
+    let may_ask = |id: &MessageId| chat.paging.may_quote(*id, now_ms);
+    let is_old = |seq| chat.messages.detached().contains_key(&seq) && outdated.contains(&seq);
     let messages = shown.iter().filter_map(|seq| chat.messages.get(seq));
     let quoting = messages.filter(|message| {
         matches!(message.content, Content::Text(_) | Content::Change(Change::Reaction(_)))
     });
     let quoted = quoting.filter_map(|message| message.about);
-    let missing = quoted.filter(|id| chat.seq_of(*id).is_none_or(is_old));
+    let missing = quoted.filter(|id| chat.messages.seq_of(*id).is_none_or(is_old));
     let needed: BTreeSet<_> = missing.chain(chat.missing_pin()).filter(may_ask).collect();
     let request = |message| {
-        chat.quote_requests.insert(message, QuoteRequest::Open(chat.last_seq));
+        chat.paging.begin_quote(message, chat.last_seq);
         Effect::Quote { chat: chat.key, conversation, message }
     };
     needed.into_iter().map(request).collect()
@@ -113,30 +104,25 @@ fn request_quotes(
 
 /// Handles the answer to [`Effect::History`].
 pub(crate) fn on_page(model: &mut Model, key: ChatKey, result: Result<Vec<Run>, ClientError>) {
-    let me = model.me;
-    let now_ms = model.now_ms;
     let (removed, runs): (Vec<_>, Vec<_>) =
         result.iter().flatten().partition(|run| run.is_placeholder());
     let messages = runs.into_iter().flat_map(|run| messages_of(model, key, run)).collect();
-    let Some(chat) = model.chat_mut(key) else { return };
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
     for run in &removed {
-        if chat.messages.contains_key(&run.last()) {
-            chat.retention_check = RetentionCheck::Again;
+        if chat.messages.contains_key(&run.last_seq()) {
+            chat.paging.retention_check = RetentionCheck::Again;
         }
-        chat.remove_upto(me, run.last());
+        chat.remove_upto(model.me, run.last_seq());
     }
     // Without a request, the conversation was reset meanwhile.
-    let Some(request) = chat.fetching.take() else { return };
-    if chat.put_answer(me, messages, request) || !removed.is_empty() {
-        chat.fetch_failures = 0;
+    let Some(request) = chat.paging.end_page() else { return };
+    if chat.put_answer(model.me, messages, request) || !removed.is_empty() {
+        chat.paging.on_success();
         return update_unread_line(model, key);
     }
     // No messages: the server may be behind, or the connection lost.
-    chat.fetch_failures = chat.fetch_failures.saturating_add(1);
-    chat.fetch_after_ms = now_ms + FETCH_AGAIN_MS;
-    if let Err(ClientError::Refused(why @ Refusal::HistoryUnavailable)) = result
-        && chat.fetch_failures == 1
-    {
+    let is_first = chat.paging.on_failure(model.now_ms);
+    if is_first && let Err(ClientError::Refused(why @ Refusal::HistoryUnavailable)) = result {
         model.show_error(why.to_string());
     }
 }
@@ -148,17 +134,16 @@ pub(crate) fn on_quote(
     id: MessageId,
     result: &Result<Vec<Run>, ClientError>,
 ) {
-    let me = model.me;
-    let now_ms = model.now_ms;
     let runs = result.iter().flatten().filter(|run| !run.is_placeholder());
     let messages = runs.flat_map(|run| messages_of(model, key, run)).collect();
-    let Some(chat) = model.chat_mut(key) else { return };
-    let Some(QuoteRequest::Open(as_of)) = chat.quote_requests.remove(&id) else { return };
-    chat.put_answer(me, messages, PageRequest { to: Seq::ZERO, as_of });
-    let until_ms = match result {
-        Ok(_) if chat.seq_of(id).is_some() => return,
-        Ok(_) | Err(ClientError::Refused(Refusal::NoSuchMessage)) => u64::MAX,
-        Err(_) => now_ms + FETCH_AGAIN_MS,
-    };
-    chat.quote_requests.insert(id, QuoteRequest::Failed(until_ms));
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
+    let Some(as_of) = chat.paging.end_quote(id) else { return };
+    chat.put_answer(model.me, messages, PageRequest { to: Seq::ZERO, as_of });
+    match result {
+        Ok(_) if chat.messages.seq_of(id).is_some() => {}
+        Ok(_) | Err(ClientError::Refused(Refusal::NoSuchMessage)) => {
+            chat.paging.on_quote_missing(id)
+        }
+        Err(_) => chat.paging.on_quote_failed(id, model.now_ms),
+    }
 }

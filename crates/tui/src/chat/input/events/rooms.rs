@@ -2,10 +2,10 @@
 
 use super::members::find_user;
 use crate::chat::input::navigation;
+use crate::chat::model::conversation::room;
 use crate::chat::model::notices::notice;
-use crate::chat::model::room::{self, Room};
 use crate::chat::model::unread::update_unread_line;
-use crate::chat::model::{Chat, ChatKey, Model};
+use crate::chat::model::{Chat, ChatKey, Model, Room};
 use rustchat_chat::ids::UserId;
 use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::Connection;
@@ -14,15 +14,15 @@ use rustchat_wire::message::{ConversationInfo, RoomInfo};
 impl Chat {
     /// Applies the server's description of the room.
     fn describe(&mut self, me: Option<UserId>, info: ConversationInfo, room: RoomInfo) {
-        let last_seq = info.newest_seq();
+        let last_seq = info.last_seq;
         let before = self.room.take();
         let mut room = Room::new(room, last_seq);
         room.asked = before.is_some_and(|b| b.asked && b.info.members == room.info.members);
         if !info.members.is_empty() || room.shares_markers() {
-            self.set_members(info.members);
+            self.roster.set_members(info.members);
         }
         let read = room::read_to(&room.info);
-        let ahead = self.read;
+        let ahead = self.read.upto;
         self.room = Some(room);
         let first = self.first();
         if self.messages.first_seq().is_some_and(|seq| seq < first) {
@@ -30,7 +30,7 @@ impl Chat {
             self.unload(first);
         }
         self.last_seq = self.last_seq.max(last_seq);
-        self.read = read;
+        self.read.upto = read;
         self.recount(me);
         self.set_read(me, ahead);
     }
@@ -41,10 +41,10 @@ pub(super) fn on_room(model: &mut Model, mut info: ConversationInfo) {
     find_user(model, &info.members);
     let room = info.room.take().unwrap_or_default();
     let name = format!("#{}", info.title);
-    let known = model.by_id(info.id).map(|chat| chat.key);
+    let existing = model.chats.by_id(info.id).map(|chat| chat.key);
     let role = room.role;
     if role <= RoomRole::None {
-        if let Some(key) = known {
+        if let Some(key) = existing {
             if info.title.is_empty() {
                 on_ended(model, key);
             }
@@ -52,36 +52,34 @@ pub(super) fn on_room(model: &mut Model, mut info: ConversationInfo) {
         }
         return;
     }
-    let named = |c: &&Chat| c.id.is_none() && c.unresolved.as_ref().is_some_and(|w| w.name == name);
+    let named = |c: &&Chat| c.id.is_none() && c.is_unresolved_as(&name);
     let unresolved = model.chats.iter().find(named).map(|chat| chat.key);
-    let key = known.or(unresolved).unwrap_or_else(|| model.add(name.clone()));
-    let me = model.me;
-    let now_ms = model.now_ms;
+    let key = existing.or(unresolved).unwrap_or_else(|| model.chats.add(name.clone()).key);
     let is_ready = model.ready();
-    let Some(chat) = model.chat_mut(key) else { return };
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
     let before = chat.room.as_ref().map_or(RoomRole::None, |room| room.info.role);
     chat.id = Some(info.id);
     chat.unresolved = None;
-    chat.untitled = false;
+    chat.listing.is_untitled = false;
     chat.title.clone_from(&name);
-    chat.latest_ms = chat.latest_ms.max(info.last_at_ms);
+    chat.listing.latest_ms = chat.listing.latest_ms.max(info.last_at_ms);
     if is_ready && (before <= RoomRole::None || before.is_present() != role.is_present()) {
-        chat.latest_ms = now_ms;
+        chat.listing.latest_ms = model.now_ms;
     }
-    chat.describe(me, info, room);
+    chat.describe(model.me, info, room);
     if is_ready && role == RoomRole::Invited && before != role {
         model.show_info(format!("You are invited to {name}: /join {name} accepts"));
     }
     if let Some(unresolved) = unresolved {
-        model.merge(unresolved, key);
+        model.chats.merge(unresolved, key);
     }
     model.recall(key);
-    model.apply_details(key);
+    model.chats.apply_details(key, model.now_ms);
     update_unread_line(model, key);
 }
 
 fn on_ended(model: &mut Model, key: ChatKey) {
-    if let Some(chat) = model.chat_mut(key) {
+    if let Some(chat) = model.chats.by_key_mut(key) {
         let room = chat.room.get_or_insert_default();
         room.has_ended = true;
         room.info.members = 0;
@@ -92,16 +90,14 @@ fn on_ended(model: &mut Model, key: ChatKey) {
 /// The user has left a room or was removed from it, or an invitation has ended. An open room stays
 /// until another conversation is opened.
 fn on_left(model: &mut Model, key: ChatKey, role: RoomRole) {
-    let me = model.me;
-    let now_ms = model.now_ms;
-    let Some(chat) = model.chat_mut(key) else { return };
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
     let last_seq = chat.last_seq;
     let room = chat.room.get_or_insert_default();
     let before = std::mem::replace(&mut room.info.role, role);
     room.listed = true;
     let has_ended = room.has_ended;
-    chat.set_read(me, last_seq);
-    chat.unread_line = None;
+    chat.set_read(model.me, last_seq);
+    chat.read.line = None;
     if before != role {
         let name = &chat.title;
         let text = if has_ended {
@@ -113,9 +109,9 @@ fn on_left(model: &mut Model, key: ChatKey, role: RoomRole) {
         } else {
             format!("you are no longer in {name}; /join rejoins it")
         };
-        notice(chat, now_ms, &text, false);
+        notice(chat, model.now_ms, &text, false);
     }
-    if model.open != Some(key) {
+    if !model.chats.is_open(key) {
         navigation::forget_blank(model, key);
     }
 }
@@ -128,7 +124,7 @@ pub(super) fn on_connection(model: &mut Model, connection: &Connection) {
         return;
     }
     let mut gone = Vec::new();
-    for chat in &mut model.chats {
+    for chat in model.chats.iter_mut() {
         let Some(room) = &mut chat.room else { continue };
         if !is_ready {
             room.listed = false;

@@ -3,47 +3,40 @@
 use crate::chat::effect::Effect;
 use crate::chat::input::intent;
 use crate::chat::input::lookups::{self, no_room};
-use crate::chat::model::intent::above;
+use crate::chat::model::conversation::draft::above;
+use crate::chat::model::conversation::message::MessageText;
 use crate::chat::model::runs::body_text;
 use crate::chat::model::{Change, Chat, ChatKey, Content, Message, Model, Pending};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
-use rustchat_chat::messages::{Body, KIND_DELETION};
+use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::{ClientError, LocalId, Recipient, WaitingMessage, WaitingState};
 use std::collections::BTreeSet;
 
-/// The event with a message's outcome arrives within this time after the message left the outbox.
-const OUTCOME_DELAY_MS: u64 = 2_000;
-
 /// Applies the client's list of unsent messages.
-pub(crate) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &mut Vec<Effect>) {
-    let now_ms = model.now_ms;
+pub(super) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &mut Vec<Effect>) {
     let ids: BTreeSet<LocalId> = all.iter().map(|message| message.id).collect();
-    for chat in &mut model.chats {
-        for (id, pending) in &mut chat.pending {
-            if !ids.contains(id) {
-                pending.gone_ms.get_or_insert(now_ms);
-            }
-        }
+    for chat in model.chats.iter_mut() {
+        chat.own.keep_waiting(&ids);
     }
     for message in all {
         let key = model.chat_for(&message.to);
         if matches!(message.to, Recipient::Named(_)) {
             // The name may have passed to another conversation while the message waited.
             let others = model.chats.iter_mut().filter(|chat| chat.key != key);
-            others.for_each(|chat| drop(chat.pending.remove(&message.id)));
+            others.for_each(|chat| drop(chat.own.pending.remove(&message.id)));
         }
         let refusal = match message.state {
             WaitingState::Failed(refusal) => Some(refusal),
             _ => None,
         };
-        let failure = model.uploads.get(&message.id).and_then(|file| file.failure.as_ref());
+        let failure = model.transfers.upload(message.id).and_then(|file| file.failure.as_ref());
         let why = refusal.map(|it| failure.map_or_else(|| it.to_string(), ToString::to_string));
-        let Some(chat) = model.chat_mut(key) else { continue };
-        let at_ms = if message.written_ms == 0 { now_ms } else { message.written_ms };
+        let Some(chat) = model.chats.by_key_mut(key) else { continue };
+        let at_ms = if message.written_ms == 0 { model.now_ms } else { message.written_ms };
         let pending = Pending {
             at_ms,
-            text: waiting_text(chat, &message.body),
+            text: MessageText::new(waiting_text(chat, &message.body)),
             about: message.body.refers_to,
             is_change: message.body.is_change(),
             sent: matches!(
@@ -52,53 +45,36 @@ pub(crate) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
             ),
             accepted: matches!(message.state, WaitingState::Accepted { .. }),
             refused: why.clone(),
-            gone_ms: None,
         };
         if !pending.is_change {
-            chat.latest_ms = chat.latest_ms.max(at_ms);
+            chat.listing.latest_ms = chat.listing.latest_ms.max(at_ms);
         }
-        let before = chat.pending.insert(message.id, pending);
-        let is_new = before.is_some_and(|before| before.refused.is_none());
-        if !is_new {
-            continue;
-        }
-        let unresolved = chat.unresolved.as_ref().map(|unresolved| unresolved.name.clone());
-        match (refusal.zip(why), unresolved) {
-            (Some((Refusal::NoSuchUser, _)), Some(name)) => {
-                lookups::missing(model, key, &format!("No user {name}"), effects);
-            }
-            (Some((Refusal::NoSuchConversation, _)), Some(name)) => {
-                lookups::missing(model, key, &no_room(&name), effects);
-            }
-            (Some((_, why)), _) => {
-                model.show_error(format!("A message was not sent: {why}; /retry or /discard"));
-            }
-            (None, _) => {}
+        let before = chat.own.pending.insert(message.id, pending);
+        let was_waiting = before.is_some_and(|before| before.refused.is_none());
+        if was_waiting && let Some((refusal, why)) = refusal.zip(why) {
+            on_refused(model, key, refusal, &why, effects);
         }
     }
+}
+
+/// A name that nobody has is probably mistyped, so its text returns to the input.
+fn on_refused(model: &mut Model, key: ChatKey, refusal: Refusal, why: &str, out: &mut Vec<Effect>) {
+    let unresolved = model.chats.by_key(key).and_then(|chat| chat.unresolved.as_ref());
+    let error = match (refusal, unresolved) {
+        (Refusal::NoSuchUser, Some(user)) => format!("No user {}", user.name),
+        (Refusal::NoSuchConversation, Some(room)) => no_room(&room.name),
+        _ => return model.show_error(format!("A message was not sent: {why}; /retry or /discard")),
+    };
+    lookups::missing(model, key, &error, out);
 }
 
 /// The text of an unsent message, or what it changes. A reaction is removed by a deletion.
 fn waiting_text(chat: &Chat, body: &Body) -> Box<str> {
-    let deleted = if body.kind == KIND_DELETION { body.refers_to } else { None };
+    let deleted = if body.kind == BodyKind::Deletion { body.refers_to } else { None };
     let deleted = deleted.and_then(|id| chat.messages.range(..).rev().find(|(_, it)| it.id == id));
     match deleted.map(|(_, message)| &message.content) {
         Some(Content::Change(Change::Reaction(text))) => format!("removed {text}").into(),
         _ => body_text(body),
-    }
-}
-
-/// Drops messages that left the outbox and whose outcome did not arrive in time. If committed, they
-/// arrive like any other message.
-pub(crate) fn expire(model: &mut Model) {
-    let now_ms = model.now_ms;
-    let waits = |pending: &Pending| {
-        pending.gone_ms.is_none_or(|since| now_ms.saturating_sub(since) < OUTCOME_DELAY_MS)
-    };
-    for chat in &mut model.chats {
-        if !chat.pending.values().all(waits) {
-            chat.pending.retain(|_, pending| waits(pending));
-        }
     }
 }
 
@@ -113,37 +89,35 @@ pub(crate) fn on_committed(
 ) {
     let Some(me) = model.me else { return };
     for ((id, seq), number) in ids.iter().zip(first_seq.through(Seq::MAX)).zip(first.number..) {
-        let Some(chat) = model.chats.iter_mut().find(|c| c.pending.contains_key(id)) else {
+        let taken = model.chats.iter_mut().find_map(|chat| Some((chat.own.take(*id)?, chat)));
+        let Some((pending, chat)) = taken else {
             continue;
         };
         chat.id = chat.id.or(Some(conversation));
-        let Some(pending) = chat.pending.remove(id) else { continue };
         // If its name led elsewhere, the message arrives there like any other.
         if chat.id != Some(conversation) {
             continue;
         }
-        chat.note_written(seq, pending.at_ms);
+        chat.own.note_written(seq, pending.at_ms);
         // A change is added by the event that follows, which has its content.
         if !pending.is_change {
-            chat.latest_ms = chat.latest_ms.max(at_ms);
+            chat.listing.latest_ms = chat.listing.latest_ms.max(at_ms);
             let id = MessageId { number, ..first };
             let content = Content::Text(pending.text);
             let about = pending.about;
             chat.put(Some(me), seq, Message { id, at_ms, sender: me, about, content });
         }
-        // Notices below the message stay below it.
-        let below = chat.notices.iter_mut().filter(|n| n.below.is_some_and(|below| below >= *id));
-        below.for_each(|notice| notice.after = notice.after.max(seq));
+        chat.notices.on_committed(*id, seq);
     }
 }
 
 /// Returns what could not be stored to the input. A reply, an edit or a reaction stays one, unless
 /// the user has begun another.
 pub(crate) fn not_sent(model: &mut Model, key: ChatKey, bodies: &[Body], why: &ClientError) {
-    let Some(first) = bodies.first().filter(|body| body.kind != KIND_DELETION) else {
+    let Some(first) = bodies.first().filter(|body| body.kind != BodyKind::Deletion) else {
         return model.show_error(format!("Not deleted: {why}"));
     };
-    let is_free = model.chat_mut(key).is_some_and(|chat| chat.intent.is_none());
+    let is_free = model.chats.by_key_mut(key).is_some_and(|chat| chat.draft.intent.is_none());
     if !(is_free && intent::restore(model, key, first)) {
         let texts: Vec<_> = bodies.iter().map(body_text).collect();
         restore_text(model, key, &texts.join("\n"));
@@ -160,9 +134,9 @@ pub(crate) fn drafts_not_saved(model: &mut Model, why: &str) {
 
 /// Puts a text into the input, before what is already there.
 fn restore_text(model: &mut Model, key: ChatKey, text: &str) {
-    match model.chat_mut(key) {
-        Some(chat) => chat.prepend_to_draft(text),
-        None => model.home.set_pasted(&above(text, model.home.text())),
+    match model.chats.by_key_mut(key) {
+        Some(chat) => chat.draft.prepend(text),
+        None => model.input.home.set_pasted(&above(text, model.input.home.text())),
     }
     model.mark_unsaved();
 }
@@ -170,16 +144,13 @@ fn restore_text(model: &mut Model, key: ChatKey, text: &str) {
 pub(crate) fn on_withdrawn(
     model: &mut Model,
     taken: &[LocalId],
+    had_failed: bool,
     late: usize,
     edit: Option<(ChatKey, Body)>,
 ) {
-    let refused = |id: &LocalId| {
-        let mut all = model.chats.iter().filter_map(|chat| chat.pending.get(id));
-        all.any(|pending| pending.refused.is_some())
-    };
-    let failed = if taken.iter().all(refused) { "failed " } else { "" };
-    for chat in &mut model.chats {
-        chat.pending.retain(|id, _| !taken.contains(id));
+    let failed = if had_failed { "failed " } else { "" };
+    for chat in model.chats.iter_mut() {
+        chat.own.pending.retain(|id, _| !taken.contains(id));
     }
     let count =
         |n: usize, kind: &str| format!("{n} {kind}message{}", if n == 1 { "" } else { "s" });

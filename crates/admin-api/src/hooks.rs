@@ -1,0 +1,49 @@
+//! Requests and answers about webhooks and bots.
+
+use super::Entry;
+use serde::{Deserialize, Serialize};
+
+#[derive(Deserialize, Serialize)]
+#[serde(tag = "order", rename_all = "snake_case", deny_unknown_fields)]
+pub enum HookRequest {
+    Add(AddRequest),
+    Revoke { hook: String },
+    AddBot { name: String, token: String },
+    BotToken { name: String, token: String },
+}
+
+#[derive(Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct AddRequest {
+    pub room: String,
+    pub name: String,
+    /// A new device ID.
+    pub id: String,
+    /// BLAKE3 of the token, in hexadecimal digits.
+    pub token_hash: String,
+    /// The beginning of the URL, if it is not this server's address.
+    pub base: Option<String>,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct HookAdded {
+    /// The beginning of the URL.
+    pub base: String,
+    /// Advice for senders about the certificate. May be empty.
+    pub advice: String,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct HookEntry {
+    pub id: String,
+    pub name: String,
+    pub room: Option<String>,
+    /// Why the hook cannot post now.
+    pub refused: Option<String>,
+    pub added_at: String,
+    pub last_at: Option<String>,
+}
+
+impl Entry for HookEntry {
+    const LIST: &'static str = "hooks";
+}

@@ -1,0 +1,274 @@
+//! Requests and answers about registration, invitations and users. Times are in RFC 3339.
+
+use super::{Entry, Page};
+use rustchat_chat::ids::Seq;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// Sets who may register. The answer to a GET has the same field.
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct PolicyRequest {
+    pub registration: PolicyName,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PolicyName {
+    Open,
+    Invite,
+    Closed,
+}
+
+impl PolicyName {
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Open => "open",
+            Self::Invite => "invite",
+            Self::Closed => "closed",
+        }
+    }
+
+    pub const fn meaning(self) -> &'static str {
+        match self {
+            Self::Open => "anybody may register",
+            Self::Invite => "new users need an invitation",
+            Self::Closed => "nobody may register",
+        }
+    }
+}
+
+/// A request for an invitation. Its code stays with the administrator who made it.
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct InviteRequest {
+    /// BLAKE3 of the code, in hexadecimal.
+    pub code_hash: String,
+    pub valid_s: u64,
+    /// The hashes of further invitations.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub more: Vec<String>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub label: String,
+}
+
+/// The answer to an [`InviteRequest`].
+#[derive(Debug, Default, Deserialize, Serialize)]
+pub struct Invited {
+    /// The address of the page for browsers, if a server has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub web_url: Option<String>,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct RevokeRequest {
+    /// The ID, or its start.
+    pub id: String,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct InvitationEntry {
+    pub id: String,
+    pub expires_at: String,
+    #[serde(default)]
+    pub label: String,
+}
+
+impl Entry for InvitationEntry {
+    const LIST: &'static str = "invitations";
+}
+
+/// Adds all of these users, or none.
+#[derive(Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct AddUsersRequest {
+    pub users: Vec<NewUserRequest>,
+    /// Only checks the request, which then needs no hashes.
+    #[serde(default)]
+    pub dry_run: bool,
+}
+
+#[derive(Default, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct NewUserRequest {
+    pub name: String,
+    #[serde(default)]
+    pub full_name: String,
+    /// The caller hashes, because hundreds of passwords would delay a server's logins.
+    #[serde(default)]
+    pub password_hash: String,
+}
+
+#[derive(Deserialize, Serialize)]
+pub struct UserRequest {
+    pub user: String,
+    #[serde(flatten)]
+    pub order: Order,
+}
+
+/// Variants without fields have braces, or unknown fields would pass.
+#[derive(Deserialize, Serialize)]
+#[serde(tag = "order", rename_all = "snake_case", deny_unknown_fields)]
+pub enum Order {
+    Disable {},
+    Enable {},
+    Delete {},
+    Rename {
+        name: String,
+    },
+    ResetPassword {
+        password: String,
+        #[serde(default)]
+        keep_devices: bool,
+    },
+    /// `device` is a label or the start of an ID.
+    Revoke {
+        device: String,
+    },
+    RevokeAll {},
+    Operator {
+        on: bool,
+    },
+    /// Disables the user, and deletes a page of their messages: see [`Erased`].
+    Erase {
+        after: Option<String>,
+    },
+    /// Reads a page of the user's messages: see [`Exported`].
+    Export {
+        after: Option<String>,
+    },
+    /// Reads the next bytes of the file of one of these messages: see [`ExportedFile`].
+    ExportFile {
+        message: String,
+        offset: u64,
+    },
+}
+
+/// Without a user's name, all users are listed.
+#[derive(Debug, Default, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct UserQuery {
+    /// Describe this user.
+    pub name: Option<String>,
+    /// List the devices of this user.
+    pub devices: Option<String>,
+    /// List the conversations and rooms of this user.
+    pub conversations: Option<String>,
+    /// The `next` value of the previous page.
+    pub after: Option<String>,
+}
+
+/// The answer to [`UserQuery::name`].
+#[derive(Debug, Deserialize, Serialize)]
+pub struct Described {
+    pub user: UserEntry,
+}
+
+#[derive(Debug, Default, Deserialize, Serialize)]
+pub struct UserEntry {
+    pub id: String,
+    pub name: String,
+    pub status: String,
+    pub bot: bool,
+    pub operator: bool,
+    /// Those that are not revoked.
+    pub devices: usize,
+    pub bytes: u64,
+    pub quota: Option<u64>,
+    pub registered_at: Option<String>,
+    pub seen_at: Option<String>,
+    #[serde(default)]
+    pub online: bool,
+    #[serde(default)]
+    pub full_name: String,
+    /// The label of the invitation with which the user has registered.
+    #[serde(default)]
+    pub invitation: String,
+}
+
+impl Entry for UserEntry {
+    const LIST: &'static str = "users";
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct DeviceEntry {
+    pub id: String,
+    /// `login`, `token` or `hook`.
+    pub kind: String,
+    pub label: String,
+    pub revoked: bool,
+    /// The room in which a hook posts.
+    pub room: Option<String>,
+    pub added_at: Option<String>,
+    pub seen_at: Option<String>,
+}
+
+impl Entry for DeviceEntry {
+    const LIST: &'static str = "devices";
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct ConversationEntry {
+    pub conversation: String,
+    pub name: String,
+    pub read: Option<Seq>,
+    /// `None` in a direct conversation.
+    pub role: Option<String>,
+}
+
+impl Entry for ConversationEntry {
+    const LIST: &'static str = "conversations";
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct Exported {
+    #[serde(flatten)]
+    pub page: Page<MessageEntry>,
+    /// Some messages were lost, so their senders are unknown.
+    pub incomplete: bool,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct MessageEntry {
+    pub id: String,
+    pub conversation: String,
+    pub seq: Seq,
+    pub at: String,
+    pub from: String,
+    pub to: String,
+    pub kind: String,
+    pub refers_to: Option<String>,
+    pub text: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file: Option<FileEntry>,
+}
+
+impl Entry for MessageEntry {
+    const LIST: &'static str = "messages";
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct FileEntry {
+    pub name: String,
+    pub size: u64,
+    pub sha256: String,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct ExportedFile {
+    /// In hexadecimal digits; empty if the file was removed meanwhile.
+    pub data: String,
+}
+
+#[derive(Debug, Default, Deserialize, Serialize)]
+pub struct Erased {
+    pub deleted: usize,
+    /// Conversations in which only another cluster can delete.
+    pub kept_in: BTreeSet<String>,
+    /// Rooms whose cluster has not answered the deletions yet.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub waiting_in: BTreeSet<String>,
+    pub incomplete: bool,
+    pub next: Option<String>,
+}

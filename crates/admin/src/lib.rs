@@ -1,0 +1,53 @@
+//! Administers a running server over HTTP: probes, metrics and admin commands. The admin port, by
+//! default on loopback only, stays up while the server waits for its database. Probes never ask
+//! other servers. Operators reach the same routes over the client port. Start at `routes`.
+
+mod access;
+mod audit;
+mod backup;
+mod backup_notes;
+mod caller;
+mod command_line;
+mod file_limits;
+mod hand_over;
+mod hooks;
+mod http;
+mod links;
+mod metrics;
+mod orders;
+mod peers;
+mod propose;
+mod reply;
+mod retention;
+mod rooms;
+mod routes;
+mod users;
+mod verify;
+
+#[cfg(test)]
+mod tests;
+
+pub use metrics::install_metrics;
+
+use async_trait::async_trait;
+use rustchat_net::tls::Stream;
+use rustchat_server::administration::{AdminLogin, AdminServices, AdminState, Administration};
+use std::net::SocketAddr;
+
+/// The administration for [`rustchat_server::run`].
+pub struct Admin;
+
+#[async_trait]
+impl Administration for Admin {
+    async fn serve(&self, stream: Stream, peer: SocketAddr, login: AdminLogin, state: AdminState) {
+        http::serve(stream, peer, login, state).await;
+    }
+
+    async fn run_with_port(&self) {
+        metrics::run_upkeep().await;
+    }
+
+    async fn run_with_node(&self, services: &AdminServices) {
+        backup_notes::spread(services).await;
+    }
+}

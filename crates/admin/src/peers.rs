@@ -1,0 +1,47 @@
+//! Requests to other servers of the cluster on an administrator's behalf, over their client ports.
+
+use bytes::Bytes;
+use rustchat_admin_api::{Answer, Request};
+use rustchat_chat::ids::NodeId;
+use rustchat_net::admin::{Greeted, read_body};
+use rustchat_server::ServerHandle;
+use rustchat_wire::{message, proof};
+use serde::de::DeserializeOwned;
+use std::io;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// Sends a request to a route for servers.
+pub(crate) async fn ask<T: DeserializeOwned>(
+    server: &ServerHandle,
+    node_id: NodeId,
+    Request { path, body }: Request,
+    limit: Duration,
+) -> io::Result<T> {
+    let peer = server.address(node_id).ok_or_else(|| io::Error::other("it is not a member"))?;
+    let address = peer.for_clients();
+    let greeted = Box::pin(Greeted::connect(&address, server.security())).await;
+    let greeted = greeted.map_err(io::Error::other)?;
+    let welcome = &greeted.welcome;
+    if server.state.identity() != Some((welcome.cluster, welcome.generation))
+        || welcome.node_id != node_id
+    {
+        return Err(io::Error::other(format!("another server answers at {address}")));
+    }
+    let text = proof::server_login(welcome.cluster, node_id, &welcome.challenge);
+    let signature = server.keys.as_ref().map(|identity| identity.keys().hint.sign(&text).to_vec());
+    let login = message::Request::Token {
+        name: server.node_id.to_string(),
+        token: Bytes::new(),
+        signature: signature.unwrap_or_default().into(),
+    };
+    let mut connection = Box::pin(greeted.log_in(&login)).await.map_err(io::Error::other)?;
+    let answer = timeout(limit, connection.send(&address, &path, body.as_ref())).await??;
+    let status = answer.status();
+    let body = read_body(answer.into_body()).await?;
+    if status.is_success() {
+        return Ok(serde_json::from_slice(&body)?);
+    }
+    let refusal = serde_json::from_slice::<Answer>(&body);
+    Err(io::Error::other(refusal.map_or_else(|_| status.as_str().to_owned(), |answer| answer.text)))
+}

@@ -1,0 +1,121 @@
+//! A scrub on a server in this process, whose store fails.
+
+use crate::Admin;
+use rustchat_chat::command::Target;
+use rustchat_chat::ids::NodeId;
+use rustchat_chat::limits;
+use rustchat_chat::messages::Body;
+use rustchat_client_core::{Account, Client, ClientConfig, ClientEvent, Connection, Finding};
+use rustchat_net::security::Security;
+use rustchat_net::socket;
+use rustchat_server::{ServeError, ServerConfig, StoreSpec};
+use rustchat_store::memory::Memory;
+use rustchat_wire::message::ServerAddress;
+use std::io::ErrorKind;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+const DEADLINE: Duration = Duration::from_secs(20);
+
+fn address(port: u16) -> SocketAddr {
+    SocketAddr::from(([127, 94, 19, 1], port))
+}
+
+fn config(store: Arc<Memory>, data: &Path) -> ServerConfig {
+    let host = address(0).ip().to_string();
+    ServerConfig {
+        cluster_name: "west".to_owned(),
+        cluster: None,
+        founders: Default::default(),
+        founding_id: None,
+        first_commands: Vec::new(),
+        node_id: NodeId(1),
+        nodes: vec![ServerAddress { node_id: NodeId(1), host, peer: 24_201, client: 24_101 }],
+        client_listen: address(24_101),
+        peer_listen: address(24_201),
+        admin_listen: Some(address(24_301)),
+        irc_listen: None,
+        irc_name: String::new(),
+        hooks_listen: None,
+        web: None,
+        public_certificate: None,
+        gateways_off: Vec::new(),
+        audit_days: limits::AUDIT_DAYS,
+        keys: None,
+        discovery_port: None,
+        links: Vec::new(),
+        trust_new_links: false,
+        data: data.to_owned(),
+        store: StoreSpec::Open(store),
+        rejoin: false,
+        snapshot_log_bytes: limits::SNAPSHOT_LOG_BYTES,
+        file_rate: limits::FILE_RATE,
+        log_file_bytes: limits::LOG_FILE_BYTES,
+        shards: watch::channel(Default::default()).1,
+        reload_failed: watch::channel(false).1,
+    }
+}
+
+async fn wait_for(events: &mut mpsc::Receiver<ClientEvent>, is_awaited: fn(ClientEvent) -> bool) {
+    let wait = async { while !is_awaited(events.recv().await.expect("a client")) {} };
+    timeout(DEADLINE, wait).await.expect("the event in time");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_scrub_ends_the_server_only_if_the_disk_has_failed() {
+    let store = Arc::new(Memory::new(NodeId(1)));
+    let data = tempfile::tempdir().unwrap();
+    let config = config(Arc::clone(&store), data.path());
+    let admin = config.admin_listen.unwrap();
+    let servers = vec![config.client_listen.to_string()];
+    let (ready, is_ready) = oneshot::channel();
+    let stop = CancellationToken::new();
+    let run =
+        rustchat_server::run(config, Some(Arc::new(Admin)), stop, ready, watch::Sender::default());
+    let server = tokio::spawn(Box::pin(run));
+    timeout(DEADLINE, is_ready).await.unwrap().unwrap();
+    let password = Some("secret".to_owned());
+    let (alice, mut events) = Client::start(ClientConfig {
+        finding: Finding { servers, security: Security::PLAIN, ..Finding::default() },
+        account: Account { name: "alice".into(), password, register: true, invite: None },
+        state_dir: None,
+        device: None,
+    })
+    .unwrap();
+    wait_for(&mut events, |event| {
+        matches!(event, ClientEvent::Connection(Connection::Ready { .. }))
+    })
+    .await;
+    let herself = Target::User(alice.lookup("alice").await.unwrap().user);
+    let scrub = async |kind| {
+        store.fail_scrubs(kind);
+        let mut http = socket::connect(None, admin).await.unwrap();
+        let request = format!(
+            "POST /v1/retention/scrub HTTP/1.1\r\nHost: {admin}\r\nConnection: close\r\n\r\n"
+        );
+        http.write_all(request.as_bytes()).await.unwrap();
+        let mut answer = String::new();
+        drop(timeout(DEADLINE, http.read_to_string(&mut answer)).await);
+        answer
+    };
+    for kind in [ErrorKind::TimedOut, ErrorKind::StorageFull] {
+        let answer = scrub(kind).await;
+        assert!(answer.starts_with("HTTP/1.1 503"), "{answer}");
+        alice.send(herself, Body::text("still here")).await.unwrap();
+        wait_for(&mut events, |event| match event {
+            ClientEvent::Connection(other) => panic!("the session has ended: {other:?}"),
+            event => matches!(event, ClientEvent::Committed { .. }),
+        })
+        .await;
+    }
+    alice.close().await;
+    scrub(ErrorKind::Other).await;
+    let ended = timeout(DEADLINE, server).await.unwrap().unwrap();
+    assert!(matches!(ended, Err(ServeError::Disk(_))), "{ended:?}");
+}

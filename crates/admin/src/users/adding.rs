@@ -1,0 +1,70 @@
+//! Adds users for an administrator.
+
+use super::changes::{ADD_ATTEMPTS, new_name, overtaken, refused};
+use crate::caller::Operator;
+use crate::propose::{commit, current_node};
+use crate::reply::{AdminError, Reply};
+use axum::Json;
+use axum::extract::State;
+use rustchat_admin_api::Answer;
+use rustchat_admin_api::users::{AddUsersRequest, NewUserRequest};
+use rustchat_chat::command::{AccountCommand, AddUsers, Command, NewUser};
+use rustchat_chat::limits;
+use rustchat_chat::refusal::Refusal;
+use rustchat_chat::state::State as Chat;
+use rustchat_server::administration::AdminState;
+use rustchat_server::is_usual_hash;
+
+pub(crate) async fn add(
+    State(state): State<AdminState>,
+    _: Operator,
+    Json(request): Json<AddUsersRequest>,
+) -> Reply {
+    if !(1..=limits::ADDED_USERS).contains(&request.users.len()) {
+        let text = format!("a request adds 1 to {} users", limits::ADDED_USERS);
+        return Err(AdminError::malformed(text));
+    }
+    let server = &current_node(&state).await?.server;
+    let users = server.state.read(|r| {
+        let checked = request.users.iter().map(|user| checked(&r.state, user, request.dry_run));
+        checked.collect::<Result<Vec<_>, _>>()
+    })?;
+    let who = match users.as_slice() {
+        [one] => format!("{} is", one.name),
+        all => format!("{} users are", all.len()),
+    };
+    let mut add = AddUsers { after: 0, users };
+    for _ in 0..ADD_ATTEMPTS {
+        add.after = server.state.read(|r| r.state.meta().last_user);
+        let outcome = |chat: &Chat| match chat.add_users_outcome(&add) {
+            None if request.dry_run => Some(Ok(())),
+            Some(Err(Refusal::Overtaken)) => Some(Ok(())),
+            outcome => outcome.map(|result| result.map_err(|refusal| refused(chat, refusal))),
+        };
+        let command = Command::Account(AccountCommand::AddUsers(add.clone()));
+        commit(server, &[command], outcome).await?;
+        if request.dry_run {
+            return Ok(Answer::done(format!("{who} ready to be added; nothing was changed")));
+        }
+        if server.state.read(|r| r.state.add_users_outcome(&add)) == Some(Ok(())) {
+            return Ok(Answer::done(format!("{who} added")));
+        }
+    }
+    Err(overtaken())
+}
+
+fn checked(chat: &Chat, user: &NewUserRequest, is_dry_run: bool) -> Result<NewUser, AdminError> {
+    let name = new_name(&user.name)?;
+    if chat.user_named(&name).is_some() {
+        return Err(AdminError::refused(format!(
+            "there is a user {name} already; `rustchat user reset-password {name}` gives them a \
+             new password"
+        )));
+    }
+    if !is_dry_run && !is_usual_hash(&user.password_hash) {
+        let text = format!("{name} needs a password_hash of Argon2id, see docs/reference/json.md");
+        return Err(AdminError::malformed(text));
+    }
+    let password_hash = user.password_hash.clone();
+    Ok(NewUser { name: name.to_string(), password_hash, full_name: user.full_name.clone() })
+}

@@ -1,0 +1,9 @@
+//! Commands about users, and about who may become one.
+
+pub(crate) mod adding;
+pub(crate) mod changes;
+pub(crate) mod invitations;
+pub(crate) mod lists;
+mod messages;
+pub(crate) mod orders;
+pub(crate) mod registration;

@@ -1,0 +1,140 @@
+//! Changes users on administrators' commands.
+
+use super::changes::{change, named, new_name, set_password, version};
+use super::lists::title;
+use super::messages;
+use crate::caller::Operator;
+use crate::propose::{current_node, noting_no_change};
+use crate::reply::AdminError;
+use axum::Json;
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use rustchat_admin_api::Answer;
+use rustchat_admin_api::users::{Order, UserRequest};
+use rustchat_chat::command::{ChangeUser, UserAction};
+use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
+use rustchat_chat::rooms::Switch;
+use rustchat_chat::rows::{Device, RoomRole, User};
+use rustchat_chat::state::State as Chat;
+use rustchat_server::administration::AdminState;
+
+/// Minimum length of the ID prefix of a device or an invitation, so that a typo selects none.
+const SHORTEST_PREFIX: usize = 4;
+
+pub(crate) async fn handle(
+    State(state): State<AdminState>,
+    _: Operator,
+    Json(request): Json<UserRequest>,
+) -> Result<Response, AdminError> {
+    let admin = current_node(&state).await?;
+    let user = admin.server.state.read(|r| named(&r.state, &request.user).cloned())?;
+    let but_disabled = if user.is_active() { "" } else { ", but the account is disabled" };
+    let User { id, name, .. } = user;
+    let revoke = |device: Option<&str>| {
+        let devices = admin.server.state.read(|r| selected_devices(&r.state, id, device))?;
+        let text = match devices.as_slice() {
+            [] => "has no valid device".to_owned(),
+            [one] => format!("is logged out on the device {one}"),
+            all => format!("is logged out on {} devices", all.len()),
+        };
+        Ok::<_, AdminError>((UserAction::Revoke(devices), text))
+    };
+    let (action, text) = match request.order {
+        Order::Disable {} => {
+            let warning = admin.server.state.read(|r| ownerless_warning(&r.state, id));
+            (UserAction::Disable, format!("is disabled, and logged out everywhere{warning}"))
+        }
+        Order::Enable {} => (UserAction::Enable, "is enabled, and may log in".into()),
+        Order::Delete {} => (UserAction::Delete, "is deleted, and the name is free".into()),
+        Order::Rename { name: new } => {
+            let new = new_name(&new)?;
+            let text = match new == name {
+                true => "has this name".to_owned(),
+                false => format!("is now called {new}, and must log in with that name"),
+            };
+            (UserAction::Rename(new.to_string()), text)
+        }
+        Order::ResetPassword { password, keep_devices } => {
+            set_password(&admin, id, password, keep_devices).await?;
+            let devices = if keep_devices { "stay logged in" } else { "are logged out" };
+            let text = format!("{name} has a new password{but_disabled}; all devices {devices}");
+            return Ok(Answer::done(text).into_response());
+        }
+        Order::Revoke { device } => revoke(Some(&device))?,
+        Order::RevokeAll {} => revoke(None)?,
+        Order::Operator { on } => {
+            let text = match on {
+                true => format!("is an operator{but_disabled}"),
+                false => "is not an operator".to_owned(),
+            };
+            (UserAction::SetOperator(on), text)
+        }
+        Order::Erase { after } => {
+            let page = messages::erase(&admin, id, after.as_deref());
+            return Ok(page.await?.into_response());
+        }
+        Order::ExportFile { message, offset } => {
+            let part = messages::export_file(&admin, id, &message, offset);
+            return Ok(part.await?.into_response());
+        }
+        Order::Export { after } => {
+            let page = messages::export(&admin, id, after.as_deref());
+            return Ok(page.await?.into_response());
+        }
+    };
+    let order = ChangeUser { user: id, version: version(&admin.server, id), action };
+    let is_unchanged = admin.server.state.read(|r| r.state.user_change_outcome(&order)).is_some();
+    change(&admin.server, id, order.action).await?;
+    Ok(Answer::done(noting_no_change(format!("{name} {text}"), is_unchanged)).into_response())
+}
+
+/// Names the rooms that have no active owner besides this user; empty if there are none.
+fn ownerless_warning(chat: &Chat, user: UserId) -> String {
+    let is_ownerless = |id: &ConversationId| {
+        let Some(room) = chat.room(*id).filter(|room| !room.row.is(Switch::Archived)) else {
+            return false;
+        };
+        let owns = |member: UserId| room.role(member) == RoomRole::Owner;
+        let is_active = |member: UserId| chat.user(member).is_some_and(User::is_active);
+        let mut others = room.present().iter().copied().filter(|member| *member != user);
+        owns(user) && !others.any(|member| owns(member) && is_active(member))
+    };
+    let rooms = chat.conversations_ever_used_by(user).into_iter().filter(is_ownerless);
+    let mut names: Vec<String> = rooms.map(|id| title(chat, user, id)).collect();
+    if names.is_empty() {
+        return String::new();
+    }
+    names.sort();
+    format!(
+        "; no active owner is left in {}: choose one with `rustchat rooms role ROOM USER owner`",
+        names.join(", ")
+    )
+}
+
+/// Whether `typed` is a long enough prefix of this ID, ignoring case.
+pub(crate) fn is_prefix(typed: &str, id: &str) -> bool {
+    typed.len() >= SHORTEST_PREFIX && id.starts_with(&typed.to_ascii_lowercase())
+}
+
+/// The user's valid device with this label or ID prefix; all valid devices if `typed` is `None`.
+fn selected_devices(
+    chat: &Chat,
+    user: UserId,
+    typed: Option<&str>,
+) -> Result<Vec<DeviceId>, AdminError> {
+    let valid = chat.devices_of(user).map(|device| &device.row).filter(|row| !row.revoked);
+    let Some(typed) = typed else { return Ok(valid.map(|row| row.id).collect()) };
+    let is_meant = |row: &&Device| {
+        !typed.is_empty() && (row.label() == typed || is_prefix(typed, &row.id.to_string()))
+    };
+    let meant: Vec<_> = valid.filter(is_meant).map(|row| row.id).collect();
+    let name = chat.name_of(user);
+    let hint = format!("`rustchat user devices {name}` shows the IDs");
+    match meant.len() {
+        1 => Ok(meant),
+        0 => Err(AdminError::missing(format!(
+            "{name} has no valid device with this label or ID; {hint}"
+        ))),
+        n => Err(AdminError::malformed(format!("'{typed}' matches {n} devices; {hint}"))),
+    }
+}

@@ -1,0 +1,204 @@
+//! Says which access a restore or a recovery gives back: both return accounts, passwords and roles
+//! to an earlier state.
+
+use super::entries::commands;
+use rustchat_chat::links::Trust;
+use rustchat_chat::rooms::Switch;
+use rustchat_chat::rooms::note::role_word;
+use rustchat_chat::rows::{Device, Room, RoomMember, RoomRole, User, Write};
+use rustchat_chat::state::State;
+use rustchat_store::check::Survey;
+
+/// Names in one line. `rustchat user list` has all of them.
+const NAMES: usize = 50;
+
+/// The state after all of a stopped server's log, as far as that can be read.
+pub fn latest_state(survey: Survey) -> State {
+    let Survey { mut state, entries, checkpoint, .. } = survey;
+    let applied = checkpoint.applied.map(|id| id.index);
+    let pending = entries.iter().filter(|entry| Some(entry.id.index) > applied);
+    for (at_ms, commands) in pending.map_while(|entry| commands(entry).ok()) {
+        if !commands.is_empty() {
+            state.apply(at_ms, &commands);
+        }
+    }
+    state
+}
+
+/// Who has access in a state that is as of the time `at`, and what to check.
+pub fn access(state: &State, at: &str) -> Vec<String> {
+    let active = || state.local_users().filter(|user| user.is_active());
+    vec![
+        format!(
+            "warning: accounts, passwords and roles are as of {at}. Users who were disabled or \
+             deleted later can log in, and earlier passwords, revoked devices, tokens and hooks, \
+             operator and room roles, and trust in other clusters are valid again"
+        ),
+        format!("accounts that can log in: {}", names(active())),
+        format!("operators: {}", names(active().filter(|user| user.account.operator))),
+        "before you let users in, repeat the later commands: `rustchat events --kind admin --since \
+         30d` lists them, from the servers that still have their disks"
+            .to_owned(),
+    ]
+}
+
+fn names<'a>(users: impl Iterator<Item = &'a User>) -> String {
+    let names: Vec<_> = users.map(|user| user.name.as_str()).collect();
+    match names.split_at_checked(NAMES) {
+        _ if names.is_empty() => "none".to_owned(),
+        Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
+        _ => names.join(", "),
+    }
+}
+
+/// The access that `restored` gives and the later state `old` did not, one line for each.
+pub fn regained(old: &State, restored: &State) -> Vec<String> {
+    let mut lines = Vec::new();
+    if restored.meta().registration < old.meta().registration {
+        lines.push("registration is less restricted again".to_owned());
+    }
+    let was_distrusted = |id| old.link(id).is_some_and(|later| later.trust == Trust::Distrusted);
+    for row in restored.rows() {
+        match row {
+            Write::User(user) if restored.is_local(user.id) => lines.extend(of_user(old, &user)),
+            Write::Device(device) => lines.extend(of_device(old, restored, &device)),
+            Write::Room(room) => lines.extend(of_room(old, &room)),
+            Write::RoomMember(member) => lines.extend(of_member(old, restored, &member)),
+            Write::Link(link) if link.is_open() && was_distrusted(link.cluster) => {
+                lines.push(format!("the cluster {} is trusted again", link.alias));
+            }
+            _ => {}
+        }
+    }
+    lines
+}
+
+fn of_user(old: &State, user: &User) -> Vec<String> {
+    if !user.has_name() {
+        return Vec::new();
+    }
+    let Some(later) = old.user(user.id) else { return Vec::new() };
+    let name = &user.name;
+    let exists = later.has_name();
+    let is_enabled = exists && user.is_active() && !later.is_active();
+    let has_old_password = exists && user.password_hash != later.password_hash;
+    let changes = [
+        (!exists, "was deleted, and exists again"),
+        (is_enabled, "was disabled, and can log in again"),
+        (has_old_password, "has the earlier password again"),
+        (user.account.operator && !later.account.operator, "is an operator again"),
+    ];
+    let changes = changes.into_iter().filter(|(applies, _)| *applies);
+    changes.map(|(_, what)| format!("{name} {what}")).collect()
+}
+
+fn of_device(old: &State, restored: &State, device: &Device) -> Option<String> {
+    let is_revoked = old.device(device.id)?.row.revoked;
+    let kind = match (&device.token, device.hook()) {
+        (_, Some(_)) => "hook",
+        (Some(_), None) => "token",
+        (None, None) => "device",
+    };
+    (is_revoked && !device.revoked).then(|| {
+        format!("{}'s revoked {kind} {} works again", restored.name_of(device.user), device.id)
+    })
+}
+
+fn of_room(old: &State, room: &Room) -> Option<String> {
+    let name = room.name.as_ref()?;
+    let later = &old.room(room.id)?.row;
+    if later.name.is_none() {
+        return Some(format!("{name} was deleted or had ended, and exists again"));
+    }
+    (later.is(Switch::Private) && !room.is(Switch::Private))
+        .then(|| format!("{name} was private, and is public again"))
+}
+
+fn of_member(old: &State, restored: &State, member: &RoomMember) -> Option<String> {
+    let room = &restored.room(member.room)?.row;
+    let later = old.room(member.room).filter(|later| later.row.name.is_some())?.role(member.user);
+    // Anybody may join a public room.
+    let is_open =
+        !room.is(Switch::Private) && later == RoomRole::None && member.role <= RoomRole::Member;
+    let name = room.name.as_ref()?;
+    let user = restored.name_of(member.user);
+    let role = role_word(member.role);
+    let before = role_word(later);
+    (member.role > later && !is_open)
+        .then(|| format!("{user} has the role {role} in {name} again, instead of {before}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+    use rustchat_chat::links::Link;
+    use rustchat_chat::name::{RoomName, UserName};
+    use rustchat_chat::rooms::Switches;
+    use rustchat_chat::rows::{Meta, Registration, UserStatus};
+
+    const CLUSTER: ClusterId = ClusterId([1; 16]);
+
+    /// A cluster before or after its administrator has taken access away.
+    fn cluster(is_later: bool) -> State {
+        let id = |number| UserId { cluster: CLUSTER, number };
+        let registration = if is_later { Registration::Closed } else { Registration::Open };
+        let mut state = State::default();
+        state.load(Write::Meta(Meta { cluster: CLUSTER, registration, ..Meta::default() }));
+        for (number, name) in (1..).zip(["alice", "bob", "carol", "dave", "erin"]) {
+            let mut user = User::new(id(number), UserName::exact(name).unwrap(), 0);
+            match name {
+                "alice" => user.account.operator = !is_later,
+                "bob" if is_later => user.account.status = UserStatus::Disabled,
+                "carol" if is_later => user.password_hash = "new".to_owned(),
+                "dave" if is_later => user.account.status = UserStatus::Deleted,
+                _ => {}
+            }
+            state.load(Write::User(user));
+        }
+        let device = Device::without_login(DeviceId([0; 16]), id(5), 0);
+        state.load(Write::Device(Device { revoked: is_later, ..device }));
+        let trust = if is_later { Trust::Distrusted } else { Trust::Trusted };
+        let cluster = ClusterId([2; 16]);
+        let alias = "east".to_owned();
+        state.load(Write::Link(Link { number: 1, cluster, alias, trust, ..Link::default() }));
+        let room = ConversationId(1);
+        let name = RoomName::exact("ops").ok();
+        state.load(Write::Room(Room {
+            id: room,
+            name,
+            switches: Switches::default().with(Switch::Private, is_later),
+            ..Room::default()
+        }));
+        let name = if is_later { None } else { RoomName::exact("hr").ok() };
+        state.load(Write::Room(Room { id: ConversationId(2), name, ..Room::default() }));
+        for (user, later) in [(id(1), RoomRole::None), (id(5), RoomRole::Banned)] {
+            let role = if is_later { later } else { RoomRole::Member };
+            state.load(Write::RoomMember(RoomMember { room, user, role, ..RoomMember::default() }));
+        }
+        state
+    }
+
+    #[test]
+    fn every_access_that_comes_back_is_named() {
+        let expected = [
+            "registration is less restricted again",
+            "alice is an operator again",
+            "bob was disabled, and can log in again",
+            "carol has the earlier password again",
+            "dave was deleted, and exists again",
+            "erin's revoked device 00000000000000000000000000000000 works again",
+            "the cluster east is trusted again",
+            "#ops was private, and is public again",
+            "#hr was deleted or had ended, and exists again",
+            "erin has the role member in #ops again, instead of banned",
+        ];
+        assert_eq!(regained(&cluster(true), &cluster(false)), expected);
+        assert_eq!(regained(&cluster(true), &cluster(true)), [""; 0]);
+        let lines = access(&cluster(true), "noon");
+        assert_eq!(
+            lines[1..3],
+            ["accounts that can log in: alice, carol, erin", "operators: none"]
+        );
+    }
+}

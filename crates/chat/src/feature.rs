@@ -1,0 +1,84 @@
+//! The features that came with each format of the replicated state. A cluster raises its format
+//! once all its servers know the new one. Until then no server proposes a feature's commands, which
+//! would stop the older ones, and apply follows the earlier rules.
+
+use crate::ids::Format;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Feature {
+    Rooms,
+    /// A direct conversation has the time of its last message.
+    LastMessageTime,
+    /// Edits, deletions and reactions.
+    Edits,
+    /// Bots, and administrators' changes of accounts.
+    Administration,
+    /// Tokens for bots, webhooks and IRC.
+    Tokens,
+    /// Retention and quotas.
+    Retention,
+    /// Voice, reasons for removals, open topics, and who set a topic.
+    Moderation,
+    /// Servers may hold only a part of the history.
+    Shards,
+    Files,
+    /// Profiles, pins, unread marks and the names of devices.
+    Attributes,
+    /// A private room hides its earlier history and keeps its former names. Each user has a share
+    /// of the limits for rooms.
+    StrictRooms,
+    /// Deletions reach notes, archived rooms and unread counts. The stores index all changes.
+    StrictChanges,
+    /// Code and links mention nobody, replies do, and a room decides about `@all`.
+    StrictMentions,
+    /// Names such as `all` are reserved.
+    StrictNames,
+    /// A link repairs what a restore of either cluster has lost.
+    RestoredLinks,
+    /// A sender learns that another cluster has turned a message down.
+    Undelivered,
+    RoomDeletion,
+    /// An administrator adds users.
+    AddedUsers,
+    InvitationLabels,
+    /// A link logs a browser in.
+    PairingLinks,
+    /// Gaps in an IRC client's replay, and the ends of its connections.
+    IrcState,
+    /// See [`crate::messages::send_numbers`].
+    SkippedSendNumbers,
+    /// The state records messages that no holder has.
+    RecordedLosses,
+    /// Deletions reach guests' messages in third clusters, the copies of a deleted room and the
+    /// reasons of deletions, and remove a file without another cluster's consent.
+    FullDeletions,
+}
+
+impl Feature {
+    /// The first format with this feature.
+    pub const fn since(self) -> Format {
+        use Feature::*;
+        Format(match self {
+            Rooms | LastMessageTime => 2,
+            Edits => 3,
+            Administration | Tokens | Retention | Moderation => 4,
+            Shards => 5,
+            Files | Attributes | StrictRooms | StrictChanges | StrictMentions | StrictNames
+            | RestoredLinks | Undelivered | RoomDeletion | AddedUsers | InvitationLabels
+            | PairingLinks | IrcState | SkippedSendNumbers | RecordedLosses => 6,
+            FullDeletions => 7,
+        })
+    }
+}
+
+impl Format {
+    /// The format after the founding command. It stays 1, so that a log always gives the same
+    /// state; the next command raises it.
+    pub const FIRST: Self = Self(1);
+    /// The highest format that this build can apply.
+    pub const CURRENT: Self = Self(7);
+
+    pub const fn supports(self, feature: Feature) -> bool {
+        self.0 >= feature.since().0
+    }
+}

@@ -1,0 +1,86 @@
+//! The parts of a running server that admin commands and metrics use.
+
+use crate::audit::Audit;
+use crate::files::{self, Downloads, FileError};
+use crate::gateway::GatewayAddress;
+use crate::handle::ServerHandle;
+use crate::history::History;
+use crate::liveness::Liveness;
+use crate::login_limits::passwords::HashQueue;
+use crate::presence::{Presence, Recipients};
+use crate::shards::Shards;
+use crate::status::StatusReporter;
+use crate::status::last_backup::LastBackup;
+use rustchat_chat::ids::UserId;
+use rustchat_net::tls::PublicCertificate;
+use rustchat_wire::files::{FilePart, FileRange};
+use rustchat_wire::status::GatewayStatus;
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+
+pub struct AdminServices {
+    pub server: ServerHandle,
+    pub(crate) reporter: Arc<StatusReporter>,
+    pub audit: Arc<Audit>,
+    pub history: History,
+    pub shards: Arc<Shards>,
+    pub(crate) presence: Presence,
+    pub(crate) passwords: Arc<HashQueue>,
+    pub(crate) downloads: Downloads,
+    pub hooks_gateway: Option<GatewayAddress>,
+    pub(crate) liveness: watch::Receiver<Liveness>,
+}
+
+impl AdminServices {
+    pub fn uptime(&self) -> Duration {
+        self.reporter.started.elapsed()
+    }
+
+    pub fn last_backup(&self) -> &LastBackup {
+        &self.reporter.last_backup
+    }
+
+    pub fn gateways(&self) -> Vec<GatewayStatus> {
+        self.reporter.gateways.statuses()
+    }
+
+    pub fn public_certificates(&self) -> &[Arc<PublicCertificate>] {
+        &self.reporter.public_certificates
+    }
+
+    /// An address of the page for browsers, if any member has one.
+    pub async fn web_url(&self) -> Option<String> {
+        self.reporter.web_urls.current().await.urls.into_iter().next()
+    }
+
+    pub fn open_registration_warning(&self) -> Option<String> {
+        self.reporter.web_urls.open_registration()
+    }
+
+    pub async fn old_data_warning(&self) -> String {
+        self.reporter.old_data.warning().await
+    }
+
+    /// The users who are online at any server.
+    pub fn online_users(&self) -> BTreeSet<UserId> {
+        let (_, everywhere) = self.presence.online_users();
+        everywhere
+    }
+
+    pub fn presence_bytes(&self, to: Recipients) -> u64 {
+        self.presence.bytes_sent(to)
+    }
+
+    /// `None` if too many passwords wait.
+    pub async fn hash_password(&self, password: String) -> Option<String> {
+        self.passwords.hash(Ipv4Addr::LOCALHOST.into(), password).await.ok()
+    }
+
+    /// The caller checks who may read the file.
+    pub async fn read_file(&self, range: FileRange) -> Result<FilePart, FileError> {
+        files::read(&self.downloads, &self.history, &self.server.state, range).await
+    }
+}

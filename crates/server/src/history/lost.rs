@@ -1,0 +1,27 @@
+//! Stand-ins for messages of which all copies are lost.
+
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, Group, SeqRange, UserId};
+use rustchat_chat::messages::Run;
+use rustchat_chat::space::placeholders;
+
+/// The number and the name of the sender of stand-ins. No user can have either.
+const LOST_SENDER: u64 = u64::MAX;
+
+const LOST_NAME: &str = "(lost)";
+
+/// Whether a run is a stand-in for messages of which all copies were lost.
+pub const fn is_lost(run: &Run) -> bool {
+    run.group == Group::MAX && run.sender.number == LOST_SENDER
+}
+
+pub(super) fn stand_ins(cluster: ClusterId, id: ConversationId, seqs: SeqRange, at_ms: u64) -> Run {
+    let removed = placeholders(cluster, id, seqs, at_ms);
+    Run {
+        sender: UserId { cluster, number: LOST_SENDER },
+        sender_name: LOST_NAME.to_owned(),
+        // Not the device ID of retention's placeholders, which makes clients drop all earlier
+        // messages.
+        device: DeviceId(removed.device.0.map(|byte| !byte)),
+        ..removed
+    }
+}

@@ -1,0 +1,41 @@
+//! Lists the rooms that a user may see.
+
+use super::describe::describe;
+use rustchat_chat::ids::UserId;
+use rustchat_chat::limits;
+use rustchat_chat::name::RoomName;
+use rustchat_chat::rooms::{RoomState, Switch};
+use rustchat_chat::state::State;
+use rustchat_wire::message::Reply;
+use std::ops::Bound;
+
+/// A user's request for a page of the rooms whose names contain `search`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RoomListRequest {
+    pub request: u32,
+    pub user: UserId,
+    pub search: String,
+    pub after: Option<RoomName>,
+}
+
+impl RoomListRequest {
+    pub(super) fn answer(&self, state: &State) -> Reply {
+        let from = self.after.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
+        let shown = |room: &&RoomState| {
+            let is_open = room.is_visible_to(self.user) && !room.row.is(Switch::Archived);
+            let name = room.row.name.as_ref().map_or("", RoomName::as_str);
+            (is_open || room.role(self.user).is_present()) && name.contains(&self.search)
+        };
+        let rooms = state.rooms_from(from).filter(shown).take(limits::ROOM_PAGE + 1);
+        let mut rooms: Vec<_> = rooms.map(|room| describe(state, room, self.user, false)).collect();
+        let more = rooms.len() > limits::ROOM_PAGE;
+        rooms.truncate(limits::ROOM_PAGE);
+        Reply::RoomList { request: self.request, rooms, more }
+    }
+
+    /// Whether the search is a name that no room in the answer has.
+    pub(super) fn misses_name(&self, answer: &Reply) -> bool {
+        let Reply::RoomList { rooms, .. } = answer else { return false };
+        RoomName::fold(&self.search).is_ok() && rooms.iter().all(|room| room.title != self.search)
+    }
+}

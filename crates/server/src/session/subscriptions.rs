@@ -1,0 +1,28 @@
+//! The feeds that a client has subscribed to, and how far it has got them.
+
+use rustchat_chat::ids::{ConversationId, UserId};
+use std::collections::BTreeSet;
+use std::ops::Bound;
+
+#[derive(Debug, Default)]
+pub(super) struct Feeds {
+    /// The conversations whose last sent details were not empty; `None` if the client wants none.
+    pub detailed: Option<BTreeSet<ConversationId>>,
+    pub directory: Option<DirectoryFeed>,
+    pub has_suggested_name: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct DirectoryFeed {
+    /// The client has all changes up to this log time.
+    pub since_ms: u64,
+    pub scan: Option<Scan>,
+}
+
+/// A pass over the users, a frame at a time. Changes during it arrive as events.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Scan {
+    pub after: Bound<UserId>,
+    /// Log time at its start; 0 in a format that does not record when entries change.
+    pub began_ms: u64,
+}

@@ -1,0 +1,42 @@
+//! The settings of the gateway for browsers.
+
+use super::origin::Origin;
+use super::page::Page;
+use ipnet::IpNet;
+use rustchat_net::tls::PublicCertificate;
+use rustchat_wire::message::host_port;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+pub struct WebConfig {
+    pub listen: SocketAddr,
+    /// The addresses at which browsers reach this server; empty: its host and port.
+    pub urls: Vec<Origin>,
+    /// The proxies whose `X-Forwarded-For` is believed.
+    pub proxies: Vec<IpNet>,
+    /// The certificate of `rustchat keys web`.
+    pub certificate: Option<Arc<PublicCertificate>>,
+    pub page: Page,
+}
+
+impl WebConfig {
+    /// The addresses at which browsers reach this server, which has `host` in its cluster.
+    pub(crate) fn own_urls(&self, scheme: &str, host: Option<&str>) -> Vec<Origin> {
+        if !self.urls.is_empty() {
+            return self.urls.clone();
+        }
+        let host = match host {
+            Some(host) if self.listen.ip().is_unspecified() => host.to_owned(),
+            _ => self.listen.ip().to_string(),
+        };
+        let url = format!("{scheme}://{}", host_port(&host, self.listen.port()));
+        Origin::parse(&url).into_iter().collect()
+    }
+
+    /// Whether browsers see a proxy's certificate at this URL. Another port alone does not tell,
+    /// since routers and containers forward ports; but they forward none to loopback.
+    pub(crate) fn is_proxied(&self, url: &Origin) -> bool {
+        let has_other_port = url.port() != self.listen.port();
+        !self.proxies.is_empty() || (self.listen.ip().is_loopback() && has_other_port)
+    }
+}

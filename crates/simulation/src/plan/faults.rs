@@ -1,0 +1,99 @@
+//! The faults that a plan chooses among, with their usual weights.
+
+choices! {
+    Fault {
+        Stop,
+        Kill,
+        PowerOff,
+        /// A server is away while much happens.
+        Absence,
+        /// Each server stops in turn, as for an upgrade.
+        RollingRestart,
+        PowerOffAll,
+        KillLaptop,
+        /// Of any two groups of machines, in one or both directions.
+        Partition,
+        CutOnePair,
+        Delay,
+        SlowDisk,
+        FullDisk,
+        FailingDisk,
+        LoseDisk,
+        WrongClock,
+        Capacity,
+        Copies,
+        Transfer,
+        Drain,
+        AddServer,
+        RemoveServer,
+        /// Adds a server and removes another.
+        ReplaceServer,
+        /// Replaces each server in turn.
+        Migration,
+        Backup,
+        Restore,
+        Recover,
+        /// Only one server is left, and may restart.
+        Outage,
+        /// For long, neither the users nor some of the servers reach a server.
+        Isolation,
+        /// All lose power, and the last one runs alone before and after.
+        Blackout,
+        /// A follower's line has little bandwidth.
+        SlowLine,
+        /// A server catches up over a line that keeps failing.
+        InterruptedSnapshot,
+        /// The leader's line has little bandwidth.
+        SlowLeader,
+        /// Another program fills a disk to its end.
+        LastByte,
+        /// Other programs fill disks into their reserve, until users have deleted their files.
+        CrowdedDisks,
+        /// A stored row cannot be read any more.
+        Damage,
+    }
+}
+
+impl Fault {
+    pub(crate) const fn weight(self) -> u32 {
+        match self {
+            Self::PowerOffAll
+            | Self::Outage
+            | Self::Restore
+            | Self::Recover
+            | Self::AddServer
+            | Self::Migration
+            | Self::RemoveServer => 1,
+            Self::Kill | Self::Stop | Self::Partition | Self::Capacity => 4,
+            // Only the seeds of their areas have these.
+            Self::Isolation
+            | Self::Blackout
+            | Self::SlowLine
+            | Self::InterruptedSnapshot
+            | Self::SlowLeader
+            | Self::LastByte
+            | Self::CrowdedDisks
+            | Self::Damage => 0,
+            _ => 2,
+        }
+    }
+
+    /// Several of these at once would mostly leave no majority. A second restore would excuse what
+    /// has gone wrong after the first.
+    pub(crate) const fn is_long(self) -> bool {
+        matches!(self, Self::Absence | Self::RollingRestart | Self::Migration | Self::Restore)
+    }
+}
+
+choices! {
+    Nuisance {
+        ResetConnection,
+        /// To one follower, the leader's port seems closed.
+        ClosedPort,
+        OneWayCut,
+        RestartFollower,
+        /// Jitter and loss between all servers, until the round ends.
+        BadNetwork,
+        KillLeader,
+    }
+}

@@ -1,0 +1,139 @@
+//! The operations that a plan chooses among, with their usual weights.
+
+choices! {
+    UserOp {
+        Write,
+        WriteMany,
+        Reply,
+        Edit,
+        Delete,
+        React,
+        Withdraw,
+        Retry,
+        Mark,
+        MarkUnread,
+        Pin,
+        OpenMentions,
+        Profile,
+        CatchUp,
+        Typing,
+        History,
+        Quote,
+        Search,
+        Export,
+        CreateRoom,
+        Join,
+        Leave,
+        Invite,
+        InviteCluster,
+        SetRole,
+        Kick,
+        Voice,
+        Notify,
+        Privacy,
+        RenameRoom,
+        SetRoom,
+        Reconnect,
+        Restart,
+        RevokeDevice,
+        ChangePassword,
+    }
+}
+
+impl UserOp {
+    pub(crate) const fn weight(self) -> u32 {
+        match self {
+            Self::Write => 24,
+            Self::Edit | Self::Delete | Self::Join | Self::Invite | Self::History => 8,
+            Self::Reply | Self::React | Self::Mark | Self::Pin | Self::Privacy | Self::SetRole => 4,
+            Self::Export | Self::Restart | Self::RevokeDevice | Self::ChangePassword => 1,
+            _ => 2,
+        }
+    }
+}
+
+choices! {
+    FileOp {
+        Upload,
+        Cancel,
+        Download,
+        Delete,
+    }
+}
+
+impl FileOp {
+    pub(crate) const fn weight(self) -> u32 {
+        match self {
+            Self::Upload | Self::Download => 4,
+            Self::Cancel | Self::Delete => 1,
+        }
+    }
+}
+
+choices! {
+    IrcOp {
+        Say,
+        Tell,
+        Join,
+        Part,
+        Mode,
+        Invite,
+        Kick,
+        Topic,
+        History,
+        MarkRead,
+        Quit,
+    }
+}
+
+impl IrcOp {
+    pub(crate) const fn weight(self) -> u32 {
+        match self {
+            Self::Say | Self::Tell | Self::History | Self::Join | Self::Mode => 4,
+            _ => 1,
+        }
+    }
+}
+
+choices! {
+    AdminOp {
+        CreateRoom,
+        SetRoom,
+        SetRole,
+        Retention,
+        Quota,
+        Scrub,
+        Verify,
+        AddHook,
+        RevokeHook,
+        Registration,
+        Invite,
+        RevokeInvitation,
+        /// And enable again.
+        Disable,
+        RenameUser,
+        ResetPassword,
+        RevokeDevices,
+        Operator,
+        ExportUser,
+        Erase,
+        DeleteUser,
+        Trust,
+        Distrust,
+        Resume,
+        AddUsers,
+        JoinEverybody,
+        DeleteRoom,
+    }
+}
+
+impl AdminOp {
+    pub(crate) const fn weight(self) -> u32 {
+        match self {
+            Self::SetRoom | Self::SetRole => 12,
+            Self::AddHook | Self::Retention => 8,
+            Self::CreateRoom | Self::Trust | Self::Verify => 3,
+            _ => 1,
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! Counts the mentions and the other unread messages of which the user wants to hear.
+
+use super::Chat;
+use super::attention::Notified;
+use super::pins::Pins;
+use super::read_state::UnreadAgain;
+use rustchat_chat::ids::Seq;
+use rustchat_chat::rows::{Notify, RoomRole};
+use rustchat_wire::message::Details;
+
+impl Chat {
+    pub(crate) fn set_details(&mut self, details: &Details, now_ms: u64) {
+        self.attention.set_mentions(&details.mentions);
+        self.pins = Pins::new(details.pins.clone());
+        if let Some(room) = &mut self.room {
+            room.detail_switches = details.switches;
+        }
+        let mark = details.unread_mark.map(|it| UnreadAgain { first: it.first, count: it.count });
+        self.read.mark.on_reported(mark.unwrap_or_default(), now_ms);
+    }
+
+    /// Unread messages that mention the user or answer them. An invitation counts as one.
+    pub(crate) fn mentions(&self) -> u64 {
+        let Some(room) = &self.room else { return 0 };
+        match room.info.role {
+            role if !role.is_present() => u64::from(role == RoomRole::Invited),
+            _ if self.attention.has_details => self.mentions_after(self.read.upto),
+            _ => room.mentions + self.mentions_after(room.counted_to),
+        }
+    }
+
+    /// Unread mentions after this message.
+    pub(crate) fn mentions_after(&self, seq: Seq) -> u64 {
+        let later = self.attention.mentioned().range(seq.max(self.read.upto).next()..);
+        // Details arrive before their message.
+        later.take_while(|seq| **seq <= self.last_seq).count() as u64
+    }
+
+    /// Unread messages that match the user's notification settings.
+    pub(crate) fn alerts(&self) -> u64 {
+        match self.room.as_ref().map(|room| room.info.notify) {
+            _ if self.attention.muted_until_ms > 0 => 0,
+            None | Some(Notify::All) => self.unread().max(self.mentions()),
+            Some(Notify::Mentions) => self.mentions().saturating_add(self.read.mark.get().count),
+            Some(Notify::Nothing) => 0,
+        }
+    }
+
+    /// Counts the messages that the user was not notified of. The alerts may also rise without a
+    /// new message, as when a room is no longer muted, and stay despite one: not all mentions are
+    /// kept.
+    pub(crate) fn unnotified(&self) -> u64 {
+        let Notified { alerts, last_seq } = self.attention.notified;
+        if self.alerts() == 0 || self.last_seq <= last_seq && self.is_joined() {
+            return 0;
+        }
+        self.alerts().saturating_sub(alerts).max(self.mentions_after(last_seq))
+    }
+
+    pub(crate) fn set_notified(&mut self) {
+        self.attention.notified = Notified { alerts: self.alerts(), last_seq: self.last_seq };
+    }
+}

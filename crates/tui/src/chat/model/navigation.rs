@@ -1,0 +1,32 @@
+//! How the user gets to a conversation or a message.
+
+use super::conversation::ChatKey;
+use super::list::Entry;
+use rustchat_chat::ids::Seq;
+
+/// A message that is shown as soon as it is loaded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Jump {
+    pub chat: ChatKey,
+    pub seq: Seq,
+}
+
+/// Scroll position of the list of conversations.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct SidebarScroll {
+    /// Index of the first row in view.
+    pub top: usize,
+    /// The conversation that was open when the user scrolled. Any other is kept in view.
+    pub scrolled_in: Option<ChatKey>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Navigation {
+    pub sidebar: SidebarScroll,
+    /// The message to go to once it is loaded.
+    pub jump: Option<Jump>,
+    /// Rooms for a user without conversations; `None` until they were requested.
+    pub offers: Option<Vec<Entry>>,
+    /// The chat chooses the open conversation until the first login or the first input.
+    pub is_starting: bool,
+}

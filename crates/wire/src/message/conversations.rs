@@ -1,0 +1,110 @@
+//! Conversations and rooms as one user sees them.
+
+use rustchat_chat::ids::{ConversationId, Seq, UserId};
+use rustchat_chat::rooms::{Switch, Switches};
+use rustchat_chat::rows::{Kind, Notify, Pin, RoomRole, UnreadMark};
+use rustchat_chat::state::{Listed, State};
+
+/// A conversation as a member sees it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConversationInfo {
+    pub id: ConversationId,
+    pub kind: Kind,
+    /// Empty for a room with more than `limits::ROOM_SHARED_MARKERS` members.
+    pub members: Vec<Member>,
+    /// Seq of the last message.
+    pub last_seq: Seq,
+    /// Rooms only: the name without the `#`.
+    pub title: String,
+    /// Commit time of the last message, in milliseconds of UNIX time; 0 if unknown.
+    pub last_at_ms: u64,
+    /// Rooms only.
+    pub room: Option<RoomInfo>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Member {
+    pub user: UserId,
+    /// `name`, or `name@cluster` for a user of another cluster.
+    pub name: String,
+    /// Highest seq that one of the user's devices has stored.
+    pub delivered: Seq,
+    /// Highest seq that the user has read.
+    pub read: Seq,
+    /// In rooms.
+    pub role: RoomRole,
+}
+
+/// A member's markers in a conversation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MarkEntry {
+    pub conversation: ConversationId,
+    /// `None` from a client, which can move only its own user's markers.
+    pub user: Option<UserId>,
+    /// Highest seq that one of the user's devices has stored.
+    pub delivered: Seq,
+    /// Highest seq that the user has read.
+    pub read: Seq,
+}
+
+/// A room as one user sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RoomInfo {
+    pub topic: String,
+    /// A client gets `MentionAll` only in [`Details`], and never `OpenTopic`.
+    pub switches: Switches,
+    /// Number of members.
+    pub members: u32,
+    /// Version of these settings, on which a change is based.
+    pub version: u64,
+    /// The user's role.
+    pub role: RoomRole,
+    /// The user's notification setting.
+    pub notify: Notify,
+    /// Seq of the first message that the user may see.
+    pub visible_from: Seq,
+    /// The server pushes messages from this seq on. Earlier ones can be fetched.
+    pub pushed_from: Seq,
+    /// Highest seq that the user has read.
+    pub read: Seq,
+    /// Number of messages after `read`, without notes.
+    pub unread: u64,
+    /// How many of them mention the user, at most `limits::ROOM_MENTIONS`.
+    pub mentions: u32,
+    /// Seq at which the user joined.
+    pub since: Seq,
+}
+
+/// One user's mentions, pins and marks in a conversation.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Details {
+    pub conversation: ConversationId,
+    /// Seqs of the last messages that mention the user or answer them, in order, also read ones.
+    pub mentions: Vec<Seq>,
+    /// The newest last.
+    pub pins: Vec<Pin>,
+    /// Messages that the user has marked as unread.
+    pub unread_mark: Option<UnreadMark>,
+    /// Adds `MentionAll` to [`RoomInfo::switches`].
+    pub switches: Switches,
+}
+
+impl Details {
+    pub fn of(state: &State, user: UserId, conversation: ConversationId) -> Self {
+        let unread_mark = state.unread_mark(user, conversation);
+        let mut details = Self { conversation, unread_mark, ..Self::default() };
+        if let Some(Listed::Room(own)) = state.listed(user, conversation)
+            && own.member.role.is_present()
+        {
+            details.mentions = own.room.mentioned(own.member);
+            details.pins = own.room.pins(own.member).collect();
+            details.switches.set(Switch::MentionAll, own.room.row.is(Switch::MentionAll));
+        }
+        details
+    }
+
+    /// Whether nothing concerns the user.
+    pub fn is_empty(&self) -> bool {
+        *self == Self { conversation: self.conversation, ..Self::default() }
+    }
+}

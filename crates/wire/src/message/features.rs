@@ -1,0 +1,49 @@
+//! The features that clients and servers announce to each other. Unknown bits are kept.
+
+bitflags::bitflags! {
+    /// The features in a client's hello.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub struct ClientFeatures: u64 {
+        const ROOMS = 2;
+        /// Edits, deletions and reactions. Other clients get them as texts.
+        const EDITS = 4;
+        /// It wants presence updates.
+        const PRESENCE = 8;
+        /// It knows the refusals about disabled accounts, quotas and missing history.
+        const ACCOUNTS = 16;
+        const WARNINGS = 32;
+        /// It asks for a read-only session if the server has no leader.
+        const READ_ONLY = 64;
+        /// It wants the details of its conversations.
+        const DETAILS = 128;
+        /// Another cluster wants all former IDs in the welcome.
+        const ALL_FORMER_IDS = 256;
+    }
+
+    /// The features in a server's welcome.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+    pub struct ServerFeatures: u64 {
+        /// It issues certificates for devices.
+        const CERTIFIES = 1;
+        /// The cluster was restored from a backup and replaces its former clusters, as its
+        /// administrator decided.
+        const SUCCEEDS = 2;
+        /// The cluster is a copy of the one that was backed up. Clients stay with the original.
+        const COPIES = 4;
+        /// It knows the requests about rooms, but refuses them until all servers are upgraded.
+        const ROOMS = 8;
+        /// The cluster accepts edits, deletions and reactions, because all servers are upgraded.
+        const EDITS = 16;
+        const SEARCH = 32;
+        const PRESENCE = 64;
+        /// Tokens for IRC.
+        const TOKENS = 128;
+        /// This session is read-only, and the server's state may be behind.
+        const READ_ONLY = 256;
+        /// Also details, the directory, the names of devices and the list of IRC servers.
+        const ATTRIBUTES = 512;
+        const FILES = 1024;
+        /// It names the URLs of the page, and accepts device links.
+        const WEB = 2048;
+    }
+}

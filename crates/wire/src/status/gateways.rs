@@ -1,0 +1,26 @@
+//! The page, webhooks and IRC in a server's status.
+
+use crate::code::{Code, GatewayFault, GatewayKind, GatewayState};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct GatewayStatus {
+    pub kind: Code<GatewayKind>,
+    pub state: Code<GatewayState>,
+    /// `None` if it is off.
+    pub listen: Option<String>,
+    /// The earliest expiry of `tls_cert` and `web.pem`, as far as it shows them.
+    pub certificate_until_ms: Option<u64>,
+    pub problems: Vec<GatewayProblem>,
+}
+
+impl GatewayStatus {
+    pub fn has(&self, fault: GatewayFault) -> bool {
+        self.problems.iter().any(|problem| problem.cause == fault)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GatewayProblem {
+    pub cause: Code<GatewayFault>,
+    pub text: String,
+}
