@@ -20,7 +20,7 @@ use tokio::sync::watch;
 
 const SOON: Duration = Duration::from_secs(60);
 
-/// What the events of a client have said so far.
+/// The contents of a client's events so far.
 #[derive(Default)]
 struct Seen {
     user: Option<UserId>,

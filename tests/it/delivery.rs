@@ -1,4 +1,4 @@
-//! What the server sends to a session: unread messages but not the history, and markers. A client
+//! The server sends a session unread messages but not the history, and markers. A client
 //! that stops reading is not disconnected.
 
 use crate::harness::{

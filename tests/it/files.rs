@@ -1,4 +1,4 @@
-//! Where files meet other features: private rooms, links, ages, exports, IRC, upgrades, full disks
+//! Files with other features: private rooms, links, ages, exports, IRC, upgrades, full disks
 //! and other people's messages.
 
 use crate::edits::export;

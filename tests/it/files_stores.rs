@@ -83,7 +83,7 @@ pub(crate) fn send(
     MessageId { origin: raw.challenge.0, ..history.messages[&(room, history.last_seq(room))].0 }
 }
 
-/// What a server answers about a message's file: its bytes, or none if it has no file.
+/// A server's answer about a message's file: its bytes, or none if it has no file.
 pub(crate) fn fetch(
     cluster: &Cluster,
     history: &History,

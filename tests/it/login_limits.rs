@@ -30,7 +30,7 @@ fn handshake() -> Vec<u8> {
 struct Slow {
     way: &'static str,
     stranger: NonblockingClient,
-    /// What the client sends, byte by byte, over and over.
+    /// The client sends this byte by byte, over and over.
     drip: Vec<u8>,
     sent: usize,
     within: Duration,

@@ -86,7 +86,7 @@ fn an_odd_byte_and_a_long_line_change_that_line_alone() {
     assert_eq!(tail.wait_for(6, SOON)[5].text, "größer\nals");
 }
 
-/// What the program reported about the lines of its input, after it gave up.
+/// The program's report about the lines of its input, after it gave up.
 fn given_up(output: &std::process::Output) -> (Value, String) {
     let (out, err) = texts(output);
     assert_eq!(output.status.code(), Some(75), "{out}{err}");

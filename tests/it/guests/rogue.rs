@@ -25,10 +25,10 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Runtime;
 
-/// What the server has recorded of one guest.
+/// The server's record of one guest.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
-    /// What the guest sent before the relay was open.
+    /// The bytes that the guest sent before the relay was open.
     pub visit: Vec<u8>,
     /// The certificate that the guest showed.
     pub certificate: DeviceCertificate,

@@ -43,7 +43,7 @@ fn send_all(cluster: &Cluster, to: &[&str]) -> Vec<Vec<u8>> {
     all
 }
 
-/// What the screen shows next to the messages: the list of conversations with its border, the line
+/// The screen around the messages: the list of conversations with its border, the line
 /// below the messages, and the status line.
 fn around(screen: &str) -> Vec<String> {
     let rows: Vec<&str> = screen.lines().collect();
@@ -131,7 +131,7 @@ fn all_hostile_texts_are_displayed_harmlessly() {
     only_own(&screen);
 }
 
-/// What `chat` with `options` prints for a user with `count` unread messages.
+/// The output of `chat` with `options` for a user with `count` unread messages.
 #[track_caller]
 fn tail(person: &Person, options: &[&str], count: usize) -> String {
     let printed = person.home().join("printed");

@@ -15,7 +15,7 @@ use std::time::{Duration, SystemTime};
 /// How often the thread that answers checks whether to stop.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// What the rogue has received.
+/// Everything that the rogue has received.
 #[derive(Default)]
 struct Heard {
     questions: AtomicUsize,

@@ -1,4 +1,4 @@
-//! What a release has written to MongoDB.
+//! The data that a release has written to MongoDB.
 
 use super::data::export;
 use super::{SOON, V0_3_0, releases_since, replace};

@@ -20,7 +20,7 @@ pub type Messages = BTreeMap<(ConversationId, Seq), (MessageId, Body)>;
 pub struct History {
     /// The conversations; `fill` names them `r000`, `r001` and so on.
     pub rooms: Vec<ConversationId>,
-    /// What every server must serve.
+    /// Every server must serve these.
     pub messages: Messages,
     origin: ClusterId,
     token: Bytes,

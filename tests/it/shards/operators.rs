@@ -1,4 +1,4 @@
-//! What an operator sees of a sharded history, and the commands that must not lose it.
+//! An operator's view of a sharded history, and the commands that must not lose it.
 
 use super::{History, SOON, Sharded};
 use crate::harness::{Cluster, Flow, wait_until};

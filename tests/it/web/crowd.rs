@@ -6,7 +6,7 @@ use crate::harness::nonblocking::allow_files;
 use rustchat_wire::message::{Credentials, Request};
 
 const VISITORS: u8 = 200;
-/// What a browser opens for the files.
+/// The connections that a browser opens for the files.
 const CONNECTIONS: usize = 6;
 
 fn all_get_the_page_and_log_in(options: &[&str], address_of: fn(u8) -> String) {
