@@ -600,6 +600,7 @@ impl<E> Driver<E> {
             () = self.events.drain() => {}
             () = self.shared.stop.cancelled() => {}
         }
+        drop(tokio::time::timeout(CLOSE_TIMEOUT, self.events.drain_warnings()).await);
     }
 }
 

@@ -23,6 +23,7 @@ struct Receipt {
     number: u64,
     bytes: usize,
     delivery: Option<Delivery>,
+    is_warning: bool,
 }
 
 /// Gives an event the form that the program receives, or leaves it out.
@@ -87,13 +88,15 @@ impl<E> EventQueue<E> {
     fn append(&mut self, event: ClientEvent, delivery: Option<Delivery>) {
         let bytes = estimated_bytes(&event);
         let is_list = matches!(event, ClientEvent::Waiting { .. });
+        let is_warning = matches!(event, ClientEvent::Warning(_));
         let Some(event) = (self.convert)(event) else { return };
         self.last_number += 1;
         if is_list {
             self.unread_list = Some(self.last_number);
         }
         self.backlog_bytes += bytes;
-        self.backlog.push_back((event, Receipt { number: self.last_number, bytes, delivery }));
+        let receipt = Receipt { number: self.last_number, bytes, delivery, is_warning };
+        self.backlog.push_back((event, receipt));
     }
 
     /// False while the program is so far behind that the client must stop reading.
@@ -158,13 +161,20 @@ impl<E> EventQueue<E> {
         }
     }
 
-    /// Sends all remaining events.
+    /// Sends all remaining events. Cancel-safe.
     pub(super) async fn drain(&mut self) {
-        while let Some((event, _)) = self.backlog.pop_front() {
-            if self.sender.send(event).await.is_err() {
-                return;
-            }
+        while !self.backlog.is_empty()
+            && let Ok(permit) = self.sender.reserve().await
+            && let Some((event, _)) = self.backlog.pop_front()
+        {
+            permit.send(event);
         }
+    }
+
+    /// For a program that ends: its next process gets the messages again, but no warning.
+    pub(super) async fn drain_warnings(mut self) {
+        self.backlog.retain(|(_, receipt)| receipt.is_warning);
+        self.drain().await;
     }
 }
 
@@ -176,5 +186,27 @@ fn estimated_bytes(event: &ClientEvent) -> usize {
         ClientEvent::People(PeopleUpdate::Changed(people)) => size_of_val(people.as_slice()),
         ClientEvent::Presence(presence) => presence.online.len() * size_of::<UserId>(),
         _ => 0,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures::FutureExt;
+
+    #[tokio::test]
+    async fn a_program_that_ends_behind_its_events_still_gets_the_warnings() {
+        let (sender, mut receiver) = mpsc::channel(1);
+        let mut queue = EventQueue::new(sender, Box::new(Some), None);
+        let other = ClientEvent::People(PeopleUpdate::Cleared);
+        let warning = ClientEvent::Warning("the quota is nearly used up".to_owned());
+        for event in [&other, &warning, &other] {
+            queue.push(event.clone());
+        }
+        assert_eq!(queue.drain().now_or_never(), None);
+        assert_eq!(receiver.recv().await, Some(other));
+        assert_eq!(queue.drain_warnings().now_or_never(), Some(()));
+        assert_eq!(receiver.recv().await, Some(warning));
+        assert_eq!(receiver.recv().await, None);
     }
 }

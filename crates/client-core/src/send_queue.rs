@@ -326,7 +326,7 @@ impl SendQueue {
         }
         match result {
             Ok(target) => {
-                drop(self.names.owners.insert(name.clone(), NameOwner { target, upto: *upto }))
+                self.names.owners.insert(name.clone(), NameOwner { target, upto: *upto });
             }
             Err(Refusal::Unreachable) => drop(self.names.unreachable.insert(name.clone())),
             Err(why) => {

@@ -25,7 +25,6 @@ const TOO_LARGE: FileError =
     FileError::Refused(FileRefusal::TooLarge { limit: limits::LARGEST_FILE });
 
 /// A file for [`Client::write_file`](crate::Client::write_file), which reads it.
-#[must_use]
 pub struct NewFile {
     source: Source,
     name: String,
