@@ -75,16 +75,16 @@ fn a_drained_server_sends_its_clients_elsewhere_and_leads_no_more() {
     alice.send("bob", &["before"]);
     tail.wait_for(1, SOON);
     let leader = cluster.healthy().node_id;
-    // Bob's client has to move if it is connected to one of these.
-    let other = follower(&cluster);
-    for node_id in [other, leader] {
+    // Bob's client is connected to one of them, and has to move.
+    let followers = cluster.node_ids().into_iter().filter(|node_id| *node_id != leader);
+    for node_id in followers.chain([leader]) {
         let printed = cluster.done(&["drain", &node_id.to_string(), "--wait"]);
         assert!(printed.contains(&format!("server {node_id} is drained")), "{printed}");
         assert!(printed.contains("you can stop it"), "{printed}");
         let (code, body) = get(cluster.admin(node_id), "/readyz").unwrap();
         assert_eq!(code, 503);
         assert!(body.contains("[-]draining yes"), "{body}");
-        if node_id == other {
+        if node_id != leader {
             cluster.done(&["undrain", &node_id.to_string()]);
         }
     }
