@@ -20,7 +20,7 @@ pub(crate) const HEALING: Duration = Duration::from_secs(240);
 const PATIENCE: Duration = Duration::from_secs(15);
 const STATUS_TIME: Duration = Duration::from_millis(900);
 /// These reasons stay for 15 minutes after the event.
-pub(super) const PAST_EVENTS: [Reason; 2] = [Reason::Flapping, Reason::LinkTurnedDown];
+const PAST_EVENTS: [Reason; 2] = [Reason::Flapping, Reason::LinkTurnedDown];
 
 /// The answers that `rustchat status` gets, on a machine that reaches every server.
 pub(super) async fn status(cluster: &Cluster) -> (Vec<NodeReport>, Judgement) {

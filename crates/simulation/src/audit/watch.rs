@@ -1,7 +1,7 @@
 //! Checks that run during the faults: `status` does not say that all is well while it is not, and
 //! each message is on as many disks as the manual promises.
 
-use super::health::{PAST_EVENTS, status};
+use super::health::status;
 use super::progress::healthy_majority;
 use crate::chance::{around, pick};
 use crate::cluster::{Cluster, Margin, Server, Trouble};
@@ -12,6 +12,7 @@ use crate::world::World;
 use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::shards::Slots;
 use rustchat_report::judge::Judgement;
+use rustchat_report::reason::Reason;
 use rustchat_report::{NodeReport, shards};
 use rustchat_store::{HistoryStore, Lifecycle, LogStore};
 use std::collections::{BTreeMap, VecDeque};
@@ -24,9 +25,11 @@ const BEHIND_INTERVALS: usize = 40;
 /// `status` names a server that is this far behind.
 const REPORTED_LAG: Duration = Duration::from_secs(12);
 
-/// Whether the status has no reason that concerns the present.
-fn is_well(judgement: &Judgement) -> bool {
-    judgement.leader.is_some() && judgement.reasons.iter().all(|it| PAST_EVENTS.contains(it))
+/// Whether the status says that some history lacks copies or cannot be read.
+fn warns_of_history(judgement: &Judgement) -> bool {
+    [Reason::CopiesMissing, Reason::HistoryBehind, Reason::HistoryUnreachable]
+        .iter()
+        .any(|reason| judgement.reasons.contains(reason))
 }
 
 /// Whether the status has a reason that concerns this server.
@@ -104,8 +107,8 @@ pub(crate) async fn lagging_holders(world: &'static World, cluster: &'static Clu
             holders.filter(|it| !is_behind(it.node_id)).count() < shards.needed_copies as usize
         };
         ensure!(
-            !(is_well(&judgement) && Slots::ALL.iter().any(lacks_copies)),
-            "status says that all is well, but copies are on {:?}, which lag",
+            warns_of_history(&judgement) || !Slots::ALL.iter().any(lacks_copies),
+            "status misses no copies, but some are on {:?}, which lag",
             Vec::from_iter(behind.iter().map(|server| &server.machine.name))
         );
     }

@@ -4,6 +4,7 @@ mod backups;
 mod claim;
 mod disks;
 pub(crate) mod elections;
+mod holders;
 mod lines;
 mod losses;
 mod servers;
@@ -63,7 +64,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
             }
             claim.0.machine.power_on().await;
         }
-        Fault::RollingRestart => servers::restart_in_turn(world, cluster).await,
+        Fault::RollingRestart => servers::restart_in_turn(world, cluster, cluster.servers()).await,
         Fault::PowerOffAll => {
             let claims = Claim::all(cluster).await?;
             note!("fault: all of {} loses power", cluster.site);
@@ -172,6 +173,8 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         Fault::Blackout => servers::black_out(world, cluster).await?,
         Fault::SlowLine | Fault::SlowLeader => lines::slow_down(world, cluster, fault).await?,
         Fault::InterruptedSnapshot => lines::interrupt_snapshot(world, cluster).await?,
+        Fault::RestartsWithoutHolder => holders::restart_others(world, cluster).await?,
+        Fault::MigrationWithoutHolder => holders::replace_others(world, cluster).await?,
         Fault::LastByte => disks::take_last_byte(world, cluster).await?,
         Fault::CrowdedDisks => disks::crowd(world, cluster).await?,
         Fault::Damage => disks::damage(world, cluster).await?,

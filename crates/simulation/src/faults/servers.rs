@@ -29,8 +29,11 @@ async fn insist(world: &World, cluster: &Cluster, server: &Server, request: Valu
     Some(())
 }
 
-pub(super) async fn restart_in_turn(world: &World, cluster: &'static Cluster) {
-    let mut left = cluster.servers();
+pub(super) async fn restart_in_turn(
+    world: &World,
+    cluster: &'static Cluster,
+    mut left: Vec<&'static Server>,
+) {
     while world.is_active()
         && let Some(claim) = Claim::one_of(cluster, left.clone())
     {

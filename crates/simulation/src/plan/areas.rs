@@ -4,7 +4,11 @@
 use super::{AdminOp, ClusterPlan, Fault, FileOp, IrcOp, Plan, UserOp, millis, one_of};
 use crate::chance::Mix;
 use rand::Rng;
+use rand::seq::SliceRandom;
 use std::time::Duration;
+
+/// A `repair_after` that no fault outlasts.
+const NO_REPAIR: Duration = Duration::from_secs(600);
 
 pub(crate) fn plan_of(seed: u64, rng: &mut impl Rng) -> Plan {
     match seed % 100 {
@@ -13,6 +17,9 @@ pub(crate) fn plan_of(seed: u64, rng: &mut impl Rng) -> Plan {
         55..=58 => slow_lines(rng),
         59..=60 => slow_leader(rng),
         61..=62 => interrupted_snapshots(rng),
+        65 => slow_holder(rng),
+        66 => absent_holder(rng, Fault::MigrationWithoutHolder, 1),
+        68..=69 => absent_holder(rng, Fault::RestartsWithoutHolder, 3),
         76..=79 => lasting_faults(rng),
         81..=83 => small_disk(rng),
         84..=88 => crowded_disks(rng),
@@ -123,6 +130,31 @@ fn interrupted_snapshots(rng: &mut impl Rng) -> Plan {
 
 fn slow_leader(rng: &mut impl Rng) -> Plan {
     Plan { faults: Mix::none().with(Fault::SlowLeader, 1), ..bulky(rng, 2 << 20) }
+}
+
+fn slow_holder(rng: &mut impl Rng) -> Plan {
+    let mut plan = slow_lines(rng);
+    plan.clusters[0].copies = 2;
+    plan.clusters[0].repair_after = NO_REPAIR;
+    plan
+}
+
+/// Each holder has all of the history. Two more servers have only their logs, which are short.
+fn absent_holder(rng: &mut impl Rng, fault: Fault, holders: u32) -> Plan {
+    let mut plan = calm(rng, holders as usize);
+    let cluster = &mut plan.clusters[0];
+    cluster.capacities.extend([0, 0]);
+    cluster.capacities.shuffle(rng);
+    cluster.copies = holders;
+    cluster.snapshot_log_bytes = 16 << 10;
+    cluster.repair_after = NO_REPAIR;
+    Plan {
+        user_pause: Duration::from_millis(500),
+        padding: 8000,
+        is_reckless: false,
+        faults: Mix::none().with(fault, 1),
+        ..plan
+    }
 }
 
 fn small_disk(rng: &mut impl Rng) -> Plan {

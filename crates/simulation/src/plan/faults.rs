@@ -51,6 +51,10 @@ choices! {
         CrowdedDisks,
         /// A stored row cannot be read any more.
         Damage,
+        /// A holder is away, while the servers without history restart in turn.
+        RestartsWithoutHolder,
+        /// A holder is away, while the other servers are replaced.
+        MigrationWithoutHolder,
     }
 }
 
@@ -73,7 +77,9 @@ impl Fault {
             | Self::SlowLeader
             | Self::LastByte
             | Self::CrowdedDisks
-            | Self::Damage => 0,
+            | Self::Damage
+            | Self::RestartsWithoutHolder
+            | Self::MigrationWithoutHolder => 0,
             _ => 2,
         }
     }
