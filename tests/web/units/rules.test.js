@@ -1,4 +1,4 @@
-// Names, notes, searches and what is read. The terminal client is checked against the same cases.
+// Names, notes, searches, edits and what is read. The terminal client reads the same cases.
 
 import assert from "node:assert/strict";
 import fs from "node:fs";
@@ -6,8 +6,9 @@ import { test } from "node:test";
 import { Conversation } from "../../../assets/web/app/model/conversation.js";
 import { Message } from "../../../assets/web/app/model/message.js";
 import { firstUnread, isSeen } from "../../../assets/web/app/model/unread.js";
-import { userKey } from "../../../assets/web/app/protocol/bytes.js";
+import { toUtf8, userKey } from "../../../assets/web/app/protocol/bytes.js";
 import { Kind } from "../../../assets/web/app/protocol/codes.js";
+import { editedText } from "../../../assets/web/app/text/file-line.js";
 import { fold, isExact, isPrefix, rank } from "../../../assets/web/app/text/names.js";
 import { noteInWords, notesInWords } from "../../../assets/web/app/text/notes.js";
 import { parseSearch } from "../../../assets/web/app/text/search.js";
@@ -72,7 +73,31 @@ function unread({ entries, read, mentions }) {
   };
 }
 
+/** What is shown of the first entry. Each has a sender, a kind, the seq it refers to, and a text. */
+function changed(entries, isInRoom) {
+  const messages = [];
+  for (const [by, kind, about, ...words] of entries.map((entry) => entry.split(" "))) {
+    const seq = BigInt(messages.length + 1);
+    const data = toUtf8(words.join(" "));
+    const bodies = [{ kind: Kind[kind.toUpperCase()], data, refersTo: messages[about - 1]?.id }];
+    const run = { origin: ZEROS, device: ZEROS, group: 0, firstSeq: seq, firstNumber: seq, bodies };
+    messages.push(new Message({ ...run, sender: by === "alice" ? ALICE : BOB }, 0));
+  }
+  const [first, ...changes] = messages;
+  for (const change of changes) first.apply(change, isInRoom);
+  const reactions = [...first.reactions.values()].map(
+    (same) => `${same[0].written} ${new Set(same.map((one) => one.senderKey)).size}`,
+  );
+  const shown = [first.text, first.lastEdit && "edited", ...reactions.sort()].filter(Boolean);
+  return first.isDeleted && shown.length === 0 ? null : shown;
+}
+
 const RULES = {
+  edits: {
+    captions: ([original, edit]) => editedText(original, edit),
+    direct: (entries) => changed(entries, false),
+    room: (entries) => changed(entries, true),
+  },
   names: { folded: fold, matches, order },
   notes: {
     notes: (text) => `ann ${noteInWords(text)}`,

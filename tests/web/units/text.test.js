@@ -4,12 +4,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
 import { decode } from "../../../assets/web/app/protocol/codec.js";
-import {
-  editedText,
-  fileLine,
-  safeName,
-  sizeInWords,
-} from "../../../assets/web/app/text/file-line.js";
+import { fileLine, safeName, sizeInWords } from "../../../assets/web/app/text/file-line.js";
 import { parse } from "../../../assets/web/app/text/markdown.js";
 import { preparedPassword } from "../../../assets/web/app/text/password.js";
 import { printable, withoutColours } from "../../../assets/web/app/text/printable.js";
@@ -39,7 +34,6 @@ const RULES = {
   passwords: preparedPassword,
   sizes: sizeInWords,
   fileNames: safeName,
-  edits: ([original, edit]) => editedText(original, edit),
   fileLines: (text) => {
     const line = fileLine(text);
     return line ? [line.caption, line.name, line.size] : null;

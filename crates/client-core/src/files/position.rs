@@ -87,7 +87,12 @@ fn edit(
 
 pub(super) fn clear_exif(data: &mut [u8]) {
     let start = if data.starts_with(EXIF_START) { EXIF_START.len() } else { 0 };
-    Tiff(&mut data[start..]).clear_gps();
+    let tiff = &mut data[start..];
+    Tiff(tiff).clear_gps();
+    // The thumbnail is a JPEG, which may have EXIF of its own.
+    if let Some(at) = tiff.windows(EXIF_START.len()).position(|bytes| bytes == EXIF_START) {
+        Tiff(&mut tiff[at + EXIF_START.len()..]).clear_gps();
+    }
 }
 
 /// The structure of EXIF: directories of entries, each with a tag, a type, a count, and a value or

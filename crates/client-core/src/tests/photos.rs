@@ -95,6 +95,42 @@ fn a_photo_loses_its_position_and_nothing_else() {
     }
 }
 
+/// A JPEG of parts as in `tests/shared/jpeg.json`.
+fn jpeg_of(parts: &[String], has_position: bool) -> Vec<u8> {
+    let shown = |text: &str, blank: &str| -> String {
+        let pieces = text.split(['[', ']']).enumerate().map(|(at, piece)| {
+            if has_position || at.is_multiple_of(2) {
+                piece.to_owned()
+            } else {
+                blank.repeat(piece.len())
+            }
+        });
+        pieces.collect()
+    };
+    let bytes = |digits: &str| hex::decode(shown(&digits.replace(' ', ""), "0")).unwrap();
+    let mut jpeg = vec![0xff, 0xd8];
+    for part in parts.iter().map(String::as_str).chain(["ffd9"]) {
+        let mut fields = part.split('|');
+        jpeg.extend(bytes(fields.next().unwrap()));
+        if let Some(text) = fields.next() {
+            let data = [shown(text, " ").into_bytes(), bytes(fields.next().unwrap_or(""))].concat();
+            jpeg.extend((data.len() as u16 + 2).to_be_bytes());
+            jpeg.extend(data);
+        }
+    }
+    jpeg
+}
+
+#[test]
+fn no_segment_of_a_jpeg_keeps_a_position() {
+    let shared = include_str!("../../../../tests/shared/jpeg.json");
+    let mut shared: serde_json::Value = serde_json::from_str(shared).unwrap();
+    let cases: Vec<(String, Vec<String>)> = serde_json::from_value(shared["cases"].take()).unwrap();
+    for (name, parts) in cases {
+        assert_eq!(sent(&jpeg_of(&parts, true)).1, jpeg_of(&parts, false), "{name}");
+    }
+}
+
 /// A PNG of chunks as in `tests/shared/png.json`.
 fn png_of(chunks: &[String]) -> Vec<u8> {
     let mut png = b"\x89PNG\r\n\x1a\n".to_vec();

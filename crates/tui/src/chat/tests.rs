@@ -5,6 +5,7 @@ mod catch_up;
 mod commands;
 mod completion;
 mod costs;
+mod edits;
 mod files;
 mod hostile;
 mod intents;

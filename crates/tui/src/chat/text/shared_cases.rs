@@ -93,7 +93,7 @@ fn hostile_file_names_become_harmless() {
 
 #[test]
 fn an_edit_keeps_the_line_of_a_file() {
-    check("text", "edits", |[original, edit]: [String; 2]| {
+    check("edits", "captions", |[original, edit]: [String; 2]| {
         let mut body = Body::text(original);
         body.apply_edit(&Body::text(edit));
         json!(String::from_utf8_lossy(body.data()))
