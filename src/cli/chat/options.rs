@@ -113,6 +113,24 @@ mod tests {
     }
 
     #[test]
+    fn the_documented_defaults_change_nothing() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("chat.toml");
+        let settings = |text: &str| {
+            std::fs::write(&file, text).unwrap();
+            format!("{:?}", chat_options(&args(&file, &[])).unwrap().settings)
+        };
+        let page = include_str!("../../../docs/reference/chat-settings.md");
+        let rows = page.lines().filter_map(|line| {
+            let (key, rest) = line.strip_prefix("| `")?.split_once("` | `")?;
+            Some(format!("{key} = {}\n", rest.split_once("` |")?.0))
+        });
+        let defaults: String = rows.collect();
+        assert!(defaults.contains("notify.when = "), "{defaults}");
+        assert_eq!(settings(&defaults), settings(""));
+    }
+
+    #[test]
     fn flags_win_over_the_file_and_mistakes_name_their_line() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("chat.toml");

@@ -4,6 +4,7 @@
 use super::{File, files, none, read};
 use crate::harness::{ends, program, texts};
 use rustchat::config::settings::{KEYS, variable};
+use rustchat_chat::ids::Format;
 use rustchat_chat::text::units;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -112,23 +113,48 @@ fn evaluate(source: &str, expression: &str) -> Option<u64> {
     }
 }
 
-/// The value of `NAME` among the domain's limits, or of `module::NAME` in the server.
-fn limit(path: &str, server: &[File]) -> Option<u64> {
+/// The value of `NAME` among the domain's limits, or of `module::NAME` in these sources.
+fn limit(path: &str, sources: &[File]) -> Option<u64> {
     let Some((module, name)) = path.split_once("::") else { return constant(&read(LIMITS), path) };
     let in_module = |file: &&File| file.name.split(['/', '.']).any(|part| part == module);
-    server.iter().filter(in_module).find_map(|file| constant(&file.text, name))
+    sources.iter().filter(in_module).find_map(|file| constant(&file.text, name))
+}
+
+/// A number or a size as the manual writes it, or a time in milliseconds.
+fn value_of(figure: &str) -> Option<u64> {
+    match units::duration_with_unit(figure) {
+        Some(time) => u64::try_from(time.as_millis()).ok(),
+        None => units::size(&figure.replace(',', "")).ok(),
+    }
 }
 
 #[test]
 fn limits_have_the_values_of_their_constants() {
     let server = files("crates/server/src", ".rs");
     for [_, figure, path] in rows("limits.md", ["what", "limit", "constant"]) {
-        let documented = match units::duration_with_unit(&figure) {
-            Some(time) => u64::try_from(time.as_millis()).unwrap(),
-            None => units::size(&figure.replace(',', "")).unwrap(),
-        };
+        let documented = value_of(&figure).unwrap();
         assert_eq!(limit(path.trim_matches('`'), &server), Some(documented), "{path}");
     }
+}
+
+#[test]
+fn other_pages_quote_the_values_of_constants() {
+    let sources = files("crates", ".rs");
+    for line in read("tests/it/project/quoted_limits.txt").lines().skip(1) {
+        let (page, passage) = line.split_once(": ").unwrap();
+        let (before, rest) = passage.split_once('{').unwrap();
+        let (path, after) = rest.split_once('}').unwrap();
+        let page = read(page);
+        let documented = between(&page, before, after).and_then(value_of);
+        assert_eq!(documented, Some(limit(path, &sources).expect(path)), "{line}");
+    }
+}
+
+#[test]
+fn the_last_documented_format_is_the_current_one() {
+    let header = ["version", "highest format", "features that wait for this format"];
+    let [_, format, _] = rows("compatibility.md", header).pop().unwrap();
+    assert_eq!(format, Format::CURRENT.to_string());
 }
 
 #[test]
