@@ -58,7 +58,7 @@ async fn record(admin: Arc<AdminServices>, note: BackupNote) -> Reply {
     }
 }
 
-/// Never returns.
+/// Shares the newest backup's note with the other servers, until it is cancelled.
 pub(crate) async fn spread(admin: &AdminServices) {
     let mut acknowledged = Acknowledged::new();
     loop {

@@ -174,5 +174,5 @@ fn export_position(head: &Header, row: &Row) -> Result<Option<(LinkNumber, u64)>
     if index > head.applied.index {
         return Err(damaged("a row of history is newer than the state"));
     }
-    Ok(room.link().map(|link| (link, first)))
+    Ok(LinkNumber::of_conversation(room).map(|link| (link, first)))
 }

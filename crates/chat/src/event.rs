@@ -88,7 +88,7 @@ pub enum Event {
     /// New messages in a conversation: all those of one entry, in order.
     Posted {
         conversation: ConversationId,
-        /// Never empty.
+        /// There is always at least one.
         runs: Vec<Run>,
     },
     /// Another cluster's row changed, or there are new exports to it.
@@ -123,7 +123,7 @@ pub enum Outcome {
         /// Commit time, in milliseconds of UNIX time.
         at_ms: u64,
     },
-    /// Refused permanently.
+    /// The message is not posted.
     Refused(Refusal),
 }
 

@@ -30,9 +30,14 @@ pub struct LoginId(pub [u8; 16]);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ChangeId(pub [u8; 16]);
 
-/// A Raft group. Only group 0 exists.
+/// A Raft group. Only group 0 exists; the highest numbers mark IDs that belong to no group.
 pub type Group = u16;
 
+pub const ONLY_GROUP: Group = 0;
+/// Marks the messages that servers write themselves, such as notes and placeholders.
+pub const SYSTEM_GROUP: Group = Group::MAX;
+/// Stands for a group in the IDs under which exports are indexed.
+const LINKS: Group = Group::MAX;
 /// Stands for a group in the IDs of shelves.
 const SHELVES: Group = Group::MAX - 1;
 
@@ -50,12 +55,12 @@ impl ConversationId {
     /// store indexes an entry's writes by conversation. No group creates a conversation with this
     /// ID.
     pub const fn of_link(number: u64) -> Self {
-        Self::new(Group::MAX, number)
+        Self::new(LINKS, number)
     }
 
     /// The number of the other cluster, if this ID comes from [`Self::of_link`].
     pub const fn link(self) -> Option<u64> {
-        if self.group() == Group::MAX { Some(self.0 & 0x0000_ffff_ffff_ffff) } else { None }
+        if self.group() == LINKS { Some(self.0 & 0x0000_ffff_ffff_ffff) } else { None }
     }
 
     /// The history of the shelf with this number, from 1; see [`crate::files`]. No group creates a
@@ -175,6 +180,11 @@ impl ConversationId {
 }
 
 impl MessageId {
+    /// Whether a device sent the message, so that `number` is its send number.
+    pub const fn is_from_device(&self) -> bool {
+        self.group == ONLY_GROUP
+    }
+
     /// Reads `origin-device-group-number`, as `Display` writes it.
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.split('-');

@@ -139,6 +139,11 @@ impl From<u64> for RaftId {
 }
 
 number! {
+    /// The local number of another cluster, from 1. A cluster that was ever trusted keeps it.
+    LinkNumber(u64)
+}
+
+number! {
     /// The format of the replicated state; see [`crate::feature`].
     Format(u32)
 }

@@ -21,18 +21,29 @@ pub enum Refusal {
     BadCredentials,
     /// The device belongs to another user.
     DeviceTaken,
-    /// A queue of the server is full, and nothing was done. The next two have the same code.
+    /// A queue of the server is full, and nothing was done. The next four have the same code.
     Overloaded,
     /// No majority of the servers answered in time.
     NoMajority,
     /// The server cannot read its store.
     StoreUnavailable,
+    /// The server is shutting down.
+    Stopping,
+    /// The client did not read a search's results in time.
+    SlowReader,
     /// Client and server have no protocol version in common.
     Version,
     /// The client expects another cluster.
     WrongCluster,
-    /// A message that is not allowed at this point of the protocol.
+    /// A message that is not allowed at this point of the protocol. The next three have the same
+    /// code.
     Protocol,
+    /// A search has too many words, or none that can match.
+    SearchInvalid,
+    /// The server lacks the keys or the cluster's ID for a device's certificate.
+    CannotCertify,
+    /// The server does not serve other clusters.
+    NoLinks,
     /// Another login of the device was applied first. This one may be proposed again.
     Overtaken,
     /// The user has no device with this ID.
@@ -50,8 +61,10 @@ pub enum Refusal {
     RoomNameTaken,
     /// The name breaks the rules of [`crate::name::RoomName`].
     RoomNameInvalid,
-    /// The user's role in the room does not allow this.
+    /// The user's role in the room does not allow this. The next has the same code.
     NotAllowed,
+    /// The user may not give admin commands.
+    NotOperator,
     /// The user is banned from the room.
     Banned,
     /// The room, or this cluster, has reached its limit of members or rooms.
@@ -129,9 +142,14 @@ impl Refusal {
         (Self::Overloaded, 10, "the server is overloaded: try again"),
         (Self::NoMajority, 10, "no majority answered in time: try again"),
         (Self::StoreUnavailable, 10, "this server cannot read its store: try again"),
+        (Self::Stopping, 10, "this server is stopping: try again"),
+        (Self::SlowReader, 10, "the client did not read the results in time"),
         (Self::Version, 11, "client and server have no protocol version in common"),
         (Self::WrongCluster, 12, "this server belongs to another cluster"),
         (Self::Protocol, 13, "protocol error: a message that is not allowed here"),
+        (Self::SearchInvalid, 13, "nothing can match these words"),
+        (Self::CannotCertify, 13, "this server cannot certify devices"),
+        (Self::NoLinks, 13, "this server has no links to other clusters"),
         (Self::Overtaken, 14, "another login of this device came first: try again"),
         (Self::NoSuchDevice, 15, "you have no such device"),
         (
@@ -150,6 +168,7 @@ impl Refusal {
             "a room's name starts with a–z or 0–9, and has at most 32 of these, '.', '_' and '-'",
         ),
         (Self::NotAllowed, 23, "only the room's owners or moderators may do this"),
+        (Self::NotOperator, 23, "only operators may give admin commands"),
         (Self::Banned, 24, "you are banned from this room: ask one of its moderators"),
         (
             Self::RoomFull,
@@ -223,8 +242,8 @@ impl Refusal {
     }
 
     /// Whether the same request may succeed a moment later, or on another server.
-    pub const fn is_temporary(self) -> bool {
-        matches!(self, Self::Overloaded | Self::NoMajority | Self::StoreUnavailable)
+    pub fn is_temporary(self) -> bool {
+        self.code() == Self::Overloaded.code()
     }
 }
 
@@ -245,7 +264,9 @@ mod tests {
         use Refusal::*;
         for &(refusal, code, _) in Refusal::ALL {
             let released = match refusal {
-                NoMajority | StoreUnavailable => Overloaded,
+                NoMajority | StoreUnavailable | Stopping | SlowReader => Overloaded,
+                SearchInvalid | CannotCertify | NoLinks => Protocol,
+                NotOperator => NotAllowed,
                 UploadGone | CopyLost | FileLost => MessageLost,
                 other => other,
             };

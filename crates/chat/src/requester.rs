@@ -1,4 +1,4 @@
-//! Who requests a change, and for which conversation.
+//! The requester of a change, and its target conversation.
 
 use crate::ids::{ConversationId, DeviceId, UserId};
 

@@ -430,7 +430,7 @@ pub struct RoomMember {
     pub notify: Notify,
     /// May write although the room is moderated.
     pub voiced: bool,
-    /// Seq at which they joined.
+    /// Seq at which they joined; 0 if they never have.
     pub since: Seq,
     /// Seq of the first message that they may see.
     pub visible_from: Seq,

@@ -95,9 +95,9 @@ pub struct FoundUser {
 /// A change of the user's password.
 #[derive(Clone, PartialEq, Eq)]
 pub struct NewPassword {
-    /// The old password. Never logged.
+    /// The old password, which `Debug` leaves out.
     pub old: String,
-    /// The new password. Never logged.
+    /// The new password, which `Debug` leaves out.
     pub new: String,
     /// If false, all other devices of the user are revoked.
     pub keep_devices: bool,

@@ -3,7 +3,7 @@
 
 use super::Outgoing;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, ONLY_GROUP, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
@@ -202,7 +202,7 @@ impl PendingSends {
             match runs.last_mut() {
                 Some(run) if run.to == message.to => run.bodies.push(message.body.clone()),
                 _ => runs.push(SendRun {
-                    group: 0,
+                    group: ONLY_GROUP,
                     first_number: message.number,
                     to: message.to,
                     bodies: vec![message.body.clone()],
@@ -222,7 +222,7 @@ impl PendingSends {
     /// Handles an acknowledgement and returns the new outcomes.
     pub(super) fn ack(&mut self, now: u64, ack: &Ack) -> Vec<Settled> {
         let mut settled = Vec::new();
-        if ack.group != 0 {
+        if ack.group != ONLY_GROUP {
             return settled;
         }
         for run in &ack.outcomes {
@@ -317,7 +317,7 @@ impl PendingSends {
                 sender_name: String::new(),
                 origin: ClusterId::default(),
                 device: DeviceId::default(),
-                group: 0,
+                group: ONLY_GROUP,
                 first_number,
                 bodies,
             }));

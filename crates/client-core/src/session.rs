@@ -24,7 +24,7 @@ use crate::feeds::FeedTracker;
 use bytes::Bytes;
 use rustchat_chat::files::UploadId;
 use rustchat_chat::ids::{
-    ClusterId, ConversationId, DeviceId, LogIndex, NodeId, Position, Seq, UserId,
+    ClusterId, ConversationId, DeviceId, LogIndex, NodeId, ONLY_GROUP, Position, Seq, UserId,
 };
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
@@ -314,7 +314,7 @@ impl Session {
 
     /// Whether the run has send numbers of this device. Notes have those of another group.
     pub(super) fn has_sent(&self, run: &Run) -> bool {
-        run.device == self.identity.device && run.group == 0
+        run.device == self.identity.device && run.is_from_device()
     }
 
     pub(super) const fn watch_people(&mut self) {
@@ -467,7 +467,7 @@ impl Session {
         self.room_outcomes.clear();
         let have = self.inbox.resume_positions();
         let cursor = if self.was_live || !have.is_empty() {
-            let positions = vec![Position::new(0, self.index)];
+            let positions = vec![Position::new(ONLY_GROUP, self.index)];
             Cursor { cluster: self.cluster, generation: self.generation, positions }
         } else {
             Cursor::default()

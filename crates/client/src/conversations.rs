@@ -30,7 +30,7 @@ pub struct ConversationInfo {
     pub title: String,
     /// Commit time of the last message, in milliseconds of UNIX time; 0 if unknown.
     pub last_at_ms: u64,
-    /// Rooms only.
+    /// `None` for a direct conversation.
     pub room: Option<RoomInfo>,
 }
 
@@ -54,7 +54,7 @@ pub struct Member {
     pub delivered: u64,
     /// Highest seq that the user has read.
     pub read: u64,
-    /// In rooms.
+    /// Has a meaning only in rooms.
     pub role: RoomRole,
 }
 

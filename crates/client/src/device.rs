@@ -232,7 +232,7 @@ impl Device {
     /// Saves the certificate issued by the device's cluster.
     ///
     /// # Errors
-    /// Currently none.
+    /// It does not fail: a certificate that cannot be saved is requested again by the next process.
     pub fn set_certificate(&mut self, certificate: DeviceCertificate) -> io::Result<()> {
         self.change(|device| device.set_certificate(certificate.convert()));
         Ok(())

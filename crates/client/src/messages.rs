@@ -162,7 +162,7 @@ pub struct Run {
     pub group: Group,
     /// Send number of the first body.
     pub first_number: u64,
-    /// Never empty.
+    /// There is always at least one.
     pub bodies: Vec<Body>,
 }
 

@@ -74,23 +74,26 @@ mod tests {
         let guests = GuestSlots::default();
         let mut slots = Vec::new();
         for _ in 0..limits::GUESTS_PER_USER {
-            slots.push(guests.acquire(1, user(1)).expect("one user gets a slot"));
+            slots.push(guests.acquire(LinkNumber(1), user(1)).expect("one user gets a slot"));
         }
-        assert!(guests.acquire(1, user(1)).is_none());
+        assert!(guests.acquire(LinkNumber(1), user(1)).is_none());
         let mut next = 2;
-        while let Some(slot) = guests.acquire(1, user(next)) {
+        while let Some(slot) = guests.acquire(LinkNumber(1), user(next)) {
             slots.push(slot);
             next += 1;
         }
         assert_eq!(
-            (slots.len(), guests.count(1)),
+            (slots.len(), guests.count(LinkNumber(1))),
             (limits::GUESTS_PER_LINK, limits::GUESTS_PER_LINK)
         );
-        assert!(guests.acquire(2, user(1)).is_some(), "another cluster has slots of its own");
+        assert!(
+            guests.acquire(LinkNumber(2), user(1)).is_some(),
+            "another cluster has slots of its own"
+        );
         slots.pop();
-        assert!(guests.acquire(1, user(9_999)).is_some());
+        assert!(guests.acquire(LinkNumber(1), user(9_999)).is_some());
         slots.clear();
-        assert_eq!(guests.count(1), 0);
+        assert_eq!(guests.count(LinkNumber(1)), 0);
         assert!(guests.taken.lock().is_empty(), "nobody is remembered who has gone");
     }
 }

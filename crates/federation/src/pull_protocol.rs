@@ -110,14 +110,14 @@ pub(crate) fn is_settled(asked: &Link, now: Option<&Link>) -> bool {
 mod tests {
     use super::*;
     use rand::Rng;
-    use rustchat_chat::links::{Imported, Trust};
+    use rustchat_chat::links::{Imported, LinkNumber, Trust};
     use rustchat_chat::scripts::seeds;
     use rustchat_wire::link::LinkRefused;
     use rustchat_wire::random;
 
     fn link(position: u64) -> Link {
         Link {
-            number: 1,
+            number: LinkNumber(1),
             cluster: ClusterId([5; 16]),
             trust: Trust::Trusted,
             imported: Imported { generation: 2, position, hash: [7; 32] },

@@ -365,6 +365,7 @@ fn refused(reason: LinkReason, text: impl Into<String>) -> LinkAnswer {
 mod tests {
     use super::*;
     use rustchat_chat::ids::LogIndex;
+    use rustchat_chat::links::LinkNumber;
     use rustchat_chat::rows::Write;
     use rustchat_chat::scripts::seeds;
     use rustchat_wire::random;
@@ -397,7 +398,12 @@ mod tests {
     fn large_entries_are_sent_in_pages_that_fit() {
         seeds(20, |rng| {
             let items: Vec<Export> = (0..6_000).map(|_| random::export(rng)).collect();
-            let write = Write::Exports { link: 1, first: 1, before: [0; 32], items: items.clone() };
+            let write = Write::Exports {
+                link: LinkNumber(1),
+                first: 1,
+                before: [0; 32],
+                items: items.clone(),
+            };
             let mut rows = stored::rows(LogIndex(1), &write).into_iter();
             let value = rows.find(|row| row.table == Table::Exports).unwrap().value;
             let mut sent = Vec::new();

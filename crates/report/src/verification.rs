@@ -7,7 +7,7 @@ use std::fmt;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Verdict {
+pub enum Agreement {
     Equal,
     Diverged,
     /// The servers that answered are equal, but some did not answer.
@@ -17,7 +17,7 @@ pub enum Verdict {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct Verification {
     pub schema: u32,
-    pub verdict: Verdict,
+    pub verdict: Agreement,
     /// The log index at which the servers were compared.
     pub index: LogIndex,
     pub nodes: Vec<NodeResult>,
@@ -48,11 +48,11 @@ impl Verification {
         skipped: Vec<(LogIndex, LogIndex)>,
     ) -> Self {
         let verdict = if nodes.iter().any(|node| !node.differs.is_empty()) {
-            Verdict::Diverged
+            Agreement::Diverged
         } else if nodes.iter().any(|node| node.error.is_some()) {
-            Verdict::Incomplete
+            Agreement::Incomplete
         } else {
-            Verdict::Equal
+            Agreement::Equal
         };
         Self { schema: 1, verdict, index, nodes, skipped, has_tie: false }
     }
@@ -84,18 +84,18 @@ impl fmt::Display for Verification {
         let good = self.nodes.iter().filter(|n| n.error.is_none() && n.differs.is_empty()).count();
         let same = format!("{good} of {all} servers have the same data at log index {index}");
         match self.verdict {
-            Verdict::Equal if all == 1 => {
+            Agreement::Equal if all == 1 => {
                 write!(f, "equal: one server, read up to log index {index}")
             }
-            Verdict::Equal => write!(f, "equal: {same}"),
-            Verdict::Incomplete => write!(f, "incomplete: {same}"),
-            Verdict::Diverged if 2 * good > all && !self.has_tie => {
+            Agreement::Equal => write!(f, "equal: {same}"),
+            Agreement::Incomplete => write!(f, "incomplete: {same}"),
+            Agreement::Diverged if 2 * good > all && !self.has_tie => {
                 write!(
                     f,
                     "diverged: {same}; replace the data of the others (docs/admin/damaged-data.md)"
                 )
             }
-            Verdict::Diverged => write!(
+            Agreement::Diverged => write!(
                 f,
                 "diverged: no majority has the same data at log index {index}; back up each \
                  server, and compare `rustchat store check --dump`"

@@ -16,7 +16,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use tokio::sync::Notify;
 
-pub(super) type SessionId = u64;
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct SessionId(u64);
 
 /// The sessions that an event is for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -146,7 +147,7 @@ impl Hub {
     pub(crate) fn attach(&self) -> Mailbox {
         let session_queue = Arc::<SessionQueue>::default();
         let mut tables = self.lock();
-        tables.last += 1;
+        tables.last.0 += 1;
         let id = tables.last;
         let entry =
             SessionEntry { session_queue: Arc::clone(&session_queue), ..Default::default() };

@@ -202,10 +202,7 @@ fn on_hello(hello: &Hello, status: &Status) -> Reply {
     match hello.purpose {
         Purpose::Status => Reply::Status(Box::new(status.clone())),
         Purpose::Where => leader_hint(status).unwrap_or_else(|| unavailable(status)),
-        Purpose::Link => {
-            let text = "this server has no links to other clusters";
-            refused(Refusal::Protocol, text.to_owned())
-        }
+        Purpose::Link => refused(Refusal::NoLinks, Refusal::NoLinks.to_string()),
         Purpose::Chat | Purpose::Visit | Purpose::Admin => unavailable(status),
     }
 }

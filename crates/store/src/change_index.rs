@@ -187,7 +187,8 @@ pub(super) fn look_up(
         Lookup::Written(ids) => {
             if tables::has_exports(tables)? {
                 // The IDs that stand for other clusters sort after those of conversations.
-                let links = HistoryPosition { conversation: ConversationId::of_link(0), ..FIRST };
+                let links =
+                    HistoryPosition { conversation: LinkNumber::ZERO.conversation(), ..FIRST };
                 for id in ids {
                     EDITS_AND_EXPORTS.scan(tables, &[*id], links, LAST, &mut found)?;
                 }
@@ -259,7 +260,7 @@ pub(super) fn index_rows(changes: &[Change]) -> impl Iterator<Item = Row> + '_ {
 /// The index rows by which table-based stores find the exports of messages that were written for
 /// rooms of another cluster.
 pub(crate) fn written_rows(link: LinkNumber, first: u64, items: &[Export]) -> Vec<Row> {
-    let conversation = ConversationId::of_link(link);
+    let conversation = link.conversation();
     let mut rows = Vec::new();
     for (item, position) in items.iter().zip(first..) {
         let Some(run) = item.written() else { continue };

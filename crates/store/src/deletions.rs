@@ -111,7 +111,7 @@ pub async fn keeps_deleted_text(store: &dyn UpkeepStore, rows: &[Row]) -> Result
 /// A row's log index and its deleted messages that may have been exported, if there are any.
 fn tombstones(row: &HistoryRow) -> Option<(LogIndex, Vec<MessageId>)> {
     let mut ids = Vec::new();
-    for run in row.runs.iter().filter(|run| run.group == 0) {
+    for run in row.runs.iter().filter(|run| run.is_from_device()) {
         let deleted = run.bodies.iter().zip(0..).filter(|(body, _)| body.is_deleted());
         ids.extend(deleted.map(|(_, offset)| run.id(offset)));
     }

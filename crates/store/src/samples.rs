@@ -62,7 +62,7 @@ pub fn device(user: u8) -> DeviceId {
 }
 
 /// The number of the other cluster after [`Sample::link`].
-pub const EAST: LinkNumber = 1;
+pub const EAST: LinkNumber = LinkNumber(1);
 /// The conversations after [`Sample::secrets`]: with bob, in a room, with carol, and in a room of
 /// her cluster.
 pub const PLACES: usize = 4;

@@ -238,8 +238,8 @@ pub(super) fn sent_index(
 }
 
 pub(super) fn has_exports(tables: &dyn Tables) -> Result<bool, StoreError> {
-    let first = stored::exports_key(0, 0);
-    let last = stored::exports_key(u64::MAX, u64::MAX);
+    let first = stored::exports_key(LinkNumber::ZERO, 0);
+    let last = stored::exports_key(LinkNumber::MAX, u64::MAX);
     Ok(unless_damaged(tables.last(Table::Exports, first, last))?.is_none_or(|row| row.is_some()))
 }
 
@@ -255,7 +255,7 @@ pub(super) fn exports_of(
     for index in entries {
         // Exports are indexed under the conversation IDs of links, which sort last in an entry.
         let key = |id| Bound::Included(stored::history_index_key(*index, id));
-        let range = (key(ConversationId::of_link(0)), key(ConversationId(u64::MAX)));
+        let range = (key(LinkNumber::ZERO.conversation()), key(ConversationId(u64::MAX)));
         tables.scan(Table::HistoryIndex, range, &mut |key, value| {
             let (table, key) = indexed_row_key(&key, &value)?;
             rows.push(Row { table, value: get_required(tables, table, &key)?, key });
@@ -366,7 +366,7 @@ pub(super) fn remains(
 pub(super) fn indexed_row_key(key: &[u8], value: &[u8]) -> Result<(Table, Bytes), StoreError> {
     let (_, conversation) = stored::parse_history_index_key(key).map_err(unreadable)?;
     let first = stored::parse_history_index_value(value).map_err(unreadable)?;
-    Ok(match conversation.link() {
+    Ok(match LinkNumber::of_conversation(conversation) {
         Some(link) => (Table::Exports, stored::exports_key(link, first)),
         None => (Table::History, stored::history_key(conversation, Seq(first))),
     })

@@ -82,9 +82,13 @@ impl Screen {
         take()?;
         let terminal = Terminal::new(QuietBackend::new(io::stdout()))?;
         std::mem::forget(guard);
-        let shown = Buffer::default();
-        let title = String::new();
-        Ok(Self { terminal, shown, stale: false, title, lent: false })
+        Ok(Self {
+            terminal,
+            shown: Buffer::default(),
+            stale: false,
+            title: String::new(),
+            lent: false,
+        })
     }
 
     /// Draws one frame, and writes nothing if nothing changed. After an error, the next call draws

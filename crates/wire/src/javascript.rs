@@ -7,7 +7,7 @@ use rustchat_chat::messages::BodyKind;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::{Notify, RoomRole};
-use rustchat_chat::{limits, text};
+use rustchat_chat::{ids, limits, space, text};
 use std::fmt::{Debug, Display};
 
 const PAGE_FEATURES: ClientFeatures = ClientFeatures::ROOMS
@@ -62,6 +62,8 @@ pub fn constants() -> String {
         export("VERSION", VERSION),
         export("PURPOSE_CHAT", Purpose::Chat.to_pb()),
         export("WARNING", WARNING),
+        export("ONLY_GROUP", ids::ONLY_GROUP),
+        export("PLACEHOLDER_DEVICE", format!("{}n", space::PLACEHOLDER_DEVICE)),
         export("CLIENT_FEATURES", format!("{}n", PAGE_FEATURES.bits())),
         object("Feature", features),
         object("Kind", KINDS.iter().map(|kind| (constant_name(kind), kind.code()))),

@@ -46,7 +46,7 @@ pub fn rows(log_index: LogIndex, write: &Write) -> Vec<Row> {
             let value = encode_exports(before, items);
             vec![
                 Row { table: Table::Exports, key: exports_key(*link, *first), value },
-                history_index_row(log_index, ConversationId::of_link(*link), *first),
+                history_index_row(log_index, link.conversation(), *first),
             ]
         }
     }
@@ -236,17 +236,17 @@ fn two_numbers(mut key: &[u8]) -> Result<(u64, u64), WireError> {
 
 /// Key of [`Table::Links`]: 8 bytes of the other cluster's number.
 pub fn link_key(number: LinkNumber) -> Bytes {
-    key(&[&number.to_be_bytes()])
+    key(&[&number.0.to_be_bytes()])
 }
 
 /// Key of [`Table::Exports`]: 8 bytes of the other cluster's number, 8 of first position.
 pub fn exports_key(link: LinkNumber, first: u64) -> Bytes {
-    key(&[&link.to_be_bytes(), &first.to_be_bytes()])
+    key(&[&link.0.to_be_bytes(), &first.to_be_bytes()])
 }
 
 /// The other cluster's number and the first position in a key of [`Table::Exports`].
 pub fn parse_exports_key(key: &[u8]) -> Result<(LinkNumber, u64), WireError> {
-    two_numbers(key)
+    two_numbers(key).map(|(link, first)| (LinkNumber(link), first))
 }
 
 /// Encodes a value of [`Table::Exports`]: the chain hash before the items, and the items.

@@ -7,7 +7,7 @@ use crate::cli::shared_args::CallArgs;
 use rustchat_admin_api::cluster::Verified;
 use rustchat_admin_api::{Empty, Request, VERIFY};
 use rustchat_chat::limits;
-use rustchat_report::verification::Verdict;
+use rustchat_report::verification::Agreement;
 
 pub(crate) async fn verify(args: &CallArgs) -> Outcome {
     // Verification reads as much as a backup, so it gets the same time limit.
@@ -15,5 +15,5 @@ pub(crate) async fn verify(args: &CallArgs) -> Outcome {
         fetch(&args.admin, &Request::post(VERIFY, &Empty {}), limits::BACKUP_TIME).await?;
     let Verified { verification } = done(&document)?.fields;
     print(args.json, &verification, &verification.to_string())?;
-    Ok(if verification.verdict == Verdict::Equal { End::Done } else { End::Degraded })
+    Ok(if verification.verdict == Agreement::Equal { End::Done } else { End::Degraded })
 }

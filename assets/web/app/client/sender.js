@@ -1,5 +1,6 @@
 // Sends the outbox during one session. Each step is stored before its effect leaves the browser.
 
+import { ONLY_GROUP } from "../generated.js";
 import { concat, hex, toUtf8 } from "../protocol/bytes.js";
 import { Code, Kind, disconnected, explain, hasCode } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
@@ -88,7 +89,9 @@ export class Sender {
    * @param {Run[]} runs
    */
   onPush(runs) {
-    const own = runs.filter((run) => run.group === 0 && hex(run.device) === hex(this.#device.id));
+    const own = runs.filter(
+      (run) => run.group === ONLY_GROUP && hex(run.device) === hex(this.#device.id),
+    );
     if (own.length === 0) return;
     this.#step(async () => {
       const outcomes = own.map((run) => ({ ...run, count: run.bodies.length, refusal: 0 }));
@@ -168,7 +171,7 @@ export class Sender {
       senderName: account?.name ?? "",
       origin: cluster?.id ?? concat([]),
       device: id,
-      group: 0,
+      group: ONLY_GROUP,
       firstNumber: entry.number,
       bodies: [{ kind: entry.kind, data: toUtf8(text), refersTo: entry.refersTo }],
     };

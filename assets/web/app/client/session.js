@@ -1,6 +1,6 @@
 // One connection, from the server's welcome to its end.
 
-import { WARNING } from "../generated.js";
+import { ONLY_GROUP, WARNING } from "../generated.js";
 import { hex } from "../protocol/bytes.js";
 import { Code, Feature, Refusal, disconnected } from "../protocol/codes.js";
 import { Keepalive } from "./keepalive.js";
@@ -119,7 +119,7 @@ export class Session {
    */
   async #beginSending(ready, frames) {
     const { cluster: id, generation, clusterName: name } = this.welcome;
-    const lastNumber = ready.sends.find(({ group }) => group === 0)?.lastNumber ?? 0n;
+    const lastNumber = ready.sends.find(({ group }) => group === ONLY_GROUP)?.lastNumber ?? 0n;
     const unplaced = frames.flatMap(({ ack }) => ack?.outcomes ?? []);
     const spare = await newDevice();
     const device = await storage.change((stored) => {

@@ -1,5 +1,6 @@
 // A message, with the edits, reactions and deletion that have followed it.
 
+import { ONLY_GROUP, PLACEHOLDER_DEVICE } from "../generated.js";
 import { fromUtf8, hex, messageKey, userKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { withoutColours } from "../text/printable.js";
@@ -10,8 +11,6 @@ import { editedText } from "../text/file-line.js";
 const CHANGES = [Kind.EDIT, Kind.DELETION, Kind.REACTION, Kind.DELETED];
 /** Asks for the picture of an emoji. Some keyboards send it, others do not. */
 const EMOJI_SELECTOR = "\ufe0f";
-/** The last 8 bytes of a placeholder's device, which follow the ID of its conversation. */
-const PLACEHOLDER_DEVICE = 2n ** 64n - 1n;
 
 export class Message {
   /** Its edits and reactions, by their keys. @type {Map<string, Message>} */
@@ -38,7 +37,7 @@ export class Message {
     this.refersTo = refersTo;
     /** Stands for a message that retention has removed, with all before it. */
     this.isPlaceholder =
-      group !== 0 &&
+      group !== ONLY_GROUP &&
       BigInt(`0x0${hex(device)}`) === ((run.conversation << 64n) | PLACEHOLDER_DEVICE);
     this.isChange = refersTo !== undefined && CHANGES.includes(kind);
   }

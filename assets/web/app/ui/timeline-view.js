@@ -1,5 +1,6 @@
 // The messages of one conversation, and the selection of one of them by keyboard.
 
+import { ONLY_GROUP } from "../generated.js";
 import { firstUnread } from "../model/unread.js";
 import { hex } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
@@ -172,7 +173,7 @@ export class TimelineView {
     const { chat, conversation } = this.#context;
     if (this.#timeline.hasNewer) return [];
     const own = this.#timeline.messages.filter(
-      ({ id }) => id.group === 0 && hex(id.device) === hex(model.device.id),
+      ({ id }) => id.group === ONLY_GROUP && hex(id.device) === hex(model.device.id),
     );
     // After a reconnect, a message can be read before its acknowledgement comes.
     const shown = new Set(own.map(({ id }) => id.number));

@@ -8,7 +8,9 @@ use rustchat_admin_api::users::{Erased, Exported, ExportedFile, FileEntry, Messa
 use rustchat_admin_api::{Answer, List, Page};
 use rustchat_chat::command::{AccountCommand, Erase, UserAction};
 use rustchat_chat::feature::Feature;
-use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, MessageId, Seq, SeqRange, UserId};
+use rustchat_chat::ids::{
+    ChangeId, ConversationId, DeviceId, MessageId, ONLY_GROUP, Seq, SeqRange, UserId,
+};
 use rustchat_chat::limits::{FILE_PART, OWNER_ANSWER_TIME};
 use rustchat_chat::messages::visibility::Visibility;
 use rustchat_chat::messages::{Body, BodyKind, Run};
@@ -255,7 +257,7 @@ async fn erase_batch(
     }
     let device = server.state.read(|r| r.state.eraser_of(user));
     let device = device.unwrap_or_else(|| DeviceId(rand::random()));
-    let sent = server.state.read(|r| r.state.sent(device, 0).cloned()).unwrap_or_default();
+    let sent = server.state.read(|r| r.state.sent(device, ONLY_GROUP).cloned()).unwrap_or_default();
     let version = version(server, user);
     let change = ChangeId(rand::random());
     let erase = Erase { user, version, change, device, conversation, messages };
@@ -286,7 +288,8 @@ fn erasable(chat: &Chat, runs: &[Run], user: UserId, erased: &mut Erased) -> Vec
             let is_note = chat.is_deletable_note(run.conversation, id) && Note::has_free_text(body);
             if body.has_reason() && !chat.can_delete_reasons(run.conversation) {
                 erased.kept_in.insert(title(chat, user, run.conversation));
-            } else if is_note || (run.group == 0 && (body.has_content() || body.has_reason())) {
+            } else if is_note || (run.is_from_device() && (body.has_content() || body.has_reason()))
+            {
                 ids.push(id);
             }
         }

@@ -148,7 +148,7 @@ async fn ask_all(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rustchat_report::verification::Verdict;
+    use rustchat_report::verification::Agreement;
     use std::sync::atomic::{AtomicU32, Ordering};
 
     /// Three servers. The function gives the content of log entry 100, by round and node ID.
@@ -176,7 +176,7 @@ mod tests {
     }
 
     /// The verdict, the servers that differ, and the number of ranges left out.
-    async fn outcome(content: fn(u32, u32) -> Option<u32>) -> (Verdict, String, usize) {
+    async fn outcome(content: fn(u32, u32) -> Option<u32>) -> (Agreement, String, usize) {
         let found =
             compare(&Scripted(content, AtomicU32::new(0)), &[1, 2, 3].map(NodeId), LogIndex(100))
                 .await;
@@ -217,14 +217,14 @@ mod tests {
     #[tokio::test]
     async fn a_lasting_difference_counts_and_a_deletion_in_progress_does_not() {
         let late = outcome(|round, id| Some(u32::from(round > 0 || id == 1))).await;
-        assert_eq!(late, (Verdict::Equal, String::new(), 0));
+        assert_eq!(late, (Agreement::Equal, String::new(), 0));
         let moving = outcome(|round, id| Some(3 * round + id)).await;
-        assert_eq!(moving, (Verdict::Equal, String::new(), 1));
+        assert_eq!(moving, (Agreement::Equal, String::new(), 1));
         let lasting = outcome(|_, id| Some(u32::from(id == 2))).await;
-        assert_eq!(lasting, (Verdict::Diverged, "2".to_owned(), 0));
+        assert_eq!(lasting, (Agreement::Diverged, "2".to_owned(), 0));
         let tie = outcome(|_, id| (id < 3).then_some(id)).await;
-        assert_eq!(tie, (Verdict::Diverged, "12".to_owned(), 0));
+        assert_eq!(tie, (Agreement::Diverged, "12".to_owned(), 0));
         let silent = outcome(|_, id| (id < 3).then_some(0)).await;
-        assert_eq!(silent, (Verdict::Incomplete, String::new(), 0));
+        assert_eq!(silent, (Agreement::Incomplete, String::new(), 0));
     }
 }

@@ -132,7 +132,7 @@ fn of_member(old: &State, restored: &State, member: &RoomMember) -> Option<Strin
 mod tests {
     use super::*;
     use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
-    use rustchat_chat::links::Link;
+    use rustchat_chat::links::{Link, LinkNumber};
     use rustchat_chat::name::{RoomName, UserName};
     use rustchat_chat::rooms::Switches;
     use rustchat_chat::rows::{Meta, Registration, UserStatus};
@@ -161,7 +161,13 @@ mod tests {
         let trust = if is_later { Trust::Distrusted } else { Trust::Trusted };
         let cluster = ClusterId([2; 16]);
         let alias = "east".to_owned();
-        state.load(Write::Link(Link { number: 1, cluster, alias, trust, ..Link::default() }));
+        state.load(Write::Link(Link {
+            number: LinkNumber(1),
+            cluster,
+            alias,
+            trust,
+            ..Link::default()
+        }));
         let room = ConversationId(1);
         let name = RoomName::exact("ops").ok();
         state.load(Write::Room(Room {

@@ -4,7 +4,7 @@ use super::{Shelf, StoredFile};
 use crate::changes::Changes;
 use crate::command::Target;
 use crate::feature::Feature;
-use crate::ids::{ConversationId, DeviceId, MessageId, Seq, UserId};
+use crate::ids::{ConversationId, DeviceId, MessageId, ONLY_GROUP, Seq, UserId};
 use crate::limits;
 use crate::links::LinkFeatures;
 use crate::messages::{Body, BodyKind, Run};
@@ -86,7 +86,8 @@ impl State {
         let mut texts = Cow::Borrowed(bodies);
         for ((at, body), number) in bodies.iter().enumerate().zip(first_number..) {
             let Some((id, text)) = self.sent_file(device, body) else { continue };
-            let message = MessageId { origin: self.meta.cluster, device, group: 0, number };
+            let message =
+                MessageId { origin: self.meta.cluster, device, group: ONLY_GROUP, number };
             // An earlier body with this number got no outcome.
             self.remove_file_of(changes, message, ConversationId::default());
             let at_ms = self.meta.last_at_ms;

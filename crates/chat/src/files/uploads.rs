@@ -5,7 +5,7 @@ use super::{FileCommand, FileRefusal, Shelf, StoredFile, Upload, UploadId};
 use crate::changes::Changes;
 use crate::command::SessionRef;
 use crate::feature::Feature;
-use crate::ids::{ConversationId, DeviceId, Group, Seq, UserId};
+use crate::ids::{ConversationId, DeviceId, SYSTEM_GROUP, Seq, UserId};
 use crate::limits;
 use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
@@ -191,7 +191,7 @@ impl State {
             sender_name: String::new(),
             origin: self.meta.cluster,
             device: self.note_device(id),
-            group: Group::MAX,
+            group: SYSTEM_GROUP,
             first_number: seq.0,
             bodies: vec![Body::new(BodyKind::File, data.clone(), None)],
         };

@@ -2,7 +2,7 @@
 //! shared rooms. Each export has a position and a hash over all exports up to it.
 
 use crate::changes::Changes;
-use crate::ids::{ConversationId, DeviceId, Group, Seq, UserId};
+use crate::ids::{ConversationId, DeviceId, SYSTEM_GROUP, Seq, UserId};
 use crate::limits;
 use crate::links::{Export, LinkNumber, MarkedMessage, Marks, Messages, UnseenRun, chain_hash};
 use crate::messages::{Body, Run};
@@ -14,7 +14,7 @@ impl State {
     /// them if the sender is local.
     pub(crate) fn export_run(&mut self, changes: &mut Changes, run: &Run) {
         let Some(remote) = self.remote_member(run.conversation) else { return };
-        if run.group == Group::MAX {
+        if run.group == SYSTEM_GROUP {
             // A notice of this cluster, which the other one never sees.
             return;
         }

@@ -6,7 +6,7 @@
 use crate::changes::Changes;
 use crate::command::{AddRemoteUser, Advance, Import};
 use crate::feature::Feature;
-use crate::ids::{ConversationId, DeviceId, UserId};
+use crate::ids::{ConversationId, DeviceId, ONLY_GROUP, UserId};
 use crate::limits;
 use crate::links::{
     Export, Link, LinkFeatures, LinkNumber, MarkedMessage, Marks, Messages, RoomExport,
@@ -115,7 +115,9 @@ impl State {
         if self.supports(Feature::Undelivered) {
             let is_own = self.owner(messages.device) == Some(messages.sender);
             if is_own
-                && self.sent(messages.device, 0).is_some_and(|sent| sent.last_number >= last - 1)
+                && self
+                    .sent(messages.device, ONLY_GROUP)
+                    .is_some_and(|sent| sent.last_number >= last - 1)
             {
                 // A repeat must not bring back its sender's old name or deleted account.
                 return Ok(());
@@ -128,7 +130,8 @@ impl State {
         self.add_user(changes, number, at_ms, messages.sender, &messages.name)?;
         let device_state =
             self.add_device_of(changes, number, at_ms, messages.sender, messages.device)?;
-        let next = device_state.sent.get(&0).map_or(0, |sent| sent.last_number).saturating_add(1);
+        let next =
+            device_state.sent.get(&ONLY_GROUP).map_or(0, |sent| sent.last_number).saturating_add(1);
         let repeated = next.saturating_sub(messages.first_number);
         if next >= last {
             // A repeat: the import was restarted from the first export.
@@ -138,8 +141,8 @@ impl State {
         let conversation = self.conversation_with(changes, number, messages.sender, messages.to)?;
         let device_state = self.devices.get_mut(&messages.device).ok_or(Rejected)?;
         let fresh = Sent { device: messages.device, ..Sent::default() };
-        device_state.sent.entry(0).or_insert(fresh).last_number = last - 1;
-        changes.sent.insert((messages.device, 0));
+        device_state.sent.entry(ONLY_GROUP).or_insert(fresh).last_number = last - 1;
+        changes.sent.insert((messages.device, ONLY_GROUP));
         let bodies = messages.bodies.get(usize::try_from(repeated).unwrap_or(usize::MAX)..);
         let bodies = bodies.unwrap_or_default().iter();
         let bodies = bodies.map(|body| self.imported_body(messages.sender, body)).collect();
@@ -154,7 +157,7 @@ impl State {
             sender_name: String::new(),
             origin: messages.origin,
             device: messages.device,
-            group: 0,
+            group: ONLY_GROUP,
             first_number: messages.first_number + repeated,
             bodies,
         };

@@ -186,7 +186,7 @@ pub struct Messages {
     pub first_number: u64,
     /// Commit time there, in milliseconds of UNIX time.
     pub at_ms: u64,
-    /// Never empty.
+    /// There is always at least one.
     pub bodies: Vec<Body>,
 }
 

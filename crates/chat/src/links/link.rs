@@ -1,11 +1,21 @@
 //! The row of another cluster: trust, features, and the progress of imports and exports.
 
 use crate::feature::Feature;
-use crate::ids::{ClusterId, Format, UserId};
+use crate::ids::{ClusterId, ConversationId, Format, UserId};
 use crate::name::UserName;
+pub use crate::numbers::LinkNumber;
 
-/// The local number of another cluster, from 1. A cluster that was ever trusted keeps its number.
-pub type LinkNumber = u64;
+impl LinkNumber {
+    /// See [`ConversationId::of_link`].
+    pub const fn conversation(self) -> ConversationId {
+        ConversationId::of_link(self.0)
+    }
+
+    /// The inverse of [`Self::conversation`].
+    pub fn of_conversation(id: ConversationId) -> Option<Self> {
+        id.link().map(Self)
+    }
+}
 
 /// A hash of all exports up to a position, see [`super::chain_hash`]; all zero before the first.
 pub type ChainHash = [u8; 32];

@@ -9,7 +9,9 @@
 
 use crate::changes::Changes;
 use crate::feature::Feature;
-use crate::ids::{ConversationId, DeviceId, Group, MessageId, Seq, UserId};
+use crate::ids::{
+    ConversationId, DeviceId, Group, MessageId, ONLY_GROUP, SYSTEM_GROUP, Seq, UserId,
+};
 use crate::links::{Link, LinkFeatures, LinkNumber};
 use crate::messages::{Body, Run};
 use crate::state::State;
@@ -29,7 +31,7 @@ impl MessageId {
 }
 
 fn masked(owner: LinkNumber, device: DeviceId) -> DeviceId {
-    let mask = blake3::derive_key("rustchat 2026 relayed device v1", &owner.to_be_bytes());
+    let mask = blake3::derive_key("rustchat 2026 relayed device v1", &owner.0.to_be_bytes());
     DeviceId(std::array::from_fn(|at| device.0[at] ^ mask[at]))
 }
 
@@ -38,7 +40,7 @@ impl State {
     pub fn relays(&self, message: MessageId, to: LinkNumber) -> bool {
         let home = self.owner(message.device).and_then(|author| self.link_of(author));
         self.supports(Feature::FullDeletions)
-            && message.group == 0
+            && message.is_from_device()
             && home.is_some_and(|home| home.number != to)
             && self.links.get(&to).is_some_and(|link| link.knows(LinkFeatures::ALL_DELETIONS))
     }
@@ -52,7 +54,11 @@ impl State {
     pub fn translated(&self, owner: LinkNumber, message: MessageId) -> MessageId {
         let device = masked(owner, message.device);
         let is_relayed = self.is_masked(owner, device) || self.is_masked(owner, message.device);
-        if is_relayed && message.group == 0 { MessageId { device, ..message } } else { message }
+        if is_relayed && message.is_from_device() {
+            MessageId { device, ..message }
+        } else {
+            message
+        }
     }
 
     pub(crate) fn translate_references(&self, owner: LinkNumber, bodies: &mut [Body]) {
@@ -66,7 +72,7 @@ impl State {
         let device = masked(owner, received.device);
         let last_number = received.first_number + received.count() - 1;
         self.is_masked(owner, device)
-            && self.sent(device, 0).is_some_and(|sent| last_number <= sent.last_number)
+            && self.sent(device, ONLY_GROUP).is_some_and(|sent| last_number <= sent.last_number)
     }
 
     /// Records relayed messages, and returns their device here; `None` if their IDs are not free.
@@ -76,7 +82,7 @@ impl State {
         owner: LinkNumber,
         received: &Run,
     ) -> Option<DeviceId> {
-        if received.group != 0 {
+        if !received.is_from_device() {
             return None;
         }
         let device = masked(owner, received.device);
@@ -107,7 +113,7 @@ impl State {
         let references = run.bodies.iter_mut().filter_map(|body| body.refers_to.as_mut());
         for message in references.filter(|message| message.group == BY_SEQ) {
             let number = run.first_seq.saturating_sub(owners_seq.since(Seq(message.number))).0;
-            *message = MessageId { origin, device, group: Group::MAX, number };
+            *message = MessageId { origin, device, group: SYSTEM_GROUP, number };
         }
     }
 
@@ -122,6 +128,6 @@ impl State {
         let distance = i32::from_be_bytes(message.device.0[DISTANCE].try_into().ok()?);
         let seq = Seq(message.number.wrapping_add_signed(distance.into()));
         let owner = self.links.get(&original.link)?;
-        (message.group == Group::MAX).then_some((owner, original.id, seq))
+        (message.group == SYSTEM_GROUP).then_some((owner, original.id, seq))
     }
 }

@@ -5,7 +5,9 @@ use crate::changes::Changes;
 use crate::command::Send;
 use crate::event::{Event, Outcome};
 use crate::feature::Feature;
-use crate::ids::{ChangeId, ConversationId, DeviceId, Format, Group, MessageId, UserId};
+use crate::ids::{
+    ChangeId, ConversationId, DeviceId, Format, MessageId, ONLY_GROUP, SYSTEM_GROUP, UserId,
+};
 use crate::limits;
 use crate::links::exports::parts;
 use crate::links::imports::{LAST_NUMBER, Rejected};
@@ -123,7 +125,7 @@ impl State {
         }
         self.count_row(number)?;
         self.meta.last_conversation = self.meta.last_conversation.saturating_add(1);
-        let id = ConversationId::new(0, self.meta.last_conversation);
+        let id = ConversationId::new(ONLY_GROUP, self.meta.last_conversation);
         let original = OriginalRoom { link: number, id: original, members: 0 };
         self.add_room(Room { id, original: Some(original), ..Room::default() });
         Ok(id)
@@ -237,7 +239,7 @@ impl State {
             // No device here has such an ID, so it is unique.
             run.origin = self.meta.cluster;
             run.device = self.note_device(id);
-            run.group = Group::MAX;
+            run.group = SYSTEM_GROUP;
             run.first_number = first_seq.0;
             if !is_note && self.supports(Feature::StrictChanges) {
                 run.device = self.device_at_distance(&run, received.first_seq);
@@ -259,7 +261,7 @@ impl State {
     /// not in the room at the end of the entry.
     pub(crate) fn answer_to_absent_author(&self, run: &Run) -> Option<Event> {
         let is_placed =
-            run.group == 0 && self.is_copy(run.conversation) && self.is_local(run.sender);
+            run.is_from_device() && self.is_copy(run.conversation) && self.is_local(run.sender);
         (is_placed && self.visibility(run.sender, run.conversation).is_err()).then(|| {
             Event::Answered {
                 device: run.device,
@@ -281,7 +283,7 @@ impl State {
     ) -> bool {
         let is_origin = self.links.get(&number).is_some_and(|link| link.is(received.origin));
         let is_theirs =
-            received.group == 0 && is_origin && self.link_owns_user(number, received.sender);
+            received.is_from_device() && is_origin && self.link_owns_user(number, received.sender);
         if !is_theirs
             || self
                 .add_user(changes, number, at_ms, received.sender, &received.sender_name)
@@ -302,12 +304,12 @@ impl State {
     ) -> bool {
         let Some(device_state) = self.devices.get_mut(&device) else { return false };
         let fresh = Sent { device, ..Sent::default() };
-        let sent = device_state.sent.entry(0).or_insert(fresh);
+        let sent = device_state.sent.entry(ONLY_GROUP).or_insert(fresh);
         if received.first_number <= sent.last_number {
             return false;
         }
         sent.last_number = received.first_number + received.count() - 1;
-        changes.sent.insert((device, 0));
+        changes.sent.insert((device, ONLY_GROUP));
         true
     }
 
@@ -470,11 +472,11 @@ impl State {
     fn take_unplaced(&mut self, changes: &mut Changes, id: ConversationId, received: &Run) -> bool {
         let device = self.devices.get_mut(&received.device);
         let device =
-            device.filter(|device| device.row.user == received.sender && received.group == 0);
-        let sent = device.and_then(|device| device.sent.get_mut(&0));
+            device.filter(|device| device.row.user == received.sender && received.is_from_device());
+        let sent = device.and_then(|device| device.sent.get_mut(&ONLY_GROUP));
         let taken = sent.and_then(|s| s.take_unplaced(id, received.first_number, received.count()));
         if taken.is_some() {
-            changes.sent.insert((received.device, 0));
+            changes.sent.insert((received.device, ONLY_GROUP));
         }
         taken.is_some()
     }
@@ -490,11 +492,12 @@ impl State {
         count: u64,
         refusal: Refusal,
     ) -> bool {
-        let sent = self.devices.get_mut(&device).and_then(|device| device.sent.get_mut(&0));
+        let sent =
+            self.devices.get_mut(&device).and_then(|device| device.sent.get_mut(&ONLY_GROUP));
         let was_pending =
             sent.is_some_and(|sent| sent.refuse_unplaced(id, first_number, count, refusal));
         if was_pending {
-            changes.sent.insert((device, 0));
+            changes.sent.insert((device, ONLY_GROUP));
             let outcome = Outcome::Refused(refusal);
             changes.events.push(Event::Answered { device, first_number, count, outcome });
         }

@@ -4,7 +4,7 @@
 use crate::changes::Changes;
 use crate::command::Target;
 use crate::feature::Feature;
-use crate::ids::{ChangeId, ConversationId, Seq, UserId};
+use crate::ids::{ChangeId, ConversationId, ONLY_GROUP, Seq, UserId};
 use crate::limits;
 use crate::links::exports::parts;
 use crate::links::imports::{LAST_NUMBER, Rejected};
@@ -278,7 +278,7 @@ impl State {
         let is_origin = self.links.get(&number).is_some_and(|link| link.is(received.origin));
         let is_valid = first > 0
             && end <= LAST_NUMBER
-            && received.group == 0
+            && received.is_from_device()
             && (1..=limits::EXPORT_MESSAGES).contains(&received.bodies.len())
             && received.bodies.iter().all(|body| fits(body) && body.kind != BodyKind::Note);
         if !is_valid || !is_origin || !self.link_owns_user(number, received.sender) {
@@ -288,14 +288,14 @@ impl State {
         let device_state =
             self.add_device_of(changes, number, at_ms, received.sender, received.device)?;
         let fresh = Sent { device: received.device, ..Sent::default() };
-        let sent = device_state.sent.entry(0).or_insert(fresh);
+        let sent = device_state.sent.entry(ONLY_GROUP).or_insert(fresh);
         if first <= sent.last_number {
             // A repeat: the other cluster has lost the first answer.
             self.refuse_written(changes, number, id, received, Refusal::Overtaken);
             return Ok(());
         }
         sent.last_number = end - 1;
-        changes.sent.insert((received.device, 0));
+        changes.sent.insert((received.device, ONLY_GROUP));
         let room = self.rooms.get(&id).filter(|room| room.row.shared.contains(&number));
         if room.is_none() {
             self.refuse_written(changes, number, id, received, Refusal::NotShared);

@@ -110,8 +110,8 @@ impl State {
         changes.link(to);
     }
 
-    /// Those of the former IDs that a trusted cluster reports which its row lacks and may get. It
-    /// never gets an ID of this cluster, or of another known one.
+    /// The reported former IDs that are new and may be recorded. A trusted cluster cannot claim an
+    /// ID of this cluster, or of another known one.
     pub fn new_former_ids(&self, cluster: ClusterId, reported: &[ClusterId]) -> Vec<ClusterId> {
         if !self.supports(Feature::RestoredLinks) {
             return Vec::new();
@@ -296,7 +296,8 @@ impl State {
         let free = || self.links.values().find(|link| link.is_free()).map(|link| link.number);
         let next = || {
             let has_capacity = self.links.len() < limits::LINKS;
-            has_capacity.then(|| self.links.last_key_value().map_or(0, |(number, _)| *number) + 1)
+            let last = self.links.last_key_value().map_or(0, |(number, _)| number.0);
+            has_capacity.then(|| LinkNumber(last + 1))
         };
         let number = existing.or_else(free).or_else(next)?;
         Some(self.links.entry(number).or_insert_with(|| Link { number, ..Link::default() }))

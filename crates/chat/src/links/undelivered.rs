@@ -3,7 +3,7 @@
 
 use crate::changes::Changes;
 use crate::feature::Feature;
-use crate::ids::{ConversationId, Group, MessageId, UserId};
+use crate::ids::{ConversationId, MessageId, ONLY_GROUP, SYSTEM_GROUP, UserId};
 use crate::links::imports::Rejected;
 use crate::links::{LinkFeatures, LinkNumber, Messages, RoomUpdate, TurnedDown, UnseenRun};
 use crate::messages::{Body, Run};
@@ -73,7 +73,7 @@ impl State {
         let link = self.links.get_mut(&number).ok_or(Rejected)?;
         link.refused = link.refused.saturating_add(count);
         link.undelivered_ms = self.meta.last_at_ms;
-        let message = MessageId { origin, device, group: 0, number: first_number };
+        let message = MessageId { origin, device, group: ONLY_GROUP, number: first_number };
         let body = Body::reply(notice(&link.alias, count, refusal), message);
         let run = Run {
             conversation: id,
@@ -83,7 +83,7 @@ impl State {
             sender_name: String::new(),
             origin: self.meta.cluster,
             device: self.note_device(id),
-            group: Group::MAX,
+            group: SYSTEM_GROUP,
             first_number: first_seq.0,
             bodies: vec![body],
         };

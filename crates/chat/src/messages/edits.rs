@@ -2,7 +2,7 @@
 //! target message. The state does not hold the target, but knows whose device sent it.
 
 use crate::feature::Feature;
-use crate::ids::{ConversationId, DeviceId, Group, MessageId, Seq, UserId};
+use crate::ids::{ConversationId, DeviceId, MessageId, SYSTEM_GROUP, Seq, UserId};
 use crate::limits;
 use crate::links::{Link, LinkFeatures};
 use crate::messages::{Body, BodyKind, Run};
@@ -48,7 +48,7 @@ impl State {
         if !self.all_know(id, LinkFeatures::EDITS) {
             return Err(Refusal::NoEditsThere);
         }
-        if message.group == Group::MAX && self.is_copy(id) {
+        if message.group == SYSTEM_GROUP && self.is_copy(id) {
             // Notes have such IDs, and third clusters' messages that were not relayed. No upgrade
             // would let a guest edit or delete those.
             let is_final = body.kind != BodyKind::Reaction && self.supports(Feature::FullDeletions);
@@ -81,7 +81,7 @@ impl State {
         let is_of_room = message.device.0.starts_with(&id.0.to_be_bytes());
         self.supports(Feature::StrictChanges)
             && room.row.original.is_none()
-            && message.group == Group::MAX
+            && message.group == SYSTEM_GROUP
             && is_of_room
             && (Seq::FIRST..=room.row.last_seq).contains(&Seq(message.number))
     }
@@ -96,12 +96,12 @@ impl State {
         let origin = self.meta.cluster;
         let device = self.note_device(run.conversation);
         for body in run.bodies.iter_mut().filter(|body| body.kind == BodyKind::Deletion) {
-            let Some(note) = body.refers_to.as_mut().filter(|id| id.group == Group::MAX) else {
+            let Some(note) = body.refers_to.as_mut().filter(|id| id.group == SYSTEM_GROUP) else {
                 continue;
             };
             let distance = owners_seq.since(Seq(note.number));
             let number = run.first_seq.saturating_sub(distance).0;
-            *note = MessageId { origin, device, group: Group::MAX, number };
+            *note = MessageId { origin, device, group: SYSTEM_GROUP, number };
         }
     }
 
@@ -145,7 +145,7 @@ impl State {
         } else {
             device.sent.get(&message.group).map_or(0, |sent| sent.last_number)
         };
-        let is_sent = message.group == 0 && (1..=last).contains(&message.number);
+        let is_sent = message.is_from_device() && (1..=last).contains(&message.number);
         is_sent.then_some(device.row.user)
     }
 
@@ -166,7 +166,7 @@ impl Body {
     /// Whether a change of this kind has an effect on this stored body, which has the ID `id`.
     /// Deleting a message again counts as one: the text is gone.
     pub fn is_affected_by(&self, kind: BodyKind, id: MessageId) -> bool {
-        let is_note = id.group == Group::MAX && self.kind == BodyKind::Note;
+        let is_note = id.group == SYSTEM_GROUP && self.kind == BodyKind::Note;
         match kind {
             BodyKind::Deletion if is_note => Note::has_free_text(self),
             BodyKind::Deletion => self.has_content() || self.is_deleted(),

@@ -1,7 +1,10 @@
 //! Runs: consecutive messages, which share all but their bodies.
 
 use super::body::{Body, BodyKind};
-use crate::ids::{ClusterId, ConversationId, DeviceId, Group, MessageId, Seq, SeqRange, UserId};
+use crate::ids::{
+    ClusterId, ConversationId, DeviceId, Group, MessageId, ONLY_GROUP, SYSTEM_GROUP, Seq, SeqRange,
+    UserId,
+};
 
 /// Consecutive messages of one device in one conversation: body `k` has seq `first_seq + k` and
 /// send number `first_number + k`.
@@ -22,11 +25,16 @@ pub struct Run {
     pub group: Group,
     /// Send number of the first body.
     pub first_number: u64,
-    /// Never empty.
+    /// There is always at least one.
     pub bodies: Vec<Body>,
 }
 
 impl Run {
+    /// See [`MessageId::is_from_device`].
+    pub const fn is_from_device(&self) -> bool {
+        self.group == ONLY_GROUP
+    }
+
     pub fn count(&self) -> u64 {
         self.bodies.len() as u64
     }
@@ -59,7 +67,7 @@ impl Run {
 
     /// Whether this body of the run is a note, or the tombstone of one.
     pub fn is_note(&self, body: &Body) -> bool {
-        body.kind == BodyKind::Note || (self.group == Group::MAX && body.is_deleted())
+        body.kind == BodyKind::Note || (self.group == SYSTEM_GROUP && body.is_deleted())
     }
 
     /// Whether there is an edit or a reaction.

@@ -6,7 +6,7 @@ use crate::changes::Changes;
 use crate::command::{Send, Target};
 use crate::event::{Event, Outcome};
 use crate::feature::Feature;
-use crate::ids::{ConversationId, DeviceId, Group, UserId};
+use crate::ids::{ConversationId, DeviceId, ONLY_GROUP, UserId};
 use crate::limits;
 use crate::links::Link;
 use crate::messages::edits::Sender;
@@ -14,9 +14,6 @@ use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
 use crate::rows::{Conversation, MarkerPair, Sent, SentIndex};
 use crate::state::State;
-
-/// The only valid group. Accepting others would let a device grow its state without bound.
-const ONLY_GROUP: Group = 0;
 
 /// Consecutive messages of a `Send` that have passed the checks.
 #[derive(Clone, Copy)]
@@ -39,6 +36,7 @@ impl State {
             // Stale epoch: ignore it. The device's current session resends.
             return;
         }
+        // Accepting other groups would let a device grow its state without bound.
         if group != ONLY_GROUP {
             return refuse_unrecorded(changes, send, Refusal::Protocol);
         }
@@ -328,7 +326,7 @@ impl State {
         other: UserId,
     ) -> ConversationId {
         self.meta.last_conversation = self.meta.last_conversation.saturating_add(1);
-        let id = ConversationId::new(0, self.meta.last_conversation);
+        let id = ConversationId::new(ONLY_GROUP, self.meta.last_conversation);
         let mut members = vec![sender.min(other), sender.max(other)];
         members.dedup();
         let row = Conversation { id, members, ..Conversation::default() };

@@ -4,7 +4,7 @@ use crate::changes::Changes;
 use crate::command::{ChangeRoom, Requester, RoomAction, RoomSetting};
 use crate::event::Event;
 use crate::feature::Feature;
-use crate::ids::{ChangeId, ConversationId, DeviceId, Group, Seq, UserId};
+use crate::ids::{ChangeId, ConversationId, DeviceId, ONLY_GROUP, SYSTEM_GROUP, Seq, UserId};
 use crate::limits;
 use crate::messages::{Body, Run};
 use crate::name::RoomName;
@@ -186,7 +186,7 @@ impl State {
         let Some(ended) = ended else {
             self.meta.last_conversation = self.meta.last_conversation.saturating_add(1);
             return Room {
-                id: ConversationId::new(0, self.meta.last_conversation),
+                id: ConversationId::new(ONLY_GROUP, self.meta.last_conversation),
                 ..Room::default()
             };
         };
@@ -378,7 +378,7 @@ impl State {
             sender_name: author.user.map_or_else(String::new, |user| self.name_of(user)),
             origin: cluster,
             device: self.note_device(id),
-            group: Group::MAX,
+            group: SYSTEM_GROUP,
             first_number: first_seq.0,
             bodies: vec![body],
         };

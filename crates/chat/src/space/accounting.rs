@@ -5,7 +5,7 @@
 use crate::changes::Changes;
 use crate::event::Event;
 use crate::feature::Feature;
-use crate::ids::{ConversationId, DeviceId, Format, Seq, UserId};
+use crate::ids::{ConversationId, DeviceId, Format, ONLY_GROUP, Seq, UserId};
 use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
 use crate::rows::MarkerPair;
@@ -57,7 +57,9 @@ impl State {
 
     /// The bytes of each device that has sent messages.
     pub fn device_bytes(&self) -> impl Iterator<Item = (DeviceId, u64)> {
-        self.devices.iter().filter_map(|(id, device)| Some((*id, device.sent.get(&0)?.space.bytes)))
+        self.devices
+            .iter()
+            .filter_map(|(id, device)| Some((*id, device.sent.get(&ONLY_GROUP)?.space.bytes)))
     }
 
     /// The bytes of a user's messages and files.
@@ -99,7 +101,9 @@ impl State {
             space.deletions += u64::from(matches!(body.kind, BodyKind::Deletion | BodyKind::Edit));
         }
         space.bytes = space.bytes.saturating_add(bytes);
-        if run.group == 0 && self.count_device_bytes(run.device, bytes.cast_signed()).is_some() {
+        if run.is_from_device()
+            && self.count_device_bytes(run.device, bytes.cast_signed()).is_some()
+        {
             changes.sent.insert((run.device, run.group));
         }
         bytes
@@ -163,7 +167,7 @@ impl State {
         for change in &adjustment.devices {
             let Some(sent) = self.count_device_bytes(change.device, change.bytes) else { continue };
             sent.space.last_removed = sent.space.last_removed.max(change.last_removed);
-            changes.sent.insert((change.device, 0));
+            changes.sent.insert((change.device, ONLY_GROUP));
         }
     }
 

@@ -3,7 +3,7 @@
 mod accounting;
 
 use crate::files::FileLimits;
-use crate::ids::{ClusterId, ConversationId, DeviceId, Group, Seq, SeqRange, UserId};
+use crate::ids::{ClusterId, ConversationId, DeviceId, SYSTEM_GROUP, Seq, SeqRange, UserId};
 use crate::messages::{Body, BodyKind, Run};
 
 /// As a room's maximum age or a user's quota: no limit, whatever the cluster's is.
@@ -11,7 +11,7 @@ pub const UNLIMITED: u64 = u64::MAX;
 /// Bytes charged per message in addition to its text: roughly the size of its ID, time and sender.
 pub(crate) const MESSAGE_OVERHEAD: u64 = 100;
 /// The low 64 bits of a placeholder's device ID. Notes have the cluster's generation there.
-const PLACEHOLDER_DEVICE: u64 = u64::MAX;
+pub const PLACEHOLDER_DEVICE: u64 = u64::MAX;
 
 /// How long messages are kept, and how many. 0: not set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -156,7 +156,7 @@ pub fn placeholders(
         sender_name: String::new(),
         origin: cluster,
         device: placeholder_device(conversation),
-        group: Group::MAX,
+        group: SYSTEM_GROUP,
         first_number: seqs.from.0,
         bodies: seqs.iter().map(|_| body.clone()).collect(),
     }
@@ -170,6 +170,6 @@ impl Run {
     /// Whether this run is a placeholder for messages that retention has removed. All earlier ones
     /// are removed, too.
     pub fn is_placeholder(&self) -> bool {
-        self.group == Group::MAX && self.device == placeholder_device(self.conversation)
+        self.group == SYSTEM_GROUP && self.device == placeholder_device(self.conversation)
     }
 }

@@ -1,7 +1,7 @@
 //! Changes the rows of devices and keeps their indexes up to date. Rows of revoked devices stay for
 //! ever, so frequent commands must not visit all devices of a user.
 
-use crate::ids::{ConversationId, DeviceId, UserId};
+use crate::ids::{ConversationId, DeviceId, ONLY_GROUP, UserId};
 use crate::indexes::Step;
 use crate::rows::{self, Sent};
 use crate::state::{Device, State};
@@ -48,7 +48,8 @@ impl State {
     /// Adds the send progress of a device, or replaces it.
     pub(crate) fn add_sent(&mut self, sent: Sent) {
         let Some(device) = self.devices.get_mut(&sent.device) else { return };
-        let bytes = |device: &Device| device.sent.get(&0).map_or(0, |sent| sent.space.bytes);
+        let bytes =
+            |device: &Device| device.sent.get(&ONLY_GROUP).map_or(0, |sent| sent.space.bytes);
         let before = bytes(device);
         device.sent.insert(sent.group, sent);
         self.user_devices.entry(device.row.user).or_default().recount(before, bytes(device));
@@ -57,7 +58,7 @@ impl State {
     /// Changes the bytes of a device's messages. Returns its progress; `None` if it has never sent.
     pub(crate) fn count_device_bytes(&mut self, id: DeviceId, by: i64) -> Option<&mut Sent> {
         let device = self.devices.get_mut(&id)?;
-        let sent = device.sent.get_mut(&0)?;
+        let sent = device.sent.get_mut(&ONLY_GROUP)?;
         let before = sent.space.bytes;
         sent.space.bytes = before.saturating_add_signed(by);
         self.user_devices.entry(device.row.user).or_default().recount(before, sent.space.bytes);

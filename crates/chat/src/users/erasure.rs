@@ -5,7 +5,7 @@
 use crate::changes::Changes;
 use crate::command::{Erase, Target};
 use crate::feature::Feature;
-use crate::ids::{ConversationId, DeviceId, MessageId, UserId};
+use crate::ids::{ConversationId, DeviceId, MessageId, ONLY_GROUP, UserId};
 use crate::links::LinkFeatures;
 use crate::messages::Body;
 use crate::refusal::Refusal;
@@ -58,7 +58,7 @@ impl State {
     /// How many messages the user's last [`Erase`] has deleted; `None` until the owner of the room
     /// has answered. `before` is the last send number of its device before it.
     pub fn erased_count(&self, erase: &Erase, before: u64) -> Option<usize> {
-        let Some(sent) = self.sent(erase.device, 0) else { return Some(0) };
+        let Some(sent) = self.sent(erase.device, ONLY_GROUP) else { return Some(0) };
         let mut count = 0;
         for number in (before + 1..=sent.last_number).rev().take(erase.messages.len()) {
             // Refused ranges come first, and may span messages that still wait.
@@ -79,8 +79,8 @@ impl State {
         let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let own =
             self.devices_of(user).filter(|device| Some(device.row.id) != self.eraser_of(user));
-        for sent in own.filter_map(|device| device.sent.get(&0)) {
-            let id = |number| MessageId { origin, device: sent.device, group: 0, number };
+        for sent in own.filter_map(|device| device.sent.get(&ONLY_GROUP)) {
+            let id = |number| MessageId { origin, device: sent.device, group: ONLY_GROUP, number };
             for range in sent.unplaced.iter().filter(|range| range.refusal.is_none()) {
                 all.entry(range.room).or_default().extend(range.numbers().map(id));
             }

@@ -42,7 +42,7 @@ impl Client {
     }
 }
 
-const fn is_temporary(refusal: Refusal) -> bool {
+fn is_temporary(refusal: Refusal) -> bool {
     refusal.is_temporary() || matches!(refusal, Refusal::Protocol | Refusal::NotUpgraded)
 }
 

@@ -6,7 +6,7 @@ use crate::requests::Routed;
 use crate::sends::Settled;
 use crate::{ClientError, ClientEvent, Connection};
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{Group, MessageId, Seq};
+use rustchat_chat::ids::{Group, MessageId, ONLY_GROUP, Seq};
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::MarkerPair;
@@ -73,7 +73,8 @@ impl Session {
         if !self.is_read_only && !self.begin_sending(now, &ready) {
             return;
         }
-        let index = ready.cursor.positions.iter().filter(|p| p.group == 0).map(|p| p.index).max();
+        let index =
+            ready.cursor.positions.iter().filter(|p| p.group == ONLY_GROUP).map(|p| p.index).max();
         self.index = self.index.max(index.unwrap_or_default());
         self.phase = Phase::Live;
         if !std::mem::replace(&mut self.was_live, true) || again {
@@ -205,7 +206,7 @@ impl Session {
                 Settled::Accepted { first_number, count, conversation, at_ms } => {
                     let origin = self.cluster;
                     let device = self.identity.device;
-                    let id = MessageId { origin, device, group: 0, number: first_number };
+                    let id = MessageId { origin, device, group: ONLY_GROUP, number: first_number };
                     self.out.push_back(Output::Accepted { first_number, count });
                     self.event(ClientEvent::Accepted {
                         first_number,

@@ -155,7 +155,7 @@ convert!(struct Where = wire::message::Where {
 pub struct Credentials {
     /// As typed; the server folds it to lower case.
     pub name: String,
-    /// Never logged.
+    /// `Debug` leaves this out.
     pub password: String,
     /// The device's public key, if it has one. From then on, a login with the token needs a
     /// signature, too.

@@ -25,7 +25,7 @@ pub enum Outcome {
         /// Commit time, in milliseconds of UNIX time.
         at_ms: u64,
     },
-    /// Refused permanently.
+    /// The message is not posted.
     Refused(Refusal),
 }
 
@@ -140,9 +140,9 @@ convert!(struct Matches = wire::message::Matches {
 #[derive(Clone, PartialEq, Eq)]
 pub struct ChangePassword {
     pub request: u32,
-    /// Never logged.
+    /// `Debug` leaves this out.
     pub old: String,
-    /// Never logged.
+    /// `Debug` leaves this out.
     pub new: String,
     /// If false, every other device of the user is revoked.
     pub keep_devices: bool,

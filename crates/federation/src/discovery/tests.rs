@@ -12,7 +12,7 @@ fn id(n: u8) -> ClusterId {
 
 fn row(n: u8, trust: Trust, age: Duration) -> Link {
     Link {
-        number: u64::from(n),
+        number: LinkNumber(u64::from(n)),
         cluster: id(n),
         name: format!("c{n}"),
         alias: if trust == Trust::Seen { String::new() } else { format!("c{n}") },
@@ -175,7 +175,7 @@ fn a_trusted_cluster_whose_node_is_gone_is_found_at_another_one() {
     let mut map = view_of(vec![row(1, Trust::Trusted, SECOND)]);
     discovery.on_round(map.clone(), vec![announced(1, "h1:1")], now);
     assert_eq!(discovery.probes(&map, now), [], "it was just heard");
-    map.down.insert(1);
+    map.down.insert(LinkNumber(1));
     let probes = discovery.probes(&map, now);
     discovery.on_probe(&probes[0], true, now);
     let now = now + limits::DISCOVERY_INTERVAL;
@@ -227,7 +227,7 @@ fn nothing_grows_without_bounds() {
                 row(n, trusts[rng.random_range(0..3)], SECOND * rng.random_range(0..2000))
             });
             let mut map = view_of(rows.collect());
-            map.down = (1..64).filter(|_| rng.random()).collect();
+            map.down = (1..64).filter(|_| rng.random()).map(LinkNumber).collect();
             for probe in discovery.probes(&map, now) {
                 discovery.on_probe(&probe, rng.random(), now);
             }
@@ -258,7 +258,7 @@ fn a_new_leader_tries_the_servers_that_it_has_learned_as_a_follower() {
     assert_eq!(discovery.probes_of_follower(&view, now + SECOND), []);
 
     discovery.on_elected(now);
-    view.down.insert(2);
+    view.down.insert(LinkNumber(2));
     let probes = discovery.probes(&view, now);
     discovery.on_probe(&probes[0], false, now);
     assert_eq!(addresses(&discovery.probes(&view, now)), ["other:1"]);

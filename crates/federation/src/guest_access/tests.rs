@@ -83,7 +83,7 @@ impl East {
 
     fn west(&self, trust: Trust) -> West {
         let key = self.authority.fingerprint().into();
-        West(Link { number: 1, cluster: EAST, key, trust, ..Link::default() })
+        West(Link { number: LinkNumber(1), cluster: EAST, key, trust, ..Link::default() })
     }
 
     fn certificate(&self) -> DeviceCertificate {

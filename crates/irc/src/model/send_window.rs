@@ -2,6 +2,7 @@
 
 use super::command::{Draft, SETTLE_TIME};
 use rustchat_chat::command::Target;
+use rustchat_chat::ids::ONLY_GROUP;
 use rustchat_wire::message::{ClusterState, Request, SendRun};
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -27,7 +28,7 @@ pub(crate) struct Unconfirmed {
 impl Unconfirmed {
     fn run(&self) -> SendRun {
         let bodies = vec![self.draft.body.clone()];
-        SendRun { group: 0, first_number: self.number, to: self.to, bodies }
+        SendRun { group: ONLY_GROUP, first_number: self.number, to: self.to, bodies }
     }
 }
 

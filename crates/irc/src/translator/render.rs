@@ -227,6 +227,7 @@ impl Translator {
             }
             Note::Left => reason.into_iter().fold(to.line("PART"), Line::text),
             Note::Removed(name) => kick(name, reason.unwrap_or(&to.who.nick)),
+            // Somebody who never joined cannot be kicked.
             Note::Banned(name) if to.since(name) == Some(Seq::ZERO) => ban(true, name),
             Note::Banned(name) => return vec![ban(true, name), kick(name, "banned")],
             Note::Unbanned(name) => ban(false, name),

@@ -8,7 +8,7 @@ use crate::model::send_window::Unconfirmed;
 use crate::numeric::RPL_AWAY;
 use rustchat_chat::command::Target;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::Seq;
+use rustchat_chat::ids::{ONLY_GROUP, Seq};
 use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_wire::message::{Ack, MarkEntry, Request};
 
@@ -109,7 +109,7 @@ impl Translator {
             sender_name: String::new(),
             origin: state.meta().cluster,
             device: self.device,
-            group: 0,
+            group: ONLY_GROUP,
             first_number: number,
             bodies: vec![draft.body],
         };

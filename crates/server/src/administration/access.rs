@@ -85,7 +85,7 @@ fn reject(admin: &AdminServices, from: IpAddr, login: &Request, error: LoginErro
     let name = name.filter(|name| admin.server.state.read(|r| r.state.user_named(name).is_some()));
     let user = name.map(|name| name.to_string()).unwrap_or_default();
     let text = match error {
-        LoginError::Refused(Refusal::NotAllowed) => {
+        LoginError::Refused(Refusal::NotOperator) => {
             format!("{user} is not an operator: `rustchat user operator {user} on` grants that")
         }
         _ => error.to_string(),
@@ -118,7 +118,7 @@ async fn operator(
         None => Err(Refusal::BadCredentials.into()),
         Some(_) if !is_correct => Err(Refusal::BadCredentials.into()),
         Some(user) if !user.is_active() => Err(Refusal::Disabled.into()),
-        Some(user) if !user.account.operator => Err(Refusal::NotAllowed.into()),
+        Some(user) if !user.account.operator => Err(Refusal::NotOperator.into()),
         Some(user) => {
             admin.audit.record(Entry::login(name.as_str(), from, "operator"));
             Ok(OperatorAccount { user: user.id, name: name.to_string(), passwords: user.passwords })

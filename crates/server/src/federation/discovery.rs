@@ -5,6 +5,7 @@ use super::handle::Federation;
 use crate::succession::is_copy;
 use futures::future::join_all;
 use rustchat_chat::limits;
+use rustchat_chat::links::LinkNumber;
 use rustchat_federation::announcement::announcement;
 use rustchat_federation::dial::probe_address;
 use rustchat_federation::discovery::{Announcement, ClusterDiscovery, LocalView, Probe};
@@ -75,7 +76,7 @@ fn local_view(federation: &Federation) -> Option<LocalView> {
     });
     // A restored copy must not act for the original cluster.
     view.ids.first().filter(|id| **id != Default::default() && !is_copy(**id))?;
-    let is_down = |number: &u64| {
+    let is_down = |number: &LinkNumber| {
         matches!(federation.link_statuses.of(*number).connection, ConnectionState::Down(_))
     };
     view.down = view.links.iter().map(|link| link.number).filter(is_down).collect();

@@ -43,9 +43,7 @@ pub(crate) async fn for_user(
 
 /// A file is denied only after a quorum read, since this replica may be behind.
 async fn catch_up(server: &ServerHandle) -> Result<(), FileError> {
-    // The text is the released one of this refusal's code.
-    let refused = |_| FileError::Refused(Refusal::NoMajority, Refusal::Overloaded.to_string());
-    server.node.read_barrier().await.map(drop).map_err(refused)
+    server.node.read_barrier().await.map(drop).map_err(|_| Refusal::NoMajority.into())
 }
 
 /// Reads a file in the cluster of its sender, or through the owner of a room that has relayed it.

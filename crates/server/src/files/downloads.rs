@@ -86,8 +86,8 @@ impl Downloads {
         read: BoxFuture<'static, ReadResult>,
     ) -> Result<Fetched, FileError> {
         let (reader, answer) = oneshot::channel();
-        self.0.send(PartRequest { key, read, reader }).await.map_err(|_| Refusal::Overloaded)?;
-        answer.await.map_err(|_| Refusal::Overloaded)?
+        self.0.send(PartRequest { key, read, reader }).await.map_err(|_| Refusal::Stopping)?;
+        answer.await.map_err(|_| Refusal::Stopping)?
     }
 }
 

@@ -1,6 +1,6 @@
 //! Stand-ins for messages of which all copies are lost.
 
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, Group, SeqRange, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, SYSTEM_GROUP, SeqRange, UserId};
 use rustchat_chat::messages::Run;
 use rustchat_chat::space::placeholders;
 
@@ -11,7 +11,7 @@ const LOST_NAME: &str = "(lost)";
 
 /// Whether a run is a stand-in for messages of which all copies were lost.
 pub const fn is_lost(run: &Run) -> bool {
-    run.group == Group::MAX && run.sender.number == LOST_SENDER
+    run.group == SYSTEM_GROUP && run.sender.number == LOST_SENDER
 }
 
 pub(super) fn stand_ins(cluster: ClusterId, id: ConversationId, seqs: SeqRange, at_ms: u64) -> Run {

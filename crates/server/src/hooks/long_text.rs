@@ -59,6 +59,6 @@ pub(super) async fn upload(
     Ok(Ok(upload))
 }
 
-const fn is_temporary(refusal: FileRefusal) -> bool {
+fn is_temporary(refusal: FileRefusal) -> bool {
     matches!(refusal, FileRefusal::Other(refusal) if refusal.is_temporary())
 }

@@ -1,6 +1,7 @@
 //! Reads and writes the bytes of an IRC connection.
 
 use rustchat_chat::limits;
+use rustchat_net::connection::explain_eof;
 use rustchat_net::tls::{ReadHalf, WriteHalf};
 use std::future::poll_fn;
 use std::io;
@@ -39,6 +40,6 @@ pub(super) async fn close(
 ) -> io::Result<()> {
     writer.write_all(last).await?;
     writer.shutdown().await?;
-    while !read(reader).await?.is_empty() {}
+    while !read(reader).await.map_err(explain_eof)?.is_empty() {}
     Ok(())
 }

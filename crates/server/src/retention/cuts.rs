@@ -87,7 +87,7 @@ fn messages(run: &Run) -> impl Iterator<Item = Message> {
             seq: run.first_seq + offset,
             at_ms: run.at_ms,
         },
-        device: (run.group == 0).then_some(run.device),
+        device: run.is_from_device().then_some(run.device),
         bytes: counted_bytes(body),
         is_note: body.is_change() || (run.is_note(body) && !is_lost(run)),
     })

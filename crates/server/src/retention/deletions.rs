@@ -6,7 +6,7 @@ use super::pages::Pages;
 use crate::handle::ServerHandle;
 use crate::history::{History, HistoryError, Locator};
 use rustchat_chat::command::{Command, ResolveDeletions};
-use rustchat_chat::ids::{ConversationId, Group, SeqRange};
+use rustchat_chat::ids::{ConversationId, SYSTEM_GROUP, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::messages::BodyKind;
 use rustchat_chat::rooms::deleted::merged;
@@ -62,7 +62,7 @@ async fn look_up(
     for body in runs.iter().flat_map(|run| &run.bodies) {
         // Notes and changes have never counted.
         let target =
-            body.changed().filter(|id| body.kind == BodyKind::Deletion && id.group != Group::MAX);
+            body.changed().filter(|id| body.kind == BodyKind::Deletion && id.group != SYSTEM_GROUP);
         if let Some(id) = target
             && let Some(found) = locator.find(history, id).await?
             && found.conversation == room

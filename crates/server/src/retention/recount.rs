@@ -52,7 +52,7 @@ impl Counts {
             let add = |run: &Run| {
                 let before = size.bytes;
                 size.add(run);
-                if run.group == 0
+                if run.is_from_device()
                     && let Some(sum) = self.devices.get_mut(&run.device)
                 {
                     *sum += (size.bytes - before).cast_signed();

@@ -131,10 +131,7 @@ impl Search {
                 Ok(()) => reported = Instant::now(),
                 Err(EarlyEnd::Cancelled) => return None,
                 Err(EarlyEnd::Stuck) => {
-                    return refused(
-                        Refusal::Overloaded,
-                        "the client did not read the results in time",
-                    );
+                    return refused(Refusal::SlowReader, &Refusal::SlowReader.to_string());
                 }
             }
         }

@@ -159,7 +159,10 @@ impl Session {
             Ok(PasswordChange::AlreadySet) => return self.settle(request, Ok(())),
             Ok(PasswordChange::Wrong) => return self.settle(request, Err(Refusal::BadCredentials)),
             Err(Failure::NoQuorum) => return self.settle(request, Err(Refusal::NoMajority)),
-            Err(_) => return self.settle(request, Err(Refusal::Overloaded)),
+            Err(Failure::Busy(_)) => return self.settle(request, Err(Refusal::Overloaded)),
+            Err(Failure::NoHolder | Failure::Failed) => {
+                return self.settle(request, Err(Refusal::StoreUnavailable));
+            }
         };
         let change = ChangeId(self.unique());
         let by = own.session();

@@ -10,7 +10,7 @@ use super::{Failure, Output, Query, Session};
 use crate::history::Pushes;
 use rustchat_chat::command::{Advance, Command};
 use rustchat_chat::feature::Feature;
-use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Position, Seq, UserId};
+use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, ONLY_GROUP, Position, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::name::{EVERYBODY, FullName};
@@ -87,11 +87,11 @@ impl Session {
     fn ready(&mut self, account: Account, delivery: Delivery, now: Instant) {
         let Account { device, epoch, .. } = account;
         let (last, unplaced, index, cursor) = self.context.state.read(|r| {
-            let sent = r.state.sent(device, 0);
+            let sent = r.state.sent(device, ONLY_GROUP);
             let last = sent.map_or(0, |sent| sent.last_number);
             let unplaced = sent.map_or_else(Vec::new, |sent| unplaced(sent, 0, u64::MAX));
             let meta = r.state.meta();
-            let positions = vec![Position::new(0, r.applied)];
+            let positions = vec![Position::new(ONLY_GROUP, r.applied)];
             let cursor = Cursor { cluster: meta.cluster, generation: meta.generation, positions };
             (last, unplaced, r.applied, cursor)
         });
@@ -122,7 +122,7 @@ impl Session {
             return;
         }
         let Some(upto) = outcomes.iter().map(last).max() else { return };
-        self.send(Reply::Ack(Ack { group: 0, upto, outcomes, expected: None, index }));
+        self.send(Reply::Ack(Ack { group: ONLY_GROUP, upto, outcomes, expected: None, index }));
     }
 
     pub(super) fn on_live_message(&mut self, account: Account, message: Request, now: Instant) {
@@ -188,7 +188,7 @@ impl Session {
             return self.reject("messages may be sent once the server is ready");
         };
         let bad = |run: &SendRun| {
-            run.group != 0 || run.first_number == 0 || run.first_number > LAST_NUMBER
+            run.group != ONLY_GROUP || run.first_number == 0 || run.first_number > LAST_NUMBER
         };
         if runs.iter().any(bad) {
             return self.reject("a run has an invalid group or number");
@@ -368,7 +368,9 @@ impl Session {
         let Phase::Live(live) = &mut self.phase else { return };
         let device = live.account.device;
         let full = self.context.state.read(|r| {
-            r.state.sent(device, 0).is_some_and(|sent| sent.refusals.len() >= limits::REFUSALS)
+            r.state
+                .sent(device, ONLY_GROUP)
+                .is_some_and(|sent| sent.refusals.len() >= limits::REFUSALS)
         });
         live.sends.on_expected(next, full, index, now);
     }

@@ -8,7 +8,9 @@ use crate::succession::{self, is_copy};
 use bytes::Bytes;
 use rustchat_chat::command::{AddDevice, Attach, Command, Register};
 use rustchat_chat::feature::Feature;
-use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, LogIndex, LoginId, Seq, UserId};
+use rustchat_chat::ids::{
+    ClusterId, ConversationId, DeviceId, LogIndex, LoginId, ONLY_GROUP, Seq, UserId,
+};
 use rustchat_chat::limits;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
@@ -623,7 +625,7 @@ impl Session {
         let ours = self.context.state.identity() == Some((cursor.cluster, cursor.generation));
         // Positions in another cluster, or in a state before a restore, mean nothing here.
         let received = if ours { received.into_iter().collect() } else { BTreeMap::new() };
-        let seen = cursor.positions.iter().filter(|p| p.group == 0).map(|p| p.index).max();
+        let seen = cursor.positions.iter().filter(|p| p.group == ONLY_GROUP).map(|p| p.index).max();
         let seen = if ours && !fresh { seen.unwrap_or_default() } else { LogIndex::ZERO };
         let behind = self.context.state.read(|r| r.applied < seen);
         if self.is_read_only {

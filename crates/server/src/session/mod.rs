@@ -46,7 +46,7 @@ use phase::{PendingChange, Phase};
 use presence_feed::PresenceFeed;
 use rustchat_chat::command::Command;
 use rustchat_chat::event::Event;
-use rustchat_chat::ids::{ChangeId, ClusterId, LogIndex, NodeId, UserId};
+use rustchat_chat::ids::{ChangeId, ClusterId, LogIndex, NodeId, ONLY_GROUP, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
@@ -348,7 +348,7 @@ impl Session {
         if let Phase::Live(live) = &mut self.phase {
             let device = live.account.device;
             let (last, unplaced, applied) = self.context.state.read(|r| {
-                let sent = r.state.sent(device, 0);
+                let sent = r.state.sent(device, ONLY_GROUP);
                 let unplaced = sent.map_or_else(Vec::new, |sent| unplaced(sent, 0, u64::MAX));
                 (sent.map_or(0, |sent| sent.last_number), unplaced, r.applied)
             });

@@ -5,7 +5,7 @@ use super::pending_sends;
 use crate::history::{History, HistoryError};
 use crate::state_reader::StateReader;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{DeviceId, Seq};
+use rustchat_chat::ids::{DeviceId, ONLY_GROUP, Seq};
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::OutcomeRun;
 
@@ -19,7 +19,7 @@ pub(crate) async fn outcomes(
     to: u64,
 ) -> Result<Outcomes, HistoryError> {
     let (refused, applied) = state.read(|r| {
-        let sent = r.state.sent(device, 0);
+        let sent = r.state.sent(device, ONLY_GROUP);
         (sent.map_or_else(Vec::new, |sent| pending_sends::refused(sent, from, to)), r.applied)
     });
     let mut runs = Vec::new();
@@ -52,7 +52,7 @@ async fn first_accepted(
 ) -> Result<Option<OutcomeRun>, HistoryError> {
     // Decided before the lookup: a message that gets its seq meanwhile is not lost.
     let if_missing = lost_outcome(state, device, from);
-    let lookup = history.sent_index(device, 0, from).await;
+    let lookup = history.sent_index(device, ONLY_GROUP, from).await;
     if let Ok(Some(sent)) = lookup {
         let first_seq = sent.first_seq + (from - sent.first_number);
         return Ok(Some(OutcomeRun {
@@ -77,7 +77,7 @@ async fn first_accepted(
 /// The outcome of a message that retention has removed. It was committed; its seq is exact only if
 /// the device's later removed messages directly followed it.
 fn removed_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option<OutcomeRun> {
-    let last = state.read(|r| Some(r.state.sent(device, 0)?.space.last_removed))?;
+    let last = state.read(|r| Some(r.state.sent(device, ONLY_GROUP)?.space.last_removed))?;
     let first_seq = last.seq.saturating_sub(last.number.checked_sub(number)?).max(Seq::FIRST);
     let outcome =
         Outcome::Committed { conversation: last.conversation, first_seq, at_ms: last.at_ms };
@@ -85,7 +85,7 @@ fn removed_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option
 }
 
 fn unplaced_outcome(state: &StateReader, device: DeviceId, number: u64) -> Option<OutcomeRun> {
-    state.read(|r| pending_sends::unplaced(r.state.sent(device, 0)?, number, number).pop())
+    state.read(|r| pending_sends::unplaced(r.state.sent(device, ONLY_GROUP)?, number, number).pop())
 }
 
 /// The outcome to report if a lookup that begins now does not find a message that has a seq. `None`

@@ -199,8 +199,10 @@ fn requested(request: u32, answer: Result<Bytes, HistoryError>) -> QueryResult {
 /// Certifies a device of this cluster to other clusters.
 fn certify(server: &ServerHandle, request: u32, user: UserId, device: DeviceId) -> Reply {
     let refused = |refusal| Reply::RequestRefused { request, refusal, text: String::new() };
-    let Some(keys) = server.current_keys() else { return refused(Refusal::Protocol) };
-    let Some((cluster, _)) = server.state.identity() else { return refused(Refusal::Protocol) };
+    let Some(keys) = server.current_keys() else { return refused(Refusal::CannotCertify) };
+    let Some((cluster, _)) = server.state.identity() else {
+        return refused(Refusal::CannotCertify);
+    };
     let key = server.state.read(|r| {
         let row = &r.state.device(device)?.row;
         let own = row.user == user && !row.revoked;

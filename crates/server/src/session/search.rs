@@ -26,7 +26,11 @@ impl Session {
         let bytes: usize = search.words.iter().map(String::len).sum();
         let fits = search.words.len() <= limits::SEARCH_WORDS && bytes <= limits::SEARCH_BYTES;
         if !fits || Pattern::new(&search.words).is_none() {
-            return self.refuse(request, Refusal::Protocol, "nothing can match these words");
+            return self.refuse(
+                request,
+                Refusal::SearchInvalid,
+                Refusal::SearchInvalid.to_string(),
+            );
         }
         match self.context.state.read(|r| order(&r.state, user, self.client_features, search)) {
             Ok(order) => self.out.push(Output::Search(order)),

@@ -30,7 +30,7 @@ const HASH: &str = "hash";
 
 /// The `_id` of an export; sorts by cluster and position.
 pub(crate) fn key(link: LinkNumber, position: u64) -> String {
-    format!("{link:016x}:{position:020}")
+    format!("{:016x}:{position:020}", link.0)
 }
 
 /// The documents of all exports in rows of history. The log index of each comes from its row of the
@@ -45,7 +45,7 @@ pub(crate) fn documents_in<'a>(
     for row in rows.clone().filter(|row| row.table == Table::HistoryIndex) {
         let (entry, conversation) =
             stored::parse_history_index_key(&row.key).map_err(unreadable)?;
-        if let Some(link) = conversation.link() {
+        if let Some(link) = LinkNumber::of_conversation(conversation) {
             let first = stored::parse_history_index_value(&row.value).map_err(unreadable)?;
             entries.insert((link, first), entry);
         }
@@ -61,7 +61,7 @@ pub(crate) fn documents_in<'a>(
         })?;
         for (item, position) in items.iter().zip(first..) {
             let mut document = doc! {
-                "_id": key(link, position), "link": int(link), "position": int(position),
+                "_id": key(link, position), "link": int(link.0), "position": int(position),
             };
             document.extend(match item {
                 Export::Messages(messages) => to_document(messages),
@@ -144,7 +144,7 @@ pub(crate) struct ExportPosition {
 impl ExportPosition {
     /// The conversation ID that represents this cluster in the history index.
     pub(crate) const fn conversation(&self) -> ConversationId {
-        ConversationId::of_link(self.link)
+        self.link.conversation()
     }
 }
 
@@ -233,7 +233,8 @@ mod tests {
                 (0..rng.random_range(1..9)).map(|_| random::export(rng)).collect();
             let link = rng.random_range(1..64);
             let first = rng.random_range(1..1 << 40);
-            let write = Write::Exports { link, first, before: rng.random(), items };
+            let write =
+                Write::Exports { link: LinkNumber(link), first, before: rng.random(), items };
             let rows = stored::rows(LogIndex(rng.random_range(0..1 << 40)), &write);
             assert_eq!(self::rows(&documents_in(rows.iter()).unwrap()).unwrap(), rows);
         });
@@ -243,7 +244,7 @@ mod tests {
     fn a_missing_position_is_named() {
         scripts::seeds(20, |rng| {
             let items = vec![random::export(rng), random::export(rng), random::export(rng)];
-            let write = Write::Exports { link: 3, first: 7, before: [1; 32], items };
+            let write = Write::Exports { link: LinkNumber(3), first: 7, before: [1; 32], items };
             let rows = stored::rows(LogIndex(1), &write);
             let mut documents = documents_in(rows.iter()).unwrap();
             documents.remove(1);

@@ -61,6 +61,8 @@ value!(LinkFeatures, |features| int(features.bits()), |bson| {
     u64::from_bson(bson).ok().map(Self::from_bits_retain)
 });
 
+value!(LinkNumber wraps u64);
+
 /// A number as a string.
 struct Decimal;
 

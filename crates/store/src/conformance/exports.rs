@@ -5,7 +5,7 @@ use crate::record::Row;
 use crate::samples::{EAST, Sample, SampleEntry, append, take};
 use crate::tables::is_small;
 use bytes::Bytes;
-use rustchat_chat::links::{ChainHash, Export, chain_hash};
+use rustchat_chat::links::{ChainHash, Export, LinkNumber, chain_hash};
 use rustchat_chat::rows::Write;
 use rustchat_wire::stored;
 
@@ -82,7 +82,7 @@ pub async fn exports_are_paged(backend: &dyn Backend) {
         assert_eq!(page(4, 1).await, [(4, 1)]);
         assert_eq!(page(0, 1 << 20).await, [], "there is no position 0");
         for nobody in [0, 2, u64::MAX] {
-            assert_eq!(store.exports(nobody, 1, 1 << 20).await.unwrap(), []);
+            assert_eq!(store.exports(LinkNumber(nobody), 1, 1 << 20).await.unwrap(), []);
         }
     }
     // Now part of the exports is flushed and part is not.

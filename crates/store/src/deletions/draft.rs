@@ -9,6 +9,7 @@ use crate::record::{Row, Table};
 use crate::{Cleared, HistoryStore, Lookup, StoreError, unreadable};
 use bytes::Bytes;
 use rustchat_chat::ids::{DeviceId, Group, LogIndex, MessageId, Seq};
+use rustchat_chat::links::LinkNumber;
 use rustchat_wire::stored;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -108,7 +109,7 @@ impl<'a> DraftRows<'a> {
     pub(super) fn clear_exports(&mut self, index: LogIndex, ids: &[MessageId]) {
         self.entries.insert(index);
         // Notes stay: the other cluster may still need the room's topic.
-        let sent = ids.iter().filter(|id| id.group == 0);
+        let sent = ids.iter().filter(|id| id.is_from_device());
         self.deleted.extend(sent.map(|id| (id.device, id.group, id.number)));
     }
 
@@ -131,11 +132,14 @@ impl<'a> DraftRows<'a> {
             return Ok(());
         }
         let ids: Vec<MessageId> = self.written.iter().copied().collect();
-        let sent = ids.iter().filter(|id| id.group == 0);
+        let sent = ids.iter().filter(|id| id.is_from_device());
         self.deleted.extend(sent.map(|id| (id.device, id.group, id.number)));
         let found = self.store.look_up(Lookup::Written(ids)).await?.into_iter();
-        let exports: BTreeSet<_> =
-            found.filter_map(|export| Some((export.conversation.link()?, export.seq.0))).collect();
+        let exports: BTreeSet<_> = found
+            .filter_map(|export| {
+                Some((LinkNumber::of_conversation(export.conversation)?, export.seq.0))
+            })
+            .collect();
         for (link, position) in exports {
             for (first, value) in self.store.exports(link, position, 1).await? {
                 self.exports.entry(stored::exports_key(link, first)).or_insert(value);

@@ -1,6 +1,6 @@
 //! Removes deleted content from exports, and keeps their hash chain valid.
 
-use rustchat_chat::ids::{ConversationId, DeviceId, Group};
+use rustchat_chat::ids::{ConversationId, DeviceId, Group, SYSTEM_GROUP};
 use rustchat_chat::links::{ChainHash, Export, RoomExport, RoomUpdate, chain_hash};
 use rustchat_chat::rooms::note::Note;
 use std::collections::BTreeSet;
@@ -57,7 +57,7 @@ fn deleted_topics(
         let Export::Room(export) = item else { return None };
         let run = export.run().filter(|run| is_deleted(run.device, run.group, run.first_number))?;
         match Note::of(run.bodies.first()?)? {
-            Note::Topic(topic) if run.group == Group::MAX => Some((export.room, topic)),
+            Note::Topic(topic) if run.group == SYSTEM_GROUP => Some((export.room, topic)),
             _ => None,
         }
     };

@@ -54,7 +54,7 @@ impl ExportedRuns {
             exported.add(&stored::decode_exports(row.value).map_err(unreadable)?.1);
         }
         let runs = rows.iter().flat_map(|row| &row.runs);
-        let in_rooms = runs.filter(|run| run.group == 0 && run.is_in_room());
+        let in_rooms = runs.filter(|run| run.is_from_device() && run.is_in_room());
         let ids: Vec<MessageId> = in_rooms.map(|run| run.id(0)).collect();
         for export in store.look_up(Lookup::Written(ids)).await? {
             let MessageId { device, group, number, .. } = export.message;
@@ -88,7 +88,7 @@ impl ExportedRuns {
             {
                 let own = runs
                     .iter()
-                    .filter(|run| run.group == 0 && meta.is_own_cluster(run.sender.cluster));
+                    .filter(|run| run.is_from_device() && meta.is_own_cluster(run.sender.cluster));
                 self.0.extend(own.map(start));
             }
         }

@@ -66,7 +66,7 @@ fn committed(client: &Client, event: &ClientEvent) -> Option<Msg> {
         }
         // The cluster that owns a room orders its messages, after this one has accepted them.
         ClientEvent::Messages(run)
-            if run.is_in_room() && run.group == 0 && run.device == client.device() =>
+            if run.is_in_room() && run.is_from_device() && run.device == client.device() =>
         {
             (run.id(0), run.count(), run.conversation, run.first_seq, run.at_ms)
         }

@@ -9,6 +9,7 @@ use rustchat_chat::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, Format, LogIndex, LoginId, NodeId, RaftId, Seq,
     UserId,
 };
+use rustchat_chat::links::LinkNumber;
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::shards::Slots;
@@ -19,6 +20,7 @@ conversion!(newtype LogIndex = u64);
 conversion!(newtype NodeId = u32);
 conversion!(newtype RaftId = u64);
 conversion!(newtype Format = u32);
+conversion!(newtype LinkNumber = u64);
 conversion!(newtype Seq = u64);
 conversion!(newtype ChangeId = Bytes: fixed("change"));
 conversion!(newtype ClusterId = Bytes: fixed("cluster id"));

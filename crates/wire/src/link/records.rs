@@ -120,7 +120,7 @@ fn check_unseen(run: &pb::Stretch) -> Result<(), WireError> {
 }
 
 conversion!(struct Link = pb::LinkRow {
-    number,
+    number: _,
     cluster: cluster_or_zero,
     former: former_clusters,
     name,

@@ -8,7 +8,7 @@ use rustchat_chat::rows::{User, UserStatus};
 pub struct Credentials {
     /// As typed; the server folds it to lower case.
     pub name: String,
-    /// Never logged.
+    /// `Debug` leaves this out.
     pub password: String,
     /// The device's public key, if it has one. From then on, a login with the token needs a
     /// signature, too.
@@ -26,9 +26,9 @@ impl std::fmt::Debug for Credentials {
 #[derive(Clone, PartialEq, Eq)]
 pub struct ChangePassword {
     pub request: u32,
-    /// Never logged.
+    /// `Debug` leaves this out.
     pub old: String,
-    /// Never logged.
+    /// `Debug` leaves this out.
     pub new: String,
     /// If false, every other device of the user is revoked.
     pub keep_devices: bool,

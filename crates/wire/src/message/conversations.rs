@@ -18,7 +18,7 @@ pub struct ConversationInfo {
     pub title: String,
     /// Commit time of the last message, in milliseconds of UNIX time; 0 if unknown.
     pub last_at_ms: u64,
-    /// Rooms only.
+    /// `None` for a direct conversation.
     pub room: Option<RoomInfo>,
 }
 
@@ -31,7 +31,7 @@ pub struct Member {
     pub delivered: Seq,
     /// Highest seq that the user has read.
     pub read: Seq,
-    /// In rooms.
+    /// Has a meaning only in rooms.
     pub role: RoomRole,
 }
 

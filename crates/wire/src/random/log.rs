@@ -16,7 +16,8 @@ use rustchat_chat::command::{
 };
 use rustchat_chat::ids::{ChangeId, Format, LogIndex, LoginId, Seq};
 use rustchat_chat::links::{
-    ChainHash, Exported, Imported, Link, LinkFeatures, RoomExportPosition, Stop, Trust, UnseenRun,
+    ChainHash, Exported, Imported, Link, LinkFeatures, LinkNumber, RoomExportPosition, Stop, Trust,
+    UnseenRun,
 };
 use rustchat_chat::name::UserName;
 use rustchat_chat::rows::{self, Invitation, Meta, Registration, SentIndex, Write};
@@ -222,7 +223,7 @@ fn link(rng: &mut StdRng) -> Link {
         Trust::Stopped(Stop::RolledBack),
     ];
     Link {
-        number: rng.random_range(1..64),
+        number: LinkNumber(rng.random_range(1..64)),
         cluster: some(rng, cluster).unwrap_or_default(),
         former: list(rng, 0, cluster),
         name: text(rng),
@@ -354,7 +355,7 @@ pub fn write(rng: &mut StdRng) -> Write {
         12 => Write::Shelf(super::files::shelf(rng)),
         11 => Write::Shards(space::shard_map(rng)),
         8 => Write::Exports {
-            link: rng.random_range(1..64),
+            link: LinkNumber(rng.random_range(1..64)),
             first: number(rng),
             before: hash(rng),
             items: list(rng, 1, export),

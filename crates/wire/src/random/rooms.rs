@@ -6,6 +6,7 @@ use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting, SessionRef};
 use rustchat_chat::ids::{ChangeId, Seq, UserId};
+use rustchat_chat::links::LinkNumber;
 use rustchat_chat::name::RoomName;
 use rustchat_chat::rooms::{Switch, Switches};
 use rustchat_chat::rows::{Notify, OriginalRoom, Room, RoomMember};
@@ -78,14 +79,14 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
     room.pins = list(rng, 0, parts::pin);
     room.deleted = list(rng, 0, parts::seqs);
     room.unresolved_deletions = some(rng, parts::seqs);
-    room.shared = list(rng, 0, number);
+    room.shared = list(rng, 0, |rng| LinkNumber(number(rng)));
     room.switches.set(Switch::OpenTopic, rng.random());
     Room {
         created_at_ms: rng.random(),
         topic_set: some(rng, |rng| (user(rng), rng.random())),
         space: super::space::of_history(rng),
         original: some(rng, |rng| OriginalRoom {
-            link: number(rng),
+            link: LinkNumber(number(rng)),
             id: conversation(rng),
             members: rng.random(),
         }),

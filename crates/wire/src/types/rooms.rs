@@ -39,7 +39,7 @@ conversion!(struct Room = pb::RoomRow {
     pins: _,
     deleted: _,
     unresolved_deletions: _,
-    shared,
+    shared: _,
     original: _,
     created_at_ms,
     topic_set as topic_by + topic_at_ms: _,
@@ -52,7 +52,7 @@ conversion!(struct Room = pb::RoomRow {
     open_topic: Switch::OpenTopic,
     open_mentions: Switch::MentionAll,
 });
-conversion!(struct OriginalRoom = pb::OriginalRow { link, id: _, members });
+conversion!(struct OriginalRoom = pb::OriginalRow { link: _, id: _, members });
 
 /// Who set the topic, and when.
 impl Convert<(Option<pb::UserId>, u64)> for Option<(UserId, u64)> {

@@ -82,7 +82,7 @@ impl Cluster {
         for write in applied.writes {
             match write {
                 Write::Exports { link, first, before, items } => {
-                    let at = usize::try_from(link).unwrap();
+                    let at = usize::try_from(link.0).unwrap();
                     self.exports.resize(self.exports.len().max(at + 1), Vec::new());
                     let exports = &mut self.exports[at];
                     assert_eq!(first, exports.len() as u64 + 1, "dense");
@@ -95,7 +95,7 @@ impl Cluster {
         }
         self.events.extend(applied.events);
         for link in self.state.links() {
-            let exports = self.exports.get(usize::try_from(link.number).unwrap());
+            let exports = self.exports.get(usize::try_from(link.number.0).unwrap());
             let exports = exports.map_or(&[][..], Vec::as_slice);
             assert_eq!(link.exported.position, exports.len() as u64);
             assert_eq!(link.exported.hash, hash_of(exports));
@@ -149,7 +149,7 @@ impl Cluster {
         let link = self.link(other);
         let theirs = other.link(self);
         let Imported { generation, position, .. } = link.imported;
-        let exports = other.exports.get(usize::try_from(theirs.number).unwrap())?;
+        let exports = other.exports.get(usize::try_from(theirs.number.0).unwrap())?;
         let from = usize::try_from(position).unwrap();
         let items: Vec<Export> = exports.iter().skip(from).take(count).cloned().collect();
         let before = hash_of(exports.get(..from)?);

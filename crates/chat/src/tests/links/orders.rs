@@ -160,7 +160,11 @@ fn untrusted_clusters_expire_and_are_bounded() {
     assert_eq!(west.state.links().count(), limits::LINKS - 1);
     nothing(&mut west, Command::Forget { cluster, heard_ms });
     west.apply(vec![Command::ObserveCluster(observation(99))]);
-    assert_eq!(west.state.link(ClusterId([99; 16])).unwrap().number, 1, "its number is used again");
+    assert_eq!(
+        west.state.link(ClusterId([99; 16])).unwrap().number.0,
+        1,
+        "its number is used again"
+    );
     west.agrees();
 }
 

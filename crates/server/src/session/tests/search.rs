@@ -290,7 +290,7 @@ fn a_search_is_checked_before_it_starts() {
         (1, "", "#two words", "disk", Refusal::RoomNameInvalid),
         (1, "nobody", "", "disk", Refusal::NoSuchUser),
         (1, "two words", "", "disk", Refusal::NameInvalid),
-        (1, "", "", "\u{301}", Refusal::Protocol),
+        (1, "", "", "\u{301}", Refusal::SearchInvalid),
     ] {
         assert_eq!(
             asked(device, author, conversation, word),

@@ -113,9 +113,12 @@ fn step_in_rooms(b: &mut Bench, rng: &mut StdRng) {
         5 => {
             let presence = Presence {
                 is_known: rng.random(),
-                online: (0..5).filter(|_| rng.random()).map(user).collect(),
+                online: (0..5).filter(|_| rng.random_bool(0.5)).map(user).collect(),
                 rooms: [(id, rng.random_range(0..600))].into(),
-                writing: (0..5).filter(|_| rng.random()).map(|who| (id, user(who))).collect(),
+                writing: (0..5)
+                    .filter(|_| rng.random_bool(0.5))
+                    .map(|who| (id, user(who)))
+                    .collect(),
             };
             b.tell(ClientEvent::Presence(presence));
         }
