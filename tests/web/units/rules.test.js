@@ -73,7 +73,7 @@ function unread({ entries, read, mentions }) {
   };
 }
 
-/** What is shown of the first entry. Each has a sender, a kind, the seq it refers to, and a text. */
+/** Returns the first message as it is shown. An entry is `SENDER KIND TARGET_SEQ TEXT`. */
 function changed(entries, isInRoom) {
   const messages = [];
   for (const [by, kind, about, ...words] of entries.map((entry) => entry.split(" "))) {

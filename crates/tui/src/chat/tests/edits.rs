@@ -6,7 +6,7 @@ use crate::chat::text::shared_cases::check;
 use rustchat_chat::messages::BodyKind;
 use serde_json::{Value, json};
 
-/// What is shown of the first entry. Each has a sender, a kind, the seq it refers to, and a text.
+/// Returns the first message as it is shown. An entry is `SENDER KIND TARGET_SEQ TEXT`.
 fn changed(entries: &[String], is_in_room: bool) -> Value {
     let mut b = Bench::new(80, 24, 0);
     b.tell(ClientEvent::Conversation(room(2, "ops", &[ALICE, BOB], 0, 0)));
