@@ -79,7 +79,7 @@ test("unread counts, mentions, direct messages, presence and search", async (t) 
   await alice.fill("search", '"line 17" from:bob in:#ops after:1h');
   await alice.keys("Enter");
   await becomes(() => alice.text("dialog [role=status]"), "11 messages found.");
-  await alice.page.click(".results li:last-child button");
+  await alice.click(".results li:last-child button");
   await becomes(() => alice.text(".message.found .text"), "line 17");
 
   const carol = await Tab.join(t, cluster, "carol", { url: cluster.url(3) });
@@ -190,6 +190,7 @@ test("an invitation's link registers once, and a device's link logs in once", as
   await phone.say("from the phone");
   await becomes(() => alice.messages(), ["from the phone"]);
   await other.page.goto(device);
+  await becomes(() => other.text("h1"), "Add this device");
   await other.press("submit");
   await becomes(() => other.text(".problem"), /used or has expired/);
 
@@ -200,6 +201,10 @@ test("an invitation's link registers once, and a device's link logs in once", as
   await phone.fill("name", "my phone");
   await phone.keys("Enter");
   await becomes(() => phone.text(".entries"), /my phone/);
+  // The list of devices is read once. A later message shows that alice's server has the new name.
+  await phone.press("close");
+  await phone.say("renamed");
+  await becomes(() => alice.messages(), ["from the phone", "renamed"]);
   await alice.press("account");
   await alice.press("revoke my phone");
   await alice.press("Log it out");
@@ -209,12 +214,12 @@ test("an invitation's link registers once, and a device's link logs in once", as
   await becomes(() => phone.text(".problem"), "Wrong name or password.");
   await phone.logIn("alice", passwordOf("alice"));
   await phone.say("back again");
-  await becomes(() => cluster.storedTexts("alice"), ["from the phone", "back again"]);
+  await becomes(() => cluster.storedTexts("alice"), ["from the phone", "renamed", "back again"]);
 
   await phone.fill("message", "a draft");
   await phone.press("account");
   await phone.press("Log out");
-  await Promise.all([phone.page.waitForNavigation(), phone.press("Log out")]);
+  await Promise.all([phone.page.waitForNavigation(), phone.press("Log out", "dialog.small")]);
   await phone.logIn("bob");
   await phone.page.waitForSelector(".message");
   assert.equal(await phone.input(), "");

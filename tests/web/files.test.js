@@ -96,7 +96,7 @@ test("a file that is refused says why, and a long text is offered as a file", as
   await alice.press("Send as a file");
   await becomes(() => alice.texts(".file .name"), ["message.txt"]);
   assert.equal(String(await cluster.download((await cluster.stored("alice"))[0])), log);
-  assert.equal(await alice.count(".unsent"), 0);
+  await becomes(() => alice.count(".unsent"), 0);
 });
 
 test("a photo loses its position, exactly as in the terminal client", async (t) => {

@@ -239,7 +239,7 @@ test("after a restore, unsent messages wait for their user", async (t) => {
   await alice.press("#other");
   await alice.say("after the restore");
   await becomes(() => cluster.storedTexts("alice", "alice"), ["after the restore"]);
-  assert.deepEqual(await alice.texts(".unsent .text"), []);
+  await becomes(() => alice.texts(".unsent .text"), []);
   await alice.press("1 unsent");
   await becomes(() => alice.text("dialog"), /To #lostonly for the lost room.*restored/);
 });

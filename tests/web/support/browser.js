@@ -5,6 +5,7 @@ import fs from "node:fs";
 import path from "node:path";
 import { after } from "node:test";
 import puppeteer from "puppeteer-core";
+import { click } from "./click.js";
 import { passwordOf } from "./cluster.js";
 import { DEADLINE_MS, becomes, eventually } from "./wait.js";
 import { WebKit } from "./webkit.js";
@@ -161,8 +162,7 @@ export class Tab {
   async click(selector) {
     // Firefox does not draw a window that another one covers.
     if (IS_FIREFOX) await this.page.bringToFront();
-    if (IS_WEBKIT) await this.page.click(selector);
-    else await this.page.locator(selector).setWaitForStableBoundingBox(false).click();
+    await click(this.page, selector);
   }
 
   async fill(name, text) {

@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import fs from "node:fs";
+import { middleOf } from "./click.js";
 import { DEADLINE_MS, becomes, eventually } from "./wait.js";
 
 /** WebDriver's codes for keys. */
@@ -36,36 +37,6 @@ const [DOWN, UP] = ["pointerDown", "pointerUp"].map((type) => ({ type, button: 0
 
 const callOf = (run, values) =>
   `(${run})(${values.map((value) => JSON.stringify(value) ?? "undefined")})`;
-
-/** Runs in the page. Returns the middle of an element, once a click there would reach it. */
-function middleOf(element) {
-  element.scrollIntoViewIfNeeded();
-  const box = element.getBoundingClientRect();
-  const point = [box.x + box.width / 2, box.y + box.height / 2];
-  if (element.disabled || !element.contains(document.elementFromPoint(...point)))
-    throw new Error(`${element.outerHTML} cannot be clicked`);
-  return point;
-}
-
-/** Runs in the page. Drops the next click if its element has moved since it was measured. */
-function guardClick(selector) {
-  const over = new AbortController();
-  const guard = (window.clickGuard = { over });
-  const drop = (event) => {
-    guard.hasMissed ??= !event.target.closest(selector);
-    if (!guard.hasMissed) return;
-    event.preventDefault();
-    event.stopImmediatePropagation();
-  };
-  for (const type of ["pointerdown", "click"])
-    addEventListener(type, drop, { capture: true, signal: over.signal });
-}
-
-/** Runs in the page. Returns whether the click has missed. */
-function endGuard() {
-  window.clickGuard?.over.abort();
-  return window.clickGuard?.hasMissed;
-}
 
 /** Runs in the page. */
 function reportErrors() {
@@ -174,18 +145,8 @@ export class WebKitPage extends EventEmitter {
     return once(this, "load", { signal: AbortSignal.timeout(DEADLINE_MS) });
   }
 
-  click(selector) {
-    return eventually(async () => {
-      const point = await this.$eval(selector, middleOf);
-      await this.evaluate(guardClick, selector);
-      await this.mouse.click(...point);
-      // The click may be loading another document, which fails a script.
-      assert(!(await eventually(() => this.evaluate(endGuard))), `${selector} keeps moving`);
-    });
-  }
-
   async hover(selector) {
-    await this.mouse.move(...(await eventually(() => this.$eval(selector, middleOf))));
+    await this.mouse.move(...(await eventually(() => this.evaluate(middleOf, selector))));
   }
 
   async setViewport(viewport) {
