@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
 import { DESKTOP, IS_WEBKIT, ONLY_CHROMIUM, PHONE, Tab } from "./support/browser.js";
+import { middleOf } from "./support/click.js";
 import { Cluster } from "./support/cluster.js";
 import { chart } from "./support/pictures.js";
 import { forSeeds } from "./support/seeds.js";
@@ -291,3 +292,16 @@ test("the switcher opens what was typed, and hands on what is typed next", async
   await alice.click("[role=option]:last-child");
   await becomes(() => alice.page.$eval("dialog [name=name]", ({ value }) => value), "incident-42");
 });
+
+test(
+  "a click beside a dialog closes it, unless it ends a double click",
+  ONLY_CHROMIUM,
+  async (t) => {
+    const alice = await Tab.join(t, await Cluster.start(t, { size: 1 }), "alice");
+    const point = await alice.page.evaluate(middleOf, "[name=account]");
+    await alice.page.mouse.click(...point, { count: 2 });
+    assert.equal(await alice.count("dialog[open]"), 1);
+    await alice.page.mouse.click(...point);
+    assert.equal(await alice.count("dialog[open]"), 0);
+  },
+);

@@ -44,7 +44,12 @@ export function openDialog(title, children, className) {
     h("div", { class: "body" }, ...children),
   );
   element.addEventListener("close", () => element.remove());
-  element.addEventListener("mousedown", (event) => event.target === element && close());
+  element.addEventListener("mousedown", (event) => {
+    if (event.target !== element) return;
+    // The first half of a double click has opened the dialog.
+    if (event.detail > 1) event.preventDefault();
+    else close();
+  });
   document.body.appendChild(element).showModal();
   moveCaretToEnd();
   /**
