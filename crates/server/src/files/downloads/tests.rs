@@ -85,3 +85,17 @@ async fn a_silent_cluster_fills_only_its_own_queue() {
     assert!(matches!(fetch(WAITING).await, Ok(Err(FileError::Refused(Refusal::Overloaded, _)))));
     timeout(CACHE_TIME, parts.fetch(1)).await.unwrap();
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_stopping_server_says_so_to_waiting_readers_and_to_new_ones() {
+    let stop = CancellationToken::new();
+    let (downloads, task) = Downloads::start(stop.clone());
+    let task = tokio::spawn(task);
+    let mut waiting = Box::pin(downloads.fetch(key(1), pending().boxed()));
+    assert!(timeout(READ_TIME, waiting.as_mut()).await.is_err());
+    stop.cancel();
+    task.await.unwrap();
+    for result in [waiting.await, downloads.fetch(key(2), pending().boxed()).await] {
+        assert!(matches!(result, Err(FileError::Refused(Refusal::Stopping, _))));
+    }
+}
