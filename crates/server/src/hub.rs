@@ -12,12 +12,19 @@ use rustchat_chat::limits;
 use rustchat_chat::messages::visibility::Subject;
 use rustchat_wire::presence::PresenceNews;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 use tokio::sync::Notify;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct SessionId(u64);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Ending {
+    Revoked,
+    /// The device has a newer connection.
+    Replaced,
+}
 
 /// The sessions that an event is for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,8 +79,8 @@ pub(crate) struct SessionEvents {
 #[derive(Debug, Default)]
 struct SessionQueue {
     behind: AtomicBool,
-    replaced: AtomicBool,
-    revoked: AtomicBool,
+    /// The first reason counts, since a revocation also raises the epoch.
+    ending: OnceLock<Ending>,
     /// Deliveries for the session, at most [`limits::SESSION_EVENTS`]. Not a channel, because a
     /// channel reserves memory even while it is empty.
     queue: Mutex<VecDeque<SessionEvents>>,
@@ -270,8 +277,7 @@ impl Sessions {
     /// Ends the device's session.
     fn revoke(&mut self, device: DeviceId, epoch: u64) {
         if let Some(entry) = self.devices.get(&device).and_then(|id| self.sessions.get(id)) {
-            entry.session_queue.revoked.store(true, Ordering::Release);
-            entry.session_queue.wake.notify_one();
+            entry.end(Ending::Revoked);
         }
         self.end_older_sessions(device, epoch);
     }
@@ -293,12 +299,12 @@ impl SessionEntry {
     /// Ends the session if its device has a newer one.
     fn check_epoch(&self) {
         if self.epoch.is_some_and(|own| own < self.newest) {
-            self.replace();
+            self.end(Ending::Replaced);
         }
     }
 
-    fn replace(&self) {
-        self.session_queue.replaced.store(true, Ordering::Release);
+    fn end(&self, why: Ending) {
+        self.session_queue.ending.get_or_init(|| why);
         self.session_queue.wake.notify_one();
     }
 
@@ -376,7 +382,7 @@ impl Mailbox {
         {
             // Also with the same epoch, which a read-only session has: only the device's one
             // session learns of a revocation.
-            older.replace();
+            older.end(Ending::Replaced);
         }
     }
 
@@ -427,13 +433,8 @@ impl Mailbox {
         Some(std::mem::take(&mut **updates))
     }
 
-    /// Whether a newer connection of the device has replaced this one.
-    pub(crate) fn replaced(&self) -> bool {
-        self.session_queue.replaced.load(Ordering::Acquire)
-    }
-
-    pub(crate) fn revoked(&self) -> bool {
-        self.session_queue.revoked.load(Ordering::Acquire)
+    pub(crate) fn ending(&self) -> Option<Ending> {
+        self.session_queue.ending.get().copied()
     }
 
     fn release_bytes(&self, delivery: &SessionEvents) {

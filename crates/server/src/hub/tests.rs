@@ -65,7 +65,7 @@ fn a_newer_connection_of_a_device_takes_over() {
     let older = member(&hub, 1);
     let mut newer = hub.attach();
     newer.finish_login(USER, DeviceId([1; 16]), 2);
-    assert!(older.replaced() && !newer.replaced());
+    assert_eq!((older.ending(), newer.ending()), (Some(Ending::Replaced), None));
     assert_eq!(hub.logged_in(), 1);
     drop(older);
     assert_eq!(hub.logged_in(), 1);
@@ -112,9 +112,9 @@ fn a_login_anywhere_ends_the_older_sessions_of_the_device() {
     let here = member(&hub, 1);
     let other = member(&hub, 2);
     hub.publish(LogIndex(7), attached(device, 1));
-    assert!(!here.replaced(), "its own login");
+    assert_eq!(here.ending(), None, "its own login");
     hub.publish(LogIndex(8), attached(device, 2));
-    assert!(here.replaced() && !other.replaced());
+    assert_eq!((here.ending(), other.ending()), (Some(Ending::Replaced), None));
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn a_superseded_login_ends_on_arrival() {
     );
     second.finish_login(USER, device, 6);
     first.finish_login(USER, device, 5);
-    assert!(first.replaced() && !second.replaced());
+    assert_eq!((first.ending(), second.ending()), (Some(Ending::Replaced), None));
     hub.publish(
         LogIndex(9),
         vec![(
@@ -169,9 +169,9 @@ fn a_revoked_device_is_told_nothing_more_wherever_it_stands() {
     arriving.begin_login(device);
     let event = SessionEvent::Event(Event::Revoked { device, epoch: 3 });
     hub.publish(LogIndex(7), vec![(Audience::Revoked(device, 3), event)]);
-    assert!(here.revoked() && !other.revoked() && !other.replaced());
+    assert_eq!((here.ending(), other.ending()), (Some(Ending::Revoked), None));
     arriving.finish_login(USER, device, 2);
-    assert!(arriving.replaced(), "it was let in before");
+    assert_eq!(arriving.ending(), Some(Ending::Replaced), "it was let in before");
 }
 
 /// The hub looks up each member of a small room, and each connected user for a large one.

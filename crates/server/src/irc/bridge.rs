@@ -63,13 +63,8 @@ impl Bridge {
 
     /// Ends the session if its device was revoked or has connected again. Returns whether it was.
     fn check_ended(&mut self, mailbox: &Mailbox) -> bool {
-        if mailbox.revoked() {
-            self.session.on_revoked();
-        } else if mailbox.replaced() {
-            self.session.on_replaced();
-        } else {
-            return false;
-        }
+        let Some(why) = mailbox.ending() else { return false };
+        self.session.on_ending(why);
         true
     }
 

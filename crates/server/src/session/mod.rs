@@ -35,7 +35,7 @@ mod warnings;
 pub(crate) use output::Failure;
 pub(crate) use output::{Output, PasswordChange, PeerKind, Query, QueryResult, Verified};
 
-use super::hub::{SessionEvent, SessionEvents};
+use super::hub::{Ending, SessionEvent, SessionEvents};
 use super::presence::Presence;
 use super::read_limit::ReadLimit;
 use super::state_reader::StateReader;
@@ -470,7 +470,14 @@ impl Session {
         }
     }
 
-    pub(crate) fn on_revoked(&mut self) {
+    pub(crate) fn on_ending(&mut self, why: Ending) {
+        match why {
+            Ending::Revoked => self.on_revoked(),
+            Ending::Replaced => self.on_replaced(),
+        }
+    }
+
+    fn on_revoked(&mut self) {
         // The client may have requested the revocation itself, and gets its answer first.
         self.check_changes();
         let text = "this device was logged out".to_owned();
@@ -487,7 +494,7 @@ impl Session {
     }
 
     /// Ends the session, because a newer connection of the device has replaced it.
-    pub(crate) fn on_replaced(&mut self) {
+    fn on_replaced(&mut self) {
         let text = "this device has connected again".to_owned();
         self.end(Reply::GoAway { retry_after_ms: 10_000, text });
     }

@@ -229,11 +229,8 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
     }
 
     fn check_flags(&mut self) {
-        if self.driver.mailbox.revoked() {
-            self.session.on_revoked();
-        }
-        if self.driver.mailbox.replaced() {
-            self.session.on_replaced();
+        if let Some(why) = self.driver.mailbox.ending() {
+            self.session.on_ending(why);
         }
         let has_capacity = self.writer.pending() < limits::SESSION_OUT_BYTES;
         if has_capacity && self.driver.mailbox.take_behind() {
@@ -267,7 +264,7 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
 
     /// Returns whether the session can take another delivery.
     fn on_delivery(&mut self, delivery: SessionEvents) -> bool {
-        if self.driver.mailbox.revoked() || self.driver.mailbox.replaced() {
+        if self.driver.mailbox.ending().is_some() {
             // Events after the end of this session are not for it.
             self.check_flags();
             return false;

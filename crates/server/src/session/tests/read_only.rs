@@ -3,6 +3,7 @@
 use super::fixture::Server;
 use super::login::{hello, server};
 use super::reads::{Caller, session, talk};
+use crate::hub::Ending;
 use crate::placement::Destination;
 use crate::session::{Entrance, Output, Query, QueryResult, Session};
 use bytes::Bytes;
@@ -215,5 +216,5 @@ fn a_device_has_one_session_also_with_one_epoch() {
     let [older, newer] = [(); 2].map(|()| server.hub.attach());
     older.finish_login(BOB, DEVICE, 1);
     newer.finish_login(BOB, DEVICE, 1);
-    assert!(older.replaced() && !newer.replaced());
+    assert_eq!((older.ending(), newer.ending()), (Some(Ending::Replaced), None));
 }
