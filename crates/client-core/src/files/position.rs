@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::os::unix::fs::FileExt;
 
+const APP1: u8 = 0xe1;
 const EXIF_START: &[u8] = b"Exif\0\0";
 /// Begins both the main segment of XMP in a JPEG and its extensions.
 const XMP_START: &[u8] = b"http://ns.adobe.com/";
@@ -14,7 +15,6 @@ const METADATA_BYTES: u32 = 4 << 20;
 /// Searches all of the file instead of following its segments, because phones append further images
 /// with metadata of their own. Compressed pixels never contain a marker.
 pub(super) fn remove_from_jpeg(file: &File) -> io::Result<()> {
-    const APP1: u8 = 0xe1;
     let mut reader = BufReader::new(file);
     until_end(|| {
         reader.skip_until(0xff)?;
@@ -89,10 +89,22 @@ pub(super) fn clear_exif(data: &mut [u8]) {
     let start = if data.starts_with(EXIF_START) { EXIF_START.len() } else { 0 };
     let tiff = &mut data[start..];
     Tiff(tiff).clear_gps();
-    // The thumbnail is a JPEG, which may have EXIF of its own.
-    if let Some(at) = tiff.windows(EXIF_START.len()).position(|bytes| bytes == EXIF_START) {
-        Tiff(&mut tiff[at + EXIF_START.len()..]).clear_gps();
+    // The thumbnail is a JPEG, which may have metadata of its own.
+    if let Some(exif) = segment(tiff, EXIF_START) {
+        Tiff(exif).clear_gps();
     }
+    if let Some(xml) = segment(tiff, XMP_START) {
+        clear_xmp(xml);
+    }
+}
+
+/// The rest of the first JPEG segment that begins with `start`.
+fn segment<'a>(data: &'a mut [u8], start: &[u8]) -> Option<&'a mut [u8]> {
+    let is_head = |head: &[u8]| head.starts_with(&[0xff, APP1]) && head.ends_with(start);
+    let at = data.windows(4 + start.len()).position(is_head)?;
+    let length = usize::from(u16::from_be_bytes([data[at + 2], data[at + 3]]));
+    let end = data.len().min(at + 2 + length);
+    data.get_mut(at + 4 + start.len()..end)
 }
 
 /// The structure of EXIF: directories of entries, each with a tag, a type, a count, and a value or
