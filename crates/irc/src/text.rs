@@ -2,7 +2,7 @@
 //! with a prefix, so that every client shows them and searches find them.
 
 use rustchat_chat::text::markup::ACTION;
-use rustchat_chat::text::printable;
+use rustchat_chat::text::{colours, printable};
 use std::borrow::Cow;
 
 const NOTICE: &str = "[notice] ";
@@ -51,9 +51,17 @@ pub(super) fn unformatted(text: &str) -> String {
     plain
 }
 
-/// A text as clients get it: on one line, with symbols for control characters. The invisible
-/// characters that ordinary texts need are passed on. Those that reorder or hide text are dropped.
+/// A text as clients get it: on one line, without colours, and with symbols for control characters.
 pub(super) fn relayed(text: &str) -> Cow<'_, str> {
+    match colours::strip(text) {
+        Cow::Borrowed(text) => escaped(text),
+        Cow::Owned(text) => Cow::Owned(escaped(&text).into_owned()),
+    }
+}
+
+/// The invisible characters that ordinary texts need are passed on. Those that reorder or hide text
+/// are dropped.
+fn escaped(text: &str) -> Cow<'_, str> {
     let shown = printable(text);
     if !shown.contains(char::REPLACEMENT_CHARACTER) {
         return shown;
@@ -136,6 +144,11 @@ mod tests {
         assert_eq!(styled(&action), (Style::Action, "waves"));
         assert_eq!(styled(&stored("done", true).unwrap()), (Style::Notice, "done"));
         assert_eq!(stored("\x01VERSION\x01", false), None);
+    }
+
+    #[test]
+    fn a_terminals_colours_are_left_out_and_its_other_sequences_are_shown() {
+        assert_eq!(relayed("\x1b[31mERROR\x1b[0m db1\x1b[2J"), "ERROR db1␛[2J");
     }
 
     #[test]
