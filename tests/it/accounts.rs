@@ -1,7 +1,8 @@
 //! Accounts: registration, refused logins, and logins with a stored device token.
 
 use crate::harness::{
-    Cluster, Person, Raw, Stores, Terminal, ends, over_every_store, program, texts, wait_until,
+    Cluster, Person, Raw, Stores, Terminal, ends, over_every_store, program, signal, texts,
+    wait_until,
 };
 use bytes::Bytes;
 use rustchat_chat::ids::DeviceId;
@@ -139,6 +140,35 @@ fn a_revoked_device_is_disconnected_and_needs_the_password_again(stores: Stores)
     again.login("alice", "the password of alice");
     again.resume(vec![]);
     assert_eq!(devices(&cluster, &alice)[1]["revoked"], false);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn logout_erases_sent_texts_and_drafts_only_if_their_loss_is_accepted() {
+    let soon = Duration::from_secs(20);
+    let cluster = Cluster::start(1);
+    cluster.leader();
+    cluster.newest_format();
+    let alice = cluster.person("alice");
+    let mut screen = alice.screen();
+    screen.wait_for(soon, "connected");
+    screen.keys("/msg alice\rsent before\r");
+    screen.wait_for(soon, "✓ sent before");
+    screen.keys(&format!("a draft\x1b[200~{}\x1b[201~", "a log line\r".repeat(30_000)));
+    let dir = alice.state().join("alice");
+    let saved = || {
+        let text = std::fs::read_to_string(dir.join("screen.json")).unwrap_or_default();
+        let files = std::fs::read_dir(dir.join("attachments")).map_or(0, Iterator::count);
+        (text.contains("sent before"), text.contains("a draft"), files)
+    };
+    wait_until(soon, "all is on disk", || (saved() == (true, true, 1)).then_some(()));
+    signal(screen.pid(), "TERM");
+    screen.ended(soon);
+
+    account(&cluster, &alice, 0, &["logout"]);
+    assert_eq!(saved(), (false, true, 1));
+    account(&cluster, &alice, 0, &["logout", "--accept-loss"]);
+    assert_eq!(saved(), (false, false, 0));
 }
 
 #[test]

@@ -23,6 +23,7 @@ mod tests;
 mod text;
 mod view;
 
+pub use effects::memory_file::erase_texts;
 pub use text::emoji;
 
 use crate::theme::Theme;

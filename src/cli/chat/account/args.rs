@@ -49,7 +49,7 @@ pub enum DevicesCommand {
 pub struct LogoutArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
-    /// Log out even if messages are unsent; they are lost
+    /// Log out even if messages are unsent; they are lost, as are drafts
     #[arg(long, alias = "force")]
     pub accept_loss: bool,
 }

@@ -3,10 +3,11 @@
 use super::args::LogoutArgs;
 use super::log_in_once;
 use crate::cli::chat::connect::{client_config, state_dir};
-use crate::cli::console::output::print_lines;
+use crate::cli::console::output::{print_lines, warn};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_client_core::ClientError;
 use rustchat_client_core::device::{Device, DeviceSummary};
+use rustchat_tui::chat::erase_texts;
 
 /// Revokes the user's devices on this machine and deletes their data.
 ///
@@ -21,10 +22,6 @@ pub(crate) async fn run(args: &LogoutArgs) -> Outcome {
     let name = config.account.name.clone();
     let devices = Device::list(&state, &name)?;
     check_removable(&devices, args.accept_loss, &name)?;
-    if devices.is_empty() {
-        print_lines(&format!("{name} is not logged in here"))?;
-        return Ok(End::Done);
-    }
     loop {
         let all = Device::list(&state, &name)?;
         for unknown in all.iter().filter(|device| !device.has_token) {
@@ -40,7 +37,16 @@ pub(crate) async fn run(args: &LogoutArgs) -> Outcome {
             Err(error) => return Err(error.into()),
         }
     }
-    print_lines(&format!("{name} is logged out here"))?;
+    let dir = state.join(&name);
+    match erase_texts(&dir, args.accept_loss) {
+        Ok(false) => {}
+        Ok(true) => warn(&format!(
+            "drafts of {name} stay for the next login: to remove them, repeat with --accept-loss"
+        )),
+        Err(why) => warn(&format!("saved texts stay ({why}): delete {}", dir.display())),
+    }
+    let result = if devices.is_empty() { "not logged in" } else { "logged out" };
+    print_lines(&format!("{name} is {result} here"))?;
     Ok(End::Done)
 }
 

@@ -1,7 +1,7 @@
 //! Saves the state for the next start in one file of the user's state directory, which all windows
 //! share. Attachments that are no files of the user's lie in a directory beside it.
 
-use crate::chat::model::conversation::tray::Blob;
+use crate::chat::model::conversation::tray::{Blob, Tray};
 use crate::chat::model::memory::Memory;
 use rustchat_os::files;
 use std::collections::BTreeSet;
@@ -42,8 +42,7 @@ impl MemoryFile {
         if memory == self.synced && !self.lacks_blobs {
             return Ok(());
         }
-        let lock = private(&self.path.with_extension("lock"))?;
-        lock.lock()?;
+        let _lock = self.lock()?;
         // The texts are saved even if an attachment does not fit on the disk.
         let blobs_saved = memory.blobs().try_for_each(|blob| self.save_blob(blob));
         let mut all = read(&self.path);
@@ -68,16 +67,27 @@ impl MemoryFile {
         if memory.ignores_presence != self.synced.ignores_presence {
             all.ignores_presence = memory.ignores_presence;
         }
-        files::replace(&self.path, &serde_json::to_vec(&all)?, files::PRIVATE)?;
+        self.write(&mut all)?;
         self.synced = memory;
         self.lacks_blobs = blobs_saved.is_err();
+        blobs_saved
+    }
+
+    fn lock(&self) -> io::Result<File> {
+        let file = private(&self.path.with_extension("lock"))?;
+        file.lock().map(|()| file)
+    }
+
+    /// Replaces the file, and removes the attachments that it does not name.
+    fn write(&self, all: &mut Memory) -> io::Result<()> {
+        files::replace(&self.path, &serde_json::to_vec(all)?, files::PRIVATE)?;
         let used: BTreeSet<_> = all.blobs().map(|blob| path_of(&self.blobs, blob)).collect();
         let found = fs::read_dir(&self.blobs).into_iter().flatten().flatten();
         for unused in found.map(|entry| entry.path()).filter(|path| !used.contains(path)) {
             // The next save tries again.
             drop(fs::remove_file(unused));
         }
-        blobs_saved
+        Ok(())
     }
 
     fn save_blob(&self, blob: &Blob) -> io::Result<()> {
@@ -88,6 +98,29 @@ impl MemoryFile {
         DirBuilder::new().recursive(true).mode(0o700).create(&self.blobs)?;
         files::replace(&path, &blob.data, files::PRIVATE)
     }
+}
+
+/// Erases the sent texts that are saved in a user's directory. Returns whether drafts remain.
+///
+/// # Errors
+/// The file cannot be written.
+pub fn erase_texts(user_dir: &Path, with_drafts: bool) -> io::Result<bool> {
+    let (file, _) = MemoryFile::open(user_dir);
+    if !file.path.exists() {
+        return Ok(false);
+    }
+    let _lock = file.lock()?;
+    let mut all = read(&file.path);
+    for saved in all.all_chats() {
+        saved.sent.clear();
+        if with_drafts {
+            saved.draft.clear();
+            saved.answers.clear();
+            saved.tray = Tray::default();
+        }
+    }
+    file.write(&mut all)?;
+    Ok(all.all_chats().any(|saved| saved.has_draft()))
 }
 
 fn path_of(blobs: &Path, blob: &Blob) -> PathBuf {

@@ -80,9 +80,14 @@ impl Memory {
         }
     }
 
-    pub(crate) fn blobs(&mut self) -> impl Iterator<Item = &mut Blob> {
+    /// With those of namesakes.
+    pub(crate) fn all_chats(&mut self) -> impl Iterator<Item = &mut SavedChat> {
         let users = self.namesakes.values_mut().chain([&mut self.conversations]);
-        users.flat_map(BTreeMap::values_mut).flat_map(|saved| saved.tray.blobs())
+        users.flat_map(BTreeMap::values_mut)
+    }
+
+    pub(crate) fn blobs(&mut self) -> impl Iterator<Item = &mut Blob> {
+        self.all_chats().flat_map(|saved| saved.tray.blobs())
     }
 
     /// Drops the oldest entries, so that the file stays small. Drafts stay.
