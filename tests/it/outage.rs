@@ -2,7 +2,7 @@
 
 use crate::edits::change;
 use crate::harness::{
-    Cluster, Flow, Person, PrintedMessage, Setup, Stores, block_on, over_every_store, texts,
+    Cluster, Flow, Person, PrintedMessage, Raw, Setup, Stores, block_on, over_every_store, texts,
     wait_until,
 };
 use crate::offline::{SOON, config, start, until};
@@ -10,10 +10,11 @@ use crate::recover;
 use crate::released::{V0_3_0, releases};
 use crate::rooms::create;
 use crate::support::slow_fsync;
-use rustchat_chat::ids::{Seq, SeqRange};
+use rustchat_chat::ids::{DeviceId, Seq, SeqRange};
 use rustchat_chat::messages::Body;
 use rustchat_client_core::{Client, ClientEvent, Connection, StartOptions};
 use rustchat_net::security::Security;
+use rustchat_wire::message::{Reply, Request};
 use tempfile::NamedTempFile;
 use tokio::sync::mpsc::Receiver;
 
@@ -61,6 +62,14 @@ impl Clock {
             cluster.status_of(1).filter(|own| own.applied > before)
         });
         cluster.same_state();
+    }
+}
+
+/// The time of the last applied entry. Unlike a login, this question adds no entry.
+fn log_time_ms(session: &mut Raw) -> u64 {
+    match session.ask(&Request::WatchPeople { since_ms: 0 }) {
+        Ok(Reply::People { complete_ms: Some(time_ms), .. }) => time_ms,
+        other => panic!("{other:?} instead of the directory"),
     }
 }
 
@@ -287,7 +296,17 @@ fn reading_ends_a_day_after_the_last_leader_but_not_after_an_idle_day() {
     let clock = Clock::new();
     let mut cluster = clock.setup().start(3);
     let (_, bob) = talk(&cluster);
+    cluster.newest_format();
+    let mut carol = Raw::connect(cluster.address(1), DeviceId([1; 16]));
+    carol.register("carol", "the password of carol");
+    carol.resume(vec![]);
+    let later_ms = log_time_ms(&mut carol) + 29 * 3_600_000;
     clock.pass_idle_hours(&cluster, 30);
+    // An entry still gets the old time if its follower trusts the clocks before the leader does.
+    wait_until(SOON, "the log has the new time", || {
+        (log_time_ms(&mut carol) > later_ms).then_some(())
+    });
+    drop(carol);
     leave_only_server_1(&mut cluster);
     cluster.signal(1, "TERM");
     cluster.node(1).ended(SOON);

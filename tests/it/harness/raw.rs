@@ -250,7 +250,7 @@ impl Raw {
         }
     }
 
-    /// Sends a request about a file, and returns its answer.
+    /// Sends a request that clients before version 0.3.0 lack, and returns its answer.
     pub fn ask(&mut self, request: &Request) -> Result<Reply, Refusal> {
         self.send(request);
         loop {
