@@ -22,15 +22,20 @@ pub(crate) struct MemoryFile {
 }
 
 impl MemoryFile {
-    /// Opens the file in a user's directory and reads it. A damaged file counts as empty.
-    pub(crate) fn open(user_dir: &Path) -> (Self, Memory) {
+    fn new(user_dir: &Path) -> Self {
         let path = user_dir.join("screen.json");
         let blobs = user_dir.join("attachments");
-        let mut synced = read(&path);
+        Self { path, blobs, synced: Memory::default(), lacks_blobs: false }
+    }
+
+    /// Opens the file in a user's directory and reads it. A damaged file counts as empty.
+    pub(crate) fn open(user_dir: &Path) -> (Self, Memory) {
+        let file = Self::new(user_dir);
+        let mut synced = read(&file.path);
         for blob in synced.blobs() {
-            blob.data = fs::read(path_of(&blobs, blob)).unwrap_or_default().into();
+            blob.data = fs::read(path_of(&file.blobs, blob)).unwrap_or_default().into();
         }
-        (Self { path, blobs, synced: synced.clone(), lacks_blobs: false }, synced)
+        (Self { synced: synced.clone(), ..file }, synced)
     }
 
     /// Writes this process's changes, and keeps those that other windows made in the meantime.
@@ -105,7 +110,7 @@ impl MemoryFile {
 /// # Errors
 /// The file cannot be written.
 pub fn erase_texts(user_dir: &Path, with_drafts: bool) -> io::Result<bool> {
-    let (file, _) = MemoryFile::open(user_dir);
+    let file = MemoryFile::new(user_dir);
     if !file.path.exists() {
         return Ok(false);
     }
