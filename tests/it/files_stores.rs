@@ -70,7 +70,8 @@ pub(crate) fn send(
     let mut offset = 0;
     wait_until(SOON, "the upload is complete", || {
         let data = data.slice(offset as usize..);
-        let part = UploadPart { request: 1, id, to, info: info.clone(), offset, data };
+        let part =
+            UploadPart { request: 1, id, to, info: info.clone(), offset, data, pipelined: false };
         match raw.ask(&Request::Upload(part)).unwrap() {
             Reply::Uploaded { stored, .. } => offset = stored,
             Reply::UploadRefused { refusal: FileRefusal::Other(Refusal::Overloaded), .. } => {}

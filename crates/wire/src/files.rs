@@ -17,15 +17,17 @@ pub struct UploadPart {
     pub to: Target,
     pub info: FileInfo,
     pub offset: u64,
-    /// Whole chunks, or the rest of the file; at most `limits::FILE_PART`.
+    /// At most `limits::FILE_PART`. Unless pipelined, whole chunks or the rest of the file.
     pub data: Bytes,
+    /// The part follows the previous one, and only the file's last one waits for its commit.
+    pub pipelined: bool,
 }
 
 /// Requested bytes of a message's file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileRange {
     pub message: MessageId,
-    /// A multiple of `limits::FILE_CHUNK`.
+    /// A multiple of `limits::FILE_CHUNK`, unless the server has `FILE_PIECES`.
     pub offset: u64,
     /// 0: only the description. At most `limits::FILE_PART` are returned.
     pub length: u32,
@@ -50,7 +52,7 @@ pub struct GuestFileRange {
 pub struct FilePart {
     /// `None` if the message has no file, or no longer.
     pub info: Option<FileInfo>,
-    /// Whole chunks, or the rest of the file; may be fewer than requested.
+    /// May be fewer bytes than requested.
     pub data: Bytes,
 }
 
@@ -66,6 +68,7 @@ conversion!(struct UploadPart = pb::Upload {
     info: required("file"),
     offset,
     data,
+    pipelined,
 });
 conversion!(struct FileRange = pb::FileRange { message: required("message id"), offset, length });
 conversion!(struct GuestFileRange = pb::GuestFileRange {

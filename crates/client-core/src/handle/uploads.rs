@@ -126,7 +126,15 @@ async fn send_parts(questions: &QuestionSender, due: &DueUpload) -> Result<(), F
         let info = file.info.clone();
         let has_data = !data.is_empty();
         // The session numbers the request when it sends it.
-        let part = UploadPart { request: 0, id: file.upload, to: *to, info, offset, data };
+        let part = UploadPart {
+            request: 0,
+            id: file.upload,
+            to: *to,
+            info,
+            offset,
+            data,
+            pipelined: false,
+        };
         let sent_at = Instant::now();
         let (answer, ahead) = futures::join!(
             questions.ask(Question::Upload(Box::new(part))),

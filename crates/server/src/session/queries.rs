@@ -156,7 +156,7 @@ pub(crate) async fn answer(queries: Arc<Queries>, peer: IpAddr, query: Query) ->
 }
 
 async fn upload(queries: &Queries, user: UserId, by: SessionRef, part: UploadPart) -> QueryResult {
-    let UploadPart { request, id, to, info, offset, data } = part;
+    let UploadPart { request, id, to, info, offset, data, .. } = part;
     let answer = match queries.uploads.put(user, Upload { by, id, to, info }, offset, data).await {
         Ok(stored) => Reply::Uploaded { request, stored },
         Err(refusal) => Reply::UploadRefused { request, refusal },

@@ -45,5 +45,7 @@ bitflags::bitflags! {
         const FILES = 1024;
         /// It names the URLs of the page, and accepts device links.
         const WEB = 2048;
+        /// Parts of files may be smaller than a chunk, and those of an upload may be pipelined.
+        const FILE_PIECES = 4096;
     }
 }

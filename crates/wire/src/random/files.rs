@@ -81,6 +81,7 @@ pub(super) fn request(rng: &mut StdRng) -> Request {
             info: info(rng),
             offset: rng.random(),
             data: blob(rng, 200),
+            pipelined: rng.random(),
         }),
     }
 }
