@@ -54,6 +54,7 @@ struct WebGateway {
 struct Upgrade {
     connection: OnUpgrade,
     client: SocketAddr,
+    early_hello: Vec<u8>,
     /// Behind a proxy: the slot of the client's own address.
     permit: Option<LoginPermit>,
 }
@@ -109,7 +110,8 @@ impl WebGateway {
             permits.before_login = upgrade.permit;
         }
         let connection = TokioIo::new(upgrade.connection.await.map_err(io::Error::other)?);
-        socket::serve(Arc::clone(&self.chat), connection, upgrade.client, permits).await
+        let chat = Arc::clone(&self.chat);
+        socket::serve(chat, connection, upgrade.early_hello, upgrade.client, permits).await
     }
 
     /// Answers requests until the connection ends, stays idle or becomes a WebSocket.
@@ -157,6 +159,9 @@ impl WebGateway {
             tracing::debug!(%peer, origin = ?request.headers().get(ORIGIN), "{text}");
             return refusal(StatusCode::FORBIDDEN, text);
         }
+        let Ok(early_hello) = socket::early_hello(request.uri().query()) else {
+            return refusal(StatusCode::BAD_REQUEST, "Write hello in base64url without padding.");
+        };
         let address = proxies::client(&self.config.proxies, peer.ip(), request.headers());
         let mut permit = None;
         if address != peer.ip() {
@@ -166,7 +171,8 @@ impl WebGateway {
             }
         }
         let client = SocketAddr::new(address, peer.port());
-        *granted = Some(Upgrade { connection: hyper::upgrade::on(request), client, permit });
+        let connection = hyper::upgrade::on(request);
+        *granted = Some(Upgrade { connection, client, early_hello, permit });
         response
     }
 
