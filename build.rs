@@ -1,5 +1,5 @@
 //! Writes the descriptors of `proto/`, which `rustchat proto` gives to programs in other languages,
-//! and what `src/page.rs` embeds: the list of the page's files, and the protocol as JavaScript.
+//! and what `src/page` embeds: the list of the page's files, and the protocol as JavaScript.
 
 use prost_types::field_descriptor_proto::{Label, Type};
 use prost_types::{DescriptorProto, FieldDescriptorProto, FileDescriptorSet};

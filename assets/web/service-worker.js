@@ -13,7 +13,7 @@ async function fetched(path) {
   // One name may lead to servers of two versions. Only the document has the same path in both.
   const isThisVersion = path !== "/" || (await response.clone().text()).includes(BUILD);
   if (!response.ok || !isThisVersion) throw new Error(`${path} is not of the version ${BUILD}`);
-  // Reading it frees the connection, of which a browser has only six.
+  // Reading it frees the connection for the next file.
   return { path, response: new Response(await response.blob(), response) };
 }
 
@@ -22,7 +22,9 @@ async function install() {
   const releases = (await caches.keys()).map((name) => parseInt(name));
   if (releases.some((release) => release > parseInt(BUILD)))
     throw new Error("a newer version is installed");
-  const files = await Promise.all(PATHS.map(fetched));
+  // One at a time, to leave room for texts. Scripts that the page has loaded are in the HTTP cache.
+  const files = [];
+  for (const path of PATHS) files.push(await fetched(path));
   const cache = await caches.open(BUILD);
   await Promise.all(files.map(({ path, response }) => cache.put(path, response)));
 }

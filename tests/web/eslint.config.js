@@ -19,6 +19,19 @@ export default [
       ],
     },
   },
+  // The program makes each module a function within a script that has another address.
+  {
+    files: ["assets/web/app/**"],
+    ignores: ["assets/web/app/parts.js"],
+    rules: {
+      "no-restricted-syntax": [
+        "error",
+        { selector: "ImportExpression", message: "Load code later through parts.js." },
+        { selector: "NewExpression MetaProperty", message: "A module has no address of its own." },
+        { selector: "AwaitExpression:not(:function *)", message: "Await only within a function." },
+      ],
+    },
+  },
   { files: ["assets/web/service-worker.js"], languageOptions: { globals: globals.serviceworker } },
   // Tests also have functions that run in the page.
   {

@@ -56,9 +56,7 @@ for (const isPrivate of IS_WEBKIT ? [false, true] : [true]) {
     await becomes(() => alice.page.$eval(".picture img", (image) => image.naturalWidth), 480);
 
     // Until the reload, uploads get no answer.
-    await alice.page.evaluate(async () => {
-      const base = document.querySelector("script[type=module]").src;
-      const { Requests } = await import(new URL("client/requests.js", base));
+    await alice.evaluateWith(["client/requests.js"], ({ Requests }) => {
       const { ask } = Requests.prototype;
       Requests.prototype.ask = function (frame, onPart) {
         return frame.upload ? new Promise(() => {}) : ask.call(this, frame, onPart);

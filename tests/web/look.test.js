@@ -2,13 +2,10 @@
 // RUSTCHAT_TEST_SCREENSHOTS=DIR saves a picture of each screen.
 
 import assert from "node:assert/strict";
-import fs from "node:fs";
-import http from "node:http";
-import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import axe from "axe-core";
 import { DESKTOP, IS_CHROMIUM, ONLY_CHROMIUM, PHONE, Tab, profile } from "./support/browser.js";
-import { Cluster, ONLY_EMBEDDED, passwordOf } from "./support/cluster.js";
+import { Cluster, passwordOf } from "./support/cluster.js";
 import { incident } from "./support/incident.js";
 import { becomes, numbered } from "./support/wait.js";
 
@@ -123,29 +120,6 @@ test("the page can be installed as an app", ONLY_CHROMIUM, async (t) => {
   const control = await tab.page.createCDPSession();
   assert.deepEqual((await control.send("Page.getAppManifest")).errors, []);
   assert.deepEqual((await control.send("Page.getInstallabilityErrors")).installabilityErrors, []);
-});
-
-test("a first visit takes at most 170 KB", ONLY_EMBEDDED, async (t) => {
-  const cluster = await Cluster.start(t, { size: 1 });
-  const worker = await (await fetch(`${cluster.url(1)}/service-worker.js`)).text();
-  const paths = /const PATHS = "([^"]*)"/.exec(worker)[1].split(" ");
-  const sources = fs.readdirSync(new URL("../../assets/web", import.meta.url), { recursive: true });
-  assert(
-    paths.length > sources.filter((name) => name.includes(".")).length,
-    "all files, and the generated one",
-  );
-  let bytes = 0;
-  // The service worker fetches the files again that have no version in their path.
-  for (const path of [...paths, ...paths.filter((path) => !/^\/\d/.test(path))]) {
-    const headers = { "accept-encoding": "gzip" };
-    const response = await new Promise((resolve) =>
-      http.get(cluster.url(1) + path, { headers }, resolve),
-    );
-    assert.equal(response.statusCode, 200, path);
-    bytes += response.rawHeaders.join("\r\n").length + (await buffer(response)).length;
-  }
-  t.diagnostic(`${bytes} bytes in ${paths.length} files, with their headers`);
-  assert(bytes <= 170_000, `${bytes} bytes`);
 });
 
 test("a room with 100,000 messages opens with one page, and scrolling keeps few nodes", async (t) => {

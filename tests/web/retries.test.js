@@ -15,7 +15,7 @@ test("a module, a style and the offline copy are fetched again after failures", 
   const server = serveTree(new URL(cluster.url(1)));
   const [serve] = server.listeners("request");
   // Each request fails after the one before it has.
-  const failures = [/dom\.js$/, /^\/$/, /layout\.css$/, /service-worker\.js$/, /dom\.js$/];
+  const failures = [/dom\.js$/, /^\/$/, /styles\.css$/, /service-worker\.js$/, /dom\.js$/];
   server.removeAllListeners("request").on("request", (request, response) => {
     if (!failures[0]?.test(request.url)) return serve(request, response);
     failures.shift();
@@ -31,7 +31,7 @@ test("a module, a style and the offline copy are fetched again after failures", 
   await tab.installed();
   assert.deepEqual(failures, []);
   await becomes(
-    () => tab.page.$eval("link[href$='layout.css']", (link) => link.sheet.cssRules.length > 0),
+    () => tab.page.$eval("link[href$='styles.css']", (link) => link.sheet.cssRules.length > 0),
     true,
   );
 });
@@ -41,11 +41,8 @@ test("a login and a picture outlast a busy server", async (t) => {
   const tab = await Tab.open(t, await profile(t), cluster.url(1));
   fs.writeFileSync(cluster.file("chart.png"), await chart(tab));
   await cluster.send("bob", "#ops", [], "--file", "chart.png");
-  await tab.page.evaluate(async () => {
-    const base = document.querySelector("script[type=module]").src;
-    const { SentAway, Session } = await import(new URL("client/session.js", base));
-    const { Requests } = await import(new URL("client/requests.js", base));
-    const { Code, Refusal } = await import(new URL("protocol/codes.js", base));
+  const modules = ["client/session.js", "client/requests.js", "protocol/codes.js"];
+  await tab.evaluateWith(modules, ({ SentAway, Session, Requests, Code, Refusal }) => {
     const { logIn } = Session.prototype;
     const waits = [4500, 4500];
     Session.prototype.logIn = function (credentials) {

@@ -20,20 +20,56 @@ test("the copy of generated.js is the program's", ONLY_EMBEDDED, async (t) => {
   );
 });
 
-test("the program serves each module's tokens on their lines", ONLY_EMBEDDED, async (t) => {
+/** @param {string} code */
+function parse(code) {
+  const linter = new Linter();
+  assert.deepEqual(linter.verify(code, {}, { allowInlineConfig: false }), []);
+  return linter.getSourceCode();
+}
+
+/** The tokens of these statements, each with its distance from the line `top`. */
+const tokensOf = (code, statements, top) =>
+  statements
+    .flatMap((statement) => code.getTokens(statement))
+    .map(({ loc, value }) => [loc.start.line - top, value]);
+
+/** The tokens and exports of a module, without its imports. */
+function ownPart(source) {
+  const code = parse(source);
+  const statements = code.ast.body
+    .filter((node) => !node.source && node.declaration !== null)
+    .map((node) => node.declaration ?? node);
+  const exports = code.ast.body
+    .filter(({ type }) => type.startsWith("Export"))
+    .flatMap(
+      ({ declaration, specifiers }) => declaration?.declarations ?? declaration ?? specifiers,
+    )
+    .map(({ id, exported }) => (id ?? exported).name);
+  return { tokens: tokensOf(code, statements, 0), exports };
+}
+
+/** The same for each module in a script of the program, after its path. */
+function modulesIn(script) {
+  const code = parse(script);
+  const definitions = code.ast.body.flatMap(({ expression }) => expression ?? []);
+  return definitions.map(({ left, right, loc: { start } }) => {
+    const statements = right.callee.body.body.filter(({ loc }) => loc.start.line > start.line);
+    const exports = statements.pop().argument.properties.map(({ key }) => key.name);
+    return [left.property.value, { tokens: tokensOf(code, statements, start.line), exports }];
+  });
+}
+
+test("the offline copy has each module's tokens and exports", ONLY_EMBEDDED, async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
-  const served = async (path) => (await fetch(`${cluster.url(1)}/${path}`)).text();
-  const tokens = (code) => {
-    const linter = new Linter();
-    assert.deepEqual(linter.verify(code, {}, { allowInlineConfig: false }), []);
-    return linter.getSourceCode().ast.tokens.map((token) => [token.loc.start.line, token.value]);
-  };
-  const [, build] = /"\/([^/"]+)\/main\.js"/.exec(await served(""));
+  const served = async (path) => (await fetch(cluster.url(1) + path)).text();
+  const paths = (await served("/service-worker.js")).match(/\/\d+-\w+\/[\w-]+\.js/g);
+  const modules = new Map((await Promise.all(paths.map(served))).flatMap(modulesIn));
   const root = new URL("../../assets/web/app/", import.meta.url);
   for (const name of fs.readdirSync(root, { recursive: true })) {
     if (!name.endsWith(".js")) continue;
     const source = fs.readFileSync(new URL(name, root), "utf8");
-    assert.deepEqual(tokens(await served(`${build}/${name}`)), tokens(source), name);
+    // A module that has only types is not served.
+    assert.deepEqual(modules.get(name) ?? ownPart(""), ownPart(source), name);
   }
 });
 

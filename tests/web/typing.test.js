@@ -37,9 +37,7 @@ const AREAS = ["nav", "header, .pin", ".rows", ".actions", ".composer, .closed"]
 const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name^=rename], [name=attach], [name=file], [name=Save], .offer *`;
 
 /** Runs in the page: records the frames that would change something in the cluster. */
-async function recordChanges() {
-  const base = document.querySelector("script[type=module]").src;
-  const { prototype } = (await import(new URL("protocol/connection.js", base))).Connection;
+function recordChanges({ Connection: { prototype } }) {
   const { send } = prototype;
   const numbers = new Set();
   window.changes = [];
@@ -137,7 +135,7 @@ async function furnish(t, viewport) {
   await alice.say("failover done");
   await becomes(() => alice.count(".pin button, .picture img"), 2);
   await settled(alice);
-  await alice.page.evaluate(recordChanges);
+  await alice.evaluateWith(["protocol/connection.js"], recordChanges);
   return { cluster, alice };
 }
 

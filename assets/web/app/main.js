@@ -1,32 +1,40 @@
 // Starts the page, and draws it whenever the chat has changed.
 //
-// protocol → client → model → ui; text and files are beside them.
+// protocol → client → model → ui; text and files are beside them. All that this module imports
+// delays the login form, so the rest comes through parts.js.
 
+import { pause } from "./client/time.js";
 import { Chat } from "./model/chat.js";
+import { chatPart, rarePart } from "./parts.js";
 import { explain } from "./protocol/codes.js";
 import { closeDialogs, drawDialogs } from "./ui/dialogs/dialog.js";
 import { arrange, fill, h } from "./ui/dom.js";
+import { drawLoading } from "./ui/loading.js";
 import { LoginView } from "./ui/login-view.js";
 import { Navigation, fragment } from "./ui/navigation.js";
 import { announcements, warn, warnings } from "./ui/notices.js";
-import { Notifications } from "./ui/notifications.js";
-import { Shell } from "./ui/shell.js";
-import { Banner } from "./ui/status.js";
 import { button } from "./ui/widgets.js";
 import { Upgrades } from "./upgrades.js";
 
+/** @import { Banner, Notifications, Shell } from "./chat-part.js" */
+
 /** A hidden tab gets no animation frames, but must update its title. */
 const HIDDEN_DRAW_MS = 250;
+/** Each step towards the offline copy waits at most this long for more urgent transfers. */
+const YIELD_MS = 10_000;
 
 const root = h("div", { class: "root" });
+const loading = h("div", { class: "empty loading" });
 const chat = new Chat();
 const upgrades = new Upgrades();
 const navigation = new Navigation(chat);
-const notifications = new Notifications(chat);
-const banner = new Banner(chat);
 const login = new LoginView(chat);
 /** @type {Shell | undefined} */
 let shell;
+/** @type {Banner | undefined} */
+let banner;
+/** @type {Notifications | undefined} */
+let notifications;
 /** @type {"login" | "chat" | "stopped" | undefined} */
 let screen;
 let isDrawDue = false;
@@ -34,6 +42,10 @@ let isDrawDue = false;
 let isRestarting = false;
 /** @type {string | undefined} */
 let lastServer;
+let hasUpgrade = false;
+/** The service worker would fetch no script that the page is still loading. */
+let mayInstall = false;
+let onLineFree = () => {};
 
 const hasLink = () => fragment().has("invite") || fragment().has("device");
 
@@ -55,36 +67,73 @@ function dropLink() {
   history.replaceState(null, "", "/");
 }
 
+function restart() {
+  isRestarting = true;
+  upgrades.reload();
+}
+
+function drawLogin() {
+  if (screen !== "login") {
+    closeDialogs();
+    shell?.clear();
+    void login.begin();
+  }
+  screen = "login";
+  arrange(root, [login.element]);
+  login.draw();
+}
+
+/** @param {import("./model/model.js").Model} model */
+function drawChat(model) {
+  dropLink();
+  const views = chatPart.exports;
+  if (!views) {
+    if (screen === "login" && !chatPart.problem) return login.draw();
+    arrange(root, [loading]);
+    return drawLoading(loading, chatPart);
+  }
+  if (screen === "login") {
+    login.end();
+    // Browsers may otherwise delete the data of a page that is rarely used.
+    void navigator.storage?.persist();
+  }
+  screen = "chat";
+  notifications ??= new views.Notifications(chat);
+  banner ??= new views.Banner(chat);
+  shell ??= new views.Shell(chat, navigation);
+  arrange(root, [banner.element, shell.element]);
+  if (hasUpgrade) banner.upgrade = restart;
+  banner.draw();
+  shell.draw(model);
+}
+
+/** Whether the user waits neither for a login nor for the messages of a conversation. */
+function isLineFree() {
+  const { status, open } = chat;
+  if (!chatPart.exports) return false;
+  if (status.phase === "logged-out") return true;
+  return status.server !== undefined && (open?.timeline?.isLoaded ?? true);
+}
+
+/** Each new connection may be the result of an upgrade. */
+function checkVersion() {
+  const url = chat.status.server?.url;
+  if (url && url !== lastServer) {
+    if (!mayInstall || !isLineFree()) return;
+    void upgrades.check();
+  }
+  lastServer = url;
+}
+
 function draw() {
   if (!isDrawDue || screen === "stopped") return;
   isDrawDue = false;
-  const { model, status } = chat;
-  if (model) {
-    dropLink();
-    if (screen === "login") {
-      login.end();
-      // Browsers may otherwise delete the data of a page that is rarely used.
-      void navigator.storage?.persist();
-    }
-    screen = "chat";
-    shell ??= new Shell(chat, navigation);
-    arrange(root, [banner.element, shell.element]);
-    banner.draw();
-    shell.draw(model);
-  } else {
-    if (screen !== "login") {
-      closeDialogs();
-      shell?.clear();
-      void login.begin();
-    }
-    screen = "login";
-    arrange(root, [login.element]);
-    login.draw();
-  }
+  if (chat.model) drawChat(chat.model);
+  else drawLogin();
   drawDialogs();
-  notifications.draw();
-  if (status.server && status.server.url !== lastServer) void upgrades.check();
-  lastServer = status.server?.url;
+  notifications?.draw();
+  if (isLineFree()) onLineFree();
+  checkVersion();
 }
 
 /** @param {BeforeUnloadEvent} event */
@@ -103,6 +152,20 @@ function scheduleDraw() {
   setTimeout(draw, HIDDEN_DRAW_MS);
 }
 
+/** Loads all parts before they are used, since their server may be dead or upgraded by then. */
+async function loadRest() {
+  void chatPart.load();
+  if (navigator.serviceWorker?.controller) {
+    void rarePart.load();
+  } else {
+    const lineFree = new Promise((resolve) => (onLineFree = () => resolve(undefined)));
+    await Promise.race([lineFree, pause(YIELD_MS)]);
+    await Promise.race([rarePart.load(), pause(YIELD_MS)]);
+  }
+  await upgrades.check();
+  mayInstall = true;
+}
+
 async function start() {
   if (!navigator.locks || !AbortSignal.any) {
     return stop(
@@ -110,9 +173,8 @@ async function start() {
       "It needs an address with https, and Chrome 116, Firefox 124, Safari 17.4 or later.",
     );
   }
-  void upgrades.check();
   chat.onWarning = warn;
-  chat.onNews = (conversation, message) => notifications.onNews(conversation, message);
+  chat.onNews = (conversation, message) => notifications?.onNews(conversation, message);
   chat.client.onForgotten = () => {
     screen = "stopped";
     location.replace("/");
@@ -120,14 +182,13 @@ async function start() {
   chat.client.onOutdated = () =>
     stop("A newer version is open in another tab", "Your drafts and unsent messages are kept.");
   upgrades.onReady = () => {
-    banner.upgrade = () => {
-      isRestarting = true;
-      upgrades.reload();
-    };
+    hasUpgrade = true;
     scheduleDraw();
   };
-  await chat.start();
+  await chat.start().finally(() => void loadRest());
   chat.onChange = scheduleDraw;
+  chatPart.onChange = scheduleDraw;
+  rarePart.onChange = scheduleDraw;
   addEventListener("beforeunload", askIfUnsent);
   addEventListener("focus", scheduleDraw);
   document.addEventListener("visibilitychange", scheduleDraw);

@@ -202,7 +202,10 @@ impl Effective {
         }
         let urls = web_urls.value.clone();
         let proxies = web_proxies.value.clone();
-        Ok(Some(WebConfig { listen, urls, proxies, certificate, page: page::page(release) }))
+        let page = page::page(release).map_err(|error| {
+            web.origin.error(format!("this program was built with a faulty page: {error}"))
+        })?;
+        Ok(Some(WebConfig { listen, urls, proxies, certificate, page }))
     }
 
     /// All settings on one line, for the log.

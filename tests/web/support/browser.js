@@ -84,6 +84,17 @@ export async function profile(t, options) {
   return context;
 }
 
+/**
+ * Runs in the page. The program joins the modules; in the working tree and in 0.3.0 each is a file.
+ * @param {string[]} modules
+ */
+async function exportsOf(modules) {
+  const main = document.querySelector("script[type=module]").src;
+  const { $modules } = await import(main);
+  const all = modules.map((name) => $modules?.[name] ?? import(new URL(name, main)));
+  return Object.assign({}, ...(await Promise.all(all)));
+}
+
 export class Tab {
   /** Uncaught errors, which fail the test. */
   errors = [];
@@ -143,13 +154,18 @@ export class Tab {
 
   /** Calls a function that one of the page's modules exports. Bigints return as strings. */
   call(module, name, ...values) {
-    const run = async (module, name, values) => {
-      const base = document.querySelector("script[type=module]").src;
-      const result = await (await import(new URL(module, base)))[name](...values);
+    const run = async (exports, name, values) => {
+      const result = await exports[name](...values);
       const replace = (_, value) => (typeof value === "bigint" ? String(value) : value);
       return JSON.parse(JSON.stringify(result ?? null, replace));
     };
-    return this.page.evaluate(run, module, name, values);
+    return this.evaluateWith([module], run, name, values);
+  }
+
+  /** Runs a function in the page. Its first argument has all exports of these modules. */
+  evaluateWith(modules, run, ...values) {
+    const code = `return (${exportsOf})(modules).then((all) => (${run})(all, ...values));`;
+    return this.page.evaluate(new Function("modules", "values", code), modules, values);
   }
 
   /** Clicks the control with this name; in the topmost dialog, if one is open. */

@@ -1,5 +1,5 @@
-// Serves the page from the working tree, assembled as in src/page.rs. The WebSocket, the content
-// security policy and the number of the release come from a real server.
+// Serves the page from the working tree, as src/page does, but each module and style as it is. The
+// WebSocket, the content security policy and the number of the release come from a real server.
 
 import { createHash } from "node:crypto";
 import fs from "node:fs";

@@ -3,9 +3,7 @@
 import { userKey } from "../protocol/bytes.js";
 import { Kind, Role } from "../protocol/codes.js";
 import { Composer } from "./composer.js";
-import { showPins } from "./dialogs/pins.js";
-import { showRoom } from "./dialogs/room.js";
-import { showSearch } from "./dialogs/search.js";
+import { openRare } from "./dialogs/rare.js";
 import { h, isComposing, spoken, update } from "./dom.js";
 import { attempt } from "./notices.js";
 import { excerpt } from "./text.js";
@@ -134,7 +132,7 @@ export class ConversationView {
       () => {
         const back = iconButton("back", "All conversations", () => this.#navigation.close());
         back.classList.toggle("has-news", elsewhere);
-        const search = () => showSearch(chat, this.#navigation);
+        const search = () => openRare((rare) => rare.showSearch(chat, this.#navigation));
         return [
           back,
           other && avatar(title, isOnline),
@@ -154,14 +152,14 @@ export class ConversationView {
             iconButton(
               "pin",
               "Pinned messages",
-              () => showPins(chat, conversation, this.#navigation),
+              () => openRare((rare) => rare.showPins(chat, conversation, this.#navigation)),
               String(pins),
             ),
           room &&
             iconButton(
               "people",
               "Members and settings",
-              () => showRoom(chat, conversation, this.#navigation),
+              () => openRare((rare) => rare.showRoom(chat, conversation, this.#navigation)),
               room.members.toLocaleString(),
             ),
           iconButton("search", "Search", search),

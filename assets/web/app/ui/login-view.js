@@ -3,8 +3,8 @@
 import { countUnfinished } from "../client/login.js";
 import * as storage from "../client/storage.js";
 import { Code, explain } from "../protocol/codes.js";
-import { confirmLogout, unfinishedInWords } from "./dialogs/account.js";
 import { closeDialogs, confirm } from "./dialogs/dialog.js";
+import { confirmLogout, unfinishedInWords } from "./dialogs/logout.js";
 import { h, update } from "./dom.js";
 import { fragment } from "./navigation.js";
 import { NewPassword } from "./new-password.js";

@@ -3,7 +3,7 @@
 import { watchAttention } from "./attention.js";
 import { ConversationView } from "./conversation-view.js";
 import { closeDialogs } from "./dialogs/dialog.js";
-import { showSearch } from "./dialogs/search.js";
+import { openRare } from "./dialogs/rare.js";
 import { showSwitcher } from "./dialogs/switcher.js";
 import { arrange, h, openDialogs, update } from "./dom.js";
 import { warn } from "./notices.js";
@@ -138,7 +138,8 @@ export class Shell {
     const command = event.ctrlKey || event.metaKey ? event.key.toLowerCase() : "";
     const step = event.altKey ? { ArrowUp: -1, ArrowDown: 1 }[event.key] : undefined;
     if (command === "k") showSwitcher(this.#chat, this.#navigation);
-    else if (command === "f" && event.shiftKey) showSearch(this.#chat, this.#navigation);
+    else if (command === "f" && event.shiftKey)
+      openRare((rare) => rare.showSearch(this.#chat, this.#navigation));
     else if (step) this.#move(model, step, event.shiftKey);
     else return;
     event.preventDefault();

@@ -2,7 +2,7 @@
 
 import { userKey } from "../protocol/bytes.js";
 import { Notify } from "../protocol/codes.js";
-import { showAccount } from "./dialogs/account.js";
+import { openRare } from "./dialogs/rare.js";
 import { showSwitcher } from "./dialogs/switcher.js";
 import { IS_APPLE, arrange, h, spoken, update } from "./dom.js";
 import { statusLine } from "./status.js";
@@ -53,7 +53,7 @@ export class Sidebar {
       type: "button",
       class: "account",
       name: "account",
-      click: () => showAccount(chat),
+      click: () => openRare((rare) => rare.showAccount(chat)),
     });
     const shortcut = h("kbd", {}, IS_APPLE ? "⌘ K" : "Ctrl K");
     const click = () => showSwitcher(chat, navigation);

@@ -7,9 +7,7 @@ import { addsMention } from "../../model/untold.js";
 import { explain } from "../../protocol/codes.js";
 import { confirm } from "../dialogs/dialog.js";
 import { showHelp } from "../dialogs/help.js";
-import { showPins } from "../dialogs/pins.js";
-import { showRoom } from "../dialogs/room.js";
-import { showSearch } from "../dialogs/search.js";
+import { openRare } from "../dialogs/rare.js";
 import { showSwitcher } from "../dialogs/switcher.js";
 import { warn } from "../notices.js";
 import { remarksOf } from "./remarks.js";
@@ -164,9 +162,9 @@ export class Submitter {
       close: () => chat.open === this.#here && navigation.close(),
       send: (to, text) => this.#send(draft, to, text),
       showSwitcher: (typed) => showSwitcher(chat, navigation, typed),
-      showSearch: (words) => showSearch(chat, navigation, words),
-      showRoom: (room) => showRoom(chat, room, navigation),
-      showPins: (room) => showPins(chat, room, navigation),
+      showSearch: (words) => openRare((rare) => rare.showSearch(chat, navigation, words)),
+      showRoom: (room) => openRare((rare) => rare.showRoom(chat, room, navigation)),
+      showPins: (room) => openRare((rare) => rare.showPins(chat, room, navigation)),
       showHelp,
     };
   }

@@ -1,16 +1,15 @@
 // The user's account: profile, password, devices, reachable servers, and logout.
 
-import { countUnfinished } from "../../client/login.js";
 import { isReachable } from "../../client/servers.js";
 import * as storage from "../../client/storage.js";
 import { preparedPassword } from "../../text/password.js";
 import { h } from "../dom.js";
 import { ACTION_MODIFIER } from "../message-actions.js";
 import { NewPassword } from "../new-password.js";
-import { attempt } from "../notices.js";
-import { button, counted, field } from "../widgets.js";
+import { button, field } from "../widgets.js";
 import { listDevices } from "./devices.js";
-import { confirm, form, openDialog, openForm, submit } from "./dialog.js";
+import { form, openDialog, openForm, submit } from "./dialog.js";
+import { confirmLogout } from "./logout.js";
 
 /** @import { Chat } from "../../model/chat.js" */
 
@@ -23,37 +22,6 @@ const KEYS = [
   [`${ACTION_MODIFIER} R`, "reply to it; likewise + reacts, E edits, D deletes, P pins, Y copies"],
   ["Esc", "back to the input"],
 ];
-
-/**
- * Empty if there are none.
- * @param {import("../../client/login.js").Unfinished} texts
- */
-export const unfinishedInWords = ({ drafts, unsent }) =>
-  [drafts && counted(drafts, "draft"), unsent && counted(unsent, "unsent message")]
-    .filter(Boolean)
-    .join(" and ");
-
-/** @param {Chat} chat */
-export const confirmLogout = (chat) =>
-  attempt(async () => {
-    const texts = unfinishedInWords(await countUnfinished());
-    const lost = texts && ` That includes ${texts}.`;
-    const canRevoke = chat.troubleSince === undefined || !chat.model;
-    const stays = canRevoke
-      ? ""
-      : " The servers cannot be told now: log this device out from another one later.";
-    if (
-      !(await confirm(
-        "Log out?",
-        `All that this browser has stored is removed.${lost}${stays}`,
-        "Log out",
-      ))
-    )
-      return;
-    const device = chat.model?.device.id;
-    if (device && canRevoke) await chat.client.request({ revoke: { device } });
-    await chat.client.forgetUser();
-  });
 
 /** @param {Chat} chat */
 function changePassword(chat) {

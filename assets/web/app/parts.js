@@ -1,0 +1,67 @@
+// Loads the parts of the page that the login does not need. src/page/mod.rs lists their entries in
+// the same order, and serves each with its modules as one file.
+
+import { backoffMs, pause } from "./client/time.js";
+
+/** A request to a machine without power gets no error, so another one joins it after this time. */
+const STALLED_MS = 30_000;
+const LONGEST_RETRY_MS = 8000;
+const NOT_FOUND = 404;
+
+/** @template T The exports of its entry. */
+export class Part {
+  onChange = () => {};
+  /** @type {T | undefined} */
+  exports;
+  /** With "replaced", the server has another version. @type {"failed" | "replaced" | undefined} */
+  problem;
+  #url;
+  #previous;
+  /** @type {Promise<T> | undefined} */
+  #loaded;
+
+  /**
+   * @param {string} entry
+   * @param {Part<unknown>} [previous] Has modules that this part uses.
+   */
+  constructor(entry, previous) {
+    this.#url = new URL(entry, import.meta.url).href;
+    this.#previous = previous;
+  }
+
+  /** Tries until it succeeds. */
+  load() {
+    return (this.#loaded ??= new Promise((resolve) => void this.#retry(resolve)));
+  }
+
+  /** @param {(exports: T) => void} resolve */
+  async #retry(resolve) {
+    await this.#previous?.load();
+    for (let failures = 0; !this.exports; failures++) {
+      // A browser remembers a failed module by its address.
+      const url = failures === 0 ? this.#url : `${this.#url}?retry=${failures}`;
+      const attempt = import(url).then((/** @type {T} */ exports) => {
+        this.exports = exports;
+        resolve(exports);
+        this.onChange();
+      });
+      await Promise.race([attempt.catch(console.warn), pause(STALLED_MS)]);
+      if (this.exports) return;
+      void this.#findProblem();
+      await pause(backoffMs(failures, LONGEST_RETRY_MS));
+    }
+  }
+
+  /** A failed import does not tell its status. */
+  async #findProblem() {
+    const signal = AbortSignal.timeout(LONGEST_RETRY_MS);
+    const response = await fetch(this.#url, { method: "HEAD", signal }).catch(() => undefined);
+    this.problem = response?.status === NOT_FOUND ? "replaced" : "failed";
+    this.onChange();
+  }
+}
+
+/** @type {Part<typeof import("./chat-part.js")>} */
+export const chatPart = new Part("chat-part.js");
+/** @type {Part<typeof import("./rare-part.js")>} */
+export const rarePart = new Part("rare-part.js", chatPart);

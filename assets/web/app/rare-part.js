@@ -1,0 +1,6 @@
+// The entry of the part that the first room does not need. Views use it through ui/dialogs/rare.js.
+
+export { showAccount } from "./ui/dialogs/account.js";
+export { showPins } from "./ui/dialogs/pins.js";
+export { showRoom } from "./ui/dialogs/room.js";
+export { showSearch } from "./ui/dialogs/search.js";

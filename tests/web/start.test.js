@@ -1,0 +1,114 @@
+// The page arrives in few requests, and copes with parts that come late. These tests run in WebKit
+// on every change, too.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import http from "node:http";
+import path from "node:path";
+import { buffer } from "node:stream/consumers";
+import { test } from "node:test";
+import { Tab, profile } from "./support/browser.js";
+import { Cluster, ONLY_EMBEDDED } from "./support/cluster.js";
+import { serveTree } from "./support/tree-server.js";
+import { becomes } from "./support/wait.js";
+
+const LOGIN_BYTES = 60_000;
+const FIRST_ROOM_BYTES = 150_000;
+/** The page does not wait for these, and browsers fetch them when they like. */
+const DECORATION = /^icon\.|\.webmanifest$/;
+
+/**
+ * Opens the page through a proxy that counts its requests, and the bytes of the answers.
+ * @param {import("node:test").TestContext} t
+ * @param {Record<string, number | Promise<void>>} faults A status or a delay, by a file's name.
+ */
+async function visit(t, faults) {
+  const cluster = await Cluster.start(t, { size: 1 });
+  await cluster.send("bob", "#ops", ["the disk is full"]);
+  const traffic = { names: [], bytes: 0 };
+  const proxy = serveTree(new URL(cluster.url(1))).removeAllListeners("request");
+  proxy.on("request", async ({ url, method }, response) => {
+    const name = path.basename(url.split("?")[0]) || "/";
+    const status = await faults[name];
+    if (status) return response.writeHead(status).end();
+    const options = { method, headers: { "accept-encoding": "gzip" } };
+    try {
+      const [answer] = await once(http.get(cluster.url(1) + url, options), "response");
+      const body = await buffer(answer);
+      if (!DECORATION.test(name)) traffic.names.push(name);
+      traffic.bytes += answer.rawHeaders.join("\r\n").length + body.length;
+      response.writeHead(answer.statusCode, answer.headers).end(body);
+    } catch {
+      response.destroy();
+    }
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  t.after(() => proxy.close().closeAllConnections());
+  const tab = await Tab.open(t, await profile(t), "about:blank");
+  // A delayed script may delay the event that `goto` waits for.
+  const url = `http://127.0.0.1:${proxy.address().port}`;
+  await tab.page.evaluate((url) => void setTimeout(() => location.assign(url)), url);
+  await becomes(() => tab.text("h1"), "Log in");
+  return { cluster, tab, traffic };
+}
+
+test("the login takes three requests, and the first room 150 KB", ONLY_EMBEDDED, async (t) => {
+  const gates = new EventTarget();
+  const gate = async (name) => void (await once(gates, name));
+  const faults = { "chat-part.js": gate("chat"), "rare-part.js": gate("rest") };
+  faults["service-worker.js"] = faults["rare-part.js"];
+  const { cluster, tab, traffic } = await visit(t, faults);
+  assert.deepEqual(traffic.names.toSorted(), ["/", "main.js", "styles.css"]);
+  t.diagnostic(`${traffic.bytes} bytes until the login form`);
+  assert(traffic.bytes <= LOGIN_BYTES);
+
+  await tab.logIn("bob");
+  gates.dispatchEvent(new Event("chat"));
+  await becomes(() => tab.messages(), ["the disk is full"]);
+  assert.deepEqual(traffic.names.slice(3), ["chat-part.js"]);
+  t.diagnostic(`${traffic.bytes} bytes until the first room`);
+  assert(traffic.bytes <= FIRST_ROOM_BYTES);
+
+  gates.dispatchEvent(new Event("rest"));
+  await tab.installed();
+  t.diagnostic(`${traffic.bytes} bytes with the offline copy`);
+  const versioned = traffic.names.filter((name) => !["/", "service-worker.js"].includes(name));
+  assert.deepEqual(versioned, [...new Set(versioned)], "a file was fetched twice");
+
+  await cluster.kill(1);
+  await tab.page.reload();
+  await tab.press("search");
+  await tab.page.waitForSelector("input[name=search]");
+});
+
+test("parts that fail are tried again, and a late dialog gets the keys that were typed", async (t) => {
+  const faults = { "chat-part.js": 503, "rare-part.js": 503 };
+  const { cluster, tab } = await visit(t, faults);
+  await tab.logIn("bob");
+  await becomes(() => tab.text(".loading"), /Trying again/);
+  delete faults["chat-part.js"];
+  await becomes(() => tab.messages(), ["the disk is full"]);
+
+  await tab.keys("Control-Shift-F", "x", "Enter", "Escape");
+  await becomes(() => tab.count("dialog"), 0);
+  await tab.keys("Control-Shift-F", ..."disk", "Enter");
+  await becomes(() => tab.text("dialog"), /Trying again/);
+  delete faults["rare-part.js"];
+  await becomes(() => tab.text("mark"), "disk");
+  assert.equal(await tab.count("dialog"), 1);
+  assert.equal(await tab.input(), "");
+  assert.deepEqual(await cluster.storedTexts("bob"), ["the disk is full"]);
+});
+
+test("a part that an upgrade has removed leads to a reload, which keeps the draft", async (t) => {
+  const faults = { "rare-part.js": 404 };
+  const { tab } = await visit(t, faults);
+  await tab.logIn("bob");
+  await tab.writeDraft("half a sentence");
+  await tab.press("search");
+  await Promise.all([tab.page.waitForNavigation(), tab.press("Reload")]);
+  delete faults["rare-part.js"];
+  await becomes(() => tab.input(), "half a sentence");
+  await tab.press("search");
+  await tab.page.waitForSelector("input[name=search]");
+});
