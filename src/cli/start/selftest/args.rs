@@ -6,9 +6,6 @@ use rustchat_chat::text::units::duration;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// The limit for a sync and for a round trip: a tenth of the shortest election timeout.
-const MAX_P99: &str = "75ms";
-
 #[derive(Clone, Debug, Subcommand)]
 pub enum SelftestCommand {
     /// Write and sync a temporary file as a server writes its log; exit code 1 if a check fails
@@ -36,9 +33,10 @@ pub struct TestOptions {
     /// How long to measure
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = duration)]
     pub duration: Duration,
-    /// Time within which 99 of 100 syncs or round trips must end
-    #[arg(long, value_name = "TIME", default_value = MAX_P99, value_parser = duration)]
-    pub max_p99: Duration,
+    /// Time within which 99 of 100 syncs or round trips must end [default: 75ms; for round trips,
+    /// plus their median up to 300ms]
+    #[arg(long, value_name = "TIME", value_parser = duration)]
+    pub max_p99: Option<Duration>,
     /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
     /// else that of the installed server]
     #[arg(long, value_name = "FILE")]

@@ -1,7 +1,7 @@
 //! Measures a disk with appends that are each followed by a sync.
 
 use super::args::TestOptions;
-use super::results::{CheckResult, Subject};
+use super::results::{CheckResult, MAX_DELAY, Subject};
 use crate::cli::machine::archive::failed;
 use crate::cli::machine::installed::Machine;
 use crate::cli::outcome::Failure;
@@ -35,7 +35,7 @@ pub(super) fn test(
     if checks.iter().all(|check| check.ok) {
         let part = options.duration / 5;
         let small = append(&dir, SMALL, part * 4).map_err(|why| failed(&dir, &why))?;
-        checks.push(CheckResult::of_times("sync", small, options.max_p99));
+        checks.push(CheckResult::of_times("sync", small, options.max_p99.unwrap_or(MAX_DELAY)));
         checks.push(rate(&append(&dir, LARGE, part).map_err(|why| failed(&dir, &why))?, min_rate));
     }
     if is_in_memory(&dir) {

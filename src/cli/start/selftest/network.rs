@@ -1,7 +1,7 @@
 //! Measures the network from this machine to each server in `nodes.conf`. Needs no leader.
 
 use super::args::TestOptions;
-use super::results::{CheckResult, Subject};
+use super::results::{CheckResult, MAX_DELAY, Subject, percentile};
 use crate::cli::machine::installed::Machine;
 use crate::cli::outcome::Failure;
 use crate::cli::shared_args::TrustArgs;
@@ -19,8 +19,10 @@ use tokio::time::{sleep, timeout};
 
 /// Long enough for a second name server, and for two lost packets in a row.
 const TIMEOUT: Duration = Duration::from_secs(6);
-/// Pause between two connections: a hundred in the default time.
+/// Pause between two connections: up to a hundred in the default time.
 const PAUSE: Duration = Duration::from_millis(45);
+/// The longest round trip that distance explains, as between Europe and Australia.
+const MAX_DISTANCE: Duration = Duration::from_millis(300);
 
 pub(super) async fn test(
     options: &TestOptions,
@@ -121,8 +123,42 @@ async fn round_trips(address: SocketAddr, options: &TestOptions) -> CheckResult 
             _ => times.push(start.elapsed()),
         }
         if begun.elapsed() >= options.duration {
-            return CheckResult::of_times("round_trip", times, options.max_p99);
+            return judge(times, options.max_p99);
         }
         sleep(PAUSE).await;
+    }
+}
+
+/// Without a given limit, a server may be far away, but its round trips must be steady.
+fn judge(mut times: Vec<Duration>, limit: Option<Duration>) -> CheckResult {
+    times.sort_unstable();
+    let median = percentile(&times, 50).min(MAX_DISTANCE);
+    // Whole milliseconds, since the limit is printed.
+    let distance = Duration::from_millis(median.subsec_millis().into());
+    CheckResult::of_times("round_trip", times, limit.unwrap_or(distance + MAX_DELAY))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn passes(usual_ms: u64, longest_ms: u64, limit_ms: Option<u64>) -> bool {
+        let times = [usual_ms, longest_ms, usual_ms].map(Duration::from_millis);
+        judge(times.to_vec(), limit_ms.map(Duration::from_millis)).ok
+    }
+
+    #[test]
+    fn distance_passes_and_stalls_fail() {
+        for usual in [0, 80, 300] {
+            assert!(passes(usual, usual + 75, None), "{usual}");
+            assert!(!passes(usual, usual + 76, None), "{usual}");
+        }
+        assert!(!passes(400, 400, None));
+    }
+
+    #[test]
+    fn a_given_limit_includes_the_distance() {
+        assert!(!passes(80, 80, Some(75)));
+        assert!(passes(400, 900, Some(900)));
     }
 }

@@ -4,6 +4,10 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::time::Duration;
 
+/// The default limit for a sync, and for what a round trip takes beyond the distance. It is a small
+/// part of the silence after which servers elect a new leader.
+pub(super) const MAX_DELAY: Duration = Duration::from_millis(75);
+
 /// The result of one check.
 #[derive(Serialize)]
 pub(super) struct CheckResult {
@@ -23,10 +27,7 @@ impl CheckResult {
     pub(super) fn of_times(name: &'static str, mut times: Vec<Duration>, limit: Duration) -> Self {
         times.sort_unstable();
         let count = times.len();
-        let [p50, p99, max] = [50, 99, 100].map(|percent| {
-            let rank = (count * percent).div_ceil(100);
-            times.get(rank.saturating_sub(1)).copied().unwrap_or_default()
-        });
+        let [p50, p99, max] = [50, 99, 100].map(|percent| percentile(&times, percent));
         Self {
             name,
             ok: count > 0 && p99 <= limit,
@@ -39,6 +40,11 @@ impl CheckResult {
             }),
         }
     }
+}
+
+pub(super) fn percentile(sorted: &[Duration], percent: usize) -> Duration {
+    let rank = (sorted.len() * percent).div_ceil(100);
+    sorted.get(rank.saturating_sub(1)).copied().unwrap_or_default()
 }
 
 /// The checks of one directory or server.
