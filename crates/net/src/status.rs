@@ -6,8 +6,10 @@ use crate::security::Security;
 use rustchat_report::FailureCause;
 use rustchat_wire::message::{Purpose, Reply};
 use rustchat_wire::status::Status;
+use std::future::ready;
 use std::io;
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// Why the status of a server is unknown.
 #[derive(Debug, thiserror::Error)]
@@ -73,10 +75,21 @@ pub async fn status_and_events(
     events_after: Option<u64>,
     security: Security,
 ) -> Result<Status, StatusError> {
-    let conn = dial::dial(address, timeout, security);
+    Ok(timed_status(address, timeout, events_after, security).await?.0)
+}
+
+/// Also returns the time from the request to its answer: one round trip, without the handshakes.
+pub(crate) async fn timed_status(
+    address: &str,
+    timeout: Duration,
+    events_after: Option<u64>,
+    security: Security,
+) -> Result<(Status, Duration), StatusError> {
+    let conn = ready(dial::dial(address, timeout, security).await);
+    let asked = Instant::now();
     let (answer, _) = dial::ask_over(conn, Purpose::Status, timeout, events_after).await?;
     match answer {
-        Reply::Status(status) => Ok(*status),
+        Reply::Status(status) => Ok((*status, asked.elapsed())),
         Reply::Busy { .. } => Err(StatusError::Busy),
         Reply::GoAway { text, .. } | Reply::SessionRefused { text, .. } => {
             Err(StatusError::NoStatus(text))

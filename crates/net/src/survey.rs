@@ -1,7 +1,7 @@
 //! Collects the reports of a cluster's servers, for `status`, `dash` and the admin commands.
 
 use super::security::Security;
-use super::status::status_and_events;
+use super::status::timed_status;
 use futures::future::join_all;
 use rustchat_chat::ids::NodeId;
 use rustchat_report::timeline::Timeline;
@@ -9,7 +9,6 @@ use rustchat_report::{Failure, NodeReport};
 use rustchat_wire::status::Status;
 use std::collections::BTreeSet;
 use std::time::{Duration, UNIX_EPOCH};
-use tokio::time::Instant;
 
 /// Clock difference between servers, in milliseconds, within which no event is missed.
 const SKEW_MS: u64 = 60_000;
@@ -21,11 +20,8 @@ pub async fn ask(
     events_after: Option<u64>,
     security: Security,
 ) -> NodeReport {
-    let begin = Instant::now();
-    let answer = status_and_events(&addr, timeout, events_after, security).await;
-    let took = begin.elapsed();
-    match answer {
-        Ok(status) => NodeReport {
+    match timed_status(&addr, timeout, events_after, security).await {
+        Ok((status, took)) => NodeReport {
             addr,
             node_id: Some(status.node_id),
             skew_ms: skew(&status, took),
