@@ -501,5 +501,8 @@ pub struct HookPost {
     pub key: u64,
     /// How long later posts with the same subject and key are dropped as duplicates.
     pub window_ms: u64,
+    /// It has no effect if the hook remembers a post about the subject. Only such a post could
+    /// change its key, so its server needs no quorum read.
+    pub only_if_first: bool,
     pub bodies: Vec<Body>,
 }

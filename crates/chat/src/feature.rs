@@ -52,6 +52,8 @@ pub enum Feature {
     /// Deletions reach guests' messages in third clusters, the copies of a deleted room and the
     /// reasons of deletions, and remove a file without another cluster's consent.
     FullDeletions,
+    /// See [`crate::command::HookPost::only_if_first`].
+    FirstPosts,
 }
 
 impl Feature {
@@ -66,7 +68,7 @@ impl Feature {
             Files | Attributes | StrictRooms | StrictChanges | StrictMentions | StrictNames
             | RestoredLinks | Undelivered | RoomDeletion | AddedUsers | InvitationLabels
             | PairingLinks | IrcState | SkippedSendNumbers | RecordedLosses => 6,
-            FullDeletions => 7,
+            FullDeletions | FirstPosts => 7,
         })
     }
 }

@@ -154,19 +154,51 @@ mod tests {
 
     /// Returns whether the post was appended to the room.
     fn post(state: &mut State, id: u64, subject: u64, key: u64) -> Result<bool, Refusal> {
-        let bodies = vec![Body::text("disk full")];
-        let post = HookPost {
+        apply(state, &command(id, subject, key)).unwrap()
+    }
+
+    fn command(id: u64, subject: u64, key: u64) -> HookPost {
+        HookPost {
             device: device(BOT),
             token_hash: [BOT; 32],
             id,
             subject,
             key,
             window_ms: WINDOW_MS,
-            bodies,
-        };
+            only_if_first: false,
+            bodies: vec![Body::text("disk full")],
+        }
+    }
+
+    fn apply(state: &mut State, post: &HookPost) -> Option<Result<bool, Refusal>> {
         let before = state.last_seq(OPS);
         state.apply(0, &[Command::Account(AccountCommand::HookPost(post.clone()))]);
-        state.hook_outcome(&post).unwrap().map(|()| state.last_seq(OPS) > before)
+        Some(state.hook_outcome(post)?.map(|()| state.last_seq(OPS) > before))
+    }
+
+    #[test]
+    fn a_post_that_ignores_all_earlier_ones_counts_only_if_they_make_no_difference() {
+        let alerts = ["A", "a", "AB", "ab"].map(|letters| notification("db", letters));
+        let keys = [&alerts[..], &[Key::Event(7), Key::Content(256), Key::Content(512)]].concat();
+        seeds(20, |rng| {
+            let mut state = cluster_with_hook();
+            for step in 0..20 {
+                let request = keys[rng.random_range(0..keys.len())];
+                let id = post_id(request, rng.random());
+                let informed = identify(request, state.recent_posts(device(BOT)), 0);
+                let blind = identify(request, &[], 0).unwrap();
+                let first =
+                    HookPost { only_if_first: true, ..command(id, blind.subject, blind.key) };
+                if let Some(outcome) = apply(&mut state, &first) {
+                    assert_eq!((outcome, informed), (Ok(true), Some(blind)));
+                    continue;
+                }
+                assert!(step > 0 && state.is_preceded(&first));
+                if let Some(Identity { subject, key }) = informed {
+                    assert_eq!(post(&mut state, id, subject, key), Ok(true));
+                }
+            }
+        });
     }
 
     /// A capital letter is an alert that fires, a small one the same alert when it is resolved.

@@ -3,6 +3,7 @@
 
 use crate::changes::Changes;
 use crate::command::HookPost;
+use crate::feature::Feature;
 use crate::ids::{ConversationId, DeviceId, UserId};
 use crate::messages::sends::fits;
 use crate::messages::{Body, BodyKind};
@@ -68,8 +69,15 @@ impl State {
         refusal.or((!has_text).then_some(Refusal::BodySize)).or(lost).map(Err)
     }
 
+    /// Whether the post must be the first about its subject, and the hook remembers one.
+    pub fn is_preceded(&self, post: &HookPost) -> bool {
+        post.only_if_first
+            && self.supports(Feature::FirstPosts)
+            && self.recent_posts(post.device).iter().any(|recent| recent.subject == post.subject)
+    }
+
     pub(crate) fn hook_post(&mut self, changes: &mut Changes, post: &HookPost) {
-        if self.hook_outcome(post).is_some() {
+        if self.hook_outcome(post).is_some() || self.is_preceded(post) {
             return;
         }
         let at_ms = self.meta.last_at_ms;

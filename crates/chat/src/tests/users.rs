@@ -91,7 +91,16 @@ fn post(state: &mut State, id: u64, subject: u64, key: u64) -> Result<bool, Refu
     let device = device(BOT);
     let token_hash = [BOT; 32];
     let bodies = vec![Body::text("disk full")];
-    let post = HookPost { device, token_hash, id, subject, key, window_ms: WINDOW_MS, bodies };
+    let post = HookPost {
+        device,
+        token_hash,
+        id,
+        subject,
+        key,
+        window_ms: WINDOW_MS,
+        only_if_first: false,
+        bodies,
+    };
     let before = state.last_seq(OPS);
     apply(state, AccountCommand::HookPost(post.clone()));
     state.hook_outcome(&post).unwrap().map(|()| state.last_seq(OPS) > before)

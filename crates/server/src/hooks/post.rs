@@ -5,6 +5,7 @@ use super::rejection::Rejection;
 use super::shared::Hooks;
 use crate::handle::ServerHandle;
 use rustchat_chat::command::{AccountCommand, Command, HookPost};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::messages::Body;
 use rustchat_store::disk::DiskSpace;
 use rustchat_webhooks::duplicates::{Identity, identify, post_id};
@@ -47,7 +48,7 @@ pub(super) async fn publish(
         Key::Content(_) => CONTENT_WINDOW,
     });
     let mut deadline = Instant::now() + COMMIT_TIME;
-    let command = timeout_at(deadline, command(&hooks.server, hook, post.key, post.texts, window));
+    let command = timeout_at(deadline, command(hooks, hook, &post, window));
     let Some(mut command) = command.await.map_err(|_| Rejection::NoMajority)?? else {
         return Ok(());
     };
@@ -67,39 +68,60 @@ pub(super) async fn publish(
     if let Some(upload) = upload {
         hooks.uploads.cancel(&upload);
     }
-    committed.map_err(|_| Rejection::NoMajority)?
+    committed.map_err(|_| Rejection::NoMajority)?.map(drop)
 }
 
-/// `None` for a copy. Submitting it would evict another one from the hook's recent posts.
+/// The command that remains to be committed. `None` if this has posted the first request about its
+/// subject, and for a copy: submitting that would evict another one from the hook's recent posts.
 async fn command(
-    server: &ServerHandle,
+    hooks: &Hooks,
     Credential { device, token_hash }: Credential,
-    key: Key,
-    texts: Vec<String>,
+    post: &Post,
     window: Duration,
 ) -> Result<Option<HookPost>, Rejection> {
-    let id = post_id(key, rand::random());
-    let identity = if window.is_zero() {
-        Some(Identity::unique(key, id))
-    } else {
-        // Another server may have acknowledged a post that this one has not applied yet.
-        server.node.read_barrier().await.map_err(|_| Rejection::NoMajority)?;
-        let now_ms = server.node.now_ms();
-        server.state.read(|r| identify(key, r.state.recent_posts(device), now_ms))
+    let server = &hooks.server;
+    let id = post_id(post.key, rand::random());
+    let command_with = |Identity { subject, key }| HookPost {
+        device,
+        token_hash,
+        id,
+        subject,
+        key,
+        window_ms: window.as_secs() * 1000,
+        only_if_first: false,
+        bodies: post.texts.iter().cloned().map(Body::text).collect(),
     };
-    let Some(Identity { subject, key }) = identity else { return Ok(None) };
-    let bodies = texts.into_iter().map(Body::text).collect();
-    let window_ms = window.as_secs() * 1000;
-    Ok(Some(HookPost { device, token_hash, id, subject, key, window_ms, bodies }))
+    if window.is_zero() {
+        return Ok(Some(command_with(Identity::unique(post.key, id))));
+    }
+    // A copy must neither upload a file nor fail for a full disk.
+    let is_cheap = post.long_text.is_none() && server.node.disk_space() == DiskSpace::Enough;
+    if is_cheap
+        && server.state.supports(Feature::FirstPosts)
+        && let Some(first) = identify(post.key, &[], 0)
+        && commit(hooks, &HookPost { only_if_first: true, ..command_with(first) }).await?
+    {
+        return Ok(None);
+    }
+    // Another server may have acknowledged a post that this one has not applied yet.
+    server.node.read_barrier().await.map_err(|_| Rejection::NoMajority)?;
+    let now_ms = server.node.now_ms();
+    let identity = server.state.read(|r| identify(post.key, r.state.recent_posts(device), now_ms));
+    Ok(identity.map(command_with))
 }
 
-async fn commit(hooks: &Hooks, post: &HookPost) -> Result<(), Rejection> {
+/// Returns false if the post had to be the first about its subject, and is not.
+async fn commit(hooks: &Hooks, post: &HookPost) -> Result<bool, Rejection> {
     let server = &hooks.server;
     let _turn = hooks.posts.acquire().await;
     if server.node.disk_space() != DiskSpace::Enough {
         return Err(Rejection::DiskFull);
     }
     let commands = [Command::Account(AccountCommand::HookPost(post.clone()))];
-    let outcome = server.propose_until(&commands, COMMIT_TIME, |state| state.hook_outcome(post));
+    let outcome =
+        server.propose_until(&commands, COMMIT_TIME, |state| match state.hook_outcome(post) {
+            Some(outcome) => Some(outcome.map(|()| true)),
+            None => state.is_preceded(post).then_some(Ok(false)),
+        });
     Ok(outcome.await.ok_or(Rejection::NoMajority)??)
 }

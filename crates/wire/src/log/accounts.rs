@@ -73,6 +73,7 @@ conversion!(struct HookPost = pb::HookPost {
     subject,
     key,
     window_ms,
+    only_if_first,
     bodies: _,
 });
 conversion!(struct (DeviceId, LogIndex) = pb::ReplayPosition (device: _, index: _));

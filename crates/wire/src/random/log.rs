@@ -131,9 +131,10 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
             hook: some(rng, self::conversation),
         }),
         4 => {
-            let (id, subject, key, window_ms) = rng.random();
+            let (id, subject, key, window_ms, only_if_first) = rng.random();
             let bodies = list(rng, 0, body);
-            let post = HookPost { device, token_hash, id, subject, key, window_ms, bodies };
+            let post =
+                HookPost { device, token_hash, id, subject, key, window_ms, only_if_first, bodies };
             AccountCommand::HookPost(post)
         }
         5 if version.is_multiple_of(3) => {

@@ -120,8 +120,16 @@ fn a_webhook_mentions_everybody_in_a_large_room() {
         hook: Some(OPS),
     })));
     let bodies = vec![Body::text("@all the database is down")];
-    let post =
-        HookPost { device: hook, token_hash, id: 1, subject: 1, key: 1, window_ms: 0, bodies };
+    let post = HookPost {
+        device: hook,
+        token_hash,
+        id: 1,
+        subject: 1,
+        key: 1,
+        window_ms: 0,
+        only_if_first: false,
+        bodies,
+    };
     world.unchecked(Command::Account(AccountCommand::HookPost(post)));
     assert_eq!(world.unread(OPS, 7), (1, 1));
 }

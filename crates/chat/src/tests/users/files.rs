@@ -242,7 +242,16 @@ fn a_hook_posts_a_file_without_a_quota_and_never_the_body_of_a_lost_one() {
         let bodies = vec![Body::of_upload(upload.id, "", None)];
         let device = device(BOT);
         let token_hash = [BOT; 32];
-        let post = HookPost { device, token_hash, id, subject: id, key: id, window_ms: 0, bodies };
+        let post = HookPost {
+            device,
+            token_hash,
+            id,
+            subject: id,
+            key: id,
+            window_ms: 0,
+            only_if_first: false,
+            bodies,
+        };
         apply(&mut state, Command::Account(AccountCommand::HookPost(post.clone())));
         state.hook_outcome(&post).unwrap()
     };
