@@ -555,6 +555,8 @@ pub const FETCH_MESSAGES: u64 = 512;
 pub const DEVICES: u32 = 64;
 /// Redirects in a row that a client follows before it backs off.
 pub const REDIRECTS: u32 = 5;
+/// Round trips that differ by no more than this count as equal: the zones of one region do.
+pub const NEAR_MARGIN: Duration = Duration::from_millis(5);
 
 /// Worker threads of the runtime. A machine with fewer cores has fewer, and a server leaves one core
 /// to consensus.

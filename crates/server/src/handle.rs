@@ -3,6 +3,7 @@
 
 use super::state_reader::StateReader;
 use rustchat_chat::ids::NodeId;
+use rustchat_chat::limits;
 use rustchat_net::security::Security;
 use rustchat_net::tls::{NodeKeys, TlsIdentity};
 use rustchat_os::background;
@@ -56,6 +57,11 @@ impl ServerHandle {
         self.node.status().borrow().clone()
     }
 
+    /// Whether it matters to a client which server it uses.
+    pub(crate) fn is_far_apart(&self) -> bool {
+        is_far_apart(&self.node)
+    }
+
     /// Drops `work` when the server stops.
     pub(crate) fn until_stop<F: Future>(
         &self,
@@ -82,6 +88,13 @@ impl ServerHandle {
     pub(crate) fn cluster_state(&self) -> ClusterState {
         cluster_state(&self.node.status().borrow())
     }
+}
+
+/// Whether another server is at another site.
+pub(crate) fn is_far_apart(node: &Node) -> bool {
+    let peers = &node.status().borrow().peers.clone();
+    let mut distances = peers.iter().filter_map(|peer| peer.round_trip_us);
+    distances.any(|distance| u128::from(distance) > limits::NEAR_MARGIN.as_micros())
 }
 
 /// The members' addresses. The address that a connected server reports overrides the one in the

@@ -217,6 +217,7 @@ fn leader_hint(status: &Status) -> Option<Reply> {
         servers: status.servers.clone(),
         term: status.term,
         generation: status.generation,
+        far_apart: false,
     }))
 }
 

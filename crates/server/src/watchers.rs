@@ -63,7 +63,8 @@ pub(super) async fn discovery(server: ServerHandle, port: u16) {
         let cluster_name = server.cluster_name.clone();
         let members = server.servers();
         let keys = server.current_keys();
-        Some(Announcement { cluster_name, cluster, generation, leader, members, keys })
+        let far_apart = server.is_far_apart();
+        Some(Announcement { cluster_name, cluster, generation, leader, members, far_apart, keys })
     };
     answer::run(port, announcement, server.stop.clone()).await;
 }

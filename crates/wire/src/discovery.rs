@@ -49,6 +49,8 @@ pub struct Answer<Signer> {
     pub leader: ServerAddress,
     /// All servers, or as many as fit.
     pub members: Vec<ServerAddress>,
+    /// See [`ServerFeatures::FAR_APART`](crate::message::ServerFeatures::FAR_APART).
+    pub far_apart: bool,
     /// Set when the answer is decoded; `None` if there is no valid signature.
     pub signer: Option<Signer>,
 }
@@ -98,6 +100,7 @@ pub fn encode_answer<Signer>(
         generation: answer.generation,
         leader: Some(answer.leader.to_pb()),
         members: answer.members.to_pb(),
+        far_apart: answer.far_apart,
         signature: Bytes::new(),
     };
     while message.encoded_len() > max {
@@ -135,6 +138,7 @@ pub fn decode_answer<Signer>(
         generation: a.generation,
         leader,
         members: Vec::from_pb(a.members)?,
+        far_apart: a.far_apart,
         signer,
     })
 }

@@ -170,6 +170,7 @@ async fn serve(keys: &Arc<Keys>, stream: TcpStream) -> Option<()> {
             servers: vec![own],
             term: 1,
             generation: 1,
+            far_apart: false,
         };
         return say(&mut writer, &Reply::Where(found)).await;
     }

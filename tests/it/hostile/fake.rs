@@ -309,6 +309,7 @@ fn whereabouts(behaviour: Behaviour, own: SocketAddr) -> Where {
         servers: vec![server(2, POISON, 7101)],
         term: 3,
         generation: 1,
+        far_apart: false,
     }
 }
 

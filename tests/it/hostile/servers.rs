@@ -286,6 +286,7 @@ fn answer(home: &Path) {
                     leader: leader.clone(),
                     members: Vec::new(),
                     signer: None,
+                    far_apart: false,
                 };
                 let answer = encode_answer(&answer, limits::QUESTION_BYTES, None).unwrap();
                 socket.send_to(&answer, from).unwrap();

@@ -54,6 +54,7 @@ impl Rogue {
             leader,
             members: Vec::new(),
             signer: None,
+            far_apart: false,
         };
         let keys = signed.then(|| NodeKeys::parse(&text, NodeId(1)).unwrap());
         let one = Arc::clone(&heard);

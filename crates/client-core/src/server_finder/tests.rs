@@ -15,6 +15,7 @@ fn answer(cluster: u8, name: &str, generation: u64) -> Answer {
         leader: ServerAddress::default(),
         members: Vec::new(),
         signer: None,
+        far_apart: false,
     }
 }
 

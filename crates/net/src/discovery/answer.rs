@@ -34,6 +34,7 @@ pub struct Announcement {
     /// This server, with its host from `nodes.conf`.
     pub leader: ServerAddress,
     pub members: Vec<ServerAddress>,
+    pub far_apart: bool,
     /// Signs the answer. `None` leaves it unsigned, and only clients without TLS accept it.
     pub keys: Option<Arc<NodeKeys>>,
 }
@@ -103,6 +104,7 @@ fn reply(question: &Question, length: usize, announcement: Announcement) -> Opti
         leader: announcement.leader,
         members: announcement.members,
         signer: None,
+        far_apart: announcement.far_apart,
     };
     let hint = announcement.keys.as_ref().map(|keys| &keys.hint);
     encode_answer(&answer, length.min(limits::QUESTION_BYTES), hint).ok()
@@ -143,6 +145,7 @@ mod tests {
             leader: random::addresses(rng, 1).remove(0),
             members: random::addresses(rng, members),
             keys: None,
+            far_apart: false,
         }
     }
 

@@ -56,6 +56,7 @@ mod tests {
                 leader: ServerAddress { node_id: NodeId(3), ..random::addresses(rng, 1).remove(0) },
                 members: random::addresses(rng, count),
                 signer: None,
+                far_apart: rng.random(),
             };
             let keys = signed.then_some(&keys);
             let answer = Answer { signer: keys.map(|keys| keys.fingerprint), ..answer };

@@ -28,6 +28,7 @@ fn answer(rng: &mut StdRng) -> Bytes {
         leader: random::addresses(rng, 1).remove(0),
         members: random::addresses(rng, 5),
         signer: None,
+        far_apart: false,
     };
     encode_answer(&answer, DATAGRAM, None).unwrap()
 }

@@ -34,6 +34,7 @@ fn announcement(cluster: u8, node_id: u32) -> Announcement {
         leader: server(node_id),
         members: (1..=9).map(server).collect(),
         keys: None,
+        far_apart: false,
     }
 }
 

@@ -57,6 +57,9 @@ impl Session {
     /// Sends the next conversations, or asks for the next page. The driver calls this while the
     /// output buffer is not full, until it returns false.
     pub(crate) fn advance(&mut self, now: Instant) -> bool {
+        if self.release_early_request(now) {
+            return true;
+        }
         self.ask_for_outcomes(now);
         let Some(delivery) = self.phase.delivery() else { return false };
         if delivery.is_scanning() {
@@ -158,7 +161,7 @@ impl Session {
             }
             Request::Writing(conversation) => self.on_writing((conversation, account.user), now),
             // The other requests must wait for `Ready`.
-            _ if !matches!(self.phase, Phase::Live(_)) => self.reject_unexpected(),
+            early if !matches!(self.phase, Phase::Live(_)) => self.hold(early),
             Request::SetAttribute { request, attribute } => {
                 self.on_set_attribute(account, request, attribute, now);
             }

@@ -168,6 +168,7 @@ impl Session {
             | ServerFeatures::SEARCH
             | ServerFeatures::PRESENCE
             | ServerFeatures::TOKENS
+            | ServerFeatures::EARLY_RESUME
             | ServerFeatures::ATTRIBUTES
             | ServerFeatures::FILES
             | ServerFeatures::WEB;

@@ -5,6 +5,7 @@ mod account;
 mod audit;
 mod delivery;
 mod describe;
+mod early_requests;
 mod feeds;
 mod files;
 mod futile;
@@ -55,7 +56,7 @@ use rustchat_wire::client::{for_older_client, with_older_refusals};
 use rustchat_wire::message::{
     ClientFeatures, ClusterState, OutcomeRun, Reply, Request, ServerAddress, ServerFeatures,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 use subscriptions::Feeds;
@@ -120,6 +121,8 @@ pub(crate) struct Session {
     /// Deadline of the login.
     deadline: Instant,
     has_sent_password: bool,
+    /// `None` before the first attempt to log in.
+    early_requests: Option<VecDeque<Request>>,
     out: Vec<Output>,
 }
 
@@ -152,6 +155,7 @@ impl Session {
             pushed: 0,
             deadline: now + limits::LOGIN_TIME,
             has_sent_password: false,
+            early_requests: None,
             out: Vec::new(),
         }
     }
@@ -228,6 +232,12 @@ impl Session {
             }
             return;
         }
+        if let Some(message) = self.hold_if_early(message) {
+            self.on_request(message, now);
+        }
+    }
+
+    fn on_request(&mut self, message: Request, now: Instant) {
         let account = match &self.phase {
             Phase::Closed => return,
             Phase::Hello

@@ -11,7 +11,7 @@ use crate::read_markers::MarkerQueue;
 use crate::shares::Shares;
 use crate::status::MessageCounts;
 use parking_lot::Mutex;
-use rustchat_wire::message::ClusterState;
+use rustchat_wire::message::{ClusterState, ServerFeatures};
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -41,12 +41,16 @@ impl SessionServices {
         Session::new(self.current_context(), cluster, rand::random(), now)
     }
 
-    /// The context with the present members. Sessions share it until these change.
+    /// The context with the present members and features. Sessions share it until these change.
     pub(crate) fn current_context(&self) -> Arc<SessionContext> {
         let servers = self.server.servers();
+        let is_far_apart = self.server.is_far_apart();
         let mut context = self.context.lock();
-        if context.servers != servers {
-            *context = Arc::new(SessionContext { servers, ..SessionContext::clone(&context) });
+        let mut features = context.features;
+        features.set(ServerFeatures::FAR_APART, is_far_apart);
+        if context.servers != servers || context.features != features {
+            *context =
+                Arc::new(SessionContext { servers, features, ..SessionContext::clone(&context) });
         }
         Arc::clone(&context)
     }

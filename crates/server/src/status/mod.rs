@@ -73,6 +73,7 @@ pub(super) fn leader(server: &ServerHandle) -> Reply {
         servers: server.servers(),
         term: node.term,
         generation,
+        far_apart: server.is_far_apart(),
     })
 }
 

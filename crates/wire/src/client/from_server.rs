@@ -105,6 +105,7 @@ conversion!(struct Where = pb::Where {
     servers: _,
     term,
     generation,
+    far_apart,
 });
 
 conversion!(struct Ready = pb::Ready { sends: _, window, window_bytes, cursor: or_default });

@@ -47,5 +47,9 @@ bitflags::bitflags! {
         const WEB = 2048;
         /// Parts of files may be smaller than a chunk, and those of an upload may be pipelined.
         const FILE_PIECES = 4096;
+        /// The servers are at several sites, so a client should look for a near one.
+        const FAR_APART = 8192;
+        /// `Resume` and requests may follow a login without waiting for its answer.
+        const EARLY_RESUME = 16384;
     }
 }

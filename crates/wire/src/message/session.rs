@@ -87,6 +87,8 @@ pub struct Where {
     pub term: u64,
     /// 0 if unknown.
     pub generation: u64,
+    /// See [`ServerFeatures::FAR_APART`].
+    pub far_apart: bool,
 }
 
 /// How much of a cluster's logs a client has seen.

@@ -176,6 +176,7 @@ fn where_(rng: &mut StdRng) -> Where {
         servers: list(rng, 0, address),
         term: rng.random(),
         generation: number(rng),
+        far_apart: rng.random(),
     }
 }
 

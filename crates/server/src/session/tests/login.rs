@@ -274,6 +274,47 @@ fn a_lost_registration_is_submitted_again_until_the_state_shows_it() {
     assert!(outputs.iter().any(known) && session.is_logged_in(), "{outputs:?}");
 }
 
+fn resume() -> Request {
+    Request::Resume { cursor: Cursor::default(), have: Vec::new() }
+}
+
+#[test]
+fn requests_behind_a_login_wait_for_it_and_go_with_a_refused_one() {
+    let server = server(Vec::new());
+    let mut session = welcomed(&server, 1);
+    let now = Instant::now();
+    outputs_after(&mut session, Request::Login(credentials("alice")));
+    assert_eq!(outputs_after(&mut session, resume()), []);
+    session.on_answer(QueryResult::Verified(Ok(None)), now);
+    session.on_frame(Request::Devices { request: 1 }, now);
+    assert!(!session.advance(now));
+    assert_eq!(refusal(&session.outputs()), Some((Refusal::BadCredentials, false)));
+
+    for request in [shown("alice", vec![1; 32].into()), resume(), Request::Devices { request: 2 }] {
+        session.on_frame(request, now);
+    }
+    assert!(!session.advance(now), "the login is not committed");
+    applied(&server, &mut session);
+    while session.advance(now) {}
+    let outputs = session.outputs();
+    let mut replies = outputs.iter().filter(|output| matches!(output, Output::Send(_)));
+    assert!(matches!(replies.next(), Some(Output::Send(Reply::Ready(_)))), "{outputs:?}");
+    assert!(matches!(replies.next(), Some(Output::Send(Reply::Devices { request: 2, .. }))));
+    assert_eq!(replies.next(), None);
+}
+
+#[test]
+fn only_a_few_requests_may_wait_for_a_login() {
+    let mut session = welcomed(&server(Vec::new()), 1);
+    outputs_after(&mut session, Request::Login(credentials("alice")));
+    outputs_after(&mut session, resume());
+    assert_eq!(outputs_after(&mut session, Request::Ping(7)), [Output::Send(Reply::Pong(7))]);
+    let is_refused = |&request: &u32| {
+        refusal(&outputs_after(&mut session, Request::Devices { request })).is_some()
+    };
+    assert_eq!((1..100).find(is_refused), Some(16));
+}
+
 /// Applies what the session submitted, but drops the event. Returns the session's next outputs.
 pub(super) fn applied(server: &Server, session: &mut Session) -> Vec<Output> {
     for output in session.outputs() {
