@@ -1,9 +1,10 @@
 //! Machines, their clocks, and the network between them, on turmoil.
 
 pub(crate) mod bandwidth;
-pub(crate) mod lossy;
+pub(crate) mod routes;
 pub(crate) mod steps;
 
+use crate::distances::Distances;
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use rustchat_os::simulation::Clocks;
@@ -46,6 +47,10 @@ thread_local! {
     static ORDERS: RefCell<Vec<Order>> = RefCell::default();
     /// For each direction, the number of faults that hold its packets back.
     static CUTS: RefCell<BTreeMap<(IpAddr, IpAddr), u32>> = RefCell::default();
+    /// With distances, [`routes`] delivers every packet, and turmoil none.
+    static DISTANCES: Cell<Option<Distances>> = Cell::default();
+    /// The most that a fault adds to the distance of two machines, the lower address first.
+    static DELAYS: RefCell<BTreeMap<(IpAddr, IpAddr), Duration>> = RefCell::default();
 }
 
 fn current() -> Option<Boot> {
@@ -93,8 +98,11 @@ impl Machine {
             jobs: RefCell::default(),
             has_jobs: Notify::new(),
         }));
-        ADDRESSES.with_borrow_mut(|addresses| addresses.push(ip));
         sim.host(ip, move || machine.serve());
+        ADDRESSES.with_borrow_mut(|addresses| {
+            addresses.iter().for_each(|other| apply_cuts(sim, ip, *other));
+            addresses.push(ip);
+        });
         machine
     }
 
@@ -194,7 +202,8 @@ fn is_cut(from: IpAddr, to: IpAddr) -> bool {
 }
 
 fn apply_cuts(sim: &Sim<'_>, a: IpAddr, b: IpAddr) {
-    if is_cut(a, b) || is_cut(b, a) { sim.hold(a, b) } else { sim.release(a, b) }
+    let is_held = DISTANCES.get().is_some() || is_cut(a, b) || is_cut(b, a);
+    if is_held { sim.hold(a, b) } else { sim.release(a, b) }
 }
 
 /// turmoil holds both directions of a link.
@@ -219,7 +228,12 @@ fn pass_open_directions(sim: &Sim<'_>) {
 pub(crate) async fn set_firewall(own: IpAddr, others: Vec<IpAddr>, is_closed: bool) {
     between_steps(move |sim| {
         for other in others {
-            if is_closed { sim.partition(own, other) } else { sim.repair(own, other) }
+            if is_closed {
+                sim.partition(own, other);
+            } else {
+                sim.repair(own, other);
+                apply_cuts(sim, own, other);
+            }
         }
     })
     .await;
@@ -231,6 +245,7 @@ pub(crate) async fn set_delay(own: IpAddr, others: Vec<IpAddr>, least: Duration,
         for other in others {
             sim.set_link_latency(own, other, least);
             sim.set_link_max_message_latency(own, other, most);
+            DELAYS.with_borrow_mut(|delays| delays.insert((own.min(other), own.max(other)), most));
         }
     })
     .await;

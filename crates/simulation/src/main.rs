@@ -9,7 +9,7 @@
 //! workload  users, IRC clients, webhooks, administrators
 //! faults    what goes wrong
 //! observer  the order of the log → model ← what readers get: reader
-//! audit     checks during the faults, and once they have ended
+//! audit     checks during the faults, and once they have ended; round_trips: of speed
 //! ```
 
 #![expect(clippy::unwrap_used, clippy::print_stdout, clippy::print_stderr, reason = "it is a test")]
@@ -23,6 +23,7 @@ mod audit;
 mod causes;
 mod cluster;
 mod device;
+mod distances;
 mod faults;
 mod http;
 mod machines;
@@ -31,6 +32,7 @@ mod observer;
 mod orders;
 mod plan;
 mod reader;
+mod round_trips;
 mod runner;
 mod story;
 mod summary;

@@ -8,6 +8,7 @@ pub(crate) use faults::{Fault, Nuisance};
 pub(crate) use operations::{AdminOp, FileOp, IrcOp, UserOp};
 
 use crate::chance::Mix;
+use crate::distances::Distances;
 use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use std::time::Duration;
@@ -34,6 +35,10 @@ pub(crate) struct Plan {
     /// The first cluster begins with a room for the users of all clusters.
     pub has_common_room: bool,
     pub tick: Duration,
+    /// `None` if all machines are beside each other.
+    pub distances: Option<Distances>,
+    /// In place of rounds and audits, one user's waits are measured.
+    pub counts_round_trips: bool,
     /// How long each round of work and faults lasts.
     pub rounds: Vec<Duration>,
     /// The mean pause of a device between two operations, and so on.
@@ -193,6 +198,8 @@ impl Plan {
             links_late: rounds > 1 && rng.random_ratio(1, 3),
             has_common_room: false,
             tick: millis(rng, &[2, 5, 10, 10, 10, 10, 20, 20]),
+            distances: None,
+            counts_round_trips: false,
             rounds: (0..rounds).map(|_| millis(rng, &[6_000, 12_000, 20_000, 40_000])).collect(),
             user_pause: millis(rng, &[250, 500, 500, 1200]),
             admin_pause: millis(rng, &[400, 1500]),

@@ -8,7 +8,7 @@ use crate::model::Site;
 use crate::plan::{Nuisance, Plan, areas};
 use crate::wait::until;
 use crate::world::World;
-use crate::{faults, observer, trace, workload};
+use crate::{faults, observer, round_trips, trace, workload};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use std::time::Duration;
@@ -29,7 +29,7 @@ pub(crate) fn run(seed: u64) -> ! {
         trace::begin(seed);
         let plan = areas::plan_of(seed, &mut StdRng::seed_from_u64(seed));
         note!("{plan:?}");
-        steps::run(seed, plan.tick, tell(plan))
+        steps::run(seed, plan.tick, plan.distances, tell(plan))
     });
     thread.unwrap();
     loop {
@@ -45,6 +45,10 @@ pub(crate) fn run(seed: u64) -> ! {
 
 async fn tell(plan: Plan) {
     let world = set_up(plan).await;
+    if world.plan.counts_round_trips {
+        world.laptops[0].run(round_trips::count(world)).await.unwrap();
+        trace::finish(None);
+    }
     let auditor = Machine::new("auditor".to_owned(), [10, 0, 0, 2]).await;
     for (round, length) in world.plan.rounds.iter().enumerate() {
         if world.clusters.len() > 1 && round == usize::from(world.plan.links_late) {

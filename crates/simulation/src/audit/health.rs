@@ -23,7 +23,7 @@ const STATUS_TIME: Duration = Duration::from_millis(900);
 const PAST_EVENTS: [Reason; 2] = [Reason::Flapping, Reason::LinkTurnedDown];
 
 /// The answers that `rustchat status` gets, on a machine that reaches every server.
-pub(super) async fn status(cluster: &Cluster) -> (Vec<NodeReport>, Judgement) {
+pub(crate) async fn status(cluster: &Cluster) -> (Vec<NodeReport>, Judgement) {
     let rows =
         rustchat_net::survey::ask_all(cluster.addresses(), STATUS_TIME, None, cluster.security())
             .await;

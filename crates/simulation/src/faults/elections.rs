@@ -4,7 +4,7 @@
 use super::claim::Claim;
 use crate::chance::{around, pick, seconds};
 use crate::cluster::{Cluster, PEER_PORT, Server};
-use crate::machines::{self, lossy};
+use crate::machines::{self, routes};
 use crate::plan::Nuisance;
 use crate::wait::until;
 use crate::world::World;
@@ -66,9 +66,9 @@ async fn inject(
             sleep(seconds(0.01, 2.0)).await;
         }
         Nuisance::BadNetwork => {
-            lossy::set(cluster.all_addresses()).await;
+            routes::set_rough(cluster.all_addresses()).await;
             world.last(Duration::from_secs(3600)).await;
-            lossy::set(Vec::new()).await;
+            routes::set_rough(Vec::new()).await;
         }
         Nuisance::KillLeader => {
             let term = term_of(leader);

@@ -1,6 +1,9 @@
 //! Advances all machines and the network, one step at a time.
 
-use super::{Machine, ORDERS, STEP_BEGIN, bandwidth, clocks, lossy, pass_open_directions};
+use super::{
+    DISTANCES, Machine, ORDERS, STEP_BEGIN, bandwidth, clocks, pass_open_directions, routes,
+};
+use crate::distances::Distances;
 use rustchat_os::simulation;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -11,7 +14,13 @@ const TCP_CAPACITY: usize = 512;
 static STEPS: AtomicU64 = AtomicU64::new(0);
 
 /// Runs the simulation until the process ends. Packets move once each `tick`.
-pub(crate) fn run(seed: u64, tick: Duration, story: impl Future<Output = ()> + 'static) -> ! {
+pub(crate) fn run(
+    seed: u64,
+    tick: Duration,
+    distances: Option<Distances>,
+    story: impl Future<Output = ()> + 'static,
+) -> ! {
+    DISTANCES.set(distances);
     simulation::activate(clocks);
     rustchat_net::socket::pace_writes(bandwidth::pace);
     let mut sim = turmoil::Builder::new()
@@ -29,8 +38,10 @@ pub(crate) fn run(seed: u64, tick: Duration, story: impl Future<Output = ()> + '
         for order in ORDERS.take() {
             order(&mut sim);
         }
-        pass_open_directions(&sim);
-        lossy::step(&sim);
+        if distances.is_none() {
+            pass_open_directions(&sim);
+        }
+        routes::step(&sim, tick);
         bandwidth::step();
         sim.step().unwrap();
         STEPS.fetch_add(1, Ordering::Relaxed);

@@ -1,8 +1,9 @@
 //! Faults that need a setting of their own: more clusters, more time, or more bytes. The last two
 //! digits of a seed choose them, so that each area can be run by itself.
 
-use super::{AdminOp, ClusterPlan, Fault, FileOp, IrcOp, Plan, UserOp, millis, one_of};
+use super::{AdminOp, ClusterPlan, Fault, FileOp, IrcOp, Nuisance, Plan, UserOp, millis, one_of};
 use crate::chance::Mix;
+use crate::distances::Distances;
 use rand::Rng;
 use rand::seq::SliceRandom;
 use std::time::Duration;
@@ -20,11 +21,15 @@ pub(crate) fn plan_of(seed: u64, rng: &mut impl Rng) -> Plan {
         65 => slow_holder(rng),
         66 => absent_holder(rng, Fault::MigrationWithoutHolder, 1),
         68..=69 => absent_holder(rng, Fault::RestartsWithoutHolder, 3),
+        71 | 73 => far_apart(Plan::any(rng), rng),
+        74 => far_apart(Plan::any(rng).for_storage(rng), rng),
         76..=79 => lasting_faults(rng),
         81..=83 => small_disk(rng),
         84..=88 => crowded_disks(rng),
         92..=95 => damage(rng),
         96 => damage_among_clusters(rng),
+        98 => rough_lines(rng),
+        99 => round_trips(rng),
         _ => Plan::new(rng),
     }
 }
@@ -198,4 +203,43 @@ fn damage_among_clusters(rng: &mut impl Rng) -> Plan {
     let linked = three_clusters(rng);
     clusters.push(ClusterPlan::new(rng, &[1]));
     Plan { clusters, faults, rounds, is_reckless, ..linked }
+}
+
+fn far_apart(plan: Plan, rng: &mut impl Rng) -> Plan {
+    let distances = Distances {
+        round_trips: std::array::from_fn(|_| millis(rng, &[20, 40, 80, 150, 220, 300])),
+        jitter: one_of(rng, &[0.0, 0.05, 0.2]),
+        loss: one_of(rng, &[0.0, 0.001, 0.005]),
+    };
+    Plan {
+        distances: Some(distances),
+        tick: Duration::from_millis(10),
+        file_ops: Mix::new(rng, FileOp::ALL, 0.8, FileOp::weight).with(FileOp::Upload, 8),
+        ..plan
+    }
+}
+
+/// The jitter adds 100 ms to the mean round trip.
+fn rough_lines(rng: &mut impl Rng) -> Plan {
+    Plan {
+        distances: Some(Distances::equal(millis(rng, &[150, 200]))),
+        rounds: vec![millis(rng, &[60_000, 60_000, 60_000, 600_000])],
+        nuisances: vec![Nuisance::BadNetwork],
+        ..bulky(rng, 1 << 20)
+    }
+}
+
+fn round_trips(rng: &mut impl Rng) -> Plan {
+    let mut plan = calm(rng, 3);
+    let cluster = &mut plan.clusters[0];
+    cluster.people = 2;
+    cluster.sync_time = Duration::from_millis(1);
+    cluster.snapshot_log_bytes = 64 << 20;
+    Plan {
+        distances: Some(Distances::equal(millis(rng, &[160, 240, 300]))),
+        counts_round_trips: true,
+        has_keys: true,
+        tick: Duration::from_millis(5),
+        ..plan
+    }
 }
