@@ -20,6 +20,8 @@ test("a login outlasts reloads, and two tabs share it", async (t) => {
   await first.page.reload();
   await becomes(() => first.input(), "tw");
   await first.say("o");
+  const usesEarlySocket = () => window.earlySocket.socket.onclose !== null;
+  await becomes(() => first.page.evaluate(usesEarlySocket), true);
 
   const second = await Tab.open(t, first.context, cluster.url(1));
   await second.say("three");

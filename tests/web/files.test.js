@@ -73,6 +73,18 @@ test("a pasted image is shown, and a dropped file survives a dead server and a r
   await becomes(() => carol.count("img[src^=blob]"), 0);
 });
 
+test("a tab saves a file through the connection of another", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const first = await Tab.join(t, cluster, "alice", { context: await withDownloads(t, cluster) });
+  const bytes = randomBytes(700_001);
+  await sendFile(cluster, "dump", bytes);
+  await becomes(() => first.count(".file"), 1);
+  const second = await Tab.open(t, first.context, cluster.url(1));
+  await becomes(() => second.count(".file"), 1);
+  await first.page.$eval(".file", (card) => card.click());
+  await becomes(() => fs.readFileSync(cluster.file("saved/dump")).equals(bytes), true);
+});
+
 test("a file that is refused says why, and a long text is offered as a file", async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
   await cluster.run(["retention", "set", "--file-size", "64KiB"]);

@@ -91,7 +91,7 @@
 /** @typedef {{name: string, token: Uint8Array<ArrayBuffer>, signature: Uint8Array<ArrayBuffer>}} Token */
 /** @typedef {{device: Uint8Array<ArrayBuffer>, label: string}} TokenLabel */
 /** @typedef {{conversation: bigint, first: bigint, count: bigint}} UnreadMark */
-/** @typedef {{request: number, id: Uint8Array<ArrayBuffer>, conversation?: bigint, user?: UserId, info?: FileInfo, offset: bigint, data: Uint8Array<ArrayBuffer>}} Upload */
+/** @typedef {{request: number, id: Uint8Array<ArrayBuffer>, conversation?: bigint, user?: UserId, info?: FileInfo, offset: bigint, data: Uint8Array<ArrayBuffer>, pipelined: boolean}} Upload */
 /** @typedef {{request: number, code: number, limit: bigint, text: string}} UploadRefused */
 /** @typedef {{request: number, stored: bigint}} Uploaded */
 /** @typedef {{cluster: Uint8Array<ArrayBuffer>, number: bigint}} UserId */
@@ -197,7 +197,7 @@ export const MESSAGES = {
   Token: [[1,"name","TYPE_STRING","plain"],[2,"token","TYPE_BYTES","plain"],[3,"signature","TYPE_BYTES","plain"]],
   TokenLabel: [[1,"device","TYPE_BYTES","plain"],[2,"label","TYPE_STRING","plain"]],
   UnreadMark: [[1,"conversation","TYPE_UINT64","plain"],[2,"first","TYPE_UINT64","plain"],[3,"count","TYPE_UINT64","plain"]],
-  Upload: [[1,"request","TYPE_UINT32","plain"],[2,"id","TYPE_BYTES","plain"],[3,"conversation","TYPE_UINT64","optional"],[4,"user","UserId","optional"],[5,"info","FileInfo","optional"],[6,"offset","TYPE_UINT64","plain"],[7,"data","TYPE_BYTES","plain"]],
+  Upload: [[1,"request","TYPE_UINT32","plain"],[2,"id","TYPE_BYTES","plain"],[3,"conversation","TYPE_UINT64","optional"],[4,"user","UserId","optional"],[5,"info","FileInfo","optional"],[6,"offset","TYPE_UINT64","plain"],[7,"data","TYPE_BYTES","plain"],[8,"pipelined","TYPE_BOOL","plain"]],
   UploadRefused: [[1,"request","TYPE_UINT32","plain"],[2,"code","TYPE_UINT32","plain"],[3,"limit","TYPE_UINT64","plain"],[4,"text","TYPE_STRING","plain"]],
   Uploaded: [[1,"request","TYPE_UINT32","plain"],[2,"stored","TYPE_UINT64","plain"]],
   UserId: [[1,"cluster","TYPE_BYTES","plain"],[2,"number","TYPE_UINT64","plain"]],
@@ -216,12 +216,12 @@ export const WARNING = 4294967295;
 export const ONLY_GROUP = 0;
 export const PLACEHOLDER_DEVICE = 18446744073709551615n;
 export const CLIENT_FEATURES = 254n;
-export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n};
+export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n,FILE_PIECES:4096n,FAR_APART:8192n,EARLY_RESUME:16384n};
 export const Kind = {TEXT:1,NOTE:2,EDIT:3,DELETION:4,REACTION:5,DELETED:6,FILE:1718185061};
 export const Role = {NONE:0,INVITED:1,MEMBER:2,MODERATOR:3,OWNER:4,BANNED:5};
 export const Notify = {MENTIONS:0,ALL:1,NOTHING:2};
 export const CODES = {NO_SUCH_USER:3,UNKNOWN_DEVICE:7,BAD_CREDENTIALS:8,DEVICE_TAKEN:9,OVERLOADED:10,INVITATION_NEEDED:16,UNREACHABLE:20,NO_EDITS_YET:33,HISTORY_UNAVAILABLE:47};
-export const LIMITS = {bodyBytes:16384,fileChunk:65536,fileNameBytes:255,filePart:262144,marks:8,mentions:16,requests:8,searchBytes:4096,searchWords:16,socketMessage:16384,uploads:8,windowBytes:1048576,windowMessages:4096,writingIntervalMs:3000,writingMs:6000};
+export const LIMITS = {bodyBytes:16384,fileChunk:65536,fileNameBytes:255,filePart:262144,marks:8,mentions:16,nearMarginMs:5,requests:8,searchBytes:4096,searchWords:16,socketMessage:16384,uploads:8,windowBytes:1048576,windowMessages:4096,writingIntervalMs:3000,writingMs:6000};
 /** @type {Record<string, string | undefined>} */
 export const REFUSALS = {1:"this name is taken",2:"a name starts with a–z, and has at most 32 of a–z, 0–9, '.', '_' and '-'",3:"there is no such user",4:"there is no such conversation",5:"you are not a member of this conversation",6:"a message has 1 byte to 16 KiB, a reaction at most 64 bytes",7:"this device is unknown here: log in with the password",8:"wrong name or password",9:"this device belongs to another user",10:"the server is overloaded: try again",11:"client and server have no protocol version in common",12:"this server belongs to another cluster",13:"protocol error: a message that is not allowed here",14:"another login of this device came first: try again",15:"you have no such device",16:"new users need an invitation here: register with --invite CODE",17:"this invitation is unknown, used or expired",18:"registration is closed",19:"this cluster is not linked to the one after the @",20:"the other cluster is not answering: try again later",21:"another room has this name",22:"a room's name starts with a–z or 0–9, and has at most 32 of these, '.', '_' and '-'",23:"only the room's owners or moderators may do this",24:"you are banned from this room: ask one of its moderators",25:"there are too many members or rooms (10,000 in a room; 5,000 rooms created by one user)",26:"a topic is one line of at most 400 bytes",27:"this room is archived: it can only be read",28:"somebody else changed the room just now: check it and try again",29:"only users of the room's own cluster may do this or be moderators",30:"rooms work once all servers are up and have this version",31:"this conversation has no such message, or it was deleted",32:"only its author may edit a message; moderators may delete it, too",33:"editing, deleting and reacting work once all servers are up and have this version",34:"the other cluster must be upgraded to support edits, deletions and reactions",35:"this room is no longer shared with your cluster",36:"the other cluster's servers are too old to share rooms",37:"too many searches are running on this server: try again",38:"to change a guest's message, all clusters in this room need version 0.4.0 or later",39:"this works once all servers are up and have this version",40:"this account is disabled: ask an administrator",41:"somebody else changed the account just now: check it and try again",42:"a linked cluster is too old for renamed and deleted users",43:"this name belongs to a person, not to a bot",44:"a label is one line of at most 64 bytes",45:"a user has at most 256 tokens: revoke one first",46:"your quota is used up: delete messages, or ask an administrator",47:"some messages are missing, because the servers that hold them are down or have damaged copies: try again later",48:"the servers that held this message have lost it: send it again"};
 /** @type {Record<string, string | undefined>} */

@@ -52,12 +52,14 @@ test("a login and a picture outlast a busy server", async (t) => {
     const { ask } = Requests.prototype;
     const codes = [Code.OVERLOADED, Code.HISTORY_UNAVAILABLE, Code.UNREACHABLE];
     Requests.prototype.ask = function (frame, onPart) {
-      if (frame.fetchFile?.range.length && codes.length > 0) throw new Refusal(codes.pop());
+      if (frame.fetchFile?.range.length && (codes.length > 0 || !window.hasRecovered))
+        throw new Refusal(codes.pop() ?? Code.OVERLOADED);
       return ask.call(this, frame, onPart);
     };
   });
   await tab.logIn("bob");
   await becomes(() => tab.text(".file small"), /Trying again/);
+  await tab.page.evaluate(() => (window.hasRecovered = true));
   await becomes(() => tab.page.$eval(".picture img", (image) => image.naturalWidth), 480);
   assert.doesNotMatch(await tab.text(".file small"), /Trying again/);
 });

@@ -19,8 +19,12 @@ const PAGE_FEATURES: ClientFeatures = ClientFeatures::ROOMS
     .union(ClientFeatures::DETAILS);
 
 // To keep the page small, these lists have only the values that it names.
-const FEATURES: ServerFeatures =
-    ServerFeatures::SUCCEEDS.union(ServerFeatures::EDITS).union(ServerFeatures::READ_ONLY);
+const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
+    .union(ServerFeatures::EDITS)
+    .union(ServerFeatures::READ_ONLY)
+    .union(ServerFeatures::FILE_PIECES)
+    .union(ServerFeatures::FAR_APART)
+    .union(ServerFeatures::EARLY_RESUME);
 const KINDS: &[BodyKind] = {
     use BodyKind::*;
     &[Text, Note, Edit, Deletion, Reaction, Deleted, File]
@@ -43,6 +47,7 @@ const LIMITS: &[(&str, &dyn Display)] = &[
     ("filePart", &limits::FILE_PART),
     ("marks", &text::MARKS),
     ("mentions", &limits::ROOM_MENTIONS),
+    ("nearMarginMs", &limits::NEAR_MARGIN.as_millis()),
     ("requests", &limits::REQUESTS),
     ("searchBytes", &limits::SEARCH_BYTES),
     ("searchWords", &limits::SEARCH_WORDS),

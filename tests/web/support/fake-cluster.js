@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { fromUtf8, hex } from "../../../assets/web/app/protocol/bytes.js";
-import { Code, Kind, disconnected } from "../../../assets/web/app/protocol/codes.js";
+import { Code, Feature, Kind, disconnected } from "../../../assets/web/app/protocol/codes.js";
 
 export const ID = new Uint8Array(16);
 export const ROOM = 1n;
@@ -13,6 +13,7 @@ const QUOTA_USED_UP = 46;
 /** Frames wait in both directions until the test moves them. */
 class FakeConnection {
   isClosed = false;
+  roundTripMs = 0;
   toServer = [];
   toPage = [];
   #reader;
@@ -50,6 +51,7 @@ export class FakeCluster {
   #uploads = new Map();
   #unplaced = [];
   #resumed;
+  #features = 0n;
   #isFaulty;
 
   /** `isFaulty` decides whether a message meets a fault. */
@@ -61,7 +63,9 @@ export class FakeCluster {
     this.connections = this.connections.filter(({ toServer }) => toServer.length > 0);
     const connection = new FakeConnection();
     this.connections.push(connection);
-    return { connection, welcome: { cluster: ID, generation: 1n, features: 0n } };
+    // Every other server is of version 0.3.0.
+    this.#features ^= Feature.FILE_PIECES;
+    return { connection, welcome: { cluster: ID, generation: 1n, features: this.#features } };
   }
 
   /** Answers the next frame. That of a closed connection still has its effect. */

@@ -4,10 +4,12 @@
 
 import { RELEASE } from "../generated.js";
 import { randomId } from "../protocol/bytes.js";
-import { Code, Refusal, disconnected, explain, hasCode } from "../protocol/codes.js";
+import { Code, Feature, Refusal, disconnected, explain, hasCode } from "../protocol/codes.js";
+import { setEarlySocket } from "../protocol/early-socket.js";
 import { sweepContents } from "./contents.js";
 import { storageEvents } from "./database.js";
 import { Driver } from "./driver.js";
+import { dialAhead } from "./servers.js";
 import * as storage from "./storage.js";
 import { backoffMs, pause } from "./time.js";
 
@@ -16,6 +18,7 @@ import { backoffMs, pause } from "./time.js";
 /** @import { ClientEvent } from "./events.js" */
 /** @import { Credentials } from "./login.js" */
 /** @import { OnPart, Pending } from "./requests.js" */
+/** @import { AskEarly } from "./session.js" */
 /** @typedef {{signal: AbortSignal, onDelay: (why: unknown) => void}} Reader */
 /**
  * @typedef {{type: "hello" | "newer" | "written" | "forgotten"}
@@ -37,6 +40,10 @@ export class Client {
   onOutdated = () => {};
   /** The user has logged out, in this tab or in another. */
   onForgotten = () => {};
+  /** @type {AskEarly} */
+  askEarly = () => {};
+  /** The last server sends any range of a file, not only whole chunks. */
+  hasFilePieces = false;
   #onEvent;
   #channel = new BroadcastChannel("rustchat");
   /** @type {Driver | undefined} */
@@ -72,6 +79,15 @@ export class Client {
     sweepContents().catch(() => {});
   }
 
+  /** Call this while the user types a login, so that it need not wait for the handshakes. */
+  prepareLogin() {
+    // The login itself reports a failure.
+    storage
+      .load("device")
+      .then((device) => device && dialAhead(device))
+      .catch(() => {});
+  }
+
   /** @param {Credentials} credentials */
   logIn(credentials) {
     this.#lead(credentials);
@@ -80,6 +96,7 @@ export class Client {
   /** Removes the user's data from this browser. */
   async forgetUser() {
     this.#release();
+    setEarlySocket(undefined);
     await storage.forgetUser();
     this.#post({ type: "forgotten" });
     this.onForgotten();
@@ -147,7 +164,7 @@ export class Client {
    */
   request(frame, onPart) {
     if (this.#driver)
-      return this.#driver.session?.requests.ask(frame, onPart) ?? Promise.reject(disconnected());
+      return this.#driver.session?.request(frame, onPart) ?? Promise.reject(disconnected());
     return new Promise((resolve, reject) => {
       const id = crypto.randomUUID();
       this.#forwarded.set(id, { frame, onPart, resolve, reject });
@@ -167,6 +184,7 @@ export class Client {
       try {
         return await this.request(frame);
       } catch (error) {
+        signal.throwIfAborted();
         if (hasCode(error, Code.OVERLOADED, Code.HISTORY_UNAVAILABLE, Code.UNREACHABLE)) {
           onDelay(error);
           await pause(backoffMs(failures, LONGEST_RETRY_MS), signal);
@@ -208,7 +226,11 @@ export class Client {
     let steal = true;
     const hold = async () => {
       if (signal.aborted) return;
-      this.#driver = new Driver((event) => this.#emit(event), steal ? credentials : undefined);
+      this.#driver = new Driver(
+        (event) => this.#emit(event),
+        steal ? credentials : undefined,
+        this.askEarly,
+      );
       this.#announce();
       void this.#driver.run();
       await released;
@@ -278,6 +300,8 @@ export class Client {
   #deliver(event) {
     // The tab that was asked may have lost the lock, or was closed.
     if (event.type === "status" && !event.status.server) this.#dropForwarded();
+    if (event.type === "ready")
+      this.hasFilePieces = Boolean(event.welcome.features & Feature.FILE_PIECES);
     this.#onEvent(event);
     if (event.type === "ready") this.#sessions.dispatchEvent(new Event("ready"));
   }

@@ -20,7 +20,7 @@ import { transact } from "./database.js";
 /** @typedef {[storedAtMs: number, contentId: string, index: number]} PartKey */
 
 /** Part of the stored format. */
-const PART_BYTES = 1 << 20;
+export const PART_BYTES = 1 << 20;
 /** A file that nothing names may be on its way into a draft of another tab for this long. */
 const UNNAMED_MS = 60 * 60_000;
 

@@ -3,15 +3,17 @@
 import { Code, Refusal, explain, hasCode } from "../protocol/codes.js";
 import { deviceName } from "./device-name.js";
 import { deviceFor } from "./login.js";
+import { NearerSearch } from "./nearer.js";
 import { Servers, hasLeader, hasMajority } from "./servers.js";
 import { Renewed, SentAway, Session } from "./session.js";
 import * as storage from "./storage.js";
 import { pause } from "./time.js";
 
-/** @import { Cursor } from "../generated.js" */
+/** @import { Cluster, Cursor } from "../generated.js" */
 /** @import { ClientEvent, Status } from "./events.js" */
 /** @import { Credentials } from "./login.js" */
 /** @import { Greeted } from "./servers.js" */
+/** @import { AskEarly } from "./session.js" */
 /** @import { Device } from "./storage.js" */
 
 const TICK_MS = 100;
@@ -28,14 +30,24 @@ const URLS_MS = 60_000;
 const MISSING_URLS_MS = 1000;
 const STORAGE_RETRY_MS = 1000;
 
+/**
+ * Whether the cluster has lost a server between these two views.
+ * @param {Cluster | undefined} before
+ * @param {Cluster | undefined} after
+ */
+const showsFailure = (before, after) =>
+  before && after && (after.live < before.live || after.term > before.term);
+
 export class Driver {
   /** @type {Session | undefined} */
   #session;
   /** @type {Cursor | undefined} */
   #cursor;
   #servers = new Servers();
+  #nearer = new NearerSearch(this.#servers);
   #stop = new AbortController();
   #emit;
+  #askEarly;
   /** @type {Credentials | undefined} */
   #credentials;
   /** When the last session ended, or the login began. */
@@ -47,12 +59,14 @@ export class Driver {
   /**
    * @param {(event: ClientEvent) => void} emit
    * @param {Credentials | undefined} credentials
+   * @param {AskEarly} askEarly
    */
-  constructor(emit, credentials) {
+  constructor(emit, credentials, askEarly) {
     this.#emit = (/** @type {ClientEvent} */ event) => {
       if (!this.#stop.signal.aborted) emit(event);
     };
     this.#credentials = credentials;
+    this.#askEarly = askEarly;
   }
 
   /** The session, once it is ready. */
@@ -67,8 +81,7 @@ export class Driver {
     while (!this.#stop.signal.aborted) {
       const shortestRound = pause(TICK_MS, this.#stop.signal);
       try {
-        await this.#servers.load();
-        const device = await deviceFor(this.#credentials);
+        const [device] = await Promise.all([deviceFor(this.#credentials), this.#servers.load()]);
         if (!device.token && !this.#credentials) return this.#report("logged-out");
         this.#report(this.#credentials ? "logging-in" : "connecting");
         const greeted = next ?? (await this.#find(device));
@@ -142,6 +155,8 @@ export class Driver {
    */
   async #serve(greeted, device) {
     const session = new Session(greeted, device, this.#emit);
+    session.cursor = this.#cursor;
+    session.askEarly = this.#askEarly;
     const over = new AbortController();
     const ticks = setInterval(() => {
       session.keepalive.tick();
@@ -149,7 +164,10 @@ export class Driver {
     }, TICK_MS);
     this.#session = session;
     if (this.#stop.signal.aborted) session.close();
-    const better = this.#findBetter(session, over.signal);
+    const searches = [
+      this.#findBetter(session, over.signal),
+      this.#nearer.run(session, over.signal),
+    ];
     const error = await this.#runSession(session, over.signal).catch(
       (/** @type {unknown} */ why) => why,
     );
@@ -159,7 +177,8 @@ export class Driver {
     this.#session = undefined;
     this.#cursor = session.cursor ?? this.#cursor;
     if (session.isReady) this.#lostAt = performance.now();
-    const next = await better;
+    const [next, surplus] = (await Promise.all(searches)).filter(Boolean);
+    surplus?.connection.close();
     await this.#onEnd(session, error);
     return next;
   }
@@ -183,7 +202,7 @@ export class Driver {
       hasBegun = true;
       this.#report(session.isReadOnly ? "read-only" : "live");
     };
-    await session.run(this.#cursor);
+    await session.run();
   }
 
   /**
@@ -193,7 +212,7 @@ export class Driver {
   #onReady(session, over) {
     this.#credentials = undefined;
     this.#problem = undefined;
-    this.#servers.hasServed(session.connection.url);
+    this.#servers.hasServed(session);
     session.connection.send({ setPresence: { visible: true, others: true } });
     session.connection.send({ watchPeople: {} });
     session.connection.send({ suggestDeviceName: { name: deviceName(navigator.userAgent) } });
@@ -232,11 +251,15 @@ export class Driver {
         session.leaderlessSince !== undefined && !session.isReady && !session.isReadOnly;
       const isBetter = hasLeader(state) ? session.leaderlessSince !== undefined : isStuck;
       const isUsable = hasLeader(state) || (!hasMajority(state) && !this.#credentials);
-      if (isUsable && (session.keepalive.isSilent || isBetter)) {
+      const { isSilent, mayBeCongested } = session.keepalive;
+      const isDead = isSilent && (!mayBeCongested || showsFailure(session.cluster, state));
+      if (isUsable && (isDead || isBetter)) {
         session.close();
         return found;
       }
       found.connection.close();
+      // Handshakes would take the rest of a thin line.
+      if (mayBeCongested) await pause(LOOK_AROUND_MS, over);
     }
     return undefined;
   }

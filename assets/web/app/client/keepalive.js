@@ -1,25 +1,32 @@
 // Notices that a server has gone silent without closing its connection.
 
 /** @import { Connection } from "../protocol/connection.js" */
+/** @import { FileParts } from "./file-parts.js" */
 
 /** A page that somebody looks at pings after this silence. Hidden ones answer the server. */
 const IDLE_MS = 600;
 /** The least time for the pong, before other servers are tried as well. */
 const PATIENCE_MS = 400;
-/** The same while a part of a file is ahead of the ping. */
-const UPLOAD_PATIENCE_MS = 10_000;
+/** The same while parts of files are ahead of the ping or its pong. */
+const FILES_PATIENCE_MS = 1500;
+/** Files can explain a silence of this length: a whole chunk at 64 kbit/s, or lost packets. */
+const THIN_LINE_MS = 12_000;
 /** The connection is closed after this time, even if no other server answers. */
 const DEAD_MS = 30_000;
 
 export class Keepalive {
-  isUploading = false;
   #connection;
+  #fileParts;
   /** @type {number | undefined} */
   #pingedAt;
   #roundTripMs = 0;
 
-  /** @param {Connection} connection */
-  constructor(connection) {
+  /**
+   * @param {Connection} connection
+   * @param {FileParts} fileParts
+   */
+  constructor(connection, fileParts) {
+    this.#fileParts = fileParts;
     this.#connection = connection;
   }
 
@@ -29,8 +36,14 @@ export class Keepalive {
     return performance.now() - pingedAt;
   }
 
+  /** The silence alone is no reason to leave the server. */
+  get mayBeCongested() {
+    return this.#fileParts.isBusy && this.#waitedMs < THIN_LINE_MS;
+  }
+
   get isSilent() {
-    const patience = this.isUploading ? UPLOAD_PATIENCE_MS : PATIENCE_MS;
+    if (this.#fileParts.isSendingChunks) return !this.mayBeCongested;
+    const patience = this.#fileParts.isBusy ? FILES_PATIENCE_MS : PATIENCE_MS;
     return this.#waitedMs > Math.max(patience, Math.min(3 * this.#roundTripMs, DEAD_MS / 10));
   }
 
@@ -42,6 +55,6 @@ export class Keepalive {
     const idleMs = document.hidden ? DEAD_MS : IDLE_MS;
     if (performance.now() - this.#connection.heardAt < idleMs) return;
     this.#pingedAt = performance.now();
-    this.#connection.send({ ping: {} });
+    void this.#connection.ping();
   }
 }

@@ -132,7 +132,10 @@ export function resume(stored, { lastNumber, unplaced, cluster }) {
     nextNumber = 0n;
   }
   if (nextNumber <= lastNumber) nextNumber = lastNumber + 1n;
-  stored.device = { ...stored.device, cluster, nextNumber };
+  // Each write makes the session's start wait for the disk.
+  const isKnownCluster = stored.device.cluster && !isRestored && before.name === cluster.name;
+  if (!isKnownCluster || nextNumber !== stored.device.nextNumber)
+    stored.device = { ...stored.device, cluster, nextNumber };
   stored.outbox = stored.outbox.filter(
     (entry) => !entry.isAccepted || outcomeOf(unplaced, entry.number),
   );

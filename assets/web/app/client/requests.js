@@ -31,6 +31,10 @@ export class Requests {
     this.#connection = connection;
   }
 
+  get isIdle() {
+    return this.#open.size === 0;
+  }
+
   /**
    * @param {Request} frame
    * @param {OnPart} [onPart]

@@ -2,7 +2,8 @@
 
 import { CLIENT_FEATURES, Feature, PURPOSE_CHAT, VERSION } from "../generated.js";
 import { hex } from "../protocol/bytes.js";
-import { Connection } from "../protocol/connection.js";
+import { Connection, socketAddress } from "../protocol/connection.js";
+import { earlyUrl, setEarlySocket } from "../protocol/early-socket.js";
 import * as storage from "./storage.js";
 import { pause } from "./time.js";
 
@@ -19,6 +20,13 @@ const BETTER_MS = 700;
 /** Browsers delay all further WebSockets of a page whose attempts fail in quick succession. */
 const FIRST_REST_MS = 250;
 const LONGEST_REST_MS = 4000;
+/** Half of the time that a server waits for a login. */
+const SPARE_MS = 5000;
+
+/** A connection for a login that is being typed. @type {Connection | undefined} */
+let spare;
+/** Dialled first, also after another tab has had the connection. */
+let preferredUrl = earlyUrl;
 
 /** @param {Cluster | undefined} state */
 export const hasLeader = (state) => Boolean(state?.leaderSeat);
@@ -55,11 +63,18 @@ export class Servers {
   /** The name of another cluster that has answered since the last usable server. */
   otherCluster = "";
   urls = [location.origin];
+  /** Only then can one of them be clearly nearer. */
+  areFarApart = false;
   /** @type {Map<string, {failures: number, until: number}>} */
   #rests = new Map();
 
   async load() {
-    this.urls = [...new Set([location.origin, ...((await storage.load("urls")) ?? [])])];
+    const [urls = [], areFarApart = false] = await Promise.all([
+      storage.load("urls"),
+      storage.load("areFarApart"),
+    ]);
+    this.urls = [...new Set([location.origin, ...urls])];
+    this.areFarApart = areFarApart;
   }
 
   /**
@@ -87,9 +102,46 @@ export class Servers {
     this.#rests.set(url, { failures: failures + 1, until: performance.now() + ms });
   }
 
-  /** @param {string} url */
-  hasServed(url) {
+  /**
+   * Decides where the next visit begins.
+   * @param {Greeted & {device: Device}} session
+   */
+  hasServed({ connection: { url }, welcome: { features, state }, device }) {
     this.#rests.delete(url);
+    // A server knows only the distances of those that are up.
+    const mayStillBe = this.areFarApart && state?.live !== state?.voters;
+    const areFarApart = Boolean(features & Feature.FAR_APART) || mayStillBe;
+    if (areFarApart !== this.areFarApart) storage.save("areFarApart", areFarApart).catch(() => {});
+    this.areFarApart = areFarApart;
+    preferredUrl = areFarApart ? url : location.origin;
+    setEarlySocket(socketAddress(preferredUrl, helloOf(device)));
+  }
+
+  /**
+   * The other servers that answer within this time and have a leader.
+   * @param {Greeted & {device: Device}} session
+   * @param {number} ms
+   * @param {AbortSignal} signal
+   */
+  async greetOthers({ connection: own, device }, ms, signal) {
+    const urls = this.urls.filter((url) => url !== own.url);
+    const late = pause(ms, signal);
+    const greet = async (/** @type {string} */ url) => {
+      if (!this.#isRested(url)) return [];
+      const connection = connect(url, device);
+      const welcome = await Promise.race([welcomeOf(connection), late]);
+      if (welcome && isUnchanged(device, welcome) && hasLeader(welcome.state))
+        return [{ connection, welcome }];
+      connection.close();
+      return [];
+    };
+    const others = (await Promise.all(urls.map(greet))).flat();
+    return { others, isComplete: urls.length > 0 && others.length === urls.length };
+  }
+
+  /** @param {string} url */
+  #isRested(url) {
+    return (this.#rests.get(url)?.until ?? 0) <= performance.now();
   }
 
   /** Call this when the network may be back. */
@@ -106,9 +158,8 @@ export class Servers {
    */
   async dial(device, signal, except) {
     const failures = (/** @type {string} */ url) => this.#rests.get(url)?.failures ?? 0;
-    const isRested = (/** @type {string} */ url) =>
-      (this.#rests.get(url)?.until ?? 0) <= performance.now();
     const urls = this.urls.filter((url) => url !== except);
+    urls.sort((a, b) => Number(b === preferredUrl) - Number(a === preferredUrl));
     urls.sort((a, b) => failures(a) - failures(b));
     const decided = new AbortController();
     const over = AbortSignal.any([signal, decided.signal]);
@@ -118,7 +169,7 @@ export class Servers {
     const usable = [];
     /** @type {Promise<void>[]} */
     const attempts = [];
-    for (const url of urls.filter(isRested)) {
+    for (const url of urls.filter((url) => this.#isRested(url))) {
       if (over.aborted) break;
       const connection = connect(url, device);
       connections.push(connection);
@@ -146,13 +197,37 @@ export class Servers {
   }
 }
 
+/** @param {Pick<Device, "id">} device */
+function helloOf(device) {
+  const hello = { min: VERSION, max: VERSION, features: CLIENT_FEATURES, purpose: PURPOSE_CHAT };
+  return { hello: { ...hello, device: device.id, placed: true } };
+}
+
 /**
  * @param {string} url
  * @param {Pick<Device, "id">} device
  */
 function connect(url, device) {
-  const hello = { min: VERSION, max: VERSION, features: CLIENT_FEATURES, purpose: PURPOSE_CHAT };
-  return new Connection(url, { hello: { ...hello, device: device.id, placed: true } });
+  const hello = helloOf(device);
+  if (spare?.address !== socketAddress(url, hello) || spare.isClosed)
+    return new Connection(url, hello);
+  const taken = spare;
+  spare = undefined;
+  return taken;
+}
+
+/**
+ * Opens the connection that a login in the next seconds will use.
+ * @param {Pick<Device, "id">} device
+ */
+export async function dialAhead(device) {
+  if (spare) return;
+  const connection = connect(preferredUrl ?? location.origin, device);
+  spare = connection;
+  await pause(SPARE_MS);
+  if (spare !== connection) return;
+  spare = undefined;
+  connection.close();
 }
 
 /**

@@ -3,6 +3,7 @@
 import { ONLY_GROUP, WARNING } from "../generated.js";
 import { hex } from "../protocol/bytes.js";
 import { Code, Feature, Refusal, disconnected } from "../protocol/codes.js";
+import { FileParts } from "./file-parts.js";
 import { Keepalive } from "./keepalive.js";
 import { logIn, newDevice } from "./login.js";
 import { resume } from "./outbox.js";
@@ -16,8 +17,13 @@ import { upload } from "./upload.js";
 /** @import { Request } from "../protocol/codec.js" */
 /** @import { ClientEvent } from "./events.js" */
 /** @import { Credentials } from "./login.js" */
+/** @import { OnPart } from "./requests.js" */
 /** @import { Greeted } from "./servers.js" */
 /** @import { Device, Unsent } from "./storage.js" */
+/**
+ * Makes the requests that leave together with the login. They are answered after "ready".
+ * @typedef {(ask: (frame: Request) => Promise<ServerFrame>) => void} AskEarly
+ */
 
 /** The server ends the session, or is too busy for the login. */
 export class SentAway extends Error {
@@ -32,12 +38,18 @@ export class Session {
   isReady = false;
   /** When the server lost its leader, by `performance.now()`. @type {number | undefined} */
   leaderlessSince;
-  /** This page's position in the log. @type {Cursor | undefined} */
+  /**
+   * This page's position in the log. The server first catches up with it.
+   * @type {Cursor | undefined}
+   */
   cursor;
   /** Missing in a read-only session. @type {Sender | undefined} */
   sender;
   onChange = () => {};
+  /** @type {AskEarly} */
+  askEarly = () => {};
   #emit;
+  #hasResumed = false;
 
   /**
    * @param {Greeted} greeted
@@ -52,14 +64,35 @@ export class Session {
     this.isReadOnly = Boolean(welcome.features & Feature.READ_ONLY);
     this.leaderlessSince = hasLeader(this.cluster) ? undefined : performance.now();
     this.requests = new Requests(connection);
-    this.keepalive = new Keepalive(connection);
+    this.fileParts = new FileParts({ connection, welcome }, this.requests);
+    this.keepalive = new Keepalive(connection, this.fileParts);
     this.#emit = emit;
+  }
+
+  /** A change of the server would interrupt no request. */
+  get isIdle() {
+    return this.isReady && this.requests.isIdle;
+  }
+
+  /**
+   * @param {Request} frame
+   * @param {OnPart} [onPart]
+   */
+  request(frame, onPart) {
+    const range = frame.fetchFile?.range;
+    return range?.length ? this.fileParts.fetch(range) : this.requests.ask(frame, onPart);
   }
 
   /** @param {Credentials | undefined} credentials */
   async logIn(credentials) {
+    // The windows of files need a round trip without load.
+    void this.connection.ping();
     this.device = await logIn(this.device, credentials, this.welcome, async (attempt) => {
       this.connection.send(attempt);
+      if (this.welcome.features & Feature.EARLY_RESUME) {
+        this.#resume();
+        if (!credentials) this.askEarly((frame) => this.request(frame));
+      }
       for (;;) {
         const { authenticated } = await this.#next();
         if (authenticated) return authenticated;
@@ -68,13 +101,9 @@ export class Session {
     if (credentials) this.#emit({ type: "outbox" });
   }
 
-  /**
-   * Rejects with the reason for the session's end.
-   * @param {Cursor | undefined} cursor The server first catches up with this.
-   */
-  async run(cursor) {
-    this.cursor = cursor;
-    this.connection.send({ resume: { cursor } });
+  /** Rejects with the reason for the session's end. */
+  async run() {
+    if (!this.#hasResumed) this.#resume();
     const frames = [];
     let frame;
     while (!(frame = await this.#next()).ready) frames.push(frame);
@@ -94,6 +123,11 @@ export class Session {
   close() {
     this.connection.close();
     this.requests.close();
+  }
+
+  #resume() {
+    this.#hasResumed = true;
+    this.connection.send({ resume: { cursor: this.cursor } });
   }
 
   /** The next frame that does not concern the connection as a whole. */
@@ -141,21 +175,14 @@ export class Session {
   }
 
   /** @param {Unsent} entry */
-  async #upload(entry) {
-    const ask = (/** @type {Request} */ frame) => this.requests.ask(frame);
-    this.keepalive.isUploading = true;
-    try {
-      await upload(entry, ask, (fraction) =>
-        this.#emit({ type: "upload", key: entry.key, fraction }),
-      );
-    } finally {
-      this.keepalive.isUploading = false;
-    }
+  #upload(entry) {
+    const { key } = entry;
+    return upload(entry, this, (fraction) => this.#emit({ type: "upload", key, fraction }));
   }
 
   /** @param {ServerFrame} frame */
   #onFrame(frame) {
-    const { ack, busy, push, refused, pong } = frame;
+    const { ack, busy, push, refused } = frame;
     const index = push?.index ?? ack?.position?.index ?? 0n;
     for (const position of this.cursor?.positions ?? []) {
       if (!this.isReadOnly && index > position.index) position.index = index;
@@ -164,7 +191,7 @@ export class Session {
     if (ack) this.sender?.onAck(ack);
     else if (busy) this.sender?.resendAfter(busy.retryAfterMs);
     else if (refused?.request === WARNING) this.#emit({ type: "warning", text: refused.text });
-    else if (!pong && !this.requests.onFrame(frame)) this.#emit({ type: "frame", frame });
+    else if (!this.requests.onFrame(frame)) this.#emit({ type: "frame", frame });
   }
 }
 

@@ -62,8 +62,11 @@ import { transact } from "./database.js";
  * @property {Attachment[]} [files] Those of `attached`, whose bytes must stay.
  */
 /** @typedef {{put?: [string, Draft][], remove?: string[]}} DraftChange */
-/** @typedef {{key: string, title: string, id?: bigint, other?: UserId, closedAt?: bigint}} Listed */
-/** @typedef {{device: Device, urls: string[], conversations: Listed[]}} Values */
+/**
+ * @typedef {{key: string, title: string, id?: bigint, other?: UserId, closedAt?: bigint,
+ *   read?: bigint}} Listed
+ */
+/** @typedef {{device: Device, urls: string[], areFarApart: boolean, conversations: Listed[]}} Values */
 /** @typedef {{device: Device | undefined, outbox: Unsent[]}} Stored */
 
 const OUTBOX_ENTRIES = 1000;
@@ -99,6 +102,19 @@ export const load = (key) => transact("readonly", ({ values }) => values.get(key
  * @param {Values[K]} value
  */
 export const save = (key, value) => transact("relaxed", ({ values }) => values.put(value, key));
+
+/**
+ * Changes only the read markers of the stored list, since another tab may have changed the rest.
+ * @param {Listed[]} listed
+ */
+export const saveMarkers = (listed) =>
+  transact("relaxed", async ({ values }) => {
+    const markers = new Map(listed.map(({ key, read }) => [key, read]));
+    /** @type {Listed[] | undefined} */
+    const stored = await values.get("conversations");
+    const updated = stored?.map((one) => ({ ...one, read: markers.get(one.key) }));
+    if (updated) values.put(updated, "conversations");
+  });
 
 /** @returns {Promise<Unsent[]>} */
 export const loadOutbox = () => transact("readonly", ({ outbox }) => outbox.getAll());

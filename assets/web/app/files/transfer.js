@@ -2,6 +2,7 @@
 
 import { LIMITS } from "../generated.js";
 import { storeContent } from "../client/contents.js";
+import { OPEN_PARTS } from "../client/file-parts.js";
 import { hex, sha256 } from "../protocol/bytes.js";
 import { safeName, sizeInWords } from "../text/file-line.js";
 import { loadImage } from "./images.js";
@@ -13,6 +14,8 @@ import { withoutPosition } from "./position.js";
 
 /** Browsers hash a file only as a whole, in memory. */
 const LARGEST = 256 << 20;
+/** A shorter stripe is not worth a request. */
+const LEAST_STRIPE = 4096;
 /** A download is given this long to begin. */
 const SAVE_MS = 60_000;
 
@@ -51,7 +54,8 @@ export async function describe(client, message, reader) {
 }
 
 /**
- * Continues on another server if the connection is lost.
+ * Reads the file in equal stripes, each with one open request. The tab with the connection cuts
+ * each request to what suits the line. Continues on another server if the connection is lost.
  * @param {Client} client
  * @param {{message: MessageId, info: FileInfo}} file
  * @param {Reader} reader
@@ -60,13 +64,29 @@ export async function describe(client, message, reader) {
 export async function download(client, { message, info }, reader, onProgress) {
   checkSize(info.name, info.size);
   const bytes = new Uint8Array(Number(info.size));
-  for (let offset = 0; offset < bytes.length; onProgress(offset / bytes.length)) {
-    const range = { message, offset: BigInt(offset), length: LIMITS.filePart };
-    const data = (await client.read({ fetchFile: { range } }, reader)).fetchedFile?.part?.data;
-    if (!data?.length) throw new Error("the file was removed");
-    bytes.set(data, offset);
-    offset += data.length;
-  }
+  const failed = new AbortController();
+  const stripeReader = { ...reader, signal: AbortSignal.any([reader.signal, failed.signal]) };
+  let received = 0;
+  /** @type {(offset: number, end: number) => Promise<void>} */
+  const readStripe = async (offset, end) => {
+    while (offset < end) {
+      const range = { message, offset: BigInt(offset), length: end - offset };
+      const { fetchedFile } = await client.read({ fetchFile: { range } }, stripeReader);
+      failed.signal.throwIfAborted();
+      const data = fetchedFile?.part?.data;
+      if (!data?.length) throw new Error("the file was removed");
+      bytes.set(data, offset);
+      offset += data.length;
+      received += data.length;
+      onProgress(received / bytes.length);
+    }
+  };
+  const unit = client.hasFilePieces ? LEAST_STRIPE : LIMITS.fileChunk;
+  const length = Math.ceil(bytes.length / OPEN_PARTS / unit) * unit;
+  const stripes = [];
+  for (let offset = 0; offset < bytes.length; offset += length)
+    stripes.push(readStripe(offset, Math.min(offset + length, bytes.length)));
+  await Promise.all(stripes).finally(() => failed.abort());
   if (hex(await sha256(bytes)) !== hex(info.sha256))
     throw new Error("the file is damaged: ask its sender for it");
   return bytes;

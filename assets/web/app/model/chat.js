@@ -9,7 +9,7 @@ import { roomKey } from "./conversation.js";
 import { DraftStore } from "./draft-store.js";
 import { reactionKey } from "./message.js";
 import { Model } from "./model.js";
-import { Timeline } from "./timeline.js";
+import { READ_STEP, Timeline } from "./timeline.js";
 
 /** @import { Attribute, MessageId, RoomAction } from "../generated.js" */
 /** @import { ClientEvent, Status } from "../client/events.js" */
@@ -49,6 +49,7 @@ export class Chat {
   /** Entries that were sent after the outbox was last read. @type {Set<number | undefined>} */
   #sent = new Set();
   #savedList = "";
+  #savedMarkers = "";
   #isOutboxStale = false;
   #isLoadingOutbox = false;
 
@@ -60,6 +61,7 @@ export class Chat {
     if (device?.token) this.model = this.#newModel(device, listed ?? []);
     else this.status = { phase: "logged-out" };
     await Promise.all([this.#loadOutbox(), this.#followUser()]);
+    this.client.askEarly = (ask) => this.open && this.timelineOf(this.open).readEarly(ask);
     this.client.start();
     setInterval(() => this.#rereadTimelines(), RETENTION_CHECK_MS);
   }
@@ -239,6 +241,7 @@ export class Chat {
       case "frame":
         this.model?.onFrame(event.frame);
         if (event.frame.conversations) this.#saveList();
+        if (event.frame.marked) this.#saveMarkers();
         if (event.frame.presence?.writing.length)
           setTimeout(() => this.onChange(), LIMITS.writingMs);
         break;
@@ -299,6 +302,15 @@ export class Chat {
       for (const key of byKey.keys()) if (!keys.has(key)) byKey.delete(key);
     }
     this.onChange();
+  }
+
+  /** With them, the next visit requests its first messages together with its login. */
+  #saveMarkers() {
+    const listed = this.model?.listed ?? [];
+    const summary = listed.map(({ read = 0n }) => read / READ_STEP).join();
+    if (summary === this.#savedMarkers || !this.client.isLeader) return;
+    this.#savedMarkers = summary;
+    storage.saveMarkers(listed).catch(() => (this.#savedMarkers = ""));
   }
 
   /** With the names of the conversations, the user can write while no server answers. */

@@ -50,13 +50,15 @@ export class Conversation {
   #removedTo = 0n;
 
   /** @param {Listed} listed */
-  constructor({ key, title, id, other, closedAt }) {
+  constructor({ key, title, id, other, closedAt, read }) {
     this.key = key;
     this.title = title;
     this.id = id;
     this.other = other;
     /** Its last seq when the user took it off the list. */
     this.closedAt = closedAt;
+    /** About where the last visit stopped reading. Only a guess: the cluster may have been restored. */
+    this.readBefore = read;
   }
 
   get isClosed() {

@@ -79,8 +79,9 @@ export async function loadMembers({ client }, { id: room }, isEnough) {
  */
 export async function invite(chat, conversation, names) {
   if (names.length === 0) throw new Error("the name is missing");
-  const users = await Promise.all(names.map((name) => findUser(chat, name)));
-  const present = (await loadMembers(chat, conversation)).filter(isPresent);
+  const found = Promise.all(names.map((name) => findUser(chat, name)));
+  const [users, members] = await Promise.all([found, loadMembers(chat, conversation)]);
+  const present = members.filter(isPresent);
   const done = [];
   for (const { user, name } of users) {
     const isIn = present.some((member) => member.name === name);

@@ -53,12 +53,13 @@ export class Model {
 
   /** @returns {Listed[]} */
   get listed() {
-    return [...this.#byId.values()].map(({ key, title, id, other, closedAt }) => ({
+    return [...this.#byId.values()].map(({ key, title, id, other, closedAt, read }) => ({
       key,
       title,
       id,
       other,
       closedAt,
+      read,
     }));
   }
 

@@ -17,11 +17,21 @@ import { messagesOf } from "./message.js";
 /** @typedef {"older" | "newer"} Side */
 
 const PAGE = 50n;
+/** A message is shown with this many before it. */
+const CONTEXT = PAGE / 5n;
+/** The browser stores a read marker each time that it has moved this far. */
+export const READ_STEP = 10n;
 const MOST_MESSAGES = 150;
 const MOST_DETACHED = 200;
 /** More pushes during a read make it start again. */
 const MOST_HELD_BACK = 5000;
 const RETRY_MS = 1000;
+
+/** @param {Message[]} messages */
+function inOrder(messages) {
+  const bySeq = new Map(messages.map((message) => [message.seq, message]));
+  return [...bySeq.values()].sort((a, b) => Number(a.seq - b.seq));
+}
 
 export class Timeline {
   /** Without changes, in order. @type {Message[]} */
@@ -44,6 +54,8 @@ export class Timeline {
   #isWaiting = false;
   /** @type {{side: Side, seq: bigint} | undefined} */
   #skipping;
+  /** The answer to `readEarly`, until it is used. @type {Promise<ServerFrame> | undefined} */
+  #early;
 
   /**
    * @param {Conversation} conversation
@@ -73,8 +85,20 @@ export class Timeline {
     this.#skipping = undefined;
     const isThere = seq === undefined ? this.#isFollowing : this.from <= seq && seq <= this.to;
     if (isThere && this.isLoaded && !this.isMoving) return;
-    this.#wanted = seq === undefined ? "end" : { from: seq - PAGE / 5n };
+    this.#wanted = seq === undefined ? "end" : { from: seq - CONTEXT };
     this.#advance();
+  }
+
+  /**
+   * Requests the messages around the last visit's read marker, before the present one is known.
+   * @param {Source["request"]} ask
+   */
+  readEarly(ask) {
+    const { id: conversation, readBefore, isDescribed } = this.#conversation;
+    if (isDescribed || readBefore === undefined) return;
+    const from = readBefore < PAGE ? 1n : readBefore - PAGE + 1n;
+    const fetch = { conversation, from, to: readBefore + PAGE, withChanges: true };
+    this.#early = ask({ fetch }).catch(() => ({}));
   }
 
   /** Reads the range again, since changes are pushed only while there is a session. */
@@ -117,7 +141,8 @@ export class Timeline {
 
   loadOlder() {
     if (!this.hasOlder || this.isMoving) return;
-    this.#read(this.from - PAGE, this.from - 1n, (page) => {
+    const fetch = () => this.#fetch(this.from - PAGE, this.from - 1n);
+    this.#read(fetch, (page) => {
       const newer = this.messages;
       const to = this.to;
       this.#replace(page);
@@ -129,7 +154,8 @@ export class Timeline {
 
   loadNewer() {
     if (this.to >= this.#conversation.lastSeq || this.isMoving) return;
-    this.#read(this.to + 1n, this.to + PAGE, (page) => {
+    const fetch = () => this.#fetch(this.to + 1n, this.to + PAGE);
+    this.#read(fetch, (page) => {
       for (const message of page.messages) this.#add(message, message.seq <= page.to);
       this.#isFollowing ||= this.to >= this.#conversation.lastSeq;
       this.#trim("older");
@@ -144,6 +170,7 @@ export class Timeline {
     }
     if (this.#heldBack && this.#heldBack.length > MOST_HELD_BACK) {
       this.#heldBack.length = 0;
+      this.#early = undefined;
       this.#wanted = "end";
     }
     this.#trim(this.isPinned ? "older" : "newer");
@@ -239,6 +266,7 @@ export class Timeline {
   /** Begins the read that is due. */
   #advance() {
     if (!this.#conversation.isDescribed) return;
+    if (this.#early) return this.#useEarly(this.#early);
     const { lastSeq } = this.#conversation;
     const isBehind = this.#isFollowing && this.to < lastSeq;
     if (isBehind && this.isPinned && lastSeq - this.to > PAGE) this.#wanted ??= "end";
@@ -252,23 +280,52 @@ export class Timeline {
     const isEnd = wanted === "end" || wanted.from > lastSeq;
     const from = isEnd ? lastSeq - PAGE + 1n : wanted.from;
     const to = isEnd ? lastSeq : (wanted.to ?? from + PAGE);
-    this.#read(from, to, (page) => {
-      if (this.#wanted !== wanted) return;
-      this.#wanted = undefined;
-      this.#replace(page);
-      this.isLoaded = true;
-      this.#isFollowing = to >= lastSeq;
-      this.#trim("older");
+    const fetch = () => this.#fetch(from, to);
+    this.#read(fetch, (page) => {
+      if (this.#wanted === wanted) this.#moveTo(page, to >= lastSeq);
     });
   }
 
   /**
-   * Does nothing while another read runs.
-   * @param {bigint} from
-   * @param {bigint} to
-   * @param {(page: Page) => void} use
+   * Takes the early page if the conversation opens within it. Else an ordinary read follows.
+   * @param {Promise<ServerFrame>} early
    */
-  #read(from, to, use) {
+  #useEarly(early) {
+    const { id, lastSeq } = this.#conversation;
+    const use = (/** @type {ServerFrame} */ { history }) => {
+      if (this.#early !== early) return;
+      this.#early = undefined;
+      if (!history || history.conversation !== id) return;
+      const { from } = history;
+      const to = history.to < lastSeq ? history.to : lastSeq;
+      const messages = inOrder(messagesOf(history.runs));
+      const chosen = typeof this.#wanted === "object" ? this.#wanted.from + CONTEXT : undefined;
+      const seq = chosen ?? this.#conversation.unreadFrom ?? lastSeq;
+      if (messages[0]?.seq === from && from <= seq && seq <= to)
+        this.#moveTo({ from, to, messages }, to === lastSeq);
+    };
+    this.#read(() => early, use);
+  }
+
+  /**
+   * @param {Page} page
+   * @param {boolean} isEnd
+   */
+  #moveTo(page, isEnd) {
+    this.#wanted = undefined;
+    this.#replace(page);
+    this.isLoaded = true;
+    this.#isFollowing = isEnd;
+    this.#trim("older");
+  }
+
+  /**
+   * Does nothing while another read runs.
+   * @template T
+   * @param {() => Promise<T>} fetch
+   * @param {(page: T) => void} use
+   */
+  #read(fetch, use) {
     if (this.#heldBack || this.#isWaiting) return;
     /** @type {Message[]} */
     const heldBack = (this.#heldBack = []);
@@ -283,11 +340,11 @@ export class Timeline {
         if (this.#conversation.timeline === this) this.#advance();
       }, RETRY_MS);
     };
-    const onPage = (/** @type {Page} */ page) => {
+    const onPage = (/** @type {T} */ page) => {
       this.problem = "";
       use(page);
     };
-    void this.#fetch(from, to)
+    void fetch()
       .then(onPage, onFailure)
       .then(() => {
         this.#heldBack = undefined;
@@ -306,8 +363,7 @@ export class Timeline {
     const to = wantedTo < lastSeq ? wantedTo : lastSeq;
     const from =
       wantedFrom > this.#conversation.firstSeq ? wantedFrom : this.#conversation.firstSeq;
-    /** @type {Map<bigint, Message>} */
-    const bySeq = new Map();
+    const all = [];
     for (let next = from; next <= to;) {
       const { history } = await this.#source.request({
         fetch: { conversation, from: next, to, withChanges: true },
@@ -315,9 +371,9 @@ export class Timeline {
       const messages = messagesOf(history?.runs ?? []);
       if (!history || messages[0]?.seq !== next)
         throw new Error("this server does not have these messages yet");
-      for (const message of messages) bySeq.set(message.seq, message);
+      all.push(...messages);
       next = history.to + 1n;
     }
-    return { from, to, messages: [...bySeq.values()].sort((a, b) => Number(a.seq - b.seq)) };
+    return { from, to, messages: inOrder(all) };
   }
 }

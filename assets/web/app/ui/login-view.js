@@ -83,6 +83,7 @@ export class LoginView {
       this.#more,
     );
     this.element = h("main", { class: "login" }, form);
+    form.addEventListener("input", () => chat.client.prepareLogin());
     form.addEventListener("submit", (event) => {
       event.preventDefault();
       this.#mistake = "";
