@@ -5,7 +5,10 @@ use crate::edits::export;
 use crate::harness::{Cluster, Guard, Person, Raw, ends, inside, noise, texts, wait_until};
 use crate::irc::socket::Irc;
 use crate::rooms::create;
+use crate::support::tcp_proxy::{Flow, From, TcpProxy};
+use rustchat_chat::command::Target;
 use rustchat_chat::limits::FILE_PART;
+use rustchat_wire::message::Reply;
 use serde_json::Value;
 use std::net::SocketAddr;
 use std::process::Stdio;
@@ -386,4 +389,24 @@ fn texts_outlast_files_when_a_disk_fills() {
     assert!(send(10).contains("keep the rest of their disks for texts"));
     alice.send("alice", &["texts pass"]);
     assert!(alice.fetch_file(&kept) == noise(SIZE));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_thin_line_gets_small_parts_and_signs_of_life() {
+    let cluster = Cluster::start(1);
+    cluster.newest_format();
+    let content = noise(SIZE);
+    let id = cluster.person("alice").send_file("alice", "core", &content).id;
+    let line = TcpProxy::start(cluster.address(1));
+    let mut raw = Raw::of_person(line.address(), "alice");
+    for (offset, expected) in [(7, 7..107), (262_100, 262_100..262_144), (599_990, 599_990..SIZE)] {
+        assert_eq!(raw.file_part(&id, offset, 100).unwrap(), content[expected]);
+    }
+    assert_eq!(raw.file_part(&id, u64::MAX, 100).unwrap(), "");
+
+    let to = Target::User(raw.lookup("alice"));
+    line.set_from(From::Client, Flow::Slow(Duration::from_millis(400)));
+    raw.say(to, 1, &["x".repeat(8000).as_str(); 30]);
+    raw.until("a pong", |reply| matches!(reply, Reply::Pong(0)).then_some(()));
 }

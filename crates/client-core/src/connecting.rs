@@ -3,9 +3,8 @@
 
 use super::guest_access::{GuestError, GuestPass, HomeConnection, connect_home};
 use super::server_finder::{FindError, FoundServer, ServerFinder};
-use bytes::Bytes;
 use futures::future::BoxFuture;
-use rustchat_net::connection::ConnError;
+use rustchat_net::connection::{Arrival, ConnError};
 use rustchat_net::dial::{self, Conn, Patience};
 use rustchat_net::security::Security;
 use std::io;
@@ -59,8 +58,7 @@ pub(super) enum LinkEvent {
         no_redirect: bool,
         relayed: Result<HomeConnection, GuestError>,
     },
-    /// A received frame; `None` is the end of the stream.
-    Frame(Result<Option<Bytes>, ConnError>),
+    Read(Result<Arrival, ConnError>),
     /// Number of bytes written to the socket.
     Wrote(io::Result<usize>),
 }
@@ -117,7 +115,7 @@ impl LinkState {
                 let Conn { reader, writer, .. } = &mut **conn;
                 tokio::select! {
                     wrote = writer.flush_some(), if writer.pending() > 0 => LinkEvent::Wrote(wrote),
-                    frame = reader.next(), if read => LinkEvent::Frame(frame),
+                    arrival = reader.next_arrival(), if read => LinkEvent::Read(arrival),
                     else => std::future::pending().await,
                 }
             }

@@ -19,7 +19,7 @@ use bytes::Bytes;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::rows::MarkerPair;
-use rustchat_net::connection::ConnError;
+use rustchat_net::connection::{Arrival, ConnError};
 use rustchat_net::dial::{Conn, Patience};
 use rustchat_net::security::Security;
 use rustchat_net::tls::{Fingerprint, KeyChanged};
@@ -223,6 +223,7 @@ impl<E> Driver<E> {
     /// Takes messages, markers and other requests from the shared state, and drops questions whose
     /// answers are no longer needed.
     fn absorb(&mut self) {
+        self.shared.line.set_route(self.session.route());
         let gone: Vec<u64> =
             self.replies.iter().filter(|(_, r)| r.is_closed()).map(|(id, _)| *id).collect();
         for id in gone {
@@ -256,6 +257,9 @@ impl<E> Driver<E> {
     }
 
     fn on_asked(&mut self, asked: PendingQuestion) {
+        if asked.answer.is_closed() {
+            return;
+        }
         self.asked += 1;
         self.replies.insert(self.asked, asked.answer);
         self.session.ask(self.now(), self.asked, asked.question);
@@ -275,9 +279,15 @@ impl<E> Driver<E> {
             LinkEvent::Visited { to, no_redirect, relayed } => {
                 self.on_guest_answer(to, no_redirect, relayed)
             }
-            LinkEvent::Frame(Ok(Some(frame))) => self.on_frames(frame),
-            LinkEvent::Frame(Ok(None)) => self.cut("the server closed the connection".into()),
-            LinkEvent::Frame(Err(why)) => self.cut(why.to_string()),
+            LinkEvent::Read(Ok(Arrival::Frame(frame))) => self.on_frames(frame),
+            LinkEvent::Read(Ok(Arrival::Partial)) => {
+                self.session.on_partial_frame(self.now());
+                self.shared.line.on_partial_frame();
+            }
+            LinkEvent::Read(Ok(Arrival::End)) => {
+                self.cut("the server closed the connection".into())
+            }
+            LinkEvent::Read(Err(why)) => self.cut(why.to_string()),
             LinkEvent::Wrote(Ok(_)) => {}
             LinkEvent::Wrote(Err(why)) => self.lost(why.to_string()),
         }

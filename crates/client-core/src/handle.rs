@@ -8,6 +8,7 @@ mod edits;
 mod gateways;
 mod history;
 mod lookup;
+mod parts;
 mod presence;
 mod rooms;
 mod saved;

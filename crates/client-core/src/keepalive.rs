@@ -21,15 +21,22 @@ pub(super) struct Keepalive {
     heard_at: u64,
     pinged_at: u64,
     waiting_since: Option<u64>,
+    first_round_trip_ms: Option<u64>,
 }
 
 impl Keepalive {
     pub(super) const fn new(now: u64) -> Self {
-        Self { heard_at: now, pinged_at: now, waiting_since: None }
+        Self { heard_at: now, pinged_at: now, waiting_since: None, first_round_trip_ms: None }
+    }
+
+    /// The time from the hello to the first bytes of its answer.
+    pub(super) const fn first_round_trip_ms(&self) -> Option<u64> {
+        self.first_round_trip_ms
     }
 
     /// Records that something was received, or that the client is not reading.
-    pub(super) const fn heard(&mut self, now: u64) {
+    pub(super) fn heard(&mut self, now: u64) {
+        self.first_round_trip_ms.get_or_insert(now.saturating_sub(self.heard_at));
         self.heard_at = now;
         self.waiting_since = None;
     }

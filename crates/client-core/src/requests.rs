@@ -206,6 +206,12 @@ impl OpenQuestion {
         }
     }
 
+    /// When to repeat it. The bytes of an upload would only lengthen the queue that they wait in.
+    fn lost_at(&self, sent_at: u64) -> Option<u64> {
+        let has_bytes = matches!(&self.question, Question::Upload(part) if !part.data.is_empty());
+        (!has_bytes).then_some(sent_at + LOST_MS)
+    }
+
     const fn is_search(&self) -> bool {
         matches!(self.question, Question::Search(_))
     }
@@ -283,6 +289,10 @@ impl Requests {
         self.waiting = program.map(|asked| (0, asked)).collect();
     }
 
+    pub(super) fn postpone_repeats(&mut self, now: u64) {
+        self.in_flight.values_mut().for_each(|(at, _)| *at = now);
+    }
+
     /// True while an answer is awaited.
     pub(super) fn is_waiting(&self) -> bool {
         !self.in_flight.is_empty()
@@ -290,7 +300,9 @@ impl Requests {
 
     /// Returns the frames that may be sent now.
     pub(super) fn pump(&mut self, now: u64) -> Vec<Request> {
-        let old = |(_, (at, _)): &(&u32, &(u64, OpenQuestion))| now >= at + LOST_MS;
+        let old = |(_, (at, asked)): &(&u32, &(u64, OpenQuestion))| {
+            asked.lost_at(*at).is_some_and(|at| now >= at)
+        };
         let lost: Vec<u32> = self.in_flight.iter().filter(old).map(|(id, _)| *id).collect();
         for id in lost {
             self.waiting.extend(self.in_flight.remove(&id).map(|(_, asked)| (now, asked)));
@@ -322,7 +334,7 @@ impl Requests {
     pub(super) fn wake(&self) -> Option<u64> {
         let can_send = self.in_flight.len() < IN_FLIGHT;
         let next = if can_send { self.waiting.iter().map(|(at, _)| *at).min() } else { None };
-        let lost = self.in_flight.values().map(|(at, _)| at + LOST_MS).min();
+        let lost = self.in_flight.values().filter_map(|(at, asked)| asked.lost_at(*at)).min();
         next.into_iter().chain(lost).min()
     }
 

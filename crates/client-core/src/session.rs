@@ -21,6 +21,7 @@ use super::requests::Requests;
 use super::sends::{PendingSends, as_shown};
 use super::{Account, ClientError, ClientEvent, Outgoing, Via};
 use crate::feeds::FeedTracker;
+use crate::files::Route;
 use bytes::Bytes;
 use rustchat_chat::files::UploadId;
 use rustchat_chat::ids::{
@@ -335,6 +336,20 @@ impl Session {
             let requests = self.cancelled_uploads.drain(..).map(Request::CancelUpload);
             self.out.extend(requests.map(Output::Send));
         }
+    }
+
+    /// `None` unless messages flow.
+    pub(super) fn route(&self) -> Option<Route> {
+        self.is_live().then(|| Route {
+            has_pieces: self.features.contains(ServerFeatures::FILE_PIECES),
+            round_trip_ms: self.keepalive.first_round_trip_ms(),
+        })
+    }
+
+    /// Handles bytes that complete no frame: the server lives, and all answers wait behind them.
+    pub(super) fn on_partial_frame(&mut self, now: u64) {
+        self.keepalive.heard(now);
+        self.requests.postpone_repeats(now);
     }
 
     /// Suspends the server timeout while the client is not reading from the socket.

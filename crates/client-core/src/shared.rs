@@ -3,7 +3,7 @@
 
 use crate::device::Device;
 use crate::feeds::AllDetails;
-use crate::files::Spool;
+use crate::files::{Line, Permit, Spool};
 use crate::inbox::StartPositions;
 use crate::log_entries::LogEntries;
 use crate::presence::PresenceRequests;
@@ -30,6 +30,7 @@ pub(super) struct ClientShared {
     pub queue: Mutex<SendQueue>,
     pub device: Mutex<Device>,
     pub spool: Arc<Spool>,
+    pub line: Line,
     /// To the task that frees their space.
     pub removed_copies: mpsc::Sender<File>,
     /// Delivery and read markers that the driver has not taken yet.
@@ -81,6 +82,8 @@ pub(super) struct PendingQuestion {
 /// The channel for the answers to a question.
 pub(super) enum AnswerSender {
     Once(oneshot::Sender<Result<Answer, ClientError>>),
+    /// For a part of a file. It is dropped with its connection.
+    Part(oneshot::Sender<Result<Answer, ClientError>>, Permit),
     /// For a search, which has several answers.
     Each(mpsc::Sender<Result<Answer, ClientError>>),
 }
@@ -90,6 +93,7 @@ impl AnswerSender {
     pub(super) fn is_closed(&self) -> bool {
         match self {
             Self::Once(answer) => answer.is_closed(),
+            Self::Part(answer, permit) => answer.is_closed() || permit.is_outdated(),
             Self::Each(answers) => answers.is_closed(),
         }
     }
@@ -101,6 +105,15 @@ impl AnswerSender {
             Self::Once(answer) => {
                 drop(answer.send(result));
                 return None;
+            }
+            Self::Part(answer, mut permit) => {
+                match &result {
+                    Ok(Answer::File(part)) if (part.data.len() as u64) < permit.length() => {}
+                    Ok(Answer::File(_) | Answer::Uploaded(Ok(_))) => permit.on_arrived(),
+                    _ => {}
+                }
+                drop(permit);
+                return Self::Once(answer).send(result);
             }
             Self::Each(answers) => answers,
         };

@@ -82,18 +82,32 @@ pub async fn into_halves<R, W: AsyncWrite + Unpin>(
     Ok((reader.inner, writer.inner))
 }
 
+/// The shortest time between two reports of [`Arrival::Partial`].
+const PARTIAL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The result of [`FrameReader::next_arrival`].
+#[derive(Debug, PartialEq, Eq)]
+pub enum Arrival {
+    Frame(Bytes),
+    /// Bytes that complete no frame. On a thin line, they may be the only sign of life for long.
+    Partial,
+    End,
+}
+
 /// Reads frames. An idle connection holds no buffer.
 #[derive(Debug)]
 pub struct FrameReader<R> {
     inner: R,
     decoder: Decoder,
     rate: Option<MinimumRate>,
+    /// When [`Arrival::Partial`] was last returned.
+    partial_at: Option<Instant>,
 }
 
 impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// Reads payloads of at most `limit` bytes from `inner`.
     pub fn new(inner: R, limit: usize) -> Self {
-        Self { inner, decoder: Decoder::new(limit), rate: None }
+        Self { inner, decoder: Decoder::new(limit), rate: None, partial_at: None }
     }
 
     /// Limits the time for receiving a frame (`limits::FRAME_TIME`, more for long frames). When it
@@ -119,13 +133,30 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// connection must be closed.
     pub async fn next(&mut self) -> Result<Option<Bytes>, ConnError> {
         loop {
+            match self.next_arrival().await? {
+                Arrival::Frame(payload) => return Ok(Some(payload)),
+                Arrival::Partial => {}
+                Arrival::End => return Ok(None),
+            }
+        }
+    }
+
+    /// Like [`FrameReader::next`], but also reports that a frame is still arriving.
+    pub async fn next_arrival(&mut self) -> Result<Arrival, ConnError> {
+        let mut has_read = false;
+        loop {
             if let Some(payload) = self.buffered()? {
-                return Ok(Some(payload));
+                return Ok(Arrival::Frame(payload));
+            }
+            if has_read && self.partial_at.is_none_or(|at| at.elapsed() >= PARTIAL_INTERVAL) {
+                self.partial_at = Some(Instant::now());
+                return Ok(Arrival::Partial);
             }
             if self.read_in_time().await? == 0 {
                 let clean = self.decoder.is_empty();
-                return if clean { Ok(None) } else { Err(ConnError::Truncated) };
+                return if clean { Ok(Arrival::End) } else { Err(ConnError::Truncated) };
             }
+            has_read = true;
         }
     }
 

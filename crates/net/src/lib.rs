@@ -14,6 +14,7 @@ pub mod socket;
 pub mod status;
 pub mod survey;
 pub mod tls;
+pub mod window;
 
 mod minimum_rate;
 mod outgoing;

@@ -1,7 +1,7 @@
 //! Servers and clusters of a release beside those of this version.
 
-use super::{SOON, V0_1_0, V0_2_0, releases_since, replace};
-use crate::harness::{Cluster, PROGRAM, wait_until};
+use super::{SOON, V0_1_0, V0_2_0, V0_3_0, releases_since, replace};
+use crate::harness::{Cluster, PROGRAM, noise, wait_until};
 use crate::presence::Watcher;
 use crate::rooms;
 use rustchat_wire::peer::MessageKind;
@@ -166,4 +166,22 @@ fn users_are_added_and_rooms_deleted_only_after_the_upgrade() {
     }
     assert_eq!(cluster.done(&["invite", "add", "--count", "2"]).lines().count(), 2);
     cluster.same_state();
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn files_travel_between_old_and_new_clients_and_servers() {
+    for release in releases_since(V0_3_0) {
+        let old = release.program();
+        let mut cluster = Cluster::setup().of(1);
+        cluster.node(1).runs_on(&old);
+        cluster.up(1);
+        cluster.leader();
+        let content = noise(1_500_000);
+        let erin = cluster.person("erin");
+        assert!(erin.fetch_file(&erin.send_file("erin", "core", &content).id) == content);
+        replace(&mut cluster, 1, Path::new(PROGRAM));
+        let frank = cluster.person("frank").with_program(&old);
+        assert!(frank.fetch_file(&frank.send_file("erin", "core", &content).id) == content);
+    }
 }

@@ -6,6 +6,7 @@
 //! png          the same for a PNG, whose metadata may be compressed
 //! spool        the copies of the files that wait
 //! destination  where a file is saved
+//! line         when a part may travel, and its size
 //! ```
 //!
 //! The outbox has a file's message (`outbox/files.rs`). `handle/uploads.rs` and
@@ -13,16 +14,16 @@
 
 mod destination;
 mod error;
+mod line;
 mod new_file;
-mod part_size;
 mod png;
 mod position;
 mod spool;
 
 pub(crate) use destination::Destination;
 pub use error::FileError;
+pub(crate) use line::{Direction, FIRST_WINDOW, Line, Permit, Route};
 pub use new_file::NewFile;
-pub(crate) use part_size::PartSize;
 pub(crate) use spool::{Spool, free_copies};
 
 use crate::ClientError;

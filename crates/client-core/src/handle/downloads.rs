@@ -1,7 +1,8 @@
-//! The files of messages, fetched a part at a time.
+//! The files of messages, fetched in parts.
 
-use super::{Client, QuestionSender};
-use crate::files::{Destination, PartSize};
+use super::Client;
+use super::parts::{Parts, Step, in_time};
+use crate::files::{Destination, Direction, FIRST_WINDOW, Permit};
 use crate::requests::{Answer, Question};
 use crate::{ClientError, FileError};
 use bytes::Bytes;
@@ -12,13 +13,12 @@ use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::files::{FilePart, FileRange};
 use std::path::{Path, PathBuf};
-use tokio::time::Instant;
+use std::pin::pin;
 
 /// A file that is being fetched. It continues on whichever server the client connects to.
 pub struct Download {
-    questions: QuestionSender,
     message: MessageId,
-    part_size: PartSize,
+    parts: Parts,
     received: Received,
 }
 
@@ -37,7 +37,11 @@ impl Client {
     /// The user cannot read the message, the file's cluster does not answer, no answer in time, or
     /// the client has ended.
     pub async fn file_info(&self, message: MessageId) -> Result<Option<FileInfo>, FileError> {
-        Ok(fetch(&self.questions, FileRange { message, offset: 0, length: 0 }).await?.info)
+        let question = Question::File(FileRange { message, offset: 0, length: 0 });
+        match self.ask(question).await.map_err(file_error) {
+            Err(FileError::NoFile) => Ok(None),
+            answer => Ok(file_part(answer?)?.info),
+        }
     }
 
     /// Begins to fetch the file of a message.
@@ -45,9 +49,21 @@ impl Client {
     /// # Errors
     /// [`FileError::NoFile`], or as for [`Client::file_info`].
     pub async fn download(&self, message: MessageId) -> Result<Download, FileError> {
-        let received = Received::new(self.file_info(message).await?.ok_or(FileError::NoFile)?)?;
-        let questions = self.questions.clone();
-        Ok(Download { questions, message, part_size: PartSize::SMALLEST, received })
+        let mut parts = Parts::new(self.questions.clone(), Direction::Down);
+        let mut info = pin!(self.file_info(message));
+        // The first bytes travel together with the description.
+        let info = loop {
+            let next = parts.next_offset();
+            let first_bytes = self.shared.line.reserve(Direction::Down, next..limits::FILE_PART);
+            tokio::select! {
+                biased;
+                info = &mut info => break info?.ok_or(FileError::NoFile)?,
+                permit = first_bytes, if next < FIRST_WINDOW => {
+                    request(&mut parts, message, permit).await?;
+                }
+            }
+        };
+        Ok(Download { message, parts, received: Received::new(info)? })
     }
 
     /// Fetches the file of a message, and returns where it is saved. `path` is that of a new file,
@@ -73,16 +89,33 @@ impl Download {
     /// The file is damaged or was removed meanwhile, or as for [`Client::file_info`]. A further
     /// call asks for the same bytes again.
     pub async fn next(&mut self) -> Result<Option<Bytes>, FileError> {
-        let offset = self.received.bytes;
-        if offset == self.info().size {
+        if self.received.bytes == self.info().size {
             return Ok(None);
         }
-        let range = FileRange { message: self.message, offset, length: self.part_size.bytes() };
-        let asked_at = Instant::now();
-        let part = fetch(&self.questions, range).await?;
-        self.part_size = self.part_size.after(asked_at.elapsed());
+        let shared = self.parts.questions.shared.clone();
+        let result = in_time(&shared.line, self.receive()).await;
+        let data = result.unwrap_or_else(|late| Err(late.into()));
+        if data.is_err() {
+            self.parts.continue_at(self.received.bytes);
+        }
+        data.map(Some)
+    }
+
+    async fn receive(&mut self) -> Result<Bytes, FileError> {
+        let (range, mut part) = loop {
+            match self.parts.step(self.received.info.size).await.map_err(file_error)? {
+                Step::Free(permit) => request(&mut self.parts, self.message, permit).await?,
+                Step::Answered(range, answer) => break (range, file_part(answer)?),
+                Step::Lost => self.parts.continue_at(self.received.bytes),
+            }
+        };
+        let known = (self.received.bytes - range.start) as usize;
+        part.data = part.data.slice(known.min(part.data.len())..);
         self.received.add(&part)?;
-        Ok(Some(part.data))
+        if self.received.bytes != range.end {
+            self.parts.continue_at(self.received.bytes);
+        }
+        Ok(part.data)
     }
 
     /// An unchanged copy of the file that was saved in this directory before.
@@ -131,7 +164,7 @@ impl Received {
         let mut hash = self.hash.clone();
         hash.update(&part.data);
         let fits = if end < self.info.size {
-            end > self.bytes && end.is_multiple_of(limits::FILE_CHUNK)
+            end > self.bytes
         } else {
             end == self.info.size && hash.clone().finish().as_ref() == self.info.sha256
         };
@@ -144,20 +177,28 @@ impl Received {
     }
 }
 
-async fn fetch(questions: &QuestionSender, range: FileRange) -> Result<FilePart, FileError> {
-    match questions.ask(Question::File(range)).await {
-        Ok(Answer::File(mut part)) => {
-            if let Some(info) = &mut part.info {
-                info.name = safe_name(&info.name);
-            }
-            Ok(part)
-        }
-        Ok(_) => Err(ClientError::Refused(Refusal::Protocol).into()),
+async fn request(parts: &mut Parts, message: MessageId, permit: Permit) -> Result<(), ClientError> {
+    let range = FileRange { message, offset: permit.range.start, length: permit.length() as u32 };
+    parts.send(permit, Question::File(range)).await
+}
+
+fn file_part(answer: Answer) -> Result<FilePart, FileError> {
+    let Answer::File(mut part) = answer else {
+        return Err(ClientError::Refused(Refusal::Protocol).into());
+    };
+    if let Some(info) = &mut part.info {
+        info.name = safe_name(&info.name);
+    }
+    Ok(part)
+}
+
+fn file_error(error: ClientError) -> FileError {
+    match error {
         // A cluster with such a server has no files.
-        Err(ClientError::Refused(Refusal::OldServers)) => Ok(FilePart::default()),
-        Err(ClientError::Refused(Refusal::NoSuchMessage)) => Err(FileError::NoMessage),
-        Err(ClientError::Refused(Refusal::MessageLost)) => Err(FileError::Lost),
-        Err(error) => Err(error.into()),
+        ClientError::Refused(Refusal::OldServers) => FileError::NoFile,
+        ClientError::Refused(Refusal::NoSuchMessage) => FileError::NoMessage,
+        ClientError::Refused(Refusal::MessageLost) => FileError::Lost,
+        error => error.into(),
     }
 }
 
@@ -175,7 +216,6 @@ mod tests {
         let renamed = Some(FileInfo::new("b", 70_000, sha256));
         for wrong in [
             part(Bytes::new()),
-            part(content.slice(..1000)),
             part(vec![7; 70_001].into()),
             part(vec![8; 70_000].into()),
             FilePart { info: renamed, data: content.clone() },

@@ -1,7 +1,8 @@
 //! Files to send: they are copied, wait in the outbox, and are uploaded one after another.
 
+use super::parts::{Parts, Step, in_time};
 use super::{Client, QuestionSender};
-use crate::files::{Destination, PartSize, Spool, blocking};
+use crate::files::{Destination, Direction, Spool, blocking};
 use crate::outbox::SpooledFile;
 use crate::requests::{Answer, Question};
 use crate::send_queue::DueUpload;
@@ -13,10 +14,11 @@ use rustchat_chat::limits::{FILE_CHUNK, FILE_PART};
 use rustchat_chat::refusal::Refusal;
 use rustchat_os::clock::now_ms;
 use rustchat_wire::files::UploadPart;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 /// Pause after a temporary refusal.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
@@ -66,8 +68,8 @@ impl Client {
         let file = self.shared.queue().outbox().file(id).cloned().ok_or(FileError::NoFile)?;
         let mut destination = Destination::create(path, &file.info.name).await?;
         for offset in (0..file.info.size).step_by(FILE_PART as usize) {
-            destination =
-                destination.append(read(&self.shared.spool, &file, offset).await?).await?;
+            let range = offset..file.info.size.min(offset + FILE_PART);
+            destination = destination.append(read(&self.shared.spool, &file, range).await?).await?;
         }
         destination.finish().await
     }
@@ -113,59 +115,72 @@ async fn upload(questions: &QuestionSender, due: &DueUpload) {
     questions.shared.wake.notify_one();
 }
 
-/// Returns when the file is no longer the one that is due.
+/// Returns when the file is no longer the one that is due, or the connection is lost.
 async fn send_parts(questions: &QuestionSender, due: &DueUpload) -> Result<(), FileError> {
     let shared = &questions.shared;
     let DueUpload { id, to, file } = due;
-    let mut size = PartSize::SMALLEST;
-    // The first part is empty: it begins the upload, or learns how far it is.
-    let mut offset = file.stored;
-    let mut data = Bytes::new();
-    loop {
-        let expected = offset + data.len() as u64;
+    let size = file.info.size;
+    let question = |offset, data, pipelined| {
         let info = file.info.clone();
-        let has_data = !data.is_empty();
         // The session numbers the request when it sends it.
-        let part = UploadPart {
-            request: 0,
-            id: file.upload,
-            to: *to,
-            info,
-            offset,
-            data,
-            pipelined: false,
-        };
-        let sent_at = Instant::now();
-        let (answer, ahead) = futures::join!(
-            questions.ask(Question::Upload(Box::new(part))),
-            read(&shared.spool, file, expected)
-        );
-        let Answer::Uploaded(stored) = answer? else {
-            return Err(FileRefusal::from(Refusal::Protocol).into());
-        };
-        offset = stored?;
-        if offset > file.info.size
-            || (offset < file.info.size && !offset.is_multiple_of(FILE_CHUNK))
-        {
-            return Err(FileRefusal::from(Refusal::Protocol).into());
-        }
-        if has_data {
-            size = size.after(sent_at.elapsed());
-        }
-        shared.queue().change().record_stored(*id, file.upload, offset);
+        let part =
+            UploadPart { request: 0, id: file.upload, to: *to, info, offset, data, pipelined };
+        Question::Upload(Box::new(part))
+    };
+    let record = |stored| {
+        shared.queue().change().record_stored(*id, file.upload, stored);
         shared.wake.notify_one();
-        if !shared.queue().due_upload().is_some_and(|next| next.id == *id && next.to == *to) {
-            return Ok(());
+    };
+    // The first part is empty: it begins the upload, or learns how far it is.
+    let answer = questions.ask(question(file.stored, Bytes::new(), false)).await?;
+    let mut stored = stored_bytes(&answer, size)?;
+    record(stored);
+    let mut parts = Parts::new(questions.clone(), Direction::Up);
+    parts.continue_at(stored);
+    let is_due =
+        || shared.queue().due_upload().is_some_and(|next| next.id == *id && next.to == *to);
+    while stored < size && is_due() {
+        match in_time(&shared.line, parts.step(size)).await?? {
+            Step::Free(permit) => {
+                let data = read(&shared.spool, file, permit.range.clone()).await?;
+                let question = question(permit.range.start, data, permit.has_pieces);
+                parts.send(permit, question).await?;
+            }
+            Step::Answered(_, answer) if parts.is_pipelined => {
+                let reported = stored_bytes(&answer, size)?;
+                if reported > stored {
+                    stored = reported;
+                    record(stored);
+                }
+            }
+            Step::Answered(_, answer) => {
+                stored = stored_bytes(&answer, size)?;
+                record(stored);
+                parts.continue_at(stored);
+            }
+            Step::Lost => return Ok(()),
         }
-        data = if offset == expected { ahead? } else { read(&shared.spool, file, offset).await? };
-        data.truncate(size.bytes() as usize);
     }
+    if stored < size {
+        // If the file was withdrawn, this cancels its upload behind the open parts.
+        record(stored);
+    }
+    Ok(())
 }
 
-/// The largest part that begins at this offset.
-async fn read(spool: &Arc<Spool>, file: &SpooledFile, offset: u64) -> Result<Bytes, FileError> {
+fn stored_bytes(answer: &Answer, size: u64) -> Result<u64, FileRefusal> {
+    let Answer::Uploaded(stored) = *answer else { return Err(Refusal::Protocol.into()) };
+    let stored = stored?;
+    let is_possible = stored == size || (stored < size && stored.is_multiple_of(FILE_CHUNK));
+    if is_possible { Ok(stored) } else { Err(Refusal::Protocol.into()) }
+}
+
+async fn read(
+    spool: &Arc<Spool>,
+    file: &SpooledFile,
+    range: Range<u64>,
+) -> Result<Bytes, FileError> {
     let spool = spool.clone();
     let upload = file.upload;
-    let range = offset..file.info.size.min(offset + FILE_PART);
     blocking(move || spool.read(upload, range)).await
 }

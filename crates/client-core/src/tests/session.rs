@@ -151,3 +151,19 @@ fn only_for_a_file_a_lost_message_means_a_dropped_upload() {
         );
     }
 }
+
+#[test]
+fn a_slow_frame_keeps_the_connection_and_repeats_no_question() {
+    let mut session = live(0, None);
+    session.ask(5, 1, crate::session::Question::Devices);
+    assert_eq!(sent(&mut session).len(), 1);
+    for now in (2000..=30_000).step_by(2000) {
+        session.on_tick(now);
+        session.on_partial_frame(now);
+    }
+    assert!(session.is_live());
+    assert!(sent(&mut session).iter().all(|frame| matches!(frame, Request::Ping(_))));
+    session.on_tick(31_000);
+    session.on_tick(34_000);
+    assert!(!session.is_up());
+}

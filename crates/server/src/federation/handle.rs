@@ -20,5 +20,5 @@ pub(crate) struct Federation {
     pub link_statuses: LinkStatuses,
     pub downloads: files::Downloads,
     /// The last connection to each cluster, which saves a handshake for each part of a file.
-    pub file_connections: Arc<Mutex<BTreeMap<LinkNumber, LinkConnection>>>,
+    pub file_connections: Arc<Mutex<BTreeMap<LinkNumber, Vec<LinkConnection>>>>,
 }

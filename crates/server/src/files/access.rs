@@ -23,7 +23,7 @@ pub(crate) async fn for_user(
     range: FileRange,
 ) -> Result<FilePart, FileError> {
     let Federation { server, history, .. } = federation;
-    let FileRange { message, offset, length } = range;
+    let message = range.message;
     let mut found = position(federation, user, message).await?;
     if found.is_none() && server.node_status().leader.is_some() {
         catch_up(server).await?;
@@ -37,8 +37,9 @@ pub(crate) async fn for_user(
     let Some((owner, room, seq)) = at_owner else { return from_home(federation, range).await };
     let located = Locator::default().find(history, message).await?;
     let sha256 = sha256_of(located.ok_or(Refusal::NoSuchMessage)?.body.data());
-    let ask = |length| LinkAsk::GuestFile(GuestFileRange { room, seq, sha256, offset, length });
-    linked::fetch(federation, &owner, ask, length).await
+    let ask =
+        |offset, length| LinkAsk::GuestFile(GuestFileRange { room, seq, sha256, offset, length });
+    linked::fetch(federation, &owner, ask, range).await
 }
 
 /// A file is denied only after a quorum read, since this replica may be behind.
@@ -57,8 +58,8 @@ async fn from_home(federation: &Federation, range: FileRange) -> Result<FilePart
         None => read(&federation.downloads, history, &server.state, range).await,
         Some(link) => {
             let message = server.state.read(|r| r.state.translated(link.number, range.message));
-            let ask = |length| LinkAsk::File(FileRange { message, length, ..range });
-            linked::fetch(federation, &link, ask, range.length).await
+            let ask = |offset, length| LinkAsk::File(FileRange { message, offset, length });
+            linked::fetch(federation, &link, ask, range).await
         }
     }
 }

@@ -22,8 +22,9 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::CancellationToken;
 
-/// Parts that are read at a time from one cluster, this one or a linked one.
-const READS: usize = 4;
+/// Parts that are read at a time from one cluster, this one or a linked one: enough for one
+/// client to fill its line from a distant holder.
+const READS: usize = 8;
 /// Parts of one cluster that are read or wait for it. Clients ask again for further ones.
 const WAITING: usize = 1024;
 /// Holds the largest file of the default limits.

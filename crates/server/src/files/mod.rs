@@ -2,7 +2,8 @@
 //! and removes them like messages; see [`rustchat_chat::files`].
 //!
 //! ```text
-//! uploads    parts of clients and webhooks → one queue → chunks in the log, at the server's rate
+//! uploads    parts of clients and webhooks → one task → chunks in the log
+//! schedule   the order and the pace of these chunks
 //! reading    a range of a file → its chunks, from this server or their holders
 //! linked     a range of a file → its bytes, from another cluster
 //! downloads  runs the reads of both: each once for all its readers, and a few at a time
@@ -14,6 +15,7 @@ mod downloads;
 mod error;
 mod linked;
 mod reading;
+mod schedule;
 mod uploads;
 
 pub(crate) use access::{for_cluster, for_user, of_guest};

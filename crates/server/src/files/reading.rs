@@ -7,7 +7,7 @@ use crate::state_reader::StateReader;
 use bytes::Bytes;
 use rustchat_chat::files::Shelf;
 use rustchat_chat::ids::{ConversationId, SeqRange};
-use rustchat_chat::limits::{FILE_CHUNK, FILE_PART};
+use rustchat_chat::limits::FILE_PART;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::files::{FilePart, FileRange};
 
@@ -21,9 +21,6 @@ pub(crate) async fn read(
     state: &StateReader,
     range: FileRange,
 ) -> Result<FilePart, FileError> {
-    if !range.offset.is_multiple_of(FILE_CHUNK) {
-        return Err(Refusal::Protocol.into());
-    }
     let find = || state.read(|r| r.state.file_of(range.message).cloned());
     let Some(shelf) = find() else { return Ok(FilePart::default()) };
     let plan = state.read(|r| r.state.shards().version);
@@ -41,8 +38,7 @@ async fn bytes(
     plan: u64,
     range: FileRange,
 ) -> Result<Bytes, FileError> {
-    let length = FILE_PART.min(range.length.into()).next_multiple_of(FILE_CHUNK);
-    if shelf.chunks(range.offset, length).is_empty() {
+    if range.length == 0 || range.offset >= shelf.stored() {
         return Ok(Bytes::new());
     }
     let skipped = range.offset % FILE_PART;
@@ -50,8 +46,13 @@ async fn bytes(
     let key = PartKey::Own { shelf: shelf.id, first: seqs.from, plan };
     let read = Box::pin(chunks(history.clone(), shelf.id, seqs));
     let data = downloads.fetch(key, read).await?.part.data;
-    let within = |offset: u64| data.len().min(offset as usize);
-    Ok(data.slice(within(skipped)..within(skipped + length)))
+    Ok(cut(&data, skipped, range.length))
+}
+
+/// As much of these bytes as `data` has.
+pub(super) fn cut(data: &Bytes, skipped: u64, length: u32) -> Bytes {
+    let within = |offset: u64| offset.min(data.len() as u64) as usize;
+    data.slice(within(skipped)..within(skipped + u64::from(length)))
 }
 
 async fn chunks(

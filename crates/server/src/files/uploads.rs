@@ -1,19 +1,20 @@
-//! Puts files into the log. One task submits the parts of all uploads in turn, a chunk at a time
-//! and at a limited rate, so a text never waits for more than a chunk of this server.
+//! Puts files into the log. One task submits the chunks of all uploads, as [`Schedule`] decides.
 
+use super::schedule::{Part, Schedule, Until};
 use crate::handle::{ServerHandle, cluster_state};
 use crate::shares::Shares;
 use bytes::Bytes;
+use futures::FutureExt;
 use rustchat_chat::command::{Command, SessionRef};
-use rustchat_chat::files::{FileCommand, FileRefusal, Upload};
-use rustchat_chat::ids::UserId;
+use rustchat_chat::files::{FileCommand, FileRefusal, Upload, UploadId};
+use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_chat::limits::{FILE_CHUNK, FILE_PART, UPLOAD_PAUSE};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State;
 use rustchat_store::disk::COPIES_ON_DISK;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// Parts that may wait: 16 MiB.
 const WAITING: usize = 64;
@@ -24,26 +25,17 @@ const COMMIT_TIME: Duration = Duration::from_secs(3);
 /// How long chunks may take while the leader and the connections stay the same. They are then
 /// hardly ever lost, and on a slow line each repeat would delay all texts further.
 const CHUNKS_TIME: Duration = Duration::from_secs(20);
-/// Texts and logins wait behind chunks. If those took longer than this, the lines are left to the
-/// others for twice that time, up to `LONGEST_REST`.
-const CONGESTED: Duration = Duration::from_secs(2);
-const LONGEST_REST: Duration = Duration::from_secs(15);
+/// Chunks may still arrive for this long after their sender has gone.
+const STRAGGLING: Duration = Duration::from_secs(1);
 /// After either of these, the sender asks again.
 const BUSY: FileRefusal = FileRefusal::Other(Refusal::Overloaded);
 const NO_MAJORITY: FileRefusal = FileRefusal::Other(Refusal::NoMajority);
-
-struct Part {
-    upload: Upload,
-    offset: u64,
-    data: Bytes,
-    done: oneshot::Sender<()>,
-}
 
 /// Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Uploads {
     server: ServerHandle,
-    parts: mpsc::Sender<Part>,
+    parts: mpsc::Sender<(Upload, Part)>,
     shares: Shares,
 }
 
@@ -63,15 +55,45 @@ impl Uploads {
     pub(crate) async fn put(
         &self,
         user: UserId,
-        upload: Upload,
+        upload: &Upload,
         offset: u64,
         data: Bytes,
     ) -> Result<u64, FileRefusal> {
-        if data.is_empty() || self.outcome(&upload) != Some(Ok(offset)) {
+        if data.is_empty() || self.outcome(upload) != Some(Ok(offset)) {
             return self.begin(upload).await;
         }
+        self.append(user, upload, offset, data, Until::Committed).await
+    }
+
+    /// Like [`Uploads::put`], for the bytes that follow those of the previous call. Only the last
+    /// ones of the file wait for their commit. After a temporary refusal, begin again.
+    pub(crate) async fn put_pipelined(
+        &self,
+        user: UserId,
+        upload: &Upload,
+        offset: u64,
+        data: Bytes,
+    ) -> Result<u64, FileRefusal> {
+        let stored = self.outcome(upload).ok_or(BUSY)??;
+        if data.is_empty() {
+            return Ok(stored);
+        }
+        let is_last = offset.saturating_add(data.len() as u64) == upload.info.size;
+        let until = if is_last { Until::Committed } else { Until::Submitted };
+        self.append(user, upload, offset, data, until).await
+    }
+
+    /// Queues the part when it is first polled, which keeps the parts of a session in order.
+    async fn append(
+        &self,
+        user: UserId,
+        upload: &Upload,
+        offset: u64,
+        data: Bytes,
+        until: Until,
+    ) -> Result<u64, FileRefusal> {
         let length = data.len() as u64;
-        let left = upload.info.size - offset;
+        let left = upload.info.size.saturating_sub(offset);
         if length > FILE_PART.min(left) || (length < left && !length.is_multiple_of(FILE_CHUNK)) {
             return Err(Refusal::Protocol.into());
         }
@@ -80,10 +102,11 @@ impl Uploads {
         }
         let _share = self.shares.take_one(user, USER_WAITING).ok_or(BUSY)?;
         let (done, waiting) = oneshot::channel();
-        let part = Part { upload: upload.clone(), offset, data, done };
-        self.parts.try_send(part).map_err(|_| BUSY)?;
-        waiting.await.map_err(|_| BUSY)?;
-        self.outcome(&upload).filter(|stored| *stored != Ok(offset)).unwrap_or(Err(NO_MAJORITY))
+        let part = Part { offset, data, until, done };
+        self.parts.try_send((upload.clone(), part)).map_err(|_| BUSY)?;
+        let is_done = waiting.await.is_ok();
+        let stored = self.outcome(upload).ok_or(BUSY)??;
+        if is_done { Ok(stored) } else { Err(NO_MAJORITY) }
     }
 
     /// Frees the space of an upload, unless a message has its file. If this is lost, the upload
@@ -112,7 +135,7 @@ impl Uploads {
             for file in state.uploads_in_the_way(upload, most_awaited)? {
                 let device = file.device;
                 if Duration::from_millis(now_ms.saturating_sub(file.at_ms)) < UPLOAD_PAUSE {
-                    recent.push((device, file.upload, state.uploaded(device, file.upload)?));
+                    recent.push((device, file.upload));
                 } else if let Some(sender) = state.device(device) {
                     idle.push((SessionRef { device, epoch: sender.row.epoch }, file.upload));
                 }
@@ -120,15 +143,8 @@ impl Uploads {
             Some(state.device(upload.by.device)?.row.hook().is_some())
         });
         if !recent.is_empty() {
-            // A part may still arrive after its sender has gone.
-            let is_alive = |state: &State| {
-                recent.iter().any(|&(device, id, before)| {
-                    state.uploaded(device, id) > Some(before + FILE_PART)
-                })
-            };
             // An alert must not wait. It is posted without its file.
-            let stays = |state: &State| (is_hook == Some(true) || is_alive(state)).then_some(());
-            return self.server.propose_until(&[], COMMIT_TIME, stays).await.ok_or(BUSY);
+            return if is_hook == Some(true) { Ok(()) } else { self.await_progress(&recent).await };
         }
         let cancel = |&(by, upload)| Command::Files(FileCommand::Cancel { by, upload });
         let commands: Vec<_> = idle.iter().map(cancel).collect();
@@ -138,70 +154,81 @@ impl Uploads {
         self.server.propose_until(&commands, COMMIT_TIME, are_gone).await.ok_or(NO_MAJORITY)
     }
 
-    async fn begin(&self, upload: Upload) -> Result<u64, FileRefusal> {
+    /// Succeeds if one of these uploads still has a sender.
+    async fn await_progress(&self, uploads: &[(DeviceId, UploadId)]) -> Result<(), FileRefusal> {
+        let stored = |state: &State| -> u64 {
+            uploads.iter().filter_map(|&(device, id)| state.uploaded(device, id)).sum()
+        };
+        sleep(STRAGGLING).await;
+        let before = self.server.state.read(|r| stored(&r.state));
+        let has_moved = |state: &State| (stored(state) > before + FILE_PART).then_some(());
+        self.server.propose_until(&[], COMMIT_TIME, has_moved).await.ok_or(BUSY)
+    }
+
+    /// Opens an upload, unless it is open. Returns how many of its bytes a majority has.
+    pub(crate) async fn begin(&self, upload: &Upload) -> Result<u64, FileRefusal> {
+        let most_awaited =
+            || (self.server.node.file_space() / COPIES_ON_DISK).checked_sub(upload.info.size);
+        let fits = || {
+            let awaited = self.server.state.read(|r| r.state.awaited_file_bytes());
+            most_awaited().is_some_and(|most| awaited <= most)
+        };
+        let begin = Command::Files(FileCommand::Begin(upload.clone()));
+        if self.outcome(upload).is_none() && fits() {
+            // It is committed during the quorum read. Apply checks it, and ignores a repeat.
+            self.server.submit(&begin).unwrap_or_default();
+        }
         // The upload may have got further on another server.
         self.server.node.read_barrier().await.map_err(|_| NO_MAJORITY)?;
-        let space = self.server.node.file_space() / COPIES_ON_DISK;
-        let most_awaited = space.checked_sub(upload.info.size);
-        if let Some(most_awaited) = most_awaited {
-            self.make_way(&upload, most_awaited).await?;
+        if let Some(most_awaited) = most_awaited() {
+            self.make_way(upload, most_awaited).await?;
         }
-        if let Some(outcome) = self.outcome(&upload) {
+        // Read first: once the upload is open, its own bytes are among the awaited ones.
+        let has_space = fits();
+        if let Some(outcome) = self.outcome(upload) {
             return outcome;
         }
-        let awaited = self.server.state.read(|r| r.state.awaited_file_bytes());
-        if most_awaited.is_none_or(|most| awaited > most) {
+        if !has_space {
             return Err(FileRefusal::NoDiskSpace);
         }
-        let begin = [Command::Files(FileCommand::Begin(upload.clone()))];
-        let outcome = |state: &State| state.upload_outcome(&upload);
-        self.server.propose_until(&begin, COMMIT_TIME, outcome).await.unwrap_or(Err(NO_MAJORITY))
+        let outcome = |state: &State| state.upload_outcome(upload);
+        self.server.propose_until(&[begin], COMMIT_TIME, outcome).await.unwrap_or(Err(NO_MAJORITY))
     }
 }
 
-async fn submit_parts(server: &ServerHandle, mut queue: mpsc::Receiver<Part>, rate: u64) {
-    let mut due_at = Instant::now();
-    while let Some(part) = queue.recv().await {
-        let is_next = server.state.read(|r| r.state.upload_outcome(&part.upload));
-        if is_next == Some(Ok(part.offset)) && !part.done.is_closed() {
-            due_at = due_at.max(Instant::now());
-            submit_part(server, &part, &mut due_at, rate).await;
-        }
-        // Its session may have ended.
-        part.done.send(()).unwrap_or_default();
-    }
-}
-
-/// Returns once the chunks are applied, or may be lost.
-async fn submit_part(server: &ServerHandle, part: &Part, due_at: &mut Instant, rate: u64) {
-    let Part { upload, data, .. } = part;
-    sleep_until(*due_at).await;
-    let cluster = server.cluster_state();
-    let mut offset = part.offset;
-    for chunk in data.chunks(FILE_CHUNK as usize) {
-        sleep_until(*due_at).await;
-        *due_at += Duration::from_secs_f64(chunk.len() as f64 / rate.max(1) as f64);
-        let data = data.slice_ref(chunk);
-        let command = FileCommand::Chunk { by: upload.by, upload: upload.id, offset, data };
-        if server.submit(&Command::Files(command)).is_err() {
-            break;
-        }
-        offset += chunk.len() as u64;
-    }
-    let is_over = |state: &State| {
-        let is_short = matches!(state.upload_outcome(upload), Some(Ok(stored)) if stored < offset);
-        (!is_short).then_some(())
-    };
-    let can_commit = cluster.leader.is_some() && cluster.live > cluster.voters / 2;
-    let limit = if can_commit { CHUNKS_TIME } else { COMMIT_TIME };
+async fn submit_parts(server: &ServerHandle, mut queue: mpsc::Receiver<(Upload, Part)>, rate: u64) {
+    let stored = |upload: &Upload| server.state.read(|r| r.state.upload_outcome(upload))?.ok();
+    let mut schedule = Schedule::new(rate, Instant::now());
     let mut status = server.node.status();
-    let submitted_at = Instant::now();
-    let over = tokio::select! {
-        over = server.propose_until(&[], limit, is_over) => over,
-        _ = status.wait_for(|now| cluster_state(now) != cluster) => None,
-    };
-    let waited = submitted_at.elapsed();
-    if over.is_some() && waited > CONGESTED {
-        *due_at = (*due_at).max(Instant::now() + (2 * waited).min(LONGEST_REST));
+    let mut cluster = server.cluster_state();
+    loop {
+        // Read first, so that an entry that is applied meanwhile ends the wait.
+        let next_index = server.node.next_index();
+        let now = Instant::now();
+        schedule.on_applied(stored, now);
+        let before = std::mem::replace(&mut cluster, server.cluster_state());
+        let can_commit = cluster.leader.is_some() && cluster.live > cluster.voters / 2;
+        let limit = if can_commit { CHUNKS_TIME } else { COMMIT_TIME };
+        if cluster != before || schedule.awaited_since().is_some_and(|since| now >= since + limit) {
+            schedule.on_lost();
+        }
+        while let Some(chunk) = schedule.next_chunk(stored, now) {
+            if server.submit(&Command::Files(chunk)).is_err() {
+                schedule.on_lost();
+            }
+        }
+        let lost_at = schedule.awaited_since().map(|since| since + limit);
+        let wake_at = schedule.next_at().into_iter().chain(lost_at).min();
+        tokio::select! {
+            part = queue.recv() => match part {
+                Some(_) if schedule.waiting_parts() >= WAITING => {}
+                Some((upload, part)) => schedule.add(upload, part, Instant::now()),
+                None => return,
+            },
+            () = sleep_until(wake_at.unwrap_or(now)), if wake_at.is_some() => {}
+            true = server.node.wait_applied(next_index, limit), if lost_at.is_some() => {}
+            true = status.wait_for(|new| cluster_state(new) != cluster).map(|new| new.is_ok()),
+                if lost_at.is_some() => {}
+        }
     }
 }

@@ -2,10 +2,11 @@
 
 use super::rejection::Rejection;
 use super::shared::Hooks;
-use crate::files::sha256_of;
+use crate::files::{Uploads, sha256_of};
 use bytes::Bytes;
 use rustchat_chat::command::{SessionRef, Target};
 use rustchat_chat::files::{FileInfo, FileRefusal, Upload, UploadId};
+use rustchat_chat::ids::UserId;
 use rustchat_chat::limits::FILE_PART;
 use rustchat_chat::refusal::Refusal;
 use rustchat_webhooks::secret::Credential;
@@ -33,17 +34,11 @@ pub(super) async fn upload(
     let info =
         FileInfo::new(NAME, content.len() as u64, sha256.await.map_err(|_| Rejection::Busy)?);
     let upload = Upload { by, id: UploadId(rand::random()), to: Target::Conversation(room), info };
-    let size = upload.info.size;
-    let mut stored = 0;
-    let mut progress_at = Instant::now();
-    while stored < size {
-        let part = content.slice(stored as usize..size.min(stored + FILE_PART) as usize);
-        match hooks.uploads.put(user, upload.clone(), stored, part).await {
-            Ok(now) => {
-                stored = now;
-                progress_at = Instant::now();
-            }
-            Err(refusal) if is_temporary(refusal) && progress_at.elapsed() < PATIENCE => {
+    let mut progress = Progress { stored: 0, at: Instant::now() };
+    loop {
+        match send_rest(&hooks.uploads, user, &upload, &content, &mut progress).await {
+            Ok(()) => return Ok(Ok(upload)),
+            Err(refusal) if is_temporary(refusal) && progress.at.elapsed() < PATIENCE => {
                 sleep(RETRY_PAUSE).await;
             }
             Err(refusal) => {
@@ -56,7 +51,30 @@ pub(super) async fn upload(
             }
         }
     }
-    Ok(Ok(upload))
+}
+
+/// The most bytes that a majority has had, and since when.
+struct Progress {
+    stored: u64,
+    at: Instant,
+}
+
+async fn send_rest(
+    uploads: &Uploads,
+    user: UserId,
+    upload: &Upload,
+    content: &Bytes,
+    progress: &mut Progress,
+) -> Result<(), FileRefusal> {
+    let size = upload.info.size;
+    for offset in (uploads.begin(upload).await?..size).step_by(FILE_PART as usize) {
+        let part = content.slice(offset as usize..size.min(offset + FILE_PART) as usize);
+        let stored = uploads.put_pipelined(user, upload, offset, part).await?;
+        if stored > progress.stored {
+            *progress = Progress { stored, at: Instant::now() };
+        }
+    }
+    Ok(())
 }
 
 fn is_temporary(refusal: FileRefusal) -> bool {

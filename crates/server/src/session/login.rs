@@ -171,6 +171,7 @@ impl Session {
             | ServerFeatures::EARLY_RESUME
             | ServerFeatures::ATTRIBUTES
             | ServerFeatures::FILES
+            | ServerFeatures::FILE_PIECES
             | ServerFeatures::WEB;
         features.set(ServerFeatures::READ_ONLY, self.is_read_only);
         self.context.state.read(|r| {

@@ -17,6 +17,7 @@ mod output;
 mod pairing;
 mod pending_sends;
 mod phase;
+mod pieces;
 mod presence;
 mod presence_feed;
 pub(super) mod queries;
@@ -116,6 +117,7 @@ pub(crate) struct Session {
     welcome_identity: Option<(ClusterId, u64)>,
     presence: PresenceFeed,
     feeds: Feeds,
+    pieces: pieces::Pieces,
     /// Messages pushed since [`Session::take_pushed`].
     pushed: u64,
     /// Deadline of the login.
@@ -142,6 +144,7 @@ impl Session {
             entrance: Entrance::ClientPort,
             cluster,
             requests: 0,
+            pieces: pieces::Pieces::default(),
             changes: BTreeMap::new(),
             client_features: ClientFeatures::empty(),
             is_read_only: false,

@@ -156,8 +156,14 @@ pub(crate) async fn answer(queries: Arc<Queries>, peer: IpAddr, query: Query) ->
 }
 
 async fn upload(queries: &Queries, user: UserId, by: SessionRef, part: UploadPart) -> QueryResult {
-    let UploadPart { request, id, to, info, offset, data, .. } = part;
-    let answer = match queries.uploads.put(user, Upload { by, id, to, info }, offset, data).await {
+    let UploadPart { request, id, to, info, offset, data, pipelined } = part;
+    let upload = Upload { by, id, to, info };
+    let stored = if pipelined {
+        queries.uploads.put_pipelined(user, &upload, offset, data).await
+    } else {
+        queries.uploads.put(user, &upload, offset, data).await
+    };
+    let answer = match stored {
         Ok(stored) => Reply::Uploaded { request, stored },
         Err(refusal) => Reply::UploadRefused { request, refusal },
     };

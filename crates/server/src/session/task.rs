@@ -21,7 +21,7 @@ use futures::FutureExt;
 use futures::stream::StreamExt;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
-use rustchat_net::connection::{ConnError, FrameReader, FrameWriter};
+use rustchat_net::connection::{Arrival, ConnError, FrameReader, FrameWriter};
 use rustchat_store::disk::DiskSpace;
 use rustchat_wire::client;
 use rustchat_wire::message::{Challenge, Reply, Request};
@@ -40,6 +40,10 @@ const BATCH: usize = 16;
 pub(crate) const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Retry delay for a client that sends while the server holds too many messages, in milliseconds.
 const BUSY_RETRY_AFTER_MS: u32 = 500;
+
+/// A client's pings wait behind its long frame. So it gets a pong unasked, this long after bytes
+/// that have not completed the frame.
+const PONG_DELAY: Duration = Duration::from_millis(500);
 
 /// The services that the sessions of rustchat's own clients share.
 pub(crate) struct ChatSessions {
@@ -65,6 +69,8 @@ pub(crate) struct SessionTask<R, W> {
     /// Set if the connection is not for chat: its purpose, and the challenge it must sign.
     handed_off: Option<(PeerKind, Challenge)>,
     heard: Instant,
+    /// See [`PONG_DELAY`].
+    pong_at: Option<Instant>,
     written_at: Instant,
     /// Since when the output buffer has been full. Nothing is read from the client then.
     unread: Option<Instant>,
@@ -98,6 +104,7 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
             pending_bytes: 0,
             handed_off: None,
             heard: now,
+            pong_at: None,
             written_at: now,
             unread: None,
             driver: Driver::new(Arc::clone(&chat.sessions), peer, via, permits),
@@ -144,11 +151,12 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
             tokio::select! {
                 () = stop.cancelled() => self.session.on_shutdown(),
                 out = evicted(self.driver.permits.before_login.as_ref()) => return self.evict(out),
-                frame = self.reader.next(), if has_capacity => match frame? {
-                    Some(frame) => {
+                arrival = self.reader.next_arrival(), if has_capacity => match arrival? {
+                    Arrival::Frame(frame) => {
                         self.handle_batch(frame, |task| task.reader.buffered(), Self::on_frame)?;
                     }
-                    None => return Ok(()),
+                    Arrival::Partial => self.on_partial_frame(),
+                    Arrival::End => return Ok(()),
                 },
                 Some(answer) = self.driver.queries.next(), if has_capacity && !self.driver.queries.is_empty() => {
                     self.session.on_answer(answer, Instant::now());
@@ -214,7 +222,7 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
     fn next_tick(&self, has_capacity: bool) -> Instant {
         let time_limit =
             if has_capacity { self.heard + limits::CLIENT_SILENCE } else { self.stuck_at() };
-        self.session.next_tick().map_or(time_limit, |tick| tick.min(time_limit))
+        self.session.next_tick().into_iter().chain(self.pong_at).fold(time_limit, Instant::min)
     }
 
     fn on_tick(&mut self, has_capacity: bool) -> Result<(), ConnError> {
@@ -224,8 +232,18 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
         if silent || stuck {
             return Err(io::Error::from(io::ErrorKind::TimedOut).into());
         }
+        if self.pong_at.take_if(|at| now >= *at).is_some() {
+            self.push(&Reply::Pong(0));
+        }
         self.session.on_tick(now);
         Ok(())
+    }
+
+    fn on_partial_frame(&mut self) {
+        if self.driver.device.is_some() {
+            self.heard = Instant::now();
+            self.pong_at.get_or_insert(self.heard + PONG_DELAY);
+        }
     }
 
     fn check_flags(&mut self) {
@@ -277,6 +295,7 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
     /// Returns whether the session can take another frame.
     fn on_frame(&mut self, frame: Bytes) -> Result<bool, ConnError> {
         self.heard = Instant::now();
+        self.pong_at = None;
         self.on_message(client::decode_request(frame)?);
         self.act();
         self.count_pending_bytes();
