@@ -8,21 +8,22 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 
-from . import etcd, nats
-from .model import BASELINE, Measurement, Plan, Result
-from .network import Network
+from .model import BASELINE, Measurement, Plan, Result, deadline_s
+from .network import FAR, LOOPBACK, Network
 from .processes import Scope
-from .rustchat import Cluster, bench
+from .relay import Line
+from .rustchat import bench
+from .systems import BODY, ETCD, NATS, Cluster, System, ours
 
 KILLED = "leader killed"
 # Over all rounds. Only rustchat's own longest time needs many kills.
 KILLS = 50
 BASELINE_KILLS = 12
-# In each round.
+# In each round. NATS needs several times as long for a fault as the others.
 FAULTS = 2
+NATS_FAULTS = 1
 # How long writes flow before and after a fault.
 STEADY_S = 0.5
-BODY = "x" * 100
 
 
 def kill_job(plan: Plan) -> Iterator[Measurement]:
@@ -30,13 +31,24 @@ def kill_job(plan: Plan) -> Iterator[Measurement]:
         total = BASELINE_KILLS if system == BASELINE else KILLS
         kills = plan.scaled(math.ceil(total / plan.rounds))
         yield Measurement(system, partial(kill, program, kills), deadline_s=60 + 10 * kills)
-    yield Measurement("etcd", partial(kill_etcd, plan.scaled(FAULTS)), "etcd")
-    yield Measurement("NATS", partial(kill_nats, plan.scaled(FAULTS)), "nats")
+    for peer in ETCD, NATS:
+        yield Measurement(peer.name, partial(kill_peer, peer, fault_count(plan, peer)), peer.peer)
 
 
-def silence_job(pull_cable: bool, plan: Plan) -> Iterator[Measurement]:
-    for system, program in plan.programs.items():
-        yield Measurement(system, partial(silence, program, pull_cable, plan.scaled(FAULTS)))
+def freeze_job(plan: Plan) -> Iterator[Measurement]:
+    for system in ours(plan):
+        yield Measurement(system.name, partial(freeze, system, fault_count(plan, system)))
+
+
+def cable_job(plan: Plan) -> Iterator[Measurement]:
+    for line in dict.fromkeys([Line(), plan.line]):
+        for system in *ours(plan), ETCD, NATS:
+            run = partial(pull_cable, system, line, fault_count(plan, system))
+            yield Measurement(system.name, run, system.peer, deadline_s(line))
+
+
+def fault_count(plan: Plan, system: System) -> int:
+    return plan.scaled(NATS_FAULTS if system is NATS else FAULTS)
 
 
 def pause_ms(write: Callable[[], object], fault: Callable[[], object]) -> float:
@@ -62,45 +74,42 @@ def kill(program: Path, kills: int, scope: Scope) -> Iterator[Result]:
     yield Result("failover", KILLED, report | {"pause_ms": report["kills"]["each_ms"]})
 
 
-def silence(program: Path, pull_cable: bool, times: int, scope: Scope) -> Iterator[Result]:
-    network = Network(scope, 4) if pull_cable else None
-    cluster = Cluster(scope, program, network)
+def kill_peer(system: System, times: int, scope: Scope) -> Iterator[Result]:
+    cluster = system.start(scope, LOOPBACK)
 
-    def set_silent(node: int, silent: bool) -> None:
-        if network:
-            network.set_cable(node, plugged=not silent)
+    def set_running(running: bool) -> None:
+        if running:
+            cluster.servers[FAR] = cluster.serve(FAR)
         else:
-            cluster.servers[node].process.send_signal(signal.SIGSTOP if silent else signal.SIGCONT)
+            cluster.servers[FAR].process.kill()
 
-    for _ in range(times):
-        leader = cluster.leader()
-        writer = cluster.sender("--json", node=leader % 3 + 1)
-        pause = pause_ms(partial(writer.ask, BODY), partial(set_silent, leader, True))
-        writer.output()
-        set_silent(leader, False)
-        row = "leader's cable pulled" if pull_cable else "leader frozen"
+    yield from faults(KILLED, cluster, set_running, times)
+
+
+def freeze(system: System, times: int, scope: Scope) -> Iterator[Result]:
+    cluster = system.start(scope, LOOPBACK)
+
+    def set_running(running: bool) -> None:
+        cluster.servers[FAR].process.send_signal(signal.SIGCONT if running else signal.SIGSTOP)
+
+    yield from faults("leader frozen", cluster, set_running, times)
+
+
+def pull_cable(system: System, line: Line, times: int, scope: Scope) -> Iterator[Result]:
+    network = Network(scope, line)
+    row = f"leader's cable pulled ({line})"
+    yield from faults(row, system.start(scope, network), partial(network.set_cable, FAR), times)
+
+
+def faults(
+    row: str, cluster: Cluster, set_working: Callable[[bool], None], times: int
+) -> Iterator[Result]:
+    """The same server fails each time, so the connection of the other two is never in a backoff."""
+    for number in range(times):
+        if number > 0:
+            set_working(True)
+        cluster.lead(FAR)
+        sender = cluster.failover_sender()
+        pause = pause_ms(partial(sender.ask, BODY), partial(set_working, False))
         yield Result("failover", row, {"pause_ms": pause})
-
-
-def kill_etcd(times: int, scope: Scope) -> Iterator[Result]:
-    cluster = etcd.Cluster(scope)
-    for _ in range(times):
-        leader = cluster.leader()
-        # A restarted member takes writes only once it has caught up.
-        for node in range(3):
-            cluster.write(node)
-        write = partial(cluster.write, (leader + 1) % 3)
-        pause = pause_ms(write, cluster.servers[leader].process.kill)
-        cluster.servers[leader] = cluster.serve(leader)
-        yield Result("failover", KILLED, {"pause_ms": pause})
-
-
-def kill_nats(times: int, scope: Scope) -> Iterator[Result]:
-    cluster = nats.Cluster(scope, synced=False)
-    for _ in range(times):
-        leader = cluster.leader()
-        writer = cluster.client("-job", "write", node=(leader + 1) % 3)
-        pause = pause_ms(partial(writer.ask, BODY), cluster.servers[leader].process.kill)
-        writer.output()
-        cluster.servers[leader] = cluster.serve(leader)
-        yield Result("failover", KILLED, {"pause_ms": pause})
+        sender.output()

@@ -9,7 +9,20 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from pathlib import Path
 
-from . import background, clients, failover, floor, messages, mongodb, nats, programs, rooms
+from . import (
+    background,
+    clients,
+    elections,
+    failover,
+    floor,
+    messages,
+    mongodb,
+    peers,
+    phone,
+    programs,
+    rooms,
+    sites,
+)
 from .model import Measurement, Plan
 from .options import USAGE, parse
 from .processes import STOP_SIGNALS, Failed, Missing, scope
@@ -24,13 +37,17 @@ JOBS: dict[str, Callable[[Plan], Iterable[Measurement]]] = {
     **{name: partial(messages.job, name) for name in messages.CASES},
     "rooms": rooms.job,
     "failover": failover.kill_job,
-    "freeze": partial(failover.silence_job, False),
-    "cable": partial(failover.silence_job, True),
+    "freeze": failover.freeze_job,
+    "cable": failover.cable_job,
+    "sites": sites.job,
+    "phone": phone.job,
     "background": background.job,
     "memory": clients.memory_job,
     "mongodb": mongodb.job,
     "reconnect": clients.reconnect_job,
+    "elections": elections.job,
 }
+DEFAULT_JOBS = [job for job in JOBS if job != "elections"]
 
 
 def main() -> int:
@@ -74,7 +91,7 @@ def run(options: argparse.Namespace) -> Iterator[Record]:
     plan = programs.plan(options)
     yield {"run": programs.description(plan)}
     for number in range(1, plan.rounds + 1):
-        for job in JOBS if options.jobs is None else options.jobs:
+        for job in DEFAULT_JOBS if options.jobs is None else options.jobs:
             for measurement in JOBS[job](plan):
                 due = number == 1 or options.jobs or not measurement.once
                 if due and measurement.peer in (None, *options.peers):
@@ -86,7 +103,7 @@ def measure(number: int, job: str, measurement: Measurement) -> Iterator[Record]
     say(f"round {number}: {what}", end="")
     begin = time.monotonic()
     try:
-        if measurement.peer == "nats" and (obstacle := nats.build()):
+        if measurement.peer and (obstacle := peers.build(measurement.peer)):
             raise Missing(obstacle)
         with scope(measurement.deadline_s) as own:
             for result in measurement.run(own):

@@ -11,7 +11,8 @@ from .rustchat import bench
 
 # For each job: what it is called in the table, its messages, and their bytes.
 CASES = {
-    "stream": [(f"stream, {size:,} bytes", 100_000, size) for size in (100, 150, 1000)],
+    "stream": [("stream, 100 bytes", 100_000, 100)],
+    "sizes": [(f"stream, {size:,} bytes", 100_000, size) for size in (150, 1000)],
     "latency": [("one message at a time", 2000, 100)],
     "rate": [("1,000 a second", 5000, 100)],
     "pairs": [("100 pairs", 100_000, 100)],
@@ -20,13 +21,14 @@ CASES = {
 
 
 def job(name: str, plan: Plan) -> Iterator[Measurement]:
+    kind = "stream" if name == "sizes" else name
     for row, full, size in CASES[name]:
         # At least one message for each of 100 senders.
         count = plan.scaled(full, least=100)
         for system, program in plan.programs.items():
-            options: list[Word] = [name, "--messages", count, "--size", size]
+            options: list[Word] = [kind, "--messages", count, "--size", size]
             yield Measurement(system, partial(on_rustchat, row, program, options))
-        yield from beside(row, ["-job", name, "-n", count, "-size", size])
+        yield from beside(row, ["-job", kind, "-n", count, "-size", size])
 
 
 def on_rustchat(row: str, program: Path, options: list[Word], scope: Scope) -> Iterator[Result]:
@@ -39,4 +41,4 @@ def beside(row: str, options: list[Word]) -> Iterator[Measurement]:
 
 
 def on_nats(row: str, synced: bool, options: list[Word], scope: Scope) -> Iterator[Result]:
-    yield Result("messages", row, nats.Cluster(scope, synced).client(*options).report())
+    yield Result("messages", row, nats.Cluster(scope, synced=synced).client(*options).report())

@@ -7,10 +7,18 @@ from pathlib import Path
 from typing import Any
 
 from .processes import Scope
+from .relay import Line
 
 ROOT = Path(__file__).resolve().parents[2]
 OURS = "rustchat"
 BASELINE = "baseline"
+
+
+@dataclass(frozen=True)
+class Phone:
+    round_trip_ms: float
+    kbit: int
+    pictures_kbit: int
 
 
 @dataclass(frozen=True)
@@ -20,6 +28,12 @@ class Plan:
     # rustchat, and the baseline if there is one.
     programs: dict[str, Path]
     mongo_bench: Path | None
+    # Between the sites.
+    line: Line
+    phone: Phone
+    # The line and the duration of the job `elections`.
+    bad_line: Line
+    minutes: int
 
     def scaled(self, full: int, least: int = 1) -> int:
         """A size or duration, which is smaller in a trial run."""
@@ -45,3 +59,8 @@ class Measurement:
     deadline_s: int = 180
     # Slow, so it runs only in the first round unless `--jobs` names its job.
     once: bool = False
+
+
+def deadline_s(line: Line) -> int:
+    """Allows for 2,000 round trips, since 0.3.0 needs over 1,000 for a file."""
+    return 120 + math.ceil(2 * (line.round_trip_ms + line.jitter_ms) * (1 + line.loss_percent))

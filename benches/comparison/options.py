@@ -3,12 +3,17 @@
 import argparse
 import sys
 from collections.abc import Collection
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import NoReturn
 
+from .relay import Line
+
 USAGE = 64
 PEERS = ["nats", "etcd"]
+LINE = Line(round_trip_ms=80)
+BAD_LINE = Line(round_trip_ms=250, jitter_ms=50, loss_percent=2)
 
 
 class Parser(argparse.ArgumentParser):
@@ -23,6 +28,13 @@ def positive(text: str) -> int:
     return int(text)
 
 
+def up_to(most: int, text: str) -> float:
+    with suppress(ValueError):
+        if 0 <= float(text) <= most:
+            return float(text)
+    raise argparse.ArgumentTypeError(f"must be a number from 0 to {most}, without a unit")
+
+
 def names(known: Collection[str], text: str) -> list[str]:
     chosen = [] if text == "none" else text.split(",")
     if not set(chosen) <= set(known):
@@ -35,9 +47,9 @@ def parse(jobs: Collection[str]) -> argparse.Namespace:
         prog="compare",
         description="Builds rustchat, runs each job on it and on the other systems in turn, and "
         "prints the medians and ratios as Markdown tables. Needs Linux and Python 3.11; for "
-        "some jobs also Go, which downloads and builds NATS, etcd, mongod, or root. What cannot "
-        "run is named at the end. The data are in TMPDIR. Nothing else should run on the machine "
-        "meanwhile.",
+        "some jobs also Go, which builds NATS and the peers' clients, etcd, mongod, Node.js with "
+        "Chromium, or root. What cannot run is named at the end. The data are in TMPDIR. Nothing "
+        "else should run on the machine meanwhile.",
         epilog="Exit codes: 64 wrong usage, 69 a program is missing or cannot be built, 75 a "
         "measurement failed that is not a peer's, 130 interrupted.",
     )
@@ -64,8 +76,8 @@ def parse(jobs: Collection[str]) -> argparse.Namespace:
         metavar="JOB,…",
         type=partial(names, jobs),
         help=f"of {', '.join(jobs)}; "
-        "by default all, but reconnect, and the baseline's background work and room at 20 messages "
-        "a second, only in the first round",
+        "by default all except elections, but reconnect, and the baseline's background work and "
+        "room at 20 messages a second, only in the first round",
     )
     add(
         "--peers",
@@ -81,4 +93,37 @@ def parse(jobs: Collection[str]) -> argparse.Namespace:
         help="append each result at once as a line of JSON; the tables include earlier lines",
     )
     add("--tables", metavar="FILE", type=Path, help="only print the tables of such a file")
+    add_network(parser)
     return parser.parse_intermixed_args()
+
+
+def add_network(parser: Parser) -> None:
+    add = parser.add_argument_group("the jobs sites, cable, phone and elections").add_argument
+    milliseconds = partial(up_to, 10_000)
+    for flag, field, unit, kind, meaning in (
+        ("--rtt", "round_trip_ms", "MS", milliseconds, "the round trip between two sites"),
+        ("--jitter", "jitter_ms", "MS", milliseconds, "it takes up to this much longer"),
+        ("--loss", "loss_percent", "PERCENT", partial(up_to, 50), "of the packets between sites"),
+    ):
+        defaults = f"default: {getattr(LINE, field)}, in elections {getattr(BAD_LINE, field)}"
+        add(flag, dest=field, metavar=unit, type=kind, help=f"{meaning}; {defaults}")
+    add(
+        "--phone-rtt",
+        metavar="MS",
+        type=milliseconds,
+        default=150,
+        help="the round trip between the phone and the near site; default: %(default)s",
+    )
+    for flag, default, meaning in (
+        ("--phone-kbit", 1600, "the phone's kbit/s in each direction"),
+        ("--pictures-kbit", 400, "the same while pictures load"),
+        ("--minutes", 10, "the duration of elections"),
+    ):
+        add(
+            flag, metavar="N", type=positive, default=default, help=f"{meaning}; default: {default}"
+        )
+
+
+def chosen_line(options: argparse.Namespace, default: Line) -> Line:
+    given = {field: getattr(options, field) for field in Line._fields}
+    return default._replace(**{field: value for field, value in given.items() if value is not None})

@@ -43,12 +43,17 @@ def stat(pid: int | str) -> list[str]:
     return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
 
 
-def processes_with(variable: str) -> list[int]:
+def descendants(directory: Path) -> list[int]:
+    """The processes that have inherited a scope's directory."""
+    variable = f"TMPDIR={directory}".encode()
+    # Chromium overwrites its environment.
+    profile = f"--user-data-dir={directory}/".encode()
     found = []
-    for path in Path("/proc").glob("[0-9]*/environ"):
+    for path in Path("/proc").glob("[0-9]*"):
         with suppress(OSError):
-            if variable.encode() in path.read_bytes().split(b"\0"):
-                found.append(int(path.parent.name))
+            environment = (path / "environ").read_bytes().split(b"\0")
+            if variable in environment or profile in (path / "cmdline").read_bytes():
+                found.append(int(path.name))
     return found
 
 
@@ -62,6 +67,7 @@ class Child:
     def __init__(self, command: list[str], env: dict[str, str], log: Path, talks: bool) -> None:
         self.name = " ".join(command)
         self.log = log
+        self.started_at = time.monotonic()
         with log.open("w") as errors:
             self.process = subprocess.Popen(
                 command,
@@ -86,9 +92,16 @@ class Child:
 
     def ask(self, line: str) -> str:
         """Writes a line to the process, and waits for one in reply."""
-        assert self.process.stdin and self.process.stdout
+        self.tell(line)
+        return self.reply()
+
+    def tell(self, line: str) -> None:
+        assert self.process.stdin
         with suppress(BrokenPipeError):
             print(line, file=self.process.stdin, flush=True)
+
+    def reply(self) -> str:
+        assert self.process.stdout
         reply: str = self.process.stdout.readline()
         if not reply:
             raise self.failure()
@@ -151,8 +164,7 @@ def scope(deadline_s: int) -> Iterator[Scope]:
         signal.alarm(0)
         for child in reversed(own.children):
             child.kill()
-        # What the children have started has inherited the scope's directory.
-        while left := processes_with(f"TMPDIR={own.directory}"):
+        while left := descendants(own.directory):
             for pid in left:
                 with suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)

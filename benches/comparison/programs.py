@@ -8,7 +8,8 @@ import shutil
 import sys
 from pathlib import Path
 
-from .model import BASELINE, OURS, ROOT, Plan
+from .model import BASELINE, OURS, ROOT, Phone, Plan
+from .options import BAD_LINE, LINE, chosen_line
 from .processes import Missing, need, scope
 
 BUILD_DEADLINE_S = 3600
@@ -26,7 +27,16 @@ def plan(options: argparse.Namespace) -> Plan:
     if wanted and not mongo_bench and not options.program:
         mongo_bench = built("mongo", "bench", "--bench", "mongo", "--no-run")
     programs = {system: program.absolute() for system, program in programs.items()}
-    return Plan(options.rounds, options.part, programs, mongo_bench and mongo_bench.absolute())
+    return Plan(
+        options.rounds,
+        options.part,
+        programs,
+        mongo_bench and mongo_bench.absolute(),
+        line=chosen_line(options, LINE),
+        phone=Phone(options.phone_rtt, options.phone_kbit, options.pictures_kbit),
+        bad_line=chosen_line(options, BAD_LINE),
+        minutes=options.minutes,
+    )
 
 
 def built(target: str, *command: str) -> Path:

@@ -5,8 +5,11 @@ import re
 from pathlib import Path
 from typing import Any
 
-from .network import Network
+from .network import DESK, LOOPBACK, NEAR, SERVERS, Machines
 from .processes import Child, Scope, Word, free_ports, wait_until
+
+USER = "writer"
+PASSWORD = "only for this benchmark"
 
 
 def bench(scope: Scope, program: Path, *options: Word) -> Any:
@@ -15,13 +18,17 @@ def bench(scope: Scope, program: Path, *options: Word) -> Any:
 
 
 class Cluster:
-    """Three servers with TLS. In a network, clients run on machine 0 and server N on machine N."""
+    """Three servers with TLS. The page has port 443, so it needs a machine for each."""
 
-    def __init__(self, scope: Scope, program: Path, network: Network | None = None) -> None:
+    def __init__(
+        self, scope: Scope, program: Path, network: Machines = LOOPBACK, with_page: bool = False
+    ) -> None:
         scope.hide_home()
         self.scope = scope
         self.program = program
         self.network = network
+        self.with_page = with_page
+        self.is_registered = False
         free = free_ports(12)
         # Client, peer and admin port, also for a fourth server.
         self.ports = {node: free[3 * node - 3 : 3 * node] for node in (1, 2, 3, 4)}
@@ -29,15 +36,14 @@ class Cluster:
         self.conf.write_text('cluster = "compare"\ndiscovery = 0\n')
         scope.env["RUSTCHAT_NODES"] = str(self.conf)
         self.password = scope.directory / "password"
-        self.password.write_text("only for this benchmark\n")
-        for node in 1, 2, 3:
+        self.password.write_text(f"{PASSWORD}\n")
+        for node in SERVERS:
             self.configure(node)
         self.fingerprint = re.findall(r"SHA256:\S+", self.command("keys", "init").output())[0]
-        self.servers = {node: self.serve(node) for node in (1, 2, 3)}
+        if with_page:
+            self.command("keys", "web").output()
+        self.servers = {node: self.serve(node) for node in SERVERS}
         self.leader()
-
-    def host(self, node: int) -> str:
-        return self.network.host(node) if self.network else "127.0.0.1"
 
     def admin(self, node: int) -> str:
         return f"127.0.0.1:{self.ports[node][2]}"
@@ -45,27 +51,47 @@ class Cluster:
     def configure(self, node: int) -> None:
         client, peer, admin = self.ports[node]
         with self.conf.open("a") as conf:
-            conf.write(f'[[node]]\nid = {node}\nhost = "{self.host(node)}"\n')
+            conf.write(f'[[node]]\nid = {node}\nhost = "{self.network.host(node)}"\n')
             conf.write(f"client = {client}\npeer = {peer}\nadmin = {admin}\n")
 
-    def command(self, *words: Word, machine: int = 0) -> Child:
-        prefix = self.network.on(machine) if self.network else []
-        return self.scope.start(*prefix, self.program, *words)
+    def command(self, *words: Word, machine: int = DESK) -> Child:
+        return self.scope.start(*self.network.on(machine), self.program, *words)
 
     def serve(self, node: int, *options: Word) -> Child:
         data = self.scope.directory / f"server-{node}"
+        if self.with_page:
+            options += ("--web", f"{self.network.host(node)}:443")
         return self.command("serve", "--node", node, "--data", data, *options, machine=node)
 
-    def client(self, *words: Word, node: int = 1) -> Child:
-        server = f"{self.host(node)}:{self.ports[node][0]}"
-        return self.command(*words, "--server", server, "--fingerprint", self.fingerprint)
+    def client(self, *words: Word, node: int = NEAR, machine: int = DESK) -> Child:
+        server = f"{self.network.host(node)}:{self.ports[node][0]}"
+        words += ("--server", server, "--fingerprint", self.fingerprint)
+        return self.command(*words, machine=machine)
 
-    def user(self, *words: Word, node: int = 1) -> Child:
-        return self.client(*words, "--user", "writer", "--password-file", self.password, node=node)
+    def user(self, *words: Word, node: int = NEAR, machine: int = DESK) -> Child:
+        words += ("--user", USER, "--password-file", self.password)
+        return self.client(*words, node=node, machine=machine)
 
-    def sender(self, *options: Word, node: int = 1) -> Child:
-        """Sends each line of its input as a message of the user to itself."""
-        return self.user("chat", "--register", "--send", "writer", *options, node=node)
+    def sender(
+        self, *options: Word, to: str = USER, node: int = NEAR, machine: int = DESK
+    ) -> Child:
+        """Sends each line of its input as a message. The first sender registers the user."""
+        if not self.is_registered:
+            options += ("--register",)
+            self.is_registered = True
+        return self.user("chat", "--send", to, *options, node=node, machine=machine)
+
+    def chat_sender(self) -> Child:
+        return self.sender("--json")
+
+    def failover_sender(self) -> Child:
+        return self.chat_sender()
+
+    def bulk_sender(self) -> Child:
+        return self.sender()
+
+    def file_sender(self, file: Path) -> Child:
+        return self.sender("--file", file)
 
     def status(self, *options: Word) -> Any:
         """Also of a cluster that is not healthy, unless the options wait for that."""
@@ -76,9 +102,17 @@ class Cluster:
         """Waits until the cluster is healthy."""
         return int(self.status("--wait", "healthy")["leader"]["id"])
 
+    def lead(self, node: int) -> None:
+        while (leader := self.leader()) != node:
+            self.command(
+                "leader", "transfer", node, "--admin", self.admin(leader), machine=leader
+            ).output()
+
     def add_fourth(self) -> None:
         client, peer, _ = self.ports[4]
-        self.command("member", "add", 4, self.host(4), "--client", client, "--peer", peer).output()
+        self.command(
+            "member", "add", 4, self.network.host(4), "--client", client, "--peer", peer
+        ).output()
         self.configure(4)
         self.command("keys", "node", 4).output()
         self.servers[4] = self.serve(4, "--rejoin")

@@ -65,6 +65,41 @@ TABLES = {
         "at 5,000 messages a second. In the other rows a client of a follower writes one message "
         "at a time. NATS and etcd have their default settings, and get a retry every 50 ms.",
     ),
+    "sites": Table(
+        "Three sites: until a message is acknowledged",
+        [
+            Column("runs", "slowest_ms", summary=len),
+            Column("fastest client", "fastest_ms", "ms"),
+            Column("slowest client", "slowest_ms", "ms", ratio=True),
+            Column("its round trips", "round_trips"),
+        ],
+        "The client is beside one server. A command is a whole process, which in rustchat also "
+        "has a TLS handshake and a login. NATS and etcd have neither.",
+    ),
+    "bulk": Table(
+        "Three sites: a stream and a file",
+        [
+            Column("runs", "sent_s", summary=len),
+            Column("all acknowledged", "sent_s", "s", ratio=True),
+        ],
+        "The leader is far. etcd gets transactions of 128 messages, in any order. NATS puts the "
+        "file into its object store at full speed; rustchat keeps to its `file_rate`.",
+    ),
+    "phone": Table(
+        "A phone",
+        [Column("runs", "wait_s", summary=len), Column("wait", "wait_s", "s", ratio=True)],
+        "",
+    ),
+    "elections": Table(
+        "A healthy leader on a bad line",
+        [
+            Column("runs", "terms", summary=len),
+            Column("new terms", "terms", summary=sum),
+            Column("stored", "stored_mib", "MiB", summary=sum),
+            Column("failed uploads", "failed_uploads", summary=sum),
+        ],
+        "These are sums. Each change of leader begins a term, and so does an election that fails.",
+    ),
     "background": Table(
         "Background work",
         [Column("runs", "p50_ms", summary=len), P50, P99, Column("p99 ÷ quiet", "slowdown")],
