@@ -3,6 +3,7 @@
 
 use super::guest_access::{GuestError, GuestPass, HomeConnection, connect_home};
 use super::server_finder::{FindError, FoundServer, ServerFinder};
+use super::sites::Nearest;
 use futures::future::BoxFuture;
 use rustchat_net::connection::{Arrival, ConnError};
 use rustchat_net::dial::{self, Conn, Patience};
@@ -21,6 +22,12 @@ pub(super) enum LinkState {
     Waiting(Instant),
     /// Searching for the leader.
     Finding(BoxFuture<'static, Result<FoundServer, FindError>>),
+    /// Finding out which servers are near.
+    Measuring {
+        /// `host:port`, if a search has found it.
+        leader: Option<String>,
+        nearest: BoxFuture<'static, Nearest>,
+    },
     Dialling {
         /// `host:port`.
         to: String,
@@ -43,6 +50,10 @@ pub(super) enum LinkState {
 pub(super) enum LinkEvent {
     Waited,
     Found(Result<FoundServer, FindError>),
+    Measured {
+        leader: Option<String>,
+        nearest: Nearest,
+    },
     Dialled {
         /// `host:port`.
         to: String,
@@ -103,6 +114,9 @@ impl LinkState {
                 LinkEvent::Waited
             }
             Self::Finding(find) => LinkEvent::Found(find.await),
+            Self::Measuring { leader, nearest } => {
+                LinkEvent::Measured { leader: leader.clone(), nearest: nearest.await }
+            }
             Self::Dialling { to, no_redirect, conn } => {
                 LinkEvent::Dialled { to: to.clone(), no_redirect: *no_redirect, conn: conn.await }
             }

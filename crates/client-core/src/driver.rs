@@ -6,6 +6,7 @@ use super::connecting::{LinkEvent, LinkState};
 use super::device::LastCluster;
 use super::event_queue::EventQueue;
 use super::guest_access::lacks_certificate;
+use super::move_timers::{NearChecks, Silence};
 use super::outbox::{RoomOutcome, log_failure};
 use super::presence::PresenceRequests;
 use super::reachability::Reachability;
@@ -13,9 +14,11 @@ use super::server_finder::{ServerFinder, Survivor, address};
 use super::server_selector::ServerSelector;
 use super::session::{self, Output, RoomOutcomes, Session, SessionIdentity};
 use super::shared::{AnswerSender, ClientShared, OwnServer, PendingQuestion};
+use super::sites::Alternative;
 use super::timer::until;
 use super::{ClientConfig, ClientError, ClientEvent, Connection, StartOptions};
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::rows::MarkerPair;
@@ -40,6 +43,7 @@ use tokio::time::Instant;
 mod found;
 mod guest_access;
 mod leader_search;
+mod near;
 mod outage;
 mod reconnect;
 
@@ -74,6 +78,7 @@ pub(super) struct Driver<E> {
     /// Selects a server without a search.
     selector: ServerSelector,
     leader_search: leader_search::LeaderSearch,
+    nearness: Nearness,
     outage: OutageReading,
     /// Which addresses of the servers work from here.
     reachability: Reachability,
@@ -94,6 +99,19 @@ struct OutageReading {
     untried: VecDeque<Survivor>,
     /// The last warning since the client was connected.
     warned: String,
+}
+
+/// The search for a near server, and for a better one than the present.
+#[derive(Default)]
+struct Nearness {
+    has_measured: bool,
+    /// Until the first login: the untried ones of several servers that are nearer than the rest.
+    near: Vec<String>,
+    checks: NearChecks,
+    silence: Silence,
+    search: Option<BoxFuture<'static, Alternative>>,
+    /// The last search was started because the server is silent.
+    is_suspicious: bool,
 }
 
 impl<E> Driver<E> {
@@ -140,6 +158,7 @@ impl<E> Driver<E> {
             backoff: Backoff::default(),
             selector: ServerSelector::default(),
             leader_search: leader_search::LeaderSearch::default(),
+            nearness: Nearness::default(),
             outage: OutageReading::default(),
             reachability: Reachability::default(),
             lasting_reason: None,
@@ -170,7 +189,8 @@ impl<E> Driver<E> {
         self.report_presence();
         self.shared.release_files(&mut self.session);
         self.deliver_events();
-        // There may be new delivery markers to send.
+        self.look_around();
+        // There may be new delivery markers or a ping to send.
         self.act()?;
         self.start_sync();
         let read = self.events.has_capacity();
@@ -178,7 +198,10 @@ impl<E> Driver<E> {
             self.session.on_reading_paused(self.now());
         }
         let shared = self.shared.clone();
-        let wake = self.session.wake().map(|ms| self.begin + Duration::from_millis(ms));
+        let wakes =
+            [self.session.wake(), self.nearness.checks.wake(), self.nearness.silence.wake()];
+        let wake =
+            wakes.into_iter().flatten().min().map(|ms| self.begin + Duration::from_millis(ms));
         let sync_at = self.sync_at;
         // A login, too, waits in vain at a server without a leader.
         let is_welcomed = self.session.is_up() && !self.session.is_greeting();
@@ -188,6 +211,7 @@ impl<E> Driver<E> {
                 self.on_better(found);
             }
             () = shared.stop.cancelled() => {}
+            found = self.nearness.alternative() => self.on_alternative(found),
             () = shared.wake.notified() => {}
             Some(asked) = self.questions.recv() => self.on_asked(asked),
             () = self.events.progress() => {}
@@ -270,6 +294,7 @@ impl<E> Driver<E> {
             LinkEvent::Waited => self.retry_now(),
             LinkEvent::Found(Ok(found)) => self.on_found(found),
             LinkEvent::Found(Err(lost)) => self.on_no_leader(lost),
+            LinkEvent::Measured { leader, nearest } => self.on_measured(leader, nearest),
             LinkEvent::Dialled { to, no_redirect, conn: Ok(conn) } => {
                 self.on_dialled(to, no_redirect, conn)
             }
@@ -455,7 +480,7 @@ impl<E> Driver<E> {
                 Output::Redirect(_) if self.guest_pending => {
                     self.lost("the home cluster sent a redirect".into());
                 }
-                Output::Redirect(to) => self.dial(address(&to), true),
+                Output::Redirect(to) => self.on_redirect(address(&to)),
                 Output::Close { retry_ms, why } => self.on_session_closed(retry_ms, why),
                 Output::ServerFull => self.on_server_full(),
                 Output::Failed(why) => return Err(why),
@@ -500,7 +525,9 @@ impl<E> Driver<E> {
 
     fn find(&mut self) {
         self.events.push(ClientEvent::Connection(Connection::Discovering));
-        self.link = LinkState::find(self.finder.clone());
+        if !self.finder.known_sites().is_some_and(|sites| self.measure(sites, None)) {
+            self.link = LinkState::find(self.finder.clone());
+        }
     }
 
     fn dial(&mut self, to: String, no_redirect: bool) {
@@ -537,7 +564,8 @@ impl<E> Driver<E> {
                 .map_err(state_failed)?;
         }
         self.finder.learned = described.servers.iter().map(address).collect();
-        device.save_servers(&self.finder.learned).map_err(state_failed)?;
+        self.finder.far_apart = self.session.is_far_apart().unwrap_or(self.finder.far_apart);
+        device.save_sites(&self.finder.learned, self.finder.far_apart).map_err(state_failed)?;
         let is_aside = device.is_aside();
         drop(device);
         if !self.guest_pending {

@@ -41,6 +41,11 @@ impl Keepalive {
         self.waiting_since = None;
     }
 
+    /// The time of the last sign of life.
+    pub(super) const fn heard_at(&self) -> u64 {
+        self.heard_at
+    }
+
     /// Returns what to do now. `outstanding` means that an answer is awaited.
     pub(super) fn poll(&mut self, now: u64, outstanding: bool) -> KeepaliveAction {
         if self.waiting_since.is_some_and(|since| now >= since + ANSWER_MS) {

@@ -25,6 +25,7 @@ mod journal;
 mod keepalive;
 mod log_entries;
 mod marks;
+mod move_timers;
 mod options;
 mod presence;
 mod reachability;
@@ -35,6 +36,7 @@ mod sends;
 mod server_finder;
 mod server_selector;
 mod shared;
+mod sites;
 mod timer;
 mod waiting;
 

@@ -65,8 +65,12 @@ fn ms(time: Duration) -> u64 {
 
 impl PresenceTracker {
     /// Begins a connection. Returns the feature bits of the hello.
-    pub(super) fn hello(&mut self) -> ClientFeatures {
+    pub(super) fn on_hello(&mut self) {
         self.sent_settings = PresenceSettings { visible: false, others: self.settings.others };
+    }
+
+    /// The feature bits for a hello.
+    pub(super) const fn features(&self) -> ClientFeatures {
         if self.settings.others { ClientFeatures::PRESENCE } else { ClientFeatures::empty() }
     }
 

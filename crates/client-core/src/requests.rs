@@ -298,6 +298,16 @@ impl Requests {
         !self.in_flight.is_empty()
     }
 
+    /// Whether the unanswered questions could be repeated without harm or much cost.
+    pub(super) fn are_short_reads(&self) -> bool {
+        self.in_flight.values().all(|(_, asked)| {
+            matches!(
+                asked.question,
+                Question::Lookup { .. } | Question::Rooms { .. } | Question::History { .. }
+            )
+        })
+    }
+
     /// Returns the frames that may be sent now.
     pub(super) fn pump(&mut self, now: u64) -> Vec<Request> {
         let old = |(_, (at, asked)): &(&u32, &(u64, OpenQuestion))| {

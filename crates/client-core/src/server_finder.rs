@@ -12,6 +12,7 @@ pub use stand_in::StandIn;
 
 use super::device::{LastCluster, UsedCluster};
 use super::security::Pins;
+use super::sites::{Nearest, Sites};
 use super::{ClientConfig, ClientError, Finding};
 use rustchat_chat::ids::ClusterId;
 use rustchat_net::discovery::ask::{AnswerUse, ResponseTimeout, ask, broadcast_addresses};
@@ -42,6 +43,8 @@ pub(super) struct ServerFinder {
     pub remembered: Vec<String>,
     /// Servers that the cluster has reported in this process.
     pub learned: Vec<String>,
+    /// The cluster's servers are at several sites.
+    pub far_apart: bool,
     /// The other cluster whose guest the user was last, and its servers.
     pub away: Option<(ClusterId, Vec<String>)>,
     /// While servers of the home cluster answer, the user does not become a guest of another one.
@@ -62,6 +65,8 @@ pub(super) struct FoundServer {
     pub name: String,
     /// All servers of the cluster, as far as they are known.
     pub servers: Vec<ServerAddress>,
+    /// They are at several sites.
+    pub far_apart: bool,
     /// The cluster is not the user's home cluster, so the user would be a guest.
     pub visit: bool,
     /// The cluster replaces the user's cluster, as confirmed by its administrator.
@@ -117,6 +122,12 @@ pub(super) enum FindError {
 pub async fn stand_in(config: &ClientConfig) -> Option<StandIn> {
     let mut finder = ServerFinder::new(config, None).ok()?;
     finder.bound = Some(finder.home?);
+    if let Some(sites) = finder.known_sites()
+        && let Nearest::One(server, _) = sites.nearest().await
+        && finder.ask_servers([server].into()).await.is_ok()
+    {
+        return None;
+    }
     match finder.find().await {
         Err(FindError::Instead(other)) => Some(*other),
         _ => None,
@@ -166,6 +177,7 @@ impl ServerFinder {
             used: used.iter().map(|used| used.cluster).collect(),
             remembered,
             learned: Vec::new(),
+            far_apart: used.iter().any(|used| Some(used.cluster) == home && used.far_apart),
             away: None,
             stays_home: false,
             pins: Pins::load(state)?,
@@ -195,6 +207,18 @@ impl ServerFinder {
             }
             found => found,
         }
+    }
+
+    /// The remembered servers, if they are far apart and the user has named no others. The client
+    /// then needs no search, which might ask a far one.
+    pub(super) fn known_sites(&self) -> Option<Sites> {
+        let Finding { servers, cluster, home, from, .. } = &self.finding;
+        let is_guest = home.is_some() && cluster.is_some() && home != cluster;
+        let are_meant = servers.iter().all(|server| self.remembered.contains(server));
+        if !self.far_apart || self.bound.is_none() || is_guest || !are_meant {
+            return None;
+        }
+        Some(Sites { servers: self.remembered.clone(), from: *from, security: self.security() })
     }
 
     /// Extends later searches to the `reported` servers, and to the remembered ones if the user has
@@ -297,6 +321,7 @@ impl ServerFinder {
             cluster: answer.cluster,
             name: answer.cluster_name.clone(),
             servers: answer.members.clone(),
+            far_apart: answer.far_apart,
             visit: false,
             successor: false,
         }

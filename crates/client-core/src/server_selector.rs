@@ -55,6 +55,10 @@ impl ServerSelector {
         self.leader = leader;
     }
 
+    pub(super) fn leader(&self) -> Option<&ServerAddress> {
+        self.servers.iter().find(|server| Some(server.node_id) == self.leader)
+    }
+
     /// Sets whether all servers are up, as far as the client knows.
     pub(super) const fn set_all_up(&mut self, all_up: bool) {
         self.all_up = all_up;

@@ -110,6 +110,10 @@ pub struct Session {
     holds: bool,
     /// The server knows a leader.
     has_leader: bool,
+    /// The server's last report.
+    pub(super) cluster_state: ClusterState,
+    /// `Resume` was sent directly behind the login.
+    has_resumed_early: bool,
     /// The next hello asks for a read-only session.
     pub(super) asks_read_only: bool,
     /// The latest hello got a read-only session.
@@ -154,6 +158,8 @@ impl Session {
             cancelled_uploads: Vec::new(),
             holds: false,
             has_leader: false,
+            cluster_state: ClusterState::default(),
+            has_resumed_early: false,
             asks_read_only: false,
             is_read_only: false,
             marks: Marks::default(),
@@ -263,10 +269,16 @@ impl Session {
     /// Starts the protocol on a new connection to `server` (`host:port`). With `no_redirect` the
     /// client asks to stay there, for example because a redirect led there.
     pub fn on_connected(&mut self, now: u64, server: String, no_redirect: bool) {
+        self.on_hello_sent(now, server, no_redirect);
+        self.out.push_back(Output::Send(Request::Hello(self.hello(no_redirect))));
+    }
+
+    /// Like [`Session::on_connected`], if the caller has sent [`Session::hello`] itself.
+    pub(super) fn on_hello_sent(&mut self, now: u64, server: String, no_redirect: bool) {
         self.server = server;
         self.redirects = if no_redirect { self.redirects + 1 } else { 0 };
         self.keepalive = Keepalive::new(now);
-        self.send_hello(now, no_redirect);
+        self.await_welcome(now);
     }
 
     /// Handles the loss of the connection.
@@ -407,13 +419,24 @@ impl Session {
         self.sends.is_waiting() || self.requests.is_waiting()
     }
 
+    pub(super) fn can_repeat_requests(&self) -> bool {
+        self.requests.are_short_reads()
+    }
+
+    /// The time of the server's last sign of life, if an answer is awaited.
+    pub(super) fn heard_while_waiting(&self) -> Option<u64> {
+        self.outstanding().then(|| self.keepalive.heard_at())
+    }
+
+    pub(super) fn ping(&mut self) {
+        self.pings += 1;
+        self.out.push_back(Output::Send(Request::Ping(self.pings)));
+    }
+
     fn keep_alive(&mut self, now: u64) {
         match self.keepalive.poll(now, self.outstanding()) {
             KeepaliveAction::Rest => {}
-            KeepaliveAction::Ping => {
-                self.pings += 1;
-                self.out.push_back(Output::Send(Request::Ping(self.pings)));
-            }
+            KeepaliveAction::Ping => self.ping(),
             KeepaliveAction::Dead => self.close(None, "the server does not answer"),
         }
     }
@@ -476,10 +499,8 @@ impl Session {
         self.out.push_back(Output::Restored { backup, began_ms });
     }
 
-    /// Requests everything that this device lacks.
-    fn resume(&mut self) {
-        self.phase = Phase::Resuming;
-        self.room_outcomes.clear();
+    /// The request for everything that this device lacks.
+    fn resume(&self) -> Request {
         let have = self.inbox.resume_positions();
         let cursor = if self.was_live || !have.is_empty() {
             let positions = vec![Position::new(ONLY_GROUP, self.index)];
@@ -487,7 +508,7 @@ impl Session {
         } else {
             Cursor::default()
         };
-        self.out.push_back(Output::Send(Request::Resume { cursor, have }));
+        Request::Resume { cursor, have }
     }
 
     /// Drops the connection and schedules a retry.
@@ -497,6 +518,7 @@ impl Session {
     }
 
     fn on_cluster(&mut self, state: ClusterState) {
+        self.cluster_state = state;
         self.has_leader = state.leader.is_some() || state.voters == 0;
         if self.is_read_only && state.leader.is_some() {
             // The driver connects again at once, without waiting for the server to close.

@@ -71,8 +71,7 @@ pub async fn dial_with(
     time_limit: Duration,
     security: Security,
 ) -> io::Result<Conn> {
-    let mut addresses = dns::addresses(address, dns_time_limit).await?;
-    addresses.retain(|to| from.is_none_or(|from| to.is_ipv4() == from.is_ipv4()));
+    let addresses = dns::addresses(address, dns_time_limit).await?;
     let begin = Instant::now();
     let timed_out = |_| io::ErrorKind::TimedOut;
     let stream = timeout(time_limit, connect_any(from, addresses)).await.map_err(timed_out)??;
@@ -80,21 +79,37 @@ pub async fn dial_with(
     if patience == Patience::Long {
         left = left.saturating_add(limits::PATIENT_QUEUE_TIME);
     }
-    let handshake = async {
-        match patience {
-            _ if security.plain => Ok(Stream::from(stream)),
-            Patience::Short => tls::connect(stream, security.expected).await,
-            Patience::Long => tls::connect_patiently(stream, security.expected).await,
-        }
+    timeout(left, handshake(stream, patience, security)).await.map_err(timed_out)?
+}
+
+/// The second half of [`dial_with`]. The caller limits the time.
+///
+/// # Errors
+/// As for [`tls::connect`].
+pub async fn handshake(
+    stream: TcpStream,
+    patience: Patience,
+    security: Security,
+) -> io::Result<Conn> {
+    let stream = match patience {
+        _ if security.plain => Stream::from(stream),
+        Patience::Short => tls::connect(stream, security.expected).await?,
+        Patience::Long => tls::connect_patiently(stream, security.expected).await?,
     };
-    let stream = timeout(left, handshake).await.map_err(timed_out)??;
     let authority = stream.authority();
     let (reader, writer) = frames(stream, limits::FRAME_SERVER)?;
     Ok(Conn { reader, writer, authority })
 }
 
 /// Returns the first connection that succeeds. A silent address does not delay the others.
-async fn connect_any(from: Option<IpAddr>, addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
+///
+/// # Errors
+/// That of the last address, if all fail.
+pub async fn connect_any(
+    from: Option<IpAddr>,
+    mut addresses: Vec<SocketAddr>,
+) -> io::Result<TcpStream> {
+    addresses.retain(|to| from.is_none_or(|from| to.is_ipv4() == from.is_ipv4()));
     let mut left = addresses.into_iter();
     let mut tries: FuturesUnordered<_> =
         left.next().map(|to| connect(from, to)).into_iter().collect();

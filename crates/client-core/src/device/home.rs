@@ -16,6 +16,8 @@ pub struct UsedCluster {
     pub name: String,
     /// `host:port` of its servers.
     pub servers: Vec<String>,
+    /// Its servers are at several sites.
+    pub far_apart: bool,
     former: Vec<String>,
     /// It is used only when it is named by its ID.
     pub aside: bool,
@@ -33,9 +35,11 @@ impl UsedCluster {
         let read = |file: &Path| read_json::<StoredIdentity>(file).ok().flatten();
         let read = files.filter(|file| file.exists()).filter_map(|file| read(&file));
         read.filter_map(|identity| {
-            let ClusterBinding { cluster_name, former, servers, aside } = identity.binding;
+            let ClusterBinding { cluster_name, former, servers, far_apart, aside } =
+                identity.binding;
             let cluster = ClusterId::parse(&identity.cluster?)?;
-            Some(Self { cluster, name: cluster_name.unwrap_or_default(), servers, former, aside })
+            let name = cluster_name.unwrap_or_default();
+            Some(Self { cluster, name, servers, far_apart, former, aside })
         })
         .collect()
     }
@@ -129,9 +133,15 @@ impl Device {
     /// # Errors
     /// The file cannot be written.
     pub fn save_servers(&mut self, servers: &[String]) -> io::Result<()> {
-        if self.binding.servers == servers {
+        self.save_sites(servers, self.binding.far_apart)
+    }
+
+    /// Like [`Device::save_servers`], with whether they are far apart.
+    pub(crate) fn save_sites(&mut self, servers: &[String], far_apart: bool) -> io::Result<()> {
+        if self.binding.servers == servers && self.binding.far_apart == far_apart {
             return Ok(());
         }
+        self.binding.far_apart = far_apart;
         servers.clone_into(&mut self.binding.servers);
         self.save_identity()
     }

@@ -24,6 +24,9 @@ pub(super) struct ClusterBinding {
     /// `host:port` of its servers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub servers: Vec<String>,
+    /// Its servers are at several sites.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub far_apart: bool,
     /// Use the device only if its cluster is named by ID: the user has left the cluster, or has
     /// devices of another cluster with the same name.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

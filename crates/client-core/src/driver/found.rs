@@ -21,7 +21,12 @@ impl<E> Driver<E> {
         let reported: Vec<_> = found.servers.iter().map(address).collect();
         let (to, no_redirect) =
             self.reachability.route(found.asked, address(&found.leader), &reported);
-        self.dial(to, no_redirect);
+        if found.visit || no_redirect {
+            self.nearness.near.clear();
+        } else if found.far_apart && self.measure(self.sites(reported), Some(to.clone())) {
+            return;
+        }
+        self.dial_near(to, no_redirect);
     }
 
     /// Handles a search that found no leader of the expected cluster.

@@ -40,6 +40,7 @@ impl<E> Driver<E> {
     fn on_cluster(&mut self, state: ClusterState) {
         self.events.push(ClientEvent::Cluster(state));
         self.selector.led_by(state.leader);
+        self.check_for_nearer_soon();
         // A guest hears of its home cluster, but dials the servers of another.
         self.selector.set_all_up(state.live >= state.voters.max(1) && !self.guest_pending);
         // Guests do not search: the relaying server has no influence on the leader of their home
@@ -64,6 +65,8 @@ impl<E> Driver<E> {
         self.backoff.reset();
         self.lasting_reason = None;
         self.finder.settled = true;
+        self.nearness.near.clear();
+        self.check_for_nearer_soon();
         if !self.guest_pending {
             self.selector.served_by(self.session.node_id);
         }

@@ -17,7 +17,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// Time limit for a server to name the leader.
+/// Time limit for the connection to a server, and again for its answer.
 const QUERY_TIMEOUT: Duration = Duration::from_millis(1500);
 /// Time limit for each DNS lookup. The next attempt uses the answer of a slower one.
 const DNS_TIMEOUT: Duration = Duration::from_millis(1000);
@@ -65,7 +65,7 @@ impl ServerFinder {
     ) -> Result<FoundServer, FindError> {
         let named = servers.iter().any(|server| server.parse::<SocketAddr>().is_err());
         let mut deadline =
-            Instant::now() + QUERY_TIMEOUT + if named { DNS_TIMEOUT } else { Duration::ZERO };
+            Instant::now() + 2 * QUERY_TIMEOUT + if named { DNS_TIMEOUT } else { Duration::ZERO };
         let from = self.finding.from;
         let security = self.security();
         let ask = |server: String| async move {
@@ -211,6 +211,7 @@ impl ServerFinder {
             cluster: found.cluster,
             name: found.cluster_name,
             servers: found.servers,
+            far_apart: found.far_apart,
             visit: false,
             successor,
         })

@@ -171,10 +171,30 @@ fn found(finder: &ServerFinder, cluster: u8, name: &str) -> FoundServer {
         cluster: ClusterId([cluster; 16]),
         name: name.into(),
         servers: Vec::new(),
+        far_apart: false,
         visit: false,
         successor: false,
     };
     finder.as_guest(found, "east")
+}
+
+#[test]
+fn the_search_is_skipped_only_for_the_own_cluster_at_several_sites() {
+    let remembered = vec!["a:1".to_owned(), "b:1".to_owned()];
+    let known = ServerFinder { far_apart: true, remembered, ..of_west() };
+    let skips = |change: fn(&mut ServerFinder)| {
+        let mut finder = known.clone();
+        change(&mut finder);
+        finder.known_sites().is_some_and(|sites| sites.security.expected == Some(key(1)))
+    };
+    assert!(skips(|_| {}));
+    assert!(skips(|finder| finder.finding.servers = vec!["b:1".into()]));
+    assert!(!skips(|finder| finder.finding.servers = vec!["tunnel:1".into()]));
+    assert!(!skips(|finder| finder.far_apart = false));
+    assert!(!skips(|finder| {
+        finder.finding.home = Some("west".into());
+        finder.finding.cluster = Some("east".into());
+    }));
 }
 
 #[test]

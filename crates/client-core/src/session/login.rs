@@ -29,19 +29,23 @@ enum Lineage {
 }
 
 impl Session {
-    pub(super) fn send_hello(&mut self, now: u64, no_redirect: bool) {
+    pub(super) fn await_welcome(&mut self, now: u64) {
         self.phase = Phase::Hello;
         self.deadline = now + HELLO_MS;
         self.is_read_only = false;
         self.feeds.on_hello();
+        self.presence.on_hello();
+    }
+
+    pub(crate) fn hello(&self, no_redirect: bool) -> Hello {
         let mut features = ClientFeatures::ROOMS
             | ClientFeatures::EDITS
             | ClientFeatures::ACCOUNTS
             | ClientFeatures::WARNINGS
             | ClientFeatures::DETAILS
-            | self.presence.hello();
+            | self.presence.features();
         features.set(ClientFeatures::READ_ONLY, self.asks_read_only);
-        self.out.push_back(Output::Send(Request::Hello(Hello {
+        Hello {
             min: wire::VERSION,
             max: wire::VERSION,
             features,
@@ -50,7 +54,19 @@ impl Session {
             placed: no_redirect,
             cluster: self.identity.cluster,
             events_after: None,
-        })));
+        }
+    }
+
+    /// Whether the session can move to a connection that has begun with these frames.
+    pub(crate) fn can_continue(&self, hello: &Hello, welcome: &Welcome) -> bool {
+        *hello == self.hello(true) && matches!(self.lineage(welcome), Lineage::Same)
+    }
+
+    /// Whether the servers are at several sites. `None` if the far ones may be down.
+    pub(crate) fn is_far_apart(&self) -> Option<bool> {
+        let is_far_apart = self.features.contains(ServerFeatures::FAR_APART);
+        let are_all_up = self.cluster_state.live >= self.cluster_state.voters;
+        (is_far_apart || are_all_up).then_some(is_far_apart)
     }
 
     pub(super) fn on_greeting(&mut self, now: u64, message: Reply) {
@@ -168,6 +184,12 @@ impl Session {
             (None, None) => return self.fail(ClientError::PasswordNeeded),
         };
         self.out.push_back(Output::Send(message));
+        let resume = self.resume();
+        self.has_resumed_early = self.features.contains(ServerFeatures::EARLY_RESUME)
+            && wire::client::encode_request(&resume).len() <= limits::FRAME_BEFORE_LOGIN;
+        if self.has_resumed_early {
+            self.out.push_back(Output::Send(resume));
+        }
     }
 
     pub(super) fn on_login_message(&mut self, now: u64, message: Reply) {
@@ -179,7 +201,11 @@ impl Session {
                     self.out.push_back(Output::SaveToken(Some(token)));
                 }
                 self.deadline = now + LOGIN_MS;
-                self.resume();
+                self.phase = Phase::Resuming;
+                self.room_outcomes.clear();
+                if !self.has_resumed_early {
+                    self.out.push_back(Output::Send(self.resume()));
+                }
             }
             Reply::SessionRefused { refusal, .. } if self.is_read_only => {
                 self.on_unreadable(refusal)

@@ -32,7 +32,7 @@ const SOON: Duration = Duration::from_secs(20);
 const TEXT_BYTES: usize = 8 * 1024;
 
 /// Search options that name this server.
-fn named(server: String) -> Finding {
+pub(super) fn named(server: String) -> Finding {
     Finding { servers: vec![server], security: Security::PLAIN, ..Finding::default() }
 }
 
@@ -172,7 +172,7 @@ impl Server {
 }
 
 /// Takes events until one is `is_expected`.
-async fn until(
+pub(super) async fn until(
     events: &mut Receiver<ClientEvent>,
     what: &str,
     is_expected: impl Fn(&ClientEvent) -> bool,
@@ -198,7 +198,7 @@ fn is_ready(event: &ClientEvent) -> bool {
 }
 
 /// Polls until `done`.
-async fn wait(what: &str, done: impl Fn() -> bool) {
+pub(super) async fn wait(what: &str, done: impl Fn() -> bool) {
     let deadline = Instant::now() + SOON;
     let mut look = tokio::time::interval(Duration::from_millis(20));
     while !done() {

@@ -2,10 +2,10 @@
 
 use super::frames::{ALICE, CLUSTER, welcome};
 use crate::key::DeviceKey;
-use crate::session::{Output, Session, SessionIdentity};
+use crate::session::{Output, Session, SessionIdentity, StartPositions};
 use crate::{Account, ClientError, Outgoing, Via};
 use bytes::Bytes;
-use rustchat_chat::ids::{ClusterId, DeviceId, NodeId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, NodeId, Seq, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
@@ -330,5 +330,28 @@ fn a_certificate_is_asked_for_where_the_server_gives_any_and_the_device_has_a_ke
             let emitted = outputs(&mut session);
             assert_eq!(emitted, [Output::SaveCertificate(DeviceCertificate::default())]);
         }
+    }
+}
+
+#[test]
+fn the_resume_follows_each_login_at_once_if_the_server_takes_it() {
+    for (features, conversations, is_early) in [
+        (ServerFeatures::EARLY_RESUME, 10, true),
+        (ServerFeatures::EARLY_RESUME, 1000, false),
+        (ServerFeatures::empty(), 10, false),
+    ] {
+        let at = (1..=conversations).map(|id| (ConversationId(id), Seq(5))).collect();
+        let mut session = Session::new(identity(Some(TOKEN), Some("pw"), false))
+            .starting_at(Some(StartPositions { at, complete: true }));
+        let resumes =
+            |session: &mut Session| matches!(sent(session).last(), Some(Request::Resume { .. }));
+        session.on_connected(0, "there:1".into(), false);
+        session.on_reply(1, Reply::Welcome(Welcome { features, ..welcome() }));
+        assert_eq!(resumes(&mut session), is_early);
+        refused(&mut session, Refusal::UnknownDevice);
+        assert_eq!(resumes(&mut session), is_early);
+        let user = UserId { cluster: CLUSTER, number: 1 };
+        session.on_reply(3, Reply::Authenticated { user, name: "alice".into(), token: TOKEN });
+        assert_eq!(resumes(&mut session), !is_early);
     }
 }

@@ -13,6 +13,8 @@ mod released;
 mod rooms_elsewhere;
 mod search;
 mod session;
+#[cfg(target_os = "linux")]
+mod sites;
 mod written;
 
 /// Runs `case` for many seeds. `RUSTCHAT_SEED=N` runs one; `RUSTCHAT_SEEDS=N` sets how many.
