@@ -300,6 +300,11 @@ impl Node {
         self.inner.ctx.consensus.live()
     }
 
+    /// The round trip to another server without queues, while it is connected.
+    pub fn round_trip(&self, node_id: NodeId) -> Option<Duration> {
+        self.inner.ctx.consensus.mesh()?.round_trip(node_id)
+    }
+
     /// Stops the node, because a write to its store has failed.
     pub fn stop_for_store(&self, error: StoreError) {
         drop(self.inner.ctx.stop.stop_for_store(error));

@@ -4,6 +4,7 @@
 use super::handler::{CallError, Handler};
 use super::handshake::Halves;
 use super::multiplexer::{FrameEffect, Multiplexer, ProtocolError, Question, cost};
+use super::pulse::PeerHealth;
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::stream::{FuturesUnordered, StreamExt as _};
@@ -16,7 +17,6 @@ use rustchat_net::connection::{ConnError, Reader, Writer};
 use rustchat_wire::peer::{Lane, MessageKind, PeerFrame, PeerHello};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -27,7 +27,7 @@ use tokio_util::task::TaskTracker;
 pub(super) enum ConnectionEnd {
     #[error("this server closed it")]
     Here,
-    #[error("no message arrived for {} ms", rustchat_chat::limits::PEER_SILENCE.as_millis())]
+    #[error("no message arrived in time")]
     Silent,
     #[error("the other side closed it")]
     There,
@@ -126,10 +126,14 @@ impl Connection {
         self.closed.cancel();
     }
 
-    /// When the other server was last heard, and the last round trip.
-    pub(super) fn health(&self) -> (Instant, Option<Duration>) {
-        let state = self.lock();
-        (state.multiplexer.heard(), state.multiplexer.round_trip())
+    pub(super) fn health(&self) -> PeerHealth {
+        self.lock().multiplexer.pulse.health()
+    }
+
+    /// Sends a ping ahead of its time.
+    pub(super) fn ping(&self) {
+        self.lock().multiplexer.pulse.hasten(Instant::now());
+        self.write.notify_one();
     }
 
     /// Number of calls that wait for an answer.
@@ -212,7 +216,7 @@ impl Connection {
 
     async fn read(&self, mut frames: Reader, handler: &dyn Handler) -> ConnectionEnd {
         loop {
-            let dead_at = self.lock().multiplexer.dead_at();
+            let dead_at = self.lock().multiplexer.pulse.dead_at();
             match tokio::time::timeout_at(dead_at, frames.next()).await {
                 Err(_) => return ConnectionEnd::Silent,
                 Ok(Err(error)) => return error.into(),
@@ -240,7 +244,7 @@ impl Connection {
         let mut state = self.lock();
         let arrival = state.multiplexer.on_frame(frame, now)?;
         let writes = state.multiplexer.has_frame(now);
-        let round_trip = if answers { state.multiplexer.round_trip() } else { None };
+        let round_trip = if answers { state.multiplexer.pulse.round_trip() } else { None };
         let answered = match &arrival {
             FrameEffect::Answer(call, _) => state.calls.remove(call),
             _ => None,
@@ -290,7 +294,7 @@ impl Connection {
             }
             to.push(&frame.encode());
         }
-        state.multiplexer.next_ping()
+        state.multiplexer.pulse.next_ping()
     }
 
     /// Passes the questions of a lane to the handler, starting them in order. Appends are handled

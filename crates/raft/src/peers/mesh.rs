@@ -2,6 +2,7 @@
 
 use super::connection::Connection;
 use super::handler::{Accept, CallError, Handler, MakeHello};
+use super::pulse::PeerHealth;
 use super::slot::PeerSlot;
 use super::{MeshContext, MeshState, PeerRefusal, dial, listener, recheck};
 use bytes::Bytes;
@@ -34,14 +35,6 @@ pub(crate) struct MeshConfig {
     pub listen: SocketAddr,
     /// Mutual TLS; `None`: plain TCP, which proves no identity.
     pub peers: Option<Peers>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct PeerHealth {
-    /// When a frame last arrived.
-    pub heard: Instant,
-    /// The last round trip measured.
-    pub round_trip: Option<Duration>,
 }
 
 /// The connections of one server; cheap to clone. Everything ends when the token that was given to
@@ -184,8 +177,12 @@ impl Mesh {
 
     /// The health of the connection with `node_id`; `None` if there is none.
     pub(crate) fn health(&self, node_id: NodeId) -> Option<PeerHealth> {
-        let (heard, round_trip) = self.shared.connection(node_id)?.health();
-        Some(PeerHealth { heard, round_trip })
+        Some(self.shared.connection(node_id)?.health())
+    }
+
+    /// The round trip to `node_id` without queues, once it is connected and has answered a ping.
+    pub(crate) fn round_trip(&self, node_id: NodeId) -> Option<Duration> {
+        self.health(node_id)?.base_round_trip
     }
 
     /// Whether the last round trip to `node_id` took so long that little may get through.

@@ -23,6 +23,7 @@ mod listener;
 mod mesh;
 mod multiplexer;
 mod probe;
+mod pulse;
 mod recheck;
 mod slot;
 mod socket;

@@ -10,14 +10,13 @@
 //! by the questions asked, and by the answering side, which takes no further question while it has
 //! no space for an answer.
 
+use super::pulse::Pulse;
 use bytes::{Bytes, BytesMut};
 use rustchat_chat::limits::{
-    MESSAGE_PEER, PEER_FRAGMENT, PEER_FRAGMENT_COST, PEER_PING, PEER_SILENCE, PEER_SLOW_ROUND_TRIP,
-    PEER_SMALL_FRAGMENT,
+    MESSAGE_PEER, PEER_FRAGMENT, PEER_FRAGMENT_COST, PEER_SLOW_ROUND_TRIP, PEER_SMALL_FRAGMENT,
 };
 use rustchat_wire::peer::{Credit, Lane, MessageKind, PeerFrame};
 use std::collections::VecDeque;
-use std::time::Duration;
 use tokio::time::Instant;
 
 /// The part of its lane's window that a message of this many bytes takes.
@@ -65,13 +64,8 @@ pub(super) enum ProtocolError {
 pub(super) struct Multiplexer<P> {
     out: [Outgoing<P>; Lane::COUNT],
     inn: [Incoming; Lane::COUNT],
-    next_ping: Instant,
-    ping: u64,
-    /// The oldest ping without an answer, and when it was sent.
-    pinged: Option<(u64, Instant)>,
+    pub pulse: Pulse,
     pong: Option<u64>,
-    heard: Instant,
-    round_trip: Option<Duration>,
     /// Bytes of payload that were sent since the last ping, and between the last two.
     sent: [usize; 2],
 }
@@ -136,12 +130,8 @@ impl<P> Multiplexer<P> {
         Self {
             out: Lane::ALL.map(outgoing),
             inn: Lane::ALL.map(|_| Incoming::default()),
-            next_ping: now,
-            ping: 0,
-            pinged: None,
+            pulse: Pulse::new(now),
             pong: None,
-            heard: now,
-            round_trip: None,
             sent: [0; 2],
         }
     }
@@ -185,28 +175,8 @@ impl<P> Multiplexer<P> {
         self.next(now).is_some()
     }
 
-    /// When the next ping is due, which makes `has_frame` true.
-    pub(super) const fn next_ping(&self) -> Instant {
-        self.next_ping
-    }
-
-    /// When the connection counts as dead, unless a frame arrives before.
-    pub(super) fn dead_at(&self) -> Instant {
-        self.heard + PEER_SILENCE
-    }
-
-    /// When the last frame arrived.
-    pub(super) const fn heard(&self) -> Instant {
-        self.heard
-    }
-
-    /// The last round trip measured.
-    pub(super) const fn round_trip(&self) -> Option<Duration> {
-        self.round_trip
-    }
-
     pub(super) fn is_slow(&self) -> bool {
-        self.round_trip.is_some_and(|time| time > PEER_SLOW_ROUND_TRIP)
+        self.pulse.round_trip().is_some_and(|time| time > PEER_SLOW_ROUND_TRIP)
     }
 
     /// The bytes that a heartbeat may have to wait for: fewer on a slow connection. A narrow line
@@ -225,7 +195,7 @@ impl<P> Multiplexer<P> {
         {
             return Some(NextFrame::Grant(lane));
         }
-        if now >= self.next_ping {
+        if now >= self.pulse.next_ping() {
             return Some(NextFrame::Ping);
         }
         Lane::BY_PRIORITY.into_iter().find_map(|lane| {
@@ -262,11 +232,8 @@ impl<P> Multiplexer<P> {
                 empty
             }
             NextFrame::Ping => {
-                self.ping += 1;
                 self.sent = [0, self.sent[0]];
-                self.pinged = self.pinged.or(Some((self.ping, now)));
-                self.next_ping = now + PEER_PING;
-                PeerFrame { call: self.ping, ..empty }
+                PeerFrame { call: self.pulse.ping(now), ..empty }
             }
             NextFrame::Fragment { lane, answer } => {
                 let fragment = self.fragment();
@@ -274,6 +241,9 @@ impl<P> Multiplexer<P> {
             }
         };
         self.sent[0] += frame.payload.len();
+        if frame.more {
+            self.pulse.on_load(now);
+        }
         let owes = |lane: &Lane| self.inn[*lane as usize].owed > 0;
         if let Some(lane) = pays.or_else(|| Lane::ALL.into_iter().find(owes)) {
             frame.credit = self.inn[lane as usize].grant().map(|bytes| Credit { lane, bytes });
@@ -290,7 +260,10 @@ impl<P> Multiplexer<P> {
         frame: PeerFrame,
         now: Instant,
     ) -> Result<FrameEffect, ProtocolError> {
-        self.heard = now;
+        if frame.more {
+            self.pulse.on_load(now);
+        }
+        self.pulse.on_frame(now);
         if let Some(Credit { lane, bytes }) = frame.credit {
             let out = &mut self.out[lane as usize];
             out.credit = out.credit.saturating_add(bytes as usize);
@@ -309,10 +282,8 @@ impl<P> Multiplexer<P> {
         if !answer && ping != 0 {
             self.pong = Some(ping);
         }
-        // If several pings are pending, the other side may answer only the last one.
-        if let Some((_, sent)) = self.pinged.filter(|(oldest, _)| answer && ping >= *oldest) {
-            self.round_trip = Some(now.saturating_duration_since(sent));
-            self.pinged = None;
+        if answer {
+            self.pulse.on_answer(ping, now);
         }
     }
 }

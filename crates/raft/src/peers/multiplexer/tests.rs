@@ -4,7 +4,9 @@ use super::*;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use rustchat_chat::limits::MESSAGE_PEER;
+use rustchat_chat::limits::PEER_PING;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 fn link() -> (Multiplexer<()>, Instant) {
     let now = Instant::now();
@@ -277,7 +279,7 @@ fn a_ping_goes_out_in_time_and_its_answer_is_measured() {
     let (mut link, start) = link();
     assert!(!link.has_frame(start));
     let later = start + PEER_PING;
-    assert_eq!(link.next_ping(), later);
+    assert_eq!(link.pulse.next_ping(), later);
     assert!(link.has_frame(later));
     let ping = link.poll_frame(later).unwrap();
 
@@ -288,9 +290,8 @@ fn a_ping_goes_out_in_time_and_its_answer_is_measured() {
     let back = later + Duration::from_millis(5);
     link.on_frame(pong, back).unwrap();
     // The first ping had no answer, so the round trip counts from there.
-    assert_eq!(link.round_trip(), Some(back - start));
-    assert_eq!(link.heard(), back);
-    assert_eq!(link.dead_at(), back + PEER_SILENCE);
+    assert_eq!(link.pulse.round_trip(), Some(back - start));
+    assert_eq!(link.pulse.health().heard, back);
 }
 
 #[test]
