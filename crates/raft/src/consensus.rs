@@ -199,6 +199,27 @@ impl Consensus {
         live
     }
 
+    /// The time in which the nearest majority can answer; `None` if none is connected.
+    pub(super) fn majority_round_trip(&self) -> Option<std::time::Duration> {
+        let mesh = self.mesh()?;
+        let voters: Vec<_> = self.membership()?.voter_ids().collect();
+        let mut others: Vec<_> =
+            voters.iter().filter_map(|voter| mesh.round_trip(voter.node_id())).collect();
+        others.sort_unstable();
+        others.get((voters.len() / 2).checked_sub(1)?).copied()
+    }
+
+    /// Waits until this node has voted for a successor of `leader`, or knows one. A dead machine
+    /// answers no call, and its connection ends only later.
+    pub(super) async fn stops_following(&self, leader: NodeId) {
+        let Some(mut metrics) = self.raft().map(Raft::server_metrics) else { return };
+        while metrics.borrow_watched().current_leader.map(RaftId::node_id) == Some(leader) {
+            if metrics.changed().await.is_err() {
+                return std::future::pending().await;
+            }
+        }
+    }
+
     /// The effective membership, committed or not.
     pub(super) fn membership(&self) -> Option<Arc<RaftStoredMembership>> {
         // Reads the watch channel that `handshake::review` waits on, because openraft's other

@@ -3,10 +3,10 @@
 //! versions can therefore work together during an upgrade, and one of them can go back to its old
 //! version until then.
 
-use super::batching::Proposals;
 use super::consensus::{Consensus, Leader};
 use super::machine::Machine;
 use super::peer_checks::PeerChecks;
+use super::proposals::Proposals;
 use bytes::Bytes;
 use rustchat_chat::ids::Format;
 use std::collections::BTreeMap;

@@ -1,11 +1,11 @@
 //! Proposes the first entries of a new cluster, which give it its ID and its format, and saves the
 //! ID once it is known.
 
-use super::batching::Proposals;
 use super::consensus::{Consensus, Leader};
 use super::errors::StopReason;
 use super::format::{CommonFormat, FormatItems};
 use super::machine::Machine;
+use super::proposals::Proposals;
 use super::stop::StopSignal;
 use bytes::Bytes;
 use rustchat_chat::ids::{ClusterId, Format};

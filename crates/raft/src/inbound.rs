@@ -1,13 +1,13 @@
 //! Handles requests of other servers: passes them to openraft, to the queue of proposals or to the
 //! quorum reader.
 
-use super::batching::Proposals;
 use super::consensus::{Leader, Raft};
 use super::context::NodeContext;
 use super::events::{EventBuilder, refusal_cause, refusal_text};
 use super::membership_requests::MembershipRequests;
 use super::peers::Handler;
 use super::presence::PresenceInbox;
+use super::proposals::Proposals;
 use super::quorum_read::QuorumReader;
 use super::requests::RequestInbox;
 use super::snapshot_space::SnapshotSpace;
@@ -26,12 +26,13 @@ use rustchat_wire::WireError;
 use rustchat_wire::code::{Cause, EventKind};
 use rustchat_wire::peer::{MessageKind, PeerReport};
 use rustchat_wire::raft::{
-    self, Append, AppendAnswer, AskVote, Forward, Order, Ordered, SnapshotDone, SnapshotOffer,
-    SnapshotRows, Transfer, TransferAnswer, VoteAnswer,
+    self, Append, AppendAnswer, AskReadIndex, AskVote, Forward, Order, Ordered, SnapshotDone,
+    SnapshotOffer, SnapshotRows, Transfer, TransferAnswer, VoteAnswer,
 };
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, Notify};
+use tokio::task::unconstrained;
 use tokio::time::Instant;
 
 /// How long a request waits for openraft to start.
@@ -242,7 +243,8 @@ impl Inbound {
     }
 
     /// The error is for the sender, who tries again.
-    async fn find_space(&self, page: &mut SnapshotRows) -> Result<(), String> {
+    async fn find_space(&self, from: NodeId, page: &mut SnapshotRows) -> Result<(), String> {
+        self.receiver.lock().await.expects(from, page)?;
         let store = self.ctx.store.as_ref();
         let failed = |error| self.ctx.stop.stop_for_store(error).to_string();
         let mut space = self.snapshot_space.lock().await;
@@ -258,7 +260,7 @@ impl Inbound {
         let raft = self.raft().await?;
         let store = self.ctx.store.as_ref();
         let stop = &self.ctx.stop;
-        let page = match self.find_space(&mut rows).await {
+        let page = match self.find_space(from, &mut rows).await {
             Ok(()) => self.receiver.lock().await.page(store, stop, from, rows).await,
             Err(why) => Err(why),
         };
@@ -283,11 +285,15 @@ impl Inbound {
 
     async fn dispatch(&self, from: NodeId, kind: MessageKind, payload: Bytes) -> Reply {
         match kind {
-            MessageKind::Append | MessageKind::Heartbeat => self.append(payload).await,
+            // If one had to yield to the scheduler, later ones could reach openraft before it.
+            MessageKind::Append | MessageKind::Heartbeat => {
+                unconstrained(self.append(payload)).await
+            }
             MessageKind::Vote | MessageKind::PreVote => self.vote(from, kind, payload).await,
             MessageKind::TransferLeader => self.transfer(from, payload).await,
             MessageKind::ReadIndex => {
-                Ok(raft::encode_read_answer(self.reader.index_if_leading().await))
+                let asker = AskReadIndex::decode(payload)?;
+                Ok(raft::encode_read_answer(self.reader.index_if_leading(asker).await))
             }
             MessageKind::Forward => self.forward(payload).await,
             MessageKind::SnapshotOffer => self.offered(from, payload).await,

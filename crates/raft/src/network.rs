@@ -2,8 +2,9 @@
 
 use super::context::NodeContext;
 use super::events::{EventBuilder, refusal_cause, refusal_text};
+use super::flow::OpenCall;
 use super::peers::{CallError, Mesh, slowest_transit};
-use super::pipeline::{AppendResults, pipeline};
+use super::pipeline::{AppendCall, AppendResults, pipeline};
 use super::snapshot_transfer;
 use super::state_machine::{Snapshot, SnapshotData};
 use super::type_config::{self, RaftVote, TypeConfig, plain_id, plain_vote};
@@ -81,54 +82,54 @@ impl Peer {
         self.ctx.consensus.mesh_to(self.target)
     }
 
-    async fn call(
+    fn call(
         &self,
         kind: MessageKind,
         action: RPCTypes,
         payload: Bytes,
         deadline: Duration,
-    ) -> Result<Bytes, RPCError<TypeConfig>> {
-        let mesh = self.mesh().ok_or_else(|| unreachable("not connected"))?;
-        mesh.call(self.node_id, kind, payload, deadline).await.map_err(|error| match error {
+    ) -> OpenCall<Result<Bytes, RPCError<TypeConfig>>> {
+        let Some(mesh) = self.mesh() else {
+            return OpenCall::ended(Err(unreachable("not connected")));
+        };
+        let id = self.ctx.consensus.raft_id();
+        let timeout = Timeout { action, id, target: self.target, timeout: deadline };
+        let rpc_error = |error: CallError| match error {
             CallError::NotConnected
             | CallError::Full
             | CallError::TooLong
             | CallError::Declined => unreachable(&error.to_string()),
             CallError::Lost => RPCError::Network(NetworkError::new(&error)),
-            CallError::Timeout => RPCError::Timeout(Timeout {
-                action,
-                id: self.ctx.consensus.raft_id(),
-                target: self.target,
-                timeout: deadline,
-            }),
-        })
+            CallError::Timeout => RPCError::Timeout(timeout),
+        };
+        mesh.begin_call(self.node_id, kind, payload, deadline)
+            .map(|answer| answer.map_err(rpc_error))
     }
 
-    async fn append(
-        &self,
-        rpc: AppendEntriesRequest<TypeConfig>,
-        option: &RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let payload = encode(&rpc);
+    fn append(&self, rpc: &AppendEntriesRequest<TypeConfig>, option: &RPCOption) -> AppendCall {
+        let payload = encode(rpc);
         let is_silent = self.ctx.consensus.elections.withholds_heartbeats.load(Ordering::Relaxed);
         let deadline = match self.kind {
-            MessageKind::Heartbeat if is_silent => return Err(unreachable("no majority answers")),
+            MessageKind::Heartbeat if is_silent => {
+                return OpenCall::ended(Err(unreachable("no majority answers")));
+            }
             MessageKind::Heartbeat => option.hard_ttl(),
             _ if self.mesh().is_some_and(|mesh| mesh.is_slow(self.node_id)) => {
                 APPEND_TIME + slowest_transit(payload.len())
             }
             _ => APPEND_TIME,
         };
-        let answer = self.call(self.kind, RPCTypes::AppendEntries, payload, deadline).await?;
-        Ok(match AppendAnswer::decode(answer).map_err(malformed)? {
-            AppendAnswer::Success => AppendEntriesResponse::Success,
-            AppendAnswer::Partial(id) => {
-                AppendEntriesResponse::PartialSuccess(id.map(type_config::log_id))
-            }
-            AppendAnswer::Conflict => AppendEntriesResponse::Conflict,
-            AppendAnswer::HigherVote(vote) => {
-                AppendEntriesResponse::HigherVote(type_config::vote(vote))
-            }
+        self.call(self.kind, RPCTypes::AppendEntries, payload, deadline).map(|answer| {
+            Ok(match AppendAnswer::decode(answer?).map_err(malformed)? {
+                AppendAnswer::Success => AppendEntriesResponse::Success,
+                AppendAnswer::Partial(id) => {
+                    AppendEntriesResponse::PartialSuccess(id.map(type_config::log_id))
+                }
+                AppendAnswer::Conflict => AppendEntriesResponse::Conflict,
+                AppendAnswer::HigherVote(vote) => {
+                    AppendEntriesResponse::HigherVote(type_config::vote(vote))
+                }
+            })
         })
     }
 
@@ -160,7 +161,7 @@ impl Peer {
         }
         events.record(EventBuilder::new(term, asked).peer(self.node_id));
         let begin = Instant::now();
-        let answer = self.call(kind, RPCTypes::Vote, ask.encode(), option.hard_ttl()).await;
+        let answer = self.call(kind, RPCTypes::Vote, ask.encode(), option.hard_ttl()).answer.await;
         let answer = answer.and_then(|bytes| VoteAnswer::decode(bytes).map_err(malformed));
         let event =
             EventBuilder::new(term, answered).peer(self.node_id).took(Some(begin.elapsed()));
@@ -208,7 +209,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         rpc: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.append(rpc, &option).await
+        self.append(&rpc, &option).answer.await
     }
 
     /// Pipelines requests in order, which the log lane preserves. Appends without entries, which
@@ -223,10 +224,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
         let this = &*self;
-        let ask = move |rpc| {
-            let option = option.clone();
-            async move { this.append(rpc, &option).await }
-        };
+        let ask = move |rpc: &_| this.append(rpc, &option);
         // A heartbeat is sent for its answer.
         let tell = move |rpc: &_| {
             let send = |mesh: Mesh| mesh.send(this.node_id, this.kind, encode(rpc)).is_ok();
@@ -293,7 +291,8 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         };
         let payload = transfer.encode();
         let kind = MessageKind::TransferLeader;
-        let answer = self.call(kind, RPCTypes::TransferLeader, payload, option.hard_ttl()).await?;
+        let answer =
+            self.call(kind, RPCTypes::TransferLeader, payload, option.hard_ttl()).answer.await?;
         Ok(match TransferAnswer::decode(answer).map_err(malformed)? {
             TransferAnswer::Ok => Ok(()),
             TransferAnswer::VoteChanged(vote) => Err(TransferLeaderError::VoteChanged {

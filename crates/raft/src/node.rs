@@ -2,7 +2,7 @@
 
 mod peer_messages;
 
-use super::batching::{self, Proposals};
+use super::batching;
 use super::config::RaftConfig;
 use super::consensus::Leader;
 use super::context::NodeContext;
@@ -16,6 +16,7 @@ use super::membership_requests::MembershipRequests;
 use super::node_status::NodeStatus;
 use super::peers::{Handler, Mesh};
 use super::presence::PresenceInbox;
+use super::proposals::{self, Proposals};
 use super::quorum_read::{self, QuorumReader};
 use super::requests::RequestInbox;
 use super::snapshot_source::SnapshotSource;
@@ -112,8 +113,8 @@ impl Node {
             EventBuilder::new(term, EventKind::Started).text("the server starts")
         });
 
-        let (proposals, queue) = batching::queue();
-        let (reader, read_rounds) = quorum_read::reader(Arc::clone(&ctx.consensus));
+        let (proposals, queue) = proposals::queue();
+        let (reader, read_rounds) = quorum_read::reader(Arc::clone(&ctx));
         let (admissions, membership_task) = membership::membership_task(Arc::clone(&ctx));
         let presence = PresenceInbox::default();
         let requests = RequestInbox::default();

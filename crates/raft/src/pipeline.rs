@@ -1,115 +1,101 @@
 //! Sends several append requests to one server at a time, and reports the answers in order.
 
+use super::flow::{OpenCall, Step, Window};
 use super::type_config::{RaftLogId, TypeConfig};
-use futures::{Stream, StreamExt as _};
+use futures::{Stream, StreamExt as _, stream};
 use openraft::base::BoxStream;
 use openraft::errors::RPCError;
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, StreamAppendResult,
 };
 use rustchat_chat::limits::PEER_APPENDS;
-use std::future::ready;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
+type Request = AppendEntriesRequest<TypeConfig>;
+type Report = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
+
+pub(super) type AppendCall =
+    OpenCall<Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>>>;
 /// The answers to a stream of requests, in order.
-pub(super) type AppendResults<'s> =
-    BoxStream<'s, Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>;
+pub(super) type AppendResults<'s> = BoxStream<'s, Report>;
 
-struct PipelinedAnswer {
+struct Answer {
     /// The server's last entry, if it accepted the whole request.
     last: Option<RaftLogId>,
-    state: Arc<RequestState>,
-    result: StreamAppendResult<TypeConfig>,
+    report: Report,
 }
 
-#[derive(Default)]
-struct RequestState {
-    /// The next request has no entries and only announces a commit.
-    is_repeated: AtomicBool,
-    /// The follower has accepted all of it, and openraft was told so.
-    is_accepted: AtomicBool,
+struct Pipeline<S, A, T> {
+    requests: stream::Fuse<S>,
+    ask: A,
+    tell: T,
+    window: Window<Answer>,
+    has_asked: bool,
+    has_accepted: bool,
+    has_ended: bool,
 }
 
-/// Sends up to `limits::PEER_APPENDS` requests at a time. Stops at the first request that the
-/// follower did not accept in full; later ones are void.
+/// Stops at the first request that the follower did not accept in full; later ones are void.
 ///
-/// A request that only announces a commit goes to `tell` if the follower has accepted all earlier
-/// ones: its answer would say nothing new. `tell` returns whether it was sent.
-pub(super) fn pipeline<'s, A>(
-    requests: impl Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + 's,
-    ask: impl Fn(AppendEntriesRequest<TypeConfig>) -> A + Send + 's,
-    tell: impl Fn(&AppendEntriesRequest<TypeConfig>) -> bool + Send + 's,
-) -> AppendResults<'s>
+/// A request that only announces a commit goes to `tell`, which returns whether it was sent. Its
+/// answer would repeat that of the request before it. openraft takes that one for both, and may so
+/// date it up to a round trip too late. This is why `read_index` does not rely on openraft's times.
+pub(super) fn pipeline<'s>(
+    requests: impl Stream<Item = Request> + Send + Unpin + 's,
+    ask: impl Fn(&Request) -> AppendCall + Send + 's,
+    tell: impl Fn(&Request) -> bool + Send + 's,
+) -> AppendResults<'s> {
+    let pipeline = Pipeline {
+        requests: requests.fuse(),
+        ask,
+        tell,
+        window: Window::new(PEER_APPENDS),
+        has_asked: false,
+        has_accepted: false,
+        has_ended: false,
+    };
+    Box::pin(stream::unfold(pipeline, |mut pipeline| async {
+        Some((pipeline.next_report().await?, pipeline))
+    }))
+}
+
+impl<S, A, T> Pipeline<S, A, T>
 where
-    A: Future<Output = Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>>> + Send + 's,
+    S: Stream<Item = Request> + Unpin,
+    A: Fn(&Request) -> AppendCall,
+    T: Fn(&Request) -> bool,
 {
-    let mut before = None::<Arc<RequestState>>;
-    let answers = requests.filter_map(move |request| {
-        if request.entries.is_empty()
-            && let Some(before) = &before
-        {
-            if before.is_accepted.load(Ordering::Relaxed) && tell(&request) {
-                return ready(None);
-            }
-            before.is_repeated.store(true, Ordering::Relaxed);
+    async fn next_report(&mut self) -> Option<Report> {
+        if self.has_ended {
+            return None;
         }
-        let state = Arc::clone(before.insert(Arc::default()));
-        let prev = request.prev_log_id;
-        let last = request.entries.last().map(|entry| entry.log_id).or(prev);
-        let answer = ask(request);
-        ready(Some(async move {
-            let result = answer.await?.into_stream_result(prev, last);
-            Ok(PipelinedAnswer { last, state, result })
-        }))
-    });
-    let reported =
-        answers.buffered(PEER_APPENDS).scan(PipelineState::default(), |session, answer| {
-            ready(match session.ended {
-                true => None,
-                false => session.on_answer(answer),
-            })
-        });
-    Box::pin(reported.filter_map(ready))
-}
-
-#[derive(Default)]
-struct PipelineState {
-    /// A request was accepted.
-    accepted: bool,
-    ended: bool,
-}
-
-impl PipelineState {
-    /// The report for an answer. The inner `None` skips it; the outer `None` ends the stream.
-    fn on_answer(
-        &mut self,
-        answer: Result<PipelinedAnswer, RPCError<TypeConfig>>,
-    ) -> Option<Option<Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>>> {
-        let PipelinedAnswer { last, state, result } = match answer {
-            Ok(answer) => answer,
-            Err(error) => {
-                self.ended = true;
-                return Some(Some(Err(error)));
+        let Answer { last, report } = loop {
+            match self.window.next(self.requests.next()).await {
+                Step::Answer(answer) => break answer,
+                Step::Send(Some(request)) => self.send(&request),
+                Step::Send(None) => break self.window.answer().await?,
             }
         };
-        match &result {
-            Ok(accepted) if *accepted == last => {
-                self.accepted = true;
-                // Skipped: openraft would also match this answer to the next request, and consider
-                // the follower's acknowledgement more recent than it is. The next answer reports
-                // the same log position.
-                if state.is_repeated.load(Ordering::Relaxed) {
-                    return Some(None);
-                }
-                state.is_accepted.store(true, Ordering::Relaxed);
-            }
+        match &report {
+            Ok(Ok(accepted)) if *accepted == last => self.has_accepted = true,
             // A server that has just started may handle a later request first. Nothing is lost: the
             // stream ends, and openraft continues after the last accepted entry.
-            Err(StreamAppendError::Conflict(_)) if self.accepted => return None,
-            Ok(_) | Err(_) => self.ended = true,
+            Ok(Err(StreamAppendError::Conflict(_))) if self.has_accepted => return None,
+            _ => self.has_ended = true,
         }
-        Some(Some(Ok(result)))
+        Some(report)
+    }
+
+    fn send(&mut self, request: &Request) {
+        if request.entries.is_empty() && self.has_asked && (self.tell)(request) {
+            return;
+        }
+        self.has_asked = true;
+        let prev = request.prev_log_id;
+        let last = request.entries.last().map(|entry| entry.log_id).or(prev);
+        self.window.push((self.ask)(request).map(move |response| Answer {
+            last,
+            report: response.map(|response| response.into_stream_result(prev, last)),
+        }));
     }
 }
 
@@ -117,11 +103,12 @@ impl PipelineState {
 mod tests {
     use super::*;
     use crate::type_config;
-    use futures::{FutureExt as _, stream};
+    use futures::FutureExt as _;
     use rustchat_chat::ids::{LogIndex, RaftId};
     use rustchat_wire::raft::{Entry, Payload};
     use rustchat_wire::record::{LogId, Vote};
-    use std::sync::atomic::AtomicUsize;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+    use tokio_util::sync::CancellationToken;
 
     fn id(index: u64) -> RaftLogId {
         type_config::log_id(LogId { term: 1, index: LogIndex(index) })
@@ -145,8 +132,8 @@ mod tests {
         answer: fn(u64) -> AppendEntriesResponse<TypeConfig>,
     ) -> Vec<Result<u64, u64>> {
         let prev = |request: &AppendEntriesRequest<TypeConfig>| request.prev_log_id.unwrap().index;
-        let ask = |request| ready(Ok(answer(prev(&request))));
-        let answers = pipeline(stream::iter(requests), ask, |_| panic!("it overtakes an answer"));
+        let ask = |request: &_| OpenCall::ended(Ok(answer(prev(request))));
+        let answers = pipeline(stream::iter(requests), ask, |_| panic!("all have entries"));
         let answers = answers.collect::<Vec<_>>().now_or_never();
         let index = |answer: Result<StreamAppendResult<TypeConfig>, _>| match answer.unwrap() {
             Ok(accepted) => Ok(accepted.unwrap().index),
@@ -157,10 +144,20 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_counts_for_its_own_request_alone() {
-        let requests = vec![request(1, 3), request(3, 4), request(4, 4), request(4, 6)];
-        let accepted = reported(requests, |_| AppendEntriesResponse::Success);
-        assert_eq!(accepted, [Ok(3), Ok(4), Ok(6)], "a commit announcement is answered once");
+    fn an_announced_commit_does_not_delay_the_answer_before_it() {
+        let arrival = CancellationToken::new();
+        let ask = |_: &_| {
+            let answer = arrival.clone().cancelled_owned().boxed();
+            let call = OpenCall { answer, bytes: 0, round_trip: None };
+            call.map(|()| Ok(AppendEntriesResponse::Success))
+        };
+        let told = AtomicUsize::new(0);
+        let tell = |_: &_| told.fetch_add(1, Ordering::Relaxed) == 0;
+        let mut answers = pipeline(stream::iter([request(1, 3), request(3, 3)]), ask, tell);
+        assert!(answers.next().now_or_never().is_none());
+        assert_eq!(told.load(Ordering::Relaxed), 1);
+        arrival.cancel();
+        assert_eq!(answers.next().now_or_never().flatten().unwrap().unwrap(), Ok(Some(id(3))));
     }
 
     #[test]
@@ -169,7 +166,7 @@ mod tests {
             let (requests, mut receiver) = tokio::sync::mpsc::channel(1);
             let told = AtomicUsize::new(0);
             let tell = |_: &_| told.fetch_add(1, Ordering::Relaxed) == 0 && is_connected;
-            let ask = |_| ready(Ok(AppendEntriesResponse::Success));
+            let ask = |_: &_| OpenCall::ended(Ok(AppendEntriesResponse::Success));
             let mut answers =
                 pipeline(stream::poll_fn(move |cx| receiver.poll_recv(cx)), ask, tell);
             let mut answer_to = |request| {
@@ -198,9 +195,9 @@ mod tests {
     fn requests_in_flight_are_bounded() {
         let asked = AtomicUsize::new(0);
         let requests = stream::iter((1..100).map(|n| request(n, n + 1)));
-        let ask = |_| {
+        let ask = |_: &_| {
             asked.fetch_add(1, Ordering::Relaxed);
-            std::future::pending()
+            OpenCall { answer: std::future::pending().boxed(), bytes: 0, round_trip: None }
         };
         assert!(pipeline(requests, ask, |_| true).next().now_or_never().is_none());
         assert_eq!(asked.into_inner(), PEER_APPENDS);

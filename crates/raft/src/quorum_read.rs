@@ -1,26 +1,26 @@
-//! Quorum reads (ReadIndex). Concurrent callers share one round.
+//! Quorum reads. Concurrent callers share one round of `read_index`.
 
-use super::consensus::{Consensus, Leader};
+use super::consensus::Leader;
+use super::context::NodeContext;
 use super::errors::ReadError;
-use openraft::ReadPolicy;
+use super::flow::Pace;
+use super::read_index::{self, ROUND_TIMEOUT, Unconfirmed};
+use futures::stream::{FuturesUnordered, StreamExt as _};
 use rustchat_chat::ids::LogIndex;
 use rustchat_chat::limits;
-use rustchat_wire::peer::MessageKind;
-use rustchat_wire::raft;
+use rustchat_wire::raft::AskReadIndex;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-/// Deadline of one round. A failed round is retried.
-const ROUND_TIMEOUT: Duration = Duration::from_secs(1);
 /// Delay before a failed round is retried.
 const RETRY_INTERVAL: Duration = Duration::from_millis(30);
 
 /// Requests quorum reads; cheap to clone.
 #[derive(Clone)]
 pub(super) struct QuorumReader {
-    consensus: Arc<Consensus>,
+    ctx: Arc<NodeContext>,
     waiting: mpsc::Sender<ReadRequest>,
 }
 
@@ -33,16 +33,13 @@ struct ReadRequest {
 
 /// Runs the rounds that answer a [`QuorumReader`].
 pub(super) struct ReadRounds {
-    consensus: Arc<Consensus>,
+    ctx: Arc<NodeContext>,
     waiting: mpsc::Receiver<ReadRequest>,
 }
 
-pub(super) fn reader(consensus: Arc<Consensus>) -> (QuorumReader, ReadRounds) {
+pub(super) fn reader(ctx: Arc<NodeContext>) -> (QuorumReader, ReadRounds) {
     let (send, waiting) = mpsc::channel(limits::READS_WAITING);
-    (
-        QuorumReader { consensus: Arc::clone(&consensus), waiting: send },
-        ReadRounds { consensus, waiting },
-    )
+    (QuorumReader { ctx: Arc::clone(&ctx), waiting: send }, ReadRounds { ctx, waiting })
 }
 
 impl QuorumReader {
@@ -53,7 +50,7 @@ impl QuorumReader {
     pub(super) async fn barrier(&self) -> Result<LogIndex, ReadError> {
         let until = Instant::now() + limits::READ_TIME;
         let index = self.ask(false, until).await?.ok_or(ReadError::NoQuorum)?;
-        match tokio::time::timeout_at(until, self.consensus.applied.wait(index)).await {
+        match tokio::time::timeout_at(until, self.ctx.consensus.applied.wait(index)).await {
             Ok(true) => Ok(index),
             Ok(false) => Err(ReadError::Stopped),
             Err(_) => Err(ReadError::NoQuorum),
@@ -61,7 +58,11 @@ impl QuorumReader {
     }
 
     /// Answers a follower: the read index, if this node leads and a majority confirms it.
-    pub(super) async fn index_if_leading(&self) -> Option<LogIndex> {
+    pub(super) async fn index_if_leading(&self, asker: AskReadIndex) -> Option<LogIndex> {
+        if let Some(index) = Unconfirmed::of_leader(&self.ctx.consensus).await?.confirmed_by(asker)
+        {
+            return Some(index);
+        }
         self.ask(true, Instant::now() + ROUND_TIMEOUT).await.ok().flatten()
     }
 
@@ -82,46 +83,45 @@ impl ReadRounds {
     /// it.
     pub(super) async fn run(mut self) {
         let mut waiting = Vec::new();
+        let mut rounds = FuturesUnordered::new();
+        let mut pace = Pace::default();
         loop {
-            if waiting.is_empty() {
-                match self.waiting.recv().await {
-                    Some(first) => waiting.push(first),
-                    None => return,
+            let room = limits::READS_WAITING.saturating_sub(waiting.len());
+            let turn = pace.wait(rounds.len(), 1);
+            let has_requests = !waiting.is_empty();
+            tokio::select! {
+                biased;
+                Some(failed) = rounds.next() => waiting.extend(failed),
+                count = self.waiting.recv_many(&mut waiting, room), if room > 0 => {
+                    if count == 0 {
+                        return;
+                    }
                 }
-            }
-            while let Ok(next) = self.waiting.try_recv() {
-                waiting.push(next);
-            }
-            let leading = matches!(self.consensus.leader(), Leader::ThisNode | Leader::NotReady);
-            let index = tokio::time::timeout(ROUND_TIMEOUT, self.round()).await.ok().flatten();
-            let now = Instant::now();
-            for one in std::mem::take(&mut waiting) {
-                match index {
-                    Some(_) if leading || !one.only_leading => drop(one.reply_tx.send(index)),
-                    None if !one.only_leading && now < one.until => waiting.push(one),
-                    _ => drop(one.reply_tx.send(None)),
+                () = turn, if has_requests => {
+                    let leader = self.ctx.consensus.leader();
+                    pace.record(read_index::round_trip(&self.ctx.consensus, leader));
+                    rounds.push(round(&self.ctx, leader, std::mem::take(&mut waiting)));
                 }
-            }
-            if !waiting.is_empty() {
-                tokio::time::sleep(RETRY_INTERVAL).await;
             }
         }
     }
+}
 
-    async fn round(&self) -> Option<LogIndex> {
-        match self.consensus.leader() {
-            Leader::ThisNode | Leader::NotReady => {
-                let read = self.consensus.raft()?.get_read_log_id(ReadPolicy::ReadIndex).await;
-                read.ok().map(|(id, _)| LogIndex(id.index()))
-            }
-            Leader::Other(node_id) => {
-                let mesh = self.consensus.mesh()?;
-                let ask = raft::encode_read_index();
-                let answer =
-                    mesh.call(node_id, MessageKind::ReadIndex, ask, ROUND_TIMEOUT).await.ok()?;
-                raft::decode_read_answer(answer).ok()?
-            }
-            Leader::None => None,
+/// Answers the requests, and returns those that need another round.
+async fn round(ctx: &NodeContext, leader: Leader, requests: Vec<ReadRequest>) -> Vec<ReadRequest> {
+    let leading = matches!(leader, Leader::ThisNode | Leader::NotReady);
+    let index = read_index::find(ctx, leader).await;
+    let now = Instant::now();
+    let mut failed = Vec::new();
+    for request in requests {
+        match index {
+            Some(_) if leading || !request.only_leading => drop(request.reply_tx.send(index)),
+            None if !request.only_leading && now < request.until => failed.push(request),
+            _ => drop(request.reply_tx.send(None)),
         }
     }
+    if !failed.is_empty() {
+        tokio::time::sleep(RETRY_INTERVAL).await;
+    }
+    failed
 }

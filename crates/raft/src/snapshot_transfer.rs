@@ -3,6 +3,7 @@
 //! state. The follower keeps the history of an interrupted transfer for the next one.
 
 use super::context::NodeContext;
+use super::flow::{OpenCall, Step, Window};
 use super::peers::{Mesh, slowest_transit};
 use super::snapshot_source::{
     HistoryPages, OutgoingSnapshot, ReceiverPosition, SourceError, Start, StoredHistory,
@@ -23,6 +24,8 @@ use rustchat_wire::record::{Checkpoint, Row, Table};
 use std::sync::Arc;
 use std::time::Duration;
 
+/// Pages in flight to a near receiver: one is read while it writes the other.
+const NEAR_PAGES: usize = 2;
 /// Deadline for the receiver to write a page.
 const PAGE_TIME: Duration = Duration::from_secs(10);
 /// Deadline for the receiver to install the snapshot.
@@ -52,7 +55,7 @@ pub(super) async fn send(
     let OutgoingSnapshot { checkpoint, state, history } = opened.map_err(on_error)?;
     let offer = offer(&checkpoint, &vote)?;
     let kind = MessageKind::SnapshotOffer;
-    let accept = call(&mesh, node_id, kind, offer.encode(), PAGE_TIME).await?;
+    let accept = call(&mesh, node_id, kind, offer.encode(), PAGE_TIME).answer.await?;
     let accept = SnapshotAccept::decode(accept).map_err(|e| e.to_string())?;
     let mut pages =
         SnapshotPages::new(&*ctx.store, &accept, history, state).await.map_err(on_error)?;
@@ -66,15 +69,21 @@ pub(super) async fn send(
         continues = pages.start == Start::Continue,
         "sending a snapshot"
     );
+    let mut window = Window::new(NEAR_PAGES);
     loop {
-        let page = pages
-            .next()
-            .await
-            .map_err(on_error)?
-            .ok_or("the receiver did not install the snapshot")?;
-        let deadline = if page.last { INSTALL_TIME } else { PAGE_TIME };
-        let done = call(&mesh, node_id, MessageKind::SnapshotRows, page.encode(), deadline).await?;
-        let done = SnapshotDone::decode(done).map_err(|e| e.to_string())?;
+        let done = match window.next(std::future::ready(())).await {
+            Step::Answer(done) => done,
+            Step::Send(()) => match pages.next().await.map_err(on_error)? {
+                Some(page) => {
+                    let deadline = if page.last { INSTALL_TIME } else { PAGE_TIME };
+                    let kind = MessageKind::SnapshotRows;
+                    window.push(call(&mesh, node_id, kind, page.encode(), deadline));
+                    continue;
+                }
+                None => window.answer().await.ok_or("the receiver did not install the snapshot")?,
+            },
+        };
+        let done = SnapshotDone::decode(done?).map_err(|e| e.to_string())?;
         if let Some(error) = done.error {
             return Err(error);
         }
@@ -109,15 +118,16 @@ pub(super) fn offer(checkpoint: &Checkpoint, vote: &RaftVote) -> Result<Snapshot
     })
 }
 
-async fn call(
+fn call(
     mesh: &Mesh,
     node_id: NodeId,
     kind: MessageKind,
     payload: Bytes,
     deadline: Duration,
-) -> Result<Bytes, String> {
+) -> OpenCall<Result<Bytes, String>> {
     let deadline = deadline + slowest_transit(payload.len());
-    mesh.call(node_id, kind, payload, deadline).await.map_err(|e| e.to_string())
+    mesh.begin_call(node_id, kind, payload, deadline)
+        .map(|answer| answer.map_err(|e| e.to_string()))
 }
 
 /// The pages of a snapshot, in order. Page 0 is empty and tells the receiver whether to drop its
@@ -272,6 +282,15 @@ impl SnapshotReceiver {
         self.unfinished = None;
     }
 
+    /// Refuses the pages that were on their way when their transfer failed or was replaced.
+    pub(super) fn expects(&self, from: NodeId, page: &SnapshotRows) -> Result<(), String> {
+        let expected = self.current.as_ref().map(|open| (open.session, open.from, open.next));
+        if expected != Some((page.session, from, page.number)) {
+            return Err("the transfer has ended, or was replaced by another".into());
+        }
+        Ok(())
+    }
+
     /// Handles a page. History goes into the store, still invisible. The last page returns the
     /// snapshot, to be installed.
     ///
@@ -285,11 +304,8 @@ impl SnapshotReceiver {
         from: NodeId,
         page: SnapshotRows,
     ) -> Result<Option<(RaftVote, Snapshot)>, String> {
+        self.expects(from, &page)?;
         let mut receiving = self.current.take().ok_or("no transfer is open")?;
-        let expected = (receiving.session, receiving.from, receiving.next);
-        if expected != (page.session, from, page.number) {
-            return Err("the transfer was replaced by another".into());
-        }
         receiving.next += 1;
         let failed = |e: StoreError| stop.stop_for_store(e).to_string();
         // A lost connection may end this at any await. The page is then sent again.

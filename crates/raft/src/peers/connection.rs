@@ -10,9 +10,7 @@ use futures::FutureExt as _;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::ids::NodeId;
-use rustchat_chat::limits::{
-    ENTRY_BYTES, FRAME_PEER, PEER_APPENDS, PEER_CALLS, PEER_CONTROL_HANDLERS,
-};
+use rustchat_chat::limits::{ENTRY_BYTES, FRAME_PEER, PEER_CALLS, PEER_CONTROL_HANDLERS};
 use rustchat_net::connection::{ConnError, Reader, Writer};
 use rustchat_wire::peer::{Lane, MessageKind, PeerFrame, PeerHello};
 use std::collections::BTreeMap;
@@ -21,6 +19,10 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+
+/// Messages of the log lane that are handled at once. A distant leader sends many small ones, and
+/// all that arrive during a sync should share the next.
+pub(super) const LOG_HANDLERS: usize = 256;
 
 /// Why a connection ended.
 #[derive(Debug, thiserror::Error)]
@@ -69,14 +71,21 @@ struct ConnectionState {
     ended: bool,
 }
 
-/// Gives up a call that was cancelled or has timed out.
-struct PendingCall<'a> {
-    connection: &'a Connection,
+/// A call whose question is queued or sent. Dropping it gives the call up.
+pub(super) struct PendingCall {
+    connection: Arc<Connection>,
     kind: MessageKind,
     call: u64,
+    reply_rx: oneshot::Receiver<Bytes>,
 }
 
-impl Drop for PendingCall<'_> {
+impl PendingCall {
+    pub(super) async fn answer(mut self) -> Result<Bytes, CallError> {
+        (&mut self.reply_rx).await.map_err(|_| CallError::Lost)
+    }
+}
+
+impl Drop for PendingCall {
     fn drop(&mut self) {
         let mut state = self.connection.lock();
         if state.calls.remove(&self.call).is_some() {
@@ -143,12 +152,48 @@ impl Connection {
     }
 
     /// Sends a question and waits for the answer, without a deadline of its own.
-    pub(super) async fn call(&self, kind: MessageKind, payload: Bytes) -> Result<Bytes, CallError> {
+    pub(super) async fn call(
+        self: &Arc<Self>,
+        kind: MessageKind,
+        payload: Bytes,
+    ) -> Result<Bytes, CallError> {
         let window = Arc::clone(&self.questions[kind.lane() as usize]);
         let permit = window
             .acquire_many_owned(fitting(kind, &payload)?)
             .await
             .map_err(|_| CallError::NotConnected)?;
+        self.ask(kind, payload, permit)?.answer().await
+    }
+
+    /// Queues a question at once, if there is space.
+    pub(super) fn begin_call(
+        self: &Arc<Self>,
+        kind: MessageKind,
+        payload: Bytes,
+    ) -> Result<PendingCall, CallError> {
+        let permit = self.try_reserve(kind, &payload)?;
+        self.ask(kind, payload, permit)
+    }
+
+    fn try_reserve(
+        &self,
+        kind: MessageKind,
+        payload: &Bytes,
+    ) -> Result<OwnedSemaphorePermit, CallError> {
+        let window = Arc::clone(&self.questions[kind.lane() as usize]);
+
+        window.try_acquire_many_owned(fitting(kind, payload)?).map_err(|e| match e {
+            tokio::sync::TryAcquireError::Closed => CallError::NotConnected,
+            tokio::sync::TryAcquireError::NoPermits => CallError::Full,
+        })
+    }
+
+    fn ask(
+        self: &Arc<Self>,
+        kind: MessageKind,
+        payload: Bytes,
+        permit: OwnedSemaphorePermit,
+    ) -> Result<PendingCall, CallError> {
         let (reply_tx, reply_rx) = oneshot::channel();
         let call = {
             let mut state = self.lock();
@@ -165,10 +210,7 @@ impl Connection {
             call
         };
         self.write.notify_one();
-        let waiting = PendingCall { connection: self, kind, call };
-        let answer = reply_rx.await;
-        drop(waiting);
-        answer.map_err(|_| CallError::Lost)
+        Ok(PendingCall { connection: Arc::clone(self), kind, call, reply_rx })
     }
 
     pub(super) fn is_slow(&self) -> bool {
@@ -177,12 +219,7 @@ impl Connection {
 
     /// Sends a message that gets no answer.
     pub(super) fn send(&self, kind: MessageKind, payload: Bytes) -> Result<(), CallError> {
-        let window = Arc::clone(&self.questions[kind.lane() as usize]);
-        let permit =
-            window.try_acquire_many_owned(fitting(kind, &payload)?).map_err(|e| match e {
-                tokio::sync::TryAcquireError::Closed => CallError::NotConnected,
-                tokio::sync::TryAcquireError::NoPermits => CallError::Full,
-            })?;
+        let permit = self.try_reserve(kind, &payload)?;
         let mut state = self.lock();
         if state.ended {
             return Err(CallError::NotConnected);
@@ -317,7 +354,7 @@ impl Connection {
                 Lane::Control | Lane::Read | Lane::Bulk => {
                     counts.get(&kind).is_none_or(|n| *n < PEER_CONTROL_HANDLERS)
                 }
-                Lane::Log => running.len() < PEER_APPENDS && bytes < ENTRY_BYTES,
+                Lane::Log => running.len() < LOG_HANDLERS && bytes < ENTRY_BYTES,
                 Lane::Forward | Lane::Snapshot => running.is_empty(),
             };
             if let Some(question) = self.take(lane, free) {

@@ -5,6 +5,7 @@ use super::handler::{Accept, CallError, Handler, MakeHello};
 use super::pulse::PeerHealth;
 use super::slot::PeerSlot;
 use super::{MeshContext, MeshState, PeerRefusal, dial, listener, recheck};
+use crate::flow::OpenCall;
 use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};
 use rustchat_chat::ids::{NodeId, RaftId};
@@ -117,6 +118,25 @@ impl Mesh {
         let connection = self.connection_for(node_id, kind)?;
         let answer = tokio::time::timeout(deadline, connection.call(kind, payload)).await;
         answer.unwrap_or(Err(CallError::Timeout))
+    }
+
+    /// Like [`Mesh::call`], but queues the message before it returns, so calls keep their order. A
+    /// full queue is an error. The deadline begins when the answer is first awaited.
+    pub(crate) fn begin_call(
+        &self,
+        node_id: NodeId,
+        kind: MessageKind,
+        payload: Bytes,
+        deadline: Duration,
+    ) -> OpenCall<Result<Bytes, CallError>> {
+        let bytes = payload.len();
+        let connection = self.connection_for(node_id, kind);
+        let call = connection.and_then(|connection| connection.begin_call(kind, payload));
+        let answer = Box::pin(async move {
+            let answer = tokio::time::timeout(deadline, call?.answer()).await;
+            answer.unwrap_or(Err(CallError::Timeout))
+        });
+        OpenCall { answer, bytes, round_trip: self.round_trip(node_id) }
     }
 
     /// Sends a message to the server with the node ID `node_id`, without waiting and without an

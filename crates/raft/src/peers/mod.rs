@@ -11,7 +11,7 @@
 //!
 //! The handler gets the messages of a server's log, forward and snapshot lanes in the order in
 //! which they entered the sender's queue. It handles one of them at a time, but up to
-//! `limits::PEER_APPENDS` of the log lane, which then share one sync. It gets the messages of the
+//! `LOG_HANDLERS` of the log lane, which then share one sync. It gets the messages of the
 //! other lanes as they arrive, up to `limits::PEER_CONTROL_HANDLERS` of each kind at once. An
 //! answer travels in the lane of its question; `multiplexer` explains why this cannot deadlock.
 

@@ -14,10 +14,11 @@ use crate::peer::{
 use crate::presence::PeerPresence;
 use crate::raft::tests::Random;
 use crate::raft::{
-    AdmitAnswer, Append, AppendAnswer, AskVote, Batch, Entry, Forward, ForwardedItem, Membership,
-    OrderAnswer, Ordered, Payload, SnapshotAccept, SnapshotDone, SnapshotOffer, SnapshotProgress,
-    SnapshotRows, Transfer, TransferAnswer, VoteAnswer, decode_admit, decode_forward_answer,
-    decode_read_answer, encode_admit, encode_forward_answer, encode_read_answer,
+    AdmitAnswer, Append, AppendAnswer, AskReadIndex, AskVote, Batch, Entry, Forward, ForwardedItem,
+    Membership, OrderAnswer, Ordered, Payload, SnapshotAccept, SnapshotDone, SnapshotOffer,
+    SnapshotProgress, SnapshotRows, Transfer, TransferAnswer, VoteAnswer, decode_admit,
+    decode_forward_answer, decode_read_answer, encode_admit, encode_forward_answer,
+    encode_read_answer,
 };
 use crate::random;
 use crate::record::{Row, Table};
@@ -221,6 +222,10 @@ fn consensus() -> Vec<Codec> {
     vec![
         message!(Append, |r| append(r).encode()),
         message!(AppendAnswer, |r| AppendAnswer::Partial(r.some_id()).encode()),
+        message!(AskReadIndex, |r| {
+            let vote = r.vote();
+            AskReadIndex { raft_id: vote.node, term: vote.term }.encode()
+        }),
         message!(AskVote, |r| {
             AskVote { vote: r.vote(), last: r.some_id(), transfer: true }.encode()
         }),

@@ -186,10 +186,16 @@ pub fn decode_forward_answer(bytes: Bytes) -> Result<bool, WireError> {
     Ok(convert::read::<pb::ForwardAnswer>(bytes)?.taken)
 }
 
-/// Encodes the request for the index of a quorum read.
-pub fn encode_read_index() -> Bytes {
-    convert::write(&pb::ReadIndex {})
+/// A follower's request for the index of a quorum read. Servers before 0.4.0 leave it empty.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct AskReadIndex {
+    pub raft_id: RaftId,
+    /// The follower's term after the read began.
+    pub term: u64,
 }
+
+conversion!(struct AskReadIndex = pb::ReadIndex { raft_id: _, term });
+conversion!(bytes AskReadIndex = pb::ReadIndex);
 
 /// Encodes the index of a quorum read; `None` if there was no quorum or no leader.
 pub fn encode_read_answer(read: Option<LogIndex>) -> Bytes {

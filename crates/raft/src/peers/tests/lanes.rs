@@ -1,8 +1,9 @@
 //! Lanes over sockets: order, priority, limits.
 
 use super::*;
+use crate::peers::connection::LOG_HANDLERS;
 use futures::stream::{FuturesOrdered, FuturesUnordered, StreamExt as _};
-use rustchat_chat::limits::{PEER_APPENDS, PEER_CONTROL_HANDLERS, PEER_LANE_BYTES};
+use rustchat_chat::limits::{PEER_CONTROL_HANDLERS, PEER_LANE_BYTES};
 use rustchat_wire::peer::PeerFeatures;
 
 const PART: usize = 256 * 1024;
@@ -128,20 +129,20 @@ async fn appends_are_handled_concurrently_and_forwards_one_at_a_time() {
     let (one, _two, _proxy) = pair(gate.clone());
     until_peers(&one, 1, DEADLINE).await;
     let kinds = [MessageKind::Append, MessageKind::Forward];
-    let ask = |n| one.call(NodeId(2), kinds[n % 2], numbered(n / 2, 4), DEADLINE);
-    let mut open: FuturesOrdered<_> = (0..4 * PEER_APPENDS).map(ask).collect();
+    let ask = |n| one.begin_call(NodeId(2), kinds[n % 2], numbered(n / 2, 4), DEADLINE).answer;
+    let mut open: FuturesOrdered<_> = (0..4 * LOG_HANDLERS).map(ask).collect();
     let mut started = gate.started.subscribe();
     let begun = |kind| gate.started(kind);
-    let all = started.wait_for(|all| all.len() > PEER_APPENDS);
+    let all = started.wait_for(|all| all.len() > LOG_HANDLERS);
     tokio::select! {
         all = within(DEADLINE, "the allowed number has begun", all) => drop(all.unwrap()),
         answer = open.next() => panic!("the gate is closed: {answer:?}"),
     }
     // If one call too many could start, it would do so during this round trip.
     one.call(NodeId(2), MessageKind::Heartbeat, Bytes::new(), DEADLINE).await.unwrap();
-    assert_eq!(kinds.map(begun), [PEER_APPENDS, 1]);
+    assert_eq!(kinds.map(begun), [LOG_HANDLERS, 1]);
     gate.open.send_replace(true);
-    for n in 0..4 * PEER_APPENDS {
+    for n in 0..4 * LOG_HANDLERS {
         let answer = within(DEADLINE, "the answers", open.next()).await.unwrap();
         assert_eq!(answer, Ok(numbered(n / 2, 4)));
     }
