@@ -49,7 +49,7 @@ pub fn plain(model: &Dashboard, width: usize) -> String {
     lines.extend(shards::servers(model.shown(), width));
     lines.extend(links::panel(model.shown(), width));
     lines.extend(gateways::panel(model.shown(), width, usize::MAX));
-    lines.push(StyledLine::new());
+    lines.push(views::round_trips(model.shown(), width));
     // Graphs need more than one sample.
     if model.shown().history.seconds.len() > 1 {
         lines.extend(graphs::bands(model.shown(), width, 1).concat());
@@ -128,10 +128,11 @@ fn nodes(model: &Dashboard, width: usize, available: usize) -> Vec<StyledLine> {
     lines
 }
 
-/// The graphs and the leader strip, as far as they leave the timeline its share of `height` lines.
+/// The round trips, the graphs and the leader strip, as far as they leave the timeline its share of
+/// `height` lines.
 fn charts(model: &Dashboard, width: usize, height: usize) -> Vec<StyledLine> {
     let mut strip = panes::strip(model, width);
-    let mut lines = vec![StyledLine::new()];
+    let mut lines = vec![views::round_trips(model.shown(), width)];
     if lines.len() + strip.len() + TIMELINE > height {
         lines.truncate(height.saturating_sub(TIMELINE));
         return lines;

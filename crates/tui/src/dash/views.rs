@@ -8,6 +8,7 @@ use crate::theme::Role;
 use rustchat_chat::ids::NodeId;
 use rustchat_report::{Failure, NodeReport, document, event_text};
 use rustchat_wire::status::{PeerView, Status};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// A node that was not heard for this long counts as not heard, in milliseconds.
@@ -47,6 +48,35 @@ pub(super) fn matrix(state: &ClusterView) -> Vec<StyledLine> {
     lines.push(StyledLine::new());
     lines.extend(one_way(state, &node_ids));
     lines
+}
+
+/// The round trips between connected servers in one line, the leader's first. Empty without any.
+pub(super) fn round_trips(state: &ClusterView, width: usize) -> StyledLine {
+    let mut by_pair = BTreeMap::new();
+    for status in state.rows.iter().filter_map(NodeReport::fresh) {
+        for peer in status.peers.iter().filter(|peer| hears(peer)) {
+            let Some(us) = peer.round_trip_us else { continue };
+            let pair = [status.node_id.min(peer.node_id), status.node_id.max(peer.node_id)];
+            by_pair.entry(pair).or_insert(us);
+        }
+    }
+    if by_pair.is_empty() {
+        return StyledLine::new();
+    }
+    let mut pairs = Vec::from_iter(by_pair);
+    if let Some(leader) = state.leader() {
+        pairs.sort_by_key(|(pair, _)| !pair.contains(&leader.node_id));
+    }
+    let mut text = " round trips".to_owned();
+    for ([from, to], us) in pairs {
+        let part = format!("  n{from}-n{to} {}", micros(us));
+        if text.len() + part.len() + 2 > width {
+            text += " …";
+            break;
+        }
+        text += &part;
+    }
+    one(text, Role::Dim)
 }
 
 fn time(time: Duration) -> String {
