@@ -95,6 +95,7 @@ async fn node(own: u8, n: u32, store: &Arc<Memory>) -> (Node, Holder) {
         raft_id: identity.raft_id,
         rejoin: false,
         snapshot_log_bytes: limits::SNAPSHOT_LOG_BYTES,
+        preferred_leader: false,
         draining: false,
         dir: None,
         founders: Default::default(),

@@ -202,8 +202,8 @@ pub const STORE_LEASE_RENEWAL: Duration = Duration::from_millis(500);
 /// Ownership lease, counted from the last successful renewal request. Longer than
 /// `STORE_LEASE_RENEWAL` and the slowest answer together.
 pub const STORE_LEASE: Duration = Duration::from_secs(3);
-/// An owner that is silent for this long may be replaced. Longer than `STORE_LEASE` and
-/// `PEER_SILENCE` together, so that no message of the old owner still reaches another server.
+/// An owner that is silent for this long may be replaced. Longer than `STORE_LEASE`, so that the
+/// old owner has stopped answering. The new one's connections replace its own.
 pub const STORE_CLAIM_WATCH: Duration = Duration::from_secs(5);
 /// Pause between two flushes of the state to a database, unless a caller waits for the flush.
 pub const STORE_FLUSH_PAUSE: Duration = Duration::from_millis(20);
@@ -276,7 +276,8 @@ pub const CLIENT_WRITE_TIMEOUT: Duration = Duration::from_secs(120);
 /// then.
 pub const CLIENT_SLOW: Duration = Duration::from_secs(600);
 
-/// A connection between servers that is silent for this long is dead.
+/// A connection between servers that is silent for this long is dead. A long, lossy or loaded line
+/// gets more time.
 pub const PEER_SILENCE: Duration = Duration::from_millis(1200);
 /// Payload of one frame between servers, in bytes: the most that a heartbeat may have to wait for.
 pub const PEER_FRAGMENT: usize = 32 * 1024;
@@ -309,24 +310,23 @@ pub const UNKNOWN_PEERS_PER_ADDRESS: usize = 16;
 pub const UNKNOWN_PEERS_LOG: Duration = Duration::from_secs(5);
 /// Interval of pings, so that no live connection is silent.
 pub const PEER_PING: Duration = Duration::from_millis(300);
-/// Deadline for connecting to another server. After it the attempt is repeated. Together with
-/// `PEER_BACKOFF_MAX` it is less than 1 s, so that a path that works again is used within that
-/// time.
-pub const PEER_CONNECT: Duration = Duration::from_millis(300);
+/// While a server that was dialled does not answer, another attempt begins after this time. With
+/// `PEER_BACKOFF_MAX` it is less than 1 s, so that a path that works again is used within that time.
+pub const PEER_REDIAL: Duration = Duration::from_millis(550);
 /// The host name of an unreachable server is looked up again after this time.
 pub const PEER_LOOKUP_INTERVAL: Duration = Duration::from_secs(1);
 /// A look-up of a host name that takes longer is logged as a warning.
 pub const PEER_LOOKUP_SLOW: Duration = Duration::from_secs(1);
 /// A server that waits for one with a lower node ID to dial it announces its address this often.
 pub const PEER_ANNOUNCE_INTERVAL: Duration = Duration::from_secs(2);
-/// Deadline for the hello of a server that was dialled.
-pub const PEER_HELLO: Duration = Duration::from_millis(500);
+/// Deadline for the handshake between two servers, which takes three round trips.
+pub const PEER_HELLO: Duration = Duration::from_secs(3);
 /// The shortest wait before a server is dialled again.
 pub const PEER_BACKOFF_MIN: Duration = Duration::from_millis(50);
 /// The longest wait before a server is dialled again.
 pub const PEER_BACKOFF_MAX: Duration = Duration::from_millis(400);
 /// The kernel closes a connection to another server if data stays unacknowledged for this long.
-pub const PEER_TCP_USER_TIMEOUT: Duration = Duration::from_secs(5);
+pub const PEER_TCP_USER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The shortest wait before a store that did not answer is reopened. It doubles each time, up to
 /// `REOPEN_MAX`.
 pub const REOPEN_MIN: Duration = Duration::from_millis(200);

@@ -91,6 +91,7 @@ mod tests {
             raft_id: RaftId(1),
             rejoin: false,
             snapshot_log_bytes: 1 << 20,
+            preferred_leader: false,
             draining: false,
             dir: None,
             founders: Founders::default(),

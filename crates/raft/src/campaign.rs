@@ -1,9 +1,9 @@
 //! Runs this node's part in elections: collects the facts for [`ElectionTimer`], and tells
 //! openraft what it decides.
 
-use super::consensus::{Consensus, Raft};
+use super::consensus::{Consensus, Leader, Raft};
 use super::election::{
-    Candidacy, ElectionStep, ElectionTimer, ElectionView, LEASE, withholds_heartbeats,
+    Candidacy, ElectionStep, ElectionTimer, ElectionView, HEARTBEAT_MS, withholds_heartbeats,
 };
 use super::events::Events;
 use super::type_config::plain_vote;
@@ -13,10 +13,12 @@ use openraft::{Instant as _, ServerState};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, MissedTickBehavior, sleep};
 
 /// Poll interval for the facts that have no watch channel.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// How often a follower pings its leader. Servers of all releases answer.
+const LEADER_PING: Duration = Duration::from_millis(100);
 /// A drained node campaigns only after this time without a leader.
 const DRAINED_ELECTION_WAIT: Duration = Duration::from_secs(6);
 
@@ -29,10 +31,16 @@ pub(super) async fn run(consensus: Arc<Consensus>, events: Arc<Events>) {
     let mut refused_candidate = false;
     let mut elected_at = None;
     loop {
-        drop_lease_of_ended_leader(&consensus, raft).await;
         let view = ElectionView { refused_candidate, ..view(&consensus, raft) };
         refused_candidate = false;
+        if view.led {
+            // No client may be sent to a dead leader that has been replaced.
+            mesh.disconnect_silent();
+        } else {
+            drop_lease(&consensus, raft).await;
+        }
         let unanswered = unanswered_for(raft, &mut elected_at);
+        let unanswered = unanswered.map(|time| time.saturating_sub(consensus.slack()));
         let is_silent = unanswered.is_some_and(|time| withholds_heartbeats(time, view.majority()));
         consensus.elections.withholds_heartbeats.store(is_silent, Ordering::Relaxed);
         for step in elections.on_view(&view, Instant::now(), rand::random()) {
@@ -48,9 +56,8 @@ pub(super) async fn run(consensus: Arc<Consensus>, events: Arc<Events>) {
                 }
             }
         }
-        let now = Instant::now();
-        let lease_end = consensus.elections.leader_heard().map(|at| at + LEASE);
-        let due = elections.next().into_iter().chain(lease_end.filter(|at| *at > now));
+        let poll = Instant::now() + POLL_INTERVAL;
+        let due = elections.next().map_or(poll, |next| next.min(poll));
         tokio::select! {
             changed = peers.changed() => {
                 // Replication to a server that has come back need not wait for its next retry.
@@ -60,20 +67,47 @@ pub(super) async fn run(consensus: Arc<Consensus>, events: Arc<Events>) {
                 peers.mark_unchanged();
             }
             () = consensus.elections.candidate_behind.notified() => refused_candidate = true,
-            () = tokio::time::sleep_until(due.fold(now + POLL_INTERVAL, Instant::min)) => {}
+            () = tokio::time::sleep_until(due) => {}
         }
     }
 }
 
-/// Lets this node campaign and vote at once if the leader's process has ended. One node's mistake
-/// deposes nobody: a pre-vote needs a majority, and the others still have their leases.
-async fn drop_lease_of_ended_leader(consensus: &Consensus, raft: &Raft) {
+/// Has openraft send heartbeats whenever this node leads.
+pub(super) async fn send_heartbeats(consensus: Arc<Consensus>) {
+    let Some(raft) = consensus.wait_for_raft().await else { return };
+    let mut every = tokio::time::interval(Duration::from_millis(HEARTBEAT_MS));
+    every.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    while raft.trigger().heartbeat().await.is_ok() {
+        every.tick().await;
+    }
+}
+
+/// Pings the leader between its heartbeats, so that its lease ends soon after its machine has died.
+pub(super) async fn watch_leader(consensus: Arc<Consensus>) {
+    let Some(mesh) = consensus.mesh() else { return };
+    loop {
+        sleep(LEADER_PING).await;
+        let Leader::Other(leader) = consensus.leader() else { continue };
+        let ping = async {
+            while consensus.leader() == Leader::Other(leader) {
+                mesh.ping(leader);
+                sleep(LEADER_PING).await;
+            }
+        };
+        tokio::select! {
+            () = ping => {}
+            () = mesh.until_silent(leader) => {}
+        }
+    }
+}
+
+/// Lets this node campaign and vote at once. One node's mistake deposes nobody: a pre-vote needs a
+/// majority, and the others still have their leases.
+async fn drop_lease(consensus: &Consensus, raft: &Raft) {
     let vote = raft.metrics().borrow_watched().vote;
     let plain = plain_vote(&vote);
-    let leader = plain.node.node_id();
     if plain.committed
-        && !consensus.live().contains(&plain.node)
-        && consensus.leader_has_ended(leader)
+        && plain.node != consensus.raft_id()
         && consensus.elections.record_lease_dropped(plain.term)
     {
         // openraft drops a lease only for a transfer. This one is from the leader to itself.
@@ -117,5 +151,6 @@ fn view(consensus: &Consensus, raft: &Raft) -> ElectionView {
         drained: !leads && defers_elections(consensus),
         voted: vote.map(|id| Candidacy { term: id.term, candidate: id.voted_for }),
         refused_candidate: false,
+        round_trip: consensus.longest_round_trip(),
     }
 }

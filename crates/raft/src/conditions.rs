@@ -46,8 +46,9 @@ pub(super) struct Conditions {
     started: Instant,
     /// The [`DiskSpace`] that a majority of the disks has, as a number.
     disk_space: AtomicU32,
-    /// A copy, since a report is made while its connection is locked.
+    /// Copies, since a report is made while its connection is locked.
     has_leader: AtomicBool,
+    reaches_majority: AtomicBool,
 }
 
 fn steady_ms() -> i64 {
@@ -70,6 +71,7 @@ impl Conditions {
             started: Instant::now(),
             disk_space: AtomicU32::default(),
             has_leader: AtomicBool::default(),
+            reaches_majority: AtomicBool::default(),
         }
     }
 
@@ -135,6 +137,8 @@ impl Conditions {
             serves: standing == Standing::Current
                 && self.has_leader.load(Ordering::Relaxed)
                 && !self.consensus.elections.draining(),
+            preferred: self.consensus.config.preferred_leader
+                && self.reaches_majority.load(Ordering::Relaxed),
         };
         PeerReport {
             now_ms: now_ms().max(1),
@@ -146,6 +150,16 @@ impl Conditions {
 
     pub(super) fn set_has_leader(&self, has_leader: bool) {
         self.has_leader.store(has_leader, Ordering::Relaxed);
+    }
+
+    pub(super) fn set_reaches_majority(&self, reaches_majority: bool) {
+        self.reaches_majority.store(reaches_majority, Ordering::Relaxed);
+    }
+
+    /// Whether another server is a preferred leader, and fit to lead.
+    pub(super) fn should_lead(&self, node_id: NodeId) -> bool {
+        self.position_of(node_id).is_some_and(|other| other.preferred && other.serves)
+            && self.disk_space_of(node_id) == DiskSpace::Enough
     }
 
     pub(super) fn lag(&self) -> Lag {

@@ -28,6 +28,8 @@ pub struct RaftConfig {
     pub snapshot_log_bytes: u64,
     /// Start drained, because the node was drained before it was restarted in this process.
     pub draining: bool,
+    /// A leader without this setting hands over to this node.
+    pub preferred_leader: bool,
     /// The node continues an earlier one of this process, whose database was unavailable.
     pub resumes: bool,
     /// Directory on this machine for files that may be lost: the events and the addresses of the

@@ -3,7 +3,7 @@
 
 use super::addresses;
 use super::config::RaftConfig;
-use super::election::LEASE;
+use super::election::{LEASE, OPENRAFT_LEASE_MS};
 use super::election_state::ElectionState;
 use super::peers::Mesh;
 use super::state_machine::{Applied, StateMachine};
@@ -17,6 +17,7 @@ use rustchat_wire::message::ServerAddress;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 use tokio::sync::watch;
 
 pub(super) type Raft = openraft::Raft<TypeConfig, StateMachine>;
@@ -120,7 +121,8 @@ impl Consensus {
         if metrics.state == ServerState::Leader {
             // Without a majority openraft accepts nothing, and nobody should wait for this node.
             let alone = metrics.membership_config.voter_ids().count() <= 1;
-            if !alone && metrics.last_quorum_acked.is_some_and(|at| at.elapsed() >= LEASE) {
+            if !alone && metrics.last_quorum_acked.is_some_and(|at| !self.has_quorum(at.elapsed()))
+            {
                 return Leader::None;
             }
             let own = self.applied.last().is_some_and(|id| id.term == metrics.current_term);
@@ -145,8 +147,17 @@ impl Consensus {
                 !self.elections.withholds_heartbeats.load(Ordering::Relaxed)
                     && self.elections.transferred_term() != Some(term)
             }
-            None => matches!(self.leader(), Leader::Other(_)),
+            None => {
+                let leader =
+                    self.raft().and_then(|raft| raft.metrics().borrow_watched().current_leader);
+                leader.is_some_and(|id| id != self.raft_id() && self.has_lease(id.node_id()))
+            }
         }
+    }
+
+    /// Whether this node lets its own pre-vote fail, since it hears the leader or a rival goes first.
+    pub(super) fn withdraws(&self) -> bool {
+        self.keeps_leader() || self.elections.gives_way(self.longest_round_trip())
     }
 
     /// The current term, if this node was elected in it.
@@ -169,8 +180,34 @@ impl Consensus {
 
     /// Whether this node still waits for the leader with this node ID instead of electing another.
     pub(super) fn has_lease(&self, node_id: NodeId) -> bool {
-        self.elections.leader_silence().is_some_and(|silence| silence < LEASE)
-            && !self.leader_has_ended(node_id)
+        let (Some(heard), Some(mesh)) = (self.elections.leader_heard(), self.mesh()) else {
+            return false;
+        };
+        let silence = heard.elapsed();
+        let is_recent = silence < LEASE || silence < LEASE + self.slack_of(node_id);
+        is_recent && mesh.silent_at(node_id) <= Some(heard) && !self.leader_has_ended(node_id)
+    }
+
+    /// Whether a leader still counts when a majority has last answered a request of this age.
+    pub(super) fn has_quorum(&self, age: Duration) -> bool {
+        age < LEASE || age < (LEASE + self.slack()).min(Duration::from_millis(OPENRAFT_LEASE_MS))
+    }
+
+    /// The time to add to a wait for this server, by the recent round trips.
+    pub(super) fn slack_of(&self, node_id: NodeId) -> Duration {
+        self.mesh().and_then(|mesh| mesh.health(node_id)).map_or(Duration::ZERO, |line| line.slack)
+    }
+
+    /// The same for a wait that may depend on any of the connected servers.
+    pub(super) fn slack(&self) -> Duration {
+        let lines = self.mesh().into_iter().flat_map(|mesh| mesh.healths());
+        lines.map(|line| line.slack).max().unwrap_or_default()
+    }
+
+    /// The round trip to the farthest connected server, without queues.
+    pub(super) fn longest_round_trip(&self) -> Duration {
+        let lines = self.mesh().into_iter().flat_map(|mesh| mesh.healths());
+        lines.filter_map(|line| line.base_round_trip).max().unwrap_or_default()
     }
 
     /// Whether the port of the leader with this node ID was found closed since it was last heard.
@@ -200,7 +237,7 @@ impl Consensus {
     }
 
     /// The time in which the nearest majority can answer; `None` if none is connected.
-    pub(super) fn majority_round_trip(&self) -> Option<std::time::Duration> {
+    pub(super) fn majority_round_trip(&self) -> Option<Duration> {
         let mesh = self.mesh()?;
         let voters: Vec<_> = self.membership()?.voter_ids().collect();
         let mut others: Vec<_> =

@@ -6,11 +6,14 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// openraft ticks every 100 ms, so a heartbeat is sent every 500 ms.
-pub(super) const HEARTBEAT_MS: u64 = 493;
-/// Leader lease: for how long after a leader's last request its followers elect no other. It only
-/// protects a leader from needless elections. No read or write relies on it, so it may end early.
+pub(super) const HEARTBEAT_MS: u64 = 500;
+/// Leader lease: for how long after a leader's last request its followers elect no other, besides
+/// the line's slack. It only protects a leader from needless elections. No read or write relies on
+/// it, so it may end early.
 pub(super) const LEASE: Duration = Duration::from_millis(1500);
+/// openraft's own lease, which is fixed and so must suit the longest line. `campaign` ends it on a
+/// follower. A leader accepts no entries once no majority has answered for this long.
+pub(super) const OPENRAFT_LEASE_MS: u64 = 3000;
 /// Delay between the first campaigns of two connected voters, so that the first one is heard before
 /// the second one campaigns.
 const STAGGER: Duration = Duration::from_millis(15);
@@ -29,6 +32,18 @@ const MAX_DOUBLINGS: u32 = 3;
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Long enough for the followers' leases to end, and for an election.
 const SILENT_PHASE: Duration = Duration::from_secs(3);
+
+/// The time that a candidate needs for a pre-vote and a vote.
+pub(super) fn election_time(round_trip: Duration) -> Duration {
+    RETRY + 2 * round_trip
+}
+
+/// For how long a node gives way to a rival whose pre-vote it has granted. Far servers ask before
+/// they can hear each other, and would split the votes if both went on. This is less than
+/// [`election_time`], so a rival that cannot win keeps nobody from winning.
+pub(super) fn give_way_time(round_trip: Duration) -> Duration {
+    STAGGER + round_trip * 3 / 2
+}
 
 /// Whether a leader sends no heartbeats, after no majority has answered it for this time. They would
 /// keep a follower from voting that the others need. It tries again between such silent phases.
@@ -62,6 +77,8 @@ pub(super) struct ElectionView {
     pub voted: Option<Candidacy>,
     /// This node has just refused a candidate whose log is behind its own.
     pub refused_candidate: bool,
+    /// To the farthest connected server.
+    pub round_trip: Duration,
 }
 
 impl ElectionView {
@@ -124,7 +141,7 @@ impl ElectionTimer {
             self.rounds = 0;
             return steps;
         }
-        let again = RETRY + RETRY.mul_f64(chance);
+        let again = election_time(view.round_trip).mul_f64(1.0 + chance);
         if just_voted && let Some(Candidacy { candidate, .. }) = view.voted {
             self.rounds += u32::from(candidate == view.me);
             let lost = self.rounds.saturating_sub(1).min(MAX_DOUBLINGS);
@@ -217,6 +234,17 @@ mod tests {
             "it waits as long for another candidate"
         );
         assert_eq!(elections.on_view(&next, later + RETRY, 0.0), [ElectionStep::Elect]);
+    }
+
+    #[test]
+    fn a_far_candidate_gets_two_round_trips_more() {
+        let mut elections = ElectionTimer::default();
+        let now = Instant::now();
+        let round_trip = Duration::from_millis(600);
+        let voted = ElectionView { voted: vote(2, 3), round_trip, ..view(&[1, 2, 3]) };
+        elections.on_view(&voted, now, 0.0);
+        assert_eq!(elections.on_view(&voted, now + 2 * round_trip, 0.0), []);
+        assert_eq!(elections.on_view(&voted, now + 3 * round_trip, 0.0), [ElectionStep::Elect]);
     }
 
     /// Two nodes campaign at the same moment, several times in a row.

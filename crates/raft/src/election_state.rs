@@ -1,6 +1,6 @@
 //! This node's recent part in elections, beyond what openraft tells.
 
-use super::election::RETRY;
+use super::election::{election_time, give_way_time};
 use parking_lot::Mutex;
 use rustchat_chat::ids::{NodeId, RaftId};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -14,6 +14,8 @@ pub(super) struct ElectionState {
     last_leader: Mutex<Option<NodeId>>,
     /// The last candidate that got this node's vote, and when.
     voted_for: Mutex<Option<(RaftId, Instant)>>,
+    /// When this node last granted a pre-vote to a rival that goes first.
+    rival_heard: Mutex<Option<Instant>>,
     /// Requests for a pre-vote that wait for their answer.
     pre_votes: AtomicUsize,
     draining: AtomicBool,
@@ -68,9 +70,19 @@ impl ElectionState {
     }
 
     /// Whether another candidate has just got this node's vote, and may be about to lead.
-    pub(super) fn expects_another(&self, raft_id: RaftId) -> bool {
+    pub(super) fn expects_another(&self, raft_id: RaftId, round_trip: Duration) -> bool {
         let voted = *self.voted_for.lock();
-        voted.is_some_and(|(id, at)| id != raft_id && at.elapsed() < RETRY)
+        voted.is_some_and(|(id, at)| id != raft_id && at.elapsed() < election_time(round_trip))
+    }
+
+    /// Records that a candidate with a longer log or a lower Raft ID got this node's pre-vote.
+    pub(super) fn record_rival(&self) {
+        *self.rival_heard.lock() = Some(Instant::now());
+    }
+
+    /// Whether this node leaves the election to such a rival.
+    pub(super) fn gives_way(&self, round_trip: Duration) -> bool {
+        self.rival_heard.lock().is_some_and(|at| at.elapsed() < give_way_time(round_trip))
     }
 
     /// Marks this node as a pre-candidate until the returned guard is dropped.

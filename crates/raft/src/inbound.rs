@@ -114,7 +114,10 @@ impl Inbound {
         }
         let is_cut = self.cut_to_space(&mut append);
         let last = append.entries.last().map(|entry| entry.id);
-        let arrived = Instant::now();
+        // Noted before the answer, which waits for the disk: that is not the leader's fault.
+        if self.ctx.store.vote().is_none_or(|vote| vote.term <= append.vote.term) {
+            self.ctx.consensus.elections.record_leader_heard(Instant::now());
+        }
         let raft = self.raft().await?;
         let answer = raft
             .append_entries(AppendEntriesRequest {
@@ -137,9 +140,6 @@ impl Inbound {
             AppendEntriesResponse::Conflict => AppendAnswer::Conflict,
             AppendEntriesResponse::HigherVote(vote) => AppendAnswer::HigherVote(plain_vote(&vote)),
         };
-        if !matches!(answer, AppendAnswer::HigherVote(_)) {
-            self.ctx.consensus.elections.record_leader_heard(arrived);
-        }
         Ok(answer.encode())
     }
 
@@ -163,7 +163,8 @@ impl Inbound {
         // reach it would depose it in that moment, and the two would alternate while the network is
         // partly cut.
         let consensus = &self.ctx.consensus;
-        let early = consensus.elections.expects_another(ask.vote.node);
+        let early =
+            consensus.elections.expects_another(ask.vote.node, consensus.longest_round_trip());
         let answer = VoteAnswer {
             vote: plain_vote(&answer.vote),
             granted: answer.vote_granted && !(is_pre_vote && (early || consensus.keeps_leader())),
@@ -171,6 +172,10 @@ impl Inbound {
         };
         if answer.granted && !is_pre_vote {
             self.ctx.consensus.elections.record_vote(ask.vote.node);
+        }
+        let goes_first = ask.last != answer.last || ask.vote.node < consensus.raft_id();
+        if answer.granted && is_pre_vote && goes_first {
+            consensus.elections.record_rival();
         }
         let refusal = refusal_cause(&ask, &answer);
         if refusal == Some(Cause::LogBehind) {

@@ -4,9 +4,10 @@
 use super::consensus::{Leader, Raft};
 use super::context::NodeContext;
 use super::events::EventBuilder;
+use super::preference::Preference;
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver as _;
-use rustchat_chat::ids::RaftId;
+use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_store::disk::DiskSpace;
 use rustchat_wire::code::EventKind;
 use std::cmp::Reverse;
@@ -20,8 +21,8 @@ const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Deadline for one follower to get the end of the log and to be elected. After it the next one is
 /// tried.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
-/// How often a leader checks its free disk space.
-const DISK_POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How often a leader checks its free disk space, and the preferred servers.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Delay before a leader retries a failed leadership transfer.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -29,11 +30,12 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 /// if this node does not lead.
 pub(super) async fn transfer_leadership(ctx: &NodeContext) {
     let Some(raft) = ctx.consensus.raft() else { return };
-    let until = Instant::now() + TRANSFER_TIMEOUT;
+    let slack = ctx.consensus.slack();
+    let until = Instant::now() + TRANSFER_TIMEOUT + slack;
     let mut asked = BTreeSet::new();
     while let Some(to) = next_leader(ctx, raft, &asked) {
         asked.insert(to);
-        let turn = until.min(Instant::now() + ATTEMPT_TIMEOUT);
+        let turn = until.min(Instant::now() + ATTEMPT_TIMEOUT + slack);
         if transfer_until(ctx, raft, to, turn).await || turn == until {
             return;
         }
@@ -44,7 +46,7 @@ pub(super) async fn transfer_leadership(ctx: &NodeContext) {
 /// space.
 pub(super) async fn transfer_when_full(ctx: Arc<NodeContext>) {
     loop {
-        tokio::time::sleep(DISK_POLL_INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         if ctx.conditions.own_disk_space() == DiskSpace::Enough
             || ctx.consensus.leader() != Leader::ThisNode
         {
@@ -62,9 +64,53 @@ pub(super) async fn transfer_when_full(ctx: Arc<NodeContext>) {
     }
 }
 
+/// Moves leadership to a preferred server, unless this is one.
+pub(super) async fn transfer_to_preferred(ctx: Arc<NodeContext>) {
+    if ctx.config().preferred_leader {
+        return;
+    }
+    let consensus = &ctx.consensus;
+    let Some(raft) = consensus.wait_for_raft().await else { return };
+    let mut preference = Preference::default();
+    let mut successor = None;
+    loop {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let leader = match consensus.leader() {
+            Leader::ThisNode => ctx.config().node_id,
+            Leader::Other(node_id) => node_id,
+            Leader::NotReady | Leader::None => continue,
+        };
+        if let Some(successor) = successor.take()
+            && successor != leader
+        {
+            preference.on_setback(successor, Instant::now());
+        }
+        let live = consensus.live();
+        let node_ids = live.iter().map(|id| id.node_id());
+        let fit = node_ids.filter(|node_id| ctx.conditions.should_lead(*node_id)).collect();
+        let proven = preference.on_view(leader, &fit, Instant::now());
+        let others = live.into_iter().filter(|id| !proven.contains(&id.node_id())).collect();
+        if let Some(to) = next_leader(&ctx, raft, &others)
+            && is_calm(&ctx)
+        {
+            tracing::info!(to = to.node_id().0, "transferring leadership to a preferred server");
+            successor = Some(to.node_id());
+            transfer_to(&ctx, raft, to).await;
+        }
+    }
+}
+
+/// Whether a transfer interrupts no change of the membership and no catching up. This leader may be
+/// the only server that can send the snapshot for that.
+fn is_calm(ctx: &NodeContext) -> bool {
+    let catches_up = |id: NodeId| ctx.conditions.lags(id) && !ctx.conditions.waits_for_space(id);
+    ctx.consensus.membership_is_committed()
+        && !ctx.consensus.live().into_iter().map(RaftId::node_id).any(catches_up)
+}
+
 /// Transfers leadership to one voter; false if it has not taken over in time.
 pub(super) async fn transfer_to(ctx: &NodeContext, raft: &Raft, to: RaftId) -> bool {
-    transfer_until(ctx, raft, to, Instant::now() + TRANSFER_TIMEOUT).await
+    transfer_until(ctx, raft, to, Instant::now() + TRANSFER_TIMEOUT + ctx.consensus.slack()).await
 }
 
 async fn transfer_until(ctx: &NodeContext, raft: &Raft, to: RaftId, until: Instant) -> bool {
@@ -80,8 +126,8 @@ async fn transfer_until(ctx: &NodeContext, raft: &Raft, to: RaftId, until: Insta
     timeout_at(until, no_longer_leads(raft)).await.is_ok()
 }
 
-/// The connected voter outside `asked` that should lead next: by free disk space, then by how much
-/// of the log it has. `None` if this node does not lead.
+/// The connected voter outside `asked` that should lead next: by free disk space, then by
+/// preference, then by how much of the log it has. `None` if this node does not lead.
 pub(super) fn next_leader(
     ctx: &NodeContext,
     raft: &Raft,
@@ -100,7 +146,7 @@ pub(super) fn next_leader(
         .filter(|(id, _)| live.contains(id) && voters.contains(id))
         .max_by_key(|(id, at)| {
             let disk_space = ctx.conditions.disk_space_of(id.node_id());
-            (Reverse(disk_space), at.map(|at| at.index))
+            (Reverse(disk_space), ctx.conditions.should_lead(id.node_id()), at.map(|at| at.index))
         })
         .map(|(id, _)| *id)
 }

@@ -50,6 +50,7 @@ mod orders;
 mod peer_checks;
 mod peers;
 mod pipeline;
+mod preference;
 mod presence;
 mod proposals;
 mod quorum_read;

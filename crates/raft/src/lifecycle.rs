@@ -4,7 +4,7 @@
 use super::config::{Founders, RaftConfig};
 use super::consensus::{Consensus, Raft};
 use super::context::NodeContext;
-use super::election::HEARTBEAT_MS;
+use super::election::OPENRAFT_LEASE_MS;
 use super::errors::{StartError, StopReason};
 use super::log_storage::{LogStorage, append_durably};
 use super::network::Network;
@@ -36,10 +36,13 @@ const ADMIT_TIME: Duration = Duration::from_secs(6);
 fn settings(name: &str) -> Config {
     Config {
         cluster_name: name.to_owned(),
-        heartbeat_interval: HEARTBEAT_MS,
+        // openraft takes these times as the deadlines of heartbeats and votes, too, so they must
+        // suit the longest line. `campaign` has the timers.
+        enable_heartbeat: false,
+        heartbeat_interval: 1900,
         heartbeat_min_interval: Some(0),
-        election_timeout_min: 750,
-        election_timeout_max: 1500,
+        election_timeout_min: 2000,
+        election_timeout_max: OPENRAFT_LEASE_MS,
         enable_pre_vote: Some(true),
         // `election` enables elections when a majority is connected.
         enable_elect: false,

@@ -1,6 +1,7 @@
 //! Sends openraft's requests to the other servers over the mesh.
 
 use super::context::NodeContext;
+use super::election::HEARTBEAT_MS;
 use super::events::{EventBuilder, refusal_cause, refusal_text};
 use super::flow::OpenCall;
 use super::peers::{CallError, Mesh, slowest_transit};
@@ -36,6 +37,9 @@ use tokio::time::Instant;
 /// Deadline for a message with entries. It is long because the follower's disk may stall; a dead
 /// connection is noticed much earlier.
 const APPEND_TIME: Duration = Duration::from_secs(5);
+
+/// Deadline for a vote, besides the line's slack.
+const VOTE_TIME: Duration = Duration::from_millis(750);
 
 /// Creates a [`Peer`] for every member.
 #[derive(Clone)]
@@ -82,6 +86,11 @@ impl Peer {
         self.ctx.consensus.mesh_to(self.target)
     }
 
+    /// The deadline for a request that gets the time `near` on a line without delay.
+    fn deadline(&self, near: Duration, option: &RPCOption) -> Duration {
+        (near + self.ctx.consensus.slack_of(self.node_id)).min(option.hard_ttl())
+    }
+
     fn call(
         &self,
         kind: MessageKind,
@@ -113,7 +122,8 @@ impl Peer {
             MessageKind::Heartbeat if is_silent => {
                 return OpenCall::ended(Err(unreachable("no majority answers")));
             }
-            MessageKind::Heartbeat => option.hard_ttl(),
+            // The next heartbeat waits for this one.
+            MessageKind::Heartbeat => self.deadline(Duration::from_millis(HEARTBEAT_MS), option),
             _ if self.mesh().is_some_and(|mesh| mesh.is_slow(self.node_id)) => {
                 APPEND_TIME + slowest_transit(payload.len())
             }
@@ -160,8 +170,9 @@ impl Peer {
             self.ctx.consensus.elections.record_vote(self.ctx.consensus.raft_id());
         }
         events.record(EventBuilder::new(term, asked).peer(self.node_id));
+        let deadline = self.deadline(VOTE_TIME, option);
         let begin = Instant::now();
-        let answer = self.call(kind, RPCTypes::Vote, ask.encode(), option.hard_ttl()).answer.await;
+        let answer = self.call(kind, RPCTypes::Vote, ask.encode(), deadline).answer.await;
         let answer = answer.and_then(|bytes| VoteAnswer::decode(bytes).map_err(malformed));
         let event =
             EventBuilder::new(term, answered).peer(self.node_id).took(Some(begin.elapsed()));
@@ -178,7 +189,8 @@ impl Peer {
         }
         let answer = answer?;
         let last = answer.last.map(type_config::log_id);
-        Ok(VoteResponse::new(type_config::vote(answer.vote), last, answer.granted))
+        let granted = answer.granted && !(pre && self.ctx.consensus.withdraws());
+        Ok(VoteResponse::new(type_config::vote(answer.vote), last, granted))
     }
 }
 

@@ -166,6 +166,7 @@ impl Node {
             Arc::clone(log_size),
         ));
         inner.spawn(leader_transfer::transfer_when_full(Arc::clone(&inner.ctx)));
+        inner.spawn(leader_transfer::transfer_to_preferred(Arc::clone(&inner.ctx)));
         inner.spawn(lifecycle::watch_raft(Arc::clone(consensus), stop.clone()));
         inner.spawn(lifecycle::watch_store(Arc::clone(store), stop.clone()));
         let parts = NodeParts {
@@ -484,6 +485,8 @@ impl NodeInner {
         }
         self.spawn(handshake::review(Arc::clone(ctx)));
         self.spawn(campaign::run(Arc::clone(consensus), Arc::clone(events)));
+        self.spawn(campaign::send_heartbeats(Arc::clone(consensus)));
+        self.spawn(campaign::watch_leader(Arc::clone(consensus)));
         self.spawn(founding.run(
             Arc::clone(consensus),
             Arc::clone(store),

@@ -176,7 +176,7 @@ pub(super) async fn execute(ctx: &NodeContext, ordered: Ordered) -> OrderAnswer 
 
 /// The leader, after waiting briefly for a new one to apply its first entry.
 async fn settled_leader(ctx: &NodeContext) -> Leader {
-    let until = Instant::now() + NEW_LEADER_WAIT;
+    let until = Instant::now() + NEW_LEADER_WAIT + ctx.consensus.slack();
     loop {
         match ctx.consensus.leader() {
             Leader::NotReady if Instant::now() < until => tokio::time::sleep(POLL_INTERVAL).await,
@@ -187,9 +187,20 @@ async fn settled_leader(ctx: &NodeContext) -> Leader {
 
 async fn transfer(ctx: &NodeContext, raft: &Raft, to: Option<RaftId>) -> OrderAnswer {
     match transferred(ctx, raft, to).await {
+        Ok((node_id, term)) if prefers_another(ctx, node_id) => OrderAnswer::Done(format!(
+            "server {node_id} leads in term {term}, but will hand over to a server with \
+             preferred_leader; drain that one to prevent it"
+        )),
         Ok((node_id, term)) => OrderAnswer::Done(format!("server {node_id} leads in term {term}")),
         Err(answer) => answer,
     }
+}
+
+/// Whether there are preferred leaders, and this other server is not among them.
+fn prefers_another(ctx: &NodeContext, leader: NodeId) -> bool {
+    let is_preferred = |node_id| ctx.conditions.position_of(node_id).is_some_and(|it| it.preferred);
+    let mut live = ctx.consensus.live().into_iter().map(RaftId::node_id);
+    !is_preferred(leader) && (ctx.config().preferred_leader || live.any(is_preferred))
 }
 
 /// Transfers leadership. Succeeds only when the other server leads in a newer term, and returns its

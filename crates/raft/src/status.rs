@@ -3,7 +3,6 @@
 
 use super::consensus::Raft;
 use super::context::NodeContext;
-use super::election::LEASE;
 use super::events::EventBuilder;
 use super::leadership::{LeaderFacts, LeaderHistory};
 use super::node_status::NodeStatus;
@@ -50,6 +49,7 @@ pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>
         record_acknowledged(&ctx);
         let has_leader = now.leader.is_some();
         ctx.conditions.set_has_leader(has_leader);
+        ctx.conditions.set_reaches_majority(2 * now.live > now.voters);
         status.send_if_modified(|old| {
             let is_new = now.snapshot != old.snapshot;
             now.snapshot_at_ms = if is_new { Some(now_ms()) } else { old.snapshot_at_ms };
@@ -207,7 +207,7 @@ fn running(ctx: &NodeContext, metrics: &RaftMetrics<TypeConfig>, status: &mut No
             metrics.last_quorum_acked.map(|at| at.elapsed())
         };
         status.quorum_ack_age_ms = age.map(millis);
-        status.leads_with_quorum = age.is_some_and(|age| age < LEASE);
+        status.leads_with_quorum = age.is_some_and(|age| ctx.consensus.has_quorum(age));
         // A leader without a majority does not count.
         status.leader = status.leads_with_quorum.then_some(ctx.config().node_id);
     } else {

@@ -72,6 +72,8 @@ pub struct ServerConfig {
     pub rejoin: bool,
     /// Log bytes since the last snapshot that trigger the next one.
     pub snapshot_log_bytes: u64,
+    /// The leadership returns to this server.
+    pub preferred_leader: bool,
     /// Size of one log file of the embedded store, in bytes.
     pub log_file_bytes: usize,
     /// Bytes of files that this server accepts in a second.

@@ -430,6 +430,7 @@ impl Supervisor {
             rejoin: rejoin && self.fresh,
             doubted: rejoin && !self.fresh,
             snapshot_log_bytes: config.snapshot_log_bytes,
+            preferred_leader: config.preferred_leader,
             draining: self.draining,
             resumes: self.responder.is_some(),
             dir: config.local_dir().map(Path::to_path_buf),

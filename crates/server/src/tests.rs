@@ -72,6 +72,7 @@ fn config(own: u8, node_id: u8, n: u8, store: Arc<dyn Store>) -> ServerConfig {
         store: StoreSpec::Open(store),
         rejoin: false,
         snapshot_log_bytes: limits::SNAPSHOT_LOG_BYTES,
+        preferred_leader: false,
         file_rate: limits::FILE_RATE,
         log_file_bytes: limits::LOG_FILE_BYTES,
         shards: tokio::sync::watch::channel(Default::default()).1,

@@ -317,6 +317,7 @@ impl Cluster {
             store: StoreSpec::Open(Arc::clone(disk) as _),
             rejoin: is_founded && disk.bounds().last.is_none(),
             snapshot_log_bytes: self.snapshot_log_bytes,
+            preferred_leader: false,
             file_rate: self.file_rate,
             log_file_bytes: 0,
             shards: server.settings.subscribe(),

@@ -120,6 +120,8 @@ impl Effective {
         row("links", list(&settings.links.value), &settings.links.origin);
         let trust_new = &settings.trust_new_links;
         row("trust_new_links", trust_new.value.to_string(), &trust_new.origin);
+        let preferred = &settings.preferred_leader;
+        row("preferred_leader", preferred.value.to_string(), &preferred.origin);
         let grace = &settings.shutdown_grace;
         row("shutdown_grace", units::show_duration(grace.value), &grace.origin);
         let bytes = &settings.snapshot_log_bytes;

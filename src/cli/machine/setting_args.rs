@@ -85,6 +85,9 @@ pub struct SettingArgs {
     /// Trust other clusters at first contact; only for networks without strangers
     #[arg(long)]
     pub trust_new_links: bool,
+    /// Let this server lead whenever it is healthy
+    #[arg(long)]
+    pub preferred_leader: bool,
     /// Time limit for an orderly shutdown [default: 30s]
     #[arg(long, value_name = "TIME", value_parser = checked("shutdown_grace"))]
     pub shutdown_grace: Option<String>,
@@ -133,6 +136,7 @@ impl SettingArgs {
     pub fn sources(&self) -> Sources {
         let plain = self.insecure_plain.then(|| "true".to_owned());
         let trust_new = self.trust_new_links.then(|| "true".to_owned());
+        let preferred = self.preferred_leader.then(|| "true".to_owned());
         let all = [
             ("node", &self.node),
             ("nodes", &self.nodes),
@@ -153,6 +157,7 @@ impl SettingArgs {
             ("audit_days", &self.audit_days),
             ("links", &self.links),
             ("trust_new_links", &trust_new),
+            ("preferred_leader", &preferred),
             ("shutdown_grace", &self.shutdown_grace),
             ("snapshot_log_bytes", &self.snapshot_log_bytes),
             ("capacity", &self.capacity),
@@ -186,7 +191,7 @@ impl SettingArgs {
         let config = self.config.as_deref().filter(|file| *file != Path::new(DEFAULT_FILE));
         let config = config.map(|file| format!("--config {}", shell::path(file)));
         let flags = self.sources().flags.into_iter().map(|(key, value)| match key {
-            "insecure_plain" | "trust_new_links" => flag(key),
+            "insecure_plain" | "trust_new_links" | "preferred_leader" => flag(key),
             _ => format!("{} {}", flag(key), shell::word(&hidden_in(&value))),
         });
         config.into_iter().chain(flags).collect::<Vec<_>>().join(" ")

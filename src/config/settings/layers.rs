@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use toml::de::DeValue;
 
 /// All keys and their types. A dot separates the table from its key.
-const TABLE: [(&str, Kind); 30] = [
+const TABLE: [(&str, Kind); 31] = [
     ("node", Kind::Number),
     ("nodes", Kind::Text),
     ("data", Kind::Text),
@@ -31,6 +31,7 @@ const TABLE: [(&str, Kind); 30] = [
     ("audit_days", Kind::Number),
     ("links", Kind::List),
     ("trust_new_links", Kind::Switch),
+    ("preferred_leader", Kind::Switch),
     ("shutdown_grace", Kind::Amount),
     ("snapshot_log_bytes", Kind::Amount),
     ("capacity", Kind::Number),

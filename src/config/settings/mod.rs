@@ -95,6 +95,8 @@ pub struct Settings {
     pub links: Given<Vec<String>>,
     /// Trust other clusters at first contact.
     pub trust_new_links: Given<bool>,
+    /// The leadership returns to this server.
+    pub preferred_leader: Given<bool>,
     /// Time limit for an orderly shutdown.
     pub shutdown_grace: Given<Duration>,
     /// Size of the log since the last snapshot at which the next one is taken.
@@ -170,6 +172,9 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
         links: layers.take("links", links).unwrap_or_else(|| Given::default_of(Vec::new())),
         trust_new_links: layers
             .take("trust_new_links", switch)
+            .unwrap_or_else(|| Given::default_of(false)),
+        preferred_leader: layers
+            .take("preferred_leader", switch)
             .unwrap_or_else(|| Given::default_of(false)),
         shutdown_grace: layers
             .take("shutdown_grace", units::duration)

@@ -22,7 +22,7 @@ fn complaints(sources: &Sources) -> Vec<String> {
 }
 
 /// For every key, different valid values in the file, the environment and a flag.
-const VALUES: [(&str, [&str; 3]); 30] = [
+const VALUES: [(&str, [&str; 3]); 31] = [
     ("node", ["1", "2", "3"]),
     ("nodes", ["\"/a\"", "/b", "/c"]),
     ("data", ["\"/a\"", "/b", "/c"]),
@@ -42,6 +42,7 @@ const VALUES: [(&str, [&str; 3]); 30] = [
     ("audit_days", ["1", "2", "3"]),
     ("links", ["[\"a:1\", \"b.c:2\"]", "b:2", "c:3,d:4"]),
     ("trust_new_links", ["true", "false", "true"]),
+    ("preferred_leader", ["true", "false", "true"]),
     ("shutdown_grace", ["\"1s\"", "2m", "3h"]),
     ("snapshot_log_bytes", ["\"1MiB\"", "2KiB", "3"]),
     ("capacity", ["4", "0", "1000"]),
@@ -86,6 +87,7 @@ fn value(settings: &Settings, key: &str) -> (String, Origin) {
         "audit_days" => of(&settings.audit_days, |days| days.to_string()),
         "links" => of(&settings.links, joined),
         "trust_new_links" => of(&settings.trust_new_links, |on| on.to_string()),
+        "preferred_leader" => of(&settings.preferred_leader, |on| on.to_string()),
         "shutdown_grace" => of(&settings.shutdown_grace, units::show_duration),
         "snapshot_log_bytes" => of(&settings.snapshot_log_bytes, units::show_size),
         "capacity" => of(&settings.capacity, |n| n.to_string()),

@@ -55,6 +55,7 @@ fn config(store: Arc<Memory>, data: &Path) -> ServerConfig {
         store: StoreSpec::Open(store),
         rejoin: false,
         snapshot_log_bytes: limits::SNAPSHOT_LOG_BYTES,
+        preferred_leader: false,
         file_rate: limits::FILE_RATE,
         log_file_bytes: limits::LOG_FILE_BYTES,
         shards: watch::channel(Default::default()).1,

@@ -4,9 +4,10 @@
 use super::handshake::{self, Halves, HelloError};
 use super::slot::PeerSlot;
 use super::{HelloStage, MeshContext, listener, socket};
+use futures::stream::{FuturesUnordered, StreamExt as _};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
-    PEER_ANNOUNCE_INTERVAL, PEER_BACKOFF_MAX, PEER_BACKOFF_MIN, PEER_CONNECT, PEER_HELLO,
+    PEER_ANNOUNCE_INTERVAL, PEER_BACKOFF_MAX, PEER_BACKOFF_MIN, PEER_HELLO, PEER_REDIAL,
 };
 use rustchat_net::socket::{TcpStream, connect};
 use rustchat_net::tls::Stream;
@@ -14,34 +15,50 @@ use rustchat_wire::peer::PeerHello;
 use std::io::{Error, ErrorKind};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+
+/// Attempts at one server that run at once: as many as begin before the first one times out.
+const MAX_ATTEMPTS: usize = PEER_HELLO.as_millis().div_ceil(PEER_REDIAL.as_millis()) as usize;
 
 /// Maintains the connection to a server with a higher node ID, forever.
 pub(super) async fn run(context: MeshContext, slot: Arc<PeerSlot>) {
-    let node_id = slot.node_id;
-    let mut attempt: usize = 0;
     loop {
-        match open_connection(&context, &slot, attempt).await {
-            Ok((ends, theirs)) => {
-                let number = context.shared.number();
-                listener::serve(&context, theirs, number, ends).await;
-                attempt = 0;
-            }
-            Err(error) => {
-                tracing::debug!(
-                    seat = node_id.0,
-                    %error,
-                    attempt,
-                    "no connection to server {node_id}"
-                );
-                context.record_refusal(error.about(node_id));
+        let (ends, theirs) = dial(&context, &slot).await;
+        listener::serve(&context, theirs, context.shared.number(), ends).await;
+        sleep(PEER_BACKOFF_MIN).await;
+    }
+}
+
+/// Tries until a handshake succeeds. Attempts overlap: a far server needs seconds for one, and yet
+/// a path that works again must be used soon.
+async fn dial(context: &MeshContext, slot: &PeerSlot) -> (Halves, PeerHello) {
+    let node_id = slot.node_id;
+    let mut running = FuturesUnordered::new();
+    let mut attempt: usize = 0;
+    let mut next = Instant::now();
+    loop {
+        tokio::select! {
+            () = sleep_until(next), if running.len() < MAX_ATTEMPTS => {
+                running.push(open_connection(context, slot, attempt));
                 attempt = attempt.saturating_add(1);
+                next = Instant::now() + PEER_REDIAL;
             }
-        }
-        let wait = back_off(attempt, rand::random());
-        // The new address is tried at once, and first.
-        if timeout(wait, slot.moved.notified()).await.is_ok() {
-            attempt = 0;
+            // The new address is tried at once, and first.
+            () = slot.moved.notified() => {
+                attempt = 0;
+                next = Instant::now();
+            }
+            Some(opened) = running.next() => match opened {
+                Ok(connection) => return connection,
+                Err(error) => {
+                    let seat = node_id.0;
+                    tracing::debug!(seat, %error, attempt, "no connection to server {node_id}");
+                    context.record_refusal(error.about(node_id));
+                    if running.is_empty() {
+                        next = Instant::now() + back_off(attempt, rand::random());
+                    }
+                }
+            },
         }
     }
 }
@@ -53,7 +70,7 @@ pub(super) async fn invite(context: MeshContext, slot: Arc<PeerSlot>) {
     let node_id = slot.node_id;
     let mut attempt: usize = 0;
     loop {
-        tokio::time::sleep(PEER_ANNOUNCE_INTERVAL).await;
+        sleep(PEER_ANNOUNCE_INTERVAL).await;
         if slot.current().is_none()
             && let Err(error) = open_connection(&context, &slot, attempt).await
         {
@@ -63,8 +80,7 @@ pub(super) async fn invite(context: MeshContext, slot: Arc<PeerSlot>) {
     }
 }
 
-/// Connects and does the handshake. If there are several addresses, each attempt tries another one,
-/// because an attempt must be short.
+/// Connects and does the handshake. If there are several addresses, each attempt tries another one.
 async fn open_connection(
     context: &MeshContext,
     slot: &PeerSlot,
@@ -75,9 +91,12 @@ async fn open_connection(
     let address = address.ok_or_else(|| {
         Error::new(ErrorKind::NotFound, "no address is known for its host name yet")
     })?;
-    let stream = timeout(PEER_CONNECT, connect(None, address)).await.map_err(timed_out)??;
-    socket::prepare(&stream)?;
-    timeout(PEER_HELLO, authenticate(context, slot.node_id, stream)).await.map_err(timed_out)?
+    let open = async {
+        let stream = connect(None, address).await?;
+        socket::prepare(&stream)?;
+        authenticate(context, slot.node_id, stream).await
+    };
+    timeout(PEER_HELLO, open).await.map_err(timed_out)?
 }
 
 /// Authenticates both sides and exchanges hellos.
@@ -128,6 +147,6 @@ mod tests {
         assert_eq!(back_off(0, 0.999), PEER_BACKOFF_MIN);
         assert!(back_off(5, 0.999) > back_off(1, 0.999));
         // A network path that recovers is used again within 1 s, at any point of the backoff.
-        assert!(PEER_BACKOFF_MAX + PEER_CONNECT.max(PEER_HELLO) < Duration::from_secs(1));
+        assert!(PEER_BACKOFF_MAX + PEER_REDIAL < Duration::from_secs(1));
     }
 }

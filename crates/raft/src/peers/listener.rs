@@ -6,7 +6,7 @@ use super::handshake::{self, Halves, HelloError};
 use super::{HelloStage, MeshContext, probe, socket};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
-    PEER_BACKOFF_MIN, PEER_SILENCE, UNKNOWN_PEERS, UNKNOWN_PEERS_PER_ADDRESS,
+    PEER_BACKOFF_MIN, PEER_HELLO, UNKNOWN_PEERS, UNKNOWN_PEERS_PER_ADDRESS,
 };
 use rustchat_net::socket::{TcpListener, TcpStream};
 use rustchat_net::tls::Stream;
@@ -61,7 +61,7 @@ async fn accept(
     permits: [OwnedSemaphorePermit; 2],
 ) -> Result<(), HelloError> {
     socket::prepare(&stream)?;
-    let authenticated = tokio::time::timeout(PEER_SILENCE, authenticate(context, stream, from));
+    let authenticated = tokio::time::timeout(PEER_HELLO, authenticate(context, stream, from));
     let (ends, theirs) =
         authenticated.await.map_err(|_| std::io::Error::from(std::io::ErrorKind::TimedOut))??;
     drop(permits);
@@ -125,7 +125,7 @@ pub(super) async fn serve(context: &MeshContext, theirs: PeerHello, number: u64,
     drop(guard);
     tracing::info!(seat = node_id.0, %ended, "no longer connected to server {node_id}");
     if !matches!(ended, ConnectionEnd::Here | ConnectionEnd::Silent) {
-        context.spawn(probe::run(context.clone(), slot));
+        context.spawn(probe::run(context.clone(), slot, connection.health().slack));
     }
 }
 

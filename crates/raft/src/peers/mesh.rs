@@ -4,7 +4,7 @@ use super::connection::Connection;
 use super::handler::{Accept, CallError, Handler, MakeHello};
 use super::pulse::PeerHealth;
 use super::slot::PeerSlot;
-use super::{MeshContext, MeshState, PeerRefusal, dial, listener, recheck};
+use super::{MeshContext, MeshState, PeerRefusal, dial, listener, probe, recheck};
 use crate::flow::OpenCall;
 use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};
@@ -44,6 +44,7 @@ pub(crate) struct MeshConfig {
 pub(crate) struct Mesh {
     pub(super) shared: Arc<MeshState>,
     nodes: Arc<watch::Sender<Vec<ServerAddress>>>,
+    resolver: Resolver,
 }
 
 impl Mesh {
@@ -88,7 +89,7 @@ impl Mesh {
         context.set_nodes(&nodes.borrow());
         context.spawn(follow_nodes(context.clone(), changes));
         shared.tasks.close();
-        Ok(Self { shared, nodes: Arc::new(nodes) })
+        Ok(Self { shared, nodes: Arc::new(nodes), resolver: context.resolver })
     }
 
     /// Replaces the list of the other servers. Soon there are connections with the new ones, and
@@ -195,9 +196,50 @@ impl Mesh {
         *self.shared.slot(node_id)?.port_closed_at.lock()
     }
 
+    /// Sends a ping to `node_id` ahead of its time.
+    pub(crate) fn ping(&self, node_id: NodeId) {
+        if let Some(connection) = self.shared.connection(node_id) {
+            connection.ping();
+        }
+    }
+
+    /// Waits until `node_id` is disconnected or silent for too long, and then notifies the receivers
+    /// of [`Mesh::peers`]. The caller must ping it often meanwhile.
+    pub(crate) async fn until_silent(&self, node_id: NodeId) {
+        if let Some(slot) = self.shared.slot(node_id) {
+            probe::until_silent(&slot, &self.resolver).await;
+            self.shared.peers.send_modify(|_| ());
+        }
+    }
+
+    /// When [`Mesh::until_silent`] last found `node_id` silent.
+    pub(crate) fn silent_at(&self, node_id: NodeId) -> Option<Instant> {
+        *self.shared.slot(node_id)?.silent_at.lock()
+    }
+
+    /// Ends the connections with the servers that were found silent, and still are.
+    pub(crate) fn disconnect_silent(&self) {
+        for slot in self.slots() {
+            let Some(silent_at) = *slot.silent_at.lock() else { continue };
+            let Some(connection) = slot.current().clone() else { continue };
+            if connection.health().heard < silent_at {
+                connection.close();
+            }
+        }
+    }
+
     /// The health of the connection with `node_id`; `None` if there is none.
     pub(crate) fn health(&self, node_id: NodeId) -> Option<PeerHealth> {
-        Some(self.shared.connection(node_id)?.health())
+        self.shared.slot(node_id)?.health()
+    }
+
+    /// The health of every connection.
+    pub(crate) fn healths(&self) -> Vec<PeerHealth> {
+        self.slots().iter().filter_map(|slot| slot.health()).collect()
+    }
+
+    fn slots(&self) -> Vec<Arc<PeerSlot>> {
+        self.shared.slots.read().values().cloned().collect()
     }
 
     /// The round trip to `node_id` without queues, once it is connected and has answered a ping.

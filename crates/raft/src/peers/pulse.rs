@@ -15,8 +15,9 @@ const PEAK_MEMORY: Duration = Duration::from_secs(20);
 const NEAR_SLACK: Duration = Duration::from_millis(500);
 /// Distance allows this many base round trips more, in which TCP resends a packet three times.
 const SLACK_ROUND_TRIPS: u32 = 10;
-/// A large fragment takes this long if the line narrows to 64 kbit/s. No line gets more slack.
 const MAX_SLACK: Duration = Duration::from_secs(4);
+/// With this much more silence, a large fragment still arrives if the line narrows to 64 kbit/s.
+const NARROWING: Duration = Duration::from_secs(3);
 /// Pings beyond this many without an answer are not timed.
 const TIMED_PINGS: usize = 128;
 
@@ -143,7 +144,7 @@ impl Pulse {
 
     /// When the connection counts as dead, unless a frame arrives before.
     pub(super) fn dead_at(&self) -> Instant {
-        let transit = if self.is_loaded { MAX_SLACK } else { Duration::ZERO };
+        let transit = if self.is_loaded { NARROWING } else { Duration::ZERO };
         self.heard + PEER_SILENCE + (2 * self.peak).min(MAX_SLACK) + transit
     }
 }
@@ -211,7 +212,7 @@ mod tests {
         pulse.on_load(start + MS);
         assert_eq!(pulse.dead_at(), start + PEER_SILENCE);
         pulse.on_frame(start + 2 * MS);
-        assert_eq!(pulse.dead_at(), pulse.heard + PEER_SILENCE + MAX_SLACK);
+        assert_eq!(pulse.dead_at(), pulse.heard + PEER_SILENCE + NARROWING);
         pulse.on_frame(start + 2 * PEER_SILENCE);
         assert_eq!(pulse.dead_at(), pulse.heard + PEER_SILENCE);
     }

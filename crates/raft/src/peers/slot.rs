@@ -1,6 +1,7 @@
 //! Another server, as the mesh knows it: its possible addresses, and the connection with it.
 
 use super::connection::{Connection, LaneOrder};
+use super::pulse::PeerHealth;
 use parking_lot::{Mutex, MutexGuard};
 use rustchat_chat::ids::NodeId;
 use rustchat_net::dns::Resolver;
@@ -19,6 +20,8 @@ pub(super) struct PeerSlot {
     current: Mutex<Option<Arc<Connection>>>,
     /// When its port was last found closed.
     pub port_closed_at: Mutex<Option<Instant>>,
+    /// When it was last found silent for too long.
+    pub silent_at: Mutex<Option<Instant>>,
     pub lane_order: LaneOrder,
     pub removed: CancellationToken,
 }
@@ -40,6 +43,7 @@ impl PeerSlot {
             moved: Notify::new(),
             current: Mutex::new(None),
             port_closed_at: Mutex::new(None),
+            silent_at: Mutex::new(None),
             lane_order,
             removed: CancellationToken::new(),
         }
@@ -55,6 +59,11 @@ impl PeerSlot {
 
     pub(super) fn current(&self) -> MutexGuard<'_, Option<Arc<Connection>>> {
         self.current.lock()
+    }
+
+    pub(super) fn health(&self) -> Option<PeerHealth> {
+        let connection = self.current().clone()?;
+        Some(connection.health())
     }
 
     pub(super) fn set_addresses(&self, listed: Vec<ServerAddress>) {

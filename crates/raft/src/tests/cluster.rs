@@ -171,6 +171,7 @@ impl Cluster {
             raft_id: store.identity().raft_id,
             rejoin,
             snapshot_log_bytes: self.snapshot_log_bytes,
+            preferred_leader: false,
             draining: false,
             dir: None,
             founders: Default::default(),

@@ -67,13 +67,12 @@ async fn a_leader_that_dies_is_followed_by_another_and_comes_back_as_a_follower(
     let first = cluster.leader().await;
     cluster.commit_text(first, "before").await;
     cluster.agree().await;
-    let term = cluster.status(first).term;
     cluster.kill(first).await;
     let second = cluster.leader().await;
     assert_ne!(first, second);
     for node_id in cluster.nodes.keys() {
-        let elections = &cluster.node(*node_id).inner.ctx.consensus.elections;
-        assert!(!elections.record_lease_dropped(term), "node {node_id} has waited for the lease");
+        let mesh = cluster.node(*node_id).inner.ctx.consensus.mesh().unwrap();
+        assert!(mesh.port_closed_at(first).is_some(), "node {node_id} has waited for the lease");
     }
     cluster.commit_text(second, "between").await;
     cluster.start(first).await;
@@ -128,6 +127,23 @@ async fn a_leader_that_leaves_hands_over_at_once() {
     assert!(!events.iter().any(is_pre_vote), "it waited for a lease: {events:#?}");
     assert_eq!(cluster.status(second).term, term + 1);
     cluster.commit_text(second, "after").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
+async fn a_preferred_server_gets_the_leadership_unless_it_is_drained() {
+    let mut cluster = Cluster::new(Backend::Memory, 5);
+    for node_id in (1..=3).map(NodeId) {
+        cluster.start(node_id).await;
+    }
+    cluster.leader().await;
+    for (node_id, draining) in [(NodeId(5), true), (NodeId(4), false)] {
+        let config = cluster.config(node_id, false);
+        cluster.start_as(RaftConfig { preferred_leader: true, draining, ..config }).await;
+    }
+    cluster.until(NodeId(4), "leadership", |s| s.leads_with_quorum).await;
+    assert_eq!(cluster.status(NodeId(5)).elections.won, 0);
+    cluster.commit_text(NodeId(1), "after").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

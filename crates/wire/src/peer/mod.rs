@@ -461,6 +461,7 @@ mod tests {
                         bytes_ahead: u64::MAX,
                         standing: Standing::CatchingUp,
                         serves: true,
+                        preferred: true,
                     }),
                 }),
             };

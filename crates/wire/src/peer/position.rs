@@ -12,6 +12,8 @@ pub struct PeerPosition {
     pub standing: Standing,
     /// It is up to date, has a leader and is not drained, so it can take over clients.
     pub serves: bool,
+    /// It has the setting `preferred_leader`, and is connected with a majority.
+    pub preferred: bool,
 }
 
 /// Whether a server keeps up with the log. The numbers are part of the protocol.
@@ -25,7 +27,9 @@ pub enum Standing {
     Behind = 2,
 }
 
-conversion!(struct PeerPosition = pb::PeerPosition { applied: _, bytes_ahead, standing: _, serves });
+conversion!(struct PeerPosition = pb::PeerPosition {
+    applied: _, bytes_ahead, standing: _, serves, preferred,
+});
 
 impl Convert<u32> for Standing {
     fn to_pb(&self) -> u32 {

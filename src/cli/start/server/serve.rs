@@ -357,6 +357,7 @@ fn server_config(
         },
         rejoin: args.rejoin,
         snapshot_log_bytes: running.settings.snapshot_log_bytes.value,
+        preferred_leader: running.settings.preferred_leader.value,
         file_rate: running.settings.file_rate.value,
         log_file_bytes: args.log_file_bytes.unwrap_or(limits::LOG_FILE_BYTES),
         shards,
