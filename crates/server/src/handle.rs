@@ -92,9 +92,8 @@ impl ServerHandle {
 
 /// Whether another server is at another site.
 pub(crate) fn is_far_apart(node: &Node) -> bool {
-    let peers = &node.status().borrow().peers.clone();
-    let mut distances = peers.iter().filter_map(|peer| peer.round_trip_us);
-    distances.any(|distance| u128::from(distance) > limits::NEAR_MARGIN.as_micros())
+    let peers: Vec<NodeId> = node.status().borrow().peers.iter().map(|peer| peer.node_id).collect();
+    peers.into_iter().any(|peer| node.round_trip(peer) > Some(limits::NEAR_MARGIN))
 }
 
 /// The members' addresses. The address that a connected server reports overrides the one in the

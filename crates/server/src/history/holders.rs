@@ -6,6 +6,7 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use parking_lot::Mutex;
 use rustchat_chat::ids::{NodeId, RaftId};
+use rustchat_chat::limits;
 use rustchat_chat::shards::{ShardMap, Slot};
 use rustchat_raft::{Node, Topic};
 use rustchat_wire::peer::history::{HistoryAnswer, HistoryRequest};
@@ -14,7 +15,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// A read is hedged to the next server after this multiple of the usual latency, within these
-/// bounds. A fixed delay would multiply the reads of a cluster that is merely busy.
+/// bounds, plus the round trip. A fixed delay would multiply the reads of a merely busy cluster.
 const HEDGE_FACTOR: u32 = 3;
 const HEDGE_MIN: Duration = Duration::from_millis(3);
 const HEDGE_MAX: Duration = Duration::from_millis(200);
@@ -74,16 +75,26 @@ impl Timings {
 
     /// Orders the connected servers that keep a slot. Those that copy it come last: they may have
     /// the messages already, or hold it by now.
-    fn order(&self, map: &ShardMap, slot: Slot, mut up: Vec<RaftId>, now: Instant) -> Vec<NodeId> {
+    fn order(
+        &self,
+        map: &ShardMap,
+        slot: Slot,
+        mut up: Vec<RaftId>,
+        distance: impl Fn(NodeId) -> Duration,
+        now: Instant,
+    ) -> Vec<NodeId> {
         up.retain(|raft_id| map.stored_by(*raft_id).contains(slot));
-        // Spreads the slots over their holders. A slot always starts at the same holder, whose
-        // cache is warm.
+        // Spreads the slots over their nearest holders. A slot always starts at the same holder,
+        // whose cache is warm.
         let first = usize::from(slot) % up.len().max(1);
         up.rotate_left(first);
-        up.sort_by_key(|raft_id| {
+        let nearest =
+            up.iter().map(|raft_id| distance(raft_id.node_id())).min().unwrap_or_default();
+        up.sort_by_cached_key(|raft_id| {
+            let detour = distance(raft_id.node_id()).saturating_sub(nearest + limits::NEAR_MARGIN);
             let avoided =
                 self.avoided_until.get(&raft_id.node_id()).copied().filter(|until| now < *until);
-            (!map.held_by(*raft_id).contains(slot), avoided)
+            (!map.held_by(*raft_id).contains(slot), avoided, detour)
         });
         up.into_iter().map(RaftId::node_id).collect()
     }
@@ -97,7 +108,11 @@ impl HolderChooser {
     /// Node IDs of the servers to ask for a slot, the best first.
     pub(super) fn candidates(&self, map: &ShardMap, slot: Slot) -> Vec<NodeId> {
         let up = self.node.request_peers();
-        self.timings.lock().order(map, slot, up, Instant::now())
+        self.timings.lock().order(map, slot, up, |node_id| self.distance(node_id), Instant::now())
+    }
+
+    fn distance(&self, node_id: NodeId) -> Duration {
+        self.node.round_trip(node_id).unwrap_or_default()
     }
 
     /// The first answer for which `accept` returns a value. The next server is asked when one fails
@@ -114,16 +129,18 @@ impl HolderChooser {
         let mut calls = FuturesUnordered::new();
         let mut asked = 0;
         loop {
+            let distance = servers.get(asked).map_or(Duration::ZERO, |next| self.distance(*next));
             if let Some(node_id) = servers.get(asked) {
                 let call = self.ask(*node_id, urgency, payload.clone());
                 let begin = Instant::now();
-                calls.push(call.map(move |answer| (asked, begin.elapsed(), answer)));
+                let took = move || begin.elapsed().saturating_sub(distance);
+                calls.push(call.map(move |answer| (asked, took(), answer)));
                 asked += 1;
             }
             let (turn, took, answer) = tokio::select! {
                 biased;
                 done = calls.next() => done?,
-                () = tokio::time::sleep(delay), if asked < servers.len() => continue,
+                () = tokio::time::sleep(distance + delay), if asked < servers.len() => continue,
             };
             if let Some(accepted) = answer.and_then(accept) {
                 self.record_answer(servers.get(..turn).unwrap_or_default(), urgency, took);
@@ -174,7 +191,7 @@ mod tests {
     use rustchat_chat::shards::{Holder, Slots};
 
     #[test]
-    fn holders_take_turns_and_a_slow_one_is_asked_last_for_a_while() {
+    fn near_holders_take_turns_and_a_slow_one_is_asked_last_for_a_while() {
         let server = |raft_id, held| Holder {
             raft_id: RaftId(raft_id),
             held,
@@ -188,10 +205,14 @@ mod tests {
         let up = || [1, 2, 3, 1004].map(RaftId).to_vec();
         let mut timings = Timings::default();
         let now = Instant::now();
-        assert_eq!(timings.order(&map, 0, up(), now), [2, 3, 1].map(NodeId));
-        assert_eq!(timings.order(&map, 2, up(), now), [3, 2, 1].map(NodeId));
+        let one_site = |node_id: NodeId| Duration::from_millis(node_id.0.into());
+        let two_is_far =
+            |node_id| Duration::from_millis(if node_id == NodeId(2) { 200 } else { 80 });
+        assert_eq!(timings.order(&map, 0, up(), two_is_far, now), [3, 2, 1].map(NodeId));
+        assert_eq!(timings.order(&map, 0, up(), one_site, now), [2, 3, 1].map(NodeId));
+        assert_eq!(timings.order(&map, 2, up(), one_site, now), [3, 2, 1].map(NodeId));
         timings.avoided_until.insert(NodeId(2), now + AVOID_TIME);
-        assert_eq!(timings.order(&map, 0, up(), now), [3, 2, 1].map(NodeId));
-        assert_eq!(timings.order(&map, 0, up(), now + AVOID_TIME), [2, 3, 1].map(NodeId));
+        assert_eq!(timings.order(&map, 0, up(), one_site, now), [3, 2, 1].map(NodeId));
+        assert_eq!(timings.order(&map, 0, up(), one_site, now + AVOID_TIME), [2, 3, 1].map(NodeId));
     }
 }

@@ -22,6 +22,7 @@ pub(crate) use serving::serve;
 pub use values::extent_of;
 pub(crate) use visible::push_subjects;
 
+use super::handle::is_far_apart;
 use super::state_reader::StateReader;
 use futures::StreamExt;
 use holders::{HolderChooser, Urgency};
@@ -41,6 +42,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use values::{Value, Values};
 
+/// Independent reads that one page or search sends to other servers at a time.
+pub(crate) const PARALLEL_READS: usize = 16;
 /// How long a read waits until this server has applied what another one has.
 const CATCH_UP: Duration = Duration::from_secs(2);
 
@@ -112,6 +115,12 @@ impl History {
 
     pub(crate) fn is_sharded(&self) -> bool {
         self.state.read(|r| r.state.shards().is_sharded())
+    }
+
+    /// Whether this message may have to be read at another site.
+    pub(crate) fn is_far(&self, conversation: ConversationId, seq: Seq) -> bool {
+        !self.holding().held.contains(slot_of(conversation, seq))
+            && self.holders.as_ref().is_some_and(|holders| is_far_apart(&holders.node))
     }
 
     /// Whether the cluster has no other server.

@@ -3,8 +3,9 @@
 
 use super::locator::Locator;
 use super::values::Values;
-use super::{History, HistoryError, seq_in};
+use super::{History, HistoryError, PARALLEL_READS, seq_in};
 use crate::recent_sends::RecentSends;
+use futures::{StreamExt, stream};
 use rustchat_chat::ids::{ConversationId, MessageId, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::messages::visibility::{LONGEST_CHAIN, Subject, Subjects, Visibility};
@@ -68,9 +69,12 @@ impl History {
         let mut subjects =
             stored_subjects(&*self.store, Some(self), locator, conversation, ids).await?;
         if self.is_sharded() && !visibility.reaches(Subject::Unknown) {
-            for id in unknown(&subjects) {
-                let seq = self.seq_of(conversation, visibility.first_seq(), id).await?;
-                subjects.extend(seq.map(|seq| (id, Subject::At(seq))));
+            let find = |id| async move {
+                (id, self.seq_of(conversation, visibility.first_seq(), id).await)
+            };
+            let mut found = stream::iter(unknown(&subjects)).map(find).buffered(PARALLEL_READS);
+            while let Some((id, seq)) = found.next().await {
+                subjects.extend(seq?.map(|seq| (id, Subject::At(seq))));
             }
         }
         // Only some servers still know of a message that retention has removed.

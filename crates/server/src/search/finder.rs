@@ -6,6 +6,7 @@
 use super::{Reader, SearchOrder};
 use crate::history::HistoryError;
 use crate::state_reader::StateReader;
+use futures::future::try_join_all;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
@@ -13,7 +14,7 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::search::Pattern;
 use rustchat_chat::state::{Listed, State};
 use rustchat_os::background;
-use rustchat_store::StoreError;
+use rustchat_store::{Matches, StoreError};
 use rustchat_wire::history_filter::HistoryFilter;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +22,8 @@ use std::ops::Bound;
 
 /// Conversations listed in one read of the state, during which apply waits.
 const LISTED: usize = 1024;
+/// Parts at other sites that are searched at once. Each may return `SEARCH_STEP_BYTES`.
+const FAR_PARTS: usize = 8;
 
 /// A conversation with messages that have not been searched.
 #[derive(Clone, Copy, Debug)]
@@ -34,6 +37,15 @@ struct SearchCursor {
     is_ordered: bool,
     /// A part of it was searched.
     is_begun: bool,
+}
+
+/// The result of one step in one conversation.
+struct SearchedPart {
+    id: ConversationId,
+    cursor: SearchCursor,
+    /// Seq of the first message that the user may read.
+    first: Seq,
+    found: Matches,
 }
 
 /// The progress of a search.
@@ -104,37 +116,79 @@ impl Finder {
 
     /// Searches the next part. Returns false at the end.
     pub(crate) async fn step(&mut self, reader: &Reader) -> Result<bool, StoreError> {
+        self.step_with(reader, |id, seq| reader.is_far(id, seq)).await
+    }
+
+    /// Parts for which `is_far` holds cost a round trip, so several are searched at once.
+    pub(crate) async fn step_with(
+        &mut self,
+        reader: &Reader,
+        is_far: impl Fn(ConversationId, Seq) -> bool,
+    ) -> Result<bool, StoreError> {
+        let Some((at_ms, id, to)) = self.newest() else { return Ok(false) };
         if self.left == 0 {
             return Ok(false);
         }
-        let Some(((at_ms, id), mut cursor)) = self.cursors.pop_last() else { return Ok(false) };
+        let mut keys = vec![(at_ms, id)];
+        let mut least = 0;
+        if is_far(id, to) {
+            let next = self.cursors.iter().rev().take(LISTED);
+            let far = next.skip(1).filter(|((_, id), cursor)| is_far(*id, cursor.to));
+            keys.extend(far.map(|(key, _)| *key).take(FAR_PARTS - 1));
+            least = limits::SEARCH_SHORT_STEP;
+        }
+        let cursors: Vec<_> =
+            keys.iter().filter_map(|key| self.cursors.remove_entry(key)).collect();
+        let parts = cursors.into_iter().map(|((at_ms, id), cursor)| {
+            self.search_part(
+                reader,
+                id,
+                at_ms,
+                SearchCursor { step: cursor.step.max(least), ..cursor },
+            )
+        });
+        for part in try_join_all(parts).await?.into_iter().flatten() {
+            let SearchedPart { id, mut cursor, first, found } = part;
+            self.searched += SeqRange::new(found.from, cursor.to).count();
+            self.add(found.runs, first);
+            if found.from > first {
+                cursor.to = found.from - 1;
+                cursor.step = (cursor.step * 4).min(limits::SEARCH_STEP);
+                self.cursors.insert((found.at_ms, id), cursor);
+            }
+        }
+        Ok(true)
+    }
+
+    /// `None` if the conversation has nothing more to search.
+    async fn search_part(
+        &self,
+        reader: &Reader,
+        id: ConversationId,
+        at_ms: u64,
+        mut cursor: SearchCursor,
+    ) -> Result<Option<SearchedPart>, StoreError> {
         let user = self.order.user;
         // The user may have left the conversation since the last step.
         let Ok(first) = self.state.read(|r| readable_from(&r.state, user, id)) else {
-            return Ok(true);
+            return Ok(None);
         };
         if cursor.is_ordered && at_ms < self.order.after_ms {
-            return Ok(true);
+            return Ok(None);
         }
         if !std::mem::replace(&mut cursor.is_begun, true) {
             cursor.to = self.last_old_enough(reader, id, at_ms, cursor, first).await?;
         }
         if cursor.to < first {
-            return Ok(true);
+            return Ok(None);
         }
         let most = if background::is_scarce() { limits::SEARCH_SHORT_STEP } else { u64::MAX };
         let from = first.max((cursor.to + 1).saturating_sub(cursor.step.min(most)));
-        let found = reader.find(id, SeqRange::new(from, cursor.to), &self.filter).await?;
+        let mut found = reader.find(id, SeqRange::new(from, cursor.to), &self.filter).await?;
         // Only this clamp guarantees that the search makes progress.
-        let from = found.from.clamp(from, cursor.to);
-        self.searched += SeqRange::new(from, cursor.to).count();
-        self.add(found.runs, first);
-        if from > first {
-            cursor.to = from - 1;
-            cursor.step = (cursor.step * 4).min(limits::SEARCH_STEP);
-            self.cursors.insert((found.at_ms.min(at_ms), id), cursor);
-        }
-        Ok(true)
+        found.from = found.from.clamp(from, cursor.to);
+        found.at_ms = found.at_ms.min(at_ms);
+        Ok(Some(SearchedPart { id, cursor, first, found }))
     }
 
     /// Seq of the last message of a conversation that is old enough. In short conversations each

@@ -1,6 +1,7 @@
 //! Reads the history for a search.
 
-use crate::history::{History, HistoryError};
+use crate::history::{History, HistoryError, PARALLEL_READS};
+use futures::{StreamExt, stream};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::messages::{BodyKind, Run};
@@ -28,6 +29,11 @@ impl Reader {
         self.has_skipped.load(Ordering::Relaxed)
     }
 
+    /// See [`History::is_far`].
+    pub(super) fn is_far(&self, conversation: ConversationId, seq: Seq) -> bool {
+        self.history.is_far(conversation, seq)
+    }
+
     fn unless_skipped<T>(&self, read: Result<T, HistoryError>) -> Result<Option<T>, StoreError> {
         match read {
             Ok(read) => Ok(Some(read)),
@@ -48,7 +54,12 @@ impl Reader {
         filter: &HistoryFilter,
     ) -> Result<Matches, StoreError> {
         let seqs = self.history.searchable(conversation, seqs);
-        let found = background::step(self.find_texts(conversation, seqs, filter)).await;
+        // The holder charges the work to its own budget, and the way there is no work.
+        let found = if self.is_far(conversation, seqs.to) {
+            self.history.find(conversation, seqs, filter, limits::SEARCH_STEP_BYTES).await
+        } else {
+            background::step(self.find_texts(conversation, seqs, filter)).await
+        };
         let Some(found) = self.unless_skipped(found)? else {
             return Ok(Matches { runs: Vec::new(), from: seqs.from, at_ms: u64::MAX });
         };
@@ -69,12 +80,16 @@ impl Reader {
         }
         let mut messages = Vec::new();
         let mut space = String::new();
-        for run in found {
+        let message_of = |run: Run| async move {
             let edit = run.bodies.first().filter(|body| body.kind == BodyKind::Edit);
-            messages.extend(match edit.and_then(|edit| edit.refers_to) {
-                Some(id) => self.unless_skipped(self.text(run.conversation, id).await)?.flatten(),
-                None => Some(run),
-            });
+            match edit.and_then(|edit| edit.refers_to) {
+                Some(id) => self.text(run.conversation, id).await,
+                None => Ok(Some(run)),
+            }
+        };
+        let mut reads = stream::iter(found).map(message_of).buffered(PARALLEL_READS);
+        while let Some(read) = reads.next().await {
+            messages.extend(self.unless_skipped(read)?.flatten());
         }
         let messages = with_last_texts(store, messages, filter).await?.into_iter();
         Ok(messages.flat_map(|run| filter.matches(run, &mut space)).collect())

@@ -174,7 +174,9 @@ fn a_search_finds_what_reading_everything_finds() {
         finder.begin_with(rng.random_range(1..6));
         let reader = reader(&server);
         let mut results = Vec::new();
-        while RUNTIME.block_on(finder.step(&reader)).unwrap() {
+        let far_from = rng.random_range(0..12);
+        let is_far = |id: ConversationId, _| id.0 >= far_from;
+        while RUNTIME.block_on(finder.step_with(&reader, is_far)).unwrap() {
             let new = finder.take();
             assert!(new.iter().all(|run| may_read(&server, order.user, run)), "{order:?}");
             results.extend(new);
