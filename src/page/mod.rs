@@ -11,8 +11,8 @@ use rustchat_wire::javascript;
 
 const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/page_files.rs"));
 const SCHEMA: &str = include_str!(concat!(env!("OUT_DIR"), "/schema.js"));
-/// The directory of the modules and styles. The other files keep their paths, and have placeholders.
-const SOURCES: &str = "app/";
+/// The directory of the files whose paths get the hash. The others have placeholders.
+const VERSIONED: &str = "app/";
 /// The entries of the scripts, in the order in which `assets/web/app/parts.js` loads them.
 const SCRIPTS: [&str; 3] = ["main.js", "chat-part.js", "rare-part.js"];
 const STYLES: &str = "styles.css";
@@ -66,10 +66,12 @@ fn files(release: u64) -> Result<Vec<File>, SourceError> {
     let mut sources = Sources::from([("generated.js", generated.as_str())]);
     let mut files = Vec::new();
     for &(name, content) in FILES {
-        if let Some(name) = name.strip_prefix(SOURCES) {
+        let is_versioned = name.starts_with(VERSIONED);
+        let name = name.strip_prefix(VERSIONED).unwrap_or(name);
+        if is_versioned && (name.ends_with(".js") || name.ends_with(".css")) {
             sources.extend(str::from_utf8(content).map(|text| (name, text)));
         } else if content_type(name).is_some() {
-            files.push(File { name, content: content.to_vec(), is_versioned: false });
+            files.push(File { name, content: content.to_vec(), is_versioned });
         }
     }
     let scripts = SCRIPTS.into_iter().zip(bundle::scripts(&sources, &SCRIPTS)?);
