@@ -76,9 +76,10 @@ groups:
           summary: "{{ $labels.instance }}: a sync does not return"
           action: "its disk stalls: stop the server; the others continue"
 
+      # Servers are scraped at different times, between which a busy log goes on.
       - alert: RustchatLagging
         expr: >
-          max by (job) (rustchat_raft_commit_index)
+          max by (job) (rustchat_raft_commit_index offset 1m)
           - on (job) group_right () rustchat_raft_applied_index > 1000
         for: 5m
         labels: { severity: warning }

@@ -171,6 +171,16 @@ tests:
       exp_annotations:
         summary: n2 is more than 1,000 entries behind
         action: 'rustchat dash shows whether it is catching up'
+# Server 2 is scraped 10 s before the leader, at 800 entries a second.
+- interval: 30s
+  input_series:
+  - series: rustchat_raft_commit_index{job="rustchat",instance="n1"}
+    values: 8000+24000x40
+  - series: rustchat_raft_applied_index{job="rustchat",instance="n2"}
+    values: 0+24000x40
+  alert_rule_test:
+  - eval_time: 9m
+    alertname: RustchatLagging
 - interval: 30s
   input_series:
   - series: rustchat_clock_seconds{job="rustchat",instance="n1"}

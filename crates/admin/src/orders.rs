@@ -2,14 +2,13 @@
 
 use crate::caller::Operator;
 use crate::hand_over::{self, HandOver};
+use crate::peers;
 use crate::reply::{AdminError, Reply};
 use axum::Json;
 use axum::extract::State;
 use rustchat_admin_api::cluster::{OrderKind, OrderRequest};
 use rustchat_admin_api::{Answer, ResultCode};
 use rustchat_chat::ids::NodeId;
-use rustchat_chat::limits;
-use rustchat_net::survey::ask_all;
 use rustchat_report::NodeReport;
 use rustchat_server::ServerHandle;
 use rustchat_server::administration::AdminState;
@@ -51,8 +50,7 @@ async fn drain(
     request: &OrderRequest,
 ) -> Reply {
     // Only a server itself knows of its drain.
-    let own = vec![state.client().to_owned()];
-    let rows = ask_all(own, limits::ADMIN_STATUS_TIMEOUT, None, state.security()).await;
+    let rows = peers::survey(state).await;
     let others: Vec<_> =
         rows.iter().filter_map(NodeReport::fresh).filter(|s| s.node_id != node_id).collect();
     let voters: Vec<_> = others.iter().filter(|s| s.role != Role::Learner).collect();

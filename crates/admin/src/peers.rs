@@ -3,13 +3,28 @@
 use bytes::Bytes;
 use rustchat_admin_api::{Answer, Request};
 use rustchat_chat::ids::NodeId;
+use rustchat_chat::limits;
 use rustchat_net::admin::{Greeted, read_body};
+use rustchat_net::survey::ask_all;
+use rustchat_report::NodeReport;
 use rustchat_server::ServerHandle;
+use rustchat_server::administration::AdminState;
 use rustchat_wire::{message, proof};
 use serde::de::DeserializeOwned;
 use std::io;
 use std::time::Duration;
 use tokio::time::timeout;
+
+/// Asks all servers for their status.
+pub(crate) async fn survey(state: &AdminState) -> Vec<NodeReport> {
+    let farthest = state.node().and_then(|admin| {
+        let members = admin.server.node_status().members;
+        members.iter().filter_map(|it| admin.server.node.round_trip(it.server.node_id)).max()
+    });
+    // The handshakes of TCP and TLS take a round trip each.
+    let limit = limits::ADMIN_STATUS_TIMEOUT + 2 * farthest.unwrap_or_default();
+    ask_all(vec![state.client().to_owned()], limit, None, state.security()).await
+}
 
 /// Sends a request to a route for servers.
 pub(crate) async fn ask<T: DeserializeOwned>(

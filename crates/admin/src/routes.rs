@@ -3,7 +3,8 @@
 use crate::caller::Caller;
 use crate::users::{self, invitations, registration};
 use crate::{
-    access, audit, backup, backup_notes, hooks, links, metrics, orders, retention, rooms, verify,
+    access, audit, backup, backup_notes, hooks, links, metrics, orders, peers, retention, rooms,
+    verify,
 };
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
@@ -13,7 +14,6 @@ use axum::routing::{get, post};
 use axum::{Extension, Router};
 use rustchat_admin_api as api;
 use rustchat_chat::limits;
-use rustchat_net::survey::ask_all;
 use rustchat_os::clock::now_ms;
 use rustchat_report::health::{self, Check};
 use rustchat_report::{document, judge};
@@ -118,8 +118,7 @@ async fn metrics(State(state): State<AdminState>) -> Response {
 
 /// The status of the whole cluster. Every node is asked directly.
 async fn status(State(state): State<AdminState>) -> Response {
-    let targets = vec![state.client().to_owned()];
-    let rows = ask_all(targets, limits::ADMIN_STATUS_TIMEOUT, None, state.security()).await;
+    let rows = peers::survey(&state).await;
     let judgement = judge::judge(&rows);
     let from = state.current_status(None).map(|status| status.node_id);
     api::document(&document::document(&rows, &judgement, now_ms(), from))

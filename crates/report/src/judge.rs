@@ -37,6 +37,9 @@ const SELF_REPORTED: [Reason; 19] = [
 const QUORUM_AGE: Duration = Duration::from_secs(3);
 /// Entries that a node may be behind before it counts as lagging, whatever it reports itself.
 const LAG: u64 = 1000;
+/// The log goes on while a distant node is asked, and entries are in flight to it. So each such
+/// span in the round trips to a node and to the leader allows `LAG` more.
+const LAG_ROUND_TRIP_MS: u128 = 100;
 /// How long a cluster without a leader counts as electing, before the verdict is that there is
 /// none. Three times the longest election timeout.
 const ELECTING: Duration = Duration::from_millis(4500);
@@ -283,7 +286,8 @@ fn of_node(
     if status.leader.is_none() {
         reasons.insert(Reason::NoLeader);
     }
-    if judgement.lag(rows, index).is_some_and(|lag| lag > LAG) {
+    let leader = judgement.leader.and_then(|leader| rows.get(leader));
+    if judgement.lag(rows, index).is_some_and(|lag| is_too_far_behind(lag, row, leader)) {
         reasons.insert(Reason::Lagging);
     }
     if status.commit.since(status.applied) > LAG {
@@ -293,6 +297,12 @@ fn of_node(
         reasons.insert(Reason::PartialPartition);
     }
     reasons
+}
+
+fn is_too_far_behind(lag: u64, row: &NodeReport, leader: Option<&NodeReport>) -> bool {
+    let round_trips: Duration =
+        leader.into_iter().chain([row]).filter_map(|it| it.round_trip).sum();
+    u128::from(lag) > u128::from(LAG) * (1 + round_trips.as_millis() / LAG_ROUND_TRIP_MS)
 }
 
 /// Adds the reasons that only a comparison with other nodes shows.

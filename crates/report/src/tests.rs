@@ -579,3 +579,18 @@ fn a_problem_of_several_gateways_and_servers_is_one_printable_line() {
     assert!(text.contains("\nweb: n1 on, n2 on, n3 off; certificate expiry 1970-01-02"), "{text}");
     assert!(!text.contains('\u{1b}') && !text.contains("hooks"), "{text}");
 }
+
+#[test]
+fn entries_that_pass_while_a_distant_leader_is_asked_are_no_lag() {
+    let is_lagging = |ahead: u64, round_trip_ms| {
+        let mut leader = change(up(2, "leader"), |s| {
+            s.commit = LogIndex(s.commit.0 + ahead);
+            s.applied = s.commit;
+        });
+        leader.round_trip = Some(Duration::from_millis(round_trip_ms));
+        judge(&[up(1, "follower"), leader, up(3, "follower")]).reasons.contains(&Reason::Lagging)
+    };
+    assert!(is_lagging(1001, 1));
+    assert!(!is_lagging(4000, 300));
+    assert!(is_lagging(4001, 300));
+}
