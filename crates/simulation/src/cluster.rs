@@ -50,6 +50,7 @@ pub(crate) struct Cluster {
     pub keys: Option<(PathBuf, Fingerprint)>,
     pub snapshot_log_bytes: u64,
     file_rate: u64,
+    pub preferred_leader: Option<NodeId>,
     pub settings: Cell<ShardSettings>,
     pub sync_time: Duration,
     pub is_founded: Cell<bool>,
@@ -148,6 +149,7 @@ impl Cluster {
             keys,
             snapshot_log_bytes: plan.snapshot_log_bytes,
             file_rate: plan.file_rate,
+            preferred_leader: plan.preferred_leader,
             settings: Cell::new(ShardSettings { capacity: 1, copies, repair_after, move_rate }),
             sync_time: plan.sync_time,
             is_founded: Cell::new(false),
@@ -317,7 +319,7 @@ impl Cluster {
             store: StoreSpec::Open(Arc::clone(disk) as _),
             rejoin: is_founded && disk.bounds().last.is_none(),
             snapshot_log_bytes: self.snapshot_log_bytes,
-            preferred_leader: false,
+            preferred_leader: self.preferred_leader == Some(server.id),
             file_rate: self.file_rate,
             log_file_bytes: 0,
             shards: server.settings.subscribe(),
@@ -350,6 +352,10 @@ impl Server {
 
     pub(crate) fn is_member(&self) -> bool {
         self.standing.get() == Standing::Member
+    }
+
+    pub(crate) fn term(&self) -> u64 {
+        self.disk.borrow().vote().map_or(0, |vote| vote.term)
     }
 
     /// The log index of its state.

@@ -67,6 +67,10 @@ pub(crate) fn now() -> Duration {
     current().map_or_else(|| STEP_BEGIN.get(), |boot| boot.at + boot.instant.elapsed())
 }
 
+pub(crate) fn longest_round_trip() -> Duration {
+    DISTANCES.get().and_then(|it| it.round_trips.into_iter().max()).unwrap_or_default()
+}
+
 fn clocks() -> Clocks {
     let skew_ms = current().map_or(0, |boot| boot.machine.skew_ms.get());
     let skew = Duration::from_millis(skew_ms.unsigned_abs());

@@ -11,6 +11,7 @@ use crate::chance::Mix;
 use crate::distances::Distances;
 use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
+use rustchat_chat::ids::NodeId;
 use std::time::Duration;
 
 pub(crate) const CAPACITIES: [u32; 6] = [0, 0, 1, 1, 1, 4];
@@ -73,6 +74,7 @@ pub(crate) struct ClusterPlan {
     pub file_rate: u64,
     pub sync_time: Duration,
     pub people: u32,
+    pub preferred_leader: Option<NodeId>,
 }
 
 fn one_of<T: Copy>(rng: &mut impl Rng, choices: &[T]) -> T {
@@ -233,6 +235,7 @@ impl ClusterPlan {
             file_rate: 8 << 20,
             sync_time: millis(rng, &[1, 5, 30]),
             people: rng.random_range(2..=4),
+            preferred_leader: None,
         }
     }
 }

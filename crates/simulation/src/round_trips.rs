@@ -33,7 +33,7 @@ const BUDGETS: [Budget; 2] = [
 ];
 /// From the leader's loss of power until a message is acknowledged, besides [`FAILOVER_SILENCE`].
 const FAILOVER_ROUND_TRIPS: u32 = 7;
-const FAILOVER_SILENCE: Duration = Duration::from_millis(600);
+const FAILOVER_SILENCE: Duration = Duration::from_millis(400);
 
 /// These follow each other so closely that several are in flight.
 const SINGLE_MESSAGES: usize = 30;
@@ -68,8 +68,7 @@ async fn count_tasks(cluster: &Cluster, budget: &Budget, counts: &mut Counts) {
     // It is refused if that server leads already.
     order(cluster, "transfer", server(cluster, leader)).await;
     sleep(SETTLING).await;
-    let (rows, judgement) = health::status(cluster).await;
-    let actual = judgement.leader.and_then(|index| rows[index].node_id);
+    let actual = health::leader(cluster).await;
     ensure!(actual == Some(leader), "{actual:?} leads after a transfer to server {leader}");
 
     let mut record = |task: &str, time, most| {
@@ -102,7 +101,10 @@ async fn fail_over(cluster: &Cluster, leader: &Server) -> Duration {
     sleep(SETTLING).await;
     note!("fault: {} loses power", leader.machine.name);
     leader.power_off().await;
-    user.send(1).await
+    let pause = user.send(1).await;
+    let terms = cluster.servers().into_iter().map(Server::term).max().unwrap() - leader.term();
+    ensure!(terms == 1, "the failover has taken {terms} terms");
+    pause
 }
 
 fn server(cluster: &Cluster, id: NodeId) -> &'static Server {

@@ -2,9 +2,11 @@
 
 use crate::chance::pick;
 use crate::cluster::{Cluster, Margin, Server, Standing};
+use crate::machines;
 use crate::orders::{order, removal};
 use crate::wait::until;
 use crate::world::World;
+use rustchat_chat::ids::NodeId;
 use rustchat_report::judge::{Judgement, judge};
 use rustchat_report::links::{self, LinkState};
 use rustchat_report::reason::Reason;
@@ -24,11 +26,16 @@ const PAST_EVENTS: [Reason; 2] = [Reason::Flapping, Reason::LinkTurnedDown];
 
 /// The answers that `rustchat status` gets, on a machine that reaches every server.
 pub(crate) async fn status(cluster: &Cluster) -> (Vec<NodeReport>, Judgement) {
+    let limit = STATUS_TIME + 2 * machines::longest_round_trip();
     let rows =
-        rustchat_net::survey::ask_all(cluster.addresses(), STATUS_TIME, None, cluster.security())
-            .await;
+        rustchat_net::survey::ask_all(cluster.addresses(), limit, None, cluster.security()).await;
     let judgement = judge(&rows);
     (rows, judgement)
+}
+
+pub(crate) async fn leader(cluster: &Cluster) -> Option<NodeId> {
+    let (rows, judgement) = status(cluster).await;
+    rows[judgement.leader?].node_id
 }
 
 fn status_of<'a>(server: &Server, rows: &'a [NodeReport]) -> Option<&'a Status> {
@@ -57,6 +64,10 @@ pub(crate) async fn heal(world: &'static World) {
             server.is_drained.set(false);
         }
         cluster.narrow_margin();
+        if let Some(preferred) = cluster.preferred_leader {
+            let problem = || format!("the leadership does not return to server {preferred}");
+            until(HEALING, async || (leader(cluster).await != Some(preferred)).then(problem)).await;
+        }
         note!("{} has healed", cluster.site);
     }
 }

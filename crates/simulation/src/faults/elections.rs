@@ -28,7 +28,7 @@ pub(crate) async fn run(world: &'static World, cluster: &'static Cluster) {
         inject(world, cluster, *nuisance, leader, follower).await;
         sleep(AFTERMATH).await;
         if *nuisance != Nuisance::KillLeader {
-            let terms = Vec::from_iter(cluster.servers().into_iter().map(term_of));
+            let terms = Vec::from_iter(cluster.servers().into_iter().map(Server::term));
             ensure!(terms.iter().all(|it| *it == term), "{nuisance:?} ends term {term}: {terms:?}");
         }
         let applied = cluster.servers().into_iter().map(Server::applied).max().unwrap();
@@ -71,7 +71,7 @@ async fn inject(
             routes::set_rough(Vec::new()).await;
         }
         Nuisance::KillLeader => {
-            let term = term_of(leader);
+            let term = leader.term();
             let _claim = Claim::of(leader);
             leader.kill().await;
             sleep(FAILOVER_TIME).await;
@@ -79,10 +79,6 @@ async fn inject(
             ensure!(is_replaced, "no leader {FAILOVER_TIME:?} after the last one was killed");
         }
     }
-}
-
-fn term_of(server: &Server) -> u64 {
-    server.disk.borrow().vote().map_or(0, |vote| vote.term)
 }
 
 /// The last server that has won an election, and its term.

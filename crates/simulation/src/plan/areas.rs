@@ -6,6 +6,7 @@ use crate::chance::Mix;
 use crate::distances::Distances;
 use rand::Rng;
 use rand::seq::SliceRandom;
+use rustchat_chat::ids::NodeId;
 use std::time::Duration;
 
 /// A `repair_after` that no fault outlasts.
@@ -26,6 +27,7 @@ pub(crate) fn plan_of(seed: u64, rng: &mut impl Rng) -> Plan {
         76..=79 => lasting_faults(rng),
         81..=83 => small_disk(rng),
         84..=88 => crowded_disks(rng),
+        90 => preferred_leader(rng),
         92..=95 => damage(rng),
         96 => damage_among_clusters(rng),
         98 => rough_lines(rng),
@@ -219,6 +221,16 @@ fn far_apart(plan: Plan, rng: &mut impl Rng) -> Plan {
     }
 }
 
+fn preferred_leader(rng: &mut impl Rng) -> Plan {
+    use Fault::{Drain, Kill, Partition, PowerOff, SlowDisk, Stop, Transfer};
+    let mut plan = calm(rng, 3);
+    plan.clusters[0].preferred_leader = Some(NodeId(rng.random_range(1..=3)));
+    plan.fault_pause = Duration::from_secs(4);
+    plan.faults = Mix::new(rng, &[Drain, Kill, Partition, SlowDisk, Stop, Transfer], 0.5, |_| 1)
+        .with(PowerOff, 4);
+    far_apart(plan, rng)
+}
+
 /// The jitter adds 100 ms to the mean round trip.
 fn rough_lines(rng: &mut impl Rng) -> Plan {
     Plan {
@@ -236,7 +248,7 @@ fn round_trips(rng: &mut impl Rng) -> Plan {
     cluster.sync_time = Duration::from_millis(1);
     cluster.snapshot_log_bytes = 64 << 20;
     Plan {
-        distances: Some(Distances::equal(millis(rng, &[160, 240, 300]))),
+        distances: Some(Distances::equal(millis(rng, &[160, 300, 600]))),
         counts_round_trips: true,
         has_keys: true,
         tick: Duration::from_millis(5),
