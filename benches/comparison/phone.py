@@ -3,6 +3,7 @@
 import json
 import os
 import random
+import statistics
 import struct
 import time
 import zlib
@@ -16,6 +17,8 @@ from .processes import Child, Failed, Missing, Scope
 from .rustchat import PASSWORD, USER, Cluster
 
 MESSAGES = [f"message {number}, about as long as people write them" for number in range(200)]
+# The first one is slow, since the browser has only just stored its copy of the page.
+RELOADS = 3
 PICTURES = 4
 # Noise with one byte for each pixel: 400 KB.
 WIDTH = 800
@@ -51,7 +54,7 @@ def measure(plan: Plan, program: Path, scope: Scope) -> Iterator[Result]:
     wait_ms = step("visit", f"https://{network.host(NEAR)}/")
     yield result("first visit, until the login form", phone.kbit, wait_ms)
     step("enter", USER, PASSWORD, "#texts")
-    wait_ms = step("reload", MESSAGES[-1])
+    wait_ms = statistics.median(step("reload", MESSAGES[-1]) for _ in range(RELOADS))
     yield result("later visit, until the last message", phone.kbit, wait_ms)
 
     sender = cluster.sender("--json", to="#pictures")

@@ -37,11 +37,11 @@ class Phone extends Tab {
   /** @param {string} room */
   async openPictures(room) {
     await this.goTo(room);
-    await this.#shown(".picture");
+    await this.#shown(".attachment");
   }
 
-  async loadingPictures() {
-    return this.count(".picture:not(:has(img))");
+  loadingPictures() {
+    return this.count(".attachment:not(:has(img))");
   }
 
   /** @param {string} text of a message */
