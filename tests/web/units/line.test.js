@@ -135,16 +135,26 @@ test("a line that stalls under a file is not taken for a dead server", async (t)
 
 for (const [name, roundTripsMs, features, dials] of [
   ["at one site are not measured", [200, 20, 20], 0n, 3],
-  ["that are about as near are measured once", [240, 200, 200], Feature.FAR_APART, 5],
+  ["that are about as near are measured ever more rarely", [240, 200, 200], Feature.FAR_APART, 9],
 ]) {
   test(`servers ${name}, and the page stays`, async (t) => {
     const sites = new FakeSites(t, roundTripsMs);
     sites.features |= features;
     await visit(t, sites);
-    await sites.wait(20_000);
+    await sites.wait(30_000);
     assert.deepEqual([sites.seats, sites.dials], [[1], dials]);
   });
 }
+
+test("a near server is found although the line was busy at first", async (t) => {
+  const sites = new FakeSites(t, [600, 520, 600]);
+  sites.features |= Feature.FAR_APART;
+  await visit(t, sites);
+  await sites.wait(10_000);
+  for (const server of sites.servers) server.roundTripMs -= 500;
+  await sites.wait(20_000);
+  assert.deepEqual(sites.seats, [1, 2]);
+});
 
 test("the page moves to the near server, leaves it when it dies, and returns", async (t) => {
   const sites = new FakeSites(t, [100, 100, 20]);

@@ -7,7 +7,7 @@ import { pause } from "./time.js";
 /** @import { Greeted, Servers } from "./servers.js" */
 /** @import { Session } from "./session.js" */
 
-/** The pause before a measurement. The first one leaves the line to the start of the page. */
+/** The pause between measurements doubles. One is not enough: on a busy line, all seem as far. */
 const FIRST_PAUSE_MS = 2000;
 const LONGEST_PAUSE_MS = 5 * 60_000;
 /** A server that welcomes the page, but then sends it away, is tried again after this time. */
@@ -76,7 +76,7 @@ export class NearerSearch {
       }
       if (!this.#servers.areFarApart || !session.isIdle || performance.now() < dueAt) continue;
 
-      const { others, isComplete } = await this.#servers.greetOthers(session, ANSWER_MS, over);
+      const others = await this.#servers.greetOthers(session, ANSWER_MS, over);
       const all = [session, ...others];
       const times = await Promise.all(all.map(({ connection }) => measure(connection, over)));
       const nearest = near(times).map((index) => all[index]);
@@ -91,7 +91,7 @@ export class NearerSearch {
       }
       wasFar = isFar;
       pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
-      if (!isFar) dueAt = performance.now() + (isComplete ? LONGEST_PAUSE_MS : pauseMs);
+      if (!isFar) dueAt = performance.now() + pauseMs;
     }
     return undefined;
   }

@@ -135,8 +135,7 @@ export class Servers {
       connection.close();
       return [];
     };
-    const others = (await Promise.all(urls.map(greet))).flat();
-    return { others, isComplete: urls.length > 0 && others.length === urls.length };
+    return (await Promise.all(urls.map(greet))).flat();
   }
 
   /** @param {string} url */
