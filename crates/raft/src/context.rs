@@ -10,6 +10,7 @@ use super::peer_checks::PeerChecks;
 use super::snapshot_source::SnapshotSource;
 use super::state_machine::Applied;
 use super::stop::StopSignal;
+use super::voter_logs::VoterLogs;
 use rustchat_store::Store;
 use std::sync::{Arc, OnceLock};
 
@@ -21,6 +22,7 @@ pub(super) struct NodeContext {
     pub conditions: Arc<Conditions>,
     pub peer_checks: Arc<PeerChecks>,
     pub log_size: Arc<LogSize>,
+    pub voter_logs: VoterLogs,
     pub snapshot_source: OnceLock<Box<dyn SnapshotSource>>,
 }
 
@@ -39,6 +41,7 @@ impl NodeContext {
             conditions: Arc::new(Conditions::new(Arc::clone(&consensus), Arc::clone(&store) as _)),
             peer_checks: Arc::new(PeerChecks::new(Arc::clone(&consensus))),
             log_size: Arc::new(log_size),
+            voter_logs: VoterLogs::default(),
             snapshot_source: OnceLock::new(),
             consensus,
             store,

@@ -65,6 +65,7 @@ mod stop;
 mod tests;
 mod timing;
 mod type_config;
+mod voter_logs;
 
 pub use config::{Founders, RaftConfig};
 pub use errors::{ReadError, StartError, StopReason, SubmitError};

@@ -115,7 +115,22 @@ impl Peer {
             .map(|answer| answer.map_err(rpc_error))
     }
 
+    /// The answer to a request, if the member's vote has shown that it has some of the entries.
+    fn known_answer(
+        &self,
+        rpc: &AppendEntriesRequest<TypeConfig>,
+    ) -> Option<AppendEntriesResponse<TypeConfig>> {
+        let term = plain_vote(&rpc.vote).term;
+        let entries = rpc.entries.iter().map(|entry| plain_id(&entry.log_id));
+        let commit = rpc.leader_commit.as_ref().map(plain_id);
+        let held = self.ctx.voter_logs.last_held(term, self.target, entries, commit)?;
+        Some(AppendEntriesResponse::PartialSuccess(Some(type_config::log_id(held))))
+    }
+
     fn append(&self, rpc: &AppendEntriesRequest<TypeConfig>, option: &RPCOption) -> AppendCall {
+        if let Some(answer) = self.known_answer(rpc) {
+            return OpenCall::ended(Ok(answer));
+        }
         let payload = encode(rpc);
         let is_silent = self.ctx.consensus.elections.withholds_heartbeats.load(Ordering::Relaxed);
         let deadline = match self.kind {
@@ -188,6 +203,12 @@ impl Peer {
             events.refused(refusal);
         }
         let answer = answer?;
+        if !pre
+            && answer.granted
+            && let Some(last) = answer.last
+        {
+            self.ctx.voter_logs.record(term, self.target, last);
+        }
         let last = answer.last.map(type_config::log_id);
         let granted = answer.granted && !(pre && self.ctx.consensus.withdraws());
         Ok(VoteResponse::new(type_config::vote(answer.vote), last, granted))
