@@ -33,7 +33,7 @@ pub trait LogStore: Send + Sync + 'static {
     /// The last saved vote.
     fn vote(&self) -> Option<Vote>;
 
-    /// Saves the vote; durable on return.
+    /// Saves the vote. On return it is durable, and so are the entries appended before.
     async fn save_vote(&self, vote: Vote) -> Result<(), StoreError>;
 
     /// Records how far the log is committed. Becomes durable within about a second, also if
