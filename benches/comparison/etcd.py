@@ -1,14 +1,22 @@
 """An etcd cluster of three with default settings."""
 
+import time
 from pathlib import Path
 
 from . import peers
 from .network import SERVERS
-from .processes import Word, need
+from .processes import Child, Word, need
+
+TICK_S = 0.1
 
 
 class Cluster(peers.Cluster):
     peer = "etcd"
+
+    def serve(self, node: int) -> Child:
+        # Members that start together tick together, and would split more votes than real ones.
+        time.sleep(TICK_S / len(SERVERS))
+        return super().serve(node)
 
     def server_command(self, node: int) -> list[Word]:
         need("etcd", "put it in PATH (Debian: apt install etcd-server; or https://etcd.io)")
