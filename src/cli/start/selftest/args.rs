@@ -34,7 +34,7 @@ pub struct TestOptions {
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = duration)]
     pub duration: Duration,
     /// Time within which 99 of 100 syncs or round trips must end [default: 75ms; for round trips,
-    /// plus their median up to 300ms]
+    /// up to 450ms, depending on their median]
     #[arg(long, value_name = "TIME", value_parser = duration)]
     pub max_p99: Option<Duration>,
     /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,

@@ -135,7 +135,8 @@ fn judge(mut times: Vec<Duration>, limit: Option<Duration>) -> CheckResult {
     let median = percentile(&times, 50).min(MAX_DISTANCE);
     // Whole milliseconds, since the limit is printed.
     let distance = Duration::from_millis(median.subsec_millis().into());
-    CheckResult::of_times("round_trip", times, limit.unwrap_or(distance + MAX_DELAY))
+    let jitter = MAX_DELAY.max(distance / 2);
+    CheckResult::of_times("round_trip", times, limit.unwrap_or(distance + jitter))
 }
 
 #[cfg(test)]
@@ -149,11 +150,11 @@ mod tests {
 
     #[test]
     fn distance_passes_and_stalls_fail() {
-        for usual in [0, 80, 300] {
-            assert!(passes(usual, usual + 75, None), "{usual}");
-            assert!(!passes(usual, usual + 76, None), "{usual}");
+        for (usual, limit) in [(0, 75), (80, 155), (300, 450)] {
+            assert!(passes(usual, limit, None), "{usual}");
+            assert!(!passes(usual, limit + 1, None), "{usual}");
         }
-        assert!(!passes(400, 400, None));
+        assert!(!passes(500, 500, None));
     }
 
     #[test]
