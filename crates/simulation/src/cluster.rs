@@ -40,6 +40,8 @@ pub(crate) const IRC_PORT: u16 = 6667;
 pub(crate) const HOOK_PORT: u16 = 7443;
 const ADMIN_PORT: u16 = 7301;
 const ADMIN_TIME: Duration = Duration::from_secs(60);
+/// `verify` logs in to the other servers for each of its questions.
+const ADMIN_ROUND_TRIPS: u32 = 200;
 /// A server with a sound disk does not forget what it has applied this long ago.
 pub(crate) const SETTLING: Duration = Duration::from_secs(4);
 
@@ -409,7 +411,8 @@ impl Server {
         let job = async move {
             note!("admin: {path} {body}");
             let to = (Ipv4Addr::LOCALHOST, ADMIN_PORT).into();
-            let answer = http::request(to, request, body.into_bytes(), ADMIN_TIME).await;
+            let limit = ADMIN_TIME + ADMIN_ROUND_TRIPS * machines::longest_round_trip();
+            let answer = http::request(to, request, body.into_bytes(), limit).await;
             let parsed = |bytes: &Bytes| serde_json::from_slice(bytes).unwrap_or(Value::Null);
             match &answer {
                 Some((status, bytes)) => note!("admin: {path} {status} {}", parsed(bytes)["text"]),

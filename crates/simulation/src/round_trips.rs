@@ -28,8 +28,8 @@ struct Budget {
 }
 
 const BUDGETS: [Budget; 2] = [
-    Budget { leader: NodeId(1), login_and_message: 3, message: 1, stream: 4, upload: 8 },
-    Budget { leader: NodeId(2), login_and_message: 5, message: 2, stream: 8, upload: 14 },
+    Budget { leader: NodeId(1), login_and_message: 2, message: 1, stream: 1, upload: 8 },
+    Budget { leader: NodeId(2), login_and_message: 4, message: 2, stream: 2, upload: 18 },
 ];
 /// From the leader's loss of power until a message is acknowledged, besides [`FAILOVER_SILENCE`].
 const FAILOVER_ROUND_TRIPS: u32 = 7;
