@@ -29,7 +29,9 @@ pub(super) async fn until_silent(slot: &PeerSlot, resolver: &Resolver) {
     while let Some(before) = slot.health() {
         let is_silent = || slot.health().is_none_or(|health| health.heard == before.heard);
         let wait = OVERDUE + before.slack / 2;
-        sleep_until(before.heard + wait).await;
+        // Pings overlap, so only the variation of the round trips lies between their answers.
+        let gap = wait.saturating_sub(before.base_round_trip.unwrap_or_default()).max(OVERDUE);
+        sleep_until(before.heard + gap).await;
         if !is_silent() {
             continue;
         }
