@@ -7,14 +7,16 @@
 const IDLE_MS = 600;
 /** The least time for the pong, before other servers are tried as well. */
 const PATIENCE_MS = 400;
-/** The same while parts of files are ahead of the ping or its pong. */
-const FILES_PATIENCE_MS = 1500;
+/** The same while files or handshakes are ahead of the ping or its pong. */
+const LOADED_PATIENCE_MS = 1500;
 /** Files can explain a silence of this length: a whole chunk at 64 kbit/s, or lost packets. */
 const THIN_LINE_MS = 12_000;
 /** The connection is closed after this time, even if no other server answers. */
 const DEAD_MS = 30_000;
 
 export class Keepalive {
+  /** Handshakes with other servers share the line. */
+  isDialling = false;
   #connection;
   #fileParts;
   /** @type {number | undefined} */
@@ -38,12 +40,12 @@ export class Keepalive {
 
   /** The silence alone is no reason to leave the server. */
   get mayBeCongested() {
-    return this.#fileParts.isBusy && this.#waitedMs < THIN_LINE_MS;
+    return (this.#fileParts.isBusy || this.isDialling) && this.#waitedMs < THIN_LINE_MS;
   }
 
   get isSilent() {
     if (this.#fileParts.isSendingChunks) return !this.mayBeCongested;
-    const patience = this.#fileParts.isBusy ? FILES_PATIENCE_MS : PATIENCE_MS;
+    const patience = this.mayBeCongested ? LOADED_PATIENCE_MS : PATIENCE_MS;
     return this.#waitedMs > Math.max(patience, Math.min(3 * this.#roundTripMs, DEAD_MS / 10));
   }
 

@@ -76,7 +76,9 @@ export class NearerSearch {
       }
       if (!this.#servers.areFarApart || !session.isIdle || performance.now() < dueAt) continue;
 
+      session.keepalive.isDialling = true;
       const others = await this.#servers.greetOthers(session, ANSWER_MS, over);
+      session.keepalive.isDialling = false;
       const all = [session, ...others];
       const times = await Promise.all(all.map(({ connection }) => measure(connection, over)));
       const nearest = near(times).map((index) => all[index]);
