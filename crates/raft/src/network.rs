@@ -122,8 +122,8 @@ impl Peer {
     ) -> Option<AppendEntriesResponse<TypeConfig>> {
         let term = plain_vote(&rpc.vote).term;
         let entries = rpc.entries.iter().map(|entry| plain_id(&entry.log_id));
-        let commit = rpc.leader_commit.as_ref().map(plain_id);
-        let held = self.ctx.voter_logs.last_held(term, self.target, entries, commit)?;
+        let applied = self.ctx.consensus.applied.last();
+        let held = self.ctx.voter_logs.last_held(term, self.target, entries, applied)?;
         Some(AppendEntriesResponse::PartialSuccess(Some(type_config::log_id(held))))
     }
 

@@ -20,18 +20,19 @@ impl VoterLogs {
         ends.insert((term, voter), last);
     }
 
-    /// The last of these entries of the leader's log that the voter is known to have. `commit` is
-    /// in the leader's log, too.
+    /// The last of these entries of the leader's log that the voter is known to have. `applied` is
+    /// this node's last applied entry.
     pub(super) fn last_held(
         &self,
         term: u64,
         voter: RaftId,
         mut entries: impl DoubleEndedIterator<Item = LogId>,
-        commit: Option<LogId>,
+        applied: Option<LogId>,
     ) -> Option<LogId> {
         let end = *self.0.lock().get(&(term, voter))?;
         // Two logs with entries of one term are equal up to the earlier of those entries.
-        let shared = commit.filter(|commit| commit.term == end.term).map(|commit| commit.index);
+        let shared =
+            applied.filter(|applied| applied.term == end.term).map(|applied| applied.index);
         entries
             .rfind(|id| id.index <= end.index && (id.term == end.term || Some(id.index) <= shared))
     }
@@ -51,7 +52,7 @@ mod tests {
     #[test]
     fn a_voter_holds_only_what_its_last_entry_proves() {
         let log = [id(1, 1), id(1, 2), id(3, 3), id(3, 4), id(5, 5)];
-        for (end, sent, commit, expected) in [
+        for (end, sent, applied, expected) in [
             (id(3, 4), 0..5, None, Some(id(3, 4))),
             (id(3, 3), 0..5, Some(id(3, 4)), Some(id(3, 3))),
             (id(3, 4), 0..2, Some(id(3, 3)), Some(id(1, 2))),
@@ -63,9 +64,9 @@ mod tests {
             let logs = VoterLogs::default();
             logs.record(5, VOTER, end);
             let entries = log[sent].iter().copied();
-            assert_eq!(logs.last_held(5, VOTER, entries.clone(), commit), expected, "{end:?}");
-            assert_eq!(logs.last_held(6, VOTER, entries.clone(), commit), None);
-            assert_eq!(logs.last_held(5, RaftId(3), entries, commit), None);
+            assert_eq!(logs.last_held(5, VOTER, entries.clone(), applied), expected, "{end:?}");
+            assert_eq!(logs.last_held(6, VOTER, entries.clone(), applied), None);
+            assert_eq!(logs.last_held(5, RaftId(3), entries, applied), None);
         }
     }
 }
