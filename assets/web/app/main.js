@@ -185,7 +185,8 @@ async function start() {
     hasUpgrade = true;
     scheduleDraw();
   };
-  await chat.start().finally(() => void loadRest());
+  void loadRest();
+  await chat.start();
   chat.onChange = scheduleDraw;
   chatPart.onChange = scheduleDraw;
   rarePart.onChange = scheduleDraw;
