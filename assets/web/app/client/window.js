@@ -10,7 +10,7 @@ const MOST_BYTES = 2 << 20;
 const QUEUE_MS = 500;
 /** The most that the window grows in a round trip. A line may pass a short burst above its rate. */
 const GROWTH = 4;
-const PARTS_PER_WINDOW = 4;
+const PARTS_PER_WINDOW = 3;
 
 /** @type {(bytes: number, least: number) => number} */
 const asPart = (bytes, least) =>

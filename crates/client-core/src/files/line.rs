@@ -21,8 +21,9 @@ const WINDOW: WindowLimits = WindowLimits {
 };
 /// The session's other requests are left for history and the like.
 const OPEN_PARTS: usize = REQUESTS - 2;
-/// With several parts, the line stays busy while one is answered.
-const PARTS_PER_WINDOW: u64 = 4;
+/// With several parts, the line stays busy while one is answered. Sizes are rounded down to
+/// as little as half, and the open parts must still fill the window, or it could not grow.
+const PARTS_PER_WINDOW: u64 = OPEN_PARTS as u64 / 2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Direction {

@@ -45,12 +45,12 @@ async fn fetch(line: &Line, size: u64, round_trip_ms: u64, kbit: u64) -> (Durati
 
 #[tokio::test(start_paused = true)]
 async fn a_line_is_full_and_its_queue_short() {
-    for (kbit, queue_ms) in [(64, 2100), (400, 900), (1600, 900), (16_000, 900)] {
+    for kbit in [64, 400, 1600, 16_000] {
         for round_trip_ms in [2, 150, 400] {
             let a_minute = kbit * 125 * 60;
             let (time, queue) =
                 fetch(&connected(round_trip_ms), a_minute, round_trip_ms, kbit).await;
-            let is_good = time.as_secs() < 66 && queue.as_millis() <= queue_ms;
+            let is_good = time.as_secs() < 66 && queue.as_millis() < 1000;
             assert!(is_good, "{time:?} and {queue:?} at {kbit} kbit/s and {round_trip_ms} ms");
         }
     }
@@ -60,7 +60,7 @@ async fn a_line_is_full_and_its_queue_short() {
 async fn a_fast_line_takes_few_round_trips_and_starts_over_after_a_pause() {
     let line = connected(80);
     let (time, _) = fetch(&line, 20 << 20, 80, 10_000_000).await;
-    assert_eq!(time.as_millis() / 80, 16);
+    assert_eq!(time.as_millis() / 80, 17);
     assert_eq!(reserve(&line, 0..1 << 20).unwrap().length(), FILE_PART);
     advance(WINDOW.idle).await;
     assert_eq!(reserve(&line, 0..1 << 20).unwrap().length(), 4096);
