@@ -41,7 +41,7 @@ const LAG: u64 = 1000;
 /// span in the round trips to a node and to the leader allows `LAG` more.
 const LAG_ROUND_TRIP_MS: u128 = 100;
 /// How long a cluster without a leader counts as electing, before the verdict is that there is
-/// none. Three times the longest election timeout.
+/// none. Three times a leader's lease.
 const ELECTING: Duration = Duration::from_millis(4500);
 /// Tolerated difference between clocks, in milliseconds.
 pub const SKEW_MS: i64 = 1000;
