@@ -49,7 +49,8 @@ pub fn plain(model: &Dashboard, width: usize) -> String {
     lines.extend(shards::servers(model.shown(), width));
     lines.extend(links::panel(model.shown(), width));
     lines.extend(gateways::panel(model.shown(), width, usize::MAX));
-    lines.push(views::round_trips(model.shown(), width));
+    lines.push(StyledLine::new());
+    lines.extend(views::round_trips(model.shown(), width));
     // Graphs need more than one sample.
     if model.shown().history.seconds.len() > 1 {
         lines.extend(graphs::bands(model.shown(), width, 1).concat());
@@ -132,7 +133,7 @@ fn nodes(model: &Dashboard, width: usize, available: usize) -> Vec<StyledLine> {
 /// `height` lines.
 fn charts(model: &Dashboard, width: usize, height: usize) -> Vec<StyledLine> {
     let mut strip = panes::strip(model, width);
-    let mut lines = vec![views::round_trips(model.shown(), width)];
+    let mut lines = vec![views::round_trips(model.shown(), width).unwrap_or_default()];
     if lines.len() + strip.len() + TIMELINE > height {
         lines.truncate(height.saturating_sub(TIMELINE));
         return lines;

@@ -50,8 +50,8 @@ pub(super) fn matrix(state: &ClusterView) -> Vec<StyledLine> {
     lines
 }
 
-/// The round trips between connected servers in one line, the leader's first. Empty without any.
-pub(super) fn round_trips(state: &ClusterView, width: usize) -> StyledLine {
+/// The round trips between connected servers in one line, the leader's first.
+pub(super) fn round_trips(state: &ClusterView, width: usize) -> Option<StyledLine> {
     let mut by_pair = BTreeMap::new();
     for status in state.rows.iter().filter_map(NodeReport::fresh) {
         for peer in status.peers.iter().filter(|peer| hears(peer)) {
@@ -61,7 +61,7 @@ pub(super) fn round_trips(state: &ClusterView, width: usize) -> StyledLine {
         }
     }
     if by_pair.is_empty() {
-        return StyledLine::new();
+        return None;
     }
     let mut pairs = Vec::from_iter(by_pair);
     if let Some(leader) = state.leader() {
@@ -76,7 +76,7 @@ pub(super) fn round_trips(state: &ClusterView, width: usize) -> StyledLine {
         }
         text += &part;
     }
-    one(text, Role::Dim)
+    Some(one(text, Role::Dim))
 }
 
 fn time(time: Duration) -> String {
