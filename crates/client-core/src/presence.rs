@@ -64,7 +64,7 @@ fn ms(time: Duration) -> u64 {
 }
 
 impl PresenceTracker {
-    /// Begins a connection. Returns the feature bits of the hello.
+    /// Begins a connection.
     pub(super) fn on_hello(&mut self) {
         self.sent_settings = PresenceSettings { visible: false, others: self.settings.others };
     }

@@ -29,8 +29,7 @@ pub(super) struct Unconfirmed {
 }
 
 impl Unconfirmed {
-    /// `None` unless this node leads, and a majority has answered it lately. So a leader that
-    /// withholds its heartbeats sends none for a read, either.
+    /// `None` unless this node leads, and a majority has answered it lately.
     pub(super) async fn of_leader(consensus: &Consensus) -> Option<Self> {
         let raft = consensus.raft()?;
         let within_lease = LinearizerOption::new(None, true).with_wait_timeout(ROUND_TIMEOUT);

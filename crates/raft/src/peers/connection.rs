@@ -181,7 +181,6 @@ impl Connection {
         payload: &Bytes,
     ) -> Result<OwnedSemaphorePermit, CallError> {
         let window = Arc::clone(&self.questions[kind.lane() as usize]);
-
         window.try_acquire_many_owned(fitting(kind, payload)?).map_err(|e| match e {
             tokio::sync::TryAcquireError::Closed => CallError::NotConnected,
             tokio::sync::TryAcquireError::NoPermits => CallError::Full,
