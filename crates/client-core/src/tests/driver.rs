@@ -116,7 +116,9 @@ impl Server {
             }
             Request::Hello(_) => {
                 self.connections.fetch_add(1, Ordering::SeqCst);
-                vec![Reply::Welcome(welcome())]
+                let mut welcome = welcome();
+                welcome.state.leader = Some(self.address.node_id);
+                vec![Reply::Welcome(welcome)]
             }
             Request::Token { .. } | Request::Login(_) | Request::Register(_) => {
                 self.logins.fetch_add(1, Ordering::SeqCst);
