@@ -5,6 +5,7 @@ use super::consensus::{Leader, Raft};
 use super::context::NodeContext;
 use super::events::EventBuilder;
 use super::preference::Preference;
+use super::type_config::RaftLogId;
 use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use rustchat_chat::ids::{NodeId, RaftId};
@@ -29,10 +30,14 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 /// Transfers leadership to the best connected voter, or to the next one if that fails. Does nothing
 /// if this node does not lead.
 pub(super) async fn transfer_leadership(ctx: &NodeContext) {
-    let Some(raft) = ctx.consensus.raft() else { return };
+    if let Some(raft) = ctx.consensus.raft() {
+        transfer_to_any(ctx, raft, BTreeSet::new()).await;
+    }
+}
+
+async fn transfer_to_any(ctx: &NodeContext, raft: &Raft, mut asked: BTreeSet<RaftId>) {
     let slack = ctx.consensus.slack();
     let until = Instant::now() + TRANSFER_TIMEOUT + slack;
-    let mut asked = BTreeSet::new();
     while let Some(to) = next_leader(ctx, raft, &asked) {
         asked.insert(to);
         let turn = until.min(Instant::now() + ATTEMPT_TIMEOUT + slack);
@@ -74,6 +79,7 @@ pub(super) async fn transfer_to_preferred(ctx: Arc<NodeContext>) {
     let mut preference = Preference::default();
     let mut successor = None;
     loop {
+        let committed = raft.metrics().borrow_watched().local_committed;
         tokio::time::sleep(POLL_INTERVAL).await;
         let leader = match consensus.leader() {
             Leader::ThisNode => ctx.config().node_id,
@@ -91,6 +97,8 @@ pub(super) async fn transfer_to_preferred(ctx: Arc<NodeContext>) {
         let proven = preference.on_view(leader, &fit, Instant::now());
         let others = live.into_iter().filter(|id| !proven.contains(&id.node_id())).collect();
         if let Some(to) = next_leader(&ctx, raft, &others)
+            // Nothing is written until it has the whole log, so it may be behind by one pause at most.
+            && last_matched(raft, to) >= committed
             && is_calm(&ctx)
         {
             tracing::info!(to = to.node_id().0, "transferring leadership to a preferred server");
@@ -98,6 +106,10 @@ pub(super) async fn transfer_to_preferred(ctx: Arc<NodeContext>) {
             transfer_to(&ctx, raft, to).await;
         }
     }
+}
+
+fn last_matched(raft: &Raft, follower: RaftId) -> Option<RaftLogId> {
+    *raft.metrics().borrow_watched().replication.as_ref()?.get(&follower)?
 }
 
 /// Whether a transfer interrupts no change of the membership and no catching up. This leader may be
@@ -108,9 +120,15 @@ fn is_calm(ctx: &NodeContext) -> bool {
         && !ctx.consensus.live().into_iter().map(RaftId::node_id).any(catches_up)
 }
 
-/// Transfers leadership to one voter; false if it has not taken over in time.
+/// Transfers leadership to one voter; false if it has not taken over in time. Then another gets it,
+/// since openraft cannot take a transfer back.
 pub(super) async fn transfer_to(ctx: &NodeContext, raft: &Raft, to: RaftId) -> bool {
-    transfer_until(ctx, raft, to, Instant::now() + TRANSFER_TIMEOUT + ctx.consensus.slack()).await
+    let until = Instant::now() + TRANSFER_TIMEOUT + ctx.consensus.slack();
+    let has_taken_over = transfer_until(ctx, raft, to, until).await;
+    if !has_taken_over {
+        transfer_to_any(ctx, raft, BTreeSet::from([to])).await;
+    }
+    has_taken_over
 }
 
 async fn transfer_until(ctx: &NodeContext, raft: &Raft, to: RaftId, until: Instant) -> bool {

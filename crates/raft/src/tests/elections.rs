@@ -2,7 +2,8 @@
 
 use super::cluster::{Backend, Cluster, poll_pause};
 use crate::config::RaftConfig;
-use rustchat_chat::ids::NodeId;
+use crate::leader_transfer::transfer_to;
+use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_wire::code::{Cause, EventKind, Role};
 use rustchat_wire::status::Event;
 use std::collections::BTreeMap;
@@ -127,6 +128,22 @@ async fn a_leader_that_leaves_hands_over_at_once() {
     assert!(!events.iter().any(is_pre_vote), "it waited for a lease: {events:#?}");
     assert_eq!(cluster.status(second).term, term + 1);
     cluster.commit_text(second, "after").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: tests/all"]
+async fn a_transfer_to_a_dead_server_goes_on_to_another() {
+    let mut cluster = Cluster::started(Backend::Memory, 3).await;
+    cluster.until_settled().await;
+    let first = cluster.leader().await;
+    let dead = cluster.follower().await;
+    cluster.kill(dead).await;
+    let ctx = &cluster.node(first).inner.ctx;
+    let raft = ctx.consensus.raft().unwrap();
+    let term = ctx.store.vote().unwrap().term;
+    transfer_to(ctx, raft, RaftId::new(dead, 0)).await;
+    assert!(ctx.consensus.metrics().unwrap().current_term > term);
+    cluster.commit_text(first, "after").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

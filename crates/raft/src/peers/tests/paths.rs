@@ -17,7 +17,7 @@ async fn a_black_hole_is_detected_and_the_connection_recovers() {
         proxy.set(Flow::Swallow);
         // Unsent data that piles up in the kernel must not hide the failure.
         while one.send(NodeId(2), MessageKind::Append, vec![0; 1 << 20].into()).is_ok() {}
-        tokio::join!(until_peers(&one, 0, DEADLINE), until_peers(&two, 0, DEADLINE),);
+        tokio::join!(until_peers(&one, 0, DEADLINE), until_peers(&two, 0, DEADLINE));
         // Long enough for dials to fail, the last of them while connecting.
         let mut peers = one.peers();
         peers.mark_unchanged();
@@ -37,7 +37,7 @@ async fn a_one_way_path_gives_no_connection() {
     until_usable(&one, NodeId(2), DEADLINE).await;
     until_peers(&two, 1, DEADLINE).await;
     proxy.set_from(From::Client, Flow::Swallow);
-    tokio::join!(until_peers(&one, 0, DEADLINE), until_peers(&two, 0, DEADLINE),);
+    tokio::join!(until_peers(&one, 0, DEADLINE), until_peers(&two, 0, DEADLINE));
     let mut here = one.peers();
     let mut there = two.peers();
     here.mark_unchanged();
