@@ -88,7 +88,8 @@ impl ReadRounds {
         loop {
             let room = limits::READS_WAITING.saturating_sub(waiting.len());
             let turn = pace.wait(rounds.len(), 1);
-            let has_requests = !waiting.is_empty();
+            // The other server would let further rounds wait.
+            let may_begin = !waiting.is_empty() && rounds.len() < limits::PEER_CONTROL_HANDLERS;
             tokio::select! {
                 biased;
                 Some(failed) = rounds.next() => waiting.extend(failed),
@@ -97,7 +98,7 @@ impl ReadRounds {
                         return;
                     }
                 }
-                () = turn, if has_requests => {
+                () = turn, if may_begin => {
                     let leader = self.ctx.consensus.leader();
                     pace.record(read_index::round_trip(&self.ctx.consensus, leader));
                     rounds.push(round(&self.ctx, leader, std::mem::take(&mut waiting)));
