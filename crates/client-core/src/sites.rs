@@ -20,6 +20,9 @@ use tokio::time::{Instant, timeout};
 const DNS_TIMEOUT: Duration = Duration::from_secs(1);
 /// Time limit for the TLS handshake, and for the answer to a hello.
 const STEP_TIMEOUT: Duration = Duration::from_secs(2);
+/// The kernel of a frozen server still answers. After this time, besides the round trips, a client
+/// that starts asks the other servers, too.
+const FIRST_HANDSHAKE: Duration = Duration::from_millis(400);
 
 /// The servers of a cluster, and how to connect to them.
 #[derive(Clone)]
@@ -58,6 +61,7 @@ impl Sites {
     /// Does not wait for the far servers.
     pub(super) async fn nearest(self) -> Nearest {
         let mut race = self.race(&self.servers).await;
+        let begin = Instant::now();
         let Some((first, stream)) = race.next_near().await else {
             return Nearest::Several(Vec::new());
         };
@@ -69,7 +73,8 @@ impl Sites {
                 Ranking { .. } => Ok(()),
             }
         };
-        let conn = async { self.handshake(stream).await.ok_or_else(Vec::new) };
+        let handshake = timeout(FIRST_HANDSHAKE + 3 * begin.elapsed(), self.handshake(stream));
+        let conn = async { handshake.await.ok().flatten().ok_or_else(Vec::new) };
         match tokio::try_join!(is_alone, conn) {
             Ok(((), conn)) => Nearest::One(first, Box::new(conn)),
             Err(near) => Nearest::Several(near),
