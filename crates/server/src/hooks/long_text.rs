@@ -34,7 +34,7 @@ pub(super) async fn upload(
     let info =
         FileInfo::new(NAME, content.len() as u64, sha256.await.map_err(|_| Rejection::Busy)?);
     let upload = Upload { by, id: UploadId(rand::random()), to: Target::Conversation(room), info };
-    let mut progress = Progress { stored: 0, at: Instant::now() };
+    let mut progress = Progress { stored: None, at: Instant::now() };
     loop {
         match send_rest(&hooks.uploads, user, &upload, &content, &mut progress).await {
             Ok(()) => return Ok(Ok(upload)),
@@ -55,8 +55,17 @@ pub(super) async fn upload(
 
 /// The most bytes that a majority has had, and since when.
 struct Progress {
-    stored: u64,
+    /// `None` until the upload has begun.
+    stored: Option<u64>,
     at: Instant,
+}
+
+impl Progress {
+    fn record(&mut self, stored: u64) {
+        if Some(stored) > self.stored {
+            *self = Self { stored: Some(stored), at: Instant::now() };
+        }
+    }
 }
 
 async fn send_rest(
@@ -67,12 +76,11 @@ async fn send_rest(
     progress: &mut Progress,
 ) -> Result<(), FileRefusal> {
     let size = upload.info.size;
-    for offset in (uploads.begin(upload).await?..size).step_by(FILE_PART as usize) {
+    let stored = uploads.begin(upload).await?;
+    progress.record(stored);
+    for offset in (stored..size).step_by(FILE_PART as usize) {
         let part = content.slice(offset as usize..size.min(offset + FILE_PART) as usize);
-        let stored = uploads.put_pipelined(user, upload, offset, part).await?;
-        if stored > progress.stored {
-            *progress = Progress { stored, at: Instant::now() };
-        }
+        progress.record(uploads.put_pipelined(user, upload, offset, part).await?);
     }
     Ok(())
 }
