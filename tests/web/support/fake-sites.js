@@ -9,7 +9,7 @@ import { setImmediate } from "node:timers/promises";
 import { storageEvents } from "../../../assets/web/app/client/database.js";
 import { concat, toUtf8 } from "../../../assets/web/app/protocol/bytes.js";
 import { decode, encode } from "../../../assets/web/app/protocol/codec.js";
-import { Feature, LIMITS, MESSAGES, Role } from "../generated.js";
+import { CODES, Feature, LIMITS, MESSAGES, Role } from "../generated.js";
 
 export const ID = new Uint8Array(16);
 export const ALICE = { cluster: ID, number: 1n };
@@ -137,6 +137,10 @@ class FakeSocket {
       this.reply({ ack: { outcomes: [{ ...run, count: 1, firstSeq: ++this.sites.lastSeq }] } });
     },
     fetchFile: ({ request, range }) => {
+      if (this.sites.unreachable) {
+        this.sites.unreachable.push(range.length);
+        return this.reply({ refused: { request, code: CODES.UNREACHABLE } });
+      }
       const offset = Number(range.offset);
       const unit = this.server.isOld ? LIMITS.fileChunk : 1;
       assert.equal(offset % unit, 0);
@@ -165,6 +169,8 @@ export class FakeSites {
   file = concat([]);
   /** The bytes of the file that an upload has stored. */
   stored = 0;
+  /** While this is a list, requests for the file are refused, and it gets their lengths. */
+  unreachable;
   dials = 0;
   sessions = [];
   #freeAt = { up: 0, down: 0 };

@@ -43,7 +43,7 @@ async function transfer(chat, sites, size, downloads = 1) {
   const info = { name: "log", size: BigInt(size), sha256: await sha256(sites.file) };
   const file = await storeContent(info, sites.file);
   await chat.write(chat.open, [{ kind: Kind.TEXT, text: "", file }]);
-  const reader = { signal: new AbortController().signal };
+  const reader = { signal: new AbortController().signal, onDelay: () => {} };
   const fractions = Array(downloads).fill(0);
   const hashed = fractions.map((_, index) =>
     download(chat.client, { info }, reader, (fraction) => (fractions[index] = fraction)),
@@ -123,6 +123,20 @@ test("files continue at 64 kbit/s on a server of version 0.3.0 when theirs dies"
   await sites.until(isDone);
   await checked;
   assert.deepEqual(sites.seats, [1, 2]);
+});
+
+test("a file whose cluster does not answer leaves the window to others", async (t) => {
+  const sites = new FakeSites(t, [100]);
+  const { chat } = await visit(t, sites);
+  sites.unreachable = [];
+  const { isDone, checked } = await transfer(chat, sites, 100_000);
+  await sites.wait(1000);
+  sites.unreachable = [];
+  await sites.wait(5000);
+  assert.deepEqual(new Set(sites.unreachable), new Set([0]));
+  sites.unreachable = undefined;
+  await sites.until(isDone);
+  await checked;
 });
 
 test("a line that stalls under a file is not taken for a dead server", async (t) => {

@@ -21,7 +21,7 @@ import { upload } from "./upload.js";
 /** @import { Greeted } from "./servers.js" */
 /** @import { Device, Unsent } from "./storage.js" */
 /**
- * Makes the requests that leave together with the login. They are answered after "ready".
+ * Makes the requests that leave together with the login.
  * @typedef {(ask: (frame: Request) => Promise<ServerFrame>) => void} AskEarly
  */
 
@@ -106,7 +106,9 @@ export class Session {
     if (!this.#hasResumed) this.#resume();
     const frames = [];
     let frame;
-    while (!(frame = await this.#next()).ready) frames.push(frame);
+    while (!(frame = await this.#next()).ready) {
+      if (!this.requests.onFrame(frame)) frames.push(frame);
+    }
     if (!this.isReadOnly) await this.#beginSending(frame.ready, frames);
     this.isReady = true;
     const { id, nextNumber, account, cluster } = this.device;

@@ -3,7 +3,9 @@
 import { LIMITS } from "../generated.js";
 import { storeContent } from "../client/contents.js";
 import { OPEN_PARTS } from "../client/file-parts.js";
+import { pause } from "../client/time.js";
 import { hex, sha256 } from "../protocol/bytes.js";
+import { Code, hasCode } from "../protocol/codes.js";
 import { safeName, sizeInWords } from "../text/file-line.js";
 import { loadImage } from "./images.js";
 import { withoutPosition } from "./position.js";
@@ -16,6 +18,7 @@ import { withoutPosition } from "./position.js";
 const LARGEST = 256 << 20;
 /** A shorter stripe is not worth a request. */
 const LEAST_STRIPE = 4096;
+const UNREACHABLE_RETRY_MS = 1000;
 /** A download is given this long to begin. */
 const SAVE_MS = 60_000;
 
@@ -54,6 +57,36 @@ export async function describe(client, message, reader) {
 }
 
 /**
+ * While the file's cluster does not answer, all reads wait for one request for its description.
+ * Their own requests would keep the window from all other files.
+ * @param {Client} client
+ * @param {MessageId} message
+ * @param {Reader} reader
+ */
+function rangeReader(client, message, reader) {
+  /** @type {Promise<unknown> | undefined} */
+  let reachable;
+  const onDelay = (/** @type {unknown} */ why) => {
+    reader.onDelay(why);
+    if (hasCode(why, Code.UNREACHABLE)) throw why;
+  };
+  return async (/** @type {number} */ offset, /** @type {number} */ length) => {
+    const range = { message, offset: BigInt(offset), length };
+    for (;;) {
+      try {
+        return await client.read({ fetchFile: { range } }, { ...reader, onDelay });
+      } catch (error) {
+        if (!hasCode(error, Code.UNREACHABLE)) throw error;
+      }
+      reachable ??= pause(UNREACHABLE_RETRY_MS, reader.signal)
+        .then(() => describe(client, message, reader))
+        .finally(() => (reachable = undefined));
+      await reachable;
+    }
+  };
+}
+
+/**
  * Reads the file in equal stripes, each with one open request. The tab with the connection cuts
  * each request to what suits the line. Continues on another server if the connection is lost.
  * @param {Client} client
@@ -65,13 +98,15 @@ export async function download(client, { message, info }, reader, onProgress) {
   checkSize(info.name, info.size);
   const bytes = new Uint8Array(Number(info.size));
   const failed = new AbortController();
-  const stripeReader = { ...reader, signal: AbortSignal.any([reader.signal, failed.signal]) };
+  const read = rangeReader(client, message, {
+    ...reader,
+    signal: AbortSignal.any([reader.signal, failed.signal]),
+  });
   let received = 0;
   /** @type {(offset: number, end: number) => Promise<void>} */
   const readStripe = async (offset, end) => {
     while (offset < end) {
-      const range = { message, offset: BigInt(offset), length: end - offset };
-      const { fetchedFile } = await client.read({ fetchFile: { range } }, stripeReader);
+      const { fetchedFile } = await read(offset, end - offset);
       failed.signal.throwIfAborted();
       const data = fetchedFile?.part?.data;
       if (!data?.length) throw new Error("the file was removed");
