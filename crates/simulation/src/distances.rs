@@ -28,6 +28,6 @@ impl Distances {
 
 /// From 0 to 2.
 fn region_of(machine: IpAddr) -> usize {
-    let IpAddr::V4(machine) = machine else { panic!("{machine} is no simulated machine") };
+    let IpAddr::V4(machine) = machine else { unreachable!("{machine} is no simulated machine") };
     usize::from(machine.octets()[3] - 1) % 3
 }
