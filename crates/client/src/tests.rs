@@ -53,7 +53,11 @@ fn released_replies_survive_a_round_trip() {
     let variants = RefCell::new(HashSet::new());
     seeds(10, |rng| {
         for _ in 0..1000 {
-            let reply = random::reply(rng);
+            let mut reply = random::reply(rng);
+            if let Reply::Where(found) = &mut reply {
+                // No release had this field.
+                found.far_apart = false;
+            }
             let bytes = wire::encode_reply(&reply);
             let Ok(released) = decode_server(bytes.clone()) else { continue };
             variants.borrow_mut().insert(discriminant(&released));
