@@ -47,7 +47,7 @@ impl Window {
         Self { limits, size: limits.first, in_flight: 0, base_ms, answered_at: None }
     }
 
-    /// In bytes.
+    /// Returns how many bytes may be in flight.
     pub fn size(&self, now: Instant) -> u64 {
         let is_outdated = self.answered_at.is_some_and(|at| now >= at + self.limits.idle);
         if is_outdated { self.size.min(self.limits.first) } else { self.size }

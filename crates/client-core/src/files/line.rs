@@ -48,7 +48,7 @@ struct State {
     route: Option<Route>,
     /// Counts the changes of `route`.
     connection: u64,
-    /// By direction.
+    /// A [`Direction`] is the index of its lane.
     lanes: [Lane; 2],
     /// When bytes of a slow frame last arrived.
     moved_at: Option<Instant>,

@@ -115,7 +115,7 @@ async fn upload(questions: &QuestionSender, due: &DueUpload) {
     questions.shared.wake.notify_one();
 }
 
-/// Returns when the file is no longer the one that is due, or the connection is lost.
+/// Sends for as long as this file is due and the connection lasts.
 async fn send_parts(questions: &QuestionSender, due: &DueUpload) -> Result<(), FileError> {
     let shared = &questions.shared;
     let DueUpload { id, to, file } = due;
