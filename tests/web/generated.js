@@ -3,26 +3,28 @@
 /** @typedef {{request: number}} AskIrcAccess */
 /** @typedef {{request: number}} AskIrcServers */
 /** @typedef {{request: number}} AskWebUrls */
-/** @typedef {{fullName?: string, away?: string, unreadMark?: UnreadMark, deviceName?: DeviceName, pin?: PinChange, openMentions?: OpenMentions, irc?: IrcProfile}} Attribute */
+/** @typedef {{fullName?: string, away?: string, unreadMark?: UnreadMark, deviceName?: DeviceName, pin?: PinChange, openMentions?: OpenMentions, favourite?: Favourite, irc?: IrcProfile}} Attribute */
 /** @typedef {{user?: UserId, name: string, token: Uint8Array<ArrayBuffer>}} Authenticated */
 /** @typedef {{kind: number, data: Uint8Array<ArrayBuffer>, refersTo?: MessageId}} Body */
 /** @typedef {{retryAfterMs: number}} Busy */
 /** @typedef {{id: Uint8Array<ArrayBuffer>}} CancelUpload */
 /** @typedef {{request: number, old: string, new: string, keepDevices: boolean}} ChangePassword */
 /** @typedef {{request: number, room: bigint, action?: RoomAction}} ChangeRoom */
-/** @typedef {{hello?: Hello, register?: Register, login?: Login, token?: Token, resume?: Resume, send?: Send, mark?: Mark, fetch?: Fetch, lookup?: Lookup, ping?: Ping, devices?: Devices, revoke?: Revoke, changePassword?: ChangePassword, changeRoom?: ChangeRoom, rooms?: Rooms, members?: Members, search?: Search, fetchMessage?: FetchMessage, setPresence?: SetPresence, writing?: Writing, stopSearch?: StopSearch, newToken?: NewToken, askIrcAccess?: AskIrcAccess, setAttribute?: SetAttribute, watchPeople?: WatchPeople, askDeviceNames?: AskDeviceNames, suggestDeviceName?: SuggestDeviceName, upload?: Upload, cancelUpload?: CancelUpload, fetchFile?: FetchFile, askIrcServers?: AskIrcServers, askWebUrls?: AskWebUrls, pair?: Pair}} ClientFrame */
+/** @typedef {{hello?: Hello, register?: Register, login?: Login, token?: Token, resume?: Resume, send?: Send, mark?: Mark, fetch?: Fetch, lookup?: Lookup, ping?: Ping, devices?: Devices, revoke?: Revoke, changePassword?: ChangePassword, changeRoom?: ChangeRoom, rooms?: Rooms, members?: Members, search?: Search, fetchMessage?: FetchMessage, setPresence?: SetPresence, writing?: Writing, stopSearch?: StopSearch, newToken?: NewToken, askIrcAccess?: AskIrcAccess, setAttribute?: SetAttribute, watchPeople?: WatchPeople, askDeviceNames?: AskDeviceNames, suggestDeviceName?: SuggestDeviceName, upload?: Upload, cancelUpload?: CancelUpload, fetchFile?: FetchFile, askIrcServers?: AskIrcServers, askWebUrls?: AskWebUrls, pair?: Pair, newDeviceLink?: NewDeviceLink}} ClientFrame */
 /** @typedef {{leaderSeat: number, term: bigint, live: number, voters: number}} Cluster */
 /** @typedef {{id: bigint, kind: number, members: Member[], lastSeq: bigint, title: string, lastAtMs: bigint, room?: RoomInfo}} Conversation */
 /** @typedef {{conversations: Conversation[]}} Conversations */
 /** @typedef {{name: string, topic: string, private: boolean}} CreateRoom */
 /** @typedef {{cluster: Uint8Array<ArrayBuffer>, generation: bigint, positions: Position[]}} Cursor */
-/** @typedef {{conversation: bigint, mentions: bigint[], pins: Pin[], unreadMark?: UnreadMark, openMentions: boolean}} Details */
+/** @typedef {{conversation: bigint, mentions: bigint[], pins: Pin[], unreadMark?: UnreadMark, openMentions: boolean, favourite: boolean}} Details */
 /** @typedef {{id: Uint8Array<ArrayBuffer>, addedAtMs: bigint, seenAtMs: bigint, revoked: boolean, own: boolean}} DeviceInfo */
+/** @typedef {{request: number, link: string, device: Uint8Array<ArrayBuffer>, validMs: number, qrWidth: number, qr: Uint8Array<ArrayBuffer>}} DeviceLink */
 /** @typedef {{request: number, devices: DeviceInfo[]}} DeviceList */
 /** @typedef {{device: Uint8Array<ArrayBuffer>, name: string}} DeviceName */
 /** @typedef {{request: number, devices: DeviceName[]}} DeviceNames */
 /** @typedef {{request: number}} Devices */
 /** @typedef {{request: number}} Done */
+/** @typedef {{conversation: bigint, on: boolean}} Favourite */
 /** @typedef {{features: bigint}} Features */
 /** @typedef {{request: number, conversation: bigint, from: bigint, to: bigint, current: boolean, withChanges: boolean}} Fetch */
 /** @typedef {{request: number, range?: FileRange}} FetchFile */
@@ -50,6 +52,7 @@
 /** @typedef {{request: number, room: bigint, members: Member[], more: boolean}} MemberList */
 /** @typedef {{request: number, room: bigint, after?: UserId}} Members */
 /** @typedef {{origin: Uint8Array<ArrayBuffer>, device: Uint8Array<ArrayBuffer>, group: number, number: bigint}} MessageId */
+/** @typedef {{request: number, url: string}} NewDeviceLink */
 /** @typedef {{request: number, device: Uint8Array<ArrayBuffer>, tokenHash: Uint8Array<ArrayBuffer>, label: string, noReplay: boolean}} NewToken */
 /** @typedef {{room: bigint, on: boolean, version: bigint}} OpenMentions */
 /** @typedef {{firstNumber: bigint, count: number, conversation: bigint, firstSeq: bigint, atMs: bigint, refusal: number}} Outcome */
@@ -83,7 +86,7 @@
 /** @typedef {{group: number, firstNumber: bigint, conversation?: bigint, user?: UserId, bodies: Body[]}} SendRun */
 /** @typedef {{group: number, lastNumber: bigint}} SendState */
 /** @typedef {{seat: number, host: string, client: number, peer: number}} ServerAddress */
-/** @typedef {{welcome?: Welcome, redirect?: Redirect, refused?: Refused, authenticated?: Authenticated, ready?: Ready, conversations?: Conversations, push?: Runs, ack?: Ack, marked?: Marked, history?: History, found?: Found, busy?: Busy, goAway?: GoAway, pong?: Pong, cluster?: Cluster, deviceList?: DeviceList, done?: Done, roomList?: RoomList, memberList?: MemberList, matches?: Matches, searched?: Searched, features?: Features, presence?: Presence, ircAccess?: IrcAccess, details?: Details, people?: People, deviceNames?: DeviceNames, uploaded?: Uploaded, uploadRefused?: UploadRefused, fetchedFile?: FetchedFile, ircServers?: IrcServers, webUrls?: WebUrls}} ServerFrame */
+/** @typedef {{welcome?: Welcome, redirect?: Redirect, refused?: Refused, authenticated?: Authenticated, ready?: Ready, conversations?: Conversations, push?: Runs, ack?: Ack, marked?: Marked, history?: History, found?: Found, busy?: Busy, goAway?: GoAway, pong?: Pong, cluster?: Cluster, deviceList?: DeviceList, done?: Done, roomList?: RoomList, memberList?: MemberList, matches?: Matches, searched?: Searched, features?: Features, presence?: Presence, ircAccess?: IrcAccess, details?: Details, people?: People, deviceNames?: DeviceNames, uploaded?: Uploaded, uploadRefused?: UploadRefused, fetchedFile?: FetchedFile, ircServers?: IrcServers, webUrls?: WebUrls, deviceLink?: DeviceLink}} ServerFrame */
 /** @typedef {{request: number, attribute?: Attribute}} SetAttribute */
 /** @typedef {{visible: boolean, others: boolean}} SetPresence */
 /** @typedef {{request: number}} StopSearch */
@@ -109,26 +112,28 @@ export const MESSAGES = {
   AskIrcAccess: [[1,"request","TYPE_UINT32","plain"]],
   AskIrcServers: [[1,"request","TYPE_UINT32","plain"]],
   AskWebUrls: [[1,"request","TYPE_UINT32","plain"]],
-  Attribute: [[1,"fullName","TYPE_STRING","optional"],[2,"away","TYPE_STRING","optional"],[3,"unreadMark","UnreadMark","optional"],[4,"deviceName","DeviceName","optional"],[5,"pin","PinChange","optional"],[6,"openMentions","OpenMentions","optional"],[40,"irc","IrcProfile","optional"]],
+  Attribute: [[1,"fullName","TYPE_STRING","optional"],[2,"away","TYPE_STRING","optional"],[3,"unreadMark","UnreadMark","optional"],[4,"deviceName","DeviceName","optional"],[5,"pin","PinChange","optional"],[6,"openMentions","OpenMentions","optional"],[7,"favourite","Favourite","optional"],[40,"irc","IrcProfile","optional"]],
   Authenticated: [[1,"user","UserId","optional"],[2,"name","TYPE_STRING","plain"],[3,"token","TYPE_BYTES","plain"]],
   Body: [[1,"kind","TYPE_UINT32","plain"],[2,"data","TYPE_BYTES","plain"],[3,"refersTo","MessageId","optional"]],
   Busy: [[1,"retryAfterMs","TYPE_UINT32","plain"]],
   CancelUpload: [[1,"id","TYPE_BYTES","plain"]],
   ChangePassword: [[1,"request","TYPE_UINT32","plain"],[2,"old","TYPE_STRING","plain"],[3,"new","TYPE_STRING","plain"],[4,"keepDevices","TYPE_BOOL","plain"]],
   ChangeRoom: [[1,"request","TYPE_UINT32","plain"],[2,"room","TYPE_UINT64","plain"],[3,"action","RoomAction","optional"]],
-  ClientFrame: [[1,"hello","Hello","optional"],[2,"register","Register","optional"],[3,"login","Login","optional"],[4,"token","Token","optional"],[5,"resume","Resume","optional"],[6,"send","Send","optional"],[7,"mark","Mark","optional"],[8,"fetch","Fetch","optional"],[9,"lookup","Lookup","optional"],[10,"ping","Ping","optional"],[11,"devices","Devices","optional"],[12,"revoke","Revoke","optional"],[13,"changePassword","ChangePassword","optional"],[16,"changeRoom","ChangeRoom","optional"],[17,"rooms","Rooms","optional"],[18,"members","Members","optional"],[19,"search","Search","optional"],[20,"fetchMessage","FetchMessage","optional"],[22,"setPresence","SetPresence","optional"],[23,"writing","Writing","optional"],[24,"stopSearch","StopSearch","optional"],[30,"newToken","NewToken","optional"],[31,"askIrcAccess","AskIrcAccess","optional"],[32,"setAttribute","SetAttribute","optional"],[33,"watchPeople","WatchPeople","optional"],[34,"askDeviceNames","AskDeviceNames","optional"],[35,"suggestDeviceName","SuggestDeviceName","optional"],[36,"upload","Upload","optional"],[37,"cancelUpload","CancelUpload","optional"],[38,"fetchFile","FetchFile","optional"],[40,"askIrcServers","AskIrcServers","optional"],[41,"askWebUrls","AskWebUrls","optional"],[42,"pair","Pair","optional"]],
+  ClientFrame: [[1,"hello","Hello","optional"],[2,"register","Register","optional"],[3,"login","Login","optional"],[4,"token","Token","optional"],[5,"resume","Resume","optional"],[6,"send","Send","optional"],[7,"mark","Mark","optional"],[8,"fetch","Fetch","optional"],[9,"lookup","Lookup","optional"],[10,"ping","Ping","optional"],[11,"devices","Devices","optional"],[12,"revoke","Revoke","optional"],[13,"changePassword","ChangePassword","optional"],[16,"changeRoom","ChangeRoom","optional"],[17,"rooms","Rooms","optional"],[18,"members","Members","optional"],[19,"search","Search","optional"],[20,"fetchMessage","FetchMessage","optional"],[22,"setPresence","SetPresence","optional"],[23,"writing","Writing","optional"],[24,"stopSearch","StopSearch","optional"],[30,"newToken","NewToken","optional"],[31,"askIrcAccess","AskIrcAccess","optional"],[32,"setAttribute","SetAttribute","optional"],[33,"watchPeople","WatchPeople","optional"],[34,"askDeviceNames","AskDeviceNames","optional"],[35,"suggestDeviceName","SuggestDeviceName","optional"],[36,"upload","Upload","optional"],[37,"cancelUpload","CancelUpload","optional"],[38,"fetchFile","FetchFile","optional"],[40,"askIrcServers","AskIrcServers","optional"],[41,"askWebUrls","AskWebUrls","optional"],[42,"pair","Pair","optional"],[43,"newDeviceLink","NewDeviceLink","optional"]],
   Cluster: [[1,"leaderSeat","TYPE_UINT32","plain"],[2,"term","TYPE_UINT64","plain"],[3,"live","TYPE_UINT32","plain"],[4,"voters","TYPE_UINT32","plain"]],
   Conversation: [[1,"id","TYPE_UINT64","plain"],[2,"kind","TYPE_UINT32","plain"],[3,"members","Member","repeated"],[4,"lastSeq","TYPE_UINT64","plain"],[5,"title","TYPE_STRING","plain"],[6,"lastAtMs","TYPE_UINT64","plain"],[7,"room","RoomInfo","optional"]],
   Conversations: [[1,"conversations","Conversation","repeated"]],
   CreateRoom: [[1,"name","TYPE_STRING","plain"],[2,"topic","TYPE_STRING","plain"],[3,"private","TYPE_BOOL","plain"]],
   Cursor: [[1,"cluster","TYPE_BYTES","plain"],[2,"generation","TYPE_UINT64","plain"],[3,"positions","Position","repeated"]],
-  Details: [[1,"conversation","TYPE_UINT64","plain"],[2,"mentions","TYPE_UINT64","repeated"],[3,"pins","Pin","repeated"],[4,"unreadMark","UnreadMark","optional"],[5,"openMentions","TYPE_BOOL","plain"]],
+  Details: [[1,"conversation","TYPE_UINT64","plain"],[2,"mentions","TYPE_UINT64","repeated"],[3,"pins","Pin","repeated"],[4,"unreadMark","UnreadMark","optional"],[5,"openMentions","TYPE_BOOL","plain"],[6,"favourite","TYPE_BOOL","plain"]],
   DeviceInfo: [[1,"id","TYPE_BYTES","plain"],[2,"addedAtMs","TYPE_UINT64","plain"],[3,"seenAtMs","TYPE_UINT64","plain"],[4,"revoked","TYPE_BOOL","plain"],[5,"own","TYPE_BOOL","plain"]],
+  DeviceLink: [[1,"request","TYPE_UINT32","plain"],[2,"link","TYPE_STRING","plain"],[3,"device","TYPE_BYTES","plain"],[4,"validMs","TYPE_UINT32","plain"],[5,"qrWidth","TYPE_UINT32","plain"],[6,"qr","TYPE_BYTES","plain"]],
   DeviceList: [[1,"request","TYPE_UINT32","plain"],[2,"devices","DeviceInfo","repeated"]],
   DeviceName: [[1,"device","TYPE_BYTES","plain"],[2,"name","TYPE_STRING","plain"]],
   DeviceNames: [[1,"request","TYPE_UINT32","plain"],[2,"devices","DeviceName","repeated"]],
   Devices: [[1,"request","TYPE_UINT32","plain"]],
   Done: [[1,"request","TYPE_UINT32","plain"]],
+  Favourite: [[1,"conversation","TYPE_UINT64","plain"],[2,"on","TYPE_BOOL","plain"]],
   Features: [[1,"features","TYPE_UINT64","plain"]],
   Fetch: [[1,"request","TYPE_UINT32","plain"],[2,"conversation","TYPE_UINT64","plain"],[3,"from","TYPE_UINT64","plain"],[4,"to","TYPE_UINT64","plain"],[5,"current","TYPE_BOOL","plain"],[6,"withChanges","TYPE_BOOL","plain"]],
   FetchFile: [[1,"request","TYPE_UINT32","plain"],[2,"range","FileRange","optional"]],
@@ -156,6 +161,7 @@ export const MESSAGES = {
   MemberList: [[1,"request","TYPE_UINT32","plain"],[2,"room","TYPE_UINT64","plain"],[3,"members","Member","repeated"],[4,"more","TYPE_BOOL","plain"]],
   Members: [[1,"request","TYPE_UINT32","plain"],[2,"room","TYPE_UINT64","plain"],[3,"after","UserId","optional"]],
   MessageId: [[1,"origin","TYPE_BYTES","plain"],[2,"device","TYPE_BYTES","plain"],[3,"group","TYPE_UINT32","plain"],[4,"number","TYPE_UINT64","plain"]],
+  NewDeviceLink: [[1,"request","TYPE_UINT32","plain"],[2,"url","TYPE_STRING","plain"]],
   NewToken: [[1,"request","TYPE_UINT32","plain"],[2,"device","TYPE_BYTES","plain"],[3,"tokenHash","TYPE_BYTES","plain"],[4,"label","TYPE_STRING","plain"],[5,"noReplay","TYPE_BOOL","plain"]],
   OpenMentions: [[1,"room","TYPE_UINT64","plain"],[2,"on","TYPE_BOOL","plain"],[3,"version","TYPE_UINT64","plain"]],
   Outcome: [[1,"firstNumber","TYPE_UINT64","plain"],[2,"count","TYPE_UINT32","plain"],[3,"conversation","TYPE_UINT64","plain"],[4,"firstSeq","TYPE_UINT64","plain"],[5,"atMs","TYPE_UINT64","plain"],[6,"refusal","TYPE_UINT32","plain"]],
@@ -189,7 +195,7 @@ export const MESSAGES = {
   SendRun: [[1,"group","TYPE_UINT32","plain"],[2,"firstNumber","TYPE_UINT64","plain"],[3,"conversation","TYPE_UINT64","optional"],[4,"user","UserId","optional"],[5,"bodies","Body","repeated"]],
   SendState: [[1,"group","TYPE_UINT32","plain"],[2,"lastNumber","TYPE_UINT64","plain"]],
   ServerAddress: [[1,"seat","TYPE_UINT32","plain"],[2,"host","TYPE_STRING","plain"],[3,"client","TYPE_UINT32","plain"],[4,"peer","TYPE_UINT32","plain"]],
-  ServerFrame: [[1,"welcome","Welcome","optional"],[2,"redirect","Redirect","optional"],[5,"refused","Refused","optional"],[6,"authenticated","Authenticated","optional"],[7,"ready","Ready","optional"],[8,"conversations","Conversations","optional"],[9,"push","Runs","optional"],[10,"ack","Ack","optional"],[11,"marked","Marked","optional"],[12,"history","History","optional"],[13,"found","Found","optional"],[14,"busy","Busy","optional"],[15,"goAway","GoAway","optional"],[16,"pong","Pong","optional"],[17,"cluster","Cluster","optional"],[18,"deviceList","DeviceList","optional"],[19,"done","Done","optional"],[22,"roomList","RoomList","optional"],[23,"memberList","MemberList","optional"],[24,"matches","Matches","optional"],[25,"searched","Searched","optional"],[26,"features","Features","optional"],[28,"presence","Presence","optional"],[30,"ircAccess","IrcAccess","optional"],[32,"details","Details","optional"],[33,"people","People","optional"],[34,"deviceNames","DeviceNames","optional"],[36,"uploaded","Uploaded","optional"],[37,"uploadRefused","UploadRefused","optional"],[38,"fetchedFile","FetchedFile","optional"],[40,"ircServers","IrcServers","optional"],[41,"webUrls","WebUrls","optional"]],
+  ServerFrame: [[1,"welcome","Welcome","optional"],[2,"redirect","Redirect","optional"],[5,"refused","Refused","optional"],[6,"authenticated","Authenticated","optional"],[7,"ready","Ready","optional"],[8,"conversations","Conversations","optional"],[9,"push","Runs","optional"],[10,"ack","Ack","optional"],[11,"marked","Marked","optional"],[12,"history","History","optional"],[13,"found","Found","optional"],[14,"busy","Busy","optional"],[15,"goAway","GoAway","optional"],[16,"pong","Pong","optional"],[17,"cluster","Cluster","optional"],[18,"deviceList","DeviceList","optional"],[19,"done","Done","optional"],[22,"roomList","RoomList","optional"],[23,"memberList","MemberList","optional"],[24,"matches","Matches","optional"],[25,"searched","Searched","optional"],[26,"features","Features","optional"],[28,"presence","Presence","optional"],[30,"ircAccess","IrcAccess","optional"],[32,"details","Details","optional"],[33,"people","People","optional"],[34,"deviceNames","DeviceNames","optional"],[36,"uploaded","Uploaded","optional"],[37,"uploadRefused","UploadRefused","optional"],[38,"fetchedFile","FetchedFile","optional"],[40,"ircServers","IrcServers","optional"],[41,"webUrls","WebUrls","optional"],[43,"deviceLink","DeviceLink","optional"]],
   SetAttribute: [[1,"request","TYPE_UINT32","plain"],[2,"attribute","Attribute","optional"]],
   SetPresence: [[1,"visible","TYPE_BOOL","plain"],[2,"others","TYPE_BOOL","plain"]],
   StopSearch: [[1,"request","TYPE_UINT32","plain"]],
@@ -216,12 +222,12 @@ export const WARNING = 4294967295;
 export const ONLY_GROUP = 0;
 export const PLACEHOLDER_DEVICE = 18446744073709551615n;
 export const CLIENT_FEATURES = 254n;
-export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n,FILE_PIECES:4096n,FAR_APART:8192n,EARLY_RESUME:16384n};
+export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n,FILE_PIECES:4096n,FAR_APART:8192n,EARLY_RESUME:16384n,FAVOURITES:32768n};
 export const Kind = {TEXT:1,NOTE:2,EDIT:3,DELETION:4,REACTION:5,DELETED:6,FILE:1718185061};
 export const Role = {NONE:0,INVITED:1,MEMBER:2,MODERATOR:3,OWNER:4,BANNED:5};
 export const Notify = {MENTIONS:0,ALL:1,NOTHING:2};
 export const CODES = {NO_SUCH_USER:3,UNKNOWN_DEVICE:7,BAD_CREDENTIALS:8,DEVICE_TAKEN:9,OVERLOADED:10,INVITATION_NEEDED:16,UNREACHABLE:20,NO_EDITS_YET:33,HISTORY_UNAVAILABLE:47};
-export const LIMITS = {bodyBytes:16384,fileChunk:65536,fileNameBytes:255,filePart:262144,marks:8,mentions:16,nearMarginMs:5,requests:8,searchBytes:4096,searchWords:16,socketMessage:16384,uploads:8,windowBytes:1048576,windowMessages:4096,writingIntervalMs:3000,writingMs:6000};
+export const LIMITS = {bodyBytes:16384,favourites:100,fileChunk:65536,fileNameBytes:255,filePart:262144,marks:8,mentions:16,nearMarginMs:5,requests:8,searchBytes:4096,searchWords:16,socketMessage:16384,uploads:8,windowBytes:1048576,windowMessages:4096,writingIntervalMs:3000,writingMs:6000};
 /** @type {Record<string, string | undefined>} */
 export const REFUSALS = {1:"this name is taken",2:"a name starts with a–z, and has at most 32 of a–z, 0–9, '.', '_' and '-'",3:"there is no such user",4:"there is no such conversation",5:"you are not a member of this conversation",6:"a message has 1 byte to 16 KiB, a reaction at most 64 bytes",7:"this device is unknown here: log in with the password",8:"wrong name or password",9:"this device belongs to another user",10:"the server is overloaded: try again",11:"client and server have no protocol version in common",12:"this server belongs to another cluster",13:"protocol error: a message that is not allowed here",14:"another login of this device came first: try again",15:"you have no such device",16:"new users need an invitation here: register with --invite CODE",17:"this invitation is unknown, used or expired",18:"registration is closed",19:"this cluster is not linked to the one after the @",20:"the other cluster is not answering: try again later",21:"another room has this name",22:"a room's name starts with a–z or 0–9, and has at most 32 of these, '.', '_' and '-'",23:"only the room's owners or moderators may do this",24:"you are banned from this room: ask one of its moderators",25:"there are too many members or rooms (10,000 in a room; 5,000 rooms created by one user)",26:"a topic is one line of at most 400 bytes",27:"this room is archived: it can only be read",28:"somebody else changed the room just now: check it and try again",29:"only users of the room's own cluster may do this or be moderators",30:"rooms work once all servers are up and have this version",31:"this conversation has no such message, or it was deleted",32:"only its author may edit a message; moderators may delete it, too",33:"editing, deleting and reacting work once all servers are up and have this version",34:"the other cluster must be upgraded to support edits, deletions and reactions",35:"this room is no longer shared with your cluster",36:"the other cluster's servers are too old to share rooms",37:"too many searches are running on this server: try again",38:"to change a guest's message, all clusters in this room need version 0.4.0 or later",39:"this works once all servers are up and have this version",40:"this account is disabled: ask an administrator",41:"somebody else changed the account just now: check it and try again",42:"a linked cluster is too old for renamed and deleted users",43:"this name belongs to a person, not to a bot",44:"a label is one line of at most 64 bytes",45:"a user has at most 256 tokens: revoke one first",46:"your quota is used up: delete messages, or ask an administrator",47:"some messages are missing, because the servers that hold them are down or have damaged copies: try again later",48:"the servers that held this message have lost it: send it again"};
 /** @type {Record<string, string | undefined>} */

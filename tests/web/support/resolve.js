@@ -1,6 +1,6 @@
-// A module hook. The page's generated.js exists only in the program, so Node gets the copy.
+// A module hook. The page's generated modules exist only in the program, so Node gets the copies.
 
-const COPY = new URL("../generated.js", import.meta.url).href;
-
-export const resolve = (specifier, context, next) =>
-  next(specifier === "../generated.js" ? COPY : specifier, context);
+export function resolve(specifier, context, next) {
+  const name = /^[./]+(generated(-emoji)?\.js)$/.exec(specifier)?.[1];
+  return next(name ? new URL(`../${name}`, import.meta.url).href : specifier, context);
+}

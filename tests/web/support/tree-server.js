@@ -31,11 +31,11 @@ function assemble(root, release) {
     .filter((name) => path.extname(name) in TYPES && !path.basename(name).startsWith("."))
     .sort()
     .map((name) => ({ name, content: fs.readFileSync(path.join(root, name), "latin1") }));
-  const generated = fs.readFileSync(new URL("../generated.js", import.meta.url), "latin1");
-  files.push({
-    name: "app/generated.js",
-    content: generated.replace("RELEASE = 0", `RELEASE = ${release}`),
-  });
+  for (const name of ["generated.js", "generated-emoji.js"]) {
+    const copy = fs.readFileSync(new URL(`../${name}`, import.meta.url), "latin1");
+    const content = copy.replace("RELEASE = 0", `RELEASE = ${release}`);
+    files.push({ name: `app/${name}`, content });
+  }
   const hash = createHash("sha256").update(JSON.stringify(files)).digest("hex");
   const build = `${release}-${hash.slice(0, 12)}`;
   const paths = files.map(
