@@ -168,7 +168,7 @@ test("a timeline stays short and without gaps while reads and pushes overlap", (
       () => timeline.loadNewer(),
       () => timeline.show(BigInt(1 + random(room.runs.length))),
       () => timeline.show(),
-      () => (timeline.isPinned = !timeline.isPinned),
+      () => (timeline.isReaderAtEnd = !timeline.isReaderAtEnd),
       () => room.beginSession(),
       () => room.model.onRuns(room.runs.slice(-3)),
       () => numbered("new", random(80)).forEach((text) => room.push(text)),
@@ -181,7 +181,7 @@ test("a timeline stays short and without gaps while reads and pushes overlap", (
       assert(timeline.messages.every(({ seq }, index) => seq === timeline.from + BigInt(index)));
     }
     await room.answer();
-    timeline.isPinned = true;
+    timeline.isReaderAtEnd = true;
     timeline.show();
     room.push("the last");
     await room.answer();

@@ -1,20 +1,27 @@
 // The part of a conversation's history that is in memory: one range of seqs, of bounded length.
+//
+// After each event, `#advance` begins the read that leads towards the goal. One runs at a time.
 
-import { pause } from "../client/time.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Code, Kind, explain, hasCode } from "../protocol/codes.js";
-import { messagesOf } from "./message.js";
+import { Detached } from "./detached.js";
+import { RETRY_MS, fetchPage, inOrder } from "./history.js";
 
 /** @import { MessageId, ServerFrame } from "../generated.js" */
-/** @import { Request } from "../protocol/codec.js" */
 /** @import { Conversation } from "./conversation.js" */
 /** @import { Message } from "./message.js" */
-/** @typedef {{request: (frame: Request) => Promise<ServerFrame>, onChange: () => void}} Source */
-/**
- * Its messages are followed by their later changes.
- * @typedef {{from: bigint, to: bigint, messages: Message[]}} Page
- */
+/** @import { Page, Source } from "./history.js" */
 /** @typedef {"older" | "newer"} Side */
+/**
+ * The newest messages or another range replace the present one. "text" extends it until there is
+ * something other than notes beyond `edge`.
+ * @typedef {{kind: "end"} | {kind: "range", from: bigint, to: bigint}
+ *   | {kind: "text", side: Side, edge: bigint}} Goal
+ */
+/**
+ * Pushes are held back during a read, whose answer may be older. A rest follows a failure.
+ * @typedef {"idle" | {heldBack: Message[]} | "resting"} Activity
+ */
 
 const PAGE = 50n;
 /** A message is shown with this many before it. */
@@ -22,16 +29,8 @@ const CONTEXT = PAGE / 5n;
 /** The browser stores a read marker each time that it has moved this far. */
 export const READ_STEP = 10n;
 const MOST_MESSAGES = 150;
-const MOST_DETACHED = 200;
 /** More pushes during a read make it start again. */
 const MOST_HELD_BACK = 5000;
-const RETRY_MS = 1000;
-
-/** @param {Message[]} messages */
-function inOrder(messages) {
-  const bySeq = new Map(messages.map((message) => [message.seq, message]));
-  return [...bySeq.values()].sort((a, b) => Number(a.seq - b.seq));
-}
 
 export class Timeline {
   /** Without changes, in order. @type {Message[]} */
@@ -39,21 +38,18 @@ export class Timeline {
   from = 1n;
   to = 0n;
   isLoaded = false;
-  /** The reader is at the end, so older messages may make way for new ones. */
-  isPinned = true;
+  /** Older messages may then make way for new ones. */
+  isReaderAtEnd = true;
   problem = "";
   #conversation;
   #source;
-  /** Messages outside the range that are quoted or pinned. @type {Map<string, Message | "loading" | "missing">} */
-  #detached = new Map();
-  /** Pushes that arrive during a read, whose answer may be older. @type {Message[] | undefined} */
-  #heldBack;
+  #detached;
+  /** @type {Goal | undefined} */
+  #goal = { kind: "end" };
+  /** @type {Activity} */
+  #activity = "idle";
+  /** The range grows with each new message. */
   #isFollowing = true;
-  /** The range that replaces the present one next. @type {{from: bigint, to?: bigint} | "end" | undefined} */
-  #wanted = "end";
-  #isWaiting = false;
-  /** @type {{side: Side, seq: bigint} | undefined} */
-  #skipping;
   /** The answer to `readEarly`, until it is used. @type {Promise<ServerFrame> | undefined} */
   #early;
 
@@ -64,6 +60,7 @@ export class Timeline {
   constructor(conversation, source) {
     this.#conversation = conversation;
     this.#source = source;
+    this.#detached = new Detached(conversation, source);
   }
 
   get hasOlder() {
@@ -77,15 +74,15 @@ export class Timeline {
 
   /** The range is about to be replaced. */
   get isMoving() {
-    return this.#wanted !== undefined;
+    return this.#goal !== undefined && this.#goal.kind !== "text";
   }
 
   /** @param {bigint} [seq] The newest messages if it is missing. */
   show(seq) {
-    this.#skipping = undefined;
     const isThere = seq === undefined ? this.#isFollowing : this.from <= seq && seq <= this.to;
-    if (isThere && this.isLoaded && !this.isMoving) return;
-    this.#wanted = seq === undefined ? "end" : { from: seq - CONTEXT };
+    if (isThere && !this.isMoving) this.#goal = undefined;
+    else if (seq === undefined) this.#goal = { kind: "end" };
+    else this.#goal = { kind: "range", from: seq - CONTEXT, to: seq - CONTEXT + PAGE };
     this.#advance();
   }
 
@@ -104,8 +101,8 @@ export class Timeline {
   /** Reads the range again, since changes are pushed only while there is a session. */
   refresh() {
     this.#detached.clear();
-    this.#isWaiting = false;
-    this.#wanted ??= this.#isFollowing && this.isPinned ? "end" : { from: this.from, to: this.to };
+    if (this.#activity === "resting") this.#activity = "idle";
+    this.#reread(this.#isFollowing && this.isReaderAtEnd);
     this.#advance();
   }
 
@@ -123,18 +120,17 @@ export class Timeline {
    * @param {Side} side
    */
   skipNotes(side) {
-    this.#skipping = { side, seq: side === "older" ? this.from : this.to };
+    this.#goal ??= { kind: "text", side, edge: side === "older" ? this.from : this.to };
     this.#advance();
   }
 
-  #skipFurther() {
-    if (!this.#skipping) return;
-    const { side, seq: edge } = this.#skipping;
+  /** @param {{side: Side, edge: bigint}} goal */
+  #skipFurther({ side, edge }) {
     const isOlder = side === "older";
     const isFound = this.messages.some(
       ({ seq, kind }) => kind !== Kind.NOTE && (isOlder ? seq < edge : seq > edge),
     );
-    if (isFound || !(isOlder ? this.hasOlder : this.hasNewer)) this.#skipping = undefined;
+    if (isFound || !(isOlder ? this.hasOlder : this.hasNewer)) this.#goal = undefined;
     else if (isOlder) this.loadOlder();
     else this.loadNewer();
   }
@@ -164,16 +160,17 @@ export class Timeline {
 
   /** @param {Message[]} messages */
   onPush(messages) {
+    const heldBack = typeof this.#activity === "object" && this.#activity.heldBack;
     for (const message of messages) {
-      if (this.#heldBack) this.#heldBack.push(message);
+      if (heldBack) heldBack.push(message);
       else this.#add(message, this.#isFollowing);
     }
-    if (this.#heldBack && this.#heldBack.length > MOST_HELD_BACK) {
-      this.#heldBack.length = 0;
+    if (heldBack && heldBack.length > MOST_HELD_BACK) {
+      heldBack.length = 0;
       this.#early = undefined;
-      this.#wanted = "end";
+      this.#goal = { kind: "end" };
     }
-    this.#trim(this.isPinned ? "older" : "newer");
+    this.#trim(this.isReaderAtEnd ? "older" : "newer");
     this.#advance();
   }
 
@@ -183,30 +180,14 @@ export class Timeline {
    */
   find(id) {
     const key = messageKey(id);
-    const loaded = this.messages.find((message) => message.key === key) ?? this.#detached.get(key);
-    if (!loaded) void this.#fetchDetached(id);
-    return typeof loaded === "object" && loaded.seq >= this.#conversation.firstSeq
-      ? loaded
-      : undefined;
+    const found = this.messages.find((message) => message.key === key) ?? this.#detached.find(id);
+    return found && found.seq >= this.#conversation.firstSeq ? found : undefined;
   }
 
-  /** @param {MessageId} id */
-  async #fetchDetached(id) {
-    const key = messageKey(id);
-    const [oldest] = this.#detached.keys();
-    if (this.#detached.size >= MOST_DETACHED) this.#detached.delete(oldest);
-    this.#detached.set(key, "loading");
-    const fetchMessage = { conversation: this.#conversation.id, message: id, withChanges: true };
-    const answer = await this.#source.request({ fetchMessage }).catch(async (error) => {
-      if (!hasCode(error, Code.OVERLOADED, Code.HISTORY_UNAVAILABLE)) return undefined;
-      await pause(RETRY_MS);
-      this.#detached.delete(key);
-    });
-    const [message, ...changes] = messagesOf(answer?.history?.runs ?? []);
-    for (const change of changes) message.apply(change, this.#conversation.isRoom);
-    // A change that came meanwhile has removed the entry, and the answer may be older.
-    if (this.#detached.get(key) === "loading") this.#detached.set(key, message ?? "missing");
-    this.#source.onChange();
+  /** @param {boolean} isEnd */
+  #reread(isEnd) {
+    if (this.isMoving) return;
+    this.#goal = isEnd ? { kind: "end" } : { kind: "range", from: this.from, to: this.to };
   }
 
   /**
@@ -227,14 +208,13 @@ export class Timeline {
    * @param {string} key
    */
   #applyChange(change, key) {
-    if (this.#detached.get(key) === "loading") this.#detached.delete(key);
-    for (const message of [...this.messages, ...this.#detached.values()]) {
-      if (typeof message === "string" || (message.key !== key && !message.changes.has(key)))
-        continue;
+    this.#detached.onChanged(key);
+    for (const message of [...this.messages, ...this.#detached.messages]) {
+      if (message.key !== key && !message.changes.has(key)) continue;
       // Only the last edit was read, so the text before it is unknown.
       const undoesEdit = change.kind === Kind.DELETION && message.lastEdit?.key === key;
       message.apply(change, this.#conversation.isRoom);
-      if (undoesEdit) this.#wanted ??= { from: this.from, to: this.to };
+      if (undoesEdit) this.#reread(false);
     }
   }
 
@@ -263,26 +243,25 @@ export class Timeline {
     }
   }
 
-  /** Begins the read that is due. */
   #advance() {
     if (!this.#conversation.isDescribed) return;
     if (this.#early) return this.#useEarly(this.#early);
     const { lastSeq } = this.#conversation;
     const isBehind = this.#isFollowing && this.to < lastSeq;
-    if (isBehind && this.isPinned && lastSeq - this.to > PAGE) this.#wanted ??= "end";
-    const wanted = this.#wanted;
-    if (!wanted) {
+    if (isBehind && this.isReaderAtEnd && lastSeq - this.to > PAGE) this.#reread(true);
+    const goal = this.#goal;
+    if (!goal || goal.kind === "text") {
       if (isBehind) this.loadNewer();
-      this.#skipFurther();
+      if (goal) this.#skipFurther(goal);
       return;
     }
     // A server that is behind may have nothing of the range yet.
-    const isEnd = wanted === "end" || wanted.from > lastSeq;
-    const from = isEnd ? lastSeq - PAGE + 1n : wanted.from;
-    const to = isEnd ? lastSeq : (wanted.to ?? from + PAGE);
+    const isEnd = goal.kind === "end" || goal.from > lastSeq;
+    const from = isEnd ? lastSeq - PAGE + 1n : goal.from;
+    const to = isEnd ? lastSeq : goal.to;
     const fetch = () => this.#fetch(from, to);
     this.#read(fetch, (page) => {
-      if (this.#wanted === wanted) this.#moveTo(page, to >= lastSeq);
+      if (this.#goal === goal) this.#moveTo(page, to >= lastSeq);
     });
   }
 
@@ -298,8 +277,8 @@ export class Timeline {
       if (!history || history.conversation !== id) return;
       const { from } = history;
       const to = history.to < lastSeq ? history.to : lastSeq;
-      const messages = inOrder(messagesOf(history.runs));
-      const chosen = typeof this.#wanted === "object" ? this.#wanted.from + CONTEXT : undefined;
+      const messages = inOrder(history.runs);
+      const chosen = this.#goal?.kind === "range" ? this.#goal.from + CONTEXT : undefined;
       const seq = chosen ?? this.#conversation.unreadFrom ?? lastSeq;
       if (messages[0]?.seq === from && from <= seq && seq <= to)
         this.#moveTo({ from, to, messages }, to === lastSeq);
@@ -312,7 +291,7 @@ export class Timeline {
    * @param {boolean} isEnd
    */
   #moveTo(page, isEnd) {
-    this.#wanted = undefined;
+    this.#goal = undefined;
     this.#replace(page);
     this.isLoaded = true;
     this.#isFollowing = isEnd;
@@ -326,16 +305,20 @@ export class Timeline {
    * @param {(page: T) => void} use
    */
   #read(fetch, use) {
-    if (this.#heldBack || this.#isWaiting) return;
-    /** @type {Message[]} */
-    const heldBack = (this.#heldBack = []);
+    if (this.#activity !== "idle") return;
+    const { heldBack } = (this.#activity = { heldBack: [] });
+    const end = (/** @type {Activity} */ next) => {
+      this.#activity = next;
+      this.onPush(heldBack);
+      this.#source.onChange();
+    };
     const onFailure = (/** @type {unknown} */ error) => {
-      this.#isWaiting = true;
+      end("resting");
       // The next session refreshes it.
       if (hasCode(error, Code.DISCONNECTED)) return;
       this.problem = explain(error);
       setTimeout(() => {
-        this.#isWaiting = false;
+        if (this.#activity === "resting") this.#activity = "idle";
         this.#source.onChange();
         if (this.#conversation.timeline === this) this.#advance();
       }, RETRY_MS);
@@ -343,37 +326,16 @@ export class Timeline {
     const onPage = (/** @type {T} */ page) => {
       this.problem = "";
       use(page);
+      end("idle");
     };
-    void fetch()
-      .then(onPage, onFailure)
-      .then(() => {
-        this.#heldBack = undefined;
-        this.onPush(heldBack);
-        this.#source.onChange();
-      });
+    fetch().then(onPage, onFailure);
   }
 
   /**
-   * @param {bigint} wantedFrom
-   * @param {bigint} wantedTo
-   * @returns {Promise<Page>}
+   * @param {bigint} from
+   * @param {bigint} to
    */
-  async #fetch(wantedFrom, wantedTo) {
-    const { id: conversation, lastSeq } = this.#conversation;
-    const to = wantedTo < lastSeq ? wantedTo : lastSeq;
-    const from =
-      wantedFrom > this.#conversation.firstSeq ? wantedFrom : this.#conversation.firstSeq;
-    const all = [];
-    for (let next = from; next <= to;) {
-      const { history } = await this.#source.request({
-        fetch: { conversation, from: next, to, withChanges: true },
-      });
-      const messages = messagesOf(history?.runs ?? []);
-      if (!history || messages[0]?.seq !== next)
-        throw new Error("this server does not have these messages yet");
-      all.push(...messages);
-      next = history.to + 1n;
-    }
-    return { from, to, messages: inOrder(all) };
+  #fetch(from, to) {
+    return fetchPage(this.#source.request, this.#conversation, from, to);
   }
 }

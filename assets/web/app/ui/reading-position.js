@@ -85,7 +85,7 @@ export class ReadingPosition {
     this.#aim(undefined);
     if (this.#drawn) this.#drawn.lastSeq = this.#conversation.lastSeq;
     this.scroller.followEnd();
-    this.#timeline.isPinned = true;
+    this.#timeline.isReaderAtEnd = true;
     this.#timeline.show();
   }
 
@@ -195,7 +195,7 @@ export class ReadingPosition {
     if (timeline.isLoaded && !timeline.isMoving && !this.#target) {
       if (timeline.hasNewer && scroller.isAtEnd && !scroller.hasLimit) scroller.stay();
       this.#markSeen(rows);
-      timeline.isPinned = scroller.isAtEnd && !scroller.hasLimit;
+      timeline.isReaderAtEnd = scroller.isAtEnd && !scroller.hasLimit;
       this.#loadMore(rows);
     }
     this.#view.onMove();

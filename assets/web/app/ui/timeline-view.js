@@ -82,7 +82,7 @@ export class TimelineView {
 
   dispose() {
     for (const row of this.#rows.values()) row.attachment?.dispose();
-    this.#timeline.isPinned = true;
+    this.#timeline.isReaderAtEnd = true;
   }
 
   selectLast() {
