@@ -83,13 +83,13 @@ export class Chat {
     this.onChange();
   }
 
+  /** Requests or searches messages. @type {Client["request"]} */
+  read = (frame, onPart) => this.client.request(frame, onPart);
+
   /** @param {Conversation} conversation */
   timelineOf(conversation) {
     if (conversation.timeline) return conversation.timeline;
-    const source = {
-      request: this.client.request.bind(this.client),
-      onChange: () => this.onChange(),
-    };
+    const source = { request: this.read, onChange: () => this.onChange() };
     conversation.timeline = new Timeline(conversation, source);
     this.#recent = [conversation, ...this.#recent.filter((other) => other !== conversation)];
     for (const old of this.#recent.splice(KEPT_TIMELINES)) old.timeline = undefined;
