@@ -15,7 +15,7 @@ const SCHEMA: &str = include_str!(concat!(env!("OUT_DIR"), "/schema.js"));
 const VERSIONED: &str = "app/";
 /// The entries of the scripts, in the order in which `assets/web/app/parts.js` loads them.
 const SCRIPTS: [&str; 3] = ["main.js", "chat-part.js", "rare-part.js"];
-const STYLES: &str = "styles.css";
+const STYLES: [&str; 3] = ["styles.css", "chat-part.css", "rare-part.css"];
 const TYPES: [(&str, &str); 6] = [
     (".html", "text/html; charset=utf-8"),
     (".js", "text/javascript; charset=utf-8"),
@@ -74,8 +74,11 @@ fn files(release: u64) -> Result<Vec<File>, SourceError> {
             files.push(File { name, content: content.to_vec(), is_versioned });
         }
     }
-    let scripts = SCRIPTS.into_iter().zip(bundle::scripts(&sources, &SCRIPTS)?);
-    for (name, text) in scripts.chain([(STYLES, bundle::styles(&sources, STYLES)?)]) {
+    let mut texts = bundle::scripts(&sources, &SCRIPTS)?;
+    for entry in STYLES {
+        texts.push(bundle::styles(&sources, entry)?);
+    }
+    for (name, text) in SCRIPTS.into_iter().chain(STYLES).zip(texts) {
         files.push(File { name, content: text.into_bytes(), is_versioned: true });
     }
     Ok(files)

@@ -15,7 +15,7 @@ pub(crate) enum SourceError {
          and export a const, a class, a function or {{ names }} from such a path"
     )]
     Unsupported { file: String, line: usize },
-    #[error("{file} has an @import that is not supported: use @import \"./PATH\"; in styles.css")]
+    #[error("{file} has an @import that is not supported: use @import \"./PATH\"; in an entry")]
     StyleImport { file: String },
     #[error("{file} is imported, but is missing or not UTF-8")]
     Missing { file: String },

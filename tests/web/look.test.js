@@ -1,36 +1,12 @@
 // The page fits a phone and a desktop, works by keyboard and for screen readers, and stays light.
-// RUSTCHAT_TEST_SCREENSHOTS=DIR saves a picture of each screen.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import axe from "axe-core";
-import { DESKTOP, IS_CHROMIUM, ONLY_CHROMIUM, PHONE, Tab, profile } from "./support/browser.js";
+import { DESKTOP, ONLY_CHROMIUM, PHONE, Tab, profile } from "./support/browser.js";
 import { Cluster, passwordOf } from "./support/cluster.js";
 import { incident } from "./support/incident.js";
+import { inspect } from "./support/inspect.js";
 import { becomes, numbered } from "./support/wait.js";
-
-const SCREENSHOTS = process.env.RUSTCHAT_TEST_SCREENSHOTS;
-
-async function inspect({ page }, name) {
-  if (await page.evaluate(() => !window.axe)) await page.evaluate(axe.source);
-  for (const value of IS_CHROMIUM ? ["light", "dark"] : ["light"]) {
-    if (IS_CHROMIUM) await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value }]);
-    const screen = `${name}-${page.viewport().width}-${value}`;
-    if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${screen}.png` });
-    const { violations } = await page.evaluate(() =>
-      window.axe.run({ preload: false, resultTypes: ["violations"] }),
-    );
-    const found = violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ target }) => target)}`);
-    assert.deepEqual(found, [], screen);
-  }
-  const tooWide = await page.evaluate(() => {
-    const all = [...document.querySelectorAll("button, input, textarea, dialog, .text")];
-    return all
-      .filter((one) => one.getBoundingClientRect().right > innerWidth)
-      .map((one) => one.outerHTML);
-  });
-  assert.deepEqual(tooWide, [], name);
-}
 
 for (const viewport of [DESKTOP, PHONE]) {
   test(`every screen fits ${viewport.width} × ${viewport.height}, and axe finds nothing`, async (t) => {

@@ -61,6 +61,8 @@ test("the login takes three requests, and the first room 150 KB", ONLY_EMBEDDED,
   const gates = new EventTarget();
   const gate = async (name) => void (await once(gates, name));
   const faults = { "chat-part.js": gate("chat"), "rare-part.js": gate("rest") };
+  faults["chat-part.css"] = faults["chat-part.js"];
+  faults["rare-part.css"] = faults["rare-part.js"];
   faults["service-worker.js"] = faults["rare-part.js"];
   const { cluster, tab, traffic } = await visit(t, faults);
   assert.deepEqual(traffic.names.toSorted(), ["/", "main.js", "styles.css"]);
@@ -70,7 +72,7 @@ test("the login takes three requests, and the first room 150 KB", ONLY_EMBEDDED,
   await tab.logIn("bob");
   gates.dispatchEvent(new Event("chat"));
   await becomes(() => tab.messages(), ["the disk is full"]);
-  assert.deepEqual(traffic.names.slice(3), ["chat-part.js"]);
+  assert.deepEqual(traffic.names.slice(3).sort(), ["chat-part.css", "chat-part.js"]);
   t.diagnostic(`${traffic.bytes} bytes until the first room`);
   assert(traffic.bytes <= FIRST_ROOM_BYTES);
 
@@ -89,7 +91,7 @@ test("the login takes three requests, and the first room 150 KB", ONLY_EMBEDDED,
 });
 
 test("parts that fail are tried again, and a late dialog gets the keys that were typed", async (t) => {
-  const faults = { "chat-part.js": 503, "rare-part.js": 503 };
+  const faults = { "chat-part.js": 503, "rare-part.css": 503 };
   const { cluster, tab } = await visit(t, faults);
   await tab.logIn("bob");
   await becomes(() => tab.text(".loading"), /Trying again/);
@@ -100,7 +102,7 @@ test("parts that fail are tried again, and a late dialog gets the keys that were
   await becomes(() => tab.count("dialog"), 0);
   await tab.keys("Control-Shift-F", ..."disk", "Enter");
   await becomes(() => tab.text("dialog"), /Trying again/);
-  delete faults["rare-part.js"];
+  delete faults["rare-part.css"];
   await becomes(() => tab.text("mark"), "disk");
   assert.equal(await tab.count("dialog"), 1);
   assert.equal(await tab.input(), "");

@@ -1,5 +1,5 @@
 // Loads the parts of the page that the login does not need. src/page/mod.rs lists their entries in
-// the same order, and serves each with its modules as one file.
+// the same order, and serves each with its modules as one file. A part has styles of the same name.
 
 import { backoffMs, pause } from "./client/time.js";
 
@@ -7,6 +7,18 @@ import { backoffMs, pause } from "./client/time.js";
 const STALLED_MS = 30_000;
 const LONGEST_RETRY_MS = 8000;
 const NOT_FOUND = 404;
+
+/** @param {string} href */
+const loadStyles = (href) =>
+  new Promise((resolve, reject) => {
+    const link = Object.assign(document.createElement("link"), { rel: "stylesheet", href });
+    link.onload = resolve;
+    link.onerror = () => {
+      link.remove();
+      reject(new Error(`${href} has not loaded`));
+    };
+    document.head.append(link);
+  });
 
 /** @template T The exports of its entry. */
 export class Part {
@@ -37,10 +49,17 @@ export class Part {
   /** @param {(exports: T) => void} resolve */
   async #retry(resolve) {
     await this.#previous?.load();
+    /** @type {T | undefined} */
+    let script;
+    let hasStyles = false;
     for (let failures = 0; !this.exports; failures++) {
       // A browser remembers a failed module by its address.
       const url = failures === 0 ? this.#url : `${this.#url}?retry=${failures}`;
-      const attempt = import(url).then((/** @type {T} */ exports) => {
+      const attempt = Promise.all([
+        script ?? import(url).then((/** @type {T} */ exports) => (script = exports)),
+        hasStyles ||
+          loadStyles(url.replace("-part.js", "-part.css")).then(() => (hasStyles = true)),
+      ]).then(([exports]) => {
         this.exports = exports;
         resolve(exports);
         this.onChange();

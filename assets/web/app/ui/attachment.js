@@ -8,7 +8,8 @@ import { sizeInWords } from "../text/file-line.js";
 import { printable } from "../text/printable.js";
 import { openDialog } from "./dialogs/dialog.js";
 import { h } from "./dom.js";
-import { button, foreign, icon } from "./widgets.js";
+import { icon } from "./icons.js";
+import { button, foreign } from "./widgets.js";
 
 /** @import { FileInfo, MessageId } from "../generated.js" */
 /** @import { Reader } from "../client/client.js" */

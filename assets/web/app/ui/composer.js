@@ -8,8 +8,8 @@ import { Extras } from "./composer/extras.js";
 import { remarksOf } from "./composer/remarks.js";
 import { Submitter } from "./composer/submit.js";
 import { h, isComposing, touch } from "./dom.js";
+import { iconButton } from "./icons.js";
 import { warn } from "./notices.js";
-import { iconButton } from "./widgets.js";
 
 /** @import { Attached } from "../client/storage.js" */
 /** @import { Chat } from "../model/chat.js" */

@@ -5,10 +5,11 @@ import { Kind, Role } from "../protocol/codes.js";
 import { Composer } from "./composer.js";
 import { openRare } from "./dialogs/rare.js";
 import { h, isComposing, spoken, update } from "./dom.js";
+import { icon, iconButton } from "./icons.js";
 import { attempt } from "./notices.js";
 import { excerpt } from "./text.js";
 import { TimelineView } from "./timeline-view.js";
-import { avatar, button, counted, foreign, icon, iconButton } from "./widgets.js";
+import { avatar, button, counted, foreign } from "./widgets.js";
 
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Conversation } from "../model/conversation.js" */

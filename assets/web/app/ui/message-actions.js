@@ -12,7 +12,7 @@ import { restFocus } from "./typing.js";
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Conversation } from "../model/conversation.js" */
 /** @import { Message } from "../model/message.js" */
-/** @import { Icon } from "./widgets.js" */
+/** @import { Icon } from "./icons.js" */
 /**
  * @typedef {object} Context
  * @property {Chat} chat

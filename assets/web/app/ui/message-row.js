@@ -6,10 +6,11 @@ import { noteInWords } from "../text/notes.js";
 import { printable } from "../text/printable.js";
 import { Attachment } from "./attachment.js";
 import { h, spoken, update } from "./dom.js";
+import { icon, iconButton } from "./icons.js";
 import { ACTION_MODIFIER, actionsFor, isPinned, runAction } from "./message-actions.js";
 import { attempt } from "./notices.js";
 import { excerpt, richText } from "./text.js";
-import { avatar, foreign, icon, iconButton, time, zoneOffset } from "./widgets.js";
+import { avatar, foreign, time, zoneOffset } from "./widgets.js";
 
 /** @import { Message } from "../model/message.js" */
 /** @import { Model } from "../model/model.js" */

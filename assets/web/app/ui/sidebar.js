@@ -5,8 +5,9 @@ import { Notify } from "../protocol/codes.js";
 import { openRare } from "./dialogs/rare.js";
 import { showSwitcher } from "./dialogs/switcher.js";
 import { IS_APPLE, arrange, h, spoken, update } from "./dom.js";
+import { icon } from "./icons.js";
 import { statusLine } from "./status.js";
-import { avatar, button, counted, foreign, icon } from "./widgets.js";
+import { avatar, button, counted, foreign } from "./widgets.js";
 
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Conversation } from "../model/conversation.js" */

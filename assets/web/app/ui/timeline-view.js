@@ -5,13 +5,14 @@ import { firstUnread } from "../model/unread.js";
 import { hex } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { arrange, h, update } from "./dom.js";
+import { iconButton } from "./icons.js";
 import { ACTION_MODIFIER, runAction } from "./message-actions.js";
 import { MessageRow } from "./message-row.js";
 import { NoteFold } from "./note-fold.js";
 import { ReadingPosition } from "./reading-position.js";
 import { restFocus } from "./typing.js";
 import { drawUnsent } from "./unsent-row.js";
-import { button, foreign, iconButton, timeInWords } from "./widgets.js";
+import { button, foreign, timeInWords } from "./widgets.js";
 
 /** @import { Message } from "../model/message.js" */
 /** @import { Model } from "../model/model.js" */

@@ -6,8 +6,9 @@ import { loadImage } from "../../files/images.js";
 import { problemOf } from "../../model/draft.js";
 import { sizeInWords } from "../../text/file-line.js";
 import { arrange, h, update } from "../dom.js";
+import { icon, iconButton } from "../icons.js";
 import { excerpt } from "../text.js";
-import { button, foreign, icon, iconButton } from "../widgets.js";
+import { button, foreign } from "../widgets.js";
 
 /** @import { Attached, Attachment, Subject } from "../../client/storage.js" */
 /** @import { Conversation } from "../../model/conversation.js" */

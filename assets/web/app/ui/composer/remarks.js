@@ -4,8 +4,9 @@ import { invite } from "../../model/members.js";
 import { findUntold } from "../../model/untold.js";
 import { Code, Kind, explain, hasCode } from "../../protocol/codes.js";
 import { h } from "../dom.js";
+import { iconButton } from "../icons.js";
 import { attempt, warn } from "../notices.js";
-import { button, foreign, iconButton } from "../widgets.js";
+import { button, foreign } from "../widgets.js";
 
 /** @import { Chat } from "../../model/chat.js" */
 /** @import { Conversation } from "../../model/conversation.js" */

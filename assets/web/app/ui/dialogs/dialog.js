@@ -1,9 +1,9 @@
 // Modal dialogs. The browser keeps the focus in them, closes them on Escape, and returns the focus.
 
 import { explain } from "../../protocol/codes.js";
-import { fill, h, openDialogs } from "../dom.js";
+import { fill, h, openDialogs, spoken } from "../dom.js";
 import { currentField, insertText } from "../typing.js";
-import { button, foreign, iconButton } from "../widgets.js";
+import { CROSS, button, foreign, outline } from "../widgets.js";
 
 /** @import { Child } from "../dom.js" */
 
@@ -34,7 +34,12 @@ export function openDialog(title, children, className) {
     "div",
     { class: "bar" },
     h("h2", {}, foreign(title)),
-    iconButton("close", "Close", close),
+    h(
+      "button",
+      { type: "button", class: "icon-button", name: "close", title: "Close", click: close },
+      outline(CROSS),
+      spoken("Close"),
+    ),
   );
   const element = h(
     "dialog",

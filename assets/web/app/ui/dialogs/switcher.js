@@ -4,7 +4,8 @@ import { userKey } from "../../protocol/bytes.js";
 import { directKey, roomKey } from "../../model/conversation.js";
 import { fold, isExact, rank } from "../../text/names.js";
 import { h, isComposing, update } from "../dom.js";
-import { avatar, counted, foreign, icon, verbatimInput } from "../widgets.js";
+import { icon } from "../icons.js";
+import { avatar, counted, foreign, verbatimInput } from "../widgets.js";
 import { openDialog } from "./dialog.js";
 import { createRoom } from "./new-room.js";
 
