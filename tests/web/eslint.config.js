@@ -2,6 +2,8 @@
 
 import js from "@eslint/js";
 import globals from "globals";
+import { layerGlobals, layers } from "./lints/layers.js";
+import { views } from "./lints/views.js";
 
 const NO_HTML = "Build elements with ui/dom.js: users' text must never be parsed as HTML.";
 const HTML_SINKS = ["innerHTML", "outerHTML", "insertAdjacentHTML", "setHTMLUnsafe", "srcdoc"];
@@ -9,10 +11,14 @@ const HTML_SINKS = ["innerHTML", "outerHTML", "insertAdjacentHTML", "setHTMLUnsa
 export default [
   js.configs.recommended,
   { rules: { eqeqeq: "error", "no-eval": "error", "no-var": "error", "prefer-const": "error" } },
+  { files: ["assets/web/app/*.js"], languageOptions: { globals: globals.browser } },
+  ...layerGlobals,
   {
     files: ["assets/web/app/**"],
-    languageOptions: { globals: globals.browser },
+    plugins: { page: { rules: { layers, views } } },
     rules: {
+      "page/layers": "error",
+      "page/views": "error",
       "no-restricted-properties": [
         "error",
         ...HTML_SINKS.map((property) => ({ property, message: NO_HTML })),

@@ -8,12 +8,12 @@ import { Chat } from "./model/chat.js";
 import { chatPart, rarePart } from "./parts.js";
 import { explain } from "./protocol/codes.js";
 import { closeDialogs, drawDialogs } from "./ui/dialogs/dialog.js";
-import { arrange, fill, h, update } from "./ui/dom.js";
+import { arrange, fill, h } from "./ui/dom.js";
 import { drawLoading } from "./ui/loading.js";
 import { LoginView } from "./ui/login-view.js";
 import { Navigation, fragment } from "./ui/navigation.js";
 import { announcements, warn, warnings } from "./ui/notices.js";
-import { hasPasswordLink, linkOrChat } from "./ui/password-link.js";
+import { drawLinkOrChat, hasPasswordLink } from "./ui/password-link.js";
 import { button } from "./ui/widgets.js";
 import { Upgrades } from "./upgrades.js";
 
@@ -89,7 +89,7 @@ function drawLogin() {
 function drawChat(model) {
   // After a reset, the login form follows by itself, as soon as a server refuses the device.
   if (hasPasswordLink() && screen !== "login") {
-    update(linkChoice, [location.hash, model.myName], () => linkOrChat(chat));
+    drawLinkOrChat(linkChoice, chat);
     return arrange(root, [linkChoice]);
   }
   dropLink();

@@ -19,8 +19,6 @@ const LARGEST = 256 << 20;
 /** A shorter stripe is not worth a request. */
 const LEAST_STRIPE = 4096;
 const UNREACHABLE_RETRY_MS = 1000;
-/** A download is given this long to begin. */
-const SAVE_MS = 60_000;
 
 /** @param {string} name @param {bigint | number} size */
 function checkSize(name, size) {
@@ -125,17 +123,4 @@ export async function download(client, { message, info }, reader, onProgress) {
   if (hex(await sha256(bytes)) !== hex(info.sha256))
     throw new Error("the file is damaged: ask its sender for it");
   return bytes;
-}
-
-/**
- * Hands a file to the browser's downloads, with a type that it does not display.
- * @param {string} name
- * @param {Bytes} bytes
- */
-export function save(name, bytes) {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob([bytes], { type: "application/octet-stream" }));
-  link.download = safeName(name);
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), SAVE_MS);
 }

@@ -2,13 +2,14 @@
 // before it comes into view.
 
 import { loadImage } from "../files/images.js";
-import { describe, download, save } from "../files/transfer.js";
+import { describe, download } from "../files/transfer.js";
 import { explain } from "../protocol/codes.js";
 import { sizeInWords } from "../text/file-line.js";
 import { printable } from "../text/printable.js";
 import { openDialog } from "./dialogs/dialog.js";
 import { h } from "./dom.js";
 import { icon } from "./icons.js";
+import { save } from "./save.js";
 import { button, foreign } from "./widgets.js";
 
 /** @import { FileInfo, MessageId } from "../generated.js" */

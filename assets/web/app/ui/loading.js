@@ -1,6 +1,7 @@
 // Says why a part of the page is not there yet.
 
-import { h, update } from "./dom.js";
+import { h } from "./dom.js";
+import { render } from "./render.js";
 import { button } from "./widgets.js";
 
 const PROBLEMS = {
@@ -13,7 +14,7 @@ const PROBLEMS = {
  * @param {import("../parts.js").Part<unknown>} part
  */
 export function drawLoading(element, { problem }) {
-  update(element, [problem], () => [
+  render(element, { problem }, ({ problem }) => [
     h("p", { role: "status" }, problem ? PROBLEMS[problem] : "Loading…"),
     problem === "replaced" && button("Reload", () => location.reload()),
   ]);

@@ -3,6 +3,7 @@
 import { confirmLogout } from "./dialogs/logout.js";
 import { h } from "./dom.js";
 import { fragment } from "./navigation.js";
+import { render } from "./render.js";
 import { button } from "./widgets.js";
 
 /** @import { Chat } from "../model/chat.js" */
@@ -16,10 +17,11 @@ export function passwordLink() {
 }
 
 /**
- * The content of the screen in a browser that is logged in.
+ * Draws the choice for a browser that is logged in.
+ * @param {HTMLElement} element
  * @param {Chat} chat
  */
-export function linkOrChat(chat) {
+export function drawLinkOrChat(element, chat) {
   const own = chat.model?.myName;
   const name = passwordLink()?.name;
   const stay = () => {
@@ -30,10 +32,11 @@ export function linkOrChat(chat) {
     name === own
       ? "If you have chosen your password already, just continue."
       : `This link sets the password of ${name ?? "an account"}.`;
-  return [
+  const logOut = () => confirmLogout(chat);
+  render(element, { own, text, stay, logOut }, ({ own, text, stay, logOut }) => [
     h("h1", {}, `You are logged in as ${own}`),
     h("p", {}, text),
     button(`Continue as ${own}`, stay, { class: "button primary", name: "stay" }),
-    button("Log out and use the link", () => confirmLogout(chat), { name: "use-link" }),
-  ];
+    button("Log out and use the link", logOut, { name: "use-link" }),
+  ]);
 }
