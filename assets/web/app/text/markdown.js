@@ -1,17 +1,34 @@
 // The subset of Markdown that the terminal shows; tests/shared/text.json keeps the two the same. It
 // only adds style: every character but the fences of a block stays, because `*` and backticks also
-// occur in commands that people run.
+// occur in commands that people run. Only the page marks strike-through and rooms.
 
 import { findCode, lines } from "./code.js";
-import { findLinks } from "./links.js";
+import { findLinks, findRooms } from "./links.js";
 import { findMentions } from "./mentions.js";
 
 /** @import { Span } from "./code.js" */
 /** @typedef {{text: string, marks: number, link?: string}} Part */
-/** @typedef {{kind: "prose" | "code" | "language", parts: Part[]}} Line */
+/**
+ * @typedef {object} Line
+ * @property {"prose" | "code" | "language"} kind
+ * @property {string} text
+ * @property {Part[]} parts The same text, by its styles.
+ * @property {number} [block] The lines of a block of code have the same number.
+ * @property {string} [prefix] Indentation and `>` before the text, which the layout replaces.
+ */
 /** @typedef {Span & {address: string}} Link */
 
-export const Mark = { BOLD: 1, ITALIC: 2, CODE: 4, QUOTE: 8, LINK: 16, DELIMITER: 32, MENTION: 64 };
+export const Mark = {
+  BOLD: 1,
+  ITALIC: 2,
+  CODE: 4,
+  QUOTE: 8,
+  LINK: 16,
+  DELIMITER: 32,
+  MENTION: 64,
+  STRIKE: 128,
+  ROOM: 256,
+};
 
 /** @type {Record<string, number | undefined>} */
 const EMPHASIS = {
@@ -19,15 +36,16 @@ const EMPHASIS = {
   "**": Mark.BOLD,
   "***": Mark.BOLD | Mark.ITALIC,
   _: Mark.ITALIC,
+  "~~": Mark.STRIKE,
 };
 const MAY_PRECEDE = /^[\s([{"'*_~>]?$/;
 const MAY_FOLLOW = /^[\s)\]}"'*_~.,;:!?]?$/;
-const BULLET = /^(?:[-*+]|\d{1,9}[.)])(?= )/;
-const QUOTE = /^>(?:$|[ >])/;
-const LANGUAGE = /^[a-z0-9+#-]{1,16}$/i;
+export const BULLET = /^(?:[-*+]|\d{1,9}[.)])(?= )/;
+export const QUOTE = /^>(?:$|[ >])/;
+export const LANGUAGE = /^[a-z0-9+#-]{1,16}$/i;
 
 /**
- * @param {Uint8Array} marks
+ * @param {Uint16Array} marks
  * @param {number} start
  * @param {number} end
  * @param {number} mark
@@ -38,7 +56,7 @@ function set(marks, start, end, mark) {
 
 /**
  * @param {string} line
- * @param {Uint8Array} marks
+ * @param {Uint16Array} marks
  * @returns {Link[]}
  */
 const markAddresses = (line, marks) =>
@@ -50,7 +68,7 @@ const markAddresses = (line, marks) =>
 /**
  * Adds the labels of `[label](address)`. The address stays visible, so no label hides where it leads.
  * @param {string} line
- * @param {Uint8Array} marks
+ * @param {Uint16Array} marks
  * @param {Link[]} addresses
  */
 function markLabels(line, marks, addresses) {
@@ -76,12 +94,12 @@ function markLabels(line, marks, addresses) {
 /**
  * Both delimiters must be at word boundaries, so that `2*3*4` and `snake_case` stay as they are.
  * @param {string} line
- * @param {Uint8Array} marks
+ * @param {Uint16Array} marks
  */
 function markEmphasis(line, marks) {
   /** @type {Map<string, number>} */
   const open = new Map();
-  for (const { index: start, 0: run } of line.matchAll(/\*+|_+/g)) {
+  for (const { index: start, 0: run } of line.matchAll(/\*+|_+|~+/g)) {
     const style = EMPHASIS[run];
     if (!style || marks[start] !== 0) continue;
     const end = start + run.length;
@@ -102,7 +120,7 @@ function markEmphasis(line, marks) {
 /**
  * Groups the characters of a line by their marks.
  * @param {string} line
- * @param {Uint8Array} marks
+ * @param {Uint16Array} marks
  * @param {Link[]} links
  */
 function group(line, marks, links) {
@@ -121,26 +139,29 @@ function group(line, marks, links) {
 
 /**
  * @param {string} line
- * @param {Uint8Array} marks
+ * @param {Uint16Array} marks
  * @returns {Line}
  */
 function prose(line, marks) {
   const links = markLabels(line, marks, markAddresses(line, marks));
+  for (const { start, end } of findRooms(line))
+    if (marks[start] === 0) set(marks, start, end, Mark.ROOM);
   markEmphasis(line, marks);
   const text = line.trimStart();
   const indent = line.length - text.length;
   if (QUOTE.test(text)) set(marks, 0, line.length, Mark.QUOTE);
   set(marks, indent, indent + (BULLET.exec(text)?.[0].length ?? 0), Mark.BOLD);
-  return { kind: "prose", parts: group(line, marks, links) };
+  return { kind: "prose", text: line, parts: group(line, marks, links) };
 }
 
 /**
  * @param {string} line
+ * @param {number} block
  * @returns {Line}
  */
-function codeLine(line) {
-  const marks = new Uint8Array(line.length);
-  return { kind: "code", parts: group(line, marks, markAddresses(line, marks)) };
+function codeLine(line, block) {
+  const marks = new Uint16Array(line.length);
+  return { kind: "code", text: line, block, parts: group(line, marks, markAddresses(line, marks)) };
 }
 
 /**
@@ -149,7 +170,7 @@ function codeLine(line) {
  */
 export function parse(written, reader) {
   const text = written.replaceAll("\r\n", "\n");
-  const marks = new Uint8Array(text.length);
+  const marks = new Uint16Array(text.length);
   for (const { start, end } of findMentions(text, reader)) set(marks, start, end, Mark.MENTION);
   const code = findCode(text);
   for (const { whole, content } of code.filter(({ info }) => info === undefined)) {
@@ -170,11 +191,34 @@ export function parse(written, reader) {
       const isEmpty = content.start === content.end;
       // People also begin their code directly after the fence.
       if (!isEmpty && LANGUAGE.test(info))
-        parsed.push({ kind: "language", parts: [{ text: info, marks: 0 }] });
-      else if (isEmpty || info) parsed.push(codeLine(info));
+        parsed.push({
+          kind: "language",
+          text: info,
+          block: start,
+          parts: [{ text: info, marks: 0 }],
+        });
+      else if (isEmpty || info) parsed.push(codeLine(info, start));
     } else if (start < block.content.end) {
-      parsed.push(codeLine(line));
+      parsed.push(codeLine(line, block.whole.start));
     }
   }
   return parsed;
+}
+
+/**
+ * A piece of a line, with its styles.
+ * @param {Line} line
+ * @param {number} start
+ * @returns {Line}
+ */
+export function slice(line, start, end = line.text.length) {
+  const parts = [];
+  let at = 0;
+  for (const part of line.parts) {
+    if (at >= end) break;
+    const text = part.text.slice(Math.max(start - at, 0), end - at);
+    if (text) parts.push({ ...part, text });
+    at += part.text.length;
+  }
+  return { kind: line.kind, text: line.text.slice(start, end), parts };
 }

@@ -16,6 +16,8 @@ const ICONS = {
   download: "M12 4v11M7 10l5 5 5-5M5 20h14",
   edit: "M4 20l1-4L16 5l3 3L8 19zM14 7l3 3",
   file: "M6 3h8l4 4v14H6zM14 3v4h4",
+  flame: "M11 3c1 4 8 6 8 11.5a7 6.5 0 01-14 0c0-2 1-3.5 2-4.5l2 2c2-3 1-6 2-9z",
+  info: "M12 3a9 9 0 100 18 9 9 0 000-18M12 11.5V16M12 8v.1",
   link: "M9 15l6-6M11 7l2-2a4.2 4.2 0 016 6l-2 2M13 17l-2 2a4.2 4.2 0 01-6-6l2-2",
   lock: "M6 11h12v9H6zM9 11V8a3 3 0 016 0v3",
   mention: "M16 12a4 4 0 10-8 0 4 4 0 008 0v1a2.5 2.5 0 005 0v-1a9 9 0 10-4 7.5",
@@ -36,6 +38,7 @@ const ICONS = {
   star: "M12 3.5l2.6 5.6 6.1.7-4.5 4.2 1.2 6-5.4-3-5.4 3 1.2-6-4.5-4.2 6.1-.7z",
   thread: "M4 5h16v11H9l-5 4zM8 9h8M8 12h5",
   up: "M12 19V5M6 11l6-6 6 6",
+  warning: "M12 3.5L2.5 20h19zM12 10v4M12 17v.1",
 };
 
 /** @typedef {keyof typeof ICONS} Icon */

@@ -1,73 +1,87 @@
 // The text of a message as elements.
 
 import { Kind } from "../protocol/codes.js";
-import { Mark, parse } from "../text/markdown.js";
+import { toCards } from "../text/alerts.js";
+import { flatten, toBlocks } from "../text/blocks.js";
+import { parse } from "../text/markdown.js";
 import { noteInWords } from "../text/notes.js";
 import { printable, printableProse } from "../text/printable.js";
 import { h } from "./dom.js";
+import { render } from "./render.js";
+import { rowElement } from "./text/alert.js";
+import { inline } from "./text/inline.js";
 
 /** @import { Message } from "../model/message.js" */
-/** @import { Part } from "../text/markdown.js" */
+/**
+ * @typedef {object} TextProps
+ * @property {string} text
+ * @property {string} [reader] The name whose mentions are marked.
+ * @property {string} [author] In a text of `bob@west`, or the topic of `#ops@west`, `#db` is west's.
+ * @property {boolean} [isBot] Alerts become cards, and links are short.
+ * @property {boolean} [isLine] There are no blocks, and links are short.
+ * @property {boolean} [isEdited]
+ * @property {boolean} [isAction]
+ */
 
-const STYLES = Object.entries(Mark).map(([name, mark]) => ({ name: name.toLowerCase(), mark }));
 /** Beyond this, a text is shown without styles, so that one message cannot stall its readers. */
 const MOST_PARTS = 2000;
+const MOST_ELEMENTS = 4000;
 const EXCERPT_LENGTH = 200;
 const RIGHT_TO_LEFT = /[\u0590-\u08ff]/;
-const NAME = /((?<![\w.-])@[\w.@-]*\w|^[a-z][\w.-]*(?=: ))/;
 
-/**
- * Isolates names, so that the sentence after one decides the direction.
- * @param {string} text
- */
-const isolateNames = (text) =>
-  text.split(NAME).map((piece, at) => (at % 2 ? h("bdi", {}, piece) : piece));
-
-/**
- * @param {Part} part
- * @param {boolean} isProse
- * @param {boolean} isMixed The text has both directions.
- */
-function partNodes({ text, marks, link }, isProse, isMixed) {
-  const isLiteral = !isProse || marks & (Mark.CODE | Mark.LINK | Mark.MENTION);
-  const shown = isLiteral ? printable(text) : printableProse(text);
-  const isolated = () => (isLiteral ? [h("bdi", {}, shown)] : isolateNames(shown));
-  const nodes = isMixed && isProse ? isolated() : [shown];
-  if (marks === 0) return nodes;
-  const names = STYLES.filter(({ mark }) => marks & mark)
-    .map(({ name }) => name)
-    .join(" ");
-  if (link)
-    return h(
-      "a",
-      { class: names, href: link, target: "_blank", rel: "noopener noreferrer" },
-      ...nodes,
-    );
-  return h("span", { class: names }, ...nodes);
+/** Missing if the text has too many styles. @param {TextProps} props */
+function styled({ text, reader = "", author = "", isBot = false, isLine = false }) {
+  const lines = parse(text, reader);
+  const parts = lines.flatMap(({ parts }) => parts).length;
+  const pipes = lines.flatMap(
+    ({ kind, text }) => (kind === "prose" && text.match(/\|/g)) || [],
+  ).length;
+  if (Math.max(parts, pipes, lines.length) > MOST_PARTS) return undefined;
+  const style = {
+    isMixed: RIGHT_TO_LEFT.test(text) && text.split("@").length < MOST_PARTS,
+    hasShortLinks: isBot || isLine,
+    cluster: author.split("@").at(1),
+  };
+  if (isLine) return [h("bdi", {}, ...inline(lines, style))];
+  const elements = [];
+  let count = 0;
+  for (const row of isBot ? toCards(lines) : toBlocks(lines)) {
+    const element = rowElement(row, style);
+    count += 1 + element.querySelectorAll("*").length;
+    if (count > MOST_ELEMENTS) return undefined;
+    elements.push(element);
+  }
+  return elements;
 }
 
-/**
- * @param {string} text
- * @param {string} reader
- */
-export function richText(text, reader) {
-  const lines = parse(text, reader);
-  if (lines.reduce((count, { parts }) => count + parts.length, 0) > MOST_PARTS)
-    return [h("p", {}, printable(text))];
-  /** @type {HTMLElement[]} */
-  const blocks = [];
-  const isMixed = RIGHT_TO_LEFT.test(text) && text.split("@").length < MOST_PARTS;
-  let lastTag = "";
-  for (const { kind, parts } of lines) {
-    const prose = parts[0]?.marks & Mark.QUOTE ? "blockquote" : "p";
-    const tag = kind === "language" ? "small" : kind === "code" ? "pre" : prose;
-    if (tag === lastTag) blocks.at(-1)?.append("\n");
-    else blocks.push(h(tag, { dir: tag === "pre" ? "ltr" : "auto" }));
-    lastTag = tag;
-    blocks.at(-1)?.append(...parts.flatMap((part) => partNodes(part, kind === "prose", isMixed)));
-  }
+/** @param {TextProps} props */
+function textNodes(props) {
+  const blocks = props.text ? (styled(props) ?? [h("p", {}, printable(props.text))]) : [];
+  if (!props.isEdited) return blocks;
+  const edited = h("small", { class: "faint" }, " (edited)");
+  const last = blocks.at(-1);
+  if (!last?.matches("p")) return [...blocks, edited];
+  last.append(edited);
   return blocks;
 }
+
+/** While its element stays in the document, so do a selection, scrolled code and unfolded alerts. */
+export class TextView {
+  /** @param {"div" | "p" | "span"} tag */
+  constructor(tag = "div") {
+    this.element = h(tag);
+  }
+
+  /** @param {TextProps} props */
+  draw(props) {
+    this.element.classList.add(props.isLine ? "text-line" : "text");
+    this.element.classList.toggle("italic", Boolean(props.isAction));
+    render(this.element, props, textNodes);
+  }
+}
+
+/** @type {(text: string, reader: string) => HTMLElement[]} */
+export const richText = (text, reader) => textNodes({ text, reader });
 
 /**
  * The beginning of a message, on one line.
@@ -76,5 +90,7 @@ export function richText(text, reader) {
 export function excerpt(message) {
   if (message.isDeleted) return "(deleted)";
   const text = message.kind === Kind.NOTE ? noteInWords(message.text) : message.text;
-  return printableProse(text.slice(0, EXCERPT_LENGTH).replace(/\s+/g, " "));
+  // Rules and the padding of columns can take most of the beginning.
+  const flat = flatten(text.slice(0, 5 * EXCERPT_LENGTH)) || text;
+  return printableProse(flat.slice(0, EXCERPT_LENGTH));
 }

@@ -16,7 +16,7 @@ import { warn } from "./notices.js";
  */
 
 const TEXT_FIELD = "textarea, input:not([type=checkbox], [type=file])";
-const CONTROL = "a, button, input, select";
+const CONTROL = "a, button, input, select, summary";
 /** Keys with a name write nothing, unless they begin a composed letter. */
 const NAMED_KEY = /^(?!Dead|Process)[A-Z]\w+$/;
 const MIDDLE_BUTTON = 1;
