@@ -39,6 +39,8 @@ let banner;
 let notifications;
 /** @type {"login" | "chat" | "stopped" | undefined} */
 let screen;
+/** The last alert of each conversation, until `notifications` has loaded. */
+const earlyNews = new Map();
 let isDrawDue = false;
 /** Unsent messages cause no question then, since the page opens again at once. */
 let isRestarting = false;
@@ -106,6 +108,8 @@ function drawChat(model) {
   }
   screen = "chat";
   notifications ??= new views.Notifications(chat);
+  for (const [conversation, message] of earlyNews) notifications.onNews(conversation, message);
+  earlyNews.clear();
   banner ??= new views.Banner(chat);
   shell ??= new views.Shell(chat, navigation);
   arrange(root, [banner.element, shell.element]);
@@ -181,7 +185,10 @@ async function start() {
     );
   }
   chat.onWarning = warn;
-  chat.onNews = (conversation, message) => notifications?.onNews(conversation, message);
+  chat.onNews = (conversation, message) => {
+    if (notifications) notifications.onNews(conversation, message);
+    else if (conversation.isAlert(message.seq)) earlyNews.set(conversation, message);
+  };
   chat.client.onForgotten = () => {
     screen = "stopped";
     if (hasPasswordLink()) location.reload();

@@ -66,7 +66,13 @@ import { transact } from "./database.js";
  * @typedef {{key: string, title: string, id?: bigint, other?: UserId, closedAt?: bigint,
  *   read?: bigint}} Listed
  */
-/** @typedef {{device: Device, urls: string[], areFarApart: boolean, conversations: Listed[]}} Values */
+/**
+ * @typedef {object} Bookmarks
+ * @property {string} owner
+ * @property {Map<string, {seq: bigint, offset?: number, read: bigint, atMs: number}>} places
+ * @property {Record<string, boolean | undefined>} folded
+ */
+/** @typedef {{device: Device, urls: string[], areFarApart: boolean, conversations: Listed[], bookmarks: Bookmarks}} Values */
 /** @typedef {{device: Device | undefined, outbox: Unsent[]}} Stored */
 
 const OUTBOX_ENTRIES = 1000;
@@ -82,7 +88,7 @@ export class DraftChanged extends Error {
  * @param {Stores} stores
  * @param {string} user
  */
-async function checkOwner({ values }, user) {
+export async function checkOwner({ values }, user) {
   /** @type {Device | undefined} */
   const device = await values.get("device");
   if (!device?.account || userKey(device.account.user) !== user)
@@ -212,6 +218,7 @@ export const forgetUser = (device) =>
     stores.drafts.clear();
     clearContents(stores);
     stores.values.delete("conversations");
+    stores.values.delete("bookmarks");
     if (device) stores.values.put(device, "device");
     else stores.values.delete("device");
   });

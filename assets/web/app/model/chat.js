@@ -44,6 +44,8 @@ export class Chat {
   /** The stored part of each upload, by the key of its entry. @type {Map<number | undefined, number>} */
   uploads = new Map();
   openKey = "";
+  /** @type {storage.Bookmarks | undefined} */
+  bookmarks;
   /** @type {Conversation[]} */
   #recent = [];
   /** Entries that were sent after the outbox was last read. @type {Set<number | undefined>} */
@@ -57,6 +59,7 @@ export class Chat {
     const [device, listed] = await Promise.all([
       storage.load("device"),
       storage.load("conversations"),
+      storage.load("bookmarks").then((stored) => (this.bookmarks = stored)),
     ]);
     if (device?.token) this.model = this.#newModel(device, listed ?? []);
     else this.status = { phase: "logged-out" };
@@ -164,12 +167,15 @@ export class Chat {
   /** @param {Conversation} conversation */
   async markAllRead(conversation) {
     const { id, lastSeq, details, isInvitation } = conversation;
+    conversation.isKeptUnread = false;
     if (!isInvitation) this.markRead(conversation, lastSeq);
     if (details?.unreadMark) await this.setAttribute({ unreadMark: { conversation: id } });
   }
 
   /** @param {Conversation} conversation Leaves the list until its next message. */
   async close(conversation) {
+    if (this.outbox.some(({ place }) => place === conversation.key))
+      throw new Error(`messages to ${conversation.title} are not sent yet: wait, or discard them`);
     await this.markAllRead(conversation);
     conversation.closedAt = conversation.lastSeq;
     this.onChange();

@@ -40,6 +40,8 @@ export class Conversation {
   readByOther = 0n;
   /** Messages up to this seq cause no notification. */
   announced = 0n;
+  /** The user has marked it as unread during this visit, so looking at it reads nothing. */
+  isKeptUnread = false;
   /** The keys of unread messages that were pushed, by seq. @type {Map<bigint, string>} */
   #unreadKeys = new Map();
   /** The number of other unread messages, and a seq that none of them is above. */
@@ -100,9 +102,7 @@ export class Conversation {
   }
 
   get unread() {
-    return (
-      this.#unreadKeys.size + this.#others.count + Number(this.details?.unreadMark?.count ?? 0n)
-    );
+    return this.#unreadKeys.size + this.#others.count + this.#marked;
   }
 
   /** The seq of the first unread text, or an earlier one while that is not known. */
@@ -120,17 +120,35 @@ export class Conversation {
     );
   }
 
+  get isSilent() {
+    return this.room?.notify === Notify.NOTHING;
+  }
+
+  get #marked() {
+    return Number(this.details?.unreadMark?.count ?? 0n);
+  }
+
+  /** Of a muted conversation, the list counts only the messages that the user has marked. */
+  get listedUnread() {
+    return this.isSilent ? this.#marked : this.unread;
+  }
+
+  /** The unread messages of a direct conversation are counted only once they are pushed. */
+  get mayAlert() {
+    return this.alerts > 0 || (!this.isRoom && this.read < this.lastSeq);
+  }
+
   /** Unread messages that the user wants to be told of. */
   get alerts() {
-    if (this.room?.notify === Notify.NOTHING) return 0;
+    if (this.isSilent) return 0;
     return this.room?.notify === Notify.MENTIONS
-      ? this.mentions
+      ? this.mentions + this.#marked
       : Math.max(this.unread, this.mentions);
   }
 
   /** @param {bigint} seq */
   isAlert(seq) {
-    if (this.room?.notify === Notify.NOTHING || !this.#unreadKeys.has(seq)) return false;
+    if (this.isSilent || !this.#unreadKeys.has(seq)) return false;
     return this.room?.notify !== Notify.MENTIONS || Boolean(this.details?.mentions.includes(seq));
   }
 

@@ -36,6 +36,11 @@ export class DraftStore {
     return drafts;
   }
 
+  /** Also counts the drafts in its threads. @param {string} key That of a conversation. */
+  isWaitingIn(key) {
+    return [...this.#byPlace].some(([place, one]) => one.isWaiting && place.split("/")[0] === key);
+  }
+
   close() {
     this.#channel.onmessage = null;
   }

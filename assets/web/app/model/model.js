@@ -21,6 +21,8 @@ export class Model {
   onNews = () => {};
   /** A marker that the server lacks, as after reading without a majority. @type {(conversation: Conversation) => void} */
   onUnsentMarker = () => {};
+  /** They get all pushes, also repeated ones. @type {Set<(conversation: Conversation, messages: Message[]) => void>} */
+  watchers = new Set();
   /** @type {Map<bigint, Conversation>} */
   #byId = new Map();
   /** They come before their conversation. @type {Map<bigint, Details>} */
@@ -43,8 +45,13 @@ export class Model {
     return userKey(this.device.account?.user);
   }
 
+  /** @param {bigint} feature */
+  supports(feature) {
+    return Boolean(this.#features & feature);
+  }
+
   get acceptsChanges() {
-    return Boolean(this.#features & Feature.EDITS);
+    return this.supports(Feature.EDITS);
   }
 
   get myName() {
@@ -162,6 +169,7 @@ export class Model {
         this.onNews(conversation, message);
       }
       conversation.timeline?.onPush(messages);
+      for (const watch of this.watchers) watch(conversation, messages);
     }
   }
 

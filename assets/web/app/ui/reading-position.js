@@ -1,6 +1,7 @@
 // The reader's place in a conversation. It asks for more messages as they scroll, and marks those
 // that they have seen as read. Only the reader scrolls an unread text out of view.
 
+import { keepPlace, keptPlace } from "../model/bookmarks.js";
 import { firstUnread } from "../model/unread.js";
 import { isWatched } from "./attention.js";
 import { Scroller } from "./scroller.js";
@@ -39,7 +40,7 @@ export class ReadingPosition {
   /** Missing until a server has answered. @type {{lastSeq: bigint, read: bigint} | undefined} */
   #drawn;
   #hasJumped = false;
-  /** Only a mark from before this visit ends with it. */
+  /** Only a mark from before this visit ends, once all its messages were seen. */
   #hasUnreadMark = false;
 
   /**
@@ -52,10 +53,25 @@ export class ReadingPosition {
     this.#conversation = conversation;
     this.#timeline = chat.timelineOf(conversation);
     this.#view = view;
+    conversation.isKeptUnread = false;
   }
 
   get isFarFromEnd() {
     return this.#timeline.hasNewer || this.scroller.pixelsBelow > NEAR_PX;
+  }
+
+  /** Going to the end from here would pass over the first unread text. */
+  get isBeforeUnread() {
+    const last = this.#visibleRows.at(-1)?.message.seq ?? Infinity;
+    return last < this.#conversation.read && last < (this.#unreadFrom ?? 0n);
+  }
+
+  /** The seq of the first unread mention below the view. */
+  get nextMention() {
+    const { details, read, mentions } = this.#conversation;
+    if (mentions === 0 || this.scroller.isAtEnd) return undefined;
+    const last = this.#visibleRows.at(-1)?.message.seq ?? Infinity;
+    return details?.mentions.find((seq) => seq > read && seq > last);
   }
 
   /** @returns {Place} */
@@ -105,9 +121,11 @@ export class ReadingPosition {
     if (!drawn) {
       this.newFrom = this.#unreadFrom;
       this.#hasUnreadMark = Boolean(details?.unreadMark);
-      if (!this.#hasJumped) this.showUnread();
+      if (this.#hasJumped) this.isPastUnread = this.newFrom !== undefined;
+      else this.goTo(keptPlace(this.#chat, this.#conversation) ?? "unread");
       return;
     }
+    if (this.#conversation.isKeptUnread) this.newFrom = this.#unreadFrom;
     if (lastSeq > drawn.lastSeq) {
       const isMissed = !isWatched() || !scroller.isAtEnd;
       if (isMissed && (this.newFrom ?? 0n) <= read) this.newFrom = this.#unreadFrom ?? this.newFrom;
@@ -130,9 +148,8 @@ export class ReadingPosition {
   }
 
   get #unreadFrom() {
-    const { unreadFrom, isRoom, read, lastSeq } = this.#conversation;
-    // The unread messages of a direct conversation are counted only once they are pushed.
-    return unreadFrom ?? (!isRoom && read < lastSeq ? read + 1n : undefined);
+    const { unreadFrom, isRoom, mayAlert, read } = this.#conversation;
+    return unreadFrom ?? (!isRoom && mayAlert ? read + 1n : undefined);
   }
 
   get #visibleRows() {
@@ -197,6 +214,9 @@ export class ReadingPosition {
       this.#markSeen(rows);
       timeline.isReaderAtEnd = scroller.isAtEnd && !scroller.hasLimit;
       this.#loadMore(rows);
+      const { place } = this;
+      if (this.#drawn)
+        keepPlace(this.#chat, this.#conversation, place === "unread" ? undefined : place);
     }
     this.#view.onMove();
   }
@@ -228,14 +248,16 @@ export class ReadingPosition {
     const last = rows.findLast(({ element }) => scroller.isScrolledThrough(element));
     // The timeline may have messages that are not drawn yet.
     const isAllSeen = last === all.at(-1) && last?.message === this.#timeline.messages.at(-1);
-    this.#chat.markRead(conversation, isAllSeen ? this.#timeline.to : (last?.message.seq ?? 0n));
+    const seen = isAllSeen ? this.#timeline.to : (last?.message.seq ?? 0n);
+    if (conversation.isKeptUnread) this.#hasUnreadMark = false;
+    else this.#chat.markRead(conversation, seen);
     this.#drawn.read = conversation.read;
     const mayFollow = scroller.isAtEnd ? scroller.hasLimit : scroller.pixelsBelow < 1;
     if (isAllSeen && mayFollow && !this.#timeline.hasNewer) {
       this.#hasJumped = false;
       scroller.followEnd();
     }
-    if (!this.#hasUnreadMark) return;
+    if (!this.#hasUnreadMark || seen < conversation.read) return;
     this.#hasUnreadMark = false;
     // If this fails, the mark stays until the next visit.
     this.#chat.setAttribute({ unreadMark: { conversation: conversation.id } }).catch(() => {});
