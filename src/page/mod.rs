@@ -14,7 +14,7 @@ const SCHEMA: &str = include_str!(concat!(env!("OUT_DIR"), "/schema.js"));
 /// The directory of the files whose paths get the hash. The others have placeholders.
 const VERSIONED: &str = "app/";
 /// The entries of the scripts, in the order in which `assets/web/app/parts.js` loads them.
-const SCRIPTS: [&str; 3] = ["main.js", "chat-part.js", "rare-part.js"];
+const SCRIPTS: [&str; 4] = ["main.js", "chat-part.js", "rare-part.js", "emoji-part.js"];
 const STYLES: [&str; 3] = ["styles.css", "chat-part.css", "rare-part.css"];
 const TYPES: [(&str, &str); 6] = [
     (".html", "text/html; charset=utf-8"),

@@ -5,7 +5,7 @@
 
 import { pause } from "./client/time.js";
 import { Chat } from "./model/chat.js";
-import { chatPart, rarePart } from "./parts.js";
+import { chatPart, emojiPart, rarePart } from "./parts.js";
 import { explain } from "./protocol/codes.js";
 import { closeDialogs, drawDialogs } from "./ui/dialogs/dialog.js";
 import { arrange, fill, h } from "./ui/dom.js";
@@ -166,12 +166,13 @@ function scheduleDraw() {
 /** Loads all parts before they are used, since their server may be dead or upgraded by then. */
 async function loadRest() {
   void chatPart.load();
+  const loadLate = () => rarePart.load().then(() => emojiPart.load());
   if (navigator.serviceWorker?.controller) {
-    void rarePart.load();
+    void loadLate();
   } else {
     const lineFree = new Promise((resolve) => (onLineFree = () => resolve(undefined)));
     await Promise.race([lineFree, pause(YIELD_MS)]);
-    await Promise.race([rarePart.load(), pause(YIELD_MS)]);
+    await Promise.race([loadLate(), pause(YIELD_MS)]);
   }
   await upgrades.check();
   mayInstall = true;
@@ -205,6 +206,7 @@ async function start() {
   chat.onChange = scheduleDraw;
   chatPart.onChange = scheduleDraw;
   rarePart.onChange = scheduleDraw;
+  emojiPart.onChange = scheduleDraw;
   addEventListener("beforeunload", askIfUnsent);
   addEventListener("focus", scheduleDraw);
   document.addEventListener("visibilitychange", scheduleDraw);

@@ -29,6 +29,7 @@ export class Part {
   problem;
   #url;
   #previous;
+  #isStyled;
   /** @type {Promise<T> | undefined} */
   #loaded;
 
@@ -36,7 +37,8 @@ export class Part {
    * @param {string} entry
    * @param {Part<unknown>} [previous] Has modules that this part uses.
    */
-  constructor(entry, previous) {
+  constructor(entry, previous, isStyled = true) {
+    this.#isStyled = isStyled;
     this.#url = new URL(entry, import.meta.url).href;
     this.#previous = previous;
   }
@@ -51,7 +53,7 @@ export class Part {
     await this.#previous?.load();
     /** @type {T | undefined} */
     let script;
-    let hasStyles = false;
+    let hasStyles = !this.#isStyled;
     for (let failures = 0; !this.exports; failures++) {
       // A browser remembers a failed module by its address.
       const url = failures === 0 ? this.#url : `${this.#url}?retry=${failures}`;
@@ -84,3 +86,5 @@ export class Part {
 export const chatPart = new Part("chat-part.js");
 /** @type {Part<typeof import("./rare-part.js")>} */
 export const rarePart = new Part("rare-part.js", chatPart);
+/** @type {Part<typeof import("./emoji-part.js")>} */
+export const emojiPart = new Part("emoji-part.js", chatPart, false);

@@ -4,3 +4,6 @@ export { showAccount } from "./ui/dialogs/account.js";
 export { showPins } from "./ui/dialogs/pins.js";
 export { showRoom } from "./ui/dialogs/room.js";
 export { showSearch } from "./ui/dialogs/search.js";
+export { previewOf } from "./ui/composer/preview.js";
+export { EmojiPicker } from "./ui/dialogs/emoji-picker.js";
+export { createGroup, createRoom } from "./ui/dialogs/new-room.js";

@@ -8,6 +8,7 @@ import { transact } from "./database.js";
 
 /** @import { MessageId, UserId } from "../generated.js" */
 /** @import { Bytes } from "../protocol/bytes.js" */
+/** @import { TypedName } from "../text/emoji.js" */
 /** @import { Stores } from "./database.js" */
 /** @typedef {import("./contents.js").Attachment} Attachment */
 
@@ -39,8 +40,9 @@ import { transact } from "./database.js";
  * @property {"reply" | "edit"} mode
  * @property {MessageId} id
  * @property {string} label
- * @property {string} before With the next two, the draft that returns after an edit.
+ * @property {string} before With the next three, the draft that returns after an edit.
  * @property {boolean} [wasLiteral]
+ * @property {TypedName[]} [typedNames]
  * @property {Subject} [reply]
  * @property {string} [fileLine] Ends the edited message.
  */
@@ -58,6 +60,7 @@ import { transact } from "./database.js";
  * @property {Subject} [subject]
  * @property {string} [id] The same in all its versions.
  * @property {boolean} [isLiteral] Its leading slash was not typed, and begins no command.
+ * @property {TypedName[]} [typedNames] They become emoji once the list of those has loaded.
  * @property {Attached[]} [attached]
  * @property {Attachment[]} [files] Those of `attached`, whose bytes must stay.
  */
@@ -72,7 +75,8 @@ import { transact } from "./database.js";
  * @property {Map<string, {seq: bigint, offset?: number, read: bigint, atMs: number}>} places
  * @property {Record<string, boolean | undefined>} folded
  */
-/** @typedef {{device: Device, urls: string[], areFarApart: boolean, conversations: Listed[], bookmarks: Bookmarks}} Values */
+/** @typedef {{device: Device, urls: string[], areFarApart: boolean, conversations: Listed[],
+ *   recentEmoji: string[], bookmarks: Bookmarks}} Values */
 /** @typedef {{device: Device | undefined, outbox: Unsent[]}} Stored */
 
 const OUTBOX_ENTRIES = 1000;
@@ -219,6 +223,7 @@ export const forgetUser = (device) =>
     clearContents(stores);
     stores.values.delete("conversations");
     stores.values.delete("bookmarks");
+    stores.values.delete("recentEmoji");
     if (device) stores.values.put(device, "device");
     else stores.values.delete("device");
   });

@@ -1,13 +1,21 @@
 // Decides what the word before the caret can be completed to.
 
+import { endsInCode } from "../text/code.js";
 import { FOR_ALL, withoutEnd } from "../text/mentions.js";
-import { isPrefix, rank } from "../text/names.js";
+import { fold, isExact, isPrefix, rank } from "../text/names.js";
 import { choicesOf, firstWord, parameterAfter } from "./parameters.js";
 import { commandIn } from "./parse.js";
 import { COMMANDS } from "./table.js";
 
-/** @typedef {{name: string, fullName?: string, isOutside?: boolean}} Candidate */
-/** @typedef {{text: string, about?: string, person?: string}} Offer */
+/** @typedef {{name: string, fullName?: string, isOutside?: boolean, recency?: number}} Candidate */
+/** @typedef {{text: string, label?: string, about?: string, person?: string, emoji?: string}} Offer */
+/**
+ * @typedef {object} Sources
+ * @property {() => Candidate[]} people
+ * @property {() => Candidate[]} rooms
+ * @property {(search: string) => {emoji: string, name: string}[]} emoji
+ * @property {boolean} [isDirect]
+ */
 /**
  * @typedef {object} Offers
  * @property {string} word An offer replaces it.
@@ -16,24 +24,49 @@ import { COMMANDS } from "./table.js";
  */
 
 const MOST_NAMES = 8;
-const MENTION = /(?<![\p{L}\w./`-])@[\p{L}\w.@-]*$/u;
+/** Further words may belong to a full name. */
+const MENTION =
+  /(?<![\p{L}\w./`@-])@(?:[\p{L}\w][\p{L}\p{M}\w.@'’-]*(?: [\p{L}\p{M}.'’-]*){0,3})?$/u;
+const ROOM = /(?<![^(["])#[\w.@-]*$/;
+/** Ports and smileys, such as `:80` and `:-D`, are no names. */
+const EMOJI = /(?<![^\s(]):(?:[a-z][a-z\d_+-]+|[+-]1)$/;
+/** Shorter words, such as `:on`, begin the name of some emoji by chance. */
+export const TELLING_LENGTH = 3;
+const GROUPS = [
+  { text: "@all", about: "notifies everybody in the room" },
+  { text: "@here", about: "notifies everybody, even if offline" },
+  { text: "@channel", about: "notifies everybody in the room" },
+];
 
 /**
- * @param {string} word
+ * An exact name comes first, and a match within a word last. Members and recent writers lead.
+ * @param {string} search
  * @param {Candidate[]} candidates
- * @param {string} sign
- * @returns {Offer[]}
+ * @returns {(Offer & {fit: number})[]}
  */
-function named(word, candidates, sign = "") {
+export function bestNames(search, candidates, sign = "") {
+  const part = fold(search.replace(/^[#@]/, ""));
+  const tier = (/** @type {number} */ fit) => Number(isExact(fit)) + Number(isPrefix(fit));
+  /** @param {Candidate} candidate */
+  const contains = ({ name, fullName = "" }) =>
+    !/^\w$/.test(part) && fold(`${name}\n${fullName}`).includes(part);
   return candidates
-    .map((one) => ({ isOutside: false, ...one, fit: rank(word, one.name, one.fullName) }))
-    .filter(({ fit }) => isPrefix(fit))
-    .sort((a, b) => b.fit - a.fit || Number(a.isOutside) - Number(b.isOutside))
+    .map((one) => ({ ...one, fit: rank(search, one.name, one.fullName) }))
+    .filter((one) => isPrefix(one.fit) || (one.fit > 0 && contains(one)))
+    .sort(
+      (a, b) =>
+        tier(b.fit) - tier(a.fit) ||
+        Number(!b.isOutside) - Number(!a.isOutside) ||
+        (b.recency ?? 0) - (a.recency ?? 0) ||
+        b.fit - a.fit,
+    )
     .slice(0, MOST_NAMES)
-    .map(({ name, fullName, isOutside }) => ({
+    .map(({ name, fullName, isOutside, fit }) => ({
       text: sign + name,
-      about: [isOutside && "not a member", fullName].filter(Boolean).join(" · "),
+      label: fullName || name,
+      about: [fullName && `@${name}`, isOutside && "not a member"].filter(Boolean).join(" · "),
       person: name.startsWith("#") ? undefined : name,
+      fit,
     }));
 }
 
@@ -46,28 +79,53 @@ function commands(begun, sign) {
   return all.sort((a, b) => Number(b.text === sign + begun) - Number(a.text === sign + begun));
 }
 
-/** @type {(word: string, people: Candidate[]) => Offers} */
-function mentions(word, people) {
+/** @type {(word: string, people: Candidate[], isDirect?: boolean) => Offers} */
+function mentions(word, people, isDirect) {
   const begun = word.slice(1).toLowerCase();
+  const [first, ...further] = begun.split(" ");
   const isName = (/** @type {string} */ name) =>
     FOR_ALL.includes(name) || people.some((one) => one.name === name);
-  const endsSentence = !isName(begun) && isName(withoutEnd(begun));
-  if (endsSentence || FOR_ALL.includes(begun)) return { word, all: [] };
-  const forAll = ["all", "here"].filter((name) => name.startsWith(begun));
-  const all = [
-    ...named(word, people, "@"),
-    ...forAll.map((name) => ({ text: `@${name}`, about: "everybody in the room" })),
+  const endsSentence = !isName(first) && isName(withoutEnd(first.replace(/['’]s?$/, "")));
+  if (endsSentence || FOR_ALL.includes(first)) return { word, all: [] };
+  if (further.length > 0 && isName(first)) {
+    // In "@dan ok", a sentence goes on. Only "@Dan Ok" means Dan Okafor.
+    const fitting = people.filter(
+      ({ fullName = "" }) => further.at(-1) && fold(fullName).startsWith(fold(begun)),
+    );
+    const all = bestNames(word, fitting, "@");
+    const isWhole = fold(all[0]?.label ?? "") === fold(begun);
+    return { word, all, isUnfinished: isWhole || (all.length > 0 && /^@\p{Lu}/u.test(word)) };
+  }
+  const named = bestNames(word, people, "@");
+  const likely = [
+    ...named.filter(({ fit }) => isPrefix(fit)),
+    ...GROUPS.filter(({ text }) => !isDirect && text.startsWith(`@${begun}`)),
   ];
-  return { word, all, isUnfinished: !isName(begun) };
+  const isUnfinished =
+    likely.length > 0 && /^\D/.test(begun) && /[^ .]$/.test(begun) && !isName(begun);
+  return { word, all: [...likely, ...named.filter(({ fit }) => !isPrefix(fit))], isUnfinished };
+}
+
+/** @type {(word: string, find: Sources["emoji"]) => Offers} */
+function emojiOffers(word, find) {
+  const begun = word.slice(1);
+  const all = find(begun)
+    .slice(0, MOST_NAMES)
+    .map(({ emoji, name }) => ({ text: emoji, label: `:${name}:`, emoji }));
+  return {
+    word,
+    all,
+    isUnfinished: begun.length >= TELLING_LENGTH && all[0]?.label.startsWith(word),
+  };
 }
 
 /**
  * @param {string} before The input up to the caret.
  * @param {boolean} isLiteral It is no command, whatever it begins with.
- * @param {{people: () => Candidate[], rooms: () => Candidate[]}} names
+ * @param {Sources} sources
  * @returns {Offers}
  */
-export function offersFor(before, isLiteral, { people, rooms }) {
+export function offersFor(before, isLiteral, { people, rooms, emoji, isDirect }) {
   const word = before.split(/[\s,]/).at(-1) ?? "";
   const begun = word.toLowerCase();
   const command = isLiteral ? undefined : commandIn(before);
@@ -75,7 +133,7 @@ export function offersFor(before, isLiteral, { people, rooms }) {
     return { word, all: commands(begun.slice(1), "/"), isUnfinished: !command };
   const [, given] = firstWord(before.slice(0, before.length - word.length));
   const parameter = command && parameterAfter(command.parameters, given, begun);
-  if (!word) return { word, all: [] };
+  if (!word && parameter && parameter.kind !== "text") return { word, all: [] };
   switch (parameter?.kind) {
     case "command":
       return { word, all: commands(begun, "") };
@@ -84,15 +142,19 @@ export function offersFor(before, isLiteral, { people, rooms }) {
       return { word, all: choices.map((text) => ({ text })) };
     }
     case "name":
-      return { word, all: named(word, [...people(), ...rooms()]) };
+      return { word, all: bestNames(word, [...people(), ...rooms()]) };
     case "user":
     case "users":
-      return { word, all: named(word, people()) };
+      return { word, all: bestNames(word, people()) };
     case "room":
     case "other-room":
-      return { word, all: named(word, rooms()) };
+      return { word, all: bestNames(word, rooms()) };
   }
-  const mention = MENTION.exec(word)?.[0];
-  if (mention) return mentions(mention, people());
-  return { word, all: /^#./.test(word) ? named(word, rooms()) : [] };
+  if (endsInCode(before)) return { word, all: [] };
+  const mention = MENTION.exec(before)?.[0];
+  if (mention) return mentions(mention, people(), isDirect);
+  const name = EMOJI.exec(before)?.[0];
+  if (name) return emojiOffers(name, emoji);
+  const room = ROOM.exec(word)?.[0] ?? "";
+  return { word: room, all: room ? bestNames(room, rooms()) : [] };
 }

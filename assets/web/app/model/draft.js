@@ -38,8 +38,8 @@ export class Draft {
   isSubmitted = false;
   /** Its write to the outbox is queued, so a save would only delay it. */
   isSending = false;
-  /** Set while it is submitted and waits for its files. @type {(() => void) | undefined} */
-  cancel;
+  /** Set while it is submitted and waits. @type {((goesOn: boolean) => void) | undefined} */
+  endWait;
 
   /**
    * @param {Partial<Stored>} [stored]
@@ -50,16 +50,17 @@ export class Draft {
     this.id = stored.id ?? key ?? crypto.randomUUID();
     this.text = stored.text ?? "";
     this.isLiteral = stored.isLiteral ?? false;
+    this.typedNames = stored.typedNames ?? [];
     this.subject = stored.subject;
     this.attached = stored.attached ?? [];
   }
 
   /** @returns {Stored} */
   get record() {
-    const { id, text, isLiteral, subject } = this;
+    const { id, text, isLiteral, typedNames, subject } = this;
     const attached = this.attached.map((one) => ({ ...one }));
     const files = attached.flatMap(({ file }) => file ?? []);
-    return { id, text, isLiteral, subject, attached, files };
+    return { id, text, isLiteral, typedNames, subject, attached, files };
   }
 
   get isEmpty() {
@@ -82,15 +83,24 @@ export class Draft {
   get withoutSubject() {
     const { subject, text, isLiteral } = this;
     if (subject?.mode !== "edit") return { text, isLiteral, subject: undefined };
-    return { text: subject.before, isLiteral: subject.wasLiteral, subject: subject.reply };
+    const { before, wasLiteral, typedNames = [], reply } = subject;
+    return { text: before, isLiteral: wasLiteral, typedNames, subject: reply };
   }
 
-  /** Resolves to false if the user cancels first. @returns {Promise<boolean>} */
-  waitForFiles() {
+  /**
+   * Resolves to false if the user cancels first.
+   * @param {Promise<unknown>} needed
+   * @returns {Promise<boolean>}
+   */
+  waitFor(needed) {
     return new Promise((resolve) => {
-      this.cancel = () => resolve(false);
-      void Promise.all(this.attached.map((one) => reads.get(one))).then(() => resolve(true));
-    }).finally(() => (this.cancel = undefined));
+      this.endWait = resolve;
+      void needed.then(() => resolve(true));
+    }).finally(() => (this.endWait = undefined));
+  }
+
+  waitForFiles() {
+    return this.waitFor(Promise.all(this.attached.map((one) => reads.get(one))));
   }
 
   /** Says why the text does not fit into its message, if so. @param {string} text */
@@ -102,17 +112,21 @@ export class Draft {
     return `It has ${sizeInWords(size)}, and a message at most ${sizeInWords(limit)}.`;
   }
 
-  /** One message for each file; the first has the text. @param {string} text */
-  bodies(text) {
+  /**
+   * One message for each file; the first has the text.
+   * @param {string} text
+   * @param {import("../generated.js").MessageId} [root] That of the thread in which it was written.
+   */
+  bodies(text, root) {
     const problem = this.attached.map(problemOf).find(Boolean);
     if (problem) throw new Error(problem);
     const [file, ...more] = this.attached.map((one) => one.file);
     const first = {
       kind: this.isEdit ? Kind.EDIT : Kind.TEXT,
       text: editedText(this.subject?.fileLine ?? "", text),
-      refersTo: this.subject?.id,
+      refersTo: this.subject?.id ?? root,
       file,
     };
-    return [first, ...more.map((file) => ({ kind: Kind.TEXT, text: "", file }))];
+    return [first, ...more.map((file) => ({ kind: Kind.TEXT, text: "", refersTo: root, file }))];
   }
 }

@@ -128,7 +128,7 @@ export class Drafts {
     draft.isSending = false;
     if (draft.unsavedChanges > 0) this.#save(draft);
     if (this.leaving === draft && !draft.isEdit && !current.isEmpty) {
-      this.change({ text: draft.text });
+      this.change({ text: draft.text, typedNames: draft.typedNames });
       this.discard(draft);
     } else if (this.leaving === draft || (current.isEmpty && !this.leaving)) {
       this.select(draft);

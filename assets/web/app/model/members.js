@@ -81,14 +81,21 @@ export async function invite(chat, conversation, names) {
   if (names.length === 0) throw new Error("the name is missing");
   const found = Promise.all(names.map((name) => findUser(chat, name)));
   const [users, members] = await Promise.all([found, loadMembers(chat, conversation)]);
-  const present = members.filter(isPresent);
-  const done = [];
-  for (const { user, name } of users) {
-    const isIn = present.some((member) => member.name === name);
-    if (!isIn) await chat.changeRoom(conversation.id, { role: { user, role: Role.INVITED } });
-    done.push(`${name} is ${isIn ? "already in" : "invited to"} ${conversation.title}.`);
-  }
+  const done = await Promise.all(users.map((one) => inviteUser(chat, conversation, one, members)));
   return done.join(" ");
+}
+
+/**
+ * Says what it has done.
+ * @param {Chat} chat
+ * @param {Conversation} conversation
+ * @param {{user: UserId, name: string}} invitee
+ * @param {Member[]} members
+ */
+export async function inviteUser(chat, { id, title }, { user, name }, members) {
+  const isIn = members.some((member) => member.name === name && isPresent(member));
+  if (!isIn) await chat.changeRoom(id, { role: { user, role: Role.INVITED } });
+  return `${name} is ${isIn ? "already in" : "invited to"} ${title}.`;
 }
 
 /**

@@ -79,3 +79,9 @@ export function findCode(text) {
   }
   return found;
 }
+
+/** Whether a text that is still being written ends in an open span or block. @param {string} text */
+export function endsInCode(text) {
+  const last = findCode(text + "\n```").at(-1)?.whole.end ?? 0;
+  return last > text.length || text.includes("`", Math.max(last, text.lastIndexOf("\n") + 1));
+}

@@ -2,11 +2,16 @@
 
 import { LIMITS } from "../generated.js";
 import { prepare } from "../files/transfer.js";
+import { emojiPart } from "../parts.js";
+import { messageKey } from "../protocol/bytes.js";
+import { emojiReplacements, trackNames } from "../text/emoji.js";
 import { fileLine, safeName } from "../text/file-line.js";
 import { Completion } from "./composer/completion.js";
+import { formatSelection, markOfKey, replaceRange } from "./composer/editing.js";
 import { Extras } from "./composer/extras.js";
-import { remarksOf } from "./composer/remarks.js";
+import { Remarks, remarksOf } from "./composer/remarks.js";
 import { Submitter } from "./composer/submit.js";
+import { openRare } from "./dialogs/rare.js";
 import { h, isComposing, touch } from "./dom.js";
 import { iconButton } from "./icons.js";
 import { warn } from "./notices.js";
@@ -16,8 +21,14 @@ import { warn } from "./notices.js";
 /** @import { Conversation } from "../model/conversation.js" */
 /** @import { Message } from "../model/message.js" */
 /** @import { Navigation } from "./navigation.js" */
+/** @typedef {"typed" | "pasted" | "other"} Origin */
 
-const PASTES = ["insertFromPaste", "insertFromDrop"];
+/** @type {(event: Event) => Origin} */
+function originOf(event) {
+  const type = event instanceof InputEvent ? event.inputType : "";
+  if (type === "insertFromPaste" || type === "insertFromDrop") return "pasted";
+  return type.startsWith("insert") ? "typed" : "other";
+}
 
 /** @param {string} text */
 const beginsWithSlash = (text) => /^[\s\p{Cf}]*\//u.test(text);
@@ -44,6 +55,9 @@ export class Composer {
   #shown = "";
   /** The offset of the pending change, if the browser has said so. @type {number | undefined} */
   #changedAt;
+  /** The page itself is changing the input, and ignores the events of that. */
+  #isEditing = false;
+  #isInThread;
   #sizedFor = "";
   #toldAt = -Infinity;
 
@@ -51,24 +65,34 @@ export class Composer {
    * @param {Chat} chat
    * @param {Conversation} conversation
    * @param {Navigation} navigation
+   * @param {import("../generated.js").MessageId} [root] Makes it the input of this message's thread.
    */
-  constructor(chat, conversation, navigation) {
+  constructor(chat, conversation, navigation, root) {
     const { input } = this;
     this.#chat = chat;
     this.#conversation = conversation;
-    this.#drafts = chat.drafts.of(conversation.key);
+    this.#drafts = chat.drafts.of(conversation.key + (root ? `/${messageKey(root)}` : ""));
+    this.#isInThread = root !== undefined;
     this.#completion = new Completion(input, chat, conversation);
+    this.#completion.onAccept = (change) => this.#edit(() => replaceRange(input, change));
     this.#extras = new Extras(this.#drafts, conversation);
-    this.#remarks = remarksOf(chat, conversation);
-    this.#submitter = new Submitter(chat, conversation, navigation);
+    this.#remarks = root ? new Remarks(chat, conversation) : remarksOf(chat, conversation);
+    this.#submitter = new Submitter(chat, conversation, navigation, {
+      drafts: this.#drafts,
+      remarks: this.#remarks,
+      root,
+    });
     this.#submitter.onSent = () => this.onSent();
     const above = [this.#completion, this.#remarks, this.#extras].map(({ element }) => element);
     this.element = h("div", { class: "composer" }, ...above, this.#line());
     this.#extras.element.addEventListener("click", () => input.focus());
     input.addEventListener("beforeinput", () => (this.#changedAt = input.selectionStart));
-    input.addEventListener("input", (event) =>
-      this.#onInput(event instanceof InputEvent && PASTES.includes(event.inputType)),
-    );
+    input.addEventListener("input", (event) => {
+      if (this.#isEditing) return;
+      this.#onInput(originOf(event));
+      // A change would end the word that an input method is composing.
+      if (!(event instanceof InputEvent && event.isComposing)) this.#replaceNames();
+    });
     input.addEventListener("keydown", (event) => this.#onKey(event));
     input.addEventListener("paste", (event) => this.#onPaste(event));
     this.#drafts.onChange = () => this.draw();
@@ -86,7 +110,7 @@ export class Composer {
     }
     this.#extras.draw();
     this.#resize();
-    const label = `Message ${this.#conversation.title}`;
+    const label = this.#isInThread ? "Reply in thread" : `Message ${this.#conversation.title}`;
     if (input.placeholder !== label) input.placeholder = input.ariaLabel = label;
   }
 
@@ -94,9 +118,10 @@ export class Composer {
   insert(text, isPasted = false) {
     const { input } = this;
     input.focus();
-    this.#changedAt = input.selectionStart;
-    input.setRangeText(text, input.selectionStart, input.selectionEnd, "end");
-    this.#onInput(isPasted);
+    const { selectionStart: start, selectionEnd: end } = input;
+    // Browsers take seconds to make a long paste undoable.
+    if (isPasted) this.#edit(() => input.setRangeText(text, start, end, "end"), "pasted");
+    else this.#edit(() => replaceRange(input, { start, end, text }));
   }
 
   /** @param {DataTransfer | null} clipboard Pasted while the focus was elsewhere. */
@@ -133,9 +158,19 @@ export class Composer {
       this.#drafts.change({ subject: { mode, id, label, before: "" } });
     } else {
       const caption = fileLine(text)?.caption ?? text;
-      const kept = { before: current.text, wasLiteral: current.isLiteral, reply: current.subject };
+      const kept = {
+        before: current.text,
+        wasLiteral: current.isLiteral,
+        typedNames: current.typedNames,
+        reply: current.subject,
+      };
       const subject = { mode, id, label, ...kept, fileLine: text.slice(caption.length).trim() };
-      this.#drafts.change({ subject, text: caption, isLiteral: beginsWithSlash(caption) });
+      this.#drafts.change({
+        subject,
+        text: caption,
+        typedNames: [],
+        isLiteral: beginsWithSlash(caption),
+      });
     }
     this.input.focus();
   }
@@ -147,10 +182,14 @@ export class Composer {
       picker.value = "";
     });
     const attach = iconButton("attach", "Attach files", () => picker.click());
+    const emoji = iconButton("react", "Emoji", () =>
+      openRare((rare) => new rare.EmojiPicker("input", (text) => this.insert(text))),
+    );
+    emoji.name = "emoji";
     const send = iconButton("send", "Send", () => this.#submit());
     // The input keeps the focus, and a phone its keyboard.
     send.addEventListener("mousedown", (event) => event.preventDefault());
-    return h("div", { class: "line" }, attach, this.input, send, picker);
+    return h("div", { class: "line" }, attach, this.input, emoji, send, picker);
   }
 
   #resize() {
@@ -167,8 +206,40 @@ export class Composer {
     line.style.minHeight = "";
   }
 
-  /** @param {boolean} isPasted */
-  #onInput(isPasted) {
+  /**
+   * @param {() => void} change
+   * @param {Origin} origin
+   */
+  #edit(change, origin = "other") {
+    const changedAt = this.input.selectionStart;
+    this.#isEditing = true;
+    change();
+    this.#isEditing = false;
+    this.#changedAt = changedAt;
+    this.#onInput(origin);
+  }
+
+  #replaceNames() {
+    const { input } = this;
+    const { current, leaving } = this.#drafts;
+    if (leaving || current.typedNames.length === 0) return;
+    if (!emojiPart.exports) return void emojiPart.load();
+    const replacements = emojiReplacements(current, emojiPart.exports.emojiNamed);
+    current.typedNames = [];
+    if (replacements.length === 0) return;
+    this.#edit(() => {
+      let caret = input.selectionEnd;
+      for (const { start, end, text } of replacements) {
+        replaceRange(input, { start, end, text });
+        if (caret > start) caret = Math.max(caret - end, 0) + start + text.length;
+      }
+      input.setSelectionRange(caret, caret);
+    });
+  }
+
+  /** @param {Origin} origin */
+  #onInput(origin) {
+    const isPasted = origin === "pasted";
     const { input } = this;
     const { current, leaving } = this.#drafts;
     const keepsLeaving = leaving && (this.#changedAt ?? Infinity) >= leaving.text.length;
@@ -178,10 +249,12 @@ export class Composer {
     const text = (this.#shown = input.value);
     // A paste never begins a command: it may be a path, or a comment in code.
     const at = leaving ? current.text.length : (this.#changedAt ?? 0);
+    const from = leaving ? at : (this.#changedAt ?? Infinity);
     const isAtStart = !text.slice(0, at).trim();
     const isLiteral = beginsWithSlash(text) && (isAtStart ? isPasted : current.isLiteral);
     this.#changedAt = undefined;
-    this.#drafts.change({ text, isLiteral });
+    const change = { from, to: input.selectionEnd, isTyped: origin === "typed" };
+    this.#drafts.change({ text, isLiteral, typedNames: trackNames(current, text, change) });
     if (isPasted) this.#completion.close();
     else this.#completion.offer(isLiteral);
     if (text && (isLiteral || !beginsWithSlash(text))) this.#tellWriting();
@@ -199,7 +272,9 @@ export class Composer {
     if (isComposing(event) || event.altKey) return;
     const { current } = this.#drafts;
     const sends = event.ctrlKey || event.metaKey || !(event.shiftKey || touch.matches);
+    const mark = !this.#drafts.leaving && markOfKey(event);
     if (this.#completion.onKey(event)) event.stopPropagation();
+    else if (mark) this.#edit(() => formatSelection(this.input, mark));
     else if (event.key === "Enter" && sends) this.#submit();
     else if (event.key === "Escape" && current.subject) this.#drafts.change(current.withoutSubject);
     else if (event.key === "Escape") return this.#remarks.clear();
@@ -217,7 +292,8 @@ export class Composer {
 
   #submit() {
     // A browser's extension may change the value without an event.
-    if (this.input.value !== this.#shown) this.#onInput(false);
+    if (this.input.value !== this.#shown) this.#onInput("other");
+    this.#replaceNames();
     this.#completion.close();
     this.#toldAt = -Infinity;
     void this.#submitter.submit();

@@ -44,6 +44,7 @@ export class Shell {
     this.element = h("div", { class: "shell" }, this.#sidebar.element, this.#main);
     document.addEventListener("keydown", (event) => this.#onKey(event));
     document.addEventListener("dragover", (event) => this.#onDrag(event));
+    document.addEventListener("dragleave", (event) => this.#onDrag(event));
     document.addEventListener("drop", (event) => this.#onDrag(event));
     addEventListener("focus", () => chat.resumeDraft());
     navigation.placeNow = () => this.#view?.timeline.position.place;
@@ -166,6 +167,9 @@ export class Shell {
   #onDrag(event) {
     if (!event.dataTransfer?.types.includes("Files")) return;
     event.preventDefault();
+    const label = this.#composer ? "Drop files to attach them" : "First open a conversation";
+    if (event.type === "dragover") this.element.dataset.drop = label;
+    else if (!event.relatedTarget) delete this.element.dataset.drop;
     if (event.type === "drop")
       this.#uncoverComposer()?.attach([...event.dataTransfer.files], "dropped");
   }

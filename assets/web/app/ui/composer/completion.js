@@ -1,36 +1,29 @@
-// The list above the input that completes mentions, commands and their arguments.
+// The list above the input that completes mentions, rooms, emoji, commands and their arguments.
 
 import { offersFor } from "../../commands/offers.js";
 import { guestNames, isPresent, loadMembers } from "../../model/members.js";
-import { fill, h } from "../dom.js";
-import { avatar, foreign } from "../widgets.js";
+import { rememberEmoji } from "../../model/recent-emoji.js";
+import { emojiPart } from "../../parts.js";
+import { Kind } from "../../protocol/codes.js";
+import { OfferList } from "../offer-list.js";
 
-/** @import { Candidate, Offer, Offers } from "../../commands/offers.js" */
+/** @import { Candidate, Offer } from "../../commands/offers.js" */
 /** @import { Chat } from "../../model/chat.js" */
 /** @import { Conversation } from "../../model/conversation.js" */
 
 /** Servers do not report who joins a large room, so its members are read again after this time. */
 const MEMBERS_FRESH_MS = 30_000;
-/** @type {Offers} */
-const NONE = { word: "", all: [] };
 
 export class Completion {
-  element = h("ul", {
-    id: "completion",
-    class: "completion",
-    role: "listbox",
-    "aria-label": "Completions",
-    tabindex: 0,
-    hidden: true,
-  });
+  /** @type {(replacement: import("../../text/emoji.js").Replacement) => void} */
+  onAccept = () => {};
   #input;
   #chat;
   #conversation;
-  #offers = NONE;
+  #list;
+  #word = "";
   /** The input up to the caret, when the offers were made. */
   #offeredFor = "";
-  #index = 0;
-  #isChosen = false;
   /** @type {string[]} */
   #loadedMembers = [];
   #loadedAt = -Infinity;
@@ -44,42 +37,49 @@ export class Completion {
     this.#input = input;
     this.#chat = chat;
     this.#conversation = conversation;
-    input.setAttribute("aria-autocomplete", "list");
+    this.#list = new OfferList(input, "Completions", (offer) => this.#accept(offer));
+    this.element = this.#list.element;
     input.addEventListener("blur", () => this.close());
     input.addEventListener("click", () => this.close());
-    // The input keeps the focus, and a phone its keyboard.
-    this.element.addEventListener("pointerdown", (event) => event.preventDefault());
-    this.element.addEventListener("mousedown", (event) => event.preventDefault());
   }
 
   /**
    * Returns whether the key was used.
    * @param {KeyboardEvent} event
    */
-  onKey({ key, shiftKey }) {
+  onKey(event) {
     if (this.#offeredFor !== this.#beforeCaret) this.close();
-    const { all, isUnfinished } = this.#offers;
-    if (all.length === 0 || shiftKey) return false;
-    const step = { ArrowUp: all.length - 1, ArrowDown: 1 }[key];
-    if (key === "Tab" || (key === "Enter" && (isUnfinished || this.#isChosen)))
-      this.#accept(all[this.#index]);
-    else if (step !== undefined) this.#show(this.#offers, (this.#index + step) % all.length);
-    else if (key === "Escape") this.close();
-    else return false;
+    if (event.key !== "Escape" || this.element.hidden) return this.#list.onKey(event);
+    this.close();
     return true;
   }
 
-  /** @param {boolean} isLiteral */
-  offer(isLiteral) {
+  /**
+   * @param {boolean} isLiteral
+   * @param {boolean} [isLate] No key has asked for it, so it must not change what Enter does.
+   */
+  offer(isLiteral, isLate) {
     const { value, selectionStart } = this.#input;
     if (/[\p{L}\w]/u.test(value.charAt(selectionStart))) return this.close();
-    const names = { people: () => this.#people(), rooms: () => this.#rooms() };
-    this.#offeredFor = this.#beforeCaret;
-    this.#show(offersFor(this.#offeredFor, isLiteral, names));
+    const before = (this.#offeredFor = this.#beforeCaret);
+    const emoji = (/** @type {string} */ search) => {
+      if (emojiPart.exports) return emojiPart.exports.findEmoji(search);
+      void emojiPart.load().then(() => this.#offeredFor === before && this.offer(isLiteral, true));
+      return [];
+    };
+    const { word, all, isUnfinished } = offersFor(before, isLiteral, {
+      people: () => this.#people(),
+      rooms: () => this.#rooms(),
+      emoji,
+      isDirect: !this.#conversation.isRoom,
+    });
+    this.#word = word;
+    this.#list.show(all, isUnfinished && !isLate);
   }
 
   close() {
-    this.#show(NONE);
+    this.#offeredFor = "";
+    this.#list.show([]);
   }
 
   get #beforeCaret() {
@@ -88,7 +88,9 @@ export class Completion {
 
   #rooms() {
     const all = [...(this.#chat.model?.conversations.values() ?? [])];
-    return all.filter(({ isRoom }) => isRoom).map(({ title }) => ({ name: title }));
+    return all
+      .filter(({ isRoom }) => isRoom)
+      .map(({ title, lastAtMs }) => ({ name: title, recency: lastAtMs }));
   }
 
   /** Users of linked clusters are members, but not in the directory. @returns {Candidate[]} */
@@ -98,7 +100,11 @@ export class Completion {
       return { name, fullName, isOutside: members.size > 0 && !members.has(name) };
     });
     const guests = guestNames(this.#conversation, members);
-    return [...people, ...guests.map((name) => ({ name }))];
+    const texts = this.#conversation.timeline?.messages.filter(({ kind }) => kind === Kind.TEXT);
+    const wroteAt = new Map(texts?.map(({ senderName, atMs }) => [senderName, atMs]));
+    wroteAt.set(this.#chat.model?.myName ?? "", -1);
+    const all = [...people, ...guests.map((name) => ({ name }))];
+    return all.map((one) => ({ ...one, recency: wroteAt.get(one.name) }));
   }
 
   #members() {
@@ -116,41 +122,10 @@ export class Completion {
     return this.#loadedMembers;
   }
 
-  /**
-   * @param {Offers} offers
-   * @param {number} [chosen] The offer that the user has moved to.
-   */
-  #show(offers, chosen) {
-    this.#offers = offers;
-    this.#index = chosen ?? 0;
-    this.#isChosen = chosen !== undefined;
-    this.element.hidden = offers.all.length === 0;
-    const options = offers.all.map((offer, at) => {
-      const attributes = {
-        id: `completion-${at}`,
-        role: "option",
-        "aria-selected": String(at === this.#index),
-        click: () => this.#accept(offer),
-      };
-      const { person, text, about = "" } = offer;
-      return h("li", attributes, person && avatar(person), person ?? text, foreign(about, "faint"));
-    });
-    fill(this.element, ...options);
-    options[this.#index]?.scrollIntoView({ block: "nearest" });
-    for (const [name, id] of [
-      ["aria-controls", this.element.id],
-      ["aria-activedescendant", options[this.#index]?.id],
-    ]) {
-      if (options.length > 0) this.#input.setAttribute(name, id);
-      else this.#input.removeAttribute(name);
-    }
-  }
-
   /** @param {Offer} offer */
-  #accept({ text }) {
+  #accept({ text, emoji }) {
     const end = this.#offeredFor.length;
-    this.#input.dispatchEvent(new Event("beforeinput"));
-    this.#input.setRangeText(`${text} `, end - this.#offers.word.length, end, "end");
-    this.#input.dispatchEvent(new Event("input"));
+    if (emoji) void rememberEmoji(emoji);
+    this.onAccept({ start: end - this.#word.length, end, text: `${text} ` });
   }
 }

@@ -1,12 +1,12 @@
 // The rows above the input: the reply or edit, the attached files, and further drafts.
 
-import { readContent } from "../../client/contents.js";
 import { commandIn, usage } from "../../commands/parse.js";
-import { loadImage } from "../../files/images.js";
 import { problemOf } from "../../model/draft.js";
+import { rarePart } from "../../parts.js";
 import { sizeInWords } from "../../text/file-line.js";
-import { arrange, h, update } from "../dom.js";
+import { arrange, h } from "../dom.js";
 import { icon, iconButton } from "../icons.js";
+import { render } from "../render.js";
 import { excerpt } from "../text.js";
 import { button, foreign } from "../widgets.js";
 
@@ -14,7 +14,6 @@ import { button, foreign } from "../widgets.js";
 /** @import { Conversation } from "../../model/conversation.js" */
 /** @import { Draft } from "../../model/draft.js" */
 /** @import { Drafts } from "../../model/drafts.js" */
-/** @import { Child } from "../dom.js" */
 
 const SOURCES = {
   clipboard: "from the clipboard",
@@ -22,23 +21,18 @@ const SOURCES = {
   chosen: "chosen on this device",
   text: "from your text",
 };
-const PREVIEW_BYTES = 10 << 20;
 const EXCERPT_LENGTH = 200;
 
-/** The picture once it has loaded; else the sign of a file. @param {Attachment} [file] */
+/** The sign of a file stays until its preview is ready. @param {Attachment} [file] */
 function preview(file) {
-  const sign = icon("file");
-  if (!file?.info.width || file.info.size > PREVIEW_BYTES) return sign;
+  const element = h("span", { class: "preview", "aria-hidden": "true" }, icon("file"));
   const show = async () => {
-    const image = await loadImage(await readContent(file, 0, PREVIEW_BYTES));
-    if (!image) return;
-    image.alt = "";
-    sign.replaceWith(image);
-    URL.revokeObjectURL(image.src);
+    const content = file && (await (await rarePart.load()).previewOf(file));
+    if (content) element.replaceChildren(content);
   };
   // The file may have been sent or removed meanwhile.
   show().catch(() => {});
-  return sign;
+  return element;
 }
 
 /** @type {(title: string, details: string) => HTMLElement} */
@@ -51,6 +45,9 @@ export class Extras {
   #conversation;
   /** @type {WeakMap<object, HTMLElement>} */
   #rows = new WeakMap();
+  /** By content, since each key in another tab replaces the draft. @type {Map<unknown, HTMLElement>} */
+  #previews = new Map();
+  #files = h("div", { class: "attached" });
   #hint = h("div", { class: "hint" });
 
   /**
@@ -64,13 +61,17 @@ export class Extras {
 
   draw() {
     const { current, others, leaving } = this.#drafts;
-    const apart = others.filter((draft) => draft !== leaving || draft.attached.length > 0);
+    const apart = others.filter(
+      (draft) => draft !== leaving || draft.attached.length > 0 || draft.typedNames.length > 0,
+    );
+    const attached = current.isEdit ? [] : current.attached;
+    this.#drawFiles(attached);
     const hint = this.#hintText();
-    update(this.#hint, [hint], () => [hint]);
+    render(this.#hint, { hint }, ({ hint }) => [hint]);
     arrange(this.element, [
       ...apart.map((draft) => this.#draftRow(draft)),
       ...(current.subject ? [this.#subjectRow(current.subject)] : []),
-      ...(current.isEdit ? [] : current.attached.map((one) => this.#fileRow(one))),
+      ...(attached.length > 0 ? [this.#files] : []),
       ...(hint ? [this.#hint] : []),
     ]);
   }
@@ -84,15 +85,10 @@ export class Extras {
     return `${usage(command)} · ${command.help}`;
   }
 
-  /**
-   * @param {object} shown
-   * @param {unknown[]} state
-   * @param {() => Child[]} children
-   */
-  #row(shown, state, children) {
+  /** @param {object} shown */
+  #row(shown) {
     const row = this.#rows.get(shown) ?? h("div", { class: "extra" });
     this.#rows.set(shown, row);
-    update(row, state, children);
     return row;
   }
 
@@ -104,15 +100,35 @@ export class Extras {
     const text =
       subject.mode === "edit" ? `Editing ${edited}` : `Replying to ${subject.label}${quoted}`;
     const cancel = () => this.#drafts.change(this.#drafts.current.withoutSubject);
-    return this.#row(subject, [text], () => [
-      icon(subject.mode),
+    const row = this.#row(subject);
+    render(row, { mode: subject.mode, text, cancel }, ({ mode, text, cancel }) => [
+      icon(mode),
       foreign(text),
       iconButton("close", "Cancel", cancel),
     ]);
+    return row;
   }
 
-  /** @param {Attached} attached */
-  #fileRow(attached) {
+  /** @param {Attached[]} attached */
+  #drawFiles(attached) {
+    const isLonger = attached.length > this.#files.children.length;
+    const known = this.#previews;
+    this.#previews = new Map();
+    const cards = attached.map((one) => {
+      const key = one.file?.contentId ?? one;
+      const shown = known.get(key) ?? preview(one.file);
+      this.#previews.set(key, shown);
+      return this.#fileCard(one, shown);
+    });
+    arrange(this.#files, cards);
+    if (isLonger) this.#files.scrollLeft = this.#files.scrollWidth;
+  }
+
+  /**
+   * @param {Attached} attached
+   * @param {HTMLElement} shown
+   */
+  #fileCard(attached, shown) {
     const { name, size, source, file } = attached;
     const drafts = this.#drafts;
     const problem = problemOf(attached);
@@ -120,8 +136,9 @@ export class Extras {
       problem ?? `${sizeInWords(size)}, ${SOURCES[source]}${file ? "" : ", reading…"}`;
     const remove = () =>
       drafts.change({ attached: drafts.current.attached.filter((one) => one !== attached) });
-    const row = this.#row(attached, [details], () => [
-      preview(file),
+    const row = this.#row(attached);
+    render(row, { shown, name, details, remove }, ({ shown, name, details, remove }) => [
+      shown,
       twoLines(name, details),
       iconButton("close", "Remove this file", remove),
     ]);
@@ -134,15 +151,28 @@ export class Extras {
     const drafts = this.#drafts;
     const parts = [draft.text.slice(0, EXCERPT_LENGTH), ...draft.attached.map(({ name }) => name)];
     const title = parts.filter(Boolean).join(" · ").replace(/\s+/g, " ");
-    const waiting = draft.isReading ? "Is sent once its files are read" : "Sending…";
-    const state = draft.isSubmitted ? waiting : "Another draft, not sent";
-    const link = { class: "link-button" };
-    return this.#row(draft, [title, state], () => [
-      icon(draft.isSubmitted ? "send" : "edit"),
+    const lacksEmoji = draft.isSubmitted && draft.typedNames.length > 0;
+    const awaited = lacksEmoji
+      ? "the list of emoji has loaded"
+      : draft.isReading && "its files are read";
+    const waiting = awaited ? `Is sent once ${awaited}` : "Sending…";
+    const props = {
+      title,
+      state: draft.isSubmitted ? waiting : "Another draft, not sent",
+      skip: lacksEmoji && (() => draft.endWait?.(true)),
+      cancel: draft.isSubmitted && awaited !== false && (() => draft.endWait?.(false)),
+      select: !draft.isSubmitted && (() => drafts.select(draft)),
+      discard: () => drafts.discard(draft),
+    };
+    const row = this.#row(draft);
+    render(row, props, ({ title, state, skip, cancel, select, discard }) => [
+      icon(select ? "edit" : "send"),
       twoLines(title, state),
-      draft.isSubmitted && draft.isReading && button("Cancel", () => draft.cancel?.(), link),
-      !draft.isSubmitted && button("Continue", () => drafts.select(draft), link),
-      !draft.isSubmitted && iconButton("delete", "Discard this draft", () => drafts.discard(draft)),
+      skip && button("Send as typed", skip, { class: "link-button" }),
+      cancel && button("Cancel", cancel, { class: "link-button" }),
+      select && button("Continue", select, { class: "link-button" }),
+      select && iconButton("delete", "Discard this draft", discard),
     ]);
+    return row;
   }
 }

@@ -18,12 +18,17 @@ const byConversation = new WeakMap();
 
 /** @type {(chat: Chat, conversation: Conversation) => Remarks} */
 export function remarksOf(chat, conversation) {
-  const remarks = byConversation.get(conversation) ?? new Remarks(chat, conversation);
+  const existing = byConversation.get(conversation);
+  if (existing) return existing;
+  const remarks = new Remarks(chat, conversation);
   byConversation.set(conversation, remarks);
+  // These may be from an earlier visit, which had no connection to check them.
+  for (const { place, kind, text } of chat.outbox)
+    if (place === conversation.key && kind === Kind.TEXT) void remarks.checkMentions(text);
   return remarks;
 }
 
-class Remarks {
+export class Remarks {
   element = h("div", { class: "remarks", role: "status" });
   #chat;
   #conversation;
@@ -35,9 +40,6 @@ class Remarks {
   constructor(chat, conversation) {
     this.#chat = chat;
     this.#conversation = conversation;
-    // These may be from an earlier visit, which had no connection to check them.
-    for (const { place, kind, text } of chat.outbox)
-      if (place === conversation.key && kind === Kind.TEXT) void this.checkMentions(text);
     // The input keeps the focus, and a phone its keyboard.
     this.element.addEventListener("mousedown", (event) => {
       if (event.target instanceof Element && event.target.closest("button")) event.preventDefault();
@@ -79,8 +81,7 @@ class Remarks {
     element.append(row);
     if (element.children.length > MOST) element.firstElementChild?.remove();
     element.scrollTop = element.scrollHeight;
-    if (kind !== "answer" && this.#chat.open !== this.#conversation)
-      warn(`${this.#conversation.title}: ${text}`);
+    if (kind !== "answer" && !element.isConnected) warn(`${this.#conversation.title}: ${text}`);
   }
 
   /** Without a connection, it waits as the message does. @param {string} message */

@@ -4,7 +4,9 @@ import { commandIn, parse } from "../../commands/parse.js";
 import { prepare } from "../../files/transfer.js";
 import { Draft } from "../../model/draft.js";
 import { addsMention } from "../../model/untold.js";
+import { emojiPart } from "../../parts.js";
 import { explain } from "../../protocol/codes.js";
+import { emojiReplacements, replaced } from "../../text/emoji.js";
 import { confirm } from "../dialogs/dialog.js";
 import { showHelp } from "../dialogs/help.js";
 import { openRare } from "../dialogs/rare.js";
@@ -14,9 +16,12 @@ import { remarksOf } from "./remarks.js";
 
 /** @import { Screen } from "../../commands/context.js" */
 /** @import { Call } from "../../commands/parse.js" */
+/** @import { MessageId } from "../../generated.js" */
 /** @import { Chat } from "../../model/chat.js" */
 /** @import { Conversation } from "../../model/conversation.js" */
+/** @import { Drafts } from "../../model/drafts.js" */
 /** @import { Navigation } from "../navigation.js" */
+/** @import { Remarks } from "./remarks.js" */
 
 /** The user has chosen not to go on. */
 class Cancelled extends Error {}
@@ -28,6 +33,7 @@ export class Submitter {
   #navigation;
   #drafts;
   #remarks;
+  #root;
   /** The command that is about to open another conversation. @type {Draft | undefined} */
   #opening;
   /** The pasted command that the user was warned of. */
@@ -37,13 +43,15 @@ export class Submitter {
    * @param {Chat} chat
    * @param {Conversation} conversation
    * @param {Navigation} navigation
+   * @param {{drafts: Drafts, remarks: Remarks, root?: MessageId}} input
    */
-  constructor(chat, conversation, navigation) {
+  constructor(chat, conversation, navigation, { drafts, remarks, root }) {
     this.#chat = chat;
     this.#here = conversation;
     this.#navigation = navigation;
-    this.#drafts = chat.drafts.of(conversation.key);
-    this.#remarks = remarksOf(chat, conversation);
+    this.#drafts = drafts;
+    this.#remarks = remarks;
+    this.#root = root;
   }
 
   async submit() {
@@ -61,6 +69,11 @@ export class Submitter {
     try {
       meant = this.#meaning(drafts.current);
       draft = drafts.submit(typeof meant !== "string" && meant.command.sends !== "here");
+      if (typeof meant !== "string" && meant.command.opens) this.#opening = draft;
+      if (draft.typedNames.length > 0) {
+        await this.#waitForEmoji(draft);
+        meant = draft.isLiteral ? draft.text : parse(draft.text);
+      }
       if (typeof meant === "string") await this.#send(draft, this.#here, meant);
       else await this.#run(draft, meant);
     } catch (error) {
@@ -71,6 +84,21 @@ export class Submitter {
     } finally {
       if (this.#opening === draft) this.#opening = undefined;
     }
+  }
+
+  /** Later texts pass it, as they pass a file that is being read. @param {Draft} draft */
+  async #waitForEmoji(draft) {
+    if (!(await draft.waitFor(emojiPart.load()))) throw new Cancelled();
+    const replacements = emojiReplacements(draft, (name) => emojiPart.exports?.emojiNamed(name));
+    // This is not saved: with a new record, a second tab could send the draft as well.
+    draft.text = replacements.reduce(replaced, draft.text);
+    draft.typedNames = [];
+    this.#drafts.onChange();
+  }
+
+  /** @param {Conversation} conversation */
+  #remarksIn(conversation) {
+    return conversation === this.#here ? this.#remarks : remarksOf(this.#chat, conversation);
   }
 
   /** @param {Draft} draft */
@@ -123,12 +151,12 @@ export class Submitter {
       this.#drafts.change({ text, attached }, draft);
     }
     if (draft.isReading && !(await draft.waitForFiles())) throw new Cancelled();
-    const bodies = draft.bodies(text);
+    const bodies = draft.bodies(text, to === this.#here ? this.#root : undefined);
     const before = draft.subject && to.timeline?.find(draft.subject.id)?.text;
     await this.#drafts.send(draft, (change) => chat.write(to, bodies, change));
     if (!draft.isEdit) {
       if (chat.open === this.#here) this.onSent();
-      void remarksOf(chat, to).checkMentions(text);
+      void this.#remarksIn(to).checkMentions(text);
     } else if (addsMention(chat, before ?? "", text)) {
       this.#remarks.add("untold", "An edit tells nobody. Mention them in a new message.");
     }
@@ -142,12 +170,11 @@ export class Submitter {
     const chat = this.#chat;
     if (!chat.model) throw new Cancelled();
     const context = { chat, model: chat.model, here: this.#here, screen: this.#screen(draft) };
-    if (command.opens) this.#opening = draft;
     const question = command.asks && (await command.asks(context, ...values));
     if (question && !(await confirm(...question))) throw new Cancelled();
     const answer = await command.run(context, ...values);
     this.#drafts.discard(draft);
-    if (answer) remarksOf(chat, chat.open ?? this.#here).add("answer", answer);
+    if (answer) this.#remarksIn(chat.open ?? this.#here).add("answer", answer);
   }
 
   /**
@@ -177,13 +204,13 @@ export class Submitter {
   #open(key, command) {
     if (this.#opening === command) this.#opening = undefined;
     if (this.#chat.open !== this.#here || key === this.#here.key) return;
-    const { text, isLiteral, isEdit } = this.#drafts.current;
+    const { text, isLiteral, typedNames, isEdit } = this.#drafts.current;
     if (isEdit) return;
     if (text) {
       const there = this.#chat.drafts.of(key);
       there.select(new Draft());
-      there.change({ text, isLiteral });
-      this.#drafts.change({ text: "" });
+      there.change({ text, isLiteral, typedNames });
+      this.#drafts.change({ text: "", typedNames: [] });
     }
     this.#navigation.open(key);
   }

@@ -1,31 +1,154 @@
-// Makes a room.
+// Creates a room and invites people to it. A group is a private room with a suggested name.
 
+import { groupStem } from "../../model/invitees.js";
+import { findUser } from "../../model/members.js";
+import { Role, explain } from "../../protocol/codes.js";
 import { h } from "../dom.js";
-import { field, verbatimInput } from "../widgets.js";
-import { openForm, submit } from "./dialog.js";
+import { PeoplePicker } from "../people-picker.js";
+import { render } from "../render.js";
+import { button, field, verbatimInput } from "../widgets.js";
+import { form, openDialog, submit } from "./dialog.js";
+import { inviteChosen } from "./invite.js";
+
+/** @import { Chat } from "../../model/chat.js" */
+/** @import { Conversation } from "../../model/conversation.js" */
+/** @import { Navigation } from "../navigation.js" */
+/** @typedef {{name: string, topic?: string, private: boolean, sharesHistory: boolean}} Settings */
+
+const RANDOM_LENGTH = 5;
+
+/** @param {Chat} chat */
+const conversationsOf = ({ model }) => [...(model?.conversations.values() ?? [])];
 
 /**
- * @param {import("../../model/chat.js").Chat} chat
- * @param {import("../navigation.js").Navigation} navigation
+ * After a failure, the next attempt continues with the room that exists by then.
+ * @param {Chat} chat
+ * @param {Navigation} navigation
+ * @param {{noun: string, picker: PeoplePicker, fields: HTMLElement[], read: () => Settings}} content
+ */
+function openCreation(chat, navigation, { noun, picker, fields, read }) {
+  const known = new Set(conversationsOf(chat).map(({ key }) => key));
+  const confirm = submit(`Create ${noun}`);
+  /** @type {{conversation: Conversation, sharesHistory: boolean} | undefined} */
+  let created;
+
+  const create = async () => {
+    const { sharesHistory, ...settings } = read();
+    const name = settings.name.trim().toLowerCase().replace(/^#/, "");
+    // The answer to an earlier attempt may have been lost with its connection.
+    const find = () =>
+      conversationsOf(chat).find(
+        ({ key, title, room }) =>
+          title === `#${name}` &&
+          !known.has(key) &&
+          room?.role === Role.OWNER &&
+          room.private === settings.private,
+      );
+    const found = await picker.tryEach((person) => findUser(chat, person));
+    if (found.size < picker.chosen.length)
+      throw new Error("nothing was created: remove the marked names, or try again");
+    if (!find()) await chat.changeRoom(undefined, { create: { ...settings, name } });
+    const conversation = find();
+    if (!conversation) throw new Error(`#${name} is not in your list yet: try again`);
+    return { conversation, sharesHistory };
+  };
+  const run = async () => {
+    const { conversation, sharesHistory } = (created ??= await create());
+    const { id, room, title, key } = conversation;
+    try {
+      if (sharesHistory && !room?.sharedHistory)
+        await chat.changeRoom(id, { sharedHistory: true, version: room?.version });
+      await inviteChosen(chat, conversation, picker);
+      if (picker.chosen.length > 0) throw new Error("try again, or remove them");
+    } catch (cause) {
+      for (const one of fields) one.hidden = one !== picker.element;
+      confirm.textContent = "Continue";
+      throw new Error(`${title} exists, but these people are not invited. ${explain(cause)}`, {
+        cause,
+      });
+    }
+    return key;
+  };
+  const onSubmit = () =>
+    !dialog.element.ariaBusy &&
+    picker.commit() &&
+    dialog.finish(run, (key) => navigation.open(key));
+  const content = form(onSubmit, ...fields, confirm);
+  content.className = "stack";
+  confirm.classList.add("primary");
+  const dialog = openDialog(`New ${noun}`, [content], "small creation");
+  return dialog;
+}
+
+/**
+ * @param {Chat} chat
+ * @param {Navigation} navigation
  * @param {string} suggestion
  */
 export function createRoom(chat, navigation, suggestion) {
   const name = verbatimInput({ name: "name", value: suggestion, required: true, autofocus: true });
   const topic = h("input", { name: "topic", autocomplete: "off" });
   const isPrivate = h("input", { name: "private", type: "checkbox" });
-  const create = async () => {
-    const title = name.value.trim().toLowerCase().replace(/^#/, "");
-    await chat.changeRoom(undefined, {
-      create: { name: title, topic: topic.value.trim(), private: isPrivate.checked },
-    });
-    return [...(chat.model?.conversations.values() ?? [])].find((one) => one.title === `#${title}`)
-      ?.key;
-  };
+  const shares = h("input", { name: "history", type: "checkbox" });
+  const history = h(
+    "label",
+    { class: "check", hidden: true },
+    shares,
+    "Members can read what was written before they joined",
+  );
+  const picker = new PeoplePicker(chat, "Invite people");
+  isPrivate.addEventListener("change", () => (history.hidden = !isPrivate.checked));
+  // The invited would miss the first messages. A default does not override the user's own choice.
+  picker.onChange = () => (shares.defaultChecked = picker.chosen.length > 0);
   const fields = [
     field("Name", name),
     field("Topic", topic),
+    picker.element,
     h("label", { class: "check" }, isPrivate, "Private: only those who are invited can join"),
-    submit("Create room"),
+    history,
   ];
-  openForm("New room", fields, create, (key) => key && navigation.open(key));
+  const read = () => ({
+    name: name.value,
+    topic: topic.value.trim(),
+    private: isPrivate.checked,
+    sharesHistory: shares.checked,
+  });
+  openCreation(chat, navigation, { noun: "room", picker, fields, read });
+}
+
+/**
+ * @param {Chat} chat
+ * @param {Navigation} navigation
+ */
+export function createGroup(chat, navigation) {
+  // Anybody can test whether a name is taken, and would learn from a plain one who talks to whom.
+  const random = crypto.randomUUID().slice(0, RANDOM_LENGTH);
+  const picker = new PeoplePicker(chat, "People", true);
+  const name = verbatimInput({ name: "name" });
+  const similar = h("p", { class: "faint", hidden: true });
+  picker.input.autofocus = true;
+  picker.onChange = () => {
+    const stem = groupStem([chat.model?.myName ?? "", ...picker.chosen.map((one) => one.name)]);
+    name.defaultValue = picker.chosen.length > 0 ? stem + random : "";
+    const existing = conversationsOf(chat).find(
+      ({ title, room }) => room?.private && title.slice(1, -RANDOM_LENGTH) === stem,
+    );
+    const open = () => {
+      dialog.close();
+      if (existing) navigation.open(existing.key);
+    };
+    similar.hidden = !existing;
+    render(similar, { title: existing?.title ?? "", open }, ({ title, open }) => [
+      "You already have",
+      button(title, open, { class: "link-button" }),
+    ]);
+  };
+  const hint =
+    "A group is a private room. All whom you invite, also later, can read it from its first message. Its name is no secret.";
+  const fields = [picker.element, similar, field("Name", name, hint)];
+  const read = () => {
+    if (picker.chosen.length === 0) throw new Error("choose at least one person");
+    return { name: name.value || name.defaultValue, private: true, sharesHistory: true };
+  };
+  const dialog = openCreation(chat, navigation, { noun: "group", picker, fields, read });
 }

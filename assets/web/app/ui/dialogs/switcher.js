@@ -4,10 +4,10 @@ import { userKey } from "../../protocol/bytes.js";
 import { directKey, roomKey } from "../../model/conversation.js";
 import { fold, isExact, rank } from "../../text/names.js";
 import { h, isComposing, update } from "../dom.js";
-import { icon } from "../icons.js";
+import { icon, iconButton } from "../icons.js";
 import { avatar, counted, foreign, verbatimInput } from "../widgets.js";
 import { openDialog } from "./dialog.js";
-import { createRoom } from "./new-room.js";
+import { openRare } from "./rare.js";
 
 /** @import { Conversation as Info } from "../../generated.js" */
 /** @import { Chat } from "../../model/chat.js" */
@@ -117,7 +117,13 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
     placeholder: "Name of a room or person",
     autofocus: true,
   });
-  const dialog = openDialog("Find a room or person", [input, list], "tall");
+  const newGroup = () => {
+    dialog.close();
+    openRare((rare) => rare.createGroup(chat, navigation));
+  };
+  const group = iconButton("people", "", newGroup, "New group…");
+  group.classList.add("new-group");
+  const dialog = openDialog("Find a room or person", [input, group, list], "tall");
   /** @type {Info[]} */
   let rooms = [];
   /** @type {Choice[]} */
@@ -147,7 +153,7 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
       return dialog.element.open ? choice.open() : undefined;
     };
     await dialog.finish(open, (key) =>
-      key ? navigation.open(key) : createRoom(chat, navigation, name()),
+      key ? navigation.open(key) : openRare((rare) => rare.createRoom(chat, navigation, name())),
     );
     if (dialog.element.open && search !== input.value.trim()) onInput();
   };

@@ -1,0 +1,43 @@
+// Reads lists of people, and names the private room that serves as their group.
+
+import { fold } from "../text/names.js";
+import { namesIn } from "./members.js";
+
+/** @typedef {{name: string, problem?: string}} Invitee */
+
+export const LIST_SEPARATOR = /[,;\t\r\n]/;
+/** With its random end, a group's name stays within the 32 characters of a room's. */
+const STEM_LENGTH = 26;
+
+/**
+ * Only whole names count, since a guess could let the wrong person into a private room.
+ * @param {string} text Logins or full names, as from a mail's header or a spreadsheet.
+ * @param {{name: string, fullName: string}[]} people
+ * @returns {Invitee[]}
+ */
+export function inviteesIn(text, people) {
+  const fullNames = people.map(({ fullName }) => fold(fullName));
+  const login = (/** @type {string} */ word) => word.toLowerCase().replace(/^@/, "");
+  const entries = text.split(LIST_SEPARATOR).map((entry) => entry.replace(/ <[^<>]*>|"/g, ""));
+  return entries.flatMap((entry) => {
+    const words = namesIn(entry);
+    const name = words.join(" ");
+    if (!name) return [];
+    if (people.some((one) => one.name === login(name))) return { name: login(name) };
+    const folded = fold(login(name));
+    const found = people
+      .filter((_, at) => folded && fullNames[at] === folded)
+      .map((one) => one.name);
+    if (found.length === 1) return { name: found[0] };
+    if (found.length > 1) return { name, problem: `Choose one of ${found.join(", ")}.` };
+    if (words.length > 1 && /(^| )\p{Lu}/u.test(name))
+      return { name, problem: "Nobody has this full name. Search for a part of it." };
+    return words.map((word) => ({ name: login(word) || word }));
+  });
+}
+
+/** The beginning of a group's name, whoever of them creates it. @param {string[]} names */
+export function groupStem(names) {
+  const parts = [...new Set(names)].flatMap((name) => /^[a-z\d]+/.exec(name)?.[0] ?? []);
+  return parts.sort().join("-").slice(0, STEM_LENGTH).replace(/-?$/, "-");
+}

@@ -1,0 +1,34 @@
+// Shows what an attached file contains before it is sent.
+
+import { readContent } from "../../client/contents.js";
+import { loadImage } from "../../files/images.js";
+import { withoutColours } from "../../text/printable.js";
+import { h } from "../dom.js";
+import { foreign } from "../widgets.js";
+
+/** @import { Attachment } from "../../client/storage.js" */
+
+const PICTURE_BYTES = 25 << 20;
+const THUMBNAIL_PIXELS = 480;
+const TEXT_BYTES = 2048;
+const LINES = 5;
+
+/** A small copy keeps eight photos from filling a phone's memory. @param {Attachment} file */
+async function thumbnail(file) {
+  const image = await loadImage(await readContent(file, 0, PICTURE_BYTES));
+  if (!image) return undefined;
+  const scale = Math.min(THUMBNAIL_PIXELS / Math.max(image.width, image.height), 1);
+  const [width, height] = [image.width, image.height].map((side) => Math.ceil(side * scale));
+  const canvas = h("canvas", { width, height });
+  canvas.getContext("2d")?.drawImage(image, 0, 0, width, height);
+  URL.revokeObjectURL(image.src);
+  return canvas;
+}
+
+/** Returns a thumbnail, the first lines of a text, or nothing. @param {Attachment} file */
+export async function previewOf(file) {
+  if (file.info.width > 0) return file.info.size <= PICTURE_BYTES ? thumbnail(file) : undefined;
+  const text = new TextDecoder().decode(await readContent(file, 0, TEXT_BYTES), { stream: true });
+  if (/[\0\ufffd]/.test(text)) return undefined;
+  return foreign(withoutColours(text).split(/\r?\n/, LINES).join("\n"), "first-lines");
+}
