@@ -7,3 +7,6 @@ export { showSearch } from "./ui/dialogs/search.js";
 export { previewOf } from "./ui/composer/preview.js";
 export { EmojiPicker } from "./ui/dialogs/emoji-picker.js";
 export { createGroup, createRoom } from "./ui/dialogs/new-room.js";
+export { showReactions, showSender, showTopic } from "./ui/dialogs/details.js";
+export { openMessageLink } from "./ui/dialogs/message-link.js";
+export { ThreadView } from "./ui/thread-view.js";

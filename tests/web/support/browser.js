@@ -20,7 +20,16 @@ export const ONLY_CHROMIUM = { skip: !IS_CHROMIUM && "needs Chromium's debugging
 export const notInWebKit = (reason) => (IS_WEBKIT ? { skip: reason } : {});
 export const DESKTOP = { width: 1440, height: 900 };
 export const PHONE = { width: 360, height: 740, hasTouch: IS_CHROMIUM, isMobile: IS_CHROMIUM };
-const ACTIONS = { "+": "react", r: "reply", y: "copy", p: "pin", e: "edit", d: "delete" };
+const ACTIONS = {
+  "+": "react",
+  r: "reply",
+  y: "copy",
+  p: "pin",
+  e: "edit",
+  d: "delete",
+  t: "thread",
+  l: "link",
+};
 
 function executable() {
   const names = IS_FIREFOX
@@ -265,7 +274,9 @@ export class Tab {
       if (!row) throw new Error(`no message has "${text}"`);
       row.focus();
       row.dispatchEvent(new Event("pointerenter"));
-      row.querySelector(`.actions [name=${name}]`).click();
+      const inToolbar = row.querySelector(`.actions [name=${name}]`);
+      if (!inToolbar) row.querySelector(".actions [name=more]").click();
+      (inToolbar ?? document.querySelector(`dialog[open] [name=${name}]`)).click();
     };
     return eventually(() => this.page.evaluate(press, text, ACTIONS[key]));
   }

@@ -41,6 +41,11 @@ export class DraftStore {
     return [...this.#byPlace].some(([place, one]) => one.isWaiting && place.split("/")[0] === key);
   }
 
+  /** @param {string} place */
+  isWaitingAt(place) {
+    return Boolean(this.#byPlace.get(place)?.isWaiting);
+  }
+
   close() {
     this.#channel.onmessage = null;
   }

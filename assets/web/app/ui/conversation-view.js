@@ -1,26 +1,42 @@
-// An open conversation: its header, its newest pin, its messages and its input.
+// An open conversation: its header, its messages and its input, and beside or above them a thread.
 
-import { userKey } from "../protocol/bytes.js";
+import { rarePart } from "../parts.js";
 import { Kind, Role } from "../protocol/codes.js";
+import { parseMessageId } from "../text/message-link.js";
 import { Composer } from "./composer.js";
-import { openRare } from "./dialogs/rare.js";
-import { h, isComposing, spoken, update } from "./dom.js";
-import { icon, iconButton } from "./icons.js";
+import { ConversationHeader } from "./conversation-header.js";
+import { h, isComposing } from "./dom.js";
+import { openThread } from "./jumps.js";
 import { attempt } from "./notices.js";
-import { excerpt } from "./text.js";
+import { render } from "./render.js";
 import { TimelineView } from "./timeline-view.js";
-import { avatar, button, counted, foreign } from "./widgets.js";
+import { restFocus } from "./typing.js";
+import { button, counted, foreign } from "./widgets.js";
 
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Conversation } from "../model/conversation.js" */
 /** @import { Model } from "../model/model.js" */
 /** @import { Navigation } from "./navigation.js" */
 
+/** @typedef {import("../rare-part.js").ThreadView} ThreadView */
+/** @typedef {Pick<ThreadView, "element" | "composer" | "list">} Pane */
+
+/** On a narrower screen, a thread covers its conversation. */
+const roomForThread = matchMedia("(min-width: 1100px)");
+
 export class ConversationView {
   #chat;
-  #navigation;
-  #header = h("header", { class: "bar" });
-  #pin = h("div", { class: "pin" });
+  /** @type {import("./message-actions.js").Context} */
+  #context;
+  #header;
+  /** @type {Pane} */
+  #main;
+  /** @type {ThreadView | undefined} */
+  #thread;
+  /** The address has this ID for the thread that is shown. */
+  #threadId = "";
+  /** The pane that was used last gets typed text and files. @type {Pane} */
+  #active;
   #writers = h("div", { class: "writers" });
   #notice = h("div", { class: "closed" });
   /** The seq of the last note before the members were counted. */
@@ -34,54 +50,110 @@ export class ConversationView {
    */
   constructor(chat, conversation, navigation) {
     this.#chat = chat;
-    this.#navigation = navigation;
     this.conversation = conversation;
-    const composer = (this.composer = new Composer(chat, conversation, navigation));
-    const timeline = (this.timeline = new TimelineView({
+    const composer = new Composer(chat, conversation, navigation);
+    this.#context = {
       chat,
       conversation,
-      compose: composer.compose.bind(composer),
-    }));
+      navigation,
+      compose: (mode, message) => composer.compose(mode, message),
+      find: (id) => conversation.timeline?.find(id),
+      jumpTo: (seq) => timeline.position.goTo({ seq }),
+      openThread: (message) => {
+        openThread(navigation, conversation, message);
+        this.#activate(this.#thread ?? this.#main);
+      },
+    };
+    const timeline = (this.timeline = new TimelineView(this.#context));
+    const header = (this.#header = new ConversationHeader(this.#context));
     composer.onSent = () => timeline.position.showEnd();
-    composer.onSelectLast = () => timeline.selectLast();
-    const parts = [
-      this.#header,
-      this.#pin,
-      timeline.element,
-      this.#writers,
-      this.#notice,
-      composer.element,
-    ];
-    this.element = h("div", { class: "conversation" }, ...parts);
-    this.element.addEventListener("keydown", (event) => this.#onKey(event));
+    composer.onSelectLast = () => timeline.list.selectLast();
+    const parts = [header.element, header.pin, timeline.element, this.#writers, this.#notice];
+    const element = h("div", { class: "conversation" }, ...parts, composer.element);
+    this.#active = this.#main = { element, composer, list: timeline.list };
+    this.element = h("div", { class: "panes" });
+    this.#add(this.#main);
+    roomForThread.onchange = () => chat.onChange();
   }
 
-  /** @param {KeyboardEvent} event */
-  #onKey(event) {
-    const { input } = this.composer;
-    if (event.key === "Escape") input.focus();
+  get composer() {
+    return this.#active.composer;
+  }
+
+  dispose() {
+    this.timeline.dispose();
+    this.#thread?.dispose();
+  }
+
+  /** @param {Pane} pane */
+  #add(pane) {
+    this.element.append(pane.element);
+    pane.element.addEventListener("keydown", (event) => this.#onKey(pane, event));
+    for (const name of ["focusin", "pointerdown", "drop"])
+      pane.element.addEventListener(name, () => (this.#active = pane));
+  }
+
+  /** @param {Pane} pane */
+  #activate(pane) {
+    const focused = document.activeElement;
+    if (focused instanceof HTMLElement && this.element.contains(focused)) focused.blur();
+    this.#active = pane;
+    restFocus();
+  }
+
+  /**
+   * @param {Pane} pane
+   * @param {KeyboardEvent} event
+   */
+  #onKey(pane, event) {
+    const { input, element } = pane.composer;
+    if (isComposing(event) || event.defaultPrevented) return;
+    if (event.key === "Escape") {
+      if (pane === this.#thread && (event.target === input || element.hidden))
+        this.#context.navigation.closeThread();
+      else input.focus();
+    }
     const pages = { PageUp: -1, PageDown: 1 }[event.key];
     const isInLongText = event.target === input && input.scrollHeight > input.clientHeight + 1;
-    if (!pages || event.ctrlKey || isComposing(event) || isInLongText) return;
+    if (!pages || event.ctrlKey || isInLongText) return;
     event.preventDefault();
-    this.timeline.scrollBy(pages);
+    pane.list.scrollBy(pages);
   }
 
   /** @param {Model} model */
   draw(model) {
     const { room, isInvitation } = this.conversation;
+    const { composer } = this.#main;
     void this.#countMembers();
-    this.#drawHeader(model);
-    this.#drawPin(model);
+    this.#header.draw(model);
     this.#drawWriters(model);
-    update(this.#notice, [isInvitation, room?.archived], () => {
-      if (isInvitation) return this.#invitation();
-      return [room?.archived && h("p", {}, "This room is archived. It can only be read.")];
-    });
-    this.composer.element.hidden = isInvitation || Boolean(room?.archived);
+    this.#drawNotice();
+    composer.element.hidden = isInvitation || Boolean(room?.archived);
     this.timeline.element.hidden = isInvitation;
-    this.composer.draw();
-    if (!isInvitation) this.timeline.draw(model);
+    composer.draw();
+    if (isInvitation) return;
+    this.#drawThread(model);
+    this.timeline.draw(model);
+  }
+
+  /** @param {Model} model */
+  #drawThread(model) {
+    const id = this.#context.navigation.thread;
+    const rare = rarePart.exports;
+    if (id) void rarePart.load();
+    const isOther = rare && id !== this.#threadId;
+    if (isOther) {
+      const root = parseMessageId(id);
+      this.#threadId = id;
+      this.#thread?.dispose();
+      this.#thread = root && new rare.ThreadView(this.#context, root);
+      if (this.#thread) this.#add(this.#thread);
+    }
+    const isCovered = this.#thread !== undefined && !roomForThread.matches;
+    this.#main.element.inert = isCovered;
+    this.#thread?.draw(model);
+    if (isOther || (isCovered && this.#active === this.#main))
+      this.#activate(this.#thread ?? this.#main);
   }
 
   /** In a large room, only a note tells that somebody has come or gone. */
@@ -101,87 +173,20 @@ export class ConversationView {
     this.#chat.onChange();
   }
 
-  #invitation() {
-    const { id = 0n, title } = this.conversation;
+  #drawNotice() {
+    const { id = 0n, title, room, isInvitation } = this.conversation;
     const accept = () => attempt(() => this.#chat.join(id));
     const decline = () => attempt(() => this.#chat.changeRoom(id, { role: { role: Role.NONE } }));
-    return [
-      h("p", {}, `You are invited to ${title}.`),
-      button("Join", accept, { class: "button primary" }),
-      button("Decline", decline),
-    ];
-  }
-
-  /** @param {Model} model */
-  #drawHeader(model) {
-    const chat = this.#chat;
-    const { conversation } = this;
-    const { room, title, other, details } = conversation;
-    const person = model.people.byKey.get(userKey(other));
-    const isOnline = model.people.online.has(userKey(other));
-    const presence = person?.away ? `away: ${person.away}` : isOnline ? "online" : "offline";
-    const about = other
-      ? [person?.fullName, presence].filter(Boolean).join(" · ")
-      : (room?.topic ?? "");
-    const pins = details?.pins.length ?? 0;
-    const elsewhere = [...model.conversations.values()].some(
-      (one) => one !== conversation && one.alerts > 0,
-    );
-    update(
-      this.#header,
-      [title, about, isOnline, room?.private, room?.members, pins, elsewhere],
-      () => {
-        const back = iconButton("back", "All conversations", () => this.#navigation.close());
-        back.classList.toggle("has-news", elsewhere);
-        const search = () => openRare((rare) => rare.showSearch(chat, this.#navigation));
-        return [
-          back,
-          other && avatar(title, isOnline),
-          h(
-            "div",
-            { class: "title" },
-            h(
-              "h1",
-              {},
-              foreign(title),
-              room?.private && icon("lock"),
-              room?.private && spoken("private"),
-            ),
-            about !== "" && h("p", { title: about }, foreign(about)),
-          ),
-          pins > 0 &&
-            iconButton(
-              "pin",
-              "Pinned messages",
-              () => openRare((rare) => rare.showPins(chat, conversation, this.#navigation)),
-              String(pins),
-            ),
-          room &&
-            iconButton(
-              "people",
-              "Members and settings",
-              () => openRare((rare) => rare.showRoom(chat, conversation, this.#navigation)),
-              room.members.toLocaleString(),
-            ),
-          iconButton("search", "Search", search),
-        ];
-      },
-    );
-  }
-
-  /** @param {Model} model */
-  #drawPin(model) {
-    const { conversation } = this;
-    const pin = conversation.details?.pins.at(-1);
-    const message = pin?.message && conversation.timeline?.find(pin.message);
-    const text =
-      message &&
-      `${model.nameOf(conversation, message.senderKey, message.senderName)}: ${excerpt(message)}`;
-    const click = () => message && this.timeline.position.goTo({ seq: message.seq });
-    update(this.#pin, [text, pin?.seq], () => [
-      text &&
-        h("button", { type: "button", click }, icon("pin"), spoken("Pinned: "), foreign(text)),
-    ]);
+    const props = { title, isInvitation, isArchived: room?.archived, accept, decline };
+    render(this.#notice, props, ({ title, isInvitation, isArchived, accept, decline }) => {
+      if (!isInvitation)
+        return [isArchived && h("p", {}, "This room is archived. It can only be read.")];
+      return [
+        h("p", {}, `You are invited to ${title}.`),
+        button("Join", accept, { class: "button primary" }),
+        button("Decline", decline),
+      ];
+    });
   }
 
   /** @param {Model} model */
@@ -190,6 +195,6 @@ export class ConversationView {
     const names = writers.map((user) => model.nameOf(this.conversation, user, "somebody"));
     const who = names.length > 3 ? counted(names.length, "member") : names.join(", ");
     const text = names.length === 0 ? "" : `${who} ${names.length === 1 ? "is" : "are"} writing…`;
-    update(this.#writers, [text], () => [foreign(text)]);
+    render(this.#writers, { text }, ({ text }) => [foreign(text)]);
   }
 }

@@ -10,6 +10,7 @@ const ICONS = {
   back: "M15 5l-7 7 7 7",
   check: "M5 13l4.5 4.5L19 7",
   close: CROSS,
+  clock: "M12 3a9 9 0 100 18 9 9 0 000-18M12 7v5l3 2",
   copy: "M9 9h11v11H9zM5 15H4V4h11v1",
   delete: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13",
   down: "M12 5v14M6 13l6 6 6-6",

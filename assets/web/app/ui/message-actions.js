@@ -2,12 +2,20 @@
 
 import { messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
+import { copyable } from "../text/clipboard.js";
+import { messageFragment } from "../text/message-link.js";
 import { confirm } from "./dialogs/dialog.js";
+import { openRare } from "./dialogs/rare.js";
 import { chooseReaction } from "./dialogs/reactions.js";
 import { IS_APPLE } from "./dom.js";
+import { iconButton } from "./icons.js";
+import { menuButton, openMenu } from "./menu.js";
 import { attempt } from "./notices.js";
+import { render } from "./render.js";
 import { excerpt } from "./text.js";
+import { copyText } from "./toast.js";
 import { restFocus } from "./typing.js";
+import { timeInWords } from "./widgets.js";
 
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Conversation } from "../model/conversation.js" */
@@ -17,13 +25,23 @@ import { restFocus } from "./typing.js";
  * @typedef {object} Context
  * @property {Chat} chat
  * @property {Conversation} conversation
+ * @property {import("./navigation.js").Navigation} navigation
+ * @property {{rootKey: string}} [thread] Is set for the rows of a thread.
+ * @property {(id: Message["id"]) => Message | undefined} find
+ * @property {(message: Message) => void} openThread
  * @property {(mode: "reply" | "edit", message: Message) => void} compose
  * @property {(seq: bigint) => void} jumpTo
  */
-/** @typedef {{icon: Icon, label: string, key: string, run: () => void}} Action */
+/** @typedef {{icon: Icon, label: string, key: string, run: () => void, isDanger?: boolean}} Action */
+
+/** The keys of the actions that also have a button outside the menu. */
+const IN_TOOLBAR = ["+", "r", "t"];
 
 /** Held with an action's key. On a Mac, Option with a letter writes a sign. */
 export const ACTION_MODIFIER = IS_APPLE ? "Control" : "Alt";
+
+/** @param {string} key */
+const shortcut = (key) => `${ACTION_MODIFIER} ${key.toUpperCase()}`;
 
 /**
  * Ends the selection and runs the action with this key. Returns whether there is one.
@@ -42,7 +60,7 @@ export function runAction(context, message, key) {
 
 /**
  * @param {Conversation} conversation
- * @param {Message} message
+ * @param {{key: string}} message
  */
 export const isPinned = ({ details }, { key }) =>
   Boolean(details?.pins.some((pin) => pin.message && messageKey(pin.message) === key));
@@ -52,9 +70,11 @@ export const isPinned = ({ details }, { key }) =>
  * @param {Message} message
  * @returns {Action[]}
  */
-export function actionsFor({ chat, conversation, compose }, message) {
+function actionsFor(context, message) {
+  const { chat, conversation, navigation, thread, compose, openThread } = context;
   if (message.kind !== Kind.TEXT) return [];
   const isOwn = message.senderKey === chat.model?.me;
+  const link = messageFragment({ id: message.id, conversation: conversation.id });
   const on = !isPinned(conversation, message);
   const react = () =>
     chooseReaction((text) => attempt(() => chat.toggleReaction(conversation, message, text)));
@@ -70,11 +90,32 @@ export function actionsFor({ chat, conversation, compose }, message) {
   const all = [
     { icon: "react", label: "React", key: "+", run: react },
     { icon: "reply", label: "Reply", key: "r", run: () => compose("reply", message) },
+    thread
+      ? {
+          icon: "next",
+          label: "Show in the conversation",
+          key: "t",
+          run: () => navigation.open(conversation.key, message.seq),
+        }
+      : { icon: "thread", label: "Open the thread", key: "t", run: () => openThread(message) },
+    { icon: "copy", label: "Copy the text", key: "y", run: () => copyText(copyable(message.text)) },
     {
-      icon: "copy",
-      label: "Copy",
-      key: "y",
-      run: () => attempt(() => navigator.clipboard.writeText(message.text)),
+      icon: "link",
+      label: "Copy a link",
+      key: "l",
+      run: () => copyText(`${location.origin}/${link}`, "Link copied"),
+    },
+    message.reactions.size > 0 && {
+      icon: "people",
+      label: "Who reacted",
+      key: "w",
+      run: () => openRare((rare) => rare.showReactions(context, message)),
+    },
+    !isOwn && {
+      icon: "mention",
+      label: "About the sender",
+      key: "i",
+      run: () => openRare((rare) => rare.showSender(context, message)),
     },
     conversation.isRoom && {
       icon: "pin",
@@ -87,8 +128,47 @@ export function actionsFor({ chat, conversation, compose }, message) {
       icon: "delete",
       label: "Delete",
       key: "d",
+      isDanger: true,
       run: () => attempt(remove),
     },
   ];
   return all.filter((action) => action !== false);
+}
+
+/**
+ * @param {Context} context
+ * @param {Message} message
+ * @param {HTMLElement} anchor
+ */
+function showMenu(context, message, anchor) {
+  const { chat, conversation, find } = context;
+  const current = () => find(message.id) ?? message;
+  const items = actionsFor(context, message).map((action) => ({
+    ...action,
+    name: action.icon,
+    keys: shortcut(action.key),
+    run: () => runAction(context, current(), action.key),
+  }));
+  const name = chat.model?.nameOf(conversation, message.senderKey, message.senderName);
+  const menu = openMenu(`${name} · ${timeInWords(message.atMs, "date")}`, items, anchor);
+  menu.follow(() => (current().isDeleted || chat.open !== conversation) && menu.close());
+}
+
+/**
+ * @param {HTMLElement} toolbar
+ * @param {Context} context
+ * @param {Message} message
+ */
+export function drawToolbar(toolbar, context, message) {
+  const props = {
+    actions: actionsFor(context, message).filter(({ key }) => IN_TOOLBAR.includes(key)),
+    run: (/** @type {string} */ key) => runAction(context, message, key),
+    more: (/** @type {HTMLElement} */ anchor) => showMenu(context, message, anchor),
+  };
+  render(toolbar, props, ({ actions, run, more }) => [
+    ...actions.map(({ icon, label, key }) =>
+      iconButton(icon, `${label} (${shortcut(key)})`, () => run(key)),
+    ),
+    actions.length > 0 && menuButton("More actions", more),
+  ]);
 }

@@ -1,27 +1,43 @@
-// One message in the timeline.
+// One message in a list. Each part draws itself, so a reaction leaves a selection in the text alone.
 
 import { Kind } from "../protocol/codes.js";
 import { fileLine } from "../text/file-line.js";
 import { noteInWords } from "../text/notes.js";
-import { printable } from "../text/printable.js";
 import { Attachment } from "./attachment.js";
-import { h, spoken, update } from "./dom.js";
-import { icon, iconButton } from "./icons.js";
-import { ACTION_MODIFIER, actionsFor, isPinned, runAction } from "./message-actions.js";
+import { openRare } from "./dialogs/rare.js";
+import { arrange, h } from "./dom.js";
+import { drawToolbar, isPinned } from "./message-actions.js";
+import {
+  headView,
+  quoteProps,
+  quoteView,
+  reactionsOf,
+  reactionsView,
+  repliesProps,
+  repliesView,
+  withSubject,
+} from "./message-parts.js";
 import { attempt } from "./notices.js";
-import { excerpt, richText } from "./text.js";
-import { avatar, foreign, time, zoneOffset } from "./widgets.js";
+import { namesOf } from "./person.js";
+import { render } from "./render.js";
+import { TextView } from "./text.js";
+import { foreign, time } from "./widgets.js";
 
 /** @import { Message } from "../model/message.js" */
 /** @import { Model } from "../model/model.js" */
 /** @import { Context } from "./message-actions.js" */
-
-const ACTION = "/me ";
-const MOST_REACTIONS = 30;
+/** @import { Names } from "./person.js" */
 
 export class MessageRow {
   #context;
-  #content = h("div", { class: "content" });
+  #head = h("div", { class: "head" });
+  #quote = h("div");
+  #text = new TextView();
+  /** Stands in the place of the text for a note or a deleted message. */
+  #notice = h("p", { class: "faint" });
+  #reactions = h("div");
+  #replies = h("div");
+  #seen = h("small", { class: "seen" }, "Seen");
   #toolbar = h("div", { class: "actions", role: "group", "aria-label": "Actions" });
   /** @type {Attachment | undefined} */
   attachment;
@@ -33,160 +49,105 @@ export class MessageRow {
   constructor(context, message) {
     this.#context = context;
     this.message = message;
-    this.element = h(
-      "article",
-      { class: "message", tabindex: -1, "data-seq": String(message.seq) },
-      this.#content,
-      this.#toolbar,
-    );
+    this.element = h("article", {
+      class: "message",
+      tabindex: -1,
+      "data-seq": String(message.seq),
+    });
     // Most rows never need their buttons.
     for (const name of ["pointerenter", "focusin"])
-      this.element.addEventListener(name, () => this.#drawToolbar());
+      this.element.addEventListener(name, () => drawToolbar(this.#toolbar, context, this.message));
   }
 
   /**
    * @param {Model} model
    * @param {Message} message It may have been read again.
-   * @param {boolean} isContinuation The message before has the same sender.
+   * @param {boolean} isContinuation It shares the head of the message before.
+   * @param {Message[]} replies
    */
-  draw(model, message, isContinuation) {
-    const { conversation } = this.#context;
-    this.message = message;
-    const name = model.nameOf(conversation, message.senderKey, message.senderName);
-    const isReply = message.kind === Kind.TEXT && message.refersTo !== undefined;
-    const quote = isReply ? this.#quoteText(model) : "";
-    const pinned = isPinned(conversation, message);
-    const isSeen = message.senderKey === model.me && message.seq === conversation.readByOther;
+  draw(model, message, isContinuation, replies) {
+    const context = this.#context;
+    const { conversation } = context;
     const { classList } = this.element;
-    classList.toggle("continuation", isContinuation && !isReply && !pinned);
-    classList.toggle("note", message.kind === Kind.NOTE);
+    const { atMs, seq, kind } = (this.message = message);
+    const names = namesOf(model, conversation, message);
+    classList.toggle("continuation", isContinuation);
+    classList.toggle("note", kind === Kind.NOTE);
     classList.toggle(
       "mentions",
-      !message.isDeleted && Boolean(conversation.details?.mentions.includes(message.seq)),
+      !message.isDeleted && Boolean(conversation.details?.mentions.includes(seq)),
     );
-    const person = model.people.byKey.get(message.senderKey);
-    const changes = [...message.changes].map(
-      ([key, { senderKey }]) => key + model.nameOf(conversation, senderKey),
-    );
-    const people = [name, person?.fullName, person?.bot, model.myName];
-    const state = [people, message.kind, quote, pinned, isSeen, zoneOffset(message.atMs), changes];
-    update(this.#content, state, () => {
-      if (message.kind === Kind.NOTE) {
-        return [
-          h(
-            "p",
-            {},
-            foreign(`${name} ${noteInWords(message.text)}`),
-            " · ",
-            time(message.atMs, "clock"),
-          ),
-        ];
-      }
-      const tags = [person?.bot && "bot", pinned && "pinned"].map(
-        (tag) => tag && h("span", { class: "tag" }, tag),
-      );
-      const author = h(
-        "strong",
-        { title: person?.fullName && printable(person.fullName) },
-        foreign(name),
-      );
-      const head = h("div", { class: "head" }, author, time(message.atMs, "clock"), ...tags);
-      return [
-        avatar(name),
-        head,
-        isReply && this.#quote(quote),
-        ...this.#body(model, name),
-        isSeen && h("small", { class: "seen" }, "Seen"),
-      ];
-    });
-    if (this.#toolbar.hasChildNodes()) this.#drawToolbar();
-  }
-
-  #drawToolbar() {
-    const actions = actionsFor(this.#context, this.message);
-    update(
+    if (kind === Kind.NOTE) {
+      this.#drawNotice(`${names.login} ${noteInWords(message.text)}`, atMs);
+      return arrange(this.element, [this.#notice]);
+    }
+    const head = {
+      names,
+      atMs,
+      isContinuation,
+      isPinned: isPinned(conversation, message),
+      click: () => openRare((rare) => rare.showSender(context, message)),
+    };
+    render(this.#head, head, headView);
+    render(this.#quote, quoteProps(model, context, message), quoteView);
+    render(this.#replies, repliesProps(model, context, message, replies), repliesView);
+    this.#drawReactions(model);
+    if (this.#toolbar.hasChildNodes()) drawToolbar(this.#toolbar, context, message);
+    const isSeen = message.senderKey === model.me && seq === conversation.readByOther;
+    const filled = (/** @type {HTMLElement[]} */ ...all) => all.filter((one) => one.firstChild);
+    arrange(this.element, [
+      ...filled(this.#head, this.#quote),
+      ...this.#body(model, names),
+      ...filled(this.#reactions, this.#replies),
+      ...(isSeen ? [this.#seen] : []),
       this.#toolbar,
-      actions.map(({ label }) => label),
-      () =>
-        actions.map(({ icon, label, key }) => {
-          const run = () => runAction(this.#context, this.message, key);
-          return iconButton(icon, `${label} (${ACTION_MODIFIER} ${key.toUpperCase()})`, run);
-        }),
-    );
+    ]);
   }
 
-  get #quoted() {
-    const { refersTo } = this.message;
-    return refersTo && this.#context.conversation.timeline?.find(refersTo);
-  }
-
-  /** @param {Model} model */
-  #quoteText(model) {
-    const quoted = this.#quoted;
-    if (!quoted) return "an earlier message";
-    return `${model.nameOf(this.#context.conversation, quoted.senderKey, quoted.senderName)}: ${excerpt(quoted)}`;
-  }
-
-  /** @param {string} text */
-  #quote(text) {
-    const click = () => this.#quoted && this.#context.jumpTo(this.#quoted.seq);
-    return h(
-      "button",
-      { type: "button", class: "quoted", name: "quoted", click },
-      icon("reply"),
-      spoken("In reply to "),
-      foreign(text),
+  /**
+   * @param {string} text
+   * @param {number} [atMs]
+   */
+  #drawNotice(text, atMs) {
+    render(this.#notice, { text, atMs }, ({ text, atMs }) =>
+      atMs === undefined ? [text] : [foreign(text), " · ", time(atMs, "clock")],
     );
   }
 
   /**
    * @param {Model} model
-   * @param {string} name
+   * @param {Names} names
    */
-  #body(model, name) {
-    const { message } = this;
-    if (message.kind !== Kind.TEXT) {
+  #body(model, { login, isBot }) {
+    const { id, kind, text, isDeleted, lastEdit } = this.message;
+    if (kind !== Kind.TEXT) {
       this.attachment?.dispose();
       this.attachment = undefined;
-      return [h("p", { class: "faint" }, message.isDeleted ? "(deleted)" : "(not a text)")];
+      this.#drawNotice(isDeleted ? "(deleted)" : "(not a text)");
+      return [this.#notice];
     }
-    const file = fileLine(message.text);
-    if (file) this.attachment ??= new Attachment(this.#context.chat, message.id, file);
-    const caption = file?.caption ?? message.text;
-    const isAction = caption.startsWith(ACTION);
-    const blocks = caption
-      ? richText(isAction ? `${name} ${caption.slice(ACTION.length)}` : caption, model.myName)
-      : [];
-    const text = h("div", { class: isAction ? "text italic" : "text" }, ...blocks);
-    if (message.lastEdit)
-      (text.querySelector("p:last-child") ?? text).append(
-        h("small", { class: "faint" }, " (edited)"),
-      );
-    return [text, this.attachment?.element, this.#reactions(model)];
+    const file = fileLine(text);
+    if (file) this.attachment ??= new Attachment(this.#context.chat, id, file);
+    this.#text.draw({
+      ...withSubject(file?.caption ?? text, login),
+      reader: model.myName,
+      isBot,
+      isEdited: lastEdit !== undefined,
+      author: login,
+    });
+    return [this.#text.element, ...(this.attachment ? [this.attachment.element] : [])];
   }
 
   /** @param {Model} model */
-  #reactions(model) {
+  #drawReactions(model) {
     const { chat, conversation } = this.#context;
-    const chips = [...this.message.reactions].slice(0, MOST_REACTIONS).map(([key, same]) => {
-      const names = new Map(
-        same.map((one) => [
-          one.senderKey,
-          model.nameOf(conversation, one.senderKey, one.senderName),
-        ]),
-      );
-      const { written } = same[0];
-      const click = () => attempt(() => chat.toggleReaction(conversation, this.message, written));
-      const title = printable([...names.values()].join(", "));
-      const attributes = {
-        type: "button",
-        name: `reaction ${key}`,
-        "aria-pressed": String(names.has(model.me)),
-        title,
-        click,
-      };
-      return h("button", attributes, foreign(written), " ", h("b", {}, String(names.size)));
-    });
-    return chips.length > 0 && h("div", { class: "reactions" }, ...chips);
+    const { message } = this;
+    const props = {
+      reactions: reactionsOf(model, conversation, message),
+      toggle: (/** @type {string} */ text) =>
+        attempt(() => chat.toggleReaction(conversation, message, text)),
+      showPeople: () => openRare((rare) => rare.showReactions(this.#context, message)),
+    };
+    render(this.#reactions, props, reactionsView);
   }
 }

@@ -1,8 +1,9 @@
 // One line for a run of notes, with a button that shows each of them below it.
 
 import { notesInWords } from "../text/notes.js";
-import { h, update } from "./dom.js";
-import { button, foreign, time, zoneOffset } from "./widgets.js";
+import { h } from "./dom.js";
+import { render } from "./render.js";
+import { button, foreign, time } from "./widgets.js";
 
 /** @import { Message } from "../model/message.js" */
 
@@ -48,14 +49,15 @@ export class NoteFold {
         text,
       })),
     );
-    const label = `${this.isUnfolded ? "Hide" : "Show"} all ${notes.length}`;
-    update(this.element, [words, label, atMs, zoneOffset(atMs)], () => {
+    const { isUnfolded } = this;
+    const props = { words, atMs, isUnfolded, count: notes.length, click: () => this.#toggle() };
+    render(this.element, props, ({ words, atMs, isUnfolded, count, click }) => {
       const attributes = {
         class: "link-button",
         name: "fold",
-        "aria-expanded": String(this.isUnfolded),
+        "aria-expanded": String(isUnfolded),
       };
-      const toggle = button(label, () => this.#toggle(), attributes);
+      const toggle = button(`${isUnfolded ? "Hide" : "Show"} all ${count}`, click, attributes);
       return [h("p", {}, foreign(words), " · ", time(atMs, "clock"), " ", toggle)];
     });
   }

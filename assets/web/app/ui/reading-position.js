@@ -206,7 +206,8 @@ export class ReadingPosition {
   #onMove() {
     const timeline = this.#timeline;
     const { scroller } = this;
-    if (this.#conversation.timeline !== timeline || !scroller.element.offsetParent) return;
+    const isShown = scroller.element.offsetParent && !scroller.element.closest("[inert]");
+    if (this.#conversation.timeline !== timeline || !isShown) return;
     const rows = this.#visibleRows;
     if (!document.hidden) for (const row of rows) row.attachment?.onInView();
     if (timeline.isLoaded && !timeline.isMoving && !this.#target) {

@@ -6,6 +6,7 @@ import { closeDialogs } from "./dialogs/dialog.js";
 import { openRare } from "./dialogs/rare.js";
 import { showSwitcher } from "./dialogs/switcher.js";
 import { arrange, h, openDialogs, update } from "./dom.js";
+import { followAddress, followClick } from "./jumps.js";
 import { warn } from "./notices.js";
 import { Sidebar, inOrder } from "./sidebar.js";
 import { restFocus, routeTyping } from "./typing.js";
@@ -43,6 +44,7 @@ export class Shell {
     this.#empty = h("div", { class: "empty" }, this.#greeting, find);
     this.element = h("div", { class: "shell" }, this.#sidebar.element, this.#main);
     document.addEventListener("keydown", (event) => this.#onKey(event));
+    document.addEventListener("click", (event) => followClick(chat, navigation, event));
     document.addEventListener("dragover", (event) => this.#onDrag(event));
     document.addEventListener("dragleave", (event) => this.#onDrag(event));
     document.addEventListener("drop", (event) => this.#onDrag(event));
@@ -96,6 +98,7 @@ export class Shell {
   /** @param {Model} model */
   draw(model) {
     const chat = this.#chat;
+    followAddress(chat, this.#navigation);
     if (!this.#hasBegun && chat.status.server) this.#begin(model);
     const conversation = chat.open;
     const isOther =
@@ -127,7 +130,7 @@ export class Shell {
   }
 
   #removeView() {
-    this.#view?.timeline.dispose();
+    this.#view?.dispose();
     this.#view?.element.remove();
     this.#view = undefined;
   }

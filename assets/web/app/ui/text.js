@@ -80,9 +80,6 @@ export class TextView {
   }
 }
 
-/** @type {(text: string, reader: string) => HTMLElement[]} */
-export const richText = (text, reader) => textNodes({ text, reader });
-
 /**
  * The beginning of a message, on one line.
  * @param {Message} message

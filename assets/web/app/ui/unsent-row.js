@@ -2,17 +2,23 @@
 
 import { Kind, explain } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
-import { h, update } from "./dom.js";
+import { h, spoken } from "./dom.js";
+import { icon } from "./icons.js";
+import { quoteProps, quoteView, withSubject } from "./message-parts.js";
 import { attempt } from "./notices.js";
-import { richText } from "./text.js";
-import { button, foreign } from "./widgets.js";
+import { namesOf, personName } from "./person.js";
+import { render } from "./render.js";
+import { TextView } from "./text.js";
+import { avatar, button, foreign } from "./widgets.js";
 
 /** @import { Unsent } from "../client/storage.js" */
 /** @import { Chat } from "../model/chat.js" */
 
+const SENDING = "Sending…";
 const KINDS = { [Kind.EDIT]: "Edit: ", [Kind.REACTION]: "Reaction: " };
 
 /**
+ * Empty while it is simply on its way.
  * @param {Chat} chat
  * @param {Unsent} entry
  */
@@ -23,32 +29,82 @@ function stateOf(chat, { key, failure, isAccepted, file }) {
     return "Not sent yet. Keep this page open until the servers take it";
   return file && !file.isUploaded
     ? `Uploading, ${Math.floor(100 * (chat.uploads.get(key) ?? 0))} %. Keep this page open`
-    : "Sending…";
+    : "";
+}
+
+export class UnsentRow {
+  #chat;
+  #context;
+  #head = h("div", { class: "head" });
+  #quote = h("div");
+  #text = new TextView();
+  #state = h("div", { class: "state" });
+
+  /**
+   * @param {Chat} chat
+   * @param {import("./message-actions.js").Context} [context] Missing outside its conversation.
+   */
+  constructor(chat, context) {
+    this.#chat = chat;
+    this.#context = context;
+    const parts = [this.#head, this.#quote, this.#text.element, this.#state];
+    this.element = h("article", { class: "unsent", tabindex: -1 }, ...parts);
+  }
+
+  /**
+   * @param {Unsent} entry
+   * @param {boolean} mayContinue It may share the head of the row before.
+   */
+  draw(entry, mayContinue = false) {
+    const chat = this.#chat;
+    const context = this.#context;
+    const { model } = chat;
+    if (!model) return;
+    const { kind, file, failure } = entry;
+    const state = stateOf(chat, entry);
+    const isContinuation = mayContinue && !failure;
+    this.element.classList.toggle("failed", Boolean(failure));
+    this.element.classList.toggle("continuation", isContinuation);
+    if (context) {
+      const names = namesOf(model, context.conversation, {
+        senderKey: model.me,
+        senderName: model.myName,
+      });
+      render(this.#head, { names, isContinuation, isSending: !state }, headView);
+      render(this.#quote, quoteProps(model, context, entry), quoteView);
+    }
+    const text = file ? textWithFile(entry.text, file.info) : entry.text;
+    const shown = kind === Kind.DELETION ? "Deletion of a message" : (KINDS[kind] ?? "") + text;
+    this.#text.draw({ ...withSubject(shown, model.myName), author: model.myName });
+    this.#drawState(entry, state || (context ? "" : SENDING));
+  }
+
+  /**
+   * @param {Unsent} entry
+   * @param {string} state
+   */
+  #drawState(entry, state) {
+    const { client } = this.#chat;
+    const resolve = (/** @type {"retry" | "discard"} */ action) => () =>
+      attempt(() => client.resolveUnsent(entry, action));
+    const props = {
+      state,
+      retry: Boolean(entry.failure) && resolve("retry"),
+      discard: entry.number === undefined && state !== "" && resolve("discard"),
+    };
+    render(this.#state, props, ({ state, retry, discard }) => [
+      state !== "" && foreign(state),
+      retry && button("Send again", retry, { class: "link-button" }),
+      discard && button("Discard", discard, { class: "link-button" }),
+    ]);
+  }
 }
 
 /**
- * @param {HTMLElement} element
- * @param {Chat} chat
- * @param {Unsent} entry
+ * The usual short wait shows in the place of the time, so the row is as high as its message.
+ * @param {{names: import("./person.js").Names, isContinuation: boolean, isSending: boolean}} props
  */
-export function drawUnsent(element, chat, entry) {
-  const state = stateOf(chat, entry);
-  const mayDiscard =
-    entry.number === undefined && (entry.failure || entry.file || chat.troubleSince !== undefined);
-  element.classList.toggle("failed", Boolean(entry.failure));
-  update(element, [state, mayDiscard], () => {
-    const text = entry.file ? textWithFile(entry.text, entry.file.info) : entry.text;
-    const shown =
-      entry.kind === Kind.DELETION ? "Deletion of a message" : (KINDS[entry.kind] ?? "") + text;
-    const resolve = (/** @type {"retry" | "discard"} */ action) => () =>
-      attempt(() => chat.client.resolveUnsent(entry, action));
-    const buttons = [
-      Boolean(entry.failure) && button("Send again", resolve("retry"), { class: "link-button" }),
-      Boolean(mayDiscard) && button("Discard", resolve("discard"), { class: "link-button" }),
-    ];
-    return [
-      h("div", { class: "text" }, ...richText(shown, "")),
-      h("div", { class: "state" }, foreign(state), ...buttons),
-    ];
-  });
+function headView({ names, isContinuation, isSending }) {
+  if (isContinuation) return [icon("clock"), spoken(`${names.login} ${isSending ? SENDING : ""}`)];
+  return [avatar(names.login), personName(names), isSending && h("small", {}, SENDING)];
 }

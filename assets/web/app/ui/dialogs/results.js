@@ -1,6 +1,7 @@
 // A message in a list, which leads to its place in the conversation.
 
-import { h } from "../dom.js";
+import { h, isComposing } from "../dom.js";
+import { namesOf, personName } from "../person.js";
 import { excerpt } from "../text.js";
 import { foreign, time } from "../widgets.js";
 
@@ -13,21 +14,46 @@ import { foreign, time } from "../widgets.js";
  * @param {Conversation} conversation
  * @param {Message} message
  * @param {() => void} click
- * @param {(Node | string)[]} [text]
+ * @param {string[]} pieces They are printable. Every second one is highlighted.
  */
-export function resultItem(model, conversation, message, click, text = [excerpt(message)]) {
-  const name = model.nameOf(conversation, message.senderKey, message.senderName);
-  const place = conversation.isRoom ? conversation.title : `with ${conversation.title}`;
+export const resultProps = (model, conversation, message, click, pieces = [excerpt(message)]) => ({
+  key: message.key,
+  names: namesOf(model, conversation, message),
+  place: conversation.isRoom ? conversation.title : `with ${conversation.title}`,
+  atMs: message.atMs,
+  isCurrent: false,
+  pieces,
+  click,
+});
+
+/** @param {ReturnType<typeof resultProps>} props */
+export function resultItem({ key, names, place, atMs, isCurrent, pieces, click }) {
   const head = h(
     "span",
     { class: "head" },
-    h("strong", {}, foreign(name)),
+    personName(names),
     foreign(place, "faint"),
-    time(message.atMs, "date"),
+    time(atMs, "date"),
   );
-  return h(
-    "li",
-    {},
-    h("button", { type: "button", name: message.key, click }, head, h("bdi", {}, ...text)),
-  );
+  const text = pieces.map((piece, at) => (at % 2 ? h("mark", {}, piece) : piece));
+  const attributes = { type: "button", name: key, "aria-current": isCurrent && "true", click };
+  return h("li", {}, h("button", attributes, head, h("bdi", {}, ...text)));
+}
+
+/**
+ * Lets the arrows move between the input and the results. They go on from the one last visited.
+ * @param {HTMLElement} list
+ * @param {HTMLElement} input
+ * @param {KeyboardEvent} event
+ */
+export function moveInResults(list, input, event) {
+  const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+  if (!step || isComposing(event)) return;
+  event.preventDefault();
+  const all = [...list.querySelectorAll("button")];
+  const from = list.contains(document.activeElement)
+    ? document.activeElement
+    : list.querySelector("[aria-current]");
+  const at = all.findIndex((one) => one === from);
+  (all[Math.min(at + step, all.length - 1)] ?? input).focus();
 }

@@ -1,7 +1,7 @@
 // All messages in the outbox, also those of conversations that the user has left.
 
 import { arrange, h } from "../dom.js";
-import { drawUnsent } from "../unsent-row.js";
+import { UnsentRow } from "../unsent-row.js";
 import { foreign } from "../widgets.js";
 import { openDialog } from "./dialog.js";
 
@@ -9,17 +9,17 @@ import { openDialog } from "./dialog.js";
 export function showUnsent(chat) {
   const list = h("div");
   const dialog = openDialog("Unsent messages", [list]);
-  /** @type {Map<number | undefined, {section: HTMLElement, row: HTMLElement}>} */
+  /** @type {Map<number | undefined, {section: HTMLElement, row: UnsentRow}>} */
   const drawn = new Map();
   dialog.follow(() => {
     if (chat.outbox.length === 0) dialog.close();
     const sections = chat.outbox.map((entry) => {
-      const row = drawn.get(entry.key)?.row ?? h("div", { class: "unsent", tabindex: -1 });
+      const row = drawn.get(entry.key)?.row ?? new UnsentRow(chat);
       const section =
         drawn.get(entry.key)?.section ??
-        h("div", {}, h("h3", {}, foreign(`To ${entry.title}`)), row);
+        h("div", {}, h("h3", {}, foreign(`To ${entry.title}`)), row.element);
       drawn.set(entry.key, { section, row });
-      drawUnsent(row, chat, entry);
+      row.draw(entry);
       return section;
     });
     arrange(list, sections);

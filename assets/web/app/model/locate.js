@@ -1,0 +1,61 @@
+// Finds the message that a link names.
+
+import { messageKey } from "../protocol/bytes.js";
+import { Code, hasCode } from "../protocol/codes.js";
+import { fetchMessage } from "./history.js";
+
+/** @import { MessageLink } from "../text/message-link.js" */
+/** @import { Chat } from "./chat.js" */
+/** @import { Conversation } from "./conversation.js" */
+
+/** Each costs a request. */
+const MOST_CONVERSATIONS = 100;
+
+/**
+ * Returns nothing only if every conversation has denied having it.
+ * @param {Chat} chat
+ * @param {MessageLink} link
+ */
+export async function locate({ model, read }, { id, conversation: hint }) {
+  const key = messageKey(id);
+  /** @param {Conversation} conversation */
+  const lookIn = async (conversation) => {
+    const loaded = conversation.timeline?.messages.find((message) => message.key === key);
+    const message = loaded ?? (await fetchMessage(read, conversation, id));
+    if (!message) throw new Error("this server does not have the message yet: try again");
+    return { conversation, message };
+  };
+  const all = [...(model?.conversations.values() ?? [])]
+    .filter((one) => one.id !== undefined && !one.isInvitation)
+    .sort(
+      (a, b) =>
+        Number(b.title.includes("@")) - Number(a.title.includes("@")) || b.lastAtMs - a.lastAtMs,
+    );
+  const others = all.filter((one) => one.id !== hint).slice(0, MOST_CONVERSATIONS);
+  let failure;
+  for (const group of [all.filter((one) => one.id === hint), others]) {
+    try {
+      return await Promise.any(group.map(lookIn));
+    } catch (error) {
+      failure ??= /** @type {AggregateError} */ (error).errors.find(
+        (one) => !hasCode(one, Code.NO_SUCH_MESSAGE),
+      );
+    }
+  }
+  if (failure) throw failure;
+}
+
+/**
+ * The room that the link names, if the user is not in it and may join it.
+ * @param {Chat} chat
+ * @param {MessageLink} link
+ */
+export async function roomToJoin({ model, client }, { conversation: id }) {
+  if (id === undefined || model?.byId(id)?.isInvitation === false) return undefined;
+  for (let after = ""; ;) {
+    const { roomList } = await client.request({ rooms: { after } });
+    const found = roomList?.rooms.find((one) => one.id === id && !one.room?.archived);
+    if (found || !roomList?.more) return found;
+    after = roomList.rooms[roomList.rooms.length - 1].title;
+  }
+}

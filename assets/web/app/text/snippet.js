@@ -1,0 +1,38 @@
+// Cuts a search result down to the part around the words that were looked for.
+
+import { fold } from "./names.js";
+import { printable } from "./printable.js";
+
+const BEFORE_MATCH = 60;
+const LENGTH = 260;
+
+/**
+ * Returns pieces of which every second is a match. As on the servers, case and accents do not count.
+ * @param {string} text
+ * @param {string[]} words
+ */
+export function snippet(text, words) {
+  const letters = printable(text.replace(/\s+/g, " ")).match(/.\p{M}*/gu) ?? [];
+  const byLetter = new Map([...new Set(letters)].map((letter) => [letter, fold(letter)]));
+  let folded = "";
+  /** Folding changes lengths, so each place in `folded` names its letter. @type {number[]} */
+  const origins = [];
+  for (const [at, letter] of letters.entries()) {
+    folded += byLetter.get(letter);
+    while (origins.length < folded.length) origins.push(at);
+  }
+  const matched = new Uint8Array(letters.length);
+  for (const word of words.map(fold).filter(Boolean)) {
+    for (let at = folded.indexOf(word); at >= 0; at = folded.indexOf(word, at + word.length))
+      matched.fill(1, origins[at], origins[at + word.length - 1] + 1);
+  }
+  const start = Math.max(matched.indexOf(1) - BEFORE_MATCH, 0);
+  const pieces = [start > 0 ? "…" : ""];
+  const shown = letters.slice(start, start + LENGTH);
+  if (letters.length > start + LENGTH) shown.push("…");
+  for (const [at, letter] of shown.entries()) {
+    if (matched[start + at] === pieces.length % 2) pieces.push(letter);
+    else pieces[pieces.length - 1] += letter;
+  }
+  return pieces;
+}

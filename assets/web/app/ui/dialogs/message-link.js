@@ -1,0 +1,66 @@
+// Goes to the message of a link, or says why that is not possible.
+
+import { locate, roomToJoin } from "../../model/locate.js";
+import { parseMessageLink } from "../../text/message-link.js";
+import { fill, h } from "../dom.js";
+import { toast } from "../toast.js";
+import { button, foreign } from "../widgets.js";
+import { openDialog } from "./dialog.js";
+
+const DAMAGED = "This link is incomplete. Ask its sender to copy all of it.";
+const UNREADABLE =
+  "This message was removed, is from before you joined, or is in a private conversation that you are not in. Ask the sender of the link.";
+
+/**
+ * @param {import("../../model/chat.js").Chat} chat
+ * @param {import("../navigation.js").Navigation} navigation
+ * @param {string} url
+ */
+export function openMessageLink(chat, navigation, url) {
+  const link = parseMessageLink(url);
+  const state = h("p", { role: "status" });
+  const buttons = h("div", { class: "buttons" });
+  const dialog = openDialog("Link to a message", [state, buttons], "small late");
+  if (!link) return fill(state, DAMAGED);
+
+  /** @type {(text: string, ...choices: HTMLElement[]) => void} */
+  const show = (text, ...choices) => {
+    fill(state, foreign(text));
+    fill(buttons, ...choices);
+  };
+  const offerRoom = async () => {
+    const found = await roomToJoin(chat, link);
+    if (!found) return show(UNREADABLE);
+    const title = `#${found.title}`;
+    const advice = found.room?.sharedHistory
+      ? "Join it to read the message."
+      : "New members do not see its earlier messages.";
+    const join = button(`Join ${title}`, () => go(found.id), { class: "button primary" });
+    show(`This link leads to ${title}, which you are not in. ${advice}`, join);
+  };
+  /** @param {bigint} [room] Is joined first. */
+  const follow = async (room) => {
+    show("Looking for the message…");
+    const joined = room && (await chat.join(room));
+    const found = await locate(chat, link);
+    const key = found?.conversation.key ?? joined;
+    if (!dialog.element.open) return;
+    if (!key) return offerRoom();
+    dialog.close();
+    navigation.open(key, found?.message.seq);
+    if (!found) toast("You have joined, but the message is not among those that you can read.");
+    else if (found.message.isDeleted) toast("This message was deleted.");
+  };
+  /** @type {(room?: bigint) => Promise<void>} */
+  const go = (room) =>
+    dialog.attempt(() =>
+      follow(room).catch((/** @type {unknown} */ error) => {
+        show(
+          "The message could not be opened.",
+          button("Try again", () => go()),
+        );
+        throw error;
+      }),
+    );
+  void go();
+}

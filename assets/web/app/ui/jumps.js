@@ -1,0 +1,51 @@
+// Opens threads and links to messages, whose views are in rare-part.js.
+
+import { rootOf } from "../model/replies.js";
+import { formatMessageId } from "../text/message-link.js";
+import { openRare } from "./dialogs/rare.js";
+
+/** @import { Chat } from "../model/chat.js" */
+/** @import { Navigation } from "./navigation.js" */
+
+const LINK_START = "#message=";
+
+/**
+ * @param {Navigation} navigation
+ * @param {import("../model/conversation.js").Conversation} conversation
+ * @param {import("../model/message.js").Message} message
+ */
+export function openThread(navigation, { timeline }, message) {
+  const root = rootOf(message, (id) => timeline?.find(id));
+  openRare(() => navigation.openThread(formatMessageId(root)));
+}
+
+/** Is also true for a damaged one. @param {string} text */
+export const isMessageLink = (text) => text.includes(LINK_START);
+
+/** @type {(chat: Chat, navigation: Navigation, url: string) => void} */
+export const followLink = (chat, navigation, url) =>
+  openRare((rare) => rare.openMessageLink(chat, navigation, url));
+
+/**
+ * A link stays in the address until a server has accepted the login.
+ * @type {(chat: Chat, navigation: Navigation) => void}
+ */
+export function followAddress(chat, navigation) {
+  const { href } = location;
+  if (!isMessageLink(href) || !chat.status.server) return;
+  history.replaceState(history.state, "", "/");
+  followLink(chat, navigation, href);
+}
+
+/**
+ * The reader stays where they are until the message is found.
+ * @type {(chat: Chat, navigation: Navigation, event: MouseEvent) => void}
+ */
+export function followClick(chat, navigation, event) {
+  const { target, ctrlKey, metaKey, shiftKey, defaultPrevented } = event;
+  const link = target instanceof Element && target.closest(`a[href^="${LINK_START}"]`);
+  if (!(link instanceof HTMLAnchorElement) || ctrlKey || metaKey || shiftKey || defaultPrevented)
+    return;
+  event.preventDefault();
+  followLink(chat, navigation, link.href);
+}

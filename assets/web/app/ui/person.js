@@ -1,0 +1,39 @@
+// A person's names. Anybody can choose any full name, so the login always stands beside it.
+
+import { h } from "./dom.js";
+import { foreign } from "./widgets.js";
+
+/** @import { Conversation } from "../model/conversation.js" */
+/** @import { Model } from "../model/model.js" */
+/** @typedef {ReturnType<typeof namesOf>} Names */
+
+/**
+ * @param {Model} model
+ * @param {Conversation} conversation
+ * @param {{senderKey: string, senderName?: string}} message
+ */
+export function namesOf(model, conversation, { senderKey, senderName }) {
+  const { fullName = "", bot = false } = model.people.byKey.get(senderKey) ?? {};
+  const login = model.nameOf(conversation, senderKey, senderName);
+  return { login, fullName: fullName === login ? "" : fullName, isBot: bot };
+}
+
+/** @param {Names} names */
+export const personName = ({ login, fullName }) =>
+  h(
+    "span",
+    { class: "person-name" },
+    h("strong", {}, foreign(fullName || login)),
+    ...(fullName ? [" ", foreign(login, "login-name")] : []),
+  );
+
+/**
+ * @param {Model} model
+ * @param {string} user
+ */
+export function presenceOf({ people, me }, user) {
+  const { away, disabled } = people.byKey.get(user) ?? {};
+  if (disabled) return "disabled";
+  if (away) return `away: ${away}`;
+  return user === me || people.online.has(user) ? "online" : "offline";
+}

@@ -1,0 +1,152 @@
+// A message with all its replies, and an input that answers it. It marks nothing as read, since the
+// conversation's one marker would pass over the messages between the replies.
+
+import { parentOf } from "../model/replies.js";
+import { MOST_IN_THREAD, Thread } from "../model/thread.js";
+import { messageKey } from "../protocol/bytes.js";
+import { Composer } from "./composer.js";
+import { arrange, h } from "./dom.js";
+import { iconButton } from "./icons.js";
+import { MessageList } from "./message-list.js";
+import { repliesInWords } from "./message-parts.js";
+import { render } from "./render.js";
+import { Scroller } from "./scroller.js";
+import { button, foreign } from "./widgets.js";
+
+/** @import { MessageId } from "../generated.js" */
+/** @import { Message } from "../model/message.js" */
+/** @import { Model } from "../model/model.js" */
+/** @import { Context } from "./message-actions.js" */
+
+const STATES = {
+  complete: "",
+  reading: "Looking for replies…",
+  paused: "Many messages have followed, and may have more replies.",
+  full: `Replies after the first ${MOST_IN_THREAD} may be missing here. The conversation has them.`,
+};
+
+export class ThreadView {
+  #conversation;
+  #chat;
+  #thread;
+  #rootKey;
+  /** @type {Message[]} */
+  #messages = [];
+  /** @type {Scroller} */
+  #scroller = new Scroller(() => this.#loadFiles());
+  #place = h("p");
+  #missing = h(
+    "p",
+    { class: "edge" },
+    "The first message is from before you joined, or was removed.",
+  );
+  #count = h("p", { class: "divider reply-count" });
+  #state = h("div", { class: "edge", role: "status" });
+
+  /**
+   * @param {Pick<Context, "chat" | "conversation" | "navigation" | "openThread">} context
+   * @param {MessageId} root
+   */
+  constructor(context, root) {
+    const { chat, conversation, navigation } = context;
+    const source = { request: chat.read, onChange: () => chat.onChange() };
+    this.#chat = chat;
+    this.#conversation = conversation;
+    this.#rootKey = messageKey(root);
+    this.#thread = new Thread(conversation, source, root);
+    chat.model?.watchers.add(this.#thread.watcher);
+    this.composer = new Composer(chat, conversation, navigation, root);
+    /** @type {MessageList} */
+    this.list = new MessageList(
+      {
+        ...context,
+        thread: this.#thread,
+        compose: (mode, message) => this.composer.compose(mode, message),
+        find: (id) => this.#find(messageKey(id)),
+        jumpTo: (seq) => this.#pointOut(seq),
+      },
+      this.#scroller,
+    );
+    this.composer.onSent = () => this.#scroller.followEnd();
+    this.composer.onSelectLast = () => this.list.selectLast();
+    this.#scroller.element.ariaLabel = "Messages of the thread";
+    this.element = h(
+      "section",
+      { class: "conversation thread", "aria-label": "Thread" },
+      h(
+        "header",
+        { class: "bar" },
+        iconButton("back", "Back to the conversation", () => navigation.closeThread()),
+        h("div", { class: "title" }, h("h1", {}, "Thread"), this.#place),
+        iconButton("close", "Close the thread (Esc)", () => navigation.closeThread()),
+      ),
+      h("div", { class: "timeline" }, this.#scroller.element),
+      this.composer.element,
+    );
+  }
+
+  dispose() {
+    this.list.dispose();
+    this.element.remove();
+    this.#chat.model?.watchers.delete(this.#thread.watcher);
+  }
+
+  /** @param {Model} model */
+  draw(model) {
+    const { title, room, isDescribed } = this.#conversation;
+    if (isDescribed) void this.#thread.advance(this.#chat.status.server);
+    const { messages, state, rootKey } = this.#thread;
+    this.#messages = messages;
+    this.#scroller.follow();
+    render(this.#place, { title }, ({ title }) => [foreign(title)]);
+    this.#drawState();
+    this.composer.element.hidden = Boolean(room?.archived);
+    this.composer.draw();
+    const keys = new Set([this.#rootKey, ...messages.map(({ key }) => key)]);
+    const outbox = this.#chat.outbox.filter(
+      ({ refersTo }) => refersTo && keys.has(messageKey(refersTo)),
+    );
+    const elements = this.list.draw(model, messages, outbox);
+    const root = this.list.rows.find(({ message }) => message.key === rootKey);
+    elements.splice(root ? elements.indexOf(root.element) + 1 : 0, 0, this.#count);
+    this.#missing.hidden = root !== undefined || state === "reading";
+    arrange(this.#scroller.rows, [this.#missing, ...elements, this.#state]);
+    this.#scroller.restore();
+    this.#loadFiles();
+  }
+
+  #drawState() {
+    const { state, problem } = this.#thread;
+    const isComplete = state === "complete";
+    const { length } = this.#messages.filter(parentOf);
+    const count = length > 0 ? repliesInWords(length, !isComplete) : "No replies yet";
+    this.#count.hidden = length === 0 && !isComplete;
+    render(this.#count, { count }, ({ count }) => [count]);
+    const props = {
+      text: problem ? `Replies may be missing. ${problem}` : STATES[state],
+      readOn: state === "paused" && (() => this.#thread.readOn()),
+    };
+    render(this.#state, props, ({ text, readOn }) => [
+      text !== "" && foreign(text),
+      readOn && button("Look further", readOn, { class: "link-button" }),
+    ]);
+  }
+
+  /** @param {string} key */
+  #find(key) {
+    return this.#messages.find((message) => message.key === key);
+  }
+
+  /** @param {bigint} seq */
+  #pointOut(seq) {
+    for (const { element, message } of this.list.rows) {
+      if (element.classList.toggle("found", message.seq === seq))
+        element.scrollIntoView({ block: "nearest" });
+    }
+  }
+
+  #loadFiles() {
+    const visible = new Set(document.hidden ? [] : this.#scroller.visibleRows);
+    for (const row of this.list.rows) if (visible.has(row.element)) row.attachment?.onInView();
+  }
+}
