@@ -152,7 +152,7 @@ test("commands act on what they name, and ask a last owner", async (t) => {
   await becomes(() => alice.count('nav [name="bob"]'), 0);
   for (const text of ["/close", "/part db", "/role alice member", "/who"]) {
     await enter(alice, text);
-    if (text === "/who") await alice.press("Leave this room");
+    if (text === "/who") for (const name of ["About", "Leave this room"]) await alice.press(name);
     await becomes(() => alice.text("dialog.small"), /last owner/);
     await alice.press("Cancel");
     await becomes(() => alice.count("dialog.small"), 0);

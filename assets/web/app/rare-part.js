@@ -1,6 +1,7 @@
 // The entry of the part that the first room does not need. Views use it through ui/dialogs/rare.js.
 
 export { showAccount } from "./ui/dialogs/account.js";
+export { showExport } from "./ui/dialogs/export.js";
 export { showPins } from "./ui/dialogs/pins.js";
 export { showRoom } from "./ui/dialogs/room.js";
 export { showSearch } from "./ui/dialogs/search.js";

@@ -74,6 +74,7 @@ import { transact } from "./database.js";
  * @property {string} owner
  * @property {Map<string, {seq: bigint, offset?: number, read: bigint, atMs: number}>} places
  * @property {Record<string, boolean | undefined>} folded
+ * @property {Map<string, number>} [mutes] Has the time at which each mute ends.
  */
 /** @typedef {{device: Device, urls: string[], areFarApart: boolean, conversations: Listed[],
  *   recentEmoji: string[], bookmarks: Bookmarks}} Values */

@@ -5,6 +5,7 @@ import { isExact, rank } from "../text/names.js";
 
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Conversation } from "../model/conversation.js" */
+/** @import { Message } from "../model/message.js" */
 /** @import { Model } from "../model/model.js" */
 /**
  * @typedef {object} Screen
@@ -15,6 +16,8 @@ import { isExact, rank } from "../text/names.js";
  * @property {(words: string) => void} showSearch
  * @property {(room: Conversation) => void} showRoom
  * @property {(room: Conversation) => void} showPins
+ * @property {(fileName: string) => void} showExport
+ * @property {(message: Message) => Promise<void>} confirmDeletion Ends the command if declined.
  * @property {(command: string) => string | void} showHelp
  */
 /** @typedef {{chat: Chat, model: Model, here: Conversation, screen: Screen}} Context */

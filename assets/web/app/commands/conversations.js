@@ -1,6 +1,8 @@
 // The commands that write to, open and close conversations of both kinds.
 
 import { findUser } from "../model/members.js";
+import { USUAL_MUTE_MS, mute } from "../model/mutes.js";
+import { durationMs } from "../text/time.js";
 import { conversationNamed, findConversation } from "./context.js";
 import { askLeaving, joined, leave } from "./rooms.js";
 
@@ -59,4 +61,17 @@ export async function close(context, name) {
   await chat.close(conversation);
   if (conversation === here) return screen.close();
   return `${conversation.title} is off the list until there is a new message.`;
+}
+
+/** @type {Run} */
+export function muteFor(context, name, time) {
+  const conversation = conversationNamed(context, name);
+  if (time === "off") {
+    mute(conversation, 0);
+    return `${conversation.title} is no longer muted in this browser.`;
+  }
+  const ms = time ? durationMs(time) : USUAL_MUTE_MS;
+  if (!(ms > 0)) throw new Error("/mute [TIME]: write a time such as 30m, 1h or 2d, or off");
+  mute(conversation, ms);
+  return `${conversation.title} is muted for ${time || "an hour"}, in this browser.`;
 }

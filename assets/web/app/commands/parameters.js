@@ -4,7 +4,7 @@
  * A "name" is a user or a conversation. An "other-room" stands in place of the open one, and needs
  * its `#`. A "reason" does not begin like a name, which would be a misplaced argument.
  * @typedef {"name" | "user" | "users" | "room" | "other-room" | "command" | "choice" | "text"
- *   | "reason"} Kind
+ *   | "reason" | "word" | "number"} Kind
  */
 /** @typedef {{label: string, kind: Kind, isRequired?: boolean}} Parameter */
 
@@ -28,6 +28,8 @@ export function split(parameter, text) {
   switch (parameter.kind) {
     case "other-room":
       return word.startsWith("#") ? [word, rest] : absent;
+    case "number":
+      return /^\d+$/.test(word) ? [word, rest] : absent;
     case "choice":
       return choicesOf(parameter).includes(word.toLowerCase())
         ? [word.toLowerCase(), rest]

@@ -1,6 +1,7 @@
 // The commands for rooms. Unlike messages, their changes are not queued.
 
 import * as members from "../model/members.js";
+import { mute } from "../model/mutes.js";
 import { Notify, Role } from "../protocol/codes.js";
 import { findConversation, roomNamed, roomTitle } from "./context.js";
 import { parseNewRoom } from "./new-room.js";
@@ -56,18 +57,13 @@ export async function askLeaving(context, name) {
   return warning ? [`Leave ${room.title}?`, warning, "Leave"] : undefined;
 }
 
-/**
- * Earlier servers know no reasons.
- * @param {import("../generated.js").UserId | undefined} user
- * @param {string} reason
- */
-const removal = (user, reason) =>
-  reason ? { remove: { user, reason } } : { role: { user, role: Role.NONE } };
-
 /** @type {Run} */
 export async function leave(context, name, reason) {
   const room = roomNamed(context, name);
-  await context.chat.changeRoom(room.id, removal(context.model.device.account?.user, reason));
+  await context.chat.changeRoom(
+    room.id,
+    members.removal(context.model.device.account?.user, reason),
+  );
   if (room !== context.here) return `You have left ${room.title}.`;
 }
 
@@ -87,8 +83,20 @@ export async function topic(context, name, text) {
   return topic ? `The topic of ${title}: ${topic}` : `${title} has no topic.`;
 }
 
+/**
+ * The servers store a level only for rooms.
+ * @type {(conversation: Conversation, level: string) => string}
+ */
+function notifyDirect(conversation, level) {
+  if (level !== "all" && level !== "none")
+    throw new Error("in a direct conversation, use /notify all or /notify none");
+  mute(conversation, level === "none" ? Infinity : 0);
+  return `${conversation.title} notifies this browser of ${LEVELS_IN_WORDS[LEVELS[level]]}.`;
+}
+
 /** @type {Run} */
 export async function notify(context, name, level) {
+  if (!name && !context.here.isRoom) return notifyDirect(context.here, level);
   const { id, title, room } = roomNamed(context, name);
   if (level) await context.chat.changeRoom(id, { notify: LEVELS[level] });
   return `${title} notifies you of ${LEVELS_IN_WORDS[LEVELS[level] ?? room?.notify]}.`;
@@ -136,7 +144,7 @@ export async function kick(context, roomName, typed, reason) {
   const found = name.startsWith("*@") ? await members.findUser(context.chat, name) : member;
   // A removal would lift a ban.
   if (!found || member?.role === Role.BANNED) throw absent(name, room);
-  await context.chat.changeRoom(room.id, removal(found.user, reason));
+  await context.chat.changeRoom(room.id, members.removal(found.user, reason));
   return `${name} is removed from ${room.title}.`;
 }
 
@@ -154,7 +162,7 @@ export async function unban(context, roomName, typed) {
   const { room, name, member } = await findMember(context, roomName, typed);
   if (member?.role !== Role.BANNED)
     throw new Error(`“${name}” is not banned from ${room.title}: /who shows moderators who is`);
-  await context.chat.changeRoom(room.id, removal(member.user, ""));
+  await context.chat.changeRoom(room.id, members.removal(member.user, ""));
   return `The ban of ${name} from ${room.title} is lifted.`;
 }
 

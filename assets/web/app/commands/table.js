@@ -2,6 +2,7 @@
 
 import { roomNamed } from "./context.js";
 import * as conversations from "./conversations.js";
+import * as messages from "./messages.js";
 import * as people from "./people.js";
 import * as rooms from "./rooms.js";
 
@@ -27,6 +28,7 @@ const NAME = optional("NAME", "name");
 const USER = required("NAME", "user");
 const ROOM = optional("#ROOM", "room");
 const OTHER_ROOM = optional("#ROOM", "other-room");
+const NUMBER = optional("N", "number");
 const TEXT = optional("TEXT", "text");
 const REASON = optional("REASON", "reason");
 
@@ -77,6 +79,12 @@ export const COMMANDS = [
     parameters: [optional("WORDS", "text")],
     help: "find messages, also from:bob in:#ops after:2h",
     run: ({ screen }, words) => screen.showSearch(words),
+  },
+  {
+    names: ["export"],
+    parameters: [optional("FILE", "reason")],
+    help: "save this conversation as a file: .md, .txt or .json",
+    run: ({ screen }, file) => screen.showExport(file),
   },
   {
     names: ["people"],
@@ -146,12 +154,36 @@ export const COMMANDS = [
     run: rooms.topic,
     asks: rooms.askElsewhere,
   },
+  {
+    names: ["delete"],
+    parameters: [optional("topic", "choice"), NUMBER],
+    help: "delete your last message, or the N-th last, or a topic",
+    run: messages.remove,
+  },
+  {
+    names: ["pin"],
+    parameters: [NUMBER],
+    help: "pin the last message, or the N-th last",
+    run: messages.pin,
+  },
+  {
+    names: ["unpin"],
+    parameters: [NUMBER],
+    help: "remove the newest pin, or the N-th of /pins",
+    run: messages.unpin,
+  },
   { names: ["pins"], parameters: [], help: "list the pins of this room", run: rooms.pins },
   {
     names: ["notify"],
     parameters: [OTHER_ROOM, optional("all|mentions|none", "choice")],
     help: "choose which messages notify you",
     run: rooms.notify,
+  },
+  {
+    names: ["mute"],
+    parameters: [OTHER_ROOM, optional("TIME|off", "word")],
+    help: "no notifications for 1h, or 30m, 2d …",
+    run: conversations.muteFor,
   },
   {
     names: ["mentionall"],

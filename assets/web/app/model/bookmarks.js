@@ -1,4 +1,4 @@
-// Remembers in the browser where the user was in each conversation, and which sections are folded.
+// Remembers in the browser where the user was in each conversation, and what is folded or muted.
 
 import { transact } from "../client/database.js";
 import { checkOwner } from "../client/storage.js";
@@ -91,4 +91,15 @@ export function keptPlace(chat, conversation) {
   const isOutdated =
     read > place.read || place.seq < firstSeq || Date.now() > place.atMs + PLACE_MS;
   return isOutdated ? undefined : { seq: place.seq, offset: place.offset };
+}
+
+/** @param {Chat} chat */
+export const mutesOf = (chat) => valid(chat, chat.bookmarks).mutes;
+
+/** @type {(chat: Chat, key: string, untilMs: number) => void} */
+export function setMutedUntil(chat, key, untilMs) {
+  change(chat, `mute ${key}`, (bookmarks) => {
+    const all = new Map(bookmarks.mutes).set(key, untilMs);
+    bookmarks.mutes = new Map([...all].filter(([, endMs]) => endMs > Date.now()));
+  });
 }

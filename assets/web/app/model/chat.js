@@ -187,7 +187,7 @@ export class Chat {
    * @param {Partly<RoomAction>} action
    */
   changeRoom(room, action) {
-    return this.#commit({ changeRoom: { room, action } });
+    return this.commit({ changeRoom: { room, action } });
   }
 
   /** @param {bigint} room */
@@ -198,11 +198,11 @@ export class Chat {
 
   /** @param {Partly<Attribute>} attribute */
   setAttribute(attribute) {
-    return this.#commit({ setAttribute: { attribute } });
+    return this.commit({ setAttribute: { attribute } });
   }
 
   /** @param {Request} change A read-only session would let it time out. */
-  async #commit(change) {
+  async commit(change) {
     if (this.status.phase === "read-only")
       throw new Error("this needs a majority of the servers: try again when they are back");
     return this.client.request(change);

@@ -42,6 +42,7 @@ export class Conversation {
   announced = 0n;
   /** The user has marked it as unread during this visit, so looking at it reads nothing. */
   isKeptUnread = false;
+  isMuted = false;
   /** The keys of unread messages that were pushed, by seq. @type {Map<bigint, string>} */
   #unreadKeys = new Map();
   /** The number of other unread messages, and a seq that none of them is above. */
@@ -121,7 +122,7 @@ export class Conversation {
   }
 
   get isSilent() {
-    return this.room?.notify === Notify.NOTHING;
+    return this.isMuted || this.room?.notify === Notify.NOTHING;
   }
 
   get #marked() {

@@ -61,15 +61,28 @@ export async function findUser(chat, typed) {
  * @param {Conversation} conversation
  * @param {(members: Member[]) => boolean} [isEnough] Saves the further pages of a large room.
  */
-export async function loadMembers({ client }, { id: room }, isEnough) {
+export async function loadMemberList({ client }, { id: room }, isEnough) {
   /** @type {Member[]} */
   const members = [];
+  const voiced = [];
   for (;;) {
     const { memberList } = await client.request({ members: { room, after: members.at(-1)?.user } });
     members.push(...(memberList?.members ?? []));
-    if (!memberList?.more || isEnough?.(members)) return members;
+    voiced.push(...(memberList?.voiced ?? []));
+    if (!memberList?.more || isEnough?.(members)) return { ...memberList, members, voiced };
   }
 }
+
+/** @param {Parameters<typeof loadMemberList>} request */
+export const loadMembers = async (...request) => (await loadMemberList(...request)).members;
+
+/**
+ * Earlier servers know no reasons.
+ * @param {UserId | undefined} user
+ * @param {string} reason
+ */
+export const removal = (user, reason) =>
+  reason ? { remove: { user, reason } } : { role: { user, role: Role.NONE } };
 
 /**
  * Invites nobody if one of the names is wrong. Says what it has done.
@@ -110,7 +123,7 @@ export async function lastOwnerWarning(chat, conversation) {
   if (others.some(({ role }) => role === Role.OWNER)) return "";
   if (others.every(({ name }) => name.includes("@")))
     return "You are its last owner, and no member can take it over.";
-  return "You are its last owner, so another member gets it. /role NAME owner chooses who.";
+  return "You are its last owner, so another member gets it. To choose who, make them an owner first.";
 }
 
 /**

@@ -14,9 +14,10 @@ const MOST_SENTENCES = 6;
 /**
  * @param {string} by
  * @param {string} text
+ * @param {string} message Describes the message that the note refers to.
  * @returns {Sentence}
  */
-function sentenceOf(by, text) {
+export function sentenceOf(by, text, message = "a message") {
   const [line, ...reason] = text.split("\n");
   const [word, ...others] = line.split(" ");
   const [name, value] = others;
@@ -54,7 +55,7 @@ function sentenceOf(by, text) {
       return did(SWITCHES[rest] ?? `turned ${name} ${value}`);
     case "pinned":
     case "unpinned":
-      return did(`${word} a message`);
+      return did(`${word} ${message}`);
   }
   return did("changed the room");
 }

@@ -11,14 +11,16 @@ const UNITS = [
   [/^(s|sec|seconds?)$/, 1000],
   [/^(ms|milliseconds?)$/, 1],
 ];
+const DURATION = /^([\d.]+[a-y]+)+$/;
 const DATE = /^(\d{4}|\+00\d{4})(-?)(\d\d)\2(\d\d)(?:T(.+))?$/i;
 const CLOCK = /^([01]\d|2[0-3])(?:(:?)([0-5]\d)(?:\2([0-5]\d|60)(?:[.,](\d{1,9}))?)?)?$/;
 const OFFSET = /Z$|([+-])([01]\d|2[0-5])(?:(:?)([0-5]\d)(?:\3([0-5]\d))?)?$/i;
 /** RFC 9557 lets the name of a zone follow. It has no effect. */
 const ZONE_NAME = /\[[a-z._][\w.+-]*(\/[a-z._][\w.+-]*)*\]$/i;
 
-/** @param {string} text Such as `1h30m`. */
-function durationMs(text) {
+/** Returns NaN for a text that is no duration. @param {string} text Such as `1h30m`. */
+export function durationMs(text) {
+  if (!DURATION.test(text)) return NaN;
   let ms = 0;
   for (const [, number, unit] of text.matchAll(/([\d.]+)([a-z]*)/g)) {
     const unitMs = UNITS.find(([names]) => names.test(unit))?.[1] ?? NaN;
@@ -56,7 +58,7 @@ function dateMs([, year, , month, day, time = "00"]) {
  * @param {number} nowMs
  */
 export function pointInTime(typed, nowMs) {
-  if (/^([\d.]+[a-y]+)+$/.test(typed)) return Math.max(nowMs - durationMs(typed), 0);
+  if (DURATION.test(typed)) return Math.max(nowMs - durationMs(typed), 0);
   const text = typed.replace(ZONE_NAME, "");
   const date = DATE.exec(text);
   if (date) return dateMs(date);

@@ -1,5 +1,6 @@
 // Tells the user of messages while the page is open but not looked at.
 
+import { applyMutes, followMutes } from "../model/mutes.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { announce } from "./notices.js";
@@ -31,6 +32,7 @@ export class Notifications {
   /** @param {Chat} chat */
   constructor(chat) {
     this.#chat = chat;
+    followMutes(chat);
   }
 
   /**
@@ -56,6 +58,7 @@ export class Notifications {
 
   /** Updates the title, and withdraws notifications of messages that are read or deleted. */
   draw() {
+    applyMutes(this.#chat);
     const { model, open } = this.#chat;
     const alerts = [...(model?.conversations.values() ?? [])].reduce(
       (sum, one) => sum + one.alerts,

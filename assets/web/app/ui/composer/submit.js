@@ -12,6 +12,7 @@ import { showHelp } from "../dialogs/help.js";
 import { openRare } from "../dialogs/rare.js";
 import { showSwitcher } from "../dialogs/switcher.js";
 import { warn } from "../notices.js";
+import { excerpt } from "../text.js";
 import { remarksOf } from "./remarks.js";
 
 /** @import { Screen } from "../../commands/context.js" */
@@ -192,6 +193,11 @@ export class Submitter {
       showSearch: (words) => openRare((rare) => rare.showSearch(chat, navigation, words)),
       showRoom: (room) => openRare((rare) => rare.showRoom(chat, room, navigation)),
       showPins: (room) => openRare((rare) => rare.showPins(chat, room, navigation)),
+      showExport: (name) => openRare((rare) => rare.showExport(chat, this.#here, name)),
+      confirmDeletion: async (message) => {
+        if (!(await confirm("Delete this for everybody?", excerpt(message), "Delete")))
+          throw new Cancelled();
+      },
       showHelp,
     };
   }

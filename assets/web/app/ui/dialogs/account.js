@@ -6,7 +6,9 @@ import { preparedPassword } from "../../text/password.js";
 import { h } from "../dom.js";
 import { ACTION_MODIFIER } from "../message-actions.js";
 import { NewPassword } from "../new-password.js";
+import { toast } from "../toast.js";
 import { button, field } from "../widgets.js";
+import { showAddPhone } from "./add-phone.js";
 import { listDevices } from "./devices.js";
 import { form, openDialog, openForm, submit } from "./dialog.js";
 import { confirmLogout } from "./logout.js";
@@ -71,6 +73,7 @@ export function showAccount(chat) {
   const away = h("input", {
     name: "away",
     value: person?.away,
+    placeholder: "Not away",
     autocomplete: "off",
   });
   const save = async () => {
@@ -88,12 +91,13 @@ export function showAccount(chat) {
   );
   const dialog = openDialog(model.myName, [
     form(
-      () => dialog.finish(save),
+      () => dialog.finish(save, () => toast("Saved")),
       field("Full name", fullName),
       field("Away message", away),
       submit("Save"),
     ),
     h("h3", {}, "Devices"),
+    button("Add your phone", () => showAddPhone(chat, reloadDevices), { class: "button primary" }),
     devices,
     h("h3", {}, "Servers"),
     servers,
@@ -105,7 +109,8 @@ export function showAccount(chat) {
       button("Log out", () => confirmLogout(chat)),
     ),
   ]);
-  void dialog.attempt(() =>
-    Promise.all([listDevices(chat, devices, dialog.attempt), listServers(servers, model.device)]),
-  );
+  /** @type {() => Promise<void>} */
+  const reloadDevices = () => dialog.attempt(() => listDevices(chat, devices, dialog.attempt));
+  void reloadDevices();
+  void dialog.attempt(() => listServers(servers, model.device));
 }

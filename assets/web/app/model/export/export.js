@@ -1,0 +1,108 @@
+// Exports a conversation in the forms of `rustchat export`, but without the cluster's events, which
+// servers do not report to browsers.
+
+import { concat, toUtf8, userKey } from "../../protocol/bytes.js";
+import { sizeInWords } from "../../text/file-line.js";
+import { JsonLines } from "./json.js";
+import { ExportSource, loadedSource } from "./source.js";
+import { Transcript } from "./transcript.js";
+
+/** @import { Reader } from "../../client/client.js" */
+/** @import { Chat } from "../chat.js" */
+/** @import { Conversation } from "../conversation.js" */
+/** @import { Message } from "../message.js" */
+/** @import { Entry } from "./entry.js" */
+/** @typedef {"markdown" | "text" | "json"} Format */
+
+/** The whole file is in memory, also on a phone. */
+const MOST_BYTES = 128 << 20;
+/** The page handles keys and draws after each slice of this length. */
+const SLICE_MS = 15;
+/** The session's other requests stay free for the chat. */
+const FILES_AT_ONCE = 4;
+
+/** @type {(fileName: string) => Format} */
+export function formatOf(fileName) {
+  if (/\.(jsonl?|ndjson)$/.test(fileName)) return "json";
+  return /\.(txt|log)$/.test(fileName) ? "text" : "markdown";
+}
+
+/** Unlike a timer, a message is not delayed in a hidden tab. */
+const nextTask = () =>
+  new Promise((resolve) => {
+    const { port1, port2 } = new MessageChannel();
+    port1.onmessage = () => resolve(port1.close());
+    port2.postMessage(0);
+  });
+
+/** @type {(source: Pick<ExportSource, "fileOf">, entries: Entry[]) => Promise<void>} */
+async function describeFiles(source, entries) {
+  const queue = entries.values();
+  const work = async () => {
+    for (const entry of queue) entry.file = await source.fileOf(entry.message);
+  };
+  await Promise.all(Array.from({ length: FILES_AT_ONCE }, work));
+}
+
+/** @type {(writer: Transcript | JsonLines, entries: Entry[]) => Promise<string>} */
+async function writeInSlices(writer, entries) {
+  let text = "";
+  let sliceEnd = 0;
+  for (const entry of entries) {
+    if (performance.now() > sliceEnd) {
+      await nextTask();
+      sliceEnd = performance.now() + SLICE_MS;
+    }
+    text += writer.add(entry);
+  }
+  return text;
+}
+
+/**
+ * @param {Chat} chat
+ * @param {Conversation} conversation
+ * @param {{format: Format, fromMs: number, toMs: number}} request The end is not part of the range.
+ * @param {Reader & {onProgress: (count: number, fraction: number) => void}} reader
+ */
+export async function exportConversation(chat, conversation, { format, fromMs, toMs }, reader) {
+  if (!(fromMs < toMs)) throw new Error("the start must be earlier than the end");
+  const { title, other } = conversation;
+  const endMs = Math.min(toMs, Date.now());
+  const myName = chat.model?.myName ?? "";
+  const source = chat.status.server
+    ? new ExportSource(chat, conversation, reader)
+    : loadedSource(conversation);
+  const writer = format === "json" ? new JsonLines(conversation) : new Transcript(title, format);
+  /** @param {Message} message */
+  const authorOf = ({ senderName, senderKey }) => {
+    if (senderName || !other) return senderName;
+    return senderKey === userKey(other) ? title : myName;
+  };
+  /** @param {Message[]} messages */
+  const entriesOf = async (messages) => {
+    const entries = messages.map((message) => ({ message, author: authorOf(message) }));
+    if (format === "json") await describeFiles(source, entries);
+    return entries;
+  };
+
+  const parts = [toUtf8(writer.pins(await entriesOf(await source.pins())))];
+  let count = 0;
+  let size = 0;
+  for await (const page of source.pages(fromMs, toMs)) {
+    const messages = page.filter(({ atMs }) => fromMs <= atMs && atMs < toMs);
+    const part = toUtf8(await writeInSlices(writer, await entriesOf(messages)));
+    reader.signal.throwIfAborted();
+    size += part.length;
+    if (size > MOST_BYTES)
+      throw new Error(`the file would exceed ${sizeInWords(MOST_BYTES)}: choose a shorter time`);
+    parts.push(part);
+    count += messages.filter(({ isChange }) => !isChange).length;
+    reader.onProgress(count, source.fractionRead);
+  }
+  const caveats = [...source.caveats];
+  if (writer instanceof Transcript) {
+    parts.unshift(toUtf8(writer.head(fromMs, endMs, caveats)));
+    parts.push(toUtf8(writer.finish()));
+  }
+  return { bytes: concat(parts), count, caveats };
+}

@@ -1,0 +1,87 @@
+// Writes one JSON object per message, as crates/client-core/src/export/message_object.rs does.
+
+import { LIMITS } from "../../generated.js";
+import { hex } from "../../protocol/bytes.js";
+import { Kind } from "../../protocol/codes.js";
+import { formatMessageId } from "../../text/message-link.js";
+import { printable } from "../../text/printable.js";
+import { textOf, timestamp } from "./entry.js";
+
+/** @import { FileInfo } from "../../generated.js" */
+/** @import { Entry } from "./entry.js" */
+
+const UNSEEN = /[\p{Cc}\p{Cf}\p{Mn}\p{Me}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]+/gu;
+const REFERENCES = { [Kind.DELETION]: "deletes", [Kind.EDIT]: "edits", [Kind.REACTION]: "reacts" };
+
+/** @type {(character: string, marksBefore: number) => string} */
+function escapeIfUnsafe(character, marksBefore) {
+  if (marksBefore < LIMITS.marks && printable(character) === character) return character;
+  return character.replace(
+    /./gs,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
+/** A terminal interprets nothing in the line, and parsing it loses nothing. @param {object} object */
+const line = (object) =>
+  `${JSON.stringify(object).replace(UNSEEN, (run) => [...run].map(escapeIfUnsafe).join(""))}\n`;
+
+/** @param {FileInfo} info */
+function fileObject({ name, sha256, size, width, height }) {
+  const file = { name, sha256: hex(sha256), size: Number(size) };
+  return width > 0 && height > 0 ? { height, ...file, width } : file;
+}
+
+export class JsonLines {
+  #id;
+  #title;
+
+  /** @param {{id?: bigint, title: string}} conversation */
+  constructor({ id = 0n, title }) {
+    this.#id = id.toString(16);
+    this.#title = title;
+  }
+
+  /** Scripts that do not know pins take them for changes of the room. @param {Entry[]} pins */
+  pins(pins) {
+    const objects = pins.map((pin) => ({
+      ...this.#object(pin, {}),
+      note: "pin",
+      text: null,
+      pinned: textOf(pin.message),
+    }));
+    return objects.map(line).join("");
+  }
+
+  /** @param {Entry} entry */
+  add(entry) {
+    const { id, kind, isDeleted, refersTo } = entry.message;
+    const reference = isDeleted
+      ? { deletes: formatMessageId(id) }
+      : { [REFERENCES[kind] ?? "reply_to"]: refersTo && formatMessageId(refersTo) };
+    return line(this.#object(entry, reference));
+  }
+
+  /**
+   * @param {Entry} entry
+   * @param {Record<string, string | undefined>} reference
+   */
+  #object({ message, author, file }, { deletes, edits, reacts, reply_to }) {
+    return {
+      at: timestamp(message.atMs),
+      conversation: this.#id,
+      deletes,
+      edits,
+      file: file && fileObject(file),
+      from: author,
+      id: formatMessageId(message.id),
+      note: message.kind === Kind.NOTE ? message.written : undefined,
+      reacts,
+      reply_to,
+      room: this.#title.startsWith("#") ? this.#title : undefined,
+      seq: Number(message.seq),
+      text: textOf(message) ?? null,
+      to: this.#title,
+    };
+  }
+}

@@ -1,0 +1,165 @@
+// Writes a conversation as Markdown or text, as crates/client-core/src/export/transcript.rs does.
+
+import { messageKey } from "../../protocol/bytes.js";
+import { Kind } from "../../protocol/codes.js";
+import { findCode } from "../../text/code.js";
+import { sentenceOf } from "../../text/notes.js";
+import { withoutColours } from "../../text/printable.js";
+import { textOf, timestamp } from "./entry.js";
+import { escaped, listItem, printableLine } from "./markdown.js";
+
+/** @import { Sentence } from "../../text/notes.js" */
+/** @import { Message } from "../message.js" */
+/** @import { Entry } from "./entry.js" */
+
+/** Replies can quote this many of the last messages. */
+const REMEMBERED = 10_000;
+const QUOTED_CHARACTERS = 60;
+/** Like notes share an entry if they follow its first within this time. */
+const FOLDED_MS = 60_000;
+const VERBS = { [Kind.EDIT]: "edited", [Kind.REACTION]: "reacted to" };
+
+/** @param {Message} message */
+function summary(message) {
+  const written = textOf(message);
+  if (written === undefined)
+    return message.isDeleted && message.isChange ? "an edit or a reaction" : "a message";
+  const text = withoutColours(written);
+  const [code] = findCode(text);
+  const start = code?.whole.start === 0 && code.info !== undefined ? code.content.start : 0;
+  const [line] = text.slice(start).split(/\r?\n/, 1);
+  const quoted = [...line].slice(0, QUOTED_CHARACTERS).join("");
+  return quoted === line ? `"${quoted}"` : `"${quoted}…"`;
+}
+
+/** @param {Sentence} sentence */
+function withAllNames({ before, names: [first = "", ...others], after, plural }) {
+  const last = others.sort().pop();
+  if (last === undefined) return before + first + after;
+  return `${before}${[first, ...others].join(", ")} and ${last}${plural}`;
+}
+
+export class Transcript {
+  #title;
+  #isMarkdown;
+  #plain;
+  /** @type {Map<string, {author: string, atMs: number, summary: string}>} */
+  #quotable = new Map();
+  #oldest = this.#quotable.keys();
+  /** The next note may add a name to this entry. @type {{atMs: number, sentence: Sentence} | undefined} */
+  #open;
+
+  /**
+   * @param {string} title
+   * @param {"markdown" | "text"} format
+   */
+  constructor(title, format) {
+    this.#title = title;
+    this.#isMarkdown = format === "markdown";
+    this.#plain = this.#isMarkdown ? escaped : printableLine;
+  }
+
+  /**
+   * @param {number} fromMs
+   * @param {number} toMs
+   * @param {string[]} caveats
+   */
+  head(fromMs, toMs, caveats) {
+    const from = fromMs === 0 ? "the beginning" : timestamp(fromMs);
+    const heading = [`# ${escaped(this.#title)}`, `From ${from} to ${timestamp(toMs)}.`];
+    const paragraphs = [...(this.#isMarkdown ? heading : []), ...caveats.map(this.#bold, this)];
+    return paragraphs.map((text) => `${text}\n\n`).join("");
+  }
+
+  /** @param {Entry[]} pins */
+  pins(pins) {
+    const mark = this.#isMarkdown ? "" : "[pinned] ";
+    const text = pins.map(({ message, author }) => this.#message(message, mark + author)).join("");
+    return text && this.#isMarkdown ? `## Pinned\n\n${text}\n## Timeline\n\n` : text;
+  }
+
+  /** @param {Entry} entry */
+  add({ message, author }) {
+    const text =
+      message.kind === Kind.NOTE
+        ? this.#note(message, author)
+        : this.finish() + this.#message(message, author);
+    const subject = this.#subjectOf(message);
+    const quoted = { author, atMs: message.atMs, summary: summary(message) };
+    if (message.kind === Kind.EDIT && subject?.author === author) subject.summary = quoted.summary;
+    this.#quotable.set(message.key, quoted);
+    if (this.#quotable.size > REMEMBERED) this.#quotable.delete(this.#oldest.next().value ?? "");
+    return text;
+  }
+
+  /** Returns the entry of the last notes, if that is still open. */
+  finish() {
+    const open = this.#open;
+    this.#open = undefined;
+    return open ? this.#line(open.atMs, this.#plain(withAllNames(open.sentence))) : "";
+  }
+
+  /** @type {(message: Message, author: string) => string} */
+  #note(message, author) {
+    const { written, atMs, refersTo } = message;
+    const sentence = sentenceOf(author || "an administrator", written, this.#reference(message));
+    // Only a topic has code and links.
+    if (written.startsWith("topic "))
+      return this.finish() + this.#line(atMs, "", withAllNames(sentence));
+    if (refersTo) return this.finish() + this.#line(atMs, this.#plain(withAllNames(sentence)));
+    const open = this.#open;
+    const isAlike =
+      open?.sentence.before === sentence.before && open.sentence.after === sentence.after;
+    if (isAlike && Math.abs(atMs - open.atMs) < FOLDED_MS) {
+      for (const name of sentence.names) open.sentence.names.add(name);
+      return "";
+    }
+    const finished = this.finish();
+    this.#open = { atMs, sentence };
+    return finished;
+  }
+
+  /** @type {(message: Message, author: string) => string} */
+  #message(message, author) {
+    const { kind, atMs, isDeleted, isChange } = message;
+    // A deleted edit or reaction gets no entry, but its deletion does.
+    if (isDeleted && isChange) return "";
+    const who = this.#bold(author);
+    const text = textOf(message) ?? (isDeleted ? "(deleted)" : "(not a text)");
+    const subject = this.#plain(this.#reference(message));
+    if (!subject) {
+      const action = /^\/me (.+)/s.exec(text)?.[1];
+      return this.#line(atMs, action ? `${this.#plain("*")} ${who} ` : `${who}: `, action ?? text);
+    }
+    if (kind === Kind.DELETION) return this.#line(atMs, `${who} deleted ${subject}`);
+    return this.#line(atMs, `${who} ${VERBS[kind] ?? "answered"} ${subject}: `, text);
+  }
+
+  /** @param {Message} message */
+  #subjectOf({ refersTo }) {
+    return refersTo && this.#quotable.get(messageKey(refersTo));
+  }
+
+  /** @param {Message} message */
+  #reference(message) {
+    const subject = this.#subjectOf(message);
+    if (!subject) return message.refersTo ? "an earlier message" : "";
+    return `${subject.summary} (${subject.author}, ${timestamp(subject.atMs)})`;
+  }
+
+  /** @param {string} text */
+  #bold(text) {
+    return this.#isMarkdown ? `**${escaped(text)}**` : printableLine(text);
+  }
+
+  /**
+   * @param {number} atMs
+   * @param {string} lead Is escaped already.
+   */
+  #line(atMs, lead, written = "") {
+    const text = withoutColours(written);
+    if (this.#isMarkdown) return listItem(`\`${timestamp(atMs)}\` ${lead}`, text);
+    const lines = text.split("\n").map((line) => printableLine(line.replace(/\r$/, "")));
+    return `${timestamp(atMs)} ${lead}${lines.join("\n    ")}\n`;
+  }
+}
