@@ -3,6 +3,7 @@
 import { transact } from "../client/database.js";
 import { checkOwner } from "../client/storage.js";
 import { hex } from "../protocol/bytes.js";
+import { MUTES_CHANNEL } from "./mutes.js";
 
 /** @import { Bookmarks } from "../client/storage.js" */
 /** @import { Chat } from "./chat.js" */
@@ -12,6 +13,7 @@ import { hex } from "../protocol/bytes.js";
 const MOST_PLACES = 100;
 /** A place from the last outage would only hide the present one. */
 const PLACE_MS = 24 * 3_600_000;
+const MUTE_CHECK_MS = 30_000;
 const SAVE_MS = 200;
 
 /** The last unsaved edit of each subject. @type {Map<string, Edit>} */
@@ -93,13 +95,29 @@ export function keptPlace(chat, conversation) {
   return isOutdated ? undefined : { seq: place.seq, offset: place.offset };
 }
 
-/** @param {Chat} chat */
-export const mutesOf = (chat) => valid(chat, chat.bookmarks).mutes;
-
 /** @type {(chat: Chat, key: string, untilMs: number) => void} */
-export function setMutedUntil(chat, key, untilMs) {
+function setMutedUntil(chat, key, untilMs) {
   change(chat, `mute ${key}`, (bookmarks) => {
     const all = new Map(bookmarks.mutes).set(key, untilMs);
     bookmarks.mutes = new Map([...all].filter(([, endMs]) => endMs > Date.now()));
   });
+}
+
+/** @param {Chat} chat */
+export function applyMutes(chat) {
+  const { mutes } = valid(chat, chat.bookmarks);
+  for (const conversation of chat.model?.conversations.values() ?? []) {
+    const wasMuted = conversation.isMuted;
+    conversation.isMuted = (mutes?.get(conversation.key) ?? 0) > Date.now();
+    if (conversation.isMuted !== wasMuted) chat.onChange();
+  }
+}
+
+/** The tab that notifies may be another one than that in which the user mutes. @param {Chat} chat */
+export function followMutes(chat) {
+  new BroadcastChannel(MUTES_CHANNEL).onmessage = ({ data: { key, untilMs } }) => {
+    setMutedUntil(chat, key, untilMs);
+    applyMutes(chat);
+  };
+  setInterval(() => applyMutes(chat), MUTE_CHECK_MS);
 }

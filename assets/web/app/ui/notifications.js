@@ -1,6 +1,6 @@
 // Tells the user of messages while the page is open but not looked at.
 
-import { applyMutes, followMutes } from "../model/mutes.js";
+import { applyMutes, followMutes } from "../model/bookmarks.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { announce } from "./notices.js";

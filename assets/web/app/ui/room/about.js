@@ -76,7 +76,7 @@ export function aboutPanel(context) {
     leave: () => attempt(() => confirmLeaving(chat, conversation)),
   };
   const draw = () => {
-    topic.draw({ text: read(), isLine: true });
+    topic.draw({ text: read(), author: conversation.title, isLine: true });
     level.draw();
     const props = {
       ...fixed,
