@@ -3,6 +3,7 @@
 export { showAccount } from "./ui/dialogs/account.js";
 export { showExport } from "./ui/dialogs/export.js";
 export { showPins } from "./ui/dialogs/pins.js";
+export { offerRoom } from "./ui/dialogs/room-link.js";
 export { showRoom } from "./ui/dialogs/room.js";
 export { showSearch } from "./ui/dialogs/search.js";
 export { previewOf } from "./ui/composer/preview.js";

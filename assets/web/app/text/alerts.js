@@ -109,7 +109,9 @@ function card(head, lines, body) {
   );
   const { shown, folded } = fold([...rows, ...details.map(field)]);
   const more = labels.splice(SHOWN.labels);
-  if (labels.length > 0) shown.unshift({ kind: "labels", lines: labels });
+  // The summary says more than the labels, so it comes first.
+  if (labels.length > 0)
+    shown.splice(shown[0]?.kind === "field" ? 1 : 0, 0, { kind: "labels", lines: labels });
   if (more.length > 0) folded.unshift({ kind: "labels", lines: more });
   // The card's colour replaces the sign. A neutral card has none, so there the sign stays.
   const signAt = lines[0].text.lastIndexOf(`${sign} ${label}`, start);

@@ -13,13 +13,16 @@ import { BULLET, LANGUAGE, Mark, QUOTE, slice } from "./markdown.js";
 
 const MOST_DEPTH = 5;
 const RULE_CELL = /^\s*:?-+:?\s*$/;
-/** Near such a line, a leading `-`, `*` or `>` is syntax, and stays as it is. */
-const PASTED = [
-  /^(?:\+(?!\d)|@@ |--- \S|< )/, // This is a diff.
-  /^\s*(?:[a-z][\w.-]*:$|- [a-z][\w.-]*:(?: \S+)?$)/, // This is YAML.
-  /^\*(?: [\d*/,-]+){4} /, // This is a crontab.
-  /^(?:>>> |>>? ?(?:[~.]?\/|\$[A-Z{]|[\w/-]+\.\w+$))/, // This is a prompt or a redirection.
-];
+const DIFF = /^(?:\+(?!\d)|@@ |--- \S|< )/m;
+const YAML = /^ *(?:[a-z][\w.-]*:\n |- [a-z][\w.-]*:(?: \S+$|$|.*\n +[\w.-]+:))/m;
+const CRONTAB = /^\*(?: [\d*/,-]+){4} /m;
+const PROMPT_OR_REDIRECTION = /^(?:>>> |>>? ?(?:[~.]?\/|\$[A-Z{]|[\w/-]+\.\w+$))/m;
+
+/** In these lines a leading `-`, `*` or `>` is syntax, and must be seen. @param {Line[]} lines */
+function isPasted(lines) {
+  const text = lines.map(({ text }) => text).join("\n");
+  return [DIFF, YAML, CRONTAB, PROMPT_OR_REDIRECTION].some((form) => form.test(text));
+}
 
 /** @param {Line} line */
 const indentOf = ({ text }) => text.length - text.trimStart().length;
@@ -149,8 +152,7 @@ export function toBlocks(lines, depth = 0) {
     if (at >= passageEnd) {
       const passage = runAt(lines, at, (line) => !isBlank(line));
       passageEnd = at + passage.length;
-      isLiteral =
-        depth === MOST_DEPTH || passage.some(({ text }) => PASTED.some((form) => form.test(text)));
+      isLiteral = depth === MOST_DEPTH || isPasted(passage);
     }
     /** @type {Block | undefined} */
     let block =

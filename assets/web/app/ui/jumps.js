@@ -1,4 +1,4 @@
-// Opens threads and links to messages, whose views are in rare-part.js.
+// Opens threads and links to messages and rooms, whose views are in rare-part.js.
 
 import { rootOf } from "../model/replies.js";
 import { formatMessageId } from "../text/message-link.js";
@@ -8,6 +8,7 @@ import { openRare } from "./dialogs/rare.js";
 /** @import { Navigation } from "./navigation.js" */
 
 const LINK_START = "#message=";
+const ROOM_LINK = /#room=([\w.@-]+)$/;
 
 /**
  * @param {Navigation} navigation
@@ -23,8 +24,17 @@ export function openThread(navigation, { timeline }, message) {
 export const isMessageLink = (text) => text.includes(LINK_START);
 
 /** @type {(chat: Chat, navigation: Navigation, url: string) => void} */
-export const followLink = (chat, navigation, url) =>
-  openRare((rare) => rare.openMessageLink(chat, navigation, url));
+export function followLink(chat, navigation, url) {
+  const written = ROOM_LINK.exec(url)?.[1];
+  if (!written) return openRare((rare) => rare.openMessageLink(chat, navigation, url));
+  const [bare, cluster] = written.split("@");
+  const name = cluster === chat.model?.device.cluster?.name ? bare : written;
+  const own = [...(chat.model?.conversations.values() ?? [])].find(
+    ({ title }) => title === `#${name}`,
+  );
+  if (own) navigation.open(own.key);
+  else openRare((rare) => rare.offerRoom(chat, navigation, name));
+}
 
 /**
  * A link stays in the address until a server has accepted the login.
@@ -32,7 +42,7 @@ export const followLink = (chat, navigation, url) =>
  */
 export function followAddress(chat, navigation) {
   const { href } = location;
-  if (!isMessageLink(href) || !chat.status.server) return;
+  if (!(isMessageLink(href) || ROOM_LINK.test(href)) || !chat.status.server) return;
   history.replaceState(history.state, "", "/");
   followLink(chat, navigation, href);
 }
@@ -43,7 +53,7 @@ export function followAddress(chat, navigation) {
  */
 export function followClick(chat, navigation, event) {
   const { target, ctrlKey, metaKey, shiftKey, defaultPrevented } = event;
-  const link = target instanceof Element && target.closest(`a[href^="${LINK_START}"]`);
+  const link = target instanceof Element && target.closest(`a[href^="${LINK_START}"], a.room`);
   if (!(link instanceof HTMLAnchorElement) || ctrlKey || metaKey || shiftKey || defaultPrevented)
     return;
   event.preventDefault();

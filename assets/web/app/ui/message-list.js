@@ -68,6 +68,11 @@ export class MessageList {
   constructor(context, scroller) {
     this.#context = context;
     this.#scroller = scroller;
+    // The event "toggle" would come too late, when an alert has grown already.
+    scroller.rows.addEventListener("click", ({ target }) => {
+      const row = target instanceof Element && target.closest("summary")?.closest("article");
+      if (row) this.onToggle(row);
+    });
     scroller.element.addEventListener("keydown", (event) => this.#onKey(event));
   }
 

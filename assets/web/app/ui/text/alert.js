@@ -1,5 +1,6 @@
 // Draws the cards of alerts. A state has a colour, an icon and a word, so that any of them suffices.
 
+import { slice } from "../../text/markdown.js";
 import { h } from "../dom.js";
 import { icon } from "../icons.js";
 import { counted, foreign } from "../widgets.js";
@@ -7,6 +8,7 @@ import { blockElement } from "./blocks.js";
 import { inline } from "./inline.js";
 
 /** @import { Card, Row } from "../../text/alerts.js" */
+/** @import { Line } from "../../text/markdown.js" */
 /** @import { Style } from "./inline.js" */
 
 const ICONS = /** @type {const} */ ({
@@ -15,6 +17,16 @@ const ICONS = /** @type {const} */ ({
   good: "check",
   neutral: "info",
 });
+/** The name of a field, a time, and a row of small facts are faint, so that the news stands out. */
+const MINOR = /^(?:(?:since|after) \d.*|.* · .*|[\w.[\]-]+(?: \w+)?: )/;
+
+/** @type {(line: Line, style: Style) => HTMLElement} */
+function field(line, style) {
+  const length = MINOR.exec(line.text)?.[0].length ?? 0;
+  const minor =
+    length > 0 && h("span", { class: "faint" }, ...inline([slice(line, 0, length)], style));
+  return h("div", { dir: "auto" }, minor, ...inline([slice(line, length)], style));
+}
 
 /** @param {Row[]} folded */
 function foldLabel(folded) {
@@ -53,7 +65,7 @@ export function rowElement(row, style) {
     case "card":
       return card(row, style);
     case "field":
-      return h("div", { dir: "auto" }, ...inline(row.lines, style));
+      return field(row.lines[0], style);
     case "labels":
       return h(
         "div",

@@ -1,0 +1,45 @@
+// Offers to join a room that a text names. Servers list no private room to outsiders, so such a
+// room gets the same answer as one that does not exist.
+
+import { fill, h } from "../dom.js";
+import { button, counted, foreign } from "../widgets.js";
+import { openDialog } from "./dialog.js";
+
+/**
+ * @param {import("../../model/chat.js").Chat} chat
+ * @param {import("../navigation.js").Navigation} navigation
+ * @param {string} name
+ */
+export async function offerRoom(chat, navigation, name) {
+  const state = h("div", { class: "stack", role: "status" }, "Looking for the room…");
+  const dialog = openDialog(`#${name}`, [state], "small");
+  await dialog.attempt(async () => {
+    const { roomList } = await chat.client
+      .request({ rooms: { search: name } })
+      .finally(() => fill(state));
+    const found = roomList?.rooms.find(({ title }) => title === name);
+    if (!found?.room)
+      return fill(
+        state,
+        "No room of this name is open to you. If it is private, ask a member to invite you.",
+      );
+    const { topic, members, archived } = found.room;
+    if (archived) return fill(state, "This room is archived. Its owners can reopen it.");
+    const join = () =>
+      dialog.finish(
+        () => chat.join(found.id),
+        (key) => navigation.open(key),
+      );
+    fill(
+      state,
+      h("p", {}, `You are not in this room. It has ${counted(members, "member")}.`),
+      topic !== "" && h("p", { class: "faint" }, foreign(topic)),
+      h(
+        "div",
+        { class: "buttons" },
+        button("Cancel", dialog.close),
+        button("Join", join, { class: "button primary" }),
+      ),
+    );
+  });
+}
