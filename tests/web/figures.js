@@ -2,6 +2,7 @@
 // RUSTCHAT=target/release/rustchat tests/web/run tests/web/figures.js
 
 import assert from "node:assert/strict";
+import fs from "node:fs";
 import { test } from "node:test";
 import { Tab } from "./support/browser.js";
 import { Cluster } from "./support/cluster.js";
@@ -62,5 +63,41 @@ for (const count of [100, 100_000]) {
       times.push((await shownAt(alice, `message ${count}`)) - began);
     }
     report(t, times);
+  });
+}
+
+/** Runs in the page. */
+function watchPauses() {
+  let last = performance.now();
+  window.longestPause = 0;
+  setInterval(() => {
+    window.longestPause = Math.max(window.longestPause, performance.now() - last);
+    last = performance.now();
+  });
+}
+
+const LOGS = {
+  "usual lines": "2026-12-01T10:42:07Z \x1b[33mWARN\x1b[0m checkout: timeout of db1 after 30 s\n",
+  "one line": '{"level":"warn","error":"timeout"},',
+  "only line feeds": "\n",
+};
+for (const [shape, text] of Object.entries(LOGS)) {
+  test(`a log of 25 MiB with ${shape}`, async (t) => {
+    const cluster = await Cluster.start(t, { size: 1 });
+    fs.writeFileSync(cluster.file("app.log"), Buffer.alloc(25 << 20, text));
+    await cluster.send("bob", "#ops", [], "--file", "app.log");
+    const alice = await Tab.join(t, cluster, "alice");
+    await alice.installed();
+    await alice.page.evaluate(watchPauses);
+    const measure = async (step, begin, selector, expected) => {
+      await alice.page.evaluate(() => (window.longestPause = 0));
+      const began = Date.now();
+      await begin();
+      await becomes(() => alice.text(selector), expected);
+      const pause = Math.round(await alice.page.evaluate(() => window.longestPause));
+      t.diagnostic(`${step}: ${Date.now() - began} ms, with a longest pause of ${pause} ms`);
+    };
+    await measure("open", () => alice.press("file"), ".log .about", /line/);
+    await measure("search", () => alice.fill("query", "timeout"), ".matches", /1 of|No matches/);
   });
 }

@@ -81,7 +81,7 @@ test("a tab saves a file through the connection of another", async (t) => {
   await becomes(() => first.count(".file"), 1);
   const second = await Tab.open(t, first.context, cluster.url(1));
   await becomes(() => second.count(".file"), 1);
-  await first.page.$eval(".file", (card) => card.click());
+  await first.page.$eval("[name=download]", (button) => button.click());
   await becomes(() => fs.readFileSync(cluster.file("saved/dump")).equals(bytes), true);
 });
 

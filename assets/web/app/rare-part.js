@@ -12,3 +12,4 @@ export { createGroup, createRoom } from "./ui/dialogs/new-room.js";
 export { showReactions, showSender, showTopic } from "./ui/dialogs/details.js";
 export { openMessageLink } from "./ui/dialogs/message-link.js";
 export { ThreadView } from "./ui/thread-view.js";
+export { showFile } from "./ui/viewer/viewer.js";

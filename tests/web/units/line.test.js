@@ -46,7 +46,11 @@ async function transfer(chat, sites, size, downloads = 1) {
   const reader = { signal: new AbortController().signal, onDelay: () => {} };
   const fractions = Array(downloads).fill(0);
   const hashed = fractions.map((_, index) =>
-    download(chat.client, { info }, reader, (fraction) => (fractions[index] = fraction)),
+    download(
+      chat.client,
+      { info },
+      { ...reader, onProgress: (received, total) => (fractions[index] = received / total) },
+    ),
   );
   const isDone = () => sites.stored === size && fractions.every((fraction) => fraction === 1);
   return { isDone, checked: Promise.all(hashed) };

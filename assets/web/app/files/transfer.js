@@ -13,6 +13,11 @@ import { withoutPosition } from "./position.js";
 /** @import { FileInfo, MessageId } from "../generated.js" */
 /** @import { Client, Reader } from "../client/client.js" */
 /** @import { Bytes } from "../protocol/bytes.js" */
+/**
+ * Gets the file's beginning as far as it has no gap. If it rejects, the download ends.
+ * @typedef {(received: number, total: number, beginning: Bytes) => unknown} OnProgress
+ */
+/** With a limit, only so many bytes are read. @typedef {Reader & {onProgress: OnProgress, limit?: number}} Transfer */
 
 /** Browsers hash a file only as a whole, in memory. */
 const LARGEST = 256 << 20;
@@ -89,18 +94,19 @@ function rangeReader(client, message, reader) {
  * each request to what suits the line. Continues on another server if the connection is lost.
  * @param {Client} client
  * @param {{message: MessageId, info: FileInfo}} file
- * @param {Reader} reader
- * @param {(fraction: number) => void} onProgress
+ * @param {Transfer} transfer
  */
-export async function download(client, { message, info }, reader, onProgress) {
-  checkSize(info.name, info.size);
-  const bytes = new Uint8Array(Number(info.size));
+export async function download(client, { message, info }, { onProgress, limit, ...reader }) {
+  const size = Math.min(Number(info.size), limit ?? Infinity);
+  checkSize(info.name, size);
+  const bytes = new Uint8Array(size);
   const failed = new AbortController();
   const read = rangeReader(client, message, {
     ...reader,
     signal: AbortSignal.any([reader.signal, failed.signal]),
   });
   let received = 0;
+  let gapless = 0;
   /** @type {(offset: number, end: number) => Promise<void>} */
   const readStripe = async (offset, end) => {
     while (offset < end) {
@@ -109,9 +115,10 @@ export async function download(client, { message, info }, reader, onProgress) {
       const data = fetchedFile?.part?.data;
       if (!data?.length) throw new Error("the file was removed");
       bytes.set(data, offset);
+      if (offset === gapless) gapless += data.length;
       offset += data.length;
       received += data.length;
-      onProgress(received / bytes.length);
+      await onProgress(received, size, bytes.subarray(0, gapless));
     }
   };
   const unit = client.hasFilePieces ? LEAST_STRIPE : LIMITS.fileChunk;
@@ -120,7 +127,7 @@ export async function download(client, { message, info }, reader, onProgress) {
   for (let offset = 0; offset < bytes.length; offset += length)
     stripes.push(readStripe(offset, Math.min(offset + length, bytes.length)));
   await Promise.all(stripes).finally(() => failed.abort());
-  if (hex(await sha256(bytes)) !== hex(info.sha256))
+  if (size >= info.size && hex(await sha256(bytes)) !== hex(info.sha256))
     throw new Error("the file is damaged: ask its sender for it");
   return bytes;
 }

@@ -1,24 +1,39 @@
-// The file of a message: a card to save it, and the picture if it is one. Nothing is requested
-// before it comes into view.
+// The file of a message: a card to open or save it, and the picture if it is one. Nothing is
+// requested before it comes into view.
 
 import { loadImage } from "../files/images.js";
 import { describe, download } from "../files/transfer.js";
 import { explain } from "../protocol/codes.js";
 import { sizeInWords } from "../text/file-line.js";
 import { printable } from "../text/printable.js";
-import { openDialog } from "./dialogs/dialog.js";
+import { openRare } from "./dialogs/rare.js";
 import { h } from "./dom.js";
-import { icon } from "./icons.js";
+import { icon, iconButton } from "./icons.js";
 import { save } from "./save.js";
-import { button, foreign } from "./widgets.js";
+import { foreign } from "./widgets.js";
 
 /** @import { FileInfo, MessageId } from "../generated.js" */
 /** @import { Reader } from "../client/client.js" */
+/** @import { Transfer } from "../files/transfer.js" */
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Bytes } from "../protocol/bytes.js" */
+/** @import { ViewedFile } from "./viewer/viewer.js" */
 
 /** Larger images are fetched only on request. */
 const INLINE_BYTES = 10 << 20;
+const PICTURE_NAME = /\.(png|jpe?g|gif|webp)$/i;
+/** These are meant for other apps, so a click saves them at once. */
+const DOCUMENT_NAME =
+  /\.(pdf|docx?|xlsx?|pptx?|svg|heic|mp[34]|mov|zip|7z|tar(\.\w+)?|tgz|bin|pcap)$/i;
+
+/** @type {WeakMap<Element, ViewedFile>} */
+const files = new WeakMap();
+
+/** The pictures in the same list of messages. @param {Element} element */
+const picturesAround = (element) =>
+  [...(element.closest(".message")?.parentElement?.querySelectorAll(".attachment") ?? [])]
+    .flatMap((other) => files.get(other) ?? [])
+    .filter(({ isPicture }) => isPicture);
 
 export class Attachment {
   /** False while it is unknown whether a picture will need room. */
@@ -28,19 +43,27 @@ export class Attachment {
   #name = h("span", { class: "name" });
   #state = h("small");
   #card;
+  #saveButton = iconButton("download", "Save", () => this.#save());
   #removed = new AbortController();
-  /** @type {Reader} */
-  #reader = {
+  /** Reports on the card. @type {Transfer} */
+  #transfer = {
     signal: this.#removed.signal,
     onDelay: (why) => {
       this.#state.textContent = `${printable(explain(why))} Trying again…`;
       this.#settle();
     },
+    onProgress: (received, total) => {
+      const part = received < total ? `${Math.floor((100 * received) / total)} % of ` : "";
+      this.#state.textContent = part + sizeInWords(total);
+    },
   };
+  /** @type {ViewedFile} */
+  #file;
+  /** @type {FileInfo | undefined} */
+  #info;
   #isRequested = false;
-  /** @type {Bytes | undefined} */
+  /** @type {Promise<Bytes> | undefined} */
   #imageBytes;
-  #isBusy = false;
   /** Further clicks while the file is awaited must not save further copies. */
   #isSaving = false;
 
@@ -54,19 +77,34 @@ export class Attachment {
     this.#message = message;
     this.#name.append(foreign(line.name));
     this.#state.textContent = line.size;
-    const click = () => this.#run("save");
+    const click = () => (DOCUMENT_NAME.test(this.#file.name) ? this.#save() : this.#open());
     this.#card = h(
       "button",
-      { type: "button", class: "file", name: "file", title: "Save", click },
+      { type: "button", class: "file", name: "file", click },
       icon("file"),
       this.#name,
       this.#state,
     );
-    this.element = h("div", { class: "attachment" }, this.#card);
+    const row = h("div", { class: "file-row" }, this.#card, this.#saveButton);
+    this.element = h("div", { class: "attachment" }, row);
+    this.#file = {
+      name: line.name,
+      isPicture: PICTURE_NAME.test(line.name),
+      signal: this.#removed.signal,
+      load: (transfer) => this.#load(transfer),
+      save: () => this.#save(),
+      gallery: () => picturesAround(this.element),
+    };
+    files.set(this.element, this.#file);
   }
 
   onInView() {
-    if (!this.#isRequested) void this.#run("show");
+    if (this.#isRequested) return;
+    this.#isRequested = true;
+    void this.#attempt(async () => {
+      const info = await this.#describe(this.#transfer).finally(() => this.#settle());
+      if (info.width > 0 && info.size <= INLINE_BYTES) await this.#showImage(info);
+    });
   }
 
   #settle() {
@@ -79,47 +117,46 @@ export class Attachment {
     for (const { src } of this.element.querySelectorAll("img")) URL.revokeObjectURL(src);
   }
 
-  /** @param {"show" | "save"} purpose */
-  async #run(purpose) {
-    this.#isRequested = true;
-    if (this.#isBusy || this.#isSaving) return;
-    this.#isSaving = purpose === "save";
-    try {
-      const info = await describe(this.#chat.client, this.#message, this.#reader).finally(() =>
-        this.#settle(),
-      );
-      if (!info) {
-        this.#card.disabled = true;
-        throw new Error("the servers do not have this file");
-      }
-      // The line in the text can be edited, the description cannot.
-      this.#name.replaceChildren(foreign(info.name));
-      this.#state.textContent = sizeInWords(info.size);
-      if (purpose === "save") save(info.name, this.#imageBytes ?? (await this.#download(info)));
-      else if (info.width > 0 && info.size <= INLINE_BYTES) await this.#showImage(info);
-    } catch (error) {
-      this.#state.textContent = printable(explain(error));
-    }
-    if (purpose === "save") this.#isSaving = false;
+  #open() {
+    openRare((rare) => rare.showFile(this.#file));
   }
 
-  /** @param {FileInfo} info */
-  async #download(info) {
-    const size = sizeInWords(info.size);
-    const onProgress = (/** @type {number} */ done) => {
-      this.#state.textContent = done < 1 ? `${Math.floor(100 * done)} % of ${size}` : size;
-    };
-    this.#isBusy = true;
-    try {
-      return await download(
-        this.#chat.client,
-        { message: this.#message, info },
-        this.#reader,
-        onProgress,
-      );
-    } finally {
-      this.#isBusy = false;
+  async #save() {
+    if (this.#isSaving) return;
+    this.#isSaving = true;
+    await this.#attempt(() =>
+      this.#load(this.#transfer).then((bytes) => save(this.#file.name, bytes)),
+    );
+    this.#isSaving = false;
+  }
+
+  /** @param {() => Promise<void>} action */
+  #attempt(action) {
+    return action().catch((error) => (this.#state.textContent = printable(explain(error))));
+  }
+
+  /** @param {Reader} reader */
+  async #describe(reader) {
+    const info = (this.#info ??= await describe(this.#chat.client, this.#message, reader));
+    if (!info) {
+      this.#card.disabled = this.#saveButton.hidden = true;
+      throw new Error("the servers do not have this file");
     }
+    // The line in the text can be edited, the description cannot.
+    this.#file.name = info.name;
+    this.#file.size = Number(info.size);
+    this.#file.isPicture ||= info.width > 0;
+    this.#name.replaceChildren(foreign(info.name));
+    this.#state.textContent = sizeInWords(info.size);
+    return info;
+  }
+
+  /** @param {Transfer} transfer */
+  async #load(transfer) {
+    if (this.#imageBytes) return this.#imageBytes;
+    const described = this.#describe(transfer);
+    if (!this.#chat.status.server) transfer.onDelay(new Error("no server can be reached"));
+    return download(this.#chat.client, { message: this.#message, info: await described }, transfer);
   }
 
   /** @param {FileInfo} info */
@@ -131,31 +168,24 @@ export class Attachment {
       name: "picture",
       title: "Enlarge",
       disabled: true,
+      click: () => this.#open(),
     });
     frame.style.setProperty("--width", String(info.width));
     frame.style.setProperty("--height", String(info.height || 1));
     this.element.prepend(frame);
     try {
-      const bytes = await this.#download(info);
-      const image = await loadImage(bytes);
+      this.#imageBytes = this.#load(this.#transfer);
+      const image = await loadImage(await this.#imageBytes);
       if (!image) return;
-      this.#imageBytes = bytes;
       image.alt = printable(info.name);
       frame.append(image);
       frame.disabled = false;
-      frame.addEventListener("click", () => this.#enlarge(image, () => save(info.name, bytes)));
     } finally {
-      if (frame.disabled) frame.remove();
+      if (frame.disabled) {
+        frame.remove();
+        this.#imageBytes = undefined;
+      }
       if (this.#removed.signal.aborted) this.dispose();
     }
-  }
-
-  /**
-   * @param {HTMLImageElement} image
-   * @param {() => void} onSave
-   */
-  #enlarge({ src, alt }, onSave) {
-    const { close } = openDialog(alt, [h("img", { src, alt }), button("Save", onSave)], "viewer");
-    this.#removed.signal.addEventListener("abort", close);
   }
 }

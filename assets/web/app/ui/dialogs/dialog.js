@@ -30,10 +30,11 @@ export function openDialog(title, children, className) {
   /** @type {() => void} */
   const close = () => element.close();
   const problem = h("div", { class: "problem", role: "alert" });
+  const heading = h("h2", {}, foreign(title));
   const head = h(
     "div",
     { class: "bar" },
-    h("h2", {}, foreign(title)),
+    heading,
     h(
       "button",
       { type: "button", class: "icon-button", name: "close", title: "Close", click: close },
@@ -67,6 +68,7 @@ export function openDialog(title, children, className) {
   };
   return {
     element,
+    heading,
     close,
     attempt,
     /**
