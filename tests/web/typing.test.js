@@ -33,8 +33,8 @@ const KEYS = [
   "Alt-d",
 ];
 const AREAS = ["nav", "header, .pin", ".rows", ".actions", ".composer, .closed"];
-/** These end the walk, leave the page, or are fields whose purpose is to change something. */
-const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name^=rename], [name=attach], [name=file], [name=Save], .offer *`;
+/** These end the walk, leave the page or its input, or are fields that change something. */
+const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name^=rename], [name=attach], [name=thread], [name=replies], [name=file], [name=Save], .offer *`;
 
 /** Runs in the page: records the frames that would change something in the cluster. */
 function recordChanges({ Connection: { prototype } }) {
@@ -243,7 +243,7 @@ test("a sentence changes nothing in any dialog, and a selection acts only on req
 
   await alice.keys("ArrowUp", "Alt-e");
   assert.equal(await alice.input(), "restart db10");
-  await alice.keys("Escape", "ArrowUp", "ArrowLeft", "Enter", "Tab", "Space");
+  await alice.keys("Escape", "ArrowUp", "ArrowLeft", "Enter", "End", "Enter", "Tab", "Space");
   await becomes(
     () => cluster.storedTexts("alice"),
     ["failover done", "restart db5", "restart db6"],

@@ -262,7 +262,7 @@ export class Tab {
     await this.fill("find", name);
     await becomes(() => this.text("[aria-selected=true] .name"), name.replace("#", ""));
     await this.keys("Enter");
-    await becomes(() => this.text("main h1"), new RegExp(`^${name}`));
+    await becomes(() => this.text("main .bar .title > *"), new RegExp(`^${name}`, "m"));
   }
 
   /** Presses a button of the last message with this text, by its key in ACTIONS. */

@@ -16,6 +16,7 @@ import { isExact, rank } from "../text/names.js";
  * @property {(words: string) => void} showSearch
  * @property {(room: Conversation) => void} showRoom
  * @property {(room: Conversation) => void} showPins
+ * @property {(message: import("../model/message.js").Message) => void} showThread
  * @property {(fileName: string) => void} showExport
  * @property {(message: Message) => Promise<void>} confirmDeletion Ends the command if declined.
  * @property {(command: string) => string | void} showHelp

@@ -1,4 +1,4 @@
-// The commands that pin and delete. They count the loaded messages from the end.
+// The commands that act on a message. They count the loaded messages from the end.
 
 import { Kind } from "../protocol/codes.js";
 import { roomNamed } from "./context.js";
@@ -15,6 +15,11 @@ function target({ here: { timeline } }, number, counts) {
   const found = nthLast(timeline?.messages.filter(counts) ?? [], number);
   if (!found) throw new Error("none of the loaded messages fits: 1 is the last, 2 the one before");
   return found;
+}
+
+/** @type {Run} */
+export function thread(context, number) {
+  context.screen.showThread(target(context, number, ({ kind }) => kind === Kind.TEXT));
 }
 
 /** @type {Run} */

@@ -161,6 +161,12 @@ export const COMMANDS = [
     run: messages.remove,
   },
   {
+    names: ["thread"],
+    parameters: [NUMBER],
+    help: "the last message, or the N-th last, with all replies",
+    run: messages.thread,
+  },
+  {
     names: ["pin"],
     parameters: [NUMBER],
     help: "pin the last message, or the N-th last",

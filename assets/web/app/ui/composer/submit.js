@@ -11,6 +11,7 @@ import { confirm } from "../dialogs/dialog.js";
 import { showHelp } from "../dialogs/help.js";
 import { openRare } from "../dialogs/rare.js";
 import { showSwitcher } from "../dialogs/switcher.js";
+import { openThread } from "../jumps.js";
 import { warn } from "../notices.js";
 import { excerpt } from "../text.js";
 import { remarksOf } from "./remarks.js";
@@ -192,6 +193,7 @@ export class Submitter {
       showSwitcher: (typed) => showSwitcher(chat, navigation, typed),
       showSearch: (words) => openRare((rare) => rare.showSearch(chat, navigation, words)),
       showRoom: (room) => openRare((rare) => rare.showRoom(chat, room, navigation)),
+      showThread: (message) => openThread(navigation, this.#here, message),
       showPins: (room) => openRare((rare) => rare.showPins(chat, room, navigation)),
       showExport: (name) => openRare((rare) => rare.showExport(chat, this.#here, name)),
       confirmDeletion: async (message) => {

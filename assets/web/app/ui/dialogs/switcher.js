@@ -5,6 +5,7 @@ import { directKey, roomKey } from "../../model/conversation.js";
 import { fold, isExact, rank } from "../../text/names.js";
 import { h, isComposing, update } from "../dom.js";
 import { icon, iconButton } from "../icons.js";
+import { followLink, isMessageLink } from "../jumps.js";
 import { avatar, counted, foreign, verbatimInput } from "../widgets.js";
 import { openDialog } from "./dialog.js";
 import { openRare } from "./rare.js";
@@ -28,6 +29,7 @@ const MOST = 50;
 const TOPIC_RANK = 1;
 /** @type {Choice} */
 const NEW_ROOM = { title: "New room…", about: "", open: async () => undefined };
+const LINK = { ...NEW_ROOM, title: "Go to this message" };
 
 /**
  * @param {Chat} chat
@@ -86,7 +88,7 @@ function contentOf(choice) {
   const { title, about, isOnline } = choice;
   const sign = title.startsWith("#") ? icon("room") : avatar(title, isOnline);
   return [
-    choice === NEW_ROOM ? icon("attach") : sign,
+    choice === NEW_ROOM ? icon("attach") : title === LINK.title ? icon("link") : sign,
     foreign(title.replace(/^#/, ""), "name"),
     foreign(about, "faint"),
   ];
@@ -135,7 +137,7 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
   let search = query.trim();
   let asked = Promise.resolve();
   const name = () => search.replace(/^[#@]/, "");
-  const hasExact = () => isExact(rankOf(search, choices[0]));
+  const hasExact = () => choices[0] === LINK || isExact(rankOf(search, choices[0]));
   /** The choice that Enter opens, or -1. */
   const index = () => {
     if (chosen) return choices.findIndex(({ title }) => title === chosen);
@@ -145,6 +147,10 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
 
   /** @param {Choice} [clicked] */
   const choose = async (clicked) => {
+    if (choices[0] === LINK) {
+      dialog.close();
+      return followLink(chat, navigation, search);
+    }
     const open = async () => {
       // The room that was typed may be in the answer that is still on its way.
       if (!clicked && !chosen && name() && !hasExact()) await asked;
@@ -173,7 +179,7 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
       .slice(0, MOST);
     if (/^@?[^\s#@]+@\S+$/.test(search) && !(choices[0] && hasExact()))
       choices.push({ title: name().toLowerCase(), about: "Write to this user", open: lookUp });
-    choices.push(NEW_ROOM);
+    choices = isMessageLink(search) ? [LINK] : [...choices, NEW_ROOM];
     const selected = index();
     const state = choices.map(({ title, about, isOnline }) => [title, about, isOnline]);
     update(list, [selected, ...state], () =>
@@ -200,6 +206,7 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
     const own = (search = input.value.trim());
     chosen = "";
     offer();
+    if (choices[0] === LINK) return;
     asked = dialog.attempt(async () => {
       const { roomList } = await chat.client.request({ rooms: { search: name().toLowerCase() } });
       if (own !== search) return;

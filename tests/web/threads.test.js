@@ -1,0 +1,181 @@
+// Threads, links to messages, names, times and the search let a reader follow a conversation.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { PHONE, Tab, profile } from "./support/browser.js";
+import { Cluster } from "./support/cluster.js";
+import { inspect } from "./support/inspect.js";
+import { becomes, numbered } from "./support/wait.js";
+
+const CALL = "https://meet.example/incident-42";
+const TOPIC = `Checkout returns 502 since the last deploy. Join the call at ${CALL}`;
+
+const inThread = (tab) => tab.texts(".thread .message .text");
+
+/** Returns what the page writes to the clipboard, which not every browser lets a test read. */
+async function copyLink(tab, text) {
+  await tab.page.evaluate(() => {
+    navigator.clipboard.writeText = async (copied) => void Object.assign(window, { copied });
+  });
+  await tab.act(text, "l");
+  return tab.page.evaluate(() => window.copied);
+}
+
+async function pasteLink(tab, link) {
+  await tab.keys("Control-k");
+  await tab.fill("find", link);
+  await tab.keys("Enter");
+}
+
+test("a conversation can be followed", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const bob = async (to, text, ...options) =>
+    (await cluster.send("bob", to, [text], ...options))[0].id;
+  await cluster.run(["rooms", "set", "ops", "--topic", TOPIC]);
+  const alice = await Tab.join(t, cluster, "alice");
+  await alice.say("/name Alice Müller");
+  const root = await bob("#ops", "The disk of db1 is full");
+  const first = await bob("#ops", "It is the log", "--reply", root);
+  let link;
+
+  await t.test("a thread is counted, answered by keyboard, and keeps its draft", async () => {
+    const nested = await bob("#ops", "Or the dumps", "--reply", first);
+    await becomes(() => alice.texts(".replies b"), ["2 replies"]);
+    await alice.keys("ArrowUp", "Alt-t");
+    await becomes(
+      () => inThread(alice),
+      ["The disk of db1 is full", "It is the log", "Or the dumps"],
+    );
+    await alice.page.keyboard.type("I rotate it\n");
+    await becomes(() => alice.texts(".replies b, .reply-count"), ["3 replies", "3 replies"]);
+    await cluster.send("bob", "#ops", [], "--delete", nested);
+    await becomes(() => alice.texts(".replies b, .reply-count"), ["2 replies", "2 replies"]);
+    await alice.act("I rotate it", "+");
+    await alice.click(".emoji");
+    await becomes(() => alice.count(".reactions"), 2);
+    await alice.click(".thread textarea");
+    await alice.insert("Done");
+    await inspect(alice, "thread");
+    await alice.keys("Escape");
+    await becomes(() => alice.text(".replies .tag"), "draft");
+    await becomes(() => alice.page.evaluate(() => location.hash.includes("thread")), false);
+    await alice.say("/thread");
+    await becomes(() => alice.page.$eval(".thread textarea", ({ value }) => value), "Done");
+    await alice.page.evaluate(() => history.back());
+    await becomes(() => alice.count(".thread"), 0);
+    link = await copyLink(alice, "The disk");
+    assert(link.startsWith(`${cluster.url(1)}/#message=${root}&in=`), link);
+  });
+
+  await t.test("an unsent message has its sender, and its final height", async () => {
+    const heights = (selector) =>
+      alice.page.evaluate(
+        (selector) => Array.from(document.querySelectorAll(selector), (row) => row.offsetHeight),
+        selector,
+      );
+    await bob("#ops", "Anybody there?");
+    await becomes(async () => (await alice.messages()).at(-1), "Anybody there?");
+    await alice.page.evaluate(() => {
+      const { send } = WebSocket.prototype;
+      const held = [];
+      WebSocket.prototype.send = function (data) {
+        held.push(() => send.call(this, data));
+      };
+      window.release = () => {
+        WebSocket.prototype.send = send;
+        for (const pass of held) pass();
+      };
+    });
+    await alice.say("Yes");
+    await becomes(() => alice.text(".unsent .person-name"), "Alice Müller alice");
+    const [[whole], [state]] = [await heights(".unsent"), await heights(".unsent .state")];
+    await alice.page.evaluate(() => window.release());
+    await becomes(() => alice.count(".unsent"), 0);
+    assert.equal((await heights(".message")).at(-1), whole - state);
+  });
+
+  const fillers = await cluster.send("bob", "#ops", numbered("Łódź check", 200));
+  await bob("#ops", "Space is back", "--reply", first);
+
+  await t.test(
+    "on a phone, a link opens after the login, and a thread has far replies",
+    async (t) => {
+      await cluster.send("carol", "carol", []);
+      const carol = await Tab.open(t, await profile(t), link, { viewport: PHONE });
+      await carol.logIn("carol");
+      await becomes(() => carol.text(".found .text"), "The disk of db1 is full");
+      assert.equal(await carol.text(".replies b"), "2+ replies");
+      await carol.press("reacted");
+      await becomes(() => carol.text(".reacted dd"), "Alice Müller alice");
+      await inspect(carol, "reacted");
+      await carol.press("close");
+      await carol.press("whole topic");
+      await carol.page.waitForSelector(`dialog a[href="${CALL}"]`, { visible: true });
+      await carol.press("close");
+      await carol.click(".to-end");
+      await carol.act("Space is back", "t");
+      await becomes(() => carol.text(".reply-count"), "3 replies");
+      await bob("#ops", "Not in the thread");
+      await bob("#ops", "Thanks", "--reply", root);
+      await becomes(
+        async () => (await inThread(carol)).slice(2),
+        ["I rotate it", "Space is back", "Thanks"],
+      );
+      await inspect(carol, "thread");
+      assert.equal(await carol.text('nav [name="#ops"] .badge'), "2");
+      await carol.press("sender", ".thread .message:has(.reactions)");
+      await becomes(() => carol.text(".person-card"), /Alice Müller alice.*online/);
+      await inspect(carol, "profile");
+      await carol.press("Message");
+      await becomes(() => carol.text("main h1"), "Alice Müller");
+    },
+  );
+
+  await t.test("a link works under any host, or says why not", async () => {
+    const elsewhere = (id, hint) => `https://other.example/#message=${id}&in=${hint}`;
+    // A linked cluster has another number for the conversation.
+    await bob("alice", elsewhere(root, "ffff"));
+    await alice.goTo("bob");
+    await alice.click(".message .text a");
+    await becomes(() => alice.text(".found .text"), "The disk of db1 is full");
+
+    await cluster.run(["rooms", "add", "db", "--owner", "bob"]);
+    await cluster.run(["rooms", "set", "db", "--shared-history", "on", "--private", "on"]);
+    const [{ id, conversation }] = await cluster.send("bob", "#db", ["Failover at noon"]);
+    for (const [pasted, words] of [
+      [link.slice(0, -30), /incomplete/],
+      [elsewhere(id, conversation), /^This message was removed.*private/],
+    ]) {
+      await pasteLink(alice, pasted);
+      await becomes(() => alice.text("dialog [role=status]"), words);
+      await alice.keys("Escape");
+    }
+    await cluster.run(["rooms", "set", "db", "--private", "off"]);
+    await pasteLink(alice, elsewhere(id, conversation));
+    await alice.press("Join #db");
+    await becomes(() => alice.text(".found .text"), "Failover at noon");
+    await cluster.send("bob", "#db", [], "--delete", id);
+    await becomes(() => alice.messages(), []);
+    await pasteLink(alice, elsewhere(id, conversation));
+    await becomes(() => alice.text(".toast"), "This message was deleted.");
+  });
+
+  await t.test("the search opens as it was left, without deleted messages", async () => {
+    const scrollTop = () => alice.page.$eval(".results", (list) => list.scrollTop);
+    await alice.say('/search lodz "check 5"');
+    await becomes(() => alice.text("dialog [role=status]"), "11 messages found.");
+    assert.deepEqual(await alice.texts(".results li:first-child mark"), ["Łódź", "check 5"]);
+    await alice.keys(...Array(9).fill("ArrowDown"));
+    const before = await scrollTop();
+    assert(before > 0);
+    await alice.keys("Enter");
+    await becomes(() => alice.text(".found .text"), "Łódź check 51");
+    await alice.press("search");
+    await becomes(scrollTop, before);
+    assert.equal(await alice.page.$eval("dialog input", ({ value }) => value), 'lodz "check 5"');
+    await cluster.send("bob", "#ops", [], "--delete", fillers[55].id);
+    await becomes(() => alice.count(".results li"), 10);
+    await alice.keys("ArrowDown", "Enter");
+    await becomes(() => alice.text(".found .text"), "Łódź check 50");
+  });
+});
