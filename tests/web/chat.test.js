@@ -108,7 +108,7 @@ test("a private room shows nothing from before an invitation, or after a removal
   await becomes(() => alice.messages(), ["before"]);
   await alice.press("people");
   await alice.fill("guest", "carol");
-  await alice.keys("Enter");
+  await alice.keys("Enter", "Enter");
   await becomes(() => alice.text(".choices"), /carolinvited/);
   await alice.keys("Escape");
 
@@ -154,7 +154,7 @@ test("a room of a linked cluster gets each message once, also after that cluster
   await east.run(["rooms", "role", "ops", "erin", "owner"]);
   await erin.press("people");
   await erin.fill("guest", "alice@west");
-  await erin.keys("Enter");
+  await erin.keys("Enter", "Enter");
   await alice.press("#ops@east");
   await alice.press("Join");
   await alice.page.waitForSelector(".note");

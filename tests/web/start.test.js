@@ -109,6 +109,24 @@ test("parts that fail are tried again, and a late dialog gets the keys that were
   assert.deepEqual(await cluster.storedTexts("bob"), ["the disk is full"]);
 });
 
+test("only a text with the name of an emoji waits for their list", async (t) => {
+  const faults = { "emoji-part.js": 503 };
+  const { tab } = await visit(t, faults);
+  await tab.logIn("bob");
+  await tab.fill("message", "urgent :fire:");
+  await tab.keys("Enter");
+  await tab.press("Send as typed");
+  await becomes(() => tab.input(), "");
+  await tab.writeDraft("/me starts :rocket:");
+  await tab.page.reload();
+  await becomes(() => tab.input(), "/me starts :rocket:");
+  await tab.press("send");
+  await tab.say("at 10:30:15");
+  await becomes(async () => (await tab.messages()).slice(1), ["urgent :fire:", "at 10:30:15"]);
+  delete faults["emoji-part.js"];
+  await becomes(async () => (await tab.messages()).at(-1), /starts 🚀$/);
+});
+
 test("a part that an upgrade has removed leads to a reload, which keeps the draft", async (t) => {
   const faults = { "rare-part.js": 404 };
   const { tab } = await visit(t, faults);

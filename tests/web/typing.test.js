@@ -82,7 +82,9 @@ async function look() {
     isBusy: Boolean(document.querySelector("[aria-busy=true]")),
     draft: input?.value,
     refers: Boolean(document.querySelector(".extra")),
-    fields: [...(dialog?.querySelectorAll("input") ?? [input])].map((field) => field?.value),
+    fields: [...(dialog?.querySelectorAll("input, .person-chip") ?? [input])].map(
+      (field) => field?.value ?? field?.textContent,
+    ),
     changes: window.changes,
   };
 }

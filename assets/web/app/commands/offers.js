@@ -39,23 +39,28 @@ const GROUPS = [
 ];
 
 /**
- * An exact name comes first, and a match within a word last. Members and recent writers lead.
+ * A whole name comes first, and a match within a word last. Members and recent writers lead.
  * @param {string} search
  * @param {Candidate[]} candidates
  * @returns {(Offer & {fit: number})[]}
  */
 export function bestNames(search, candidates, sign = "") {
   const part = fold(search.replace(/^[#@]/, ""));
-  const tier = (/** @type {number} */ fit) => Number(isExact(fit)) + Number(isPrefix(fit));
+  /** @param {Candidate & {fit: number}} candidate */
+  const tierOf = ({ fit, fullName }) => {
+    if (isExact(fit)) return 3;
+    return fullName && fold(fullName) === part ? 2 : Number(isPrefix(fit));
+  };
   /** @param {Candidate} candidate */
   const contains = ({ name, fullName = "" }) =>
     !/^\w$/.test(part) && fold(`${name}\n${fullName}`).includes(part);
   return candidates
     .map((one) => ({ ...one, fit: rank(search, one.name, one.fullName) }))
     .filter((one) => isPrefix(one.fit) || (one.fit > 0 && contains(one)))
+    .map((one) => ({ ...one, tier: tierOf(one) }))
     .sort(
       (a, b) =>
-        tier(b.fit) - tier(a.fit) ||
+        b.tier - a.tier ||
         Number(!b.isOutside) - Number(!a.isOutside) ||
         (b.recency ?? 0) - (a.recency ?? 0) ||
         b.fit - a.fit,

@@ -17,20 +17,22 @@ const STEM_LENGTH = 26;
  */
 export function inviteesIn(text, people) {
   const fullNames = people.map(({ fullName }) => fold(fullName));
+  const logins = new Set(people.map(({ name }) => name));
   const login = (/** @type {string} */ word) => word.toLowerCase().replace(/^@/, "");
   const entries = text.split(LIST_SEPARATOR).map((entry) => entry.replace(/ <[^<>]*>|"/g, ""));
   return entries.flatMap((entry) => {
     const words = namesIn(entry);
     const name = words.join(" ");
     if (!name) return [];
-    if (people.some((one) => one.name === login(name))) return { name: login(name) };
+    if (logins.has(login(name))) return { name: login(name) };
     const folded = fold(login(name));
     const found = people
       .filter((_, at) => folded && fullNames[at] === folded)
       .map((one) => one.name);
     if (found.length === 1) return { name: found[0] };
     if (found.length > 1) return { name, problem: `Choose one of ${found.join(", ")}.` };
-    if (words.length > 1 && /(^| )\p{Lu}/u.test(name))
+    const hasLogin = words.some((word) => logins.has(word) || word.includes("@"));
+    if (words.length > 1 && (!hasLogin || /(^| )\p{Lu}/u.test(name)))
       return { name, problem: "Nobody has this full name. Search for a part of it." };
     return words.map((word) => ({ name: login(word) || word }));
   });

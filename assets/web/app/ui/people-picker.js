@@ -123,7 +123,7 @@ export class PeoplePicker {
     const candidates = [...people, ...guests.map((name) => ({ name }))]
       .filter(({ name }) => !taken.has(name))
       .map((one) => ({ ...one, recency: lastAt.get(one.name) }));
-    this.#list.show(bestNames(typed, candidates), typed !== "" && !taken.has(typed));
+    this.#list.show(bestNames(typed, candidates), typed !== "" && !taken.has(typed.toLowerCase()));
   }
 
   #draw() {
@@ -157,9 +157,15 @@ export class PeoplePicker {
     if (isComposing(event) || (key === "Tab" && !value)) return;
     if (this.#list.onKey(event)) event.stopPropagation();
     else if (key === "Enter" && value.trim()) this.commit();
-    else if (key === "Backspace" && !value && last && !event.repeat) this.remove([last.name]);
+    else if (key === "Backspace" && !value && last && !event.repeat) this.#takeBack(last);
     else return;
     event.preventDefault();
+  }
+
+  /** A marked name returns to the input, to be corrected. @param {Invitee} invitee */
+  #takeBack({ name, problem }) {
+    if (problem || this.#failures.has(name)) this.input.value = name;
+    this.remove([name]);
   }
 
   /** The browser would drop the line breaks between the names. @param {ClipboardEvent} event */

@@ -1,9 +1,11 @@
 // The rows above the input: the reply or edit, the attached files, and further drafts.
 
+import { readContent } from "../../client/contents.js";
 import { commandIn, usage } from "../../commands/parse.js";
 import { problemOf } from "../../model/draft.js";
 import { rarePart } from "../../parts.js";
 import { sizeInWords } from "../../text/file-line.js";
+import { openRare } from "../dialogs/rare.js";
 import { arrange, h } from "../dom.js";
 import { icon, iconButton } from "../icons.js";
 import { render } from "../render.js";
@@ -25,9 +27,14 @@ const EXCERPT_LENGTH = 200;
 
 /** The sign of a file stays until its preview is ready. @param {Attachment} [file] */
 function preview(file) {
-  const element = h("span", { class: "preview", "aria-hidden": "true" }, icon("file"));
+  if (!file) return h("span", { class: "preview" }, icon("file"));
+  const { name } = file.info;
+  const click = () =>
+    openRare((rare) => rare.showFile({ name, load: () => readContent(file, 0, Infinity) }));
+  const attributes = { type: "button", class: "preview", name: "preview", click };
+  const element = h("button", { ...attributes, "aria-label": `View ${name}` }, icon("file"));
   const show = async () => {
-    const content = file && (await (await rarePart.load()).previewOf(file));
+    const content = await (await rarePart.load()).previewOf(file);
     if (content) element.replaceChildren(content);
   };
   // The file may have been sent or removed meanwhile.

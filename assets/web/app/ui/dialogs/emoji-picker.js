@@ -13,9 +13,10 @@ import { form, openDialog } from "./dialog.js";
 /** @typedef {{emoji: string, name?: string}} Cell */
 
 const QUICK = "👍 ✅ 👀 ❤️ 🎉 😂 🙏 🔥 🚀 🤔 😢 👎 ⚠️ 🚨 ❌ ❓ 💯 👏".split(" ");
+const GROUP_SIGNS = [..."😀👋🐻🍔🚗⚽💡🔣🏁"];
 const MOST_FOUND = 120;
 /** A sentence that was meant for the input is no reaction, and neither is an unknown `:name`. */
-const WORD = /^(?!:[\w+-]*:?$)\S{1,20}$/u;
+const WORD = /^(?!:([a-z\d_+-]{2,}|[\w+-]*:)?$)\S{1,20}$/u;
 
 /** @param {{title: string, all: Cell[], marksFirst: boolean, pick: (emoji: string) => void}} props */
 function emojiSection({ title, all, marksFirst, pick }) {
@@ -138,7 +139,7 @@ export class EmojiPicker {
 
     const tabs = groups.map(({ title, all }, at) => ({
       title,
-      sign: all[0].emoji,
+      sign: GROUP_SIGNS[at] ?? all[0].emoji,
       isShown: at === this.#group,
       show: () => this.#showGroup(at),
     }));
