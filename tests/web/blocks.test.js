@@ -53,7 +53,7 @@ test("the text of messages", async (t) => {
     );
     assert.deepEqual(await alice.texts(".alert[data-state=good] strong"), [" instance=db1:9100"]);
     await inspect(alice, "alerts");
-    await page.focus('[aria-label="ci.example/runs"]');
+    await page.focus(`a[href="${address}"]`);
     await alice.keys("Tab", "Enter");
     await becomes(() => alice.count("details[open]"), 1);
     await becomes(() => alice.count(".to-end"), 1);
@@ -100,7 +100,10 @@ test("the text of messages", async (t) => {
     async () => {
       for (const room of [["db"], ["secret", "--private"]])
         await cluster.run(["rooms", "add", ...room, "--owner", "bob"]);
-      await say("see #db, #DB@west, #secret and #nowhere");
+      const [{ id }] = await say("see #db, #DB@west, #secret and #nowhere");
+      await say(`as in https://other.example/#message=${id}`);
+      await page.waitForSelector(`a.short[href="#message=${id}"]`);
+      await inspect(alice, "links");
       const follow = (name) => alice.click(`a[href="#room=${name}"]`);
       for (const name of ["secret", "nowhere"]) {
         await follow(name);

@@ -29,20 +29,25 @@ const isolateNames = (text) =>
   text.split(NAME).map((piece, at) => (at % 2 ? h("bdi", {}, piece) : piece));
 
 /** @param {string | undefined} text */
-export const unseen = (text) => (text ? h("span", { class: "unseen" }, printable(text)) : "");
+export const unseen = (text) =>
+  text ? h("span", { class: "unseen", "aria-hidden": "true" }, printable(text)) : "";
 
 /** @type {(address: string, names: string) => HTMLElement} */
 function shortLink(address, names) {
   const { before, shown, after } = shorten(address);
-  const label = printable(shown);
   const attributes = {
     class: `${names} short`,
     href: address,
     title: printable(address),
-    "aria-label": label,
     "data-after": after && "…",
   };
-  return h("a", { ...attributes, ...NEW_TAB, dir: "ltr" }, unseen(before), label, unseen(after));
+  return h(
+    "a",
+    { ...attributes, ...NEW_TAB, dir: "ltr" },
+    unseen(before),
+    printable(shown),
+    unseen(after),
+  );
 }
 
 /** @type {(part: Part, isProse: boolean, style: Style) => (Node | string)[]} */
@@ -76,7 +81,7 @@ function partNodes({ text, marks, link }, isProse, { isMixed, hasShortLinks, clu
     return [
       h(
         "a",
-        { class: "short to-message", ...target, "aria-label": label, "data-after": label },
+        { class: "short to-message", ...target, title: label, "data-after": label },
         unseen(text),
       ),
     ];
