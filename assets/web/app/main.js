@@ -139,6 +139,7 @@ function checkVersion() {
 function draw() {
   if (!isDrawDue || screen === "stopped") return;
   isDrawDue = false;
+  chat.copy ??= rarePart.exports && new rarePart.exports.SavedCopy(chat);
   if (chat.model) drawChat(chat.model);
   else drawLogin();
   drawDialogs();

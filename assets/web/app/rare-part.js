@@ -1,5 +1,6 @@
 // The entry of the part that the first room does not need. Views use it through ui/dialogs/rare.js.
 
+export { SavedCopy } from "./model/copy/saved-copy.js";
 export { showAccount } from "./ui/dialogs/account.js";
 export { showExport } from "./ui/dialogs/export.js";
 export { showPins } from "./ui/dialogs/pins.js";

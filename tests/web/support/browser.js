@@ -235,7 +235,7 @@ export class Tab {
       const database = await result(indexedDB.open("rustchat"));
       const drafts = await result(database.transaction("drafts").objectStore("drafts").getAll());
       database.close();
-      return drafts.map(({ text }) => text);
+      return drafts.flatMap(({ text }) => text ?? []);
     });
   }
 

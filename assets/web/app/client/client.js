@@ -65,6 +65,11 @@ export class Client {
     return this.#driver !== undefined;
   }
 
+  /** This tab has a session, and nobody waits for an answer in it. */
+  get isIdle() {
+    return this.#driver?.session?.isIdle ?? false;
+  }
+
   start() {
     this.#channel.onmessage = ({ data }) => this.#onEnvelope(data);
     document.addEventListener("visibilitychange", () => this.#onWake());
@@ -91,6 +96,10 @@ export class Client {
   /** @param {Credentials} credentials */
   logIn(credentials) {
     this.#lead(credentials);
+  }
+
+  onCopyChanged() {
+    this.#emit({ type: "copy" });
   }
 
   /** Removes the user's data from this browser. */

@@ -1,6 +1,7 @@
 // Keeps a session with some server, in the one tab that has the connection.
 
 import { Code, Refusal, explain, hasCode } from "../protocol/codes.js";
+import { dropCopy } from "./database.js";
 import { deviceName } from "./device-name.js";
 import { deviceFor } from "./login.js";
 import { NearerSearch } from "./nearer.js";
@@ -192,8 +193,8 @@ export class Driver {
     // The password is kept until the session is ready, since the device may have to be renewed.
     if (this.#credentials?.kind === "link") this.#credentials = undefined;
     if (this.#credentials?.kind === "register") {
-      const { name, password } = this.#credentials;
-      this.#credentials = { kind: "password", name, password };
+      const { name, password, keepsCopy } = this.#credentials;
+      this.#credentials = { kind: "password", name, password, keepsCopy };
     }
     let hasBegun = false;
     session.onChange = () => {
@@ -271,7 +272,9 @@ export class Driver {
   async #onEnd(session, error) {
     if (this.#stop.signal.aborted || (error instanceof Renewed && this.#credentials)) return;
     const retryAfterMs = error instanceof SentAway ? error.retryAfterMs : 0;
-    // A server without a leader may be behind, so its refusal is not final.
+    const isLoggedOut = hasCode(error, Code.UNKNOWN_DEVICE, Code.BAD_CREDENTIALS);
+    // A server without a leader may be behind, so its refusal is final only for the saved copy.
+    if (isLoggedOut && (await dropCopy())) this.#emit({ type: "copy" });
     const isTemporary = session.isReadOnly || hasCode(error, Code.DISCONNECTED, Code.OVERLOADED);
     if (!(error instanceof Refusal) || isTemporary) {
       // This is how a read-only session ends when a leader is back.
@@ -286,7 +289,6 @@ export class Driver {
       if (retryAt > this.#loginEndsAt) this.#credentials = undefined;
       return;
     }
-    const isLoggedOut = hasCode(error, Code.UNKNOWN_DEVICE, Code.BAD_CREDENTIALS);
     if (!this.#credentials && !isLoggedOut && session.isReady) {
       this.#emit({ type: "warning", text: error.message });
       return this.#servers.rest(session.connection.url, LOGIN_MS);

@@ -9,12 +9,14 @@
  */
 /**
  * A session begins with "ready", which has the frames that describe all conversations. "outbox"
- * says that the stored one has changed; `sent` has left it, and has become `runs`.
+ * says that the stored one has changed; `sent` has left it, and has become `runs`. "copy" says that
+ * the saved copy was removed, or switched on.
  * @typedef {{type: "status", status: Status}
  *   | {type: "ready", device: Omit<import("./storage.js").Device, "keys" | "token">,
  *      welcome: Welcome, frames: ServerFrame[]}
  *   | {type: "frame", frame: ServerFrame}
  *   | {type: "outbox", sent?: (number | undefined)[], runs?: Run[]}
+ *   | {type: "copy"}
  *   | {type: "upload", key: number | undefined, fraction: number}
  *   | {type: "warning", text: string}} ClientEvent
  */

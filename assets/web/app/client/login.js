@@ -21,7 +21,7 @@ import * as storage from "./storage.js";
  * Asks whether the texts of the browser's previous user may be removed for the next one.
  * @typedef {(previous: string, next: string, texts: Unfinished) => Promise<boolean>} MayReplace
  */
-/** @typedef {Proof & {mayReplace?: MayReplace}} Credentials */
+/** @typedef {Proof & {mayReplace?: MayReplace, keepsCopy?: boolean}} Credentials */
 /** @typedef {(attempt: Request) => Promise<Authenticated>} Ask */
 
 /** @returns {Promise<Device>} */
@@ -67,9 +67,10 @@ export async function logIn(device, credentials, welcome, ask) {
   }
   const key = device.keys?.publicKey;
   const deviceKey = key && new Uint8Array(await crypto.subtle.exportKey("raw", key));
-  const { mayReplace, ...proof } = credentials;
+  const { mayReplace, keepsCopy = false, ...proof } = credentials;
   const { user, name, token } = await prove(proof, deviceKey, ask);
   if (!user) throw new Refusal(Code.BAD_CREDENTIALS);
+  await storage.chooseCopy(keepsCopy);
   const loggedIn = { ...device, token, account: { user, name } };
   const previous = await storage.load("device");
   if (!previous?.account || isSameUser(previous, loggedIn, welcome)) {

@@ -1,4 +1,4 @@
-// What the browser keeps: the device, its unsent messages, drafts and addresses, but no history.
+// Stores the device, its unsent messages, drafts and addresses. copy-store.js has the history.
 // The device's ID and its send numbers share a database, so they can only be lost together.
 // Drafts and unsent messages belong to the stored device's account.
 
@@ -76,8 +76,11 @@ import { transact } from "./database.js";
  * @property {Record<string, boolean | undefined>} folded
  * @property {Map<string, number>} [mutes] Has the time at which each mute ends.
  */
-/** @typedef {{device: Device, urls: string[], areFarApart: boolean, conversations: Listed[],
- *   recentEmoji: string[], bookmarks: Bookmarks}} Values */
+/**
+ * @typedef {{device: Device, urls: string[], areFarApart: boolean, keepsCopy: boolean,
+ *   conversations: Listed[],
+ *   recentEmoji: string[], bookmarks: Bookmarks}} Values
+ */
 /** @typedef {{device: Device | undefined, outbox: Unsent[]}} Stored */
 
 const OUTBOX_ENTRIES = 1000;
@@ -127,6 +130,16 @@ export const saveMarkers = (listed) =>
     if (updated) values.put(updated, "conversations");
   });
 
+/**
+ * Begins anew with or without a saved copy. The choice outlasts a logout, for a shared computer.
+ * @param {boolean} keepsCopy
+ */
+export const chooseCopy = (keepsCopy) =>
+  transact("strict", ({ values, copy }) => {
+    copy.clear();
+    values.put(keepsCopy, "keepsCopy");
+  });
+
 /** @returns {Promise<Unsent[]>} */
 export const loadOutbox = () => transact("readonly", ({ outbox }) => outbox.getAll());
 
@@ -145,6 +158,7 @@ export const change = (edit) =>
     const stored = { device, outbox };
     const value = edit(stored);
     if (stored.device !== device) stores.values.put(stored.device, "device");
+    if (device?.token && !stored.device?.token) stores.copy.clear();
     const before = new Set(outbox);
     const kept = new Set(stored.outbox.map((entry) => entry.key));
     const removed = outbox.filter(({ key }) => !kept.has(key));
@@ -221,6 +235,7 @@ export const forgetUser = (device) =>
   transact("strict", (stores) => {
     stores.outbox.clear();
     stores.drafts.clear();
+    stores.copy.clear();
     clearContents(stores);
     stores.values.delete("conversations");
     stores.values.delete("bookmarks");

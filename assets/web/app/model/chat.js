@@ -22,6 +22,8 @@ import { READ_STEP, Timeline } from "./timeline.js";
 const KEPT_TIMELINES = 8;
 /** Servers do not report what retention removes, so messages are read again at this interval. */
 const RETENTION_CHECK_MS = 5 * 60_000;
+/** A failover is shorter than this, and needs neither a banner nor the saved copy. */
+export const QUIET_MS = 1500;
 /** The body of a deletion, which must not be empty. */
 const DELETED = "deleted";
 
@@ -44,6 +46,8 @@ export class Chat {
   /** The stored part of each upload, by the key of its entry. @type {Map<number | undefined, number>} */
   uploads = new Map();
   openKey = "";
+  /** Missing until its part has loaded. @type {import("./copy/saved-copy.js").SavedCopy | undefined} */
+  copy;
   /** @type {storage.Bookmarks | undefined} */
   bookmarks;
   /** @type {Conversation[]} */
@@ -69,6 +73,11 @@ export class Chat {
     setInterval(() => this.#rereadTimelines(), RETENTION_CHECK_MS);
   }
 
+  /** A server or the saved copy answers `read`. */
+  get canRead() {
+    return Boolean(this.status.server ?? this.copy?.isShown);
+  }
+
   get open() {
     return this.model?.find(this.openKey);
   }
@@ -87,12 +96,17 @@ export class Chat {
   }
 
   /** Requests or searches messages. @type {Client["request"]} */
-  read = (frame, onPart) => this.client.request(frame, onPart);
+  read = (frame, onPart) =>
+    this.copy?.isShown ? this.copy.answer(frame, onPart) : this.client.request(frame, onPart);
 
   /** @param {Conversation} conversation */
   timelineOf(conversation) {
     if (conversation.timeline) return conversation.timeline;
-    const source = { request: this.read, onChange: () => this.onChange() };
+    const source = {
+      request: this.read,
+      onChange: () => this.onChange(),
+      savedPage: (/** @type {bigint | undefined} */ seq) => this.copy?.page(conversation, seq),
+    };
     conversation.timeline = new Timeline(conversation, source);
     this.#recent = [conversation, ...this.#recent.filter((other) => other !== conversation)];
     for (const old of this.#recent.splice(KEPT_TIMELINES)) old.timeline = undefined;
@@ -234,6 +248,7 @@ export class Chat {
 
   /** @param {ClientEvent} event */
   #onEvent(event) {
+    this.copy?.onEvent(event);
     switch (event.type) {
       case "status":
         this.#onStatus(event.status);

@@ -43,6 +43,10 @@ export class Detached {
     if (this.#byKey.get(key) === "loading") this.#byKey.delete(key);
   }
 
+  retryMissing() {
+    for (const [key, entry] of this.#byKey) if (entry === "missing") this.#byKey.delete(key);
+  }
+
   clear() {
     this.#byKey.clear();
   }

@@ -6,7 +6,13 @@ import { messagesOf } from "./message.js";
 /** @import { Request } from "../protocol/codec.js" */
 /** @import { Conversation } from "./conversation.js" */
 /** @import { Message } from "./message.js" */
-/** @typedef {{request: (frame: Request) => Promise<ServerFrame>, onChange: () => void}} Source */
+/**
+ * @typedef {object} Source
+ * @property {(frame: Request) => Promise<ServerFrame>} request
+ * @property {() => void} onChange
+ * @property {(seq?: bigint) => Page & {isEnd: boolean} | undefined} [savedPage] Only while the
+ *   saved copy is shown.
+ */
 /**
  * Its messages are followed by their later changes.
  * @typedef {{from: bigint, to: bigint, messages: Message[]}} Page
@@ -27,7 +33,7 @@ export function inOrder(runs) {
  * @param {Conversation} conversation
  * @param {bigint} from
  * @param {bigint} to
- * @returns {Promise<Page>}
+ * @returns {Promise<Page & {runs: Run[]}>}
  */
 export async function fetchPage(request, { id: conversation, firstSeq, lastSeq }, from, to) {
   if (from < firstSeq) from = firstSeq;
@@ -41,7 +47,7 @@ export async function fetchPage(request, { id: conversation, firstSeq, lastSeq }
     runs.push(...history.runs);
     next = history.to + 1n;
   }
-  return { from, to, messages: inOrder(runs) };
+  return { from, to, runs, messages: inOrder(runs) };
 }
 
 /**

@@ -72,15 +72,23 @@ export class Message {
   }
 
   /**
-   * @param {Message} change It refers to this message, or deletes one of its changes.
+   * @param {Message} target The message that this one refers to.
    * @param {boolean} isInRoom The cluster has checked who may delete there.
+   */
+  deletes(target, isInRoom) {
+    return this.kind === Kind.DELETION && (isInRoom || this.senderKey === target.senderKey);
+  }
+
+  /**
+   * @param {Message} change It refers to this message, or deletes one of its changes.
+   * @param {boolean} isInRoom
    */
   apply(change, isInRoom) {
     const targetKey = change.refersTo ? messageKey(change.refersTo) : "";
     const target = targetKey === this.key ? this : this.changes.get(targetKey);
     if (this.isDeleted || !target) return;
     const isByAuthor = change.senderKey === target.senderKey;
-    if (change.kind === Kind.DELETION && (isByAuthor || isInRoom)) {
+    if (change.deletes(target, isInRoom)) {
       this.changes.delete(targetKey);
       if (target === this) {
         this.kind = Kind.DELETED;

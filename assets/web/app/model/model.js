@@ -1,6 +1,6 @@
 // One tab's view of the cluster. It is built from the frames of the session.
 
-import { hex, messageKey, userKey } from "../protocol/bytes.js";
+import { historyKey, messageKey, userKey } from "../protocol/bytes.js";
 import { Feature, Kind, Role } from "../protocol/codes.js";
 import { Conversation, DIRECT, directKey, isMember, roomKey } from "./conversation.js";
 import { messagesOf } from "./message.js";
@@ -28,7 +28,7 @@ export class Model {
   /** They come before their conversation. @type {Map<bigint, Details>} */
   #earlyDetails = new Map();
   #history = "";
-  #features = 0n;
+  features = 0n;
   /** The keys of the last messages that were deleted. @type {Set<string>} */
   deleted = new Set();
 
@@ -47,7 +47,7 @@ export class Model {
 
   /** @param {bigint} feature */
   supports(feature) {
-    return Boolean(this.#features & feature);
+    return Boolean(this.features & feature);
   }
 
   get acceptsChanges() {
@@ -60,7 +60,8 @@ export class Model {
 
   /** @returns {Listed[]} */
   get listed() {
-    return [...this.#byId.values()].map(({ key, title, id, other, closedAt, read }) => ({
+    const existing = [...this.conversations.values()].filter(({ id }) => id !== undefined);
+    return existing.map(({ key, title, id, other, closedAt, read }) => ({
       key,
       title,
       id,
@@ -112,14 +113,14 @@ export class Model {
    * @param {ServerFrame[]} frames
    */
   beginSession(device, welcome, frames) {
-    const history = `${hex(welcome.cluster)} ${welcome.generation} ${userKey(device.account?.user)}`;
+    const history = historyKey(welcome.cluster, welcome.generation, device.account?.user);
     const isFirst = history !== this.#history;
     if (isFirst && this.#history) {
       this.conversations.clear();
       this.people = new People();
     }
     this.#history = history;
-    this.#features = welcome.features;
+    this.features = welcome.features;
     this.device = device;
     this.#byId.clear();
     this.#earlyDetails.clear();
@@ -134,9 +135,21 @@ export class Model {
     }
   }
 
+  /**
+   * Returns whether the saved copy is to describe the conversations, since no server has.
+   * @param {bigint} features
+   */
+  beginSaved(features) {
+    const { cluster, account } = this.device;
+    if (this.#history || !cluster) return false;
+    this.#history = historyKey(cluster.id, cluster.generation, account?.user);
+    this.features = features;
+    return true;
+  }
+
   /** @param {ServerFrame} frame */
   onFrame({ conversations, details, push, marked, people, presence, features }) {
-    if (features) this.#features = features.features;
+    if (features) this.features = features.features;
     for (const info of conversations?.conversations ?? []) this.#describe(info);
     if (details) {
       const conversation = this.#byId.get(details.conversation);

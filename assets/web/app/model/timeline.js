@@ -15,7 +15,7 @@ import { RETRY_MS, fetchPage, inOrder } from "./history.js";
 /**
  * The newest messages or another range replace the present one. "text" extends it until there is
  * something other than notes beyond `edge`.
- * @typedef {{kind: "end"} | {kind: "range", from: bigint, to: bigint}
+ * @typedef {{kind: "end"} | {kind: "range", from: bigint, to: bigint, seq?: bigint}
  *   | {kind: "text", side: Side, edge: bigint}} Goal
  */
 /**
@@ -82,7 +82,7 @@ export class Timeline {
     const isThere = seq === undefined ? this.#isFollowing : this.from <= seq && seq <= this.to;
     if (isThere && !this.isMoving) this.#goal = undefined;
     else if (seq === undefined) this.#goal = { kind: "end" };
-    else this.#goal = { kind: "range", from: seq - CONTEXT, to: seq - CONTEXT + PAGE };
+    else this.#goal = { kind: "range", from: seq - CONTEXT, to: seq - CONTEXT + PAGE, seq };
     this.#advance();
   }
 
@@ -103,6 +103,11 @@ export class Timeline {
     this.#detached.clear();
     if (this.#activity === "resting") this.#activity = "idle";
     this.#reread(this.#isFollowing && this.isReaderAtEnd);
+    this.#advance();
+  }
+
+  onCopyShown() {
+    this.#detached.retryMissing();
     this.#advance();
   }
 
@@ -137,6 +142,7 @@ export class Timeline {
 
   loadOlder() {
     if (!this.hasOlder || this.isMoving) return;
+    if (this.#extendFromCopy()) return;
     const fetch = () => this.#fetch(this.from - PAGE, this.from - 1n);
     this.#read(fetch, (page) => {
       const newer = this.messages;
@@ -150,6 +156,7 @@ export class Timeline {
 
   loadNewer() {
     if (this.to >= this.#conversation.lastSeq || this.isMoving) return;
+    if (this.#extendFromCopy()) return;
     const fetch = () => this.#fetch(this.to + 1n, this.to + PAGE);
     this.#read(fetch, (page) => {
       for (const message of page.messages) this.#add(message, message.seq <= page.to);
@@ -245,6 +252,7 @@ export class Timeline {
 
   #advance() {
     if (!this.#conversation.isDescribed) return;
+    if (this.#moveInCopy()) return;
     if (this.#early) return this.#useEarly(this.#early);
     const { lastSeq } = this.#conversation;
     const isBehind = this.#isFollowing && this.to < lastSeq;
@@ -265,6 +273,31 @@ export class Timeline {
     });
   }
 
+  /** Comes as near to the goal as the saved copy allows. Returns whether that stands in. */
+  #moveInCopy() {
+    const goal = this.#goal;
+    const seq = goal?.kind === "range" ? goal.seq : undefined;
+    const page = this.#source.savedPage?.(seq);
+    if (!page) return false;
+    const isJump = seq !== undefined || (goal?.kind === "end" && !this.#isFollowing);
+    this.#early = this.#goal = undefined;
+    if (isJump || !this.isLoaded) this.#moveTo(page, page.isEnd);
+    return true;
+  }
+
+  /** Takes the saved range if it has more than this one. Returns whether the copy stands in. */
+  #extendFromCopy() {
+    const page = this.#source.savedPage?.();
+    if (!page) return false;
+    const isCovered = page.from <= this.from && this.to <= page.to;
+    const hasOlder = this.hasOlder && page.from < this.from;
+    if (isCovered && (hasOlder || this.to < page.to)) {
+      this.#moveTo(page, true);
+      this.#source.onChange();
+    }
+    return true;
+  }
+
   /**
    * Takes the early page if the conversation opens within it. Else an ordinary read follows.
    * @param {Promise<ServerFrame>} early
@@ -278,7 +311,7 @@ export class Timeline {
       const { from } = history;
       const to = history.to < lastSeq ? history.to : lastSeq;
       const messages = inOrder(history.runs);
-      const chosen = this.#goal?.kind === "range" ? this.#goal.from + CONTEXT : undefined;
+      const chosen = this.#goal?.kind === "range" ? this.#goal.seq : undefined;
       const seq = chosen ?? this.#conversation.unreadFrom ?? lastSeq;
       if (messages[0]?.seq === from && from <= seq && seq <= to)
         this.#moveTo({ from, to, messages }, to === lastSeq);

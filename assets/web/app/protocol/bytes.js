@@ -36,3 +36,10 @@ export const userKey = (user) => (user ? `${hex(user.cluster)}-${user.number}` :
 
 /** @param {MessageId} id */
 export const messageKey = (id) => `${hex(id.origin)}-${hex(id.device)}-${id.group}-${id.number}`;
+
+/**
+ * Seqs and the IDs of conversations have a meaning only while this key stays the same.
+ * @type {(cluster: Bytes, generation: bigint, user: UserId | undefined) => string}
+ */
+export const historyKey = (cluster, generation, user) =>
+  `${hex(cluster)} ${generation} ${userKey(user)}`;

@@ -3,12 +3,14 @@
 import { countUnfinished } from "../client/login.js";
 import * as storage from "../client/storage.js";
 import { Code, explain } from "../protocol/codes.js";
+import { copyChoice } from "./copy-choice.js";
 import { closeDialogs, confirm } from "./dialogs/dialog.js";
 import { confirmLogout, unfinishedInWords } from "./dialogs/logout.js";
-import { h, update } from "./dom.js";
+import { h } from "./dom.js";
 import { fragment } from "./navigation.js";
 import { NewPassword } from "./new-password.js";
 import { hasPasswordLink, passwordLink } from "./password-link.js";
+import { render } from "./render.js";
 import { button, field, foreign, verbatimInput } from "./widgets.js";
 
 /** @import { Credentials, MayReplace } from "../client/login.js" */
@@ -61,6 +63,7 @@ export class LoginView {
   });
   #newPassword = new NewPassword("Password", "password", () => this.#name.value);
   #invite = verbatimInput({ name: "invite" });
+  #copy = copyChoice();
   #fields = h("div", { class: "fields" });
   #problem = h("div", { class: "problem", role: "alert" });
   #submit = h("button", { class: "button primary", name: "submit" });
@@ -80,6 +83,7 @@ export class LoginView {
       {},
       h("img", { src: "/icon.svg", alt: "rustchat" }),
       this.#fields,
+      this.#copy.element,
       this.#problem,
       this.#submit,
       this.#more,
@@ -110,6 +114,9 @@ export class LoginView {
       this.#name.value = passwordLink()?.name ?? "";
       this.#invite.value = passwordLink()?.code ?? "";
     }
+    // A link that is opened on this screen must not undo a refusal.
+    if ((await storage.load("keepsCopy").catch(() => false)) === false)
+      this.#copy.input.checked = false;
     const device = await storage.load("device").catch(() => undefined);
     this.#previous = device?.account?.name ?? "";
     if (this.#mode === "password") this.#name.value ||= this.#previous;
@@ -131,16 +138,18 @@ export class LoginView {
     const needsCode = !fragment().get("invite");
     // Another tab has taken the connection, which has ended the login.
     if (this.#isAsking && !isBusy) closeDialogs();
-    update(this.#fields, [mode, needsCode], () => {
+    // Password managers store the name only if it is in a field.
+    this.#name.readOnly = mode === "welcome";
+    const heading = this.#fields.firstChild;
+    const inputs = {
+      name: this.#name,
+      password: this.#password,
+      newPassword: this.#newPassword.fields,
+      invite: needsCode && this.#invite,
+    };
+    render(this.#fields, { mode, ...inputs }, ({ mode, name, password, newPassword, invite }) => {
       const title = h("h1", {}, TEXTS[mode].title);
-      // Password managers store the name only if it is in a field.
-      this.#name.readOnly = mode === "welcome";
-      queueMicrotask(() => {
-        const inputs = [...this.#fields.querySelectorAll("input")];
-        (inputs.find(({ readOnly }) => !readOnly) ?? this.#submit).focus();
-      });
-      if (mode === "welcome")
-        return [title, field("Your user name", this.#name), ...this.#newPassword.fields];
+      if (mode === "welcome") return [title, field("Your user name", name), ...newPassword];
       if (mode === "link")
         return [
           title,
@@ -155,31 +164,34 @@ export class LoginView {
       const isNew = mode === "register";
       return [
         title,
-        field(
-          "Name",
-          this.#name,
-          isNew ? "Letters a–z, digits, dot, hyphen and underscore." : undefined,
-        ),
-        ...(isNew ? this.#newPassword.fields : [field("Password", this.#password)]),
-        isNew && needsCode && field("Invitation code", this.#invite, "If you were given one."),
+        field("Name", name, isNew ? "Letters a–z, digits, dot, hyphen and underscore." : undefined),
+        ...(isNew ? newPassword : [field("Password", password)]),
+        isNew && invite && field("Invitation code", invite, "If you were given one."),
       ];
     });
+    if (this.#fields.firstChild !== heading) {
+      const all = [...this.#fields.querySelectorAll("input")];
+      (all.find(({ readOnly }) => !readOnly) ?? this.#submit).focus();
+    }
     const problem = isBusy ? "" : this.#problemText();
-    update(this.#problem, [problem], () => [problem !== "" && foreign(problem)]);
+    render(this.#problem, { problem }, ({ problem }) => [problem !== "" && foreign(problem)]);
     this.#submit.textContent = isBusy ? "One moment…" : TEXTS[mode].submit;
     this.#submit.ariaDisabled = String(isBusy);
-    update(this.#more, [mode, this.#unfinished, this.#previous], () => [
-      button(
-        TEXTS[mode].other,
-        () => this.#switchTo(mode === "password" ? "register" : "password"),
-        { class: "link-button", name: "switch" },
-      ),
+    const more = {
+      mode,
+      unfinished: this.#unfinished,
+      previous: this.#previous,
+      change: () => this.#switchTo(mode === "password" ? "register" : "password"),
+      remove: () => confirmLogout(this.#chat),
+    };
+    render(this.#more, more, ({ mode, unfinished, previous, change, remove }) => [
+      button(TEXTS[mode].other, change, { class: "link-button", name: "switch" }),
       mode === "password" &&
         h("p", {}, "Forgot your password? Ask your administrator for a new link."),
-      this.#unfinished !== "" &&
-        h("p", {}, `This browser keeps ${this.#unfinished} until ${this.#previous} logs in again.`),
-      this.#previous !== "" &&
-        button("Remove the previous account from this browser", () => confirmLogout(this.#chat), {
+      unfinished !== "" &&
+        h("p", {}, `This browser keeps ${unfinished} until ${previous} logs in again.`),
+      previous !== "" &&
+        button("Remove the previous account from this browser", remove, {
           class: "link-button",
         }),
     ]);
@@ -223,7 +235,11 @@ export class LoginView {
     const credentials = kind === "link" ? deviceLink() : { kind, ...typed };
     if (!credentials || this.#chat.status.phase !== "logged-out") return;
     this.#tried = this.#mode;
-    this.#chat.client.logIn({ ...credentials, mayReplace: this.#mayReplace });
+    this.#chat.client.logIn({
+      ...credentials,
+      mayReplace: this.#mayReplace,
+      keepsCopy: this.#copy.input.checked,
+    });
   }
 
   /** @type {MayReplace} */

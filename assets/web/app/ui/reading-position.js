@@ -37,7 +37,7 @@ export class ReadingPosition {
   #view;
   /** Where to scroll once it is loaded. @type {Spot | {unreadFrom: bigint} | undefined} */
   #target;
-  /** Missing until a server has answered. @type {{lastSeq: bigint, read: bigint} | undefined} */
+  /** Missing until a server or the saved copy has answered. @type {{lastSeq: bigint, read: bigint} | undefined} */
   #drawn;
   #hasJumped = false;
   /** Only a mark from before this visit ends, once all its messages were seen. */
@@ -116,7 +116,7 @@ export class ReadingPosition {
     const { scroller } = this;
     const drawn = this.#drawn;
     scroller.follow();
-    if (!this.#chat.status.server) return;
+    if (!this.#chat.canRead) return;
     this.#drawn = { lastSeq, read };
     if (!drawn) {
       this.newFrom = this.#unreadFrom;
@@ -126,7 +126,7 @@ export class ReadingPosition {
       return;
     }
     if (this.#conversation.isKeptUnread) this.newFrom = this.#unreadFrom;
-    if (lastSeq > drawn.lastSeq) {
+    if (lastSeq > drawn.lastSeq && this.#chat.status.server) {
       const isMissed = !isWatched() || !scroller.isAtEnd;
       if (isMissed && (this.newFrom ?? 0n) <= read) this.newFrom = this.#unreadFrom ?? this.newFrom;
       const unreadFrom = (read > drawn.lastSeq ? read : drawn.lastSeq) + 1n;
@@ -139,6 +139,8 @@ export class ReadingPosition {
   /** @param {Model} model */
   afterDraw(model) {
     this.scroller.restore();
+    // Messages that the saved copy lacks count as arriving with the next session.
+    if (this.#drawn && this.#chat.copy?.isShown) this.#drawn.lastSeq = this.#timeline.to;
     const target = this.#target;
     if (target && !this.#timeline.isMoving) {
       if ("seq" in target) this.#reach(target);
@@ -190,7 +192,10 @@ export class ReadingPosition {
    */
   #reachUnread(from, model) {
     const timeline = this.#timeline;
-    if (from < timeline.from && timeline.hasOlder) return timeline.show(from);
+    if (from < timeline.from && timeline.hasOlder) {
+      if (!this.#chat.copy?.isShown) return timeline.show(from);
+      this.isPastUnread = true;
+    }
     const first = firstUnread(timeline.messages, from, model.me);
     if (!first && timeline.to < this.#conversation.lastSeq) {
       // Notes and reactions can fill whole pages.

@@ -99,7 +99,7 @@ export class Shell {
   draw(model) {
     const chat = this.#chat;
     followAddress(chat, this.#navigation);
-    if (!this.#hasBegun && chat.status.server) this.#begin(model);
+    if (!this.#hasBegun && chat.canRead) this.#begin(model);
     const conversation = chat.open;
     const isOther =
       this.#view?.conversation !== conversation || (this.#view && !this.#view.timeline.isCurrent);

@@ -1,14 +1,14 @@
 // Says how the connection is, and what that means for the user's messages.
 
 import { hasLeader, hasMajority } from "../client/servers.js";
+import { QUIET_MS } from "../model/chat.js";
 import { showUnsent } from "./dialogs/unsent.js";
-import { h, update } from "./dom.js";
-import { button, counted, foreign } from "./widgets.js";
+import { h } from "./dom.js";
+import { attempt } from "./notices.js";
+import { render } from "./render.js";
+import { button, counted, foreign, timeInWords } from "./widgets.js";
 
 /** @import { Chat } from "../model/chat.js" */
-
-/** A failover is shorter than this, and needs no banner. */
-const QUIET_MS = 1500;
 
 /** @param {Chat} chat */
 export function statusLine({ status: { server } }) {
@@ -17,8 +17,12 @@ export function statusLine({ status: { server } }) {
 }
 
 /** @param {Chat} chat */
-function trouble({ status: { server, problem } }) {
+function trouble({ status: { server, problem }, copy }) {
   const cluster = server?.cluster;
+  if (copy?.atMs) {
+    const time = timeInWords(copy.atMs, "date");
+    return `${problem?.text ?? "No server answers."} This is a saved copy from ${time}.`;
+  }
   if (!cluster) return problem?.text ?? "No server answers. Trying all of them.";
   if (hasMajority(cluster) && !hasLeader(cluster)) return "The servers are electing a leader.";
   return `No majority (${cluster.live} of ${cluster.voters} servers up). You can read and search.`;
@@ -44,19 +48,39 @@ export class Banner {
     if (quietMs > 0 && quietMs < Infinity) this.#timer = setTimeout(() => chat.onChange(), quietMs);
     const failed = chat.outbox.filter(({ failure }) => failure).length;
     let text = "";
-    if (quietMs <= 0)
+    if (quietMs <= 0 || chat.copy?.isShown)
       text = `${trouble(chat)} New messages wait here. Keep this page open to send them.`;
     else if (failed > 0) text = `${counted(failed, "message")} could not be sent.`;
     const unsent = text ? chat.outbox.length : 0;
-    const { upgrade } = this;
-    update(this.element, [text, unsent, Boolean(upgrade)], () => [
+    const { copy } = chat;
+    const props = {
+      text,
+      unsent,
+      list: () => showUnsent(chat),
+      upgrade: this.upgrade,
+      choose:
+        copy?.choice === "unasked" &&
+        text === "" &&
+        ((/** @type {boolean} */ keeps) => attempt(() => copy.choose(keeps))),
+    };
+    render(this.element, props, ({ text, unsent, list, upgrade, choose }) => [
       text !== "" &&
         h(
           "p",
           { class: "trouble" },
           foreign(text),
-          unsent > 0 &&
-            button(`${unsent} unsent`, () => showUnsent(chat), { class: "link-button" }),
+          unsent > 0 && button(`${unsent} unsent`, list, { class: "link-button" }),
+        ),
+      choose &&
+        h(
+          "p",
+          {},
+          "Save recent messages in this browser, to read them when no server answers?",
+          button("Save them", () => choose(true), { class: "link-button", name: "keep-copy" }),
+          button("No, this computer is shared", () => choose(false), {
+            class: "link-button",
+            name: "decline-copy",
+          }),
         ),
       upgrade &&
         h(

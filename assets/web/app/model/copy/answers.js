@@ -1,0 +1,86 @@
+// Answers from the saved copy what a server would answer.
+
+import { messageKey, toUtf8 } from "../../protocol/bytes.js";
+import { Kind } from "../../protocol/codes.js";
+import { fold } from "../../text/names.js";
+import { messagesOf } from "../message.js";
+import { messageOf, subjectOf } from "./excerpt.js";
+
+/** @import { Run } from "../../generated.js" */
+/** @import { CopyRecord, Kept } from "../../client/copy-store.js" */
+/** @import { Request } from "../../protocol/codec.js" */
+/** @import { Page } from "../history.js" */
+/** @import { Model } from "../model.js" */
+
+/**
+ * The messages from one seq on, as far as they are saved without a gap, then their later changes.
+ * @param {Kept} kept
+ * @param {bigint} from
+ * @param {bigint} to
+ */
+function rangeOf(kept, from, to) {
+  const end = from < kept.from ? from : kept.to;
+  if (to > end) to = end;
+  const runs = kept.runs.filter(({ firstSeq }) => from <= firstSeq && firstSeq <= to);
+  if (runs.length === 0) return undefined;
+  const keys = new Set(runs.map((run) => messageOf(run).key));
+  runs.push(...kept.runs.filter((run) => run.firstSeq > to && keys.has(subjectOf(run))));
+  return { from, to, runs };
+}
+
+/**
+ * @param {Kept} kept
+ * @param {Request} frame
+ */
+export function historyOf(kept, { fetch, fetchMessage }) {
+  if (fetch) return rangeOf(kept, fetch.from ?? 0n, fetch.to ?? 0n);
+  const id = /** @type {import("../../generated.js").MessageId} */ (fetchMessage?.message);
+  const key = messageKey(id);
+  const run = kept.runs.find((one) => messageOf(one).key === key);
+  return run && rangeOf(kept, run.firstSeq, run.firstSeq);
+}
+
+/**
+ * The old pin with this seq alone, or else the whole range.
+ * @param {Kept} kept
+ * @param {bigint} [seq]
+ * @returns {Page & {isEnd: boolean} | undefined}
+ */
+export function pageOf(kept, seq) {
+  const pin = kept.runs.find(
+    (run) => run.firstSeq === seq && seq < kept.from && !messageOf(run).isChange,
+  );
+  const range = rangeOf(kept, pin?.firstSeq ?? kept.from, kept.to);
+  return range && { ...range, messages: messagesOf(range.runs), isEnd: !pin };
+}
+
+/**
+ * All matches, the newest first, each with its last text.
+ * @param {Model} model
+ * @param {Iterable<CopyRecord>} records
+ * @param {NonNullable<Request["search"]>} search
+ */
+export function matchesOf(model, records, { words = [], author, place, afterMs = 0n, beforeMs }) {
+  const folded = words.map(fold);
+  /** @type {Run[]} */
+  const found = [];
+  for (const { description, kept } of records) {
+    const conversation = model.byId(description.info.id);
+    if (!conversation || (place && fold(place) !== fold(conversation.title))) continue;
+    const messages = messagesOf(kept.runs);
+    const byKey = new Map(messages.map((message) => [message.key, message]));
+    for (const edit of messages) {
+      if (edit.kind === Kind.EDIT && edit.refersTo)
+        byKey.get(messageKey(edit.refersTo))?.apply(edit, conversation.isRoom);
+    }
+    for (const [index, { kind, text, refersTo, senderKey, senderName }] of messages.entries()) {
+      const run = kept.runs[index];
+      if (kind !== Kind.TEXT || run.atMs < afterMs || (beforeMs && run.atMs >= beforeMs)) continue;
+      if (author && fold(author) !== model.nameOf(conversation, senderKey, senderName)) continue;
+      const plain = fold(text);
+      if (folded.every((word) => plain.includes(word)))
+        found.push({ ...run, bodies: [{ kind, refersTo, data: toUtf8(text) }] });
+    }
+  }
+  return found.sort((a, b) => Number(b.atMs - a.atMs || b.firstSeq - a.firstSeq));
+}
