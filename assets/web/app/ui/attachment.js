@@ -118,7 +118,10 @@ export class Attachment {
   }
 
   #open() {
-    openRare((rare) => rare.showFile(this.#file));
+    openRare((rare) => {
+      rare.showFile(this.#file);
+      this.#chat.onChange();
+    });
   }
 
   async #save() {

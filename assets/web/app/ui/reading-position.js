@@ -218,7 +218,9 @@ export class ReadingPosition {
     if (timeline.isLoaded && !timeline.isMoving && !this.#target) {
       if (timeline.hasNewer && scroller.isAtEnd && !scroller.hasLimit) scroller.stay();
       this.#markSeen(rows);
-      timeline.isReaderAtEnd = scroller.isAtEnd && !scroller.hasLimit;
+      // The viewer closes with the row of its file, so new messages must not displace that.
+      const hasViewer = document.querySelector("dialog.viewer") !== null;
+      timeline.isReaderAtEnd = scroller.isAtEnd && !scroller.hasLimit && !hasViewer;
       this.#loadMore(rows);
       const { place } = this;
       if (this.#drawn)
