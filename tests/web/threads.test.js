@@ -35,11 +35,11 @@ test("a conversation can be followed", async (t) => {
   const alice = await Tab.join(t, cluster, "alice");
   await alice.say("/name Alice Müller");
   const root = await bob("#ops", "The disk of db1 is full");
-  const first = await bob("#ops", "It is the log", "--reply", root);
+  const first = await bob("#ops", "It is the log", "--reply-to", root);
   let link;
 
   await t.test("a thread is counted, answered by keyboard, and keeps its draft", async () => {
-    const nested = await bob("#ops", "Or the dumps", "--reply", first);
+    const nested = await bob("#ops", "Or the dumps", "--reply-to", first);
     await becomes(() => alice.texts(".replies b"), ["2 replies"]);
     await alice.keys("ArrowUp", "Alt-t");
     await becomes(
@@ -95,7 +95,7 @@ test("a conversation can be followed", async (t) => {
   });
 
   const fillers = await cluster.send("bob", "#ops", numbered("Łódź check", 200));
-  await bob("#ops", "Space is back", "--reply", first);
+  await bob("#ops", "Space is back", "--reply-to", first);
 
   await t.test(
     "on a phone, a link opens after the login, and a thread has far replies",
@@ -116,7 +116,7 @@ test("a conversation can be followed", async (t) => {
       await carol.act("Space is back", "t");
       await becomes(() => carol.text(".reply-count"), "3 replies");
       await bob("#ops", "Not in the thread");
-      await bob("#ops", "Thanks", "--reply", root);
+      await bob("#ops", "Thanks", "--reply-to", root);
       await becomes(
         async () => (await inThread(carol)).slice(2),
         ["I rotate it", "Space is back", "Thanks"],
