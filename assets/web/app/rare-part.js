@@ -3,6 +3,8 @@
 export { SavedCopy } from "./model/copy/saved-copy.js";
 export { showAccount } from "./ui/dialogs/account.js";
 export { showExport } from "./ui/dialogs/export.js";
+export { showConversationMenu, showListMenu } from "./ui/dialogs/conversation-menu.js";
+export { showMentions } from "./ui/dialogs/mentions.js";
 export { showPins } from "./ui/dialogs/pins.js";
 export { offerRoom } from "./ui/dialogs/room-link.js";
 export { showRoom } from "./ui/dialogs/room.js";

@@ -28,6 +28,7 @@ const ACTIONS = {
   e: "edit",
   d: "delete",
   t: "thread",
+  u: "unread",
   l: "link",
 };
 
@@ -260,7 +261,10 @@ export class Tab {
   async goTo(name) {
     await this.keys("Control-k");
     await this.fill("find", name);
-    await becomes(() => this.text("[aria-selected=true] .name"), name.replace("#", ""));
+    await becomes(
+      () => this.text("[aria-selected=true] .name"),
+      new RegExp(`(^| )${name.replace("#", "")}$`),
+    );
     await this.keys("Enter");
     await becomes(() => this.text("main .bar .title > *"), new RegExp(`^${name}`, "m"));
   }

@@ -19,6 +19,7 @@ import { isExact, rank } from "../text/names.js";
  * @property {(message: import("../model/message.js").Message) => void} showThread
  * @property {(fileName: string) => void} showExport
  * @property {(message: Message) => Promise<void>} confirmDeletion Ends the command if declined.
+ * @property {() => void} showMentions
  * @property {(command: string) => string | void} showHelp
  */
 /** @typedef {{chat: Chat, model: Model, here: Conversation, screen: Screen}} Context */

@@ -1,5 +1,6 @@
 // The commands that write to, open and close conversations of both kinds.
 
+import { markLastUnread, markRead, setFavourite } from "../model/marks.js";
 import { findUser } from "../model/members.js";
 import { USUAL_MUTE_MS, mute } from "../model/mutes.js";
 import { durationMs } from "../text/time.js";
@@ -30,7 +31,7 @@ export function switchTo(context, name) {
 /** @type {Run} */
 export function unread({ model, here, screen }) {
   const others = [...model.conversations.values()].filter((one) => one !== here);
-  const next = others.find((one) => one.alerts > 0) ?? others.find((one) => one.unread > 0);
+  const next = others.find((one) => one.alerts > 0) ?? others.find((one) => one.listedUnread > 0);
   return next ? screen.open(next.key) : "No other conversation has unread messages.";
 }
 
@@ -40,10 +41,21 @@ export async function read(context, all, name) {
   const chosen = all
     ? [...context.model.conversations.values()]
     : [conversationNamed(context, name)];
-  const count = chosen.reduce((sum, one) => sum + one.unread, 0);
-  for (const one of chosen) await context.chat.markAllRead(one);
-  return `Marked ${count} ${count === 1 ? "message" : "messages"} as read.`;
+  return markRead(context.chat, chosen);
 }
+
+/** @type {Run} */
+export async function markUnread({ chat, here }, typed) {
+  const count = Number(typed || 1);
+  if (count < 1) throw new Error("/markunread [COUNT]: COUNT must be at least 1");
+  return `${here.title}: ${await markLastUnread(chat, here, count)} unread again.`;
+}
+
+/** Without `on`, the command toggles. @type {(on?: boolean) => Run} */
+export const favourite = (on) => (context, name) => {
+  const conversation = conversationNamed(context, name);
+  return setFavourite(context.chat, conversation, on ?? !conversation.details?.favourite);
+};
 
 /** @type {Guard} */
 export async function askClosing(context, name) {
@@ -56,8 +68,6 @@ export async function close(context, name) {
   const { chat, here, screen } = context;
   const conversation = conversationNamed(context, name);
   if (conversation.isRoom) return leave(context, conversation.title, "");
-  if (chat.outbox.some(({ place }) => place === conversation.key))
-    throw new Error(`messages to ${conversation.title} are not sent yet: wait, or discard them`);
   await chat.close(conversation);
   if (conversation === here) return screen.close();
   return `${conversation.title} is off the list until there is a new message.`;

@@ -68,6 +68,36 @@ export const COMMANDS = [
     run: conversations.read,
   },
   {
+    names: ["markunread"],
+    parameters: [optional("COUNT", "number")],
+    help: "count the last messages as unread again",
+    run: conversations.markUnread,
+  },
+  {
+    names: ["mentions"],
+    parameters: [],
+    help: "list your mentions and replies to you",
+    run: ({ screen }) => screen.showMentions(),
+  },
+  {
+    names: ["favourite", "favorite"],
+    parameters: [NAME],
+    help: "keep a conversation at the top of the list",
+    run: conversations.favourite(true),
+  },
+  {
+    names: ["unfavourite", "unfavorite", "unstar"],
+    parameters: [NAME],
+    help: "remove a favourite",
+    run: conversations.favourite(false),
+  },
+  {
+    names: ["star"],
+    parameters: [NAME],
+    help: "add a favourite, or remove it",
+    run: conversations.favourite(),
+  },
+  {
     names: ["close"],
     parameters: [NAME],
     help: "take a conversation off the list; leave a room",

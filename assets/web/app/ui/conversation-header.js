@@ -1,9 +1,12 @@
 // The bar above a conversation, and its newest pin.
 
+import { alertsIn } from "../model/sections.js";
 import { userKey } from "../protocol/bytes.js";
 import { openRare } from "./dialogs/rare.js";
 import { h, spoken } from "./dom.js";
 import { icon, iconButton } from "./icons.js";
+import { tally } from "./list-row.js";
+import { menuButton } from "./menu.js";
 import { namesOf, presenceOf } from "./person.js";
 import { render } from "./render.js";
 import { TextView, excerpt } from "./text.js";
@@ -16,6 +19,8 @@ export class ConversationHeader {
   element = h("header", { class: "bar" });
   pin = h("div", { class: "pin" });
   #context;
+  /** It draws itself, so that a new message replaces no button under a finger. */
+  #elsewhere = h("span", { class: "elsewhere" });
   #topic = new TextView("p");
 
   /** @param {Pick<Context, "chat" | "conversation" | "navigation" | "jumpTo">} context */
@@ -32,6 +37,8 @@ export class ConversationHeader {
     const { room, title } = this.#context.conversation;
     this.#topic.draw({ text: room?.topic ?? "", author: title, isLine: true });
     render(this.element, this.props(model), barView);
+    const count = alertsIn([...model.conversations.values()]) - this.#context.conversation.alerts;
+    render(this.#elsewhere, { count }, ({ count }) => [tally(count)]);
     this.#drawPin(model);
   }
 
@@ -53,13 +60,13 @@ export class ConversationHeader {
       isPrivate: room?.private,
       members: room?.members.toLocaleString(),
       pins: details?.pins.length ?? 0,
-      hasNews: [...model.conversations.values()].some(
-        (one) => one !== conversation && one.alerts > 0,
-      ),
+      elsewhere: this.#elsewhere,
       close: () => navigation.close(),
       showTopic: () => this.#showTopic(),
       showPins: () => openRare((rare) => rare.showPins(chat, conversation, navigation)),
       showRoom: () => openRare((rare) => rare.showRoom(chat, conversation, navigation)),
+      showMenu: (/** @type {Element} */ anchor) =>
+        openRare((rare) => rare.showConversationMenu(chat, conversation, navigation, anchor)),
       showSearch: () => openRare((rare) => rare.showSearch(chat, navigation)),
     };
   }
@@ -85,8 +92,9 @@ export class ConversationHeader {
 /** @param {ReturnType<ConversationHeader["props"]>} props */
 function barView(props) {
   const { title, person, topic, isPrivate, members, pins } = props;
-  const back = iconButton("back", "All conversations", props.close);
-  back.classList.toggle("has-news", props.hasNews);
+  const back = iconButton("back", "All conversations", props.close, props.elsewhere);
+  const menu = menuButton("Options of this conversation", props.showMenu);
+  menu.name = "menu";
   const name = [foreign(title), isPrivate && icon("lock"), isPrivate && spoken("private")];
   const opener = {
     type: "button",
@@ -102,5 +110,6 @@ function barView(props) {
     pins > 0 && iconButton("pin", "Pinned messages", props.showPins, String(pins)),
     members && iconButton("people", "Members and settings", props.showRoom, members),
     iconButton("search", "Search", props.showSearch),
+    menu,
   ];
 }

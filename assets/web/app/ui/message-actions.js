@@ -1,5 +1,6 @@
 // What the user can do with a message, by button or by key.
 
+import { markUnreadFrom } from "../model/marks.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { copyable } from "../text/clipboard.js";
@@ -13,7 +14,7 @@ import { menuButton, openMenu } from "./menu.js";
 import { attempt } from "./notices.js";
 import { render } from "./render.js";
 import { excerpt } from "./text.js";
-import { copyText } from "./toast.js";
+import { copyText, toast } from "./toast.js";
 import { restFocus } from "./typing.js";
 import { timeInWords } from "./widgets.js";
 
@@ -82,6 +83,10 @@ function actionsFor(context, message) {
     chat.setAttribute({
       pin: { room: conversation.id, pin: { message: message.id, seq: message.seq }, on },
     });
+  const markUnread = async () => {
+    await markUnreadFrom(chat, conversation, message.seq);
+    toast("Marked as unread.");
+  };
   const remove = async () => {
     if (await confirm("Delete this message for everybody?", excerpt(message), "Delete"))
       await chat.delete(conversation, [message.id]);
@@ -98,6 +103,7 @@ function actionsFor(context, message) {
           run: () => navigation.open(conversation.key, message.seq),
         }
       : { icon: "thread", label: "Open the thread", key: "t", run: () => openThread(message) },
+    { icon: "unread", label: "Mark as unread", key: "u", run: () => attempt(markUnread) },
     { icon: "copy", label: "Copy the text", key: "y", run: () => copyText(copyable(message.text)) },
     {
       icon: "link",

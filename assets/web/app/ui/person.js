@@ -18,13 +18,13 @@ export function namesOf(model, conversation, { senderKey, senderName }) {
   return { login, fullName: fullName === login ? "" : fullName, isBot: bot };
 }
 
-/** @param {Names} names */
+/** @param {Pick<Names, "login" | "fullName">} names */
 export const personName = ({ login, fullName }) =>
   h(
     "span",
     { class: "person-name" },
     h("strong", {}, foreign(fullName || login)),
-    ...(fullName ? [" ", foreign(login, "login-name")] : []),
+    ...(fullName && fullName !== login ? [" ", foreign(login, "login-name")] : []),
   );
 
 /**

@@ -5,10 +5,11 @@ import { ConversationView } from "./conversation-view.js";
 import { closeDialogs } from "./dialogs/dialog.js";
 import { openRare } from "./dialogs/rare.js";
 import { showSwitcher } from "./dialogs/switcher.js";
-import { arrange, h, openDialogs, update } from "./dom.js";
+import { arrange, h, openDialogs } from "./dom.js";
 import { followAddress, followClick } from "./jumps.js";
 import { warn } from "./notices.js";
-import { Sidebar, inOrder } from "./sidebar.js";
+import { render } from "./render.js";
+import { Sidebar } from "./sidebar.js";
 import { restFocus, routeTyping } from "./typing.js";
 import { button } from "./widgets.js";
 
@@ -88,10 +89,7 @@ export class Shell {
     const all = [...model.conversations.values()]
       .filter(({ isClosed }) => !isClosed)
       .sort((a, b) => b.lastAtMs - a.lastAtMs);
-    // The unread messages of a direct conversation are counted only once they are pushed.
-    const first = all.find(({ isRoom, alerts, read, lastSeq }) =>
-      isRoom ? alerts === 0 || all.length === 1 : read >= lastSeq,
-    );
+    const first = all.find(({ isRoom, mayAlert }) => !mayAlert || (isRoom && all.length === 1));
     if (first) this.#navigation.beginAt(first.key);
   }
 
@@ -111,7 +109,7 @@ export class Shell {
     this.element.classList.toggle("is-open", view !== undefined);
     // No other conversation takes its place, where the rest of a sentence would be sent.
     const isGone = chat.openKey !== "" && chat.status.server !== undefined;
-    update(this.#greeting, [isGone], () => [
+    render(this.#greeting, { isGone }, ({ isGone }) => [
       h("h1", {}, isGone ? "You are not in this conversation" : "Welcome"),
       h("p", {}, "Join a room, make a new one, or write to somebody."),
     ]);
@@ -144,23 +142,11 @@ export class Shell {
     if (command === "k") showSwitcher(this.#chat, this.#navigation);
     else if (command === "f" && event.shiftKey)
       openRare((rare) => rare.showSearch(this.#chat, this.#navigation));
-    else if (step) this.#move(model, step, event.shiftKey);
+    else if (event.key === "F9")
+      openRare((rare) => rare.showMentions(this.#chat, this.#navigation));
+    else if (step) this.#sidebar.list.move(step, event.shiftKey);
     else return;
     event.preventDefault();
-  }
-
-  /**
-   * @param {Model} model
-   * @param {number} step
-   * @param {boolean} toUnread
-   */
-  #move(model, step, toUnread) {
-    const { rooms, people } = inOrder(model, this.#chat.openKey);
-    const all = [...rooms, ...people].filter(
-      (one) => !toUnread || one.unread > 0 || one === this.#chat.open,
-    );
-    const next = all.at((all.findIndex((one) => one === this.#chat.open) + step) % all.length);
-    if (next) this.#navigation.open(next.key);
   }
 
   /**

@@ -1,47 +1,28 @@
 // The list of conversations, with the user's account below it.
 
-import { userKey } from "../protocol/bytes.js";
-import { Notify } from "../protocol/codes.js";
+import { ConversationList } from "./conversation-list.js";
 import { openRare } from "./dialogs/rare.js";
 import { showSwitcher } from "./dialogs/switcher.js";
-import { IS_APPLE, arrange, h, spoken, update } from "./dom.js";
+import { IS_APPLE, h, spoken } from "./dom.js";
 import { icon } from "./icons.js";
+import { tally } from "./list-row.js";
+import { menuButton } from "./menu.js";
+import { render } from "./render.js";
 import { statusLine } from "./status.js";
-import { avatar, button, counted, foreign } from "./widgets.js";
+import { avatar, button, foreign } from "./widgets.js";
 
 /** @import { Chat } from "../model/chat.js" */
-/** @import { Conversation } from "../model/conversation.js" */
 /** @import { Model } from "../model/model.js" */
 /** @import { Navigation } from "./navigation.js" */
 
-const LARGEST_BADGE = 99;
-
-/**
- * Rooms by name, then people with the latest message first.
- * @param {Model} model
- * @param {string} openKey
- */
-export function inOrder(model, openKey) {
-  const all = [...model.conversations.values()].filter(
-    (one) => !one.isClosed || one.key === openKey,
-  );
-  const rooms = all.filter(({ isRoom }) => isRoom).sort((a, b) => (a.title < b.title ? -1 : 1));
-  return {
-    rooms,
-    people: all.filter(({ isRoom }) => !isRoom).sort((a, b) => b.lastAtMs - a.lastAtMs),
-  };
-}
+const MENTIONS = "Mentions and replies";
 
 export class Sidebar {
   #chat;
-  #navigation;
   #title = h("span", { class: "cluster" });
-  #rooms = h("ul", { "aria-labelledby": "rooms-heading" });
-  #people = h("ul", { "aria-labelledby": "people-heading" });
+  #mentions;
   #offer = h("div", { class: "offer" });
   #account;
-  /** @type {WeakMap<Conversation, {item: HTMLElement, opener: HTMLElement}>} */
-  #items = new WeakMap();
 
   /**
    * @param {Chat} chat
@@ -49,7 +30,13 @@ export class Sidebar {
    */
   constructor(chat, navigation) {
     this.#chat = chat;
-    this.#navigation = navigation;
+    this.list = new ConversationList(chat, navigation);
+    this.#mentions = h("button", {
+      type: "button",
+      class: "entry",
+      name: MENTIONS,
+      click: () => openRare((rare) => rare.showMentions(chat, navigation)),
+    });
     this.#account = h("button", {
       type: "button",
       class: "account",
@@ -65,19 +52,24 @@ export class Sidebar {
       "Find a room or person",
       shortcut,
     );
-    const lists = [
-      h("h2", { id: "rooms-heading" }, "Rooms"),
-      this.#rooms,
-      h("h2", { id: "people-heading" }, "People"),
-      this.#people,
-    ];
-    const header = h("div", { class: "bar" }, h("img", { src: "/icon.svg", alt: "" }), this.#title);
+    const menu = menuButton("Options of the list", (anchor) =>
+      openRare((rare) => rare.showListMenu(chat, navigation, anchor)),
+    );
+    menu.name = menu.title;
+    const header = h(
+      "div",
+      { class: "bar" },
+      h("img", { src: "/icon.svg", alt: "" }),
+      this.#title,
+      menu,
+    );
     this.element = h(
       "nav",
       { "aria-label": "Conversations" },
       header,
       find,
-      h("div", { class: "lists" }, ...lists),
+      this.#mentions,
+      this.list.element,
       this.#offer,
       this.#account,
     );
@@ -85,76 +77,33 @@ export class Sidebar {
 
   /** @param {Model} model */
   draw(model) {
+    const chat = this.#chat;
     const name = model.device.cluster?.name ?? "rustchat";
-    update(this.#title, [name], () => [foreign(name)]);
-    const { rooms, people } = inOrder(model, this.#chat.openKey);
-    arrange(
-      this.#rooms,
-      rooms.map((one) => this.#item(model, one)),
-    );
-    arrange(
-      this.#people,
-      people.map((one) => this.#item(model, one)),
-    );
+    render(this.#title, { name }, ({ name }) => [foreign(name)]);
+    const count = [...model.conversations.values()]
+      .filter(({ isRoom, isInvitation }) => isRoom && !isInvitation)
+      .reduce((sum, { mentions }) => sum + mentions, 0);
+    render(this.#mentions, { count }, ({ count }) => [
+      icon("mention"),
+      MENTIONS,
+      tally(count, false),
+    ]);
     const mayAsk = "Notification" in window && Notification.permission === "default";
-    const ask = () => Notification.requestPermission().then(() => this.#chat.onChange());
-    update(this.#offer, [mayAsk], () => [
+    const ask = () => Notification.requestPermission().then(() => chat.onChange());
+    render(this.#offer, { mayAsk, ask }, ({ mayAsk, ask }) => [
       mayAsk && button("Turn on notifications", ask, { class: "link-button" }),
     ]);
-    const status = statusLine(this.#chat);
-    update(this.#account, [model.myName, status, this.#chat.troubleSince], () => [
-      avatar(model.myName, this.#chat.troubleSince === undefined),
-      h("span", { class: "title" }, h("strong", {}, model.myName), h("small", {}, status)),
+    const account = {
+      name: model.myName,
+      status: statusLine(chat),
+      isWell: chat.troubleSince === undefined,
+    };
+    render(this.#account, account, ({ name, status, isWell }) => [
+      avatar(name, isWell),
+      h("span", { class: "title" }, h("strong", {}, name), h("small", {}, status)),
       icon("settings"),
       spoken("Account and devices"),
     ]);
-  }
-
-  /**
-   * @param {Model} model
-   * @param {Conversation} conversation
-   */
-  #item(model, conversation) {
-    const { item, opener } = this.#items.get(conversation) ?? this.#newItem(conversation);
-    const { key, title, room, other, mentions, isInvitation } = conversation;
-    const unread = room?.notify === Notify.NOTHING ? 0 : conversation.unread;
-    const isOpen = key === this.#chat.openKey;
-    const isOnline = model.people.online.has(userKey(other));
-    const hasDraft = !isOpen && this.#chat.drafts.of(key).isWaiting;
-    const isUrgent = conversation.alerts > 0;
-    const count = (/** @type {number} */ n) =>
-      n > LARGEST_BADGE ? `${LARGEST_BADGE}+` : String(n);
-    const news = mentions > 0 ? `@${count(mentions)}` : unread > 0 && count(unread);
-    const badge = isInvitation ? "invited" : news;
-    const words = [
-      isOnline && "online",
-      isInvitation && "invited",
-      hasDraft && "draft",
-      unread > 0 && `${unread} unread`,
-      !isInvitation && mentions > 0 && counted(mentions, "mention"),
-    ].filter(Boolean);
-    update(opener, [title, words, isOpen, isUrgent, room?.private], () => {
-      opener.setAttribute("name", title);
-      opener.classList.toggle("unread", Boolean(badge));
-      opener.ariaCurrent = isOpen ? "page" : null;
-      return [
-        other ? avatar(title, isOnline) : icon(room?.private ? "lock" : "room"),
-        foreign(title.replace(/^#/, "")),
-        hasDraft && icon("edit"),
-        badge &&
-          h("span", { class: isUrgent ? "badge urgent" : "badge", "aria-hidden": "true" }, badge),
-        spoken(words.map((word) => `, ${word}`).join("")),
-      ];
-    });
-    return item;
-  }
-
-  /** @param {Conversation} conversation */
-  #newItem(conversation) {
-    const click = () => this.#navigation.open(conversation.key);
-    const opener = h("button", { type: "button", click });
-    const parts = { item: h("li", {}, opener), opener };
-    this.#items.set(conversation, parts);
-    return parts;
+    this.list.draw();
   }
 }

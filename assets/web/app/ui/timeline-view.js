@@ -95,13 +95,18 @@ export class TimelineView {
     const { isPastUnread, isFarFromEnd } = position;
     const unread = this.#scroller.isAtEnd && !isPastUnread ? 0 : this.#context.conversation.unread;
     const isShown = unread > 0 || isFarFromEnd;
-    const click = () => (isPastUnread ? position.showUnread() : position.showEnd());
-    const props = { isShown, isPastUnread, click, count: this.#count };
-    render(this.#toEnd, props, ({ isShown, isPastUnread, click, count }) => {
-      const label = isPastUnread ? "Go to the first unread message" : "Go to the newest messages";
+    const isToUnread = isPastUnread || (unread > 0 && position.isBeforeUnread);
+    const click = () => (isToUnread ? position.showUnread() : position.showEnd());
+    const seq = position.nextMention;
+    const toMention = seq !== undefined && (() => position.goTo({ seq }));
+    const props = { isShown, isPastUnread, isToUnread, click, toMention, count: this.#count };
+    render(this.#toEnd, props, ({ isShown, isPastUnread, isToUnread, click, toMention, count }) => {
+      const label = isToUnread ? "Go to the first unread message" : "Go to the newest messages";
       const go = iconButton("down", label, click, count);
       go.classList.add("to-end", isPastUnread ? "up" : "down");
-      return [isShown && go];
+      const mention = toMention && iconButton("mention", "Go to the next mention", toMention);
+      if (mention) mention.classList.add("to-mention");
+      return [mention, isShown && go];
     });
     this.#count.hidden = unread === 0;
     render(this.#count, { unread }, ({ unread }) => [`${unread.toLocaleString()} new`]);

@@ -194,6 +194,7 @@ export class Submitter {
       showSearch: (words) => openRare((rare) => rare.showSearch(chat, navigation, words)),
       showRoom: (room) => openRare((rare) => rare.showRoom(chat, room, navigation)),
       showThread: (message) => openThread(navigation, this.#here, message),
+      showMentions: () => openRare((rare) => rare.showMentions(chat, navigation)),
       showPins: (room) => openRare((rare) => rare.showPins(chat, room, navigation)),
       showExport: (name) => openRare((rare) => rare.showExport(chat, this.#here, name)),
       confirmDeletion: async (message) => {

@@ -3,9 +3,11 @@
 import { userKey } from "../../protocol/bytes.js";
 import { directKey, roomKey } from "../../model/conversation.js";
 import { fold, isExact, rank } from "../../text/names.js";
-import { h, isComposing, update } from "../dom.js";
+import { h, isComposing } from "../dom.js";
 import { icon, iconButton } from "../icons.js";
 import { followLink, isMessageLink } from "../jumps.js";
+import { listedName } from "../list-row.js";
+import { render } from "../render.js";
 import { avatar, counted, foreign, verbatimInput } from "../widgets.js";
 import { openDialog } from "./dialog.js";
 import { openRare } from "./rare.js";
@@ -18,6 +20,7 @@ import { openRare } from "./rare.js";
  * @typedef {object} Choice
  * @property {string} title
  * @property {string} about
+ * @property {string} [fullName]
  * @property {string} [topic]
  * @property {boolean} [isOnline]
  * @property {boolean} [isStranger] A person without a conversation, who comes after all rooms.
@@ -44,10 +47,11 @@ function allChoices(chat, model, rooms) {
   );
   return [
     ...own.map(({ key, title, room, other }) => {
-      const about = room?.topic ?? byKey.get(userKey(other))?.fullName ?? "";
+      const person = byKey.get(userKey(other));
       return {
         title,
-        about,
+        about: room?.topic ?? person?.away ?? "",
+        fullName: person?.fullName,
         topic: room?.topic,
         isOnline: online.has(userKey(other)),
         open: async () => key,
@@ -61,11 +65,12 @@ function allChoices(chat, model, rooms) {
           .join(" · ");
         return { title: `#${title}`, about, topic: room?.topic, open: () => chat.join(id) };
       }),
-    ...active.flatMap(({ user, name, fullName }) => {
+    ...active.flatMap(({ user, name, fullName, away }) => {
       if (!user || model.conversations.has(directKey(user))) return [];
       return {
         title: name,
-        about: fullName,
+        about: away,
+        fullName,
         isStranger: true,
         isOnline: online.has(userKey(user)),
         open: async () => model.direct(user, name).key,
@@ -78,21 +83,29 @@ function allChoices(chat, model, rooms) {
  * @param {string} search
  * @param {Choice} choice
  */
-function rankOf(search, { title, about, topic = "" }) {
-  if (!title.startsWith("#")) return rank(search, title, about);
+function rankOf(search, { title, fullName, topic = "" }) {
+  if (!title.startsWith("#")) return rank(search, title, fullName);
   return rank(search, title) || (fold(topic).includes(fold(search)) ? TOPIC_RANK : 0);
 }
 
-/** @param {Choice} choice */
-function contentOf(choice) {
-  const { title, about, isOnline } = choice;
-  const sign = title.startsWith("#") ? icon("room") : avatar(title, isOnline);
-  return [
-    choice === NEW_ROOM ? icon("attach") : title === LINK.title ? icon("link") : sign,
-    foreign(title.replace(/^#/, ""), "name"),
-    foreign(about, "faint"),
-  ];
-}
+/** @param {{choices: Choice[], selected: number, pick: (at: number) => unknown}} props */
+const choicesView = ({ choices, selected, pick }) =>
+  choices.map(({ title, fullName, about, isOnline }, at) => {
+    const sign = title.startsWith("#") ? icon("room") : avatar(title, isOnline);
+    const attributes = {
+      id: `choice-${at}`,
+      role: "option",
+      "aria-selected": String(at === selected),
+      click: () => pick(at),
+    };
+    return h(
+      "li",
+      attributes,
+      title === NEW_ROOM.title ? icon("plus") : sign,
+      listedName(title, fullName),
+      foreign(about, "faint"),
+    );
+  });
 
 /**
  * @param {Chat} chat
@@ -181,18 +194,8 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
       choices.push({ title: name().toLowerCase(), about: "Write to this user", open: lookUp });
     choices = isMessageLink(search) ? [LINK] : [...choices, NEW_ROOM];
     const selected = index();
-    const state = choices.map(({ title, about, isOnline }) => [title, about, isOnline]);
-    update(list, [selected, ...state], () =>
-      choices.map((choice, at) => {
-        const attributes = {
-          id: `choice-${at}`,
-          role: "option",
-          "aria-selected": String(at === selected),
-          click: () => choose(choices[at]),
-        };
-        return h("li", attributes, ...contentOf(choice));
-      }),
-    );
+    const pick = (/** @type {number} */ at) => choose(choices[at]);
+    render(list, { choices, selected, pick }, choicesView);
     input.setAttribute("aria-activedescendant", list.children[selected]?.id ?? "");
   };
   /** Only typing adds choices, and none moves, so no message changes what Enter opens. */
