@@ -72,16 +72,14 @@ test("the page leaves a frozen server, reads without a majority, and writes with
   await alice.press("close");
   await alice.say("without a majority");
 
+  await becomes(() => alice.storedOf(["past the frozen one"]), ["past the frozen one"]);
   await cluster.kill(5 - own);
   await alice.page.reload();
   await becomes(() => alice.text(".banner"), /No server answers/);
   await alice.say("discarded", "without any server");
   await alice.press("Discard", ".unsent:nth-last-of-type(2)");
   await becomes(() => alice.texts(".unsent .text"), ["without a majority", "without any server"]);
-  assert.equal(
-    await alice.text(".edge:first-child"),
-    "Messages appear as soon as a server answers.",
-  );
+  await becomes(() => alice.messages(), ["past the frozen one"]);
   cluster.up(2);
   cluster.up(3);
   const all = ["past the frozen one", "without a majority", "without any server"];

@@ -77,6 +77,9 @@ for (const version of versions) {
       await alice.say(" that is sent");
       await becomes(() => alice.text(".quoted bdi"), "alice: sent before");
       await becomes(() => alice.storedDrafts(), ["two\nlines"]);
+      assert.deepEqual(await alice.storedOf(["hello"]), []);
+      await alice.press("keep-copy");
+      await becomes(() => alice.storedOf(["hello"]), ["hello"]);
     });
     await becomes(
       () => cluster.storedTexts("alice"),
@@ -84,5 +87,27 @@ for (const version of versions) {
     );
     const stored = await cluster.stored("alice");
     assert(content.equals(await cluster.download(stored[2])));
+  });
+
+  test(`a logout in a page of ${version} removes the saved copy`, async (t) => {
+    const cluster = await Cluster.start(t, { size: 1 });
+    await cluster.send("bob", "#ops", ["a secret"]);
+    const before = (page) =>
+      page.evaluateOnNewDocument(() => delete Navigator.prototype.serviceWorker);
+    const alice = await Tab.join(t, cluster, "alice", { before });
+    await becomes(() => alice.storedOf(["a secret"]), ["a secret"]);
+    const currentModule = await mainModule(alice);
+    await cluster.kill(1);
+    // The released program only serves its page, so it starts without the newer data.
+    fs.rmSync(cluster.file("data-1"), { recursive: true });
+    await alice.page.goto("about:blank");
+    cluster.program = `${ROOT}/target/released/${version}/rustchat`;
+    cluster.up(1);
+    await cluster.ready();
+    await alice.page.goto(cluster.url(1));
+    assert.notEqual(await mainModule(alice), currentModule);
+    assert.deepEqual(await alice.storedOf(["a secret"]), ["a secret"]);
+    await alice.call("client/storage.js", "forgetUser");
+    assert.deepEqual(await alice.storedOf(["a secret"]), []);
   });
 }

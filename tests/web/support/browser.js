@@ -240,6 +240,26 @@ export class Tab {
     });
   }
 
+  /** Those of these texts that are anywhere in the browser's databases. */
+  storedOf(texts) {
+    return this.page.evaluate(async (texts) => {
+      const result = (request) =>
+        new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+      const flatten = (value) => {
+        if (value instanceof Uint8Array) return new TextDecoder().decode(value);
+        return value instanceof Object ? Object.values(value).map(flatten).join("\n") : value;
+      };
+      let all = "";
+      for (const { name } of await indexedDB.databases()) {
+        const database = await result(indexedDB.open(name));
+        for (const store of database.objectStoreNames)
+          all += flatten(await result(database.transaction(store).objectStore(store).getAll()));
+        database.close();
+      }
+      return texts.filter((text) => all.includes(text));
+    }, texts);
+  }
+
   /** Pastes or drops a file, as the browser reports that. */
   give(how, name, bytes) {
     return this.page.evaluate(

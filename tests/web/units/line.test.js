@@ -7,11 +7,13 @@ import { randomBytes } from "node:crypto";
 import fs from "node:fs";
 import { test } from "node:test";
 import { storeContent } from "../../../assets/web/app/client/contents.js";
+import { loadCopy, ownerOf } from "../../../assets/web/app/client/copy-store.js";
 import { near } from "../../../assets/web/app/client/nearer.js";
 import * as storage from "../../../assets/web/app/client/storage.js";
 import { FileWindow } from "../../../assets/web/app/client/window.js";
 import { download } from "../../../assets/web/app/files/transfer.js";
 import { Chat } from "../../../assets/web/app/model/chat.js";
+import { SavedCopy } from "../../../assets/web/app/model/copy/saved-copy.js";
 import { sha256 } from "../../../assets/web/app/protocol/bytes.js";
 import { Feature, Kind } from "../generated.js";
 
@@ -114,6 +116,23 @@ for (const [kbit, roundTripMs, size] of [
     assert.deepEqual(sites.seats, [1]);
   });
 }
+
+test("the saved copy is filled at 64 kbit/s, and texts pass it", async (t) => {
+  const sites = new FakeSites(t, [300]);
+  const { chat } = await visit(t, sites);
+  sites.kbit = 64;
+  await storage.chooseCopy(true);
+  chat.copy = new SavedCopy(chat);
+  for (let count = 0; count < 8; count++) {
+    await sites.wait(1500);
+    const { lastSeq } = chat.open;
+    await chat.write(chat.open, [{ kind: Kind.TEXT, text: "stop" }]);
+    const tookMs = await sites.until(() => chat.open.lastSeq > lastSeq);
+    assert(tookMs < 750, `a text and its acknowledgement took ${tookMs} ms`);
+  }
+  const { records } = await loadCopy(ownerOf(chat.model.device));
+  assert.equal(records[0].kept.runs.length, 100);
+});
 
 test("files continue at 64 kbit/s on a server of version 0.3.0 when theirs dies", async (t) => {
   const sites = new FakeSites(t, [100, 100, 100]);

@@ -63,14 +63,20 @@ export class TimelineView {
   #drawEdges() {
     const { chat, conversation } = this.#context;
     const { isLoaded, hasOlder, hasNewer, problem } = this.#timeline;
-    const waiting =
-      problem || (chat.status.server ? "Loading…" : "Messages appear as soon as a server answers.");
+    /** @param {string} which */
+    const waiting = (which) =>
+      chat.status.server ? problem || "Loading…" : `${which} appear as soon as a server answers.`;
     const isCut = conversation.firstSeq > 1n;
     const beginning = isCut
       ? "Earlier messages are from before you joined, or were removed."
       : `This is the beginning of ${conversation.isRoom ? "" : "your conversation with "}${conversation.title}.`;
-    const top = !isLoaded || hasOlder ? waiting : beginning;
-    const bottom = hasNewer || (isLoaded && !hasOlder && problem) ? waiting : "";
+    const top =
+      !isLoaded || hasOlder ? waiting(isLoaded ? "Earlier messages" : "Messages") : beginning;
+    const isBehind = isLoaded && chat.copy?.isShown && this.#timeline.to < conversation.lastSeq;
+    const bottom =
+      hasNewer || isBehind || (isLoaded && !hasOlder && problem)
+        ? waiting("The next messages")
+        : "";
     this.#drawEdge("older", top);
     this.#drawEdge("newer", bottom);
   }

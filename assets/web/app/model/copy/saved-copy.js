@@ -52,8 +52,8 @@ export class SavedCopy {
 
   /** @param {boolean} keepsCopy */
   async choose(keepsCopy) {
-    await storage.chooseCopy(keepsCopy);
-    this.#chat.client.onCopyChanged();
+    this.choice = keepsCopy ? "on" : "off";
+    await storage.chooseCopy(keepsCopy).finally(() => this.#chat.client.onCopyChanged());
   }
 
   /** @param {ClientEvent} event The model gets it afterwards. */

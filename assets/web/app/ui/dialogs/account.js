@@ -3,6 +3,7 @@
 import { isReachable } from "../../client/servers.js";
 import * as storage from "../../client/storage.js";
 import { preparedPassword } from "../../text/password.js";
+import { copyChoice } from "../copy-choice.js";
 import { h } from "../dom.js";
 import { ACTION_MODIFIER } from "../message-actions.js";
 import { NewPassword } from "../new-password.js";
@@ -82,6 +83,10 @@ export function showAccount(chat) {
       await chat.setAttribute({ fullName: fullName.value.trim() });
     if (away.value !== away.defaultValue) await chat.setAttribute({ away: away.value.trim() });
   };
+  const copy = copyChoice();
+  copy.input.addEventListener("change", () =>
+    dialog.attempt(async () => chat.copy?.choose(copy.input.checked)),
+  );
   const devices = h("ul", { class: "entries" });
   const servers = h("ul", { class: "entries" });
   const keys = h(
@@ -99,6 +104,8 @@ export function showAccount(chat) {
     h("h3", {}, "Devices"),
     button("Add your phone", () => showAddPhone(chat, reloadDevices), { class: "button primary" }),
     devices,
+    h("h3", {}, "This browser"),
+    copy.element,
     h("h3", {}, "Servers"),
     servers,
     h("section", { class: "keys" }, h("h3", {}, "Keys"), keys),
@@ -111,6 +118,7 @@ export function showAccount(chat) {
   ]);
   /** @type {() => Promise<void>} */
   const reloadDevices = () => dialog.attempt(() => listDevices(chat, devices, dialog.attempt));
+  dialog.follow(() => (copy.input.checked = chat.copy?.choice === "on"));
   void reloadDevices();
   void dialog.attempt(() => listServers(servers, model.device));
 }
