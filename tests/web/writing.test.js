@@ -115,7 +115,7 @@ test("writing", async (t) => {
     await alice.press("people");
     await alice.fill("guest", "Ann Lee, bob, carol, zed");
     await alice.press("Invite");
-    await becomes(() => alice.text(".invitation-form > p"), /^ann is invited.*carol is already/);
+    await becomes(() => alice.text(".invitation-form > p"), "Invited: ann. Already here: carol.");
     assert.deepEqual(await alice.texts(".person-chip bdi"), ["bob", "zed"]);
     assert.match(await alice.text(".people-picker .problem"), /bob: Banned.*“zed” was not found/);
     await inspect(alice, "invitations");

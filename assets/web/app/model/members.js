@@ -94,21 +94,24 @@ export async function invite(chat, conversation, names) {
   if (names.length === 0) throw new Error("the name is missing");
   const found = Promise.all(names.map((name) => findUser(chat, name)));
   const [users, members] = await Promise.all([found, loadMembers(chat, conversation)]);
-  const done = await Promise.all(users.map((one) => inviteUser(chat, conversation, one, members)));
-  return done.join(" ");
+  const done = users.map(async (one) => {
+    const isNew = await inviteUser(chat, conversation, one, members);
+    return `${one.name} is ${isNew ? "invited to" : "already in"} ${conversation.title}.`;
+  });
+  return (await Promise.all(done)).join(" ");
 }
 
 /**
- * Says what it has done.
+ * Returns false for somebody who is in the room already.
  * @param {Chat} chat
  * @param {Conversation} conversation
  * @param {{user: UserId, name: string}} invitee
  * @param {Member[]} members
  */
-export async function inviteUser(chat, { id, title }, { user, name }, members) {
+export async function inviteUser(chat, { id }, { user, name }, members) {
   const isIn = members.some((member) => member.name === name && isPresent(member));
   if (!isIn) await chat.changeRoom(id, { role: { user, role: Role.INVITED } });
-  return `${name} is ${isIn ? "already in" : "invited to"} ${title}.`;
+  return !isIn;
 }
 
 /**

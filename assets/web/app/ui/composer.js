@@ -7,7 +7,14 @@ import { messageKey } from "../protocol/bytes.js";
 import { emojiReplacements, trackNames } from "../text/emoji.js";
 import { fileLine, safeName } from "../text/file-line.js";
 import { Completion } from "./composer/completion.js";
-import { formatSelection, markOfKey, replaceRange } from "./composer/editing.js";
+import {
+  formatSelection,
+  markOfKey,
+  originOf,
+  pastedFiles,
+  replaceAll,
+  replaceRange,
+} from "./composer/editing.js";
 import { Extras } from "./composer/extras.js";
 import { Remarks, remarksOf } from "./composer/remarks.js";
 import { Submitter } from "./composer/submit.js";
@@ -21,24 +28,10 @@ import { warn } from "./notices.js";
 /** @import { Conversation } from "../model/conversation.js" */
 /** @import { Message } from "../model/message.js" */
 /** @import { Navigation } from "./navigation.js" */
-/** @typedef {"typed" | "pasted" | "other"} Origin */
-
-/** @type {(event: Event) => Origin} */
-function originOf(event) {
-  const type = event instanceof InputEvent ? event.inputType : "";
-  if (type === "insertFromPaste" || type === "insertFromDrop") return "pasted";
-  return type.startsWith("insert") ? "typed" : "other";
-}
+/** @import { Origin } from "./composer/editing.js" */
 
 /** @param {string} text */
 const beginsWithSlash = (text) => /^[\s\p{Cf}]*\//u.test(text);
-
-/** @param {DataTransfer | null} clipboard */
-function pastedFiles(clipboard) {
-  // Spreadsheets and word processors add a picture of the text that is copied.
-  const isText = ["text/plain", "text/html"].every((type) => clipboard?.types.includes(type));
-  return isText ? [] : [...(clipboard?.files ?? [])];
-}
 
 export class Composer {
   onSent = () => {};
@@ -119,7 +112,7 @@ export class Composer {
     const { input } = this;
     input.focus();
     const { selectionStart: start, selectionEnd: end } = input;
-    // Browsers take seconds to make a long paste undoable.
+    // A paste may be long, and the command that can be undone inserts line by line.
     if (isPasted) this.#edit(() => input.setRangeText(text, start, end, "end"), "pasted");
     else this.#edit(() => replaceRange(input, { start, end, text }));
   }
@@ -226,15 +219,7 @@ export class Composer {
     if (!emojiPart.exports) return void emojiPart.load();
     const replacements = emojiReplacements(current, emojiPart.exports.emojiNamed);
     current.typedNames = [];
-    if (replacements.length === 0) return;
-    this.#edit(() => {
-      let caret = input.selectionEnd;
-      for (const { start, end, text } of replacements) {
-        replaceRange(input, { start, end, text });
-        if (caret > start) caret = Math.max(caret - end, 0) + start + text.length;
-      }
-      input.setSelectionRange(caret, caret);
-    });
+    if (replacements.length > 0) this.#edit(() => replaceAll(input, replacements));
   }
 
   /** @param {Origin} origin */

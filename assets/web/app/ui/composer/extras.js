@@ -32,7 +32,7 @@ function preview(file) {
   const click = () =>
     openRare((rare) => rare.showFile({ name, load: () => readContent(file, 0, Infinity) }));
   const attributes = { type: "button", class: "preview", name: "preview", click };
-  const element = h("button", { ...attributes, "aria-label": `View ${name}` }, icon("file"));
+  const element = h("button", { ...attributes, title: `View ${name}` }, icon("file"));
   const show = async () => {
     const content = await (await rarePart.load()).previewOf(file);
     if (content) element.replaceChildren(content);

@@ -11,7 +11,7 @@ import { form, submit } from "./dialog.js";
 /** @import { Conversation } from "../../model/conversation.js" */
 
 /**
- * Those who could not be invited stay in the picker. Returns a sentence for each of the others.
+ * Those who could not be invited stay in the picker. Returns sentences about the others.
  * @param {Chat} chat
  * @param {Conversation} conversation
  * @param {PeoplePicker} picker
@@ -27,8 +27,15 @@ export async function inviteChosen(chat, conversation, picker) {
       throw new Error("banned from this room: lift the ban first");
     return inviteUser(chat, conversation, found, members);
   });
-  picker.remove([...results.keys()]);
-  return [...results.values()];
+  const names = [...results.keys()];
+  picker.remove(names);
+  const outcomes = {
+    Invited: names.filter((name) => results.get(name)),
+    "Already here": names.filter((name) => !results.get(name)),
+  };
+  return Object.entries(outcomes).flatMap(([outcome, who]) =>
+    who.length > 0 ? `${outcome}: ${who.join(", ")}.` : [],
+  );
 }
 
 /**
