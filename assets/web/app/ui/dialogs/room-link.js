@@ -11,7 +11,7 @@ import { openDialog } from "./dialog.js";
  * @param {string} name
  */
 export async function offerRoom(chat, navigation, name) {
-  const state = h("div", { class: "stack", role: "status" }, "Looking for the room…");
+  const state = h("div", { role: "status" }, "Looking for the room…");
   const dialog = openDialog(`#${name}`, [state], "small");
   await dialog.attempt(async () => {
     const { roomList } = await chat.client
@@ -34,6 +34,8 @@ export async function offerRoom(chat, navigation, name) {
       state,
       h("p", {}, `You are not in this room. It has ${counted(members, "member")}.`),
       topic !== "" && h("p", { class: "faint" }, foreign(topic)),
+    );
+    state.after(
       h(
         "div",
         { class: "buttons" },

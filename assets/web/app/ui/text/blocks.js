@@ -5,7 +5,7 @@ import { slice } from "../../text/markdown.js";
 import { h } from "../dom.js";
 import { icon } from "../icons.js";
 import { copyText } from "../toast.js";
-import { inline, unseen } from "./inline.js";
+import { inline, prefixNode } from "./inline.js";
 
 /** @import { Block, Item, Table } from "../../text/blocks.js" */
 /** @import { Line } from "../../text/markdown.js" */
@@ -78,7 +78,7 @@ const item = ({ marker, line, blocks }, style) =>
   h(
     "li",
     {},
-    unseen(line.prefix),
+    prefixNode(line.prefix),
     h("span", { class: "list-marker" }, marker),
     ...inline([slice(line, marker.length)], style),
     ...blocks.map((block) => blockElement(block, style)),

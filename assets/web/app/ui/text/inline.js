@@ -1,5 +1,5 @@
 // Draws the styles and links within lines. Characters that the layout replaces stay in the document
-// without a size, so that a selection copies the text as it was written.
+// unseen, so that a selection copies the text as it was written.
 
 import { shorten } from "../../text/links.js";
 import { Mark } from "../../text/markdown.js";
@@ -29,8 +29,13 @@ const isolateNames = (text) =>
   text.split(NAME).map((piece, at) => (at % 2 ? h("bdi", {}, piece) : piece));
 
 /** @param {string | undefined} text */
-export const unseen = (text) =>
+const unseen = (text) =>
   text ? h("span", { class: "unseen", "aria-hidden": "true" }, printable(text)) : "";
+
+export const prefixNode = (prefix = "") =>
+  prefix.includes(">")
+    ? h("span", { class: "quote-marker", "aria-hidden": "true" }, printable(prefix))
+    : unseen(prefix);
 
 /** @type {(address: string, names: string) => HTMLElement} */
 function shortLink(address, names) {
@@ -95,7 +100,7 @@ export const inline = (lines, style) =>
   lines
     .flatMap(({ kind, prefix, parts }, at) => [
       at > 0 ? "\n" : "",
-      unseen(prefix),
+      prefixNode(prefix),
       ...parts.flatMap((part) => partNodes(part, kind === "prose", style)),
     ])
     .filter(Boolean);
