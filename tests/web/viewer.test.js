@@ -104,6 +104,13 @@ test("the viewer", async (t) => {
     await alice.press("wrap");
     await becomes(() => page.evaluate(linesInView), [10, 0, 2500, 0]);
     assert.equal(await alice.text(".matches"), "2 of 2");
+    const copied = await page.$eval(".window", (rows) => {
+      getSelection().selectAllChildren(rows);
+      const clipboardData = new DataTransfer();
+      rows.dispatchEvent(Object.assign(new Event("copy", { bubbles: true }), { clipboardData }));
+      return clipboardData.getData("text/plain");
+    });
+    assert.equal(copied, `${lines[9]}\n${lines[9]}`.replaceAll("\u202e", "\ufffd"));
     await alice.press("download");
     await isSaved("app.log", lines.join("\r\n"));
     await close();
@@ -137,11 +144,16 @@ test("the viewer", async (t) => {
     await closed();
   });
 
-  await t.test("a flood of messages does not take the log away", async () => {
+  await t.test("neither a flood of messages nor an outage takes the log away", async () => {
     await open("short.log", "still here");
     await cluster.send("bob", "#ops", numbered("alert", 600));
     await cluster.send("bob", "alice", ["after the flood"]);
     await becomes(() => alice.text("[role=log]"), /after the flood/);
     await becomes(() => alice.text("[data-line]"), "still here");
+    await cluster.kill(1);
+    await page.waitForSelector(".banner p");
+    cluster.up(1);
+    await becomes(() => alice.count(".banner p"), 0);
+    assert.equal(await alice.text("[data-line]"), "still here");
   });
 });

@@ -14,9 +14,13 @@ import { pacer } from "./pace.js";
 /**
  * @typedef {object} Row
  * @property {number} line Is 0 in a row that continues the one above.
+ * @property {boolean} endsLine The file has a break after this row.
  * @property {Place} place
  * @property {{text: string, match?: number}[]} pieces Matches are numbered from 0.
  */
+
+/** @param {string} character */
+const isBreak = (character) => character === "\n" || character === "\r";
 
 export class LogRows {
   count = 0;
@@ -64,8 +68,10 @@ export class LogRows {
       let { row } = first;
       this.#walk(block, matches, (at, end, line) => {
         const place = { block, at };
-        if (row >= from && row < to)
-          rows.push({ line, place, pieces: this.#pieces(place, end, matches) });
+        if (row >= from && row < to) {
+          const endsLine = isBreak(this.#blocks[block].text[end]);
+          rows.push({ line, endsLine, place, pieces: this.#pieces(place, end, matches) });
+        }
         row++;
       });
     }
@@ -115,7 +121,7 @@ export class LogRows {
     let numbered = beginsLine || !showsAll ? 0 : line;
     let match = 0;
     for (let start = 0, end = 0; start < text.length; start = ++end) {
-      while (end < text.length && text[end] !== "\n" && text[end] !== "\r") end++;
+      while (end < text.length && !isBreak(text[end])) end++;
       while (match < matches.length && matches[match] < start) match++;
       if (showsAll || matches[match] < end) {
         do {

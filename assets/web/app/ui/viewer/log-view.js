@@ -3,51 +3,24 @@
 import { LogRows } from "../../files/log-rows.js";
 import { VIEWED_BYTES, readLog } from "../../files/log.js";
 import { sizeInWords } from "../../text/file-line.js";
-import { printable } from "../../text/printable.js";
 import { h, isComposing, touch } from "../dom.js";
 import { iconButton } from "../icons.js";
-import { render } from "../render.js";
 import { counted, verbatimInput } from "../widgets.js";
+import { copyRows, drawRow } from "./log-row.js";
 import { LongList } from "./long-list.js";
 
-/** @import { Place, Row } from "../../files/log-rows.js" */
+/** @import { Place } from "../../files/log-rows.js" */
 /** @import { Log } from "../../files/log.js" */
 /** @import { Bytes } from "../../protocol/bytes.js" */
 
-/** These three limit the work for one screen. */
+/** These two limit the work of one step. */
 const MOST_COLUMNS = 1000;
-const MOST_MARKS = 20;
 const LONGEST_QUERY = 200;
 const LEAST_COLUMNS = 10;
 /** The styles leave this much around the line numbers and after the text. */
 const MARGIN_COLUMNS = 5;
 const ENCODINGS =
   "Windows-1250 Windows-1251 Windows-1253 Windows-1254 Windows-1255 Windows-1256 Windows-1257 ISO-8859-2 KOI8-R IBM866 Shift_JIS EUC-JP GBK Big5 EUC-KR";
-
-/** @typedef {{text: string, mark?: string}} Span */
-
-/**
- * @param {Row["pieces"]} pieces
- * @param {number} current This match is marked even in a row that has too many.
- */
-function spansOf(pieces, current) {
-  /** @type {Span[]} */
-  const spans = [{ text: "" }];
-  for (const { text, match } of pieces) {
-    if (match === current || (match !== undefined && spans.length < 2 * MOST_MARKS))
-      spans.push({ text, mark: match === current ? "current" : "other" }, { text: "" });
-    else spans[spans.length - 1].text += text;
-  }
-  return spans;
-}
-
-/** Without the break, a copy of several rows would lose the empty ones. @param {Span[]} spans */
-const rowView = (spans) => [
-  ...spans.map(({ text, mark }) =>
-    mark ? h("mark", { class: mark }, printable(text)) : printable(text),
-  ),
-  h("br"),
-];
 
 export class LogView {
   #input = verbatimInput({
@@ -104,6 +77,7 @@ export class LogView {
     const foot = h("div", { class: "foot" }, this.#about, this.#encoding, this.#spokenMatch);
     this.#list.element.append(this.#ruler);
     this.element = h("div", { class: "log" }, controls, this.#notice, this.#list.element, foot);
+    this.element.addEventListener("copy", copyRows);
     addEventListener("resize", () => this.#onResize(), { signal: closed });
   }
 
@@ -226,10 +200,7 @@ export class LogView {
    * @param {HTMLElement[]} elements
    */
   #drawRows(first, elements) {
-    this.#shown?.rows.slice(first, first + elements.length).forEach(({ line, pieces }, at) => {
-      const number = String(line || "");
-      if (elements[at].dataset.line !== number) elements[at].dataset.line = number;
-      render(elements[at], spansOf(pieces, this.#match), rowView);
-    });
+    const rows = this.#shown?.rows.slice(first, first + elements.length);
+    rows?.forEach((row, at) => drawRow(elements[at], row, this.#match));
   }
 }
