@@ -20,7 +20,9 @@ async function thumbnail(file) {
   const scale = Math.min(THUMBNAIL_PIXELS / Math.max(image.width, image.height), 1);
   const [width, height] = [image.width, image.height].map((side) => Math.ceil(side * scale));
   const canvas = h("canvas", { width, height });
-  canvas.getContext("2d")?.drawImage(image, 0, 0, width, height);
+  const context = canvas.getContext("2d");
+  if (context) context.imageSmoothingQuality = "high";
+  context?.drawImage(image, 0, 0, width, height);
   URL.revokeObjectURL(image.src);
   return canvas;
 }
