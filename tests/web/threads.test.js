@@ -1,10 +1,12 @@
 // Threads, links to messages, names, times and the search let a reader follow a conversation.
 
 import assert from "node:assert/strict";
+import fs from "node:fs";
 import { test } from "node:test";
 import { PHONE, Tab, profile } from "./support/browser.js";
 import { Cluster } from "./support/cluster.js";
 import { inspect } from "./support/inspect.js";
+import { chart } from "./support/pictures.js";
 import { becomes, numbered } from "./support/wait.js";
 
 const CALL = "https://meet.example/incident-42";
@@ -53,6 +55,7 @@ test("a conversation can be followed", async (t) => {
     await alice.act("I rotate it", "+");
     await alice.click(".emoji");
     await becomes(() => alice.count(".reactions"), 2);
+    await becomes(() => alice.count("dialog"), 0);
     await alice.click(".thread textarea");
     await alice.insert("Done");
     await inspect(alice, "thread");
@@ -112,7 +115,8 @@ test("a conversation can be followed", async (t) => {
       await carol.press("whole topic");
       await carol.page.waitForSelector(`dialog a[href="${CALL}"]`, { visible: true });
       await carol.press("close");
-      await carol.click(".to-end");
+      await carol.say("I am here");
+      await becomes(() => carol.count("nav .badge"), 0);
       await carol.act("Space is back", "t");
       await becomes(() => carol.text(".reply-count"), "3 replies");
       await bob("#ops", "Not in the thread");
@@ -122,7 +126,10 @@ test("a conversation can be followed", async (t) => {
         ["I rotate it", "Space is back", "Thanks"],
       );
       await inspect(carol, "thread");
-      assert.equal(await carol.text('nav [name="#ops"] .badge'), "2");
+      assert.equal((await carol.texts('nav [name="#ops"] .badge'))[0], "2");
+      fs.writeFileSync(cluster.file("chart.png"), await chart(carol));
+      await cluster.send("bob", "#ops", [], "--file", "chart.png", "--reply-to", root);
+      await carol.page.waitForSelector(".thread .picture img");
       await carol.press("sender", ".thread .message:has(.reactions)");
       await becomes(() => carol.text(".person-card"), /Alice Müller alice.*online/);
       await inspect(carol, "profile");
@@ -140,17 +147,18 @@ test("a conversation can be followed", async (t) => {
     await becomes(() => alice.text(".found .text"), "The disk of db1 is full");
 
     await cluster.run(["rooms", "add", "db", "--owner", "bob"]);
-    await cluster.run(["rooms", "set", "db", "--shared-history", "on", "--private", "on"]);
-    const [{ id, conversation }] = await cluster.send("bob", "#db", ["Failover at noon"]);
+    await cluster.run(["rooms", "set", "db", "--private", "on"]);
+    const [{ id: secret, conversation }] = await cluster.send("bob", "#db", ["A secret"]);
     for (const [pasted, words] of [
       [link.slice(0, -30), /incomplete/],
-      [elsewhere(id, conversation), /^This message was removed.*private/],
+      [elsewhere(secret, conversation), /^This message was removed.*private/],
     ]) {
       await pasteLink(alice, pasted);
       await becomes(() => alice.text("dialog [role=status]"), words);
       await alice.keys("Escape");
     }
-    await cluster.run(["rooms", "set", "db", "--private", "off"]);
+    await cluster.run(["rooms", "set", "db", "--private", "off", "--shared-history", "on"]);
+    const id = await bob("#db", "Failover at noon");
     await pasteLink(alice, elsewhere(id, conversation));
     await alice.press("Join #db");
     await becomes(() => alice.text(".found .text"), "Failover at noon");
@@ -177,5 +185,16 @@ test("a conversation can be followed", async (t) => {
     await becomes(() => alice.count(".results li"), 10);
     await alice.keys("ArrowDown", "Enter");
     await becomes(() => alice.text(".found .text"), "Łódź check 50");
+  });
+
+  await t.test("a further message of a sender shows its time under the pointer", async () => {
+    const row = ".found ~ .continuation";
+    const isShown = (time) => {
+      const { x, y, width, height } = time.getBoundingClientRect();
+      const isOnTop = time === document.elementFromPoint(x + width / 2, y + height / 2);
+      return isOnTop && getComputedStyle(time.parentElement).opacity === "1";
+    };
+    await alice.click(`${row} .text`);
+    await becomes(() => alice.page.$eval(`${row} time`, isShown), true);
   });
 });

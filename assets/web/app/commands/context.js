@@ -9,6 +9,7 @@ import { isExact, rank } from "../text/names.js";
 /** @import { Model } from "../model/model.js" */
 /**
  * @typedef {object} Screen
+ * @property {boolean} isInThread
  * @property {(key: string) => void} open
  * @property {() => void} close
  * @property {(to: Conversation, text: string) => Promise<void>} send

@@ -10,7 +10,8 @@ import { roomNamed } from "./context.js";
 const nthLast = (all, number) => all[all.length - Number(number || 1)];
 
 /** @type {(context: Context, number: string, counts: (message: Message) => boolean) => Message} */
-function target({ here: { timeline } }, number, counts) {
+function target({ here: { timeline }, screen }, number, counts) {
+  if (screen.isInThread) throw new Error("in a thread, use the menu of the message instead");
   if (timeline?.hasNewer) throw new Error("this counts from the newest message: go there first");
   const found = nthLast(timeline?.messages.filter(counts) ?? [], number);
   if (!found) throw new Error("none of the loaded messages fits: 1 is the last, 2 the one before");

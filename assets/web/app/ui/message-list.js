@@ -1,12 +1,11 @@
 // The rows of a timeline or a thread, and the selection of one of them by keyboard.
 
 import { ONLY_GROUP } from "../generated.js";
-import { repliesByRoot } from "../model/replies.js";
+import { parentKeyOf, repliesByRoot } from "../model/replies.js";
 import { hex } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { h } from "./dom.js";
 import { ACTION_MODIFIER, isPinned, runAction } from "./message-actions.js";
-import { quotedBy } from "./message-parts.js";
 import { MessageRow } from "./message-row.js";
 import { NoteFold } from "./note-fold.js";
 import { restFocus } from "./typing.js";
@@ -127,15 +126,13 @@ export class MessageList {
    * @param {Grouped} message
    */
   #continues(before, message) {
-    const { thread, conversation } = this.#context;
     return (
       before?.senderKey === message.senderKey &&
       before.kind !== Kind.NOTE &&
-      before.key !== thread?.rootKey &&
       message.atMs - before.atMs < PAUSE_MS &&
       Math.floor(message.atMs / GROUP_MS) === Math.floor(before.atMs / GROUP_MS) &&
-      !quotedBy(this.#context, message) &&
-      !isPinned(conversation, message)
+      parentKeyOf(before) === parentKeyOf(message) &&
+      !isPinned(this.#context.conversation, message)
     );
   }
 

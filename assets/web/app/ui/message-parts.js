@@ -1,7 +1,6 @@
 // The parts around a message's text: its head and quote above, its reactions and replies below.
 
-import { parentOf } from "../model/replies.js";
-import { messageKey } from "../protocol/bytes.js";
+import { parentKeyOf, parentOf } from "../model/replies.js";
 import { printable } from "../text/printable.js";
 import { h, spoken } from "./dom.js";
 import { icon } from "./icons.js";
@@ -55,22 +54,15 @@ export function headView({ names, atMs, isContinuation, isPinned, click }) {
 }
 
 /**
- * The message that a reply quotes. In a thread, an answer to its first message needs no quote.
- * @param {Context} context
- * @param {Parameters<typeof parentOf>[0]} reply
- */
-export function quotedBy({ thread }, reply) {
-  const parent = parentOf(reply);
-  return parent && messageKey(parent) !== thread?.rootKey ? parent : undefined;
-}
-
-/**
+ * A group has one quote. In a thread, an answer to its first message needs none.
  * @param {Model} model
  * @param {Context} context
  * @param {Parameters<typeof parentOf>[0]} reply
+ * @param {boolean} isContinuation
  */
-export function quoteProps(model, context, reply) {
-  const id = quotedBy(context, reply);
+export function quoteProps(model, context, reply, isContinuation) {
+  const isImplied = isContinuation || parentKeyOf(reply) === context.thread?.rootKey;
+  const id = isImplied ? undefined : parentOf(reply);
   const quoted = id && context.find(id);
   const text = quoted
     ? `${namesOf(model, context.conversation, quoted).login}: ${excerpt(quoted)}`

@@ -89,7 +89,7 @@ export class MessageRow {
       click: () => openRare((rare) => rare.showSender(context, message)),
     };
     render(this.#head, head, headView);
-    render(this.#quote, quoteProps(model, context, message), quoteView);
+    render(this.#quote, quoteProps(model, context, message, isContinuation), quoteView);
     render(this.#replies, repliesProps(model, context, message, replies), repliesView);
     this.#drawReactions(model);
     if (this.#toolbar.hasChildNodes()) drawToolbar(this.#toolbar, context, message);

@@ -71,7 +71,7 @@ export class UnsentRow {
         senderName: model.myName,
       });
       render(this.#head, { names, isContinuation, isSending: !state }, headView);
-      render(this.#quote, quoteProps(model, context, entry), quoteView);
+      render(this.#quote, quoteProps(model, context, entry, isContinuation), quoteView);
     }
     const text = file ? textWithFile(entry.text, file.info) : entry.text;
     const shown = kind === Kind.DELETION ? "Deletion of a message" : (KINDS[kind] ?? "") + text;

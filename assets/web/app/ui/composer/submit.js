@@ -193,6 +193,7 @@ export class Submitter {
       showSwitcher: (typed) => showSwitcher(chat, navigation, typed),
       showSearch: (words) => openRare((rare) => rare.showSearch(chat, navigation, words)),
       showRoom: (room) => openRare((rare) => rare.showRoom(chat, room, navigation)),
+      isInThread: this.#root !== undefined,
       showThread: (message) => openThread(navigation, this.#here, message),
       showMentions: () => openRare((rare) => rare.showMentions(chat, navigation)),
       showPins: (room) => openRare((rare) => rare.showPins(chat, room, navigation)),

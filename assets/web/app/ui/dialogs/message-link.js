@@ -33,10 +33,11 @@ export function openMessageLink(chat, navigation, url) {
     if (!found) return show(UNREADABLE);
     const title = `#${found.title}`;
     const advice = found.room?.sharedHistory
-      ? "Join it to read the message."
+      ? "Join it to read on."
       : "New members do not see its earlier messages.";
     const join = button(`Join ${title}`, () => go(found.id), { class: "button primary" });
-    show(`This link leads to ${title}, which you are not in. ${advice}`, join);
+    // A link from another cluster may have the number of a room here by chance.
+    show(`This message seems to be in ${title}, which you are not in. ${advice}`, join);
   };
   /** @param {bigint} [room] Is joined first. */
   const follow = async (room) => {
