@@ -13,7 +13,7 @@ import { messagesOf } from "../message.js";
 /** @import { Message } from "../message.js" */
 
 const LEAST_PAGE = 64n;
-const MOST_PAGE = 2048n;
+const MOST_PAGE = 1024n;
 /** New texts wait behind a page, so pages shrink on a line that needs longer than this. */
 const PAGE_MS = 1000;
 /** Reading this many messages before the start is cheaper than another round trip. */

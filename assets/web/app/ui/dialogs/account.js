@@ -20,9 +20,12 @@ const KEYS = [
   ["Ctrl K", "find a room or person"],
   ["Ctrl Shift F", "search"],
   ["Alt ↑ ↓", "previous or next conversation; with Shift an unread one"],
+  ["F9", "mentions and replies"],
   ["Shift Enter", "new line"],
+  ["Ctrl B", "bold; likewise I italic, Shift C code, Shift X struck through"],
   ["↑", "select a message; then ← → and Enter choose an action"],
   [`${ACTION_MODIFIER} R`, "reply to it; likewise + reacts, E edits, D deletes, P pins, Y copies"],
+  [`${ACTION_MODIFIER} T`, "its thread; likewise L link, U unread, W who reacted, I sender"],
   ["Esc", "back to the input"],
 ];
 

@@ -169,6 +169,8 @@ class ExportDialog {
     if (this.#chat.model?.conversations.get(this.#conversation.key) !== this.#conversation)
       return this.#dialog.close();
     for (const time of this.#times) time.hidden = this.#range.value !== CHOSEN;
+    // A half-typed time that is hidden would keep the form from being submitted.
+    for (const input of [this.#from, this.#until]) input.disabled = this.#range.value !== CHOSEN;
     for (const one of [this.#progress, this.#count, this.#cancel]) one.hidden = !this.#running;
     this.#submit.ariaDisabled = this.#running ? "true" : null;
     render(this.#status, { state: this.#state, result: this.#result }, statusView);

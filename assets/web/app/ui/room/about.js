@@ -84,11 +84,12 @@ export function aboutPanel(context) {
       mayEdit: maySetTopic(conversation, roster.isLoaded && roster.hasOpenTopic),
       kind: conversation.room?.private ? "Private room" : "Public room",
       rules: rulesInWords(conversation),
+      scope: `This holds on all your devices.${conversation.isMuted ? " In this browser, the room is muted for a while." : ""}`,
       isMember: !conversation.isInvitation,
     };
     render(element, props, ({ topic, mayEdit, edit, kind, rules, isMember, ...own }) => {
       const forMembers = [
-        settingRow("Notify me of", "This holds on all your devices.", own.level),
+        settingRow("Notify me of", own.scope, own.level),
         settingRow(
           "Export",
           "Save the messages as a file.",

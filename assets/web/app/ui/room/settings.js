@@ -59,7 +59,8 @@ function switchRow({ key, label, about, isOn, isBusy, set }) {
   if (isOn === undefined) {
     const on = rowButton("On", `${label}: on`, () => set(true));
     const off = rowButton("Off", `${label}: off`, () => set(false));
-    return settingRow(label, `${about} This server does not report whether it is on.`, on, off);
+    const both = h("span", { class: "buttons" }, on, off);
+    return settingRow(label, `${about} This server does not report whether it is on.`, both);
   }
   const control = h("button", {
     type: "button",
