@@ -103,6 +103,19 @@ test("with many rooms on a phone", async (t) => {
     await becomes(() => alice.count(".badge"), 0);
   });
 
+  await t.test("no row moves while one is pressed", async () => {
+    await page.mouse.move(0, 0);
+    await becomes(() => section("Needs you"), []);
+    await scroll(".lists", -9999);
+    await page.hover('[name="#room12"]');
+    await page.mouse.down();
+    await cluster.send("bob", "alice", ["again"]);
+    await becomes(() => inView(".signpost"), ["bob needs you"]);
+    await page.mouse.up();
+    await becomes(() => alice.text("main h1"), "#room12");
+    await press("back");
+  });
+
   await t.test("favourites, muted rooms and folded sections outlast a reload", async () => {
     await press("People", "Options of #room33", "Mute");
     await becomes(() => marks("#room33"), ", muted");

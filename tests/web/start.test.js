@@ -95,7 +95,9 @@ test("parts that fail are tried again, and a late dialog gets the keys that were
   const { cluster, tab } = await visit(t, faults);
   await tab.logIn("bob");
   await becomes(() => tab.text(".loading"), /Trying again/);
+  await cluster.send("carol", "bob", ["meanwhile"]);
   delete faults["chat-part.js"];
+  await becomes(() => tab.text("[role=log]"), /carol: meanwhile/);
   await becomes(() => tab.messages(), ["the disk is full"]);
 
   await tab.keys("Control-Shift-F", "x", "Enter", "Escape");

@@ -34,7 +34,7 @@ const KEYS = [
 ];
 const AREAS = ["nav", "header, .pin", ".rows", ".actions", ".composer, .closed"];
 /** These end the walk, leave the page or its input, or are fields that change something. */
-const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name^=rename], [name=attach], [name=thread], [name=replies], [name=file], [name=Save], .offer *`;
+const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name$=unread], [name^="Take off"], [name^=rename], [name=attach], [name=thread], [name=replies], [name=file], [name=Save], .offer *`;
 
 /** Runs in the page: records the frames that would change something in the cluster. */
 function recordChanges({ Connection: { prototype } }) {

@@ -57,7 +57,6 @@ export class ConversationList {
   #holdTimer;
   #hasServer = false;
   #wasShown = false;
-  #openKey = "";
   /** Any other position is the result of the user's scrolling. */
   #drawnTop = 0;
 
@@ -102,8 +101,10 @@ export class ConversationList {
     );
     const at = all.findIndex((one) => one === chat.open);
     const next = all.at(Math.max(at + step, -1) % all.length);
+    if (!next) return;
     this.#hold();
-    if (next) this.#navigation.open(next.key);
+    this.#navigation.open(next.key);
+    this.#row(next).element.scrollIntoView({ block: "nearest" });
   }
 
   get #all() {
@@ -115,7 +116,7 @@ export class ConversationList {
   }
 
   draw() {
-    const { open, openKey, status } = this.#chat;
+    const { open, status } = this.#chat;
     const scroller = this.#scroller;
     // A new session counts direct messages only once it has pushed them again.
     if (status.server && !this.#hasServer && this.#sections.needs.length > 0) this.#hold();
@@ -124,7 +125,9 @@ export class ConversationList {
     if (isUnlisted || !scroller.offsetParent || !this.#wasShown) this.#release();
     this.#wasShown = scroller.offsetParent !== null;
     const focused = document.activeElement;
-    const isHeld = this.#isPressed || this.#holdTimer !== undefined;
+    // A menu stands beside the row that it is about.
+    const hasMenu = document.querySelector("dialog.menu[open]") !== null;
+    const isHeld = hasMenu || this.#isPressed || this.#holdTimer !== undefined;
     const restoreScroll = isHeld ? undefined : this.#anchor();
     if (!isHeld) this.#sort();
     this.#drawSections();
@@ -132,20 +135,13 @@ export class ConversationList {
     // A row loses the focus when it moves to another section.
     if (focused instanceof HTMLElement && focused !== document.activeElement)
       focused.focus({ preventScroll: true });
-    if (open && openKey !== this.#openKey && !this.#isPointedAt)
-      this.#row(open).element.scrollIntoView({ block: "nearest" });
-    this.#openKey = openKey;
     this.#drawnTop = scroller.scrollTop;
     this.#drawSignposts();
   }
 
-  get #isPointedAt() {
-    return !touch.matches && this.#scroller.matches(":hover");
-  }
-
   #sort() {
     const { needs } = this.#sections;
-    const keepsRead = this.#isPointedAt;
+    const keepsRead = !touch.matches && this.#scroller.matches(":hover");
     this.#sections = inSections(this.#all, { needs, open: this.#chat.open, keepsRead });
     if (this.#sections.needs.some((one) => !needs.includes(one))) this.#fold("needs", false);
   }
@@ -184,7 +180,7 @@ export class ConversationList {
   /** @param {"up" | "down"} side */
   #outOfSight(side) {
     const { scrollTop, clientHeight } = this.#scroller;
-    return this.#all.filter((one) => {
+    return [...new Set([...this.#sections.needs, ...this.#all])].filter((one) => {
       if (one.alerts === 0 || one === this.#chat.open || clientHeight === 0) return false;
       const isFirstSection = this.#sections.needs.includes(one);
       const [{ list, toggle }] = this.#parts;
