@@ -60,6 +60,7 @@ test("the page leaves a frozen server, reads without a majority, and writes with
   await becomes(() => alice.messages(), ["past the frozen one"]);
   await cluster.kill(1);
   const own = await alice.server();
+  await becomes(() => alice.storedOf(["past the frozen one"]), ["past the frozen one"]);
   await cluster.kill(own);
 
   await alice.page.reload();
@@ -72,7 +73,6 @@ test("the page leaves a frozen server, reads without a majority, and writes with
   await alice.press("close");
   await alice.say("without a majority");
 
-  await becomes(() => alice.storedOf(["past the frozen one"]), ["past the frozen one"]);
   await cluster.kill(5 - own);
   await alice.page.reload();
   await becomes(() => alice.text(".banner"), /No server answers/);

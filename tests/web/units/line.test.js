@@ -134,6 +134,24 @@ test("the saved copy is filled at 64 kbit/s, and texts pass it", async (t) => {
   assert.equal(records[0].kept.runs.length, 100);
 });
 
+test("a saved copy that is shown during a slow login costs no round trip", async (t) => {
+  const sites = new FakeSites(t, [600]);
+  const { chat: earlier } = await visit(t, sites);
+  await storage.chooseCopy(true);
+  earlier.copy = new SavedCopy(earlier);
+  await sites.wait(5000);
+  sites.lastSeq = 230n;
+  const chat = new Chat();
+  t.after(() => chat.client.forgetUser());
+  chat.show(ROOM.key);
+  await chat.start();
+  chat.copy = new SavedCopy(chat);
+  const timeline = chat.timelineOf(chat.open);
+  const savedMs = await sites.until(() => timeline.to === 200n);
+  const liveMs = await sites.until(() => timeline.to === 230n);
+  assert.equal(Math.round((savedMs + liveMs) / 600), 4);
+});
+
 test("files continue at 64 kbit/s on a server of version 0.3.0 when theirs dies", async (t) => {
   const sites = new FakeSites(t, [100, 100, 100]);
   const { chat } = await visit(t, sites);

@@ -225,6 +225,7 @@ export class Conversation {
 
   /** Forgets what is unread, before a new session reports it. */
   beginSession() {
+    this.readBefore = undefined;
     this.details = undefined;
     this.#unreadKeys.clear();
     this.#others = { count: 0, to: 0n };

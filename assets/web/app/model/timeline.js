@@ -91,8 +91,8 @@ export class Timeline {
    * @param {Source["request"]} ask
    */
   readEarly(ask) {
-    const { id: conversation, readBefore, isDescribed } = this.#conversation;
-    if (isDescribed || readBefore === undefined) return;
+    const { id: conversation, readBefore } = this.#conversation;
+    if (readBefore === undefined) return;
     const from = readBefore < PAGE ? 1n : readBefore - PAGE + 1n;
     const fetch = { conversation, from, to: readBefore + PAGE, withChanges: true };
     this.#early = ask({ fetch }).catch(() => ({}));
@@ -280,7 +280,7 @@ export class Timeline {
     const page = this.#source.savedPage?.(seq);
     if (!page) return false;
     const isJump = seq !== undefined || (goal?.kind === "end" && !this.#isFollowing);
-    this.#early = this.#goal = undefined;
+    this.#goal = undefined;
     if (isJump || !this.isLoaded) this.#moveTo(page, page.isEnd);
     return true;
   }
@@ -311,9 +311,10 @@ export class Timeline {
       const { from } = history;
       const to = history.to < lastSeq ? history.to : lastSeq;
       const messages = inOrder(history.runs);
-      const chosen = this.#goal?.kind === "range" ? this.#goal.seq : undefined;
-      const seq = chosen ?? this.#conversation.unreadFrom ?? lastSeq;
-      if (messages[0]?.seq === from && from <= seq && seq <= to)
+      const goal = this.#goal;
+      // A range without a seq is the place of somebody who reads the saved copy.
+      const seq = goal?.kind === "range" ? goal.seq : (this.#conversation.unreadFrom ?? lastSeq);
+      if (seq && messages[0]?.seq === from && from <= seq && seq <= to)
         this.#moveTo({ from, to, messages }, to === lastSeq);
     };
     this.#read(() => early, use);

@@ -97,7 +97,9 @@ export class Shell {
   draw(model) {
     const chat = this.#chat;
     followAddress(chat, this.#navigation);
-    if (!this.#hasBegun && chat.canRead) this.#begin(model);
+    // A link in the address waits for a server.
+    const mayBegin = location.hash ? chat.status.server : chat.canRead;
+    if (!this.#hasBegun && mayBegin) this.#begin(model);
     const conversation = chat.open;
     const isOther =
       this.#view?.conversation !== conversation || (this.#view && !this.#view.timeline.isCurrent);
