@@ -3,14 +3,14 @@
 
 import assert from "node:assert/strict";
 import axe from "axe-core";
-import { IS_CHROMIUM } from "./browser.js";
+import { IS_FIREFOX } from "./browser.js";
 
 const SCREENSHOTS = process.env.RUSTCHAT_TEST_SCREENSHOTS;
 
 export async function inspect({ page }, name) {
   if (await page.evaluate(() => !window.axe)) await page.evaluate(axe.source);
-  for (const value of IS_CHROMIUM ? ["light", "dark"] : ["light"]) {
-    if (IS_CHROMIUM) await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value }]);
+  for (const value of IS_FIREFOX ? ["light"] : ["light", "dark"]) {
+    if (!IS_FIREFOX) await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value }]);
     const screen = `${name}-${page.viewport().width}-${value}`;
     if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${screen}.png` });
     const { violations } = await page.evaluate(() =>

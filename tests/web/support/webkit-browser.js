@@ -24,6 +24,7 @@ function openWindow(context) {
     setHandle: (given) => (handle = given),
     resize: (width, height) => window.resize(width, height),
     present: () => window.present(),
+    preferDark: (isDark) => (Gtk.Settings.get_default().gtkApplicationPreferDarkTheme = isDark),
     addScript(source) {
       const frames = WebKit.UserContentInjectedFrames.TOP_FRAME;
       const time = WebKit.UserScriptInjectionTime.START;

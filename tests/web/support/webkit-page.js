@@ -156,6 +156,13 @@ export class WebKitPage extends EventEmitter {
     await becomes(() => this.evaluate(() => [innerWidth, innerHeight]), size);
   }
 
+  /** It knows only the feature prefers-color-scheme. */
+  async emulateMediaFeatures([{ name, value }]) {
+    await this.#tellBrowser("preferDark", value === "dark");
+    const matches = (query) => matchMedia(query).matches;
+    await becomes(() => this.evaluate(matches, `(${name}: ${value})`), true);
+  }
+
   async bringToFront() {
     await this.#tellBrowser("present");
     await this.waitForFunction(() => document.hasFocus());

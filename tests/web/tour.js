@@ -1,0 +1,67 @@
+// Walks through the page as a member of a full team, and checks each screen with axe:
+// RUSTCHAT_TEST_SCREENSHOTS=DIR tests/web/run tests/web/tour.js
+
+import { test } from "node:test";
+import { DESKTOP, PHONE, Tab, profile } from "./support/browser.js";
+import { Cluster } from "./support/cluster.js";
+import { inspect } from "./support/inspect.js";
+import { chart } from "./support/pictures.js";
+import { INCIDENT, addTeam, playIncident } from "./support/team.js";
+import { becomes } from "./support/wait.js";
+
+for (const viewport of [DESKTOP, PHONE]) {
+  test(`a team's incident, ${viewport.width} px wide`, async (t) => {
+    const cluster = await Cluster.start(t);
+    await addTeam(cluster);
+    const alice = await Tab.open(t, await profile(t), cluster.url(1), { viewport });
+    const { page } = alice;
+    const look = async (name, selector) => {
+      await page.waitForSelector(selector);
+      await t.test(name, () => inspect(alice, name));
+    };
+    const scrollTo = (selector) =>
+      page.$eval(selector, (one) => one.closest("article").scrollIntoView());
+    const visit = async (control, selector) => {
+      await alice.press(control);
+      await look(control.split(" ")[0].toLowerCase(), `dialog ${selector}`);
+      await alice.press("close");
+    };
+
+    await playIncident(cluster, await chart(alice));
+    await look("login", "[name=username]");
+    await alice.logIn("alice");
+    await look("list", "nav [name=carol]");
+    await visit("Mentions and replies", "li");
+    await alice.press("account");
+    await look("account", "[name^=rename]");
+    await visit("Add your phone", ".qr");
+    await alice.press("close");
+
+    await alice.press(INCIDENT);
+    await alice.act("SEV1 declared", "p");
+    await page.waitForSelector(".pin button");
+    await scrollTo(".alert");
+    await look("alerts", ".picture img");
+    await visit("picture", "img");
+    await visit("file", "[data-line]");
+    await visit("people", "li");
+    await scrollTo(".code-block");
+    await look("blocks", "table");
+    await alice.press("replies");
+    await look("thread", ".thread .message ~ .message");
+    await page.evaluate(() => history.back());
+    await becomes(() => alice.count(".thread"), 0);
+    await visit("emoji", "[name='😀']");
+    await alice.say("The rollback is done. Errors are falling.");
+    await alice.give("paste", "errors.png", await chart(alice));
+    await alice.insert("Thanks, @Ch");
+    await look("writing", ".completion li");
+
+    await alice.installed();
+    await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
+    await page.reload();
+    await page.waitForSelector(".message");
+    await alice.say(" and all");
+    await look("outage", ".banner p");
+  });
+}
