@@ -44,22 +44,6 @@ export function fill(element, ...children) {
   (same instanceof HTMLElement ? same : element).focus({ preventScroll: true });
 }
 
-/** @type {WeakMap<HTMLElement, string>} */
-const drawn = new WeakMap();
-
-/**
- * Fills an element only if what it shows has changed, so that selections and focus stay.
- * @param {HTMLElement} element
- * @param {unknown[]} state Every changing value that the children show, or their listeners keep.
- * @param {() => Child[]} children
- */
-export function update(element, state, children) {
-  const summary = state.join("\n");
-  if (drawn.get(element) === summary) return;
-  drawn.set(element, summary);
-  fill(element, ...children());
-}
-
 /**
  * Makes these the children of an element, without moving those that are in order already.
  * @param {HTMLElement} parent
