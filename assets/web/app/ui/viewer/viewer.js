@@ -28,6 +28,7 @@ import { PictureView } from "./picture-view.js";
  * @property {() => ViewedFile[]} [gallery] Returns the pictures among which this one stands.
  */
 
+const PROGRESS_MS = 250;
 const NOT_SHOWN = "this file is neither a text nor a picture: save it to open it in another app";
 
 /**
@@ -109,6 +110,7 @@ class Viewer {
     const bar = h("progress", { "aria-label": "Loaded" });
     const words = h("p", {}, "Loading…");
     fill(state, bar, words, button("Cancel", this.#dialog.close));
+    let drawnAt = 0;
     let isChecked = false;
     const check = async (/** @type {Bytes} */ beginning) => {
       if (isChecked) return;
@@ -120,9 +122,11 @@ class Viewer {
       limit: VIEWED_BYTES,
       onDelay: (why) => fill(words, foreign(`${explain(why)} Trying again…`)),
       async onProgress(received, total, beginning) {
+        if (beginning.length >= HEAD_BYTES) await check(beginning);
+        if (received < total && performance.now() < drawnAt + PROGRESS_MS) return;
+        drawnAt = performance.now();
         bar.value = received / total;
         fill(words, `${sizeInWords(received)} of ${sizeInWords(total)}`);
-        if (beginning.length >= HEAD_BYTES) await check(beginning);
       },
     });
     signal.throwIfAborted();
