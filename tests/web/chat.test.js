@@ -168,6 +168,12 @@ test("a room of a linked cluster gets each message once, also after that cluster
   east.up(1);
   for (const tab of [alice, erin]) await becomes(() => tab.messages(), ["first", "second"]);
   await becomes(() => alice.count(".unsent"), 0);
+
+  const [{ id, conversation }] = await east.send("bob", "#ops", ["third"]);
+  await becomes(async () => (await alice.messages()).at(-1), "third");
+  await alice.page.goto("about:blank");
+  await alice.page.goto(`${west.url(1)}/#message=${id}&in=${conversation}`);
+  await becomes(() => alice.text(".found .text"), "third");
 });
 
 test("an invitation's link registers once, and a device's link logs in once", async (t) => {
