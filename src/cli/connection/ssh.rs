@@ -4,6 +4,7 @@
 use crate::cli::console::prompt::{ask, can_ask};
 use crate::cli::console::shell;
 use crate::cli::machine::archive::failed;
+use crate::cli::machine::toml_file;
 use crate::cli::outcome::{Failure, Kind};
 use rustix::termios::{LocalModes, tcgetattr};
 use serde::{Deserialize, Serialize};
@@ -36,13 +37,7 @@ pub(crate) struct SshLogin {
 impl SshLogin {
     /// The login that `setup` has saved in a cluster's directory.
     pub(crate) fn read(dir: &Path) -> Result<Option<Self>, Failure> {
-        let file = dir.join(FILE);
-        let text = match std::fs::read_to_string(&file) {
-            Err(_) if !file.exists() => return Ok(None),
-            read => read.map_err(|why| failed(&file, &why))?,
-        };
-        let wrong = |why: toml::de::Error| format!("{}: {}", file.display(), why.message());
-        toml::from_str(&text).map(Some).map_err(|why| Failure::config(wrong(why)))
+        toml_file::read(&dir.join(FILE))
     }
 
     pub(crate) fn save(&self, dir: &Path) -> Result<(), Failure> {

@@ -9,4 +9,5 @@ mod last_store;
 pub(super) mod reserve;
 pub(super) mod service_user;
 pub(super) mod setting_args;
+pub(super) mod toml_file;
 pub(super) mod unit;

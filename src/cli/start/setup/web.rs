@@ -3,7 +3,7 @@
 
 use super::files::{ACME_ROOTS, TLS_CERT, TLS_KEY};
 use super::values::{Values, is_loopback, quoted};
-use crate::cli::machine::archive::failed;
+use crate::cli::machine::toml_file;
 use crate::cli::outcome::Failure;
 use crate::cli::start::keys::web_keys;
 use crate::config::Nodes;
@@ -55,13 +55,7 @@ pub(super) struct WebPlan {
 impl WebPlan {
     /// Off for a directory without the file.
     pub(super) fn read(dir: &Path) -> Result<Self, Failure> {
-        let file = dir.join(FILE);
-        let text = match std::fs::read_to_string(&file) {
-            Err(_) if !file.exists() => return Ok(Self::default()),
-            read => read.map_err(|why| failed(&file, &why))?,
-        };
-        let wrong = |why: toml::de::Error| format!("{}: {}", file.display(), why.message());
-        toml::from_str(&text).map_err(|why| Failure::config(wrong(why)))
+        Ok(toml_file::read(&dir.join(FILE))?.unwrap_or_default())
     }
 
     /// Refuses a host for which no authority would issue a certificate.
