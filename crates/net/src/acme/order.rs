@@ -3,6 +3,7 @@
 use super::directory::Directory;
 use super::error::AcmeError;
 use super::issued::{Issued, title};
+use futures::future::{BoxFuture, FutureExt};
 use instant_acme::{AuthorizationStatus, ChallengeStatus, ChallengeType, OrderStatus, RetryPolicy};
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use rustchat_wire::peer::challenges::Challenge;
@@ -42,19 +43,26 @@ impl Order {
 
     /// The challenges must be answered until this returns.
     pub async fn validate(&mut self) -> Result<(), AcmeError> {
-        let mut result = self.request_validation().await;
-        for seconds in REPEAT_AFTER_S {
-            if result.as_ref().is_err_and(is_temporary) {
-                sleep(Duration::from_secs(seconds)).await;
-                result = self.request_validation().await;
-            }
-        }
+        let result = self.repeat(|order| order.request_validation().boxed()).await;
         let error = match result {
             Ok(OrderStatus::Ready) => return Ok(()),
             Ok(_) => AcmeError::Refused("the order is invalid".to_owned()),
             Err(error) => error.into(),
         };
         Err(self.failed_challenge().await.unwrap_or(error))
+    }
+
+    async fn repeat<T>(
+        &mut self,
+        step: impl Fn(&mut Self) -> BoxFuture<'_, Result<T, instant_acme::Error>>,
+    ) -> Result<T, instant_acme::Error> {
+        for seconds in REPEAT_AFTER_S {
+            match step(self).await {
+                Err(error) if is_temporary(&error) => sleep(Duration::from_secs(seconds)).await,
+                result => return result,
+            }
+        }
+        step(self).await
     }
 
     async fn request_validation(&mut self) -> Result<OrderStatus, instant_acme::Error> {
@@ -91,20 +99,14 @@ impl Order {
         let mut params = CertificateParams::new(self.names.clone())?;
         params.distinguished_name = DistinguishedName::new();
         let request = params.serialize_request(&key)?;
-        let mut chain = self.request_chain(request.der()).await;
-        for seconds in REPEAT_AFTER_S {
-            if chain.as_ref().is_err_and(is_temporary) {
-                sleep(Duration::from_secs(seconds)).await;
-                chain = self.request_chain(request.der()).await;
-            }
-        }
+        let chain = self.repeat(|order| order.request_chain(request.der().to_vec()).boxed()).await;
         let text = title(&self.directory) + &key.serialize_pem() + &chain?;
         Issued::parse(text, &self.directory, &self.names).ok_or(AcmeError::WrongCertificate)
     }
 
-    async fn request_chain(&mut self, request: &[u8]) -> Result<String, instant_acme::Error> {
+    async fn request_chain(&mut self, request: Vec<u8>) -> Result<String, instant_acme::Error> {
         if self.inner.refresh().await?.status == OrderStatus::Ready {
-            self.inner.finalize_csr(request).await?;
+            self.inner.finalize_csr(&request).await?;
         }
         self.inner.poll_certificate(&POLLING).await
     }
