@@ -54,11 +54,16 @@ impl DiskSpace {
     }
 }
 
+impl From<rustix::fs::StatVfs> for Disk {
+    fn from(stat: rustix::fs::StatVfs) -> Self {
+        Self { free: stat.f_bavail * stat.f_frsize, total: stat.f_blocks * stat.f_frsize }
+    }
+}
+
 impl Disk {
     /// Measures the disk that holds `path`; `None` if the system does not report it.
     pub fn of(path: &Path) -> Option<Self> {
-        let stat = rustix::fs::statvfs(path).ok()?;
-        Some(Self { free: stat.f_bavail * stat.f_frsize, total: stat.f_blocks * stat.f_frsize })
+        rustix::fs::statvfs(path).ok().map(Self::from)
     }
 
     /// Whether the disk that holds `path` has used up its reserve.

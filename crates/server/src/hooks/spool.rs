@@ -6,6 +6,7 @@ use parking_lot::Mutex;
 use ring::digest::{Context, SHA256};
 use rustchat_chat::files::FileInfo;
 use rustchat_chat::limits::FILE_PART;
+use rustchat_store::disk::Disk;
 use rustchat_webhooks::Attachment;
 use rustchat_webhooks::attachments::media;
 use rustchat_webhooks::secret::redact_bytes;
@@ -24,10 +25,9 @@ trait Storage: Read + Write + Seek + Send {
 impl Storage for Cursor<Vec<u8>> {}
 
 impl Storage for File {
-    /// All spools together leave a tenth of the disk free, or 1 GiB if that is less.
+    /// All spools together leave as much free as stored files do.
     fn has_space(&self) -> io::Result<bool> {
-        let disk = rustix::fs::fstatvfs(self)?;
-        Ok(disk.f_bavail >= disk.f_blocks / 10 || disk.f_bavail * disk.f_frsize >= 1 << 30)
+        Ok(Disk::from(rustix::fs::fstatvfs(self)?).file_space() > 0)
     }
 }
 
