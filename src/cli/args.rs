@@ -136,6 +136,9 @@ pub enum Command {
         /// Print them as the module that the page for browsers imports
         #[arg(long, hide = true)]
         javascript: bool,
+        /// Print the page's module of emoji instead
+        #[arg(long, hide = true, conflicts_with = "javascript")]
+        emoji: bool,
     },
     /// Inspect a server's data while the server is stopped
     Store(StoreArgs),
@@ -199,6 +202,7 @@ mod tests {
         };
         let id = MessageId { number: 7, ..MessageId::default() };
         assert!(is_valid(&format!("--send bob --edit {id}")));
+        assert!(is_valid(&format!("--send bob --edit https://a.example/#message={id}&in=1a")));
         assert!(!is_valid(&format!("--send bob --edit {id} --delete {id}")));
         assert!(!is_valid(&format!("--tail bob --react {id}")));
         assert!(!is_valid("--send bob --reply-to 7"));

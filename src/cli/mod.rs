@@ -96,6 +96,6 @@ fn execute(command: Command) -> Outcome {
         Command::Bench(command) => wait_for(bench::run(&command)),
         Command::Completions(args) => manual::completions(&args),
         Command::Man(args) => manual::pages(&args),
-        Command::Proto { javascript } => proto::run(javascript),
+        Command::Proto { javascript, emoji } => proto::run(javascript, emoji),
     }
 }

@@ -8,10 +8,12 @@ use std::io::{self, IsTerminal, Write};
 /// The protobuf descriptors of all files in `proto/`, as an encoded `FileDescriptorSet`.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/rustchat.fds"));
 
-pub(super) fn run(as_javascript: bool) -> Outcome {
+pub(super) fn run(as_javascript: bool, wants_emoji: bool) -> Outcome {
     let mut out = output();
     if as_javascript {
         out.write_all(page::generated_module(page::release()).as_bytes())?;
+    } else if wants_emoji {
+        out.write_all(page::emoji_module().as_bytes())?;
     } else if io::stdout().is_terminal() {
         return Err(Failure::usage("binary data: write it to a file, `rustchat proto > chat.fds`"));
     } else {

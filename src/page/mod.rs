@@ -2,11 +2,15 @@
 //! hash of all files, so that a browser never combines two versions.
 
 mod bundle;
+mod emoji;
 mod module;
+
+pub(crate) use emoji::emoji_module;
 
 use bundle::Sources;
 use module::SourceError;
 use rustchat_server::web::{Page, PageFile};
+use rustchat_tui::chat::ALERT_WORDS;
 use rustchat_wire::javascript;
 
 const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/page_files.rs"));
@@ -37,7 +41,14 @@ pub(crate) fn release() -> u64 {
 
 /// The module with what the page shares with this program: the protocol and its constants.
 pub(crate) fn generated_module(release: u64) -> String {
-    format!("{SCHEMA}export const RELEASE = {release};\n{}", javascript::constants())
+    let constants = javascript::constants();
+    let words = ALERT_WORDS
+        .map(|(name, list)| format!("{name}:{:?}", Vec::from_iter(list.split(' '))))
+        .join(",");
+    format!(
+        "{SCHEMA}export const RELEASE = {release};\n{constants}\
+         export const ALERT_WORDS = {{{words}}};\n"
+    )
 }
 
 struct File {
@@ -63,7 +74,11 @@ fn content_type(name: &str) -> Option<&'static str> {
 
 fn files(release: u64) -> Result<Vec<File>, SourceError> {
     let generated = generated_module(release);
-    let mut sources = Sources::from([("generated.js", generated.as_str())]);
+    let emoji = emoji_module();
+    let mut sources = Sources::from([
+        ("generated.js", generated.as_str()),
+        ("generated-emoji.js", emoji.as_str()),
+    ]);
     let mut files = Vec::new();
     for &(name, content) in FILES {
         let is_versioned = name.starts_with(VERSIONED);
@@ -110,6 +125,12 @@ pub(crate) fn page(release: u64) -> Result<Page, SourceError> {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn the_tests_of_the_page_have_these_emoji() {
+        let copy = std::fs::read_to_string("tests/web/generated-emoji.js").unwrap();
+        assert!(copy == super::emoji_module(), "run tests/web/run generate");
+    }
+
     #[test]
     fn the_sources_of_the_page_can_be_joined() {
         assert_eq!(super::page(0).err().map(|error| error.to_string()), None);

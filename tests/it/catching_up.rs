@@ -172,6 +172,10 @@ fn mentions_threads_and_pins_outlast_a_restart(stores: Stores) {
         .await;
         let mark = UnreadMark { conversation: ops, first: runbook.first_seq, count: 1 };
         bob.client.set_attribute(Attribute::UnreadMark(mark)).await.unwrap();
+        bob.client
+            .set_attribute(Attribute::Favourite { conversation: ops, on: true })
+            .await
+            .unwrap();
         (ops, question, runbook)
     });
     restart(&mut cluster);
@@ -185,8 +189,8 @@ fn mentions_threads_and_pins_outlast_a_restart(stores: Stores) {
         assert_eq!(texts(&thread), ["shall I fail over?", "yes", "done"]);
         assert_eq!(bob.client.thread(ops, thread[2].id(0)).await.unwrap(), thread);
         let marked = Some(runbook.first_seq);
-        bob.has("the mark of the other device", ops, |details| {
-            details.unread_mark.map(|mark| mark.first) == marked
+        bob.has("the mark and the favourite of the other device", ops, |details| {
+            details.unread_mark.map(|mark| mark.first) == marked && details.is_favourite
         })
         .await;
     });

@@ -279,6 +279,11 @@ pub enum Attribute {
         pin: Pin,
         on: bool,
     },
+    /// Adds a conversation to the requester's favourites, or removes it.
+    Favourite {
+        conversation: ConversationId,
+        on: bool,
+    },
 }
 
 /// The leader has looked up the messages that a room's deletions refer to.

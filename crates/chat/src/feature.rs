@@ -58,6 +58,7 @@ pub enum Feature {
     Leavers,
     /// A link lets its user choose a password.
     PasswordLinks,
+    Favourites,
 }
 
 impl Feature {
@@ -72,7 +73,7 @@ impl Feature {
             Files | Attributes | StrictRooms | StrictChanges | StrictMentions | StrictNames
             | RestoredLinks | Undelivered | RoomDeletion | AddedUsers | InvitationLabels
             | PairingLinks | IrcState | SkippedSendNumbers | RecordedLosses => 6,
-            FullDeletions | FirstPosts | Leavers | PasswordLinks => 7,
+            FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites => 7,
         })
     }
 }

@@ -368,6 +368,8 @@ pub const INVITATIONS: usize = 64;
 pub const INVITATION_TIME: Duration = Duration::from_secs(365 * 86_400);
 /// How long the link for a new device is valid. It stays on a screen, and replaces the password.
 pub const DEVICE_LINK_TIME: Duration = Duration::from_secs(10 * 60);
+/// Bytes of the page's URL in such a link: the longest DNS name, with a scheme and a port.
+pub const DEVICE_LINK_URL_BYTES: usize = 300;
 /// Devices that are listed for a user: the newest ones, and current ones before revoked ones. A
 /// frame could hold more.
 pub const DEVICES_LISTED: usize = 1024;
@@ -417,10 +419,14 @@ pub const ROOM_MENTIONS: usize = 16;
 pub const KEPT_MENTIONS: usize = 50;
 /// Ranges of deleted messages that a room's row remembers. Older ones count as unread again.
 pub const ROOM_DELETED: usize = 64;
+/// Conversations in which a client looks for the message of a link. Each costs a request.
+pub const MESSAGE_LINK_LOOKUPS: usize = 256;
 /// Pinned messages of a room. Each log entry with a message writes the room's row.
 pub const ROOM_PINS: usize = 20;
 /// Conversations in which one user has marked messages as unread. They are in the user's row.
 pub(crate) const UNREAD_MARKS: usize = 256;
+/// Favourite conversations of one user. They are in the user's row.
+pub const FAVOURITES: usize = 100;
 /// Requests that a user's row remembers, so that a delayed duplicate undoes no later one: twice as
 /// many as one session can have open.
 pub(crate) const PROFILE_CHANGES: usize = 2 * REQUESTS;

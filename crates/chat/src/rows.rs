@@ -225,6 +225,8 @@ pub struct Profile {
     pub changed_at_ms: u64,
     /// At most one for each conversation, the newest last.
     pub unread_marks: Vec<UnreadMark>,
+    /// Only conversations of which the user is a member, the newest last.
+    pub favourites: Vec<ConversationId>,
     /// The user's last applied [`crate::command::SetAttribute`] commands, the newest last.
     pub changes: Vec<ChangeId>,
     pub irc: IrcProfile,

@@ -6,6 +6,7 @@ use crate::shared::{ConversationId, MessageId, Seq, UserId};
 use rustchat_chat as chat;
 use rustchat_chat::rooms::Switch;
 use rustchat_wire as wire;
+use std::collections::BTreeMap;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
@@ -150,6 +151,15 @@ impl Convert<Details> for wire::message::Details {
 }
 
 impl Details {
+    /// Leaves out those that have nothing that the library reports.
+    pub(crate) fn all(
+        inner: BTreeMap<ConversationId, wire::message::Details>,
+    ) -> BTreeMap<ConversationId, Self> {
+        let mut all: BTreeMap<_, Self> = inner.convert();
+        all.retain(|_, details| !details.is_empty());
+        all
+    }
+
     /// Whether nothing concerns the user.
     #[must_use]
     pub fn is_empty(&self) -> bool {

@@ -314,7 +314,6 @@ convert!(partial ServerMsg = wire::message::Reply {
     IrcAccess { request, access },
     Certified { request, certificate },
     RoomList { request, rooms, more },
-    MemberList { request, room, members, more },
     Matches(value),
     Searched { request, searched, more },
     Presence(value),
@@ -334,6 +333,9 @@ convert!(partial ServerMsg = wire::message::Reply {
     Self::RequestRefused { request, refusal, text, .. } => {
         ServerMsg::Refused { request, refusal: refusal.convert(), text }
     },
+    Self::MemberList { request, room, members, more, .. } => {
+        ServerMsg::MemberList { request, room, members: members.convert(), more }
+    },
     Self::AdminAccepted => ServerMsg::Done { request: 0 },
     Self::Done { request, .. } => ServerMsg::Done { request },
     _ => return None,
@@ -342,6 +344,10 @@ convert!(partial ServerMsg = wire::message::Reply {
         0 => Inner::SessionRefused { refusal: refusal.convert(), text },
         WARNING => Inner::Warning { cause: refusal.convert(), text },
         _ => Inner::RequestRefused { request, refusal: refusal.convert(), text },
+    },
+    Self::MemberList { request, room, members, more } => {
+        let members = members.convert();
+        Inner::MemberList { request, room, members, more, open_topic: None, voiced: Vec::new() }
     },
     Self::Done { request: 0 } => Inner::AdminAccepted,
     Self::Done { request } => Inner::Done { request },

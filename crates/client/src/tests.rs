@@ -54,9 +54,14 @@ fn released_replies_survive_a_round_trip() {
     seeds(10, |rng| {
         for _ in 0..1000 {
             let mut reply = random::reply(rng);
-            if let Reply::Where(found) = &mut reply {
-                // No release had this field.
-                found.far_apart = false;
+            // No release had these fields.
+            match &mut reply {
+                Reply::Where(found) => found.far_apart = false,
+                Reply::MemberList { open_topic, voiced, .. } => {
+                    *open_topic = None;
+                    voiced.clear();
+                }
+                _ => {}
             }
             let bytes = wire::encode_reply(&reply);
             let Ok(released) = decode_server(bytes.clone()) else { continue };

@@ -50,7 +50,7 @@ impl Update {
                 Self::Accepted { id, count, conversation, at_ms }
             }
             Inner::Warning(text) => Self::Warning(text),
-            Inner::Details(DetailsUpdate::All(all)) => Self::AllDetails(all.convert()),
+            Inner::Details(DetailsUpdate::All(all)) => Self::AllDetails(all.map(Details::all)),
             Inner::Details(DetailsUpdate::One(details)) => Self::Details(details.convert()),
             Inner::People(PeopleUpdate::Changed(mut people)) => {
                 let deleted =

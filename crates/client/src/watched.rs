@@ -50,12 +50,14 @@ impl Watched {
 
     fn on_details(&self, update: DetailsUpdate) {
         self.details.send_modify(|all| match update {
-            DetailsUpdate::All(new) => *all = new.convert(),
-            DetailsUpdate::One(details) if details.is_empty() => {
-                all.get_or_insert_default().remove(&details.conversation);
-            }
+            DetailsUpdate::All(new) => *all = new.map(Details::all),
             DetailsUpdate::One(details) => {
-                all.get_or_insert_default().insert(details.conversation, details.convert());
+                let details: Details = details.convert();
+                if details.is_empty() {
+                    all.get_or_insert_default().remove(&details.conversation);
+                } else {
+                    all.get_or_insert_default().insert(details.conversation, details);
+                }
             }
         });
     }

@@ -18,6 +18,7 @@
 
 pub mod administration;
 pub mod audit;
+pub mod device_link;
 pub mod gather;
 pub mod history;
 pub mod integrity;

@@ -65,6 +65,7 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
             }
             Attribute::UnreadMark(_) => UserOp::MarkUnread,
             Attribute::Pin { .. } => UserOp::Pin,
+            Attribute::Favourite { .. } => UserOp::Favourite,
         }),
         Command::DeleteRoom { .. } => Cause::Admin(AdminOp::DeleteRoom),
         Command::ResolveDeletions(_) => Cause::User(UserOp::Delete),

@@ -148,6 +148,7 @@ fn accounts(state: &State) -> BTreeMap<Person, Account> {
             is_deleted: false,
             profile: [user.profile.full_name.clone(), user.profile.away.clone()],
             unread_marks: marks.map(|mark| (mark.conversation.0, mark.first.0)).collect(),
+            favourites: user.profile.favourites.iter().map(|id| id.0).collect(),
         };
         Some((person(state, user.id)?, account))
     });

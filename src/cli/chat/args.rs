@@ -3,6 +3,7 @@
 use crate::cli::shared_args::ConnectArgs;
 use clap::{ArgGroup, Args};
 use rustchat_chat::ids::MessageId;
+use rustchat_chat::text::message_link::MessageLink;
 use rustchat_chat::text::units::duration;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -57,7 +58,7 @@ pub struct ChatArgs {
     /// With --file: a text to go with it
     #[arg(long, value_name = "TEXT", requires = "file")]
     pub caption: Option<String>,
-    /// With --send: reply to the message with this ID, as --json prints it
+    /// With --send: reply to the message with this ID, as --json prints it, or with this link
     #[arg(long, value_name = "ID", value_parser = message_id, requires = "send")]
     pub reply_to: Option<MessageId>,
     /// With --send: replace your message with this ID by standard input
@@ -77,5 +78,7 @@ pub struct ChatArgs {
 }
 
 pub(super) fn message_id(text: &str) -> Result<MessageId, String> {
-    MessageId::parse(text).ok_or_else(|| format!("{text:?} is not the ID of a message"))
+    MessageLink::parse_or_id(text)
+        .map(|link| link.message)
+        .ok_or_else(|| format!("{text:?} is not the ID of a message, nor a link to one"))
 }

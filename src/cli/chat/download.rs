@@ -22,7 +22,7 @@ use std::time::Duration;
 pub struct DownloadArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
-    /// The ID of the message, as --json prints it
+    /// The ID of the message, as --json prints it, or a link to it
     #[arg(value_name = "MESSAGE-ID", value_parser = message_id)]
     pub message: MessageId,
     /// A new file, a directory in which the file gets its own name, or - for standard output

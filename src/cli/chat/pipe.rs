@@ -1,12 +1,12 @@
 //! The input of `rustchat chat --tail --pipe`: sends each line while messages are printed. A line
 //! that cannot be sent is reported and skipped, so that one mistake does not end a bot.
 
+use super::args::message_id;
 use super::lines::{Lines, Piece};
 use super::recipient::{full_name, recipient};
 use crate::cli::console::output::warn;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_client_core::{Client, ClientError, LocalId, Recipient, WaitingState};
@@ -35,20 +35,23 @@ struct InputLine {
 
 impl InputLine {
     fn bodies(&self) -> Result<Vec<Body>, String> {
-        let id =
-            |id: &str| MessageId::parse(id).ok_or(format!("{id:?} is not the ID of a message"));
         let text = &self.text;
         let parts = split::parts(&self.text);
         match (&self.reply_to, &self.edits, &self.deletes, &self.reacts) {
-            (None, None, Some(of), None) => Ok(vec![Body::deletion(id(of)?)]),
+            (None, None, Some(of), None) => Ok(vec![Body::deletion(message_id(of)?)]),
             _ if text.trim().is_empty() => Err("it has no text".to_owned()),
             (None, None, None, None) => Ok(parts.map(Body::text).collect()),
-            (Some(to), None, None, None) => parts.map(|it| Ok(Body::reply(it, id(to)?))).collect(),
+            (Some(to), None, None, None) => {
+                parts.map(|it| Ok(Body::reply(it, message_id(to)?))).collect()
+            }
             _ if text.len() > limits::BODY_BYTES => Err("its text has over 16 KiB".to_owned()),
-            (None, Some(of), None, None) => Ok(vec![Body::edit(text, id(of)?)]),
+            (None, Some(of), None, None) => Ok(vec![Body::edit(text, message_id(of)?)]),
             (None, None, None, Some(to)) => {
                 let unknown = |_| format!("no emoji is called {text:?}");
-                Ok(vec![Body::reaction(emoji::reaction(text.trim()).map_err(unknown)?, id(to)?)])
+                Ok(vec![Body::reaction(
+                    emoji::reaction(text.trim()).map_err(unknown)?,
+                    message_id(to)?,
+                )])
             }
             _ => Err("give only one of reply_to, edits, deletes and reacts".to_owned()),
         }

@@ -291,11 +291,12 @@ const fn must_be_asked_for(reply: &Reply) -> bool {
             | Reply::UploadRefused { .. }
             | Reply::File { .. }
             | Reply::WebUrls { .. }
+            | Reply::DeviceLink(_)
     )
 }
 
 /// Panics at a warning, and at a reply that an older client cannot decode.
-pub fn decode_basic_reply(frame: Bytes) -> Reply {
+fn decode_basic_reply(frame: Bytes) -> Reply {
     let reply = decode_reply(frame).expect("a valid message");
     let is_unasked = must_be_asked_for(&reply) || matches!(reply, Reply::Warning { .. });
     assert!(!is_unasked, "the client has not asked for {reply:?}");

@@ -1,10 +1,10 @@
 //! As much of HTTP and of WebSockets as the scenarios need.
 
-use crate::harness::{LEADER, decode_basic_reply, wait_until};
+use crate::harness::{LEADER, wait_until};
 use bytes::Bytes;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
-use rustchat_wire::client::encode_request;
+use rustchat_wire::client::{decode_reply, encode_request};
 use rustchat_wire::framing::{Decoder, encode_frame};
 use rustchat_wire::message::{ClientFeatures, Hello, Purpose, Reply, Request};
 use rustls::crypto::ring::default_provider;
@@ -164,7 +164,7 @@ impl Socket {
     /// The next message but for news of the cluster; `None` if the server has closed the socket.
     pub fn receive(&mut self) -> Option<Reply> {
         loop {
-            match self.decoder.next().unwrap().map(decode_basic_reply) {
+            match self.decoder.next().unwrap().map(|frame| decode_reply(frame).unwrap()) {
                 Some(Reply::Cluster(_)) => {}
                 Some(message) => return Some(message),
                 None => {

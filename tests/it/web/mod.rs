@@ -14,7 +14,7 @@ use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::client::encode_request;
 use rustchat_wire::framing::encode_frame;
-use rustchat_wire::message::{Credentials, Purpose, Reply, Request};
+use rustchat_wire::message::{Credentials, Cursor, Purpose, Reply, Request};
 use rustchat_wire::web::Pairing;
 use serde_json::Value;
 use std::net::SocketAddr;
@@ -207,8 +207,47 @@ fn the_link_of_devices_add_logs_one_browser_in() {
     alice.register();
     let printed = ends(&alice.known().command("devices", &["add"]), 0);
     assert!(printed.contains('▄'), "a QR code: {printed}");
+    assert_link_works_once(address, &printed);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_server_makes_a_device_link_for_the_page() {
+    let (cluster, address) = single(&[]);
+    let mut socket = Socket::welcomed(address, "", DEVICE);
+    assert_logged_in(socket.ask(&Request::Register(alice("a long password"))));
+    socket.ask(&Request::Resume { cursor: Cursor::default(), have: Vec::new() });
+    let mut ask = |url: &str| {
+        let request = Request::NewDeviceLink { request: 1, url: url.to_owned() };
+        socket.send(&encode_frame(&encode_request(&request)));
+        loop {
+            match socket.receive().unwrap() {
+                Reply::DeviceLink(link) => return Ok(link),
+                Reply::RequestRefused { refusal, .. } => return Err(refusal),
+                _ => {}
+            }
+        }
+    };
+    let longest = format!("{:a<1$}", "https://", limits::DEVICE_LINK_URL_BYTES);
+    for url in ["", "http://a.example", "https://a.example/#a", &format!("{longest}a")] {
+        assert_eq!(ask(url), Err(Refusal::Protocol), "{url}");
+    }
+    let links = [longest, format!("http://{address}")].map(|url| ask(&url).unwrap());
+    assert_ne!(links[0].device, links[1].device);
+    assert_link_works_once(address, &links[1].link);
+    for made in links {
+        let code = qrcode::QrCode::with_error_correction_level(&made.link, qrcode::EcLevel::L);
+        let drawn =
+            code.unwrap().render().quiet_zone(false).dark_color('\x01').light_color('\0').build();
+        assert!(drawn.lines().map(str::as_bytes).eq(made.qr.chunks(made.qr_width as usize)));
+        let (_, secret) = made.link.split_once('=').unwrap();
+        assert!(!format!("{made:?}{}", cluster.log(1)).contains(secret));
+    }
+}
+
+fn assert_link_works_once(address: SocketAddr, printed: &str) {
     let start = format!("http://{address}/#device=");
-    let code = printed.lines().find_map(|line| line.strip_prefix(&start)).expect(&printed);
+    let code = printed.lines().find_map(|line| line.strip_prefix(&start)).expect(printed);
     let bytes = BASE64_URL_SAFE_NO_PAD.decode(code).unwrap();
     let (device, secret) = bytes.split_first_chunk().unwrap();
     let pair = Request::Pair(Pairing { secret: secret.try_into().unwrap(), key: None });

@@ -222,6 +222,9 @@ impl State {
         let user = row.user;
         let before = self.rooms.get(&room).map_or(RoomRole::None, |room| room.role(user));
         let concerns_user = before.max(row.role) > RoomRole::None;
+        if !row.role.is_present() {
+            self.remove_favourite(changes, user, room);
+        }
         self.index_member(row);
         changes.room_members.insert((room, user));
         // Banning a user who is neither a member nor invited must not reveal a private room to

@@ -27,7 +27,7 @@ pub fn command(rng: &mut StdRng, state: &State) -> Command {
     let text = TEXTS[rng.random_range(0..TEXTS.len())].to_owned();
     let device = device(rng.random_range(0..9));
     let on = rng.random_bool(0.7);
-    let attribute = match rng.random_range(0..8) {
+    let attribute = match rng.random_range(0..10) {
         0 if on => Attribute::FullName(text),
         0 => Attribute::Irc(IrcProfile { real_name: text, ..IrcProfile::default() }),
         1 => Attribute::Away(text),
@@ -50,6 +50,8 @@ pub fn command(rng: &mut StdRng, state: &State) -> Command {
             let upto = Seq(rng.random_range(0..last + 2));
             return Command::ResolveDeletions(ResolveDeletions { room, upto, deleted });
         }
+        6 => Attribute::Favourite { conversation: room, on },
+        7 => Attribute::Favourite { conversation: conversation(rng, state), on },
         _ => {
             let number = rng.random_range(1..4);
             let message = MessageId { origin: CLUSTER, device, group: 0, number };

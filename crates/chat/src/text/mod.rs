@@ -5,6 +5,7 @@ pub mod colours;
 pub mod links;
 pub mod markup;
 pub mod mentions;
+pub mod message_link;
 pub mod time;
 pub mod units;
 

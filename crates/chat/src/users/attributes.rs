@@ -1,5 +1,4 @@
-//! Sets attributes: the small facts about users, devices and rooms that [`Attribute`] lists. All
-//! need [`Feature::Attributes`].
+//! Sets attributes: the small facts about users, devices and rooms that [`Attribute`] lists.
 
 use crate::changes::Changes;
 use crate::command::{Attribute, Requester, SessionRef, SetAttribute};
@@ -16,6 +15,14 @@ use crate::users::irc::IrcProfile;
 use crate::users::tokens::check_label;
 
 impl Attribute {
+    /// The cluster must support this feature before the attribute enters its log.
+    pub const fn feature(&self) -> Feature {
+        match self {
+            Self::Favourite { .. } => Feature::Favourites,
+            _ => Feature::Attributes,
+        }
+    }
+
     /// Checks its text.
     pub fn check(&self) -> Result<(), Refusal> {
         match self {
@@ -27,7 +34,7 @@ impl Attribute {
                 check_label(&irc.real_name)
             }
             Self::Irc(_) => Err(Refusal::NameInvalid),
-            Self::UnreadMark(_) | Self::Pin { .. } => Ok(()),
+            Self::UnreadMark(_) | Self::Pin { .. } | Self::Favourite { .. } => Ok(()),
         }
     }
 }
@@ -50,6 +57,10 @@ impl State {
         let marks = &self.user(user)?.profile.unread_marks;
         let mark = marks.iter().find(|mark| mark.conversation == id)?;
         (mark.first >= first && mark.first > self.removed_upto(id)).then_some(*mark)
+    }
+
+    pub fn is_favourite(&self, user: UserId, id: ConversationId) -> bool {
+        self.user(user).is_some_and(|user| user.profile.favourites.contains(&id))
     }
 
     pub(crate) fn set_attribute(&mut self, changes: &mut Changes, request: &SetAttribute) {
@@ -90,7 +101,7 @@ impl State {
         user: UserId,
         attribute: &Attribute,
     ) -> Result<(), Refusal> {
-        self.require(Feature::Attributes)?;
+        self.require(attribute.feature())?;
         attribute.check()?;
         match attribute {
             Attribute::Pin { room, pin, on } => self.set_pin(changes, user, *room, *pin, *on)?,
@@ -105,6 +116,12 @@ impl State {
                 self.name_device(changes, user, *device, name)?
             }
             Attribute::UnreadMark(mark) => self.mark_unread(changes, user, *mark)?,
+            Attribute::Favourite { conversation, on: true } => {
+                self.add_favourite(changes, user, *conversation)?
+            }
+            Attribute::Favourite { conversation, on: false } => {
+                self.remove_favourite(changes, user, *conversation)
+            }
         }
         Ok(())
     }
@@ -162,6 +179,36 @@ impl State {
         self.edit_device(device, |row| name.clone_into(&mut row.name));
         changes.devices.insert(device);
         Ok(())
+    }
+
+    fn add_favourite(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        id: ConversationId,
+    ) -> Result<(), Refusal> {
+        self.visibility(user, id)?;
+        if self.is_favourite(user, id) {
+            return Ok(());
+        }
+        if self.user(user).is_some_and(|user| user.profile.favourites.len() >= limits::FAVOURITES) {
+            return Err(Refusal::RoomFull);
+        }
+        self.edit_profile(changes, user, |profile| profile.favourites.push(id));
+        changes.details.insert((id, Some(user)));
+        Ok(())
+    }
+
+    pub(crate) fn remove_favourite(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        id: ConversationId,
+    ) {
+        if self.is_favourite(user, id) {
+            self.edit_profile(changes, user, |profile| profile.favourites.retain(|it| *it != id));
+            changes.details.insert((id, Some(user)));
+        }
     }
 
     fn mark_unread(

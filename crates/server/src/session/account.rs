@@ -65,7 +65,7 @@ impl Session {
         attribute: Attribute,
         now: Instant,
     ) {
-        let supported = self.context.state.require(Feature::Attributes);
+        let supported = self.context.state.require(attribute.feature());
         if let Err(refusal) = supported.and_then(|()| attribute.check()) {
             return self.refuse(request, refusal, "");
         }
@@ -110,13 +110,14 @@ impl Session {
         self.propose_change(request, change, Command::RemoveDevice(command), now);
     }
 
-    pub(super) fn on_new_token(
+    /// Returns the change, unless the token is refused at once.
+    pub(super) fn propose_token(
         &mut self,
         own: Account,
         request: u32,
         token: NewToken,
         now: Instant,
-    ) {
+    ) -> Option<&mut PendingChange> {
         let NewToken { device, token_hash, label, no_replay } = token;
         let user = own.user;
         let change = ChangeId(self.unique());
@@ -124,9 +125,8 @@ impl Session {
         let add = AddToken { by, change, user, device, token_hash, label, no_replay, hook: None };
         // Older servers must not get the command at all.
         if let Some(Err(refusal)) = self.context.state.read(|r| r.state.token_outcome(&add)) {
-            return self.refuse(request, refusal, "");
-        }
-        if self.admit(request) {
+            self.refuse(request, refusal, "");
+        } else if self.admit(request) {
             self.propose_change(
                 request,
                 change,
@@ -134,6 +134,7 @@ impl Session {
                 now,
             );
         }
+        self.changes.get_mut(&change)
     }
 
     pub(super) fn on_change_password(&mut self, user: UserId, change: ChangePassword) {
@@ -156,7 +157,9 @@ impl Session {
         let Some(own) = self.phase.account() else { return };
         let (passwords, password_hash) = match result {
             Ok(PasswordChange::Hashed { passwords, password_hash }) => (passwords, password_hash),
-            Ok(PasswordChange::AlreadySet) => return self.settle(request, Ok(())),
+            Ok(PasswordChange::AlreadySet) => {
+                return self.settle(request, Ok(Reply::Done { request }));
+            }
             Ok(PasswordChange::Wrong) => return self.settle(request, Err(Refusal::BadCredentials)),
             Err(Failure::NoQuorum) => return self.settle(request, Err(Refusal::NoMajority)),
             Err(Failure::Busy(_)) => return self.settle(request, Err(Refusal::Overloaded)),
@@ -179,21 +182,28 @@ impl Session {
         now: Instant,
     ) {
         self.out.push(Output::Submit(command.clone()));
-        let change =
-            PendingChange { request, command, again: now + RESUBMIT, until: now + TIMEOUT };
+        let change = PendingChange {
+            request,
+            command,
+            link: None,
+            again: now + RESUBMIT,
+            until: now + TIMEOUT,
+        };
         self.changes.insert(id, change);
     }
 
     pub(super) fn on_changed(&mut self, id: ChangeId, result: Result<(), Refusal>) {
         if let Some(change) = self.changes.remove(&id) {
-            self.settle(change.request, result);
+            let request = change.request;
+            let answer = change.link.map_or(Reply::Done { request }, Reply::DeviceLink);
+            self.settle(request, result.map(|()| answer));
         }
     }
 
-    fn settle(&mut self, request: u32, result: Result<(), Refusal>) {
+    fn settle(&mut self, request: u32, result: Result<Reply, Refusal>) {
         self.requests = self.requests.saturating_sub(1);
         match result {
-            Ok(()) => self.send(Reply::Done { request }),
+            Ok(answer) => self.send(answer),
             Err(refusal) => self.refuse(request, refusal, ""),
         }
     }

@@ -137,7 +137,9 @@ impl Session {
                 self.on_fetch_message(account.user, request, conversation, message, with_changes);
             }
             Request::Lookup { request, name } => self.on_lookup(account.user, request, &name),
-            Request::NewToken { request, token } => self.on_new_token(account, request, token, now),
+            Request::NewToken { request, token } => {
+                self.propose_token(account, request, token, now);
+            }
             Request::IrcAccess { request } => {
                 self.request(request, Query::IrcAccess { request, user: account.user })
             }
@@ -169,6 +171,9 @@ impl Session {
             Request::DeviceNames { request } => self.on_device_names(account, request),
             Request::IrcServers { request } => self.request(request, Query::IrcServers { request }),
             Request::WebUrls { request } => self.request(request, Query::WebUrls { request }),
+            Request::NewDeviceLink { request, url } => {
+                self.on_new_device_link(account, request, &url, now);
+            }
             Request::Upload(part) => self.on_upload(account, part),
             Request::CancelUpload(upload) => self.on_cancel_upload(account, upload),
             Request::File { request, range } => {

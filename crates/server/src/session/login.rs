@@ -175,6 +175,7 @@ impl Session {
             | ServerFeatures::TOKENS
             | ServerFeatures::EARLY_RESUME
             | ServerFeatures::ATTRIBUTES
+            | ServerFeatures::FAVOURITES
             | ServerFeatures::FILES
             | ServerFeatures::FILE_PIECES
             | ServerFeatures::WEB;

@@ -3,8 +3,10 @@
 
 use super::login::NewDevice;
 use super::login_attempt::LoginResult;
-use super::phase::{Attempt, Phase};
+use super::phase::{Account, Attempt, Phase};
 use super::{Query, Session, Verified};
+use crate::device_link::NewLink;
+use crate::web::origin::Origin;
 use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
@@ -17,6 +19,32 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 impl Session {
+    fn secret(&mut self) -> [u8; 32] {
+        let unique = self.unique();
+        *blake3::keyed_hash(&self.seed, &unique).as_bytes()
+    }
+
+    pub(super) fn on_new_device_link(
+        &mut self,
+        own: Account,
+        request: u32,
+        url: &str,
+        now: Instant,
+    ) {
+        let fits = url.len() <= limits::DEVICE_LINK_URL_BYTES;
+        let Some(Ok(page)) = fits.then(|| Origin::parse(url)) else {
+            let text = "a link needs the page's address, such as https://chat.example";
+            return self.refuse(request, Refusal::Protocol, text);
+        };
+        if let Err(refusal) = self.context.state.require(Feature::PairingLinks) {
+            return self.refuse(request, refusal, "");
+        }
+        let link = NewLink { device: DeviceId(self.unique()), secret: self.secret() };
+        if let Some(change) = self.propose_token(own, request, link.token(), now) {
+            change.link = Some(link.answer(request, &page.to_string()));
+        }
+    }
+
     pub(super) fn on_pair(&mut self, pairing: Pairing) {
         let is_direct = self.relayed_for().is_none();
         match &mut self.phase {
@@ -35,8 +63,7 @@ impl Session {
             Ok(user) => user,
             Err(refusal) => return self.refuse_login(refusal, ""),
         };
-        let unique = self.unique();
-        let token = *blake3::keyed_hash(&self.seed, &unique).as_bytes();
+        let token = self.secret();
         let verified = Verified { user: user.id, passwords: user.passwords, token };
         // With the epoch 0, apply accepts only the first of two logins at the same time.
         let new = NewDevice {

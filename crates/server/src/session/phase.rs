@@ -9,7 +9,7 @@ use rustchat_chat::ids::{ConversationId, DeviceId, LoginId, Seq, UserId};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{Credentials, PublicKey};
-use rustchat_wire::web::Pairing;
+use rustchat_wire::web::{DeviceLink, Pairing};
 use std::collections::BTreeMap;
 use tokio::time::Instant;
 
@@ -169,6 +169,8 @@ pub(super) struct ProposedLogin {
 pub(super) struct PendingChange {
     pub request: u32,
     pub command: Command,
+    /// Replaces `Done` as the answer.
+    pub link: Option<DeviceLink>,
     /// When to submit it again.
     pub again: Instant,
     pub until: Instant,

@@ -10,6 +10,7 @@ use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::name::RoomName;
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::{RoomMember, RoomRole};
 use rustchat_chat::state::Listed;
 use rustchat_wire::message::{Reply, is_request_number};
@@ -79,19 +80,25 @@ impl Session {
                     m.role > RoomRole::None || (sees_bans && m.role == RoomRole::Banned);
                 is_later && is_listed
             };
-            let members = room.members().iter().filter(shown).take(limits::ROOM_PAGE + 1);
-            let members: Vec<_> = members.map(|m| member(&r.state, m)).collect();
-            Some((members, room.role(user).is_present()))
+            let mut listed = room.members().iter().filter(shown);
+            let page: Vec<_> = listed.by_ref().take(limits::ROOM_PAGE).collect();
+            let list = Reply::MemberList {
+                request,
+                room: id,
+                members: page.iter().map(|m| member(&r.state, m)).collect(),
+                more: listed.next().is_some(),
+                open_topic: Some(room.row.is(Switch::OpenTopic)),
+                voiced: page.iter().filter(|m| m.voiced).map(|m| m.user).collect(),
+            };
+            Some((list, room.role(user).is_present()))
         });
-        let Some((mut members, is_member)) = members else {
+        let Some((list, is_member)) = members else {
             return self.refuse(request, Refusal::NoSuchConversation, "");
         };
-        let more = members.len() > limits::ROOM_PAGE;
-        members.truncate(limits::ROOM_PAGE);
-        if is_member {
+        if is_member && let Reply::MemberList { members, .. } = &list {
             self.add_presence_of_users(members.iter().map(|member| member.user));
         }
-        self.send(Reply::MemberList { request, room: id, members, more });
+        self.send(list);
     }
 
     /// Tells the client about a room whose settings changed, or about a role. `of` is the user

@@ -6,7 +6,7 @@ use crate::observer::message_id;
 use rustchat_chat::ids::ConversationId;
 use std::collections::BTreeSet;
 
-/// The first difference in the directory, or in the mentions, pins and unread marks of a person.
+/// The first difference in the directory, or in the details of a person's conversations.
 pub(crate) fn difference(history: &History, person: Person, process: &Process) -> Option<String> {
     let told: BTreeSet<_> = (process.people.values())
         .filter(|it| !it.is_bot)
@@ -37,8 +37,9 @@ pub(crate) fn difference(history: &History, person: Person, process: &Process) -
             conversation.listed_mentions(person, stay.joined)?,
             conversation.pins(stay.visible_from)?.into_iter().map(message_id).collect(),
             expected_mark.filter(is_readable),
+            history.accounts[&person].favourites.contains(id),
         );
-        let told = (mentions, pins, mark);
+        let told = (mentions, pins, mark, told.is_favourite);
         (told != expected).then(|| format!("has in c{id} {told:?}, not {expected:?}"))
     })
 }

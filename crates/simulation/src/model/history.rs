@@ -58,6 +58,7 @@ pub(crate) struct Account {
     pub profile: [String; 2],
     /// By conversation, the first message that is marked as unread.
     pub unread_marks: BTreeMap<u64, u64>,
+    pub favourites: Vec<u64>,
 }
 
 type FormerNames = BTreeMap<Person, String>;

@@ -13,6 +13,7 @@ choices! {
         Mark,
         MarkUnread,
         Pin,
+        Favourite,
         OpenMentions,
         Profile,
         CatchUp,

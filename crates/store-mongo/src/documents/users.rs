@@ -45,6 +45,7 @@ document!(Profile {
     away,
     changed_at_ms as "changed_at": Date,
     unread_marks,
+    favourites: Sparse,
     changes,
     irc: Nullable,
 });

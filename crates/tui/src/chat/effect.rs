@@ -10,6 +10,7 @@ use rustchat_chat::command::{Attribute, RoomAction};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, UserId};
 use rustchat_chat::messages::Body;
 use rustchat_chat::rows::{RoomRole, UnreadMark};
+use rustchat_chat::text::message_link::MessageLink;
 use rustchat_client_core::export::ExportRequest;
 use rustchat_client_core::{LocalId, PresenceSettings, Recipient, SearchQuery};
 use std::path::PathBuf;
@@ -109,6 +110,19 @@ pub(crate) enum Effect {
         /// Returned with the answer.
         chat: ChatKey,
         mark: UnreadMark,
+    },
+    SetFavourite {
+        /// Returned with the answer.
+        chat: ChatKey,
+        conversation: ConversationId,
+        on: bool,
+    },
+    /// Request the URL of a page, with which the link begins.
+    MakeLink(MessageLink),
+    /// Look for a link's message where the link says, and then in these conversations.
+    FollowLink {
+        link: MessageLink,
+        others: Vec<ConversationId>,
     },
     /// Search or export messages.
     Search(SearchEffect),

@@ -10,6 +10,7 @@ use super::settings::{Graphics, Settings};
 use crossterm::event::{KeyEvent, MouseEvent};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::text::message_link::MessageLink;
 use rustchat_client_core::{
     ClientError, ClientEvent, FoundUser, LocalId, Saved, SearchError, SearchPart,
 };
@@ -129,6 +130,21 @@ pub(crate) enum Msg {
         chat: ChatKey,
         result: Result<(), ClientError>,
     },
+    /// The answer to `Effect::SetFavourite`.
+    FavouriteSet {
+        chat: ChatKey,
+        result: Result<(), ClientError>,
+    },
+    /// The answer to `Effect::MakeLink`.
+    LinkMade {
+        link: MessageLink,
+        page: Option<String>,
+    },
+    /// The answer to `Effect::FollowLink`.
+    LinkFollowed {
+        message: MessageId,
+        result: Result<LinkTarget, ClientError>,
+    },
     /// Drafts cannot be saved, for this reason.
     SaveFailed(String),
     /// The user's settings were read again.
@@ -144,6 +160,18 @@ pub(crate) enum Msg {
     },
     /// The answer to `Effect::Compose`: the new text, or why there is none.
     Composed(Result<String, String>),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) enum LinkTarget {
+    Message {
+        conversation: ConversationId,
+        seq: Seq,
+        is_deleted: bool,
+    },
+    /// The link names a room of this name, which the user could join.
+    Room(String),
+    Missing,
 }
 
 /// The answers to `SearchEffect`.

@@ -45,6 +45,7 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[22, 2], limits::STATUS_ITEMS, "number of rooms"),
     Bound::new(&[22, 2, 3], limits::RUNS_PER_FRAME, "number of members"),
     Bound::new(&[23, 3], limits::STATUS_ITEMS, "number of members"),
+    Bound::new(&[23, 6], limits::STATUS_ITEMS, "number of members"),
     Bound::new(&[24, 2], limits::RUNS_PER_FRAME, "number of runs"),
     Bound::new(&[24, 2, 9], limits::BODIES_PER_FRAME, "number of messages"),
     Bound::new(&[28, 1], limits::STATUS_ITEMS, "number of clusters"),

@@ -63,6 +63,7 @@ conversion!(enum Request = Frame {
     File { request, range: required("range of a file") } = FetchFile(pb::FetchFile),
     WebUrls { request } = AskWebUrls(pb::AskWebUrls),
     Pair(pairing: _) = Pair,
+    NewDeviceLink { request, url } = NewDeviceLink(pb::NewDeviceLink),
 } to_pb {
     &Self::ChangeRoom {
         request,

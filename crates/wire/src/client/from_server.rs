@@ -10,6 +10,7 @@ use crate::message::{
     NO_REQUEST, OutcomeRun, Person, Ready, Reply, WARNING, Welcome, Where,
 };
 use crate::pb::server_frame::Frame;
+use crate::web::DeviceLink;
 use crate::{WireError, pb};
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, Group, LogIndex, Position, Seq};
@@ -33,7 +34,8 @@ conversion!(enum Reply = Frame {
     Devices { request, devices: _ } = DeviceList(pb::DeviceList),
     Certified { request, certificate: required("certificate") } = Certified(pb::Certified),
     RoomList { request, rooms: _, more } = RoomList(pb::RoomList),
-    MemberList { request, room: _, members: _, more } = MemberList(pb::MemberList),
+    MemberList { request, room: _, members: _, more, open_topic, voiced: _ }
+        = MemberList(pb::MemberList),
     Matches(matches: _) = Matches,
     Searched { request, searched, more } = Searched(pb::Searched),
     Presence(presence: _) = Presence,
@@ -51,6 +53,7 @@ conversion!(enum Reply = Frame {
     Uploaded { request, stored } = Uploaded(pb::Uploaded),
     File { request, part: or_default } = FetchedFile(pb::FetchedFile),
     WebUrls { request, urls, complete } = WebUrls(pb::WebUrls),
+    DeviceLink(link: _) = DeviceLink,
 } to_pb {
     Self::UploadRefused { request, refusal } => {
         Frame::UploadRefused(pb::UploadRefused { request: *request, ..refusal.to_pb() })
@@ -111,6 +114,7 @@ conversion!(struct Where = pb::Where {
 conversion!(struct Ready = pb::Ready { sends: _, window, window_bytes, cursor: or_default });
 conversion!(struct (Group, u64) = pb::SendState (group: narrow("group"), last_number));
 
+conversion!(struct DeviceLink = pb::DeviceLink { request, link, device: _, valid_ms, qr_width, qr });
 conversion!(struct DeviceInfo = pb::DeviceInfo { id: _, added_at_ms, seen_at_ms, revoked, own });
 conversion!(struct DeviceCertificate = pb::DeviceCertificate {
     cluster: _,

@@ -85,6 +85,7 @@ pub struct Details {
     pub pins: Vec<Pin>,
     /// Messages that the user has marked as unread.
     pub unread_mark: Option<UnreadMark>,
+    pub is_favourite: bool,
     /// Adds `MentionAll` to [`RoomInfo::switches`].
     pub switches: Switches,
 }
@@ -92,7 +93,8 @@ pub struct Details {
 impl Details {
     pub fn of(state: &State, user: UserId, conversation: ConversationId) -> Self {
         let unread_mark = state.unread_mark(user, conversation);
-        let mut details = Self { conversation, unread_mark, ..Self::default() };
+        let is_favourite = state.is_favourite(user, conversation);
+        let mut details = Self { conversation, unread_mark, is_favourite, ..Self::default() };
         if let Some(Listed::Room(own)) = state.listed(user, conversation)
             && own.member.role.is_present()
         {

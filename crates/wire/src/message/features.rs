@@ -51,5 +51,7 @@ bitflags::bitflags! {
         const FAR_APART = 8192;
         /// `Resume` and requests may follow a login without waiting for its answer.
         const EARLY_RESUME = 16384;
+        /// It also makes device links.
+        const FAVOURITES = 32768;
     }
 }

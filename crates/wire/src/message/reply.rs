@@ -12,6 +12,7 @@ use crate::files::FilePart;
 use crate::irc_access::{IrcAccess, IrcServer};
 use crate::presence::PresenceNews;
 use crate::status::Status;
+use crate::web::DeviceLink;
 use bytes::Bytes;
 use rustchat_chat::files::FileRefusal;
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, Seq, UserId};
@@ -105,6 +106,10 @@ pub enum Reply {
         members: Vec<Member>,
         /// More pages follow.
         more: bool,
+        /// `None` from servers up to version 0.3.0.
+        open_topic: Option<bool>,
+        /// Those of `members` who may write although the room is moderated.
+        voiced: Vec<UserId>,
     },
     /// Part of the answer to `Search`.
     Matches(Matches),
@@ -172,4 +177,6 @@ pub enum Reply {
         /// The URLs of all members are known.
         complete: bool,
     },
+    /// Answer to `NewDeviceLink`.
+    DeviceLink(DeviceLink),
 }

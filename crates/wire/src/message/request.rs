@@ -180,12 +180,20 @@ pub enum Request {
     },
     /// Takes the place of a login.
     Pair(Pairing),
+    /// Answered with `DeviceLink`.
+    NewDeviceLink {
+        request: u32,
+        /// The new device reaches the page here.
+        url: String,
+    },
 }
 
 impl Request {
     /// A server without these features cannot answer the request.
     pub const fn required_features(&self) -> ServerFeatures {
         match self {
+            Self::SetAttribute { attribute: Attribute::Favourite { .. }, .. }
+            | Self::NewDeviceLink { .. } => ServerFeatures::FAVOURITES,
             Self::ChangeRoom {
                 action: RoomAction::Set { setting: RoomSetting::Switch(Switch::MentionAll, _), .. },
                 ..

@@ -23,6 +23,7 @@ pub(super) fn profile(rng: &mut StdRng) -> Profile {
         away: text(rng),
         changed_at_ms: rng.random(),
         unread_marks: list(rng, 0, unread_mark),
+        favourites: list(rng, 0, conversation),
         changes: list(rng, 0, |rng| ChangeId(rng.random())),
         irc: some(rng, irc_profile).unwrap_or_default(),
     }
@@ -42,13 +43,14 @@ pub(super) fn irc_device(rng: &mut StdRng) -> IrcDevice {
 
 /// `None` stands for [`mention_all`], which is encoded as an attribute, too.
 fn attribute(rng: &mut StdRng, room: ConversationId) -> Option<Attribute> {
-    Some(match rng.random_range(0..7) {
+    Some(match rng.random_range(0..8) {
         6 => Attribute::Irc(irc_profile(rng)),
         0 => Attribute::FullName(text(rng)),
         1 => Attribute::Away(text(rng)),
         2 => Attribute::UnreadMark(unread_mark(rng)),
         3 => Attribute::DeviceName { device: device(rng), name: text(rng) },
         4 => Attribute::Pin { room, pin: pin(rng), on: rng.random() },
+        5 => Attribute::Favourite { conversation: room, on: rng.random() },
         _ => return None,
     })
 }
@@ -119,6 +121,7 @@ pub(super) fn reply(rng: &mut StdRng) -> Reply {
             mentions: list(rng, 0, seq),
             pins: list(rng, 0, pin),
             unread_mark: some(rng, unread_mark),
+            is_favourite: rng.random(),
             switches: Switches::default().with(Switch::MentionAll, rng.random()),
         }),
     }

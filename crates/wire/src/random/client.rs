@@ -11,7 +11,7 @@ use crate::message::{
     DeviceCertificate, DeviceInfo, Fetch, Hello, IrcAccess, MarkEntry, Matches, Member, NewToken,
     OutcomeRun, Purpose, Ready, Reply, Request, Search, SendRun, ServerFeatures, Welcome, Where,
 };
-use crate::web::Pairing;
+use crate::web::{DeviceLink, Pairing};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::event::Outcome;
@@ -73,7 +73,7 @@ fn send_run(rng: &mut StdRng) -> SendRun {
 
 pub fn request(rng: &mut StdRng) -> Request {
     let request = small(rng);
-    match rng.random_range(0..36) {
+    match rng.random_range(0..37) {
         0 => Request::Hello(hello(rng)),
         1 => Request::Register(credentials(rng)),
         2 => Request::Login(Credentials { invite: String::new(), ..credentials(rng) }),
@@ -130,6 +130,7 @@ pub fn request(rng: &mut StdRng) -> Request {
         25 => Request::WebUrls { request },
         26 => Request::Pair(Pairing { secret: rng.random(), key: some(rng, Rng::random) }),
         27..30 => files::request(rng),
+        30 => Request::NewDeviceLink { request, url: text(rng) },
         _ => attributes::request(rng),
     }
 }
@@ -236,7 +237,7 @@ fn device_info(rng: &mut StdRng) -> DeviceInfo {
 pub fn reply(rng: &mut StdRng) -> Reply {
     let request = small(rng);
     let retry_after_ms = small(rng);
-    match rng.random_range(0..39) {
+    match rng.random_range(0..40) {
         0 => Reply::Welcome(welcome(rng)),
         1 => Reply::Redirect(address(rng)),
         2 => Reply::Where(where_(rng)),
@@ -276,7 +277,14 @@ pub fn reply(rng: &mut StdRng) -> Reply {
         21 => {
             let room = conversation(rng);
             let members = list(rng, 0, member);
-            Reply::MemberList { request, room, members, more: rng.random() }
+            Reply::MemberList {
+                request,
+                room,
+                members,
+                more: rng.random(),
+                open_topic: some(rng, Rng::random),
+                voiced: list(rng, 0, user),
+            }
         }
         22 => Reply::Features(ServerFeatures::from_bits_retain(rng.random())),
         23 => {
@@ -292,6 +300,14 @@ pub fn reply(rng: &mut StdRng) -> Reply {
         30 => Reply::AdminAccepted,
         31 => Reply::WebUrls { request, urls: list(rng, 0, text), complete: rng.random() },
         32..35 => files::reply(rng),
+        35 => Reply::DeviceLink(DeviceLink {
+            request,
+            link: text(rng),
+            device: device(rng),
+            valid_ms: rng.random(),
+            qr_width: rng.random(),
+            qr: blob(rng, 64),
+        }),
         _ => attributes::reply(rng),
     }
 }

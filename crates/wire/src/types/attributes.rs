@@ -16,6 +16,7 @@ conversion!(enum Attribute = pb::attribute::Attribute {
     Irc(profile: _) = Irc,
     DeviceName { device: _, name } = DeviceName(pb::DeviceName),
     Pin { room: _, pin: required("pin"), on } = Pin(pb::PinChange),
+    Favourite { conversation: _, on } = Favourite(pb::Favourite),
 } from_pb {
     // Requests and commands decode this one as a change of its room.
     pb::attribute::Attribute::OpenMentions(_) => return Err(WireError::Unknown("attribute")),
@@ -36,6 +37,7 @@ conversion!(struct Profile = pb::ProfileRow {
     away,
     changed_at_ms,
     unread_marks: _,
+    favourites: _,
     changes: _,
     irc: unless_default,
 });

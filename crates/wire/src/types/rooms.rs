@@ -232,6 +232,7 @@ conversion!(struct Details = pb::Details {
     mentions: _,
     pins: _,
     unread_mark: _,
+    is_favourite as favourite,
 } plus switches = Switches::default(), flags {
     open_mentions: Switch::MentionAll,
 });

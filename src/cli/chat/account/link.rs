@@ -3,17 +3,12 @@
 use crate::cli::console::json::print;
 use crate::cli::console::qr_code::qr_code;
 use crate::cli::outcome::{Failure, Kind, Outcome};
-use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::limits;
 use rustchat_chat::text::units::in_words;
 use rustchat_client_core::Client;
-use rustchat_wire::message::NewToken;
-use rustchat_wire::web::{LinkSecret, link_hash};
+use rustchat_server::device_link::NewLink;
 use serde_json::json;
-
-/// The name of the device until its link is used.
-const LABEL: &str = "unused link";
 
 /// Exits with 69 if no server has a page.
 pub(super) async fn add(client: &Client, as_json: bool) -> Outcome {
@@ -22,13 +17,9 @@ pub(super) async fn add(client: &Client, as_json: bool) -> Outcome {
                    \"0.0.0.0:443\" in the settings of each server";
         return Err(Failure::text(Kind::Unavailable, why));
     };
-    let device = DeviceId(rand::random());
-    let secret: LinkSecret = rand::random();
-    let token_hash = link_hash(&secret);
-    let label = LABEL.to_owned();
-    client.add_token(NewToken { device, token_hash, label, no_replay: false }).await?;
-    let code = BASE64_URL_SAFE_NO_PAD.encode([&device.0[..], &secret].concat());
-    let link = format!("{url}/#device={code}");
+    let new = NewLink { device: DeviceId(rand::random()), secret: rand::random() };
+    client.add_token(new.token()).await?;
+    let link = new.url(&url);
     let valid = limits::DEVICE_LINK_TIME;
     // The code comes last, since it fills a small terminal.
     let text = format!(
@@ -36,6 +27,6 @@ pub(super) async fn add(client: &Client, as_json: bool) -> Outcome {
         in_words(valid),
         qr_code(&link)
     );
-    let device = device.to_string();
+    let device = new.device.to_string();
     print(as_json, &json!({ "device": device, "link": link, "valid_s": valid.as_secs() }), &text)
 }

@@ -1,4 +1,4 @@
-//! Mentions, deleted messages, pins and unread marks in rooms.
+//! Mentions, deleted messages, pins, unread marks and favourites in rooms.
 
 use super::rules::{ALICE, BOB, CAROL, DAVE, OPS, ops, three};
 use super::{ADMIN, World, register};
@@ -8,9 +8,10 @@ use crate::command::{
 };
 use crate::event::Event;
 use crate::feature::Feature;
-use crate::ids::{ChangeId, MessageId, Seq, SeqRange};
+use crate::ids::{ChangeId, ConversationId, MessageId, Seq, SeqRange};
 use crate::limits;
 use crate::messages::Body;
+use crate::name::RoomName;
 use crate::refusal::Refusal;
 use crate::rooms::Switch;
 use crate::rows::RoomRole::{self, Invited, Member};
@@ -44,6 +45,15 @@ impl World {
 
     fn pin(&mut self, by: u64, pin: Pin, on: bool) -> Result<(), Refusal> {
         self.attribute(by, Attribute::Pin { room: OPS, pin, on })
+    }
+
+    fn favourite(
+        &mut self,
+        by: u64,
+        conversation: ConversationId,
+        on: bool,
+    ) -> Result<(), Refusal> {
+        self.attribute(by, Attribute::Favourite { conversation, on })
     }
 
     fn pins(&self, of: u64) -> Vec<Pin> {
@@ -221,6 +231,56 @@ fn an_unread_mark_is_of_messages_that_the_user_can_read() {
     }
     world.cut(first);
     assert_eq!(world.state.unread_mark(user(BOB), OPS), None);
+}
+
+#[test]
+fn a_favourite_is_private_and_needs_a_member_and_upgraded_servers() {
+    let mut world = three();
+    assert_eq!(world.favourite(DAVE, OPS, true), Err(Refusal::NotMember));
+    for on in [true, false] {
+        let request = world.request(BOB, Attribute::Favourite { conversation: OPS, on });
+        let told = Event::DetailsChanged { conversation: OPS, user: Some(user(BOB)) };
+        assert!(world.apply(&request).contains(&told));
+        assert_eq!(world.favourite(BOB, OPS, on), Ok(()));
+        assert_eq!(world.state.user(user(BOB)).unwrap().profile.favourites.len(), usize::from(on));
+        assert!(!world.state.is_favourite(user(ALICE), OPS));
+    }
+    let mut old = World::of_format(Feature::Attributes.since());
+    assert_eq!(old.favourite(BOB, OPS, true), Err(Refusal::OldServers));
+}
+
+#[test]
+fn a_favourite_ends_with_leaving_removal_and_the_deletion_of_its_room() {
+    let mut world = three();
+    let all = [ALICE, BOB, CAROL];
+    let kept = |world: &World| all.map(|who| world.state.is_favourite(user(who), OPS));
+    all.into_iter().for_each(|who| world.favourite(who, OPS, true).unwrap());
+    for (by, whom, role) in
+        [(BOB, BOB, RoomRole::None), (BOB, BOB, Member), (ALICE, CAROL, RoomRole::Banned)]
+    {
+        world.change(by, OPS, RoomAction::SetRole { user: user(whom), role }).unwrap();
+    }
+    assert_eq!(kept(&world), [true, false, false]);
+    let created_by = world.state.room(OPS).unwrap().row.created_by;
+    world.apply(&Command::DeleteRoom { room: OPS, created_by });
+    assert_eq!(kept(&world), [false; 3]);
+}
+
+#[test]
+fn a_favourite_beyond_the_limit_is_refused_and_replaces_none() {
+    let mut world = World::new();
+    let rooms: Vec<_> = (0..=limits::FAVOURITES)
+        .map(|number| {
+            let name = format!("r{number}");
+            world.create(BOB, &name, false).unwrap();
+            world.state.room_named(&RoomName::exact(&name).unwrap()).unwrap().row.id
+        })
+        .collect();
+    rooms[1..].iter().for_each(|room| world.favourite(BOB, *room, true).unwrap());
+    assert_eq!(world.favourite(BOB, rooms[0], true), Err(Refusal::RoomFull));
+    assert_eq!(world.favourite(BOB, rooms[1], true), Ok(()));
+    assert_eq!(world.favourite(BOB, rooms[1], false), Ok(()));
+    assert_eq!(world.favourite(BOB, rooms[0], true), Ok(()));
 }
 
 #[test]

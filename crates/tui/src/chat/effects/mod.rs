@@ -6,6 +6,7 @@ mod downloads;
 mod images;
 mod logs;
 pub(super) mod memory_file;
+mod message_links;
 mod named_files;
 pub(super) mod notifications;
 mod outgoing;

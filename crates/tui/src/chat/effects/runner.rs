@@ -5,7 +5,7 @@ use super::memory_file::MemoryFile;
 use super::outgoing::{FLUSH_TIMEOUT, Outgoing};
 use super::rooms::{self, change_room, invite};
 use super::search::{export, export_loaded, search};
-use super::{downloads, programs, uploads};
+use super::{downloads, message_links, programs, uploads};
 use crate::chat::effect::{Effect, FileEffect, SearchEffect};
 use crate::chat::model::ChatKey;
 use crate::chat::model::list::Collection;
@@ -114,6 +114,14 @@ impl EffectRunner {
                 let result = client.set_attribute(Attribute::UnreadMark(mark)).await;
                 Msg::MarkedUnread { chat, result }
             }),
+            Effect::SetFavourite { chat, conversation, on } => self.ask(move |client| async move {
+                let result = client.set_attribute(Attribute::Favourite { conversation, on }).await;
+                Msg::FavouriteSet { chat, result }
+            }),
+            Effect::MakeLink(link) => self.ask(|client| message_links::make(client, link)),
+            Effect::FollowLink { link, others } => {
+                self.ask(|client| message_links::follow(client, link, others));
+            }
             Effect::Search(effect) => self.search(effect),
             Effect::OpenLink(link) => {
                 self.ask(move |_| async move { Msg::EffectDone(programs::open_link(link).await) });

@@ -1,4 +1,4 @@
-//! Sets attributes on the servers: pins, unread marks, and entries of the directory.
+//! Sets attributes on the servers: pins, unread marks, favourites, and entries of the directory.
 
 use super::{Outcome, intent};
 use crate::chat::effect::Effect;
@@ -6,7 +6,7 @@ use crate::chat::model::{At, ChatKey, Model};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::rows::Pin;
+use rustchat_chat::rows::{Pin, UnreadMark};
 use rustchat_client_core::ClientError;
 
 /// Asks the servers to set an attribute. Unlike a message, that is not queued. `done` is the status
@@ -41,17 +41,46 @@ pub(super) fn pin(model: &Model, at: At, on: bool, effects: &mut Vec<Effect>) ->
     }
 }
 
-/// Sends the unread marks that were changed here.
-pub(super) fn send_marks(model: &mut Model) -> Vec<Effect> {
+/// Sends the unread marks and the favourites that were changed here.
+pub(super) fn send_changes(model: &mut Model) -> Vec<Effect> {
+    let mut effects = Vec::new();
     if !model.ready() {
-        return Vec::new();
+        return effects;
     }
-    let chats = model.chats.iter_mut().filter(|chat| chat.attention.has_details);
-    let marks = chats.filter_map(|chat| {
-        let mark = chat.read.mark.send(chat.id?, model.now_ms)?;
-        Some(Effect::MarkUnread { chat: chat.key, mark })
-    });
-    marks.collect()
+    for chat in model.chats.iter_mut().filter(|chat| chat.attention.has_details) {
+        let Some(conversation) = chat.id else { continue };
+        if let Some(again) = chat.read.mark.send(model.now_ms) {
+            let mark = UnreadMark { conversation, first: again.first, count: again.count };
+            effects.push(Effect::MarkUnread { chat: chat.key, mark });
+        }
+        if let Some(on) = chat.listing.favourite.send(model.now_ms) {
+            effects.push(Effect::SetFavourite { chat: chat.key, conversation, on });
+        }
+    }
+    effects
+}
+
+pub(super) fn too_many_favourites() -> String {
+    format!("You can have {} favourites. /unfavourite removes one", limits::FAVOURITES)
+}
+
+/// Handles the answer to [`Effect::SetFavourite`]. With old servers, the choice stays on this device
+/// until they are upgraded.
+pub(super) fn on_favourite_set(model: &mut Model, key: ChatKey, result: &Result<(), ClientError>) {
+    let is_full = matches!(result, Err(ClientError::Refused(Refusal::RoomFull)));
+    let is_gone = matches!(
+        result,
+        Err(ClientError::Refused(Refusal::NotMember | Refusal::NoSuchConversation))
+    );
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
+    chat.listing.favourite.on_answered(result.is_ok() || is_full || is_gone, model.now_ms);
+    if is_full || is_gone {
+        chat.listing.favourite.on_reported(false, model.now_ms);
+    }
+    if is_full {
+        model.show_error(too_many_favourites());
+    }
+    model.mark_unsaved();
 }
 
 /// Handles the answer to [`Effect::MarkUnread`].

@@ -23,7 +23,7 @@ use rustchat_chat::rows::RoomRole;
 const QUIT_MS: u64 = 2_000;
 
 pub(super) fn press(model: &mut Model, key: KeyEvent, effects: &mut Vec<Effect>) {
-    model.navigation.jump = None;
+    model.navigation.cancel_jump();
     let action = model.settings.keymap.action(key);
     if !matches!(action, Some(Action::Interrupt | Action::DeleteOrQuit)) {
         model.activity.quit_until_ms = 0;
@@ -161,7 +161,7 @@ fn ask_quit(model: &mut Model, effects: &mut Vec<Effect>) {
 /// `previous_ms` is the time of the line before.
 pub(super) fn line(model: &mut Model, text: &str, previous_ms: u64, effects: &mut Vec<Effect>) {
     model.overlays.close(Layer::FullScreen);
-    model.navigation.jump = None;
+    model.navigation.cancel_jump();
     let goes_on = model.editor().text().ends_with('\n');
     if is_command(text) && !goes_on {
         sending::set_aside(model);

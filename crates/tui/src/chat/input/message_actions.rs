@@ -1,6 +1,8 @@
 //! The actions on a selected message. A row of the table gives one its letter and its help.
 
-use super::{Outcome, attributes, catch_up, downloads, inspect, intent, selection, viewer};
+use super::{
+    Outcome, attributes, catch_up, downloads, inspect, intent, message_links, selection, viewer,
+};
 use crate::chat::effect::{Destination, DisplayChange, Effect};
 use crate::chat::model::conversation::bundles;
 use crate::chat::model::filter::Filter;
@@ -9,6 +11,7 @@ use crate::chat::model::selection::end_selection;
 use crate::chat::model::{At, Chat, Model};
 use crate::chat::text::{clipboard, links};
 use crate::chat::view;
+use rustchat_chat::text::message_link::MessageLink;
 use rustchat_chat::text::printable;
 
 type Handler = fn(&mut Model, At, &mut Vec<Effect>) -> Outcome;
@@ -34,6 +37,7 @@ impl MessageAction {
 /// In the order of the help.
 const ACTIONS: &[MessageAction] = &[
     action('y', "copy the text as it was written", copy),
+    action('L', "copy a link to this message", message_links::copy),
     action('u', "copy the link; again: the next link", copy_link),
     action('o', "open the link in the browser, or the file on the desktop", open_link_or_file),
     action('v', "show its file", view).for_files(),
@@ -124,6 +128,10 @@ fn open_link_or_file(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Ou
 
 /// Opens a link that the user has chosen.
 pub(super) fn open(model: &mut Model, link: String, effects: &mut Vec<Effect>) {
+    if let Some(link) = MessageLink::parse(&link) {
+        return message_links::follow(model, link, effects)
+            .unwrap_or_else(|why| model.show_error(why));
+    }
     if printable(&link) != link {
         model.show_error("The link has hidden characters and is not opened: copy it instead");
         return;

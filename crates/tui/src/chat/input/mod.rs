@@ -17,6 +17,7 @@ mod lookups;
 mod mentions;
 mod message_actions;
 mod message_keys;
+mod message_links;
 mod mouse;
 mod navigation;
 mod notify;

@@ -17,7 +17,13 @@ use ratatui::layout::{Position, Rect};
 const STEP: i16 = 3;
 
 pub(super) fn on_mouse(model: &mut Model, event: MouseEvent, effects: &mut Vec<Effect>) {
-    model.navigation.jump = None;
+    // The end of a click on a link must not cancel it.
+    if !matches!(
+        event.kind,
+        MouseEventKind::Up(_) | MouseEventKind::Drag(_) | MouseEventKind::Moved
+    ) {
+        model.navigation.cancel_jump();
+    }
     let at = Position::new(event.column, event.row);
     if matches!(event.kind, MouseEventKind::Down(_)) {
         model.input.letters.take_word();

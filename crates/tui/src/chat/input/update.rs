@@ -5,7 +5,8 @@ use super::commands::{people, preferences};
 use super::events::{self, members, pages, waiting};
 use super::{
     attributes, catch_up, completion, downloads, inspect, jump, keys, list, lookups, mentions,
-    mouse, navigation, notify, presence, rooms, search, targets, tray, typing, uploads, viewer,
+    message_links, mouse, navigation, notify, presence, rooms, search, targets, tray, typing,
+    uploads, viewer,
 };
 use crate::chat::effect::{Effect, MemberQuery, MembersFor};
 use crate::chat::model::activity::Viewing;
@@ -63,6 +64,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             mouse::on_mouse(model, event, &mut effects);
         }
         Msg::Paste(text) => {
+            model.navigation.cancel_jump();
             model.activity.touched = true;
             on_input(model, |model| typing::paste(model, &text, &mut effects));
         }
@@ -105,6 +107,11 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             catch_up::on_thread(model, message, as_of, result)
         }
         Msg::MarkedUnread { chat, result } => attributes::on_marked(model, chat, &result),
+        Msg::FavouriteSet { chat, result } => attributes::on_favourite_set(model, chat, &result),
+        Msg::LinkMade { link, page } => {
+            message_links::on_made(model, link, page.as_deref(), &mut effects)
+        }
+        Msg::LinkFollowed { message, result } => message_links::on_followed(model, message, result),
         Msg::SaveFailed(why) => waiting::drafts_not_saved(model, &why),
         Msg::Settings(result) => preferences::on_settings(model, *result, &mut effects),
         Msg::EffectDone(Ok(done)) if done.is_empty() => {}
@@ -226,7 +233,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     effects.extend(list::request_offers(model).or_else(|| members::request(model)));
     effects.extend(pages::check_retention(model));
     expire_mutes_and_marks(model);
-    effects.extend(attributes::send_marks(model));
+    effects.extend(attributes::send_changes(model));
     effects.extend(settle_view(model));
     // After the view, which changes what is unread.
     effects.extend(notify::watch(model));

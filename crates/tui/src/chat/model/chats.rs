@@ -11,15 +11,15 @@ use std::ops::{Deref, DerefMut};
 /// The parts of the list of conversations, from top to bottom.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Section {
-    Starred,
+    Favourites,
     Rooms,
     People,
 }
 
 impl Chat {
     pub(crate) fn section(&self) -> Section {
-        match (self.listing.is_starred, self.title.starts_with('#')) {
-            (true, _) => Section::Starred,
+        match (self.listing.favourite.get(), self.title.starts_with('#')) {
+            (true, _) => Section::Favourites,
             (false, true) => Section::Rooms,
             (false, false) => Section::People,
         }

@@ -1,4 +1,4 @@
-//! The state that is saved for the next start: drafts, sent texts and stars.
+//! The state that is saved for the next start: drafts, sent texts and favourites.
 
 use super::conversation::read_state::UnreadAgain;
 use super::conversation::tray::{Blob, Tray};
@@ -28,6 +28,8 @@ pub(crate) struct SavedChat {
     /// The conversation ID; empty before the first message.
     pub id: String,
     pub starred: bool,
+    /// It differs from `starred` until a server has that, also in the files of version 0.3.0.
+    pub starred_on_servers: bool,
     pub closed: bool,
     /// When the newest message arrived. Unix time in milliseconds.
     pub latest_ms: u64,

@@ -2,7 +2,7 @@
 
 use super::conversation::ChatKey;
 use super::list::Entry;
-use rustchat_chat::ids::Seq;
+use rustchat_chat::ids::{MessageId, Seq};
 
 /// A message that is shown as soon as it is loaded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,8 +25,18 @@ pub(crate) struct Navigation {
     pub sidebar: SidebarScroll,
     /// The message to go to once it is loaded.
     pub jump: Option<Jump>,
+    /// The message of a link, while the servers look for it.
+    pub followed: Option<MessageId>,
     /// Rooms for a user without conversations; `None` until they were requested.
     pub offers: Option<Vec<Entry>>,
     /// The chat chooses the open conversation until the first login or the first input.
     pub is_starting: bool,
+}
+
+impl Navigation {
+    /// A late answer must not move the user away from what they have begun since.
+    pub(crate) const fn cancel_jump(&mut self) {
+        self.jump = None;
+        self.followed = None;
+    }
 }

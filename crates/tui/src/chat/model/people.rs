@@ -26,6 +26,11 @@ impl People {
         self.directory.values()
     }
 
+    /// Hooks post as bots, too. Only an administrator can make one.
+    pub(crate) fn is_bot(&self, user: Option<UserId>) -> bool {
+        user.and_then(|user| self.get(user)).is_some_and(|person| person.is_bot)
+    }
+
     /// Empty if it is unknown.
     pub(crate) fn full_name(&self, user: Option<UserId>) -> &str {
         user.and_then(|user| self.directory.get(&user)).map_or("", |person| &person.full_name)

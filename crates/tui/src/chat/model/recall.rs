@@ -121,7 +121,12 @@ impl Model {
         let Some(saved) = self.saved.memory.conversations.remove(name) else { return };
         let Some(chat) = self.chats.by_key_mut(key) else { return };
         chat.draft.tray.append(saved.tray);
-        chat.listing.is_starred |= saved.starred;
+        if !chat.attention.has_details {
+            chat.listing.favourite.on_reported(saved.starred_on_servers, self.now_ms);
+        }
+        if saved.starred != saved.starred_on_servers {
+            chat.listing.favourite.set(saved.starred);
+        }
         chat.listing.is_closed = saved.closed;
         chat.listing.latest_ms = chat.listing.latest_ms.max(saved.latest_ms);
         chat.attention.muted_until_ms = saved.muted_until_ms;
@@ -205,10 +210,12 @@ impl Chat {
     /// The state to save for the next start.
     fn saved(&self) -> SavedChat {
         let (draft, answers) = self.draft.saved();
+        let favourite = &self.listing.favourite;
         SavedChat {
             title: self.title.clone(),
             id: self.id.map(|id| id.to_string()).unwrap_or_default(),
-            starred: self.listing.is_starred,
+            starred: favourite.get(),
+            starred_on_servers: favourite.unsent().map_or(favourite.get(), |on| !on),
             closed: self.listing.is_closed,
             latest_ms: self.listing.latest_ms,
             draft,

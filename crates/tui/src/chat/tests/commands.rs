@@ -92,8 +92,12 @@ fn a_command_acts_on_the_conversation_that_it_names() {
     let mut b = owner();
     b.keys("/close_bob enter /star_db enter /mute_#db enter /topic_#db enter");
     assert_eq!(changes(&mut b), []);
-    let listed =
-        b.model.chats.listed().iter().map(|it| (&*it.title, it.listing.is_starred, it.is_muted()));
+    let listed = b
+        .model
+        .chats
+        .listed()
+        .iter()
+        .map(|it| (&*it.title, it.listing.favourite.get(), it.is_muted()));
     assert_eq!(listed.collect::<Vec<_>>(), [("#db", true, true), ("#ops", false, false)]);
     assert!(b.screen().contains("topic of #db: replica 2"));
 

@@ -5,6 +5,7 @@ use crate::chat::view::layout::Layout;
 use crate::theme::Role;
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use ratatui::style::{Modifier, Style};
+use rustchat_wire::message::Person;
 
 const OPS: u64 = 2;
 const PODS: &str = "```sh
@@ -157,14 +158,15 @@ fn the_list_has_sections_and_messages_move_nothing() {
     let bold = Style::new().add_modifier(Modifier::BOLD);
     assert!(has_style(&b, "#general", bold) && !has_style(&b, "bob", bold));
     b.keys("alt+3 /star enter");
-    let starred = ["STARRED", ">1 bob", "ROOMS", "2 #general 1", "3 #ops", "PEOPLE", "4 carol 1"];
+    let starred =
+        ["FAVOURITES", ">1 bob", "ROOMS", "2 #general 1", "3 #ops", "PEOPLE", "4 carol 1"];
     assert_eq!(list(&b), starred);
 
     let mut later = Bench::cold(80, 24);
     later.model.restore(b.model.memory());
     later.ready(2);
     later.talk(1, &[ALICE, BOB], 0, 0);
-    assert_eq!(list(&later)[0], "STARRED");
+    assert_eq!(list(&later)[0], "FAVOURITES");
     later.keys("alt+1 /star enter");
     assert_eq!(list(&later), ["PEOPLE", ">1 bob"]);
 }
@@ -326,4 +328,22 @@ fn the_status_line_tells_a_failover_and_is_quiet_again() {
     assert_eq!(status(&b).0, "connected · 2 of 3 servers up");
     b.cluster(Some(3), 9, 3);
     assert_eq!(status(&b).0, "connected");
+}
+
+#[test]
+fn only_the_alerts_of_bots_have_the_colour_of_their_state() {
+    for (theme, emoji_names) in [("dark", false), ("mono", true)] {
+        let mut b = in_room(80, 24);
+        b.theme = Theme::choose(Some(theme), |_| None).unwrap();
+        b.model.settings.reading.emoji_names = emoji_names;
+        b.post(OPS, BOB, 1, vec![Body::text("🔥 [FIRING] Disk\n🟢 [RESOLVED] Load")]);
+        assert!(has_style(&b, "FIRING", Style::new()));
+        let bot = Person { user: user(BOB), name: "bob".into(), is_bot: true, ..Person::default() };
+        b.tell(ClientEvent::People(PeopleUpdate::Changed(vec![bot])));
+        let [bad, good] =
+            [Role::Error, Role::Good].map(|role| b.theme.style(role).add_modifier(Modifier::BOLD));
+        assert_ne!(bad, good);
+        assert!(has_style(&b, "FIRING", bad) && has_style(&b, "RESOLVED", good), "{theme}");
+        assert!(has_style(&b, "Disk", Style::new()));
+    }
 }

@@ -1,6 +1,7 @@
 //! The text of messages as lines of the timeline. Laying out a long text is slow, so the lines are
 //! cached until the width or the display options change.
 
+use super::alert_state::{self, StateLabel};
 use super::markdown::{self, Line, Mark, Part};
 use super::{bundle, emoji};
 use crate::cells;
@@ -127,7 +128,8 @@ pub(crate) fn folded(text: &str, lines: usize) -> usize {
 struct CachedLines {
     /// How the cached lines were laid out.
     by: Option<Format>,
-    lines: BTreeMap<Box<str>, Arc<[MarkedLine]>>,
+    /// The texts of people, and those of bots.
+    lines: [BTreeMap<Box<str>, Arc<[MarkedLine]>>; 2],
     /// Bytes of the texts.
     bytes: usize,
 }
@@ -138,27 +140,53 @@ pub(crate) struct LineCache(RefCell<CachedLines>);
 
 impl LineCache {
     /// The lines of a text. `reader` is the user's name, which never changes.
-    pub(crate) fn lines(&self, text: &str, format: Format, reader: &str) -> Arc<[MarkedLine]> {
+    pub(crate) fn lines(
+        &self,
+        text: &str,
+        is_bot: bool,
+        format: Format,
+        reader: &str,
+    ) -> Arc<[MarkedLine]> {
         let mut cached = self.0.borrow_mut();
         let by = Some(format);
         if cached.by != by || cached.bytes + text.len() > BYTES {
             *cached = CachedLines { by, ..CachedLines::default() };
         }
-        if let Some(lines) = cached.lines.get(text) {
+        if let Some(lines) = cached.lines[usize::from(is_bot)].get(text) {
             return Arc::clone(lines);
         }
-        let lines: Arc<[MarkedLine]> = lay_out(text, format, reader).into();
+        let lines: Arc<[MarkedLine]> = lay_out(text, is_bot, format, reader).into();
         cached.bytes += text.len();
-        cached.lines.insert(text.into(), Arc::clone(&lines));
+        cached.lines[usize::from(is_bot)].insert(text.into(), Arc::clone(&lines));
         lines
     }
 }
 
-fn lay_out(text: &str, format: Format, reader: &str) -> Vec<MarkedLine> {
+/// Replaces emoji by their names, and moves the labels with their text.
+fn spell_emoji(text: &str, labels: &mut [StateLabel]) -> String {
+    let mut spelled = String::new();
+    let mut done = 0;
+    for edge in labels.iter_mut().flat_map(|label| [&mut label.range.start, &mut label.range.end]) {
+        spelled += &emoji::spelled(&text[done..*edge]);
+        done = std::mem::replace(edge, spelled.len());
+    }
+    spelled.push_str(&emoji::spelled(&text[done..]));
+    spelled
+}
+
+fn lay_out(text: &str, is_bot: bool, format: Format, reader: &str) -> Vec<MarkedLine> {
     let reading = format.reading;
-    let text = if reading.emoji_names { emoji::spelled(text) } else { Cow::Borrowed(text) };
-    let parse = if reading.markdown { markdown::parse } else { markdown::plain };
-    let lines = parse(&text, reader);
+    let mut states = if is_bot { alert_state::find(text) } else { Vec::new() };
+    let text = if reading.emoji_names {
+        spell_emoji(text, &mut states).into()
+    } else {
+        Cow::Borrowed(text)
+    };
+    let lines = if reading.markdown {
+        markdown::parse(&text, reader, &states)
+    } else {
+        markdown::plain(&text, reader)
+    };
     let is_same_block =
         |a: &Line<'_>, b: &Line<'_>| !matches!(a, Line::Prose(_)) && matches!(b, Line::Code(_));
     let mut out = Vec::new();
@@ -284,7 +312,7 @@ mod tests {
     const PLAIN: Reading = Reading { markdown: false, folds: false, emoji_names: false };
 
     fn lines(text: &str, width: usize, reading: Reading) -> Vec<MarkedLine> {
-        lay_out(text, Format { width, link_width: width + 3, reading }, "alice")
+        lay_out(text, true, Format { width, link_width: width + 3, reading }, "alice")
     }
 
     fn text(lines: &[MarkedLine]) -> Vec<String> {
@@ -325,8 +353,9 @@ mod tests {
     #[test]
     fn a_text_is_laid_out_once() {
         let cache = LineCache::default();
-        let lines =
-            |width| cache.lines("hello", Format { width, link_width: 9, reading: PLAIN }, "alice");
+        let lines = |width| {
+            cache.lines("hello", false, Format { width, link_width: 9, reading: PLAIN }, "alice")
+        };
         let first = lines(9);
         assert!(Arc::ptr_eq(&first, &lines(9)));
         assert!(!Arc::ptr_eq(&first, &lines(8)));

@@ -3,13 +3,14 @@
 //! commands that people run. Takes linear time and accepts any text, because one message must not
 //! stop the screens of all its readers.
 
+use super::alert_state::{AlertState, StateLabel};
 use super::links;
 use rustchat_chat::text::{markup, mentions};
 use std::ops::Range;
 
 /// How a part of a message is shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Mark(u8);
+pub(crate) struct Mark(u16);
 
 impl Mark {
     pub(crate) const BOLD: Self = Self(1);
@@ -27,6 +28,10 @@ impl Mark {
 
     /// The reader's name, or a word for everybody.
     pub(crate) const MENTION: Self = Self(64);
+
+    pub(crate) const fn of_alert(state: AlertState) -> Self {
+        Self(128 << state as u16)
+    }
 
     pub(crate) const fn has(self, other: Self) -> bool {
         self.0 & other.0 != 0
@@ -58,7 +63,7 @@ struct Link {
 /// Longest name of a language, in bytes.
 const LANGUAGE: usize = 16;
 /// Marks of emphasis, with the length of the mark and what it means.
-const EMPHASIS: [(char, usize, u8); 4] = [
+const EMPHASIS: [(char, usize, u16); 4] = [
     ('*', 1, Mark::ITALIC.0),
     ('*', 2, Mark::BOLD.0),
     ('*', 3, Mark::BOLD.0 | Mark::ITALIC.0),
@@ -86,7 +91,7 @@ pub(super) fn plain<'a>(text: &'a str, reader: &str) -> Vec<Line<'a>> {
 }
 
 /// The lines of a text with their marks applied.
-pub(super) fn parse<'a>(text: &'a str, reader: &str) -> Vec<Line<'a>> {
+pub(super) fn parse<'a>(text: &'a str, reader: &str, states: &[StateLabel]) -> Vec<Line<'a>> {
     let mut marks = mention_marks(text, reader);
     let (blocks, spans): (Vec<_>, Vec<_>) =
         markup::code(text).into_iter().partition(|code| code.info.is_some());
@@ -94,6 +99,9 @@ pub(super) fn parse<'a>(text: &'a str, reader: &str) -> Vec<Line<'a>> {
         set(&mut marks, span.whole.start..span.content.start, Mark::DELIMITER.0);
         set(&mut marks, span.content.clone(), Mark::CODE.0);
         set(&mut marks, span.content.end..span.whole.end, Mark::DELIMITER.0);
+    }
+    for label in states {
+        set(&mut marks, label.range.clone(), Mark::of_alert(label.state).0 | Mark::BOLD.0);
     }
     let mut blocks = blocks.iter().peekable();
     let mut out = Vec::new();
@@ -128,7 +136,7 @@ fn is_language(info: &str) -> bool {
 }
 
 /// Marks for every byte of a text, of which those are set that may mention `reader`.
-fn mention_marks(text: &str, reader: &str) -> Vec<u8> {
+fn mention_marks(text: &str, reader: &str) -> Vec<u16> {
     let mut marks = vec![0; text.len()];
     let reader = reader.split('@').next().unwrap_or(reader);
     for mention in mentions::find(text) {
@@ -142,7 +150,7 @@ fn mention_marks(text: &str, reader: &str) -> Vec<u8> {
 }
 
 /// Groups the bytes of a line by their marks.
-fn parts<'a>(line: &'a str, marks: &[u8], links: &[Link]) -> Vec<Part<'a>> {
+fn parts<'a>(line: &'a str, marks: &[u16], links: &[Link]) -> Vec<Part<'a>> {
     let mut out = Vec::new();
     let mut end = 0;
     for group in marks.chunk_by(|a, b| a == b) {
@@ -157,12 +165,12 @@ fn parts<'a>(line: &'a str, marks: &[u8], links: &[Link]) -> Vec<Part<'a>> {
     out
 }
 
-fn set(marks: &mut [u8], range: Range<usize>, mark: u8) {
+fn set(marks: &mut [u16], range: Range<usize>, mark: u16) {
     marks.get_mut(range).into_iter().flatten().for_each(|byte| *byte |= mark);
 }
 
 /// Marks the addresses in a line, and returns them.
-fn mark_addresses(line: &str, marks: &mut [u8]) -> Vec<Link> {
+fn mark_addresses(line: &str, marks: &mut [u16]) -> Vec<Link> {
     let link = |address: Range<usize>| {
         set(marks, address.clone(), Mark::LINK.0);
         Link { text: address.clone(), address }
@@ -172,7 +180,7 @@ fn mark_addresses(line: &str, marks: &mut [u8]) -> Vec<Link> {
 
 /// Marks the labels of `[label](address)`, and adds them to the links. The address stays visible,
 /// so that no label can hide where it leads.
-fn mark_labels(line: &str, marks: &mut [u8], addresses: Vec<Link>) -> Vec<Link> {
+fn mark_labels(line: &str, marks: &mut [u16], addresses: Vec<Link>) -> Vec<Link> {
     let mut links: Vec<Link> = Vec::new();
     for link in addresses {
         let Range { start, end } = link.address;
@@ -194,12 +202,12 @@ fn mark_labels(line: &str, marks: &mut [u8], addresses: Vec<Link>) -> Vec<Link> 
     links
 }
 
-fn unstyled<'a>(line: &'a str, marks: &mut [u8]) -> Vec<Part<'a>> {
+fn unstyled<'a>(line: &'a str, marks: &mut [u16]) -> Vec<Part<'a>> {
     let links = mark_addresses(line, marks);
     parts(line, marks, &links)
 }
 
-fn styled<'a>(line: &'a str, marks: &mut [u8]) -> Vec<Part<'a>> {
+fn styled<'a>(line: &'a str, marks: &mut [u16]) -> Vec<Part<'a>> {
     let addresses = mark_addresses(line, marks);
     let links = mark_labels(line, marks, addresses);
     mark_emphasis(line, marks);
@@ -224,7 +232,7 @@ fn bullet(text: &str) -> usize {
 
 /// Marks bold and italic text. Both delimiters must be at word boundaries, so that `2*3*4`, `*.rs`
 /// and `snake_case` stay as they are.
-fn mark_emphasis(line: &str, marks: &mut [u8]) {
+fn mark_emphasis(line: &str, marks: &mut [u16]) {
     // The start of the open emphasis of each kind.
     let mut open: [Option<usize>; EMPHASIS.len()] = [None; EMPHASIS.len()];
     let mut before = None;
@@ -263,6 +271,7 @@ fn mark_emphasis(line: &str, marks: &mut [u8]) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chat::text::alert_state;
     use proptest::prelude::*;
     use rustchat_testing::hostile;
 
@@ -276,10 +285,10 @@ mod tests {
         let written = text.replace("\r\n", "\n");
         assert_eq!(joined(plain(text, "a")), written);
         if markup::code(text).iter().all(|code| code.info.is_none()) {
-            assert_eq!(joined(parse(text, "a")), written);
+            assert_eq!(joined(parse(text, "a", &alert_state::find(text))), written);
         }
         let bare = |text: &str| text.replace(|c: char| c == '`' || c.is_whitespace(), "");
-        assert_eq!(bare(&joined(parse(text, "a"))), bare(text));
+        assert_eq!(bare(&joined(parse(text, "a", &alert_state::find(text)))), bare(text));
     }
 
     #[test]

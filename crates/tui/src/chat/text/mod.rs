@@ -1,5 +1,6 @@
 //! Functions of message texts alone, without the model.
 
+pub(super) mod alert_state;
 pub(super) mod bundle;
 pub(super) mod clipboard;
 pub mod emoji;

@@ -2,6 +2,7 @@
 
 use super::markdown::{Line, Mark, Part, parse};
 use super::names::{self, Rank};
+use super::{alert_state, emoji};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use rustchat_chat::files::safe_name;
@@ -9,6 +10,7 @@ use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rooms::note_text::{self, Sentence};
 use rustchat_chat::text;
+use rustchat_chat::text::message_link::MessageLink;
 use rustchat_chat::text::units;
 use rustchat_chat::users::password;
 use rustchat_client_core::SearchQuery;
@@ -20,11 +22,15 @@ use std::cmp::Reverse;
 const NOW_MS: u64 = 1_798_113_600_000;
 const BERLIN: &str = "CET-1CEST,M3.5.0,M10.5.0/3";
 
+fn read<T: DeserializeOwned>(file: &str) -> T {
+    let path = format!("{}/../../tests/shared/{file}.json", env!("CARGO_MANIFEST_DIR"));
+    serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap()
+}
+
 /// Applies a rule to the first of each pair under `key` in a file, and expects the second.
 #[track_caller]
 pub(crate) fn check<T: DeserializeOwned>(file: &str, key: &str, rule: impl Fn(T) -> Value) {
-    let path = format!("{}/../../tests/shared/{file}.json", env!("CARGO_MANIFEST_DIR"));
-    let mut all: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+    let mut all: Value = read(file);
     let cases: Vec<(Value, Value)> = serde_json::from_value(all[key].take()).unwrap();
     let failure = |(input, expected): &(Value, Value)| {
         let found = rule(T::deserialize(input).unwrap());
@@ -63,7 +69,7 @@ fn shown(lines: &[Line<'_>]) -> String {
 
 #[test]
 fn markdown_links_and_mentions_are_marked() {
-    check("text", "markdown", |text: String| json!(shown(&parse(&text, "alice"))));
+    check("text", "markdown", |text: String| json!(shown(&parse(&text, "alice", &[]))));
 }
 
 #[test]
@@ -174,4 +180,42 @@ fn searches_have_words_phrases_and_conditions() {
     check("search", "longWords", |(letter, count): (String, usize)| {
         json!(search(&letter.repeat(count)).is_object())
     });
+}
+
+#[test]
+fn alerts_have_the_same_states() {
+    for case in read::<Vec<Value>>("alerts") {
+        let text = case["text"].as_str().unwrap();
+        let mut states = vec![None; text.split('\n').count()];
+        for label in alert_state::find(text) {
+            let line = text[..label.range.start].matches('\n').count();
+            states[line] = Some(format!("{:?}", label.state).to_lowercase());
+        }
+        assert_eq!(json!(states), case["states"], "{text}");
+    }
+}
+
+#[test]
+fn links_to_messages_are_read_and_written_alike() {
+    check("message-links", "fragments", |url: String| {
+        json!(MessageLink::parse(&url).map(|link| link.url(Some("")).split_off(1)))
+    });
+}
+
+#[test]
+fn the_same_names_become_emoji_while_they_are_typed() {
+    let typed = |keys: &str| {
+        let mut text = String::new();
+        for key in keys.chars() {
+            text.push(key);
+            if let Some((length, emoji)) = emoji::ending(&text) {
+                text.replace_range(text.len() - length.., emoji);
+            }
+        }
+        json!(text)
+    };
+    check("emoji", "typed", |keys: String| typed(&keys));
+    for keys in read::<Value>("emoji")["unchanged"].as_array().unwrap() {
+        assert_eq!(typed(keys.as_str().unwrap()), *keys);
+    }
 }

@@ -99,7 +99,7 @@ impl Frame<'_> {
     fn author(&self, chat: &Chat, message: &Message) -> Author {
         let user = Some(message.sender).filter(|sender| Some(*sender) != self.model.me);
         let mut name = self.model.signature(chat, message);
-        if user.and_then(|user| self.model.people.get(user)).is_some_and(|person| person.is_bot) {
+        if self.model.people.is_bot(user) {
             name.push_str(" [bot]");
         }
         Author { user, name }
@@ -432,7 +432,8 @@ impl Frame<'_> {
         let action = action.map(|(action, author)| format!("* {} {action}", author.name));
         let text = action.as_deref().unwrap_or(text);
         let format = Format { width, link_width: self.width, reading: self.reading };
-        let lines = self.model.terminal.lines.lines(text, format, &self.model.name);
+        let is_bot = self.model.people.is_bot(view.byline.author.as_ref().and_then(|it| it.user));
+        let lines = self.model.terminal.lines.lines(text, is_bot, format, &self.model.name);
         let is_whole = !self.reading.folds || chat.viewport.is_unfolded(view.at);
         let shown = if is_whole { lines.len() } else { lines::folded(text, lines.len()) };
         rows.extend(lines.iter().take(shown).map(|line| match line.kind {

@@ -132,6 +132,7 @@ pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
         Call::Edit { number } => ("Edits", find(number, Usual::Own)),
         Call::Delete { topic, number } => ("Deletes", targets::to_delete(model, topic, number)),
         Call::Copy { number } => ("Copies", find(number, Usual::Last)),
+        Call::Link { number } => ("Copies a link to", find(number, Usual::Last)),
         Call::Inspect { number } => ("Inspects", find(number, Usual::Last)),
         Call::Pin { number } => ("Pins", find(number, Usual::Last)),
         Call::Thread { number } => ("Shows the thread of", find(number, Usual::Last)),

@@ -6,6 +6,7 @@ use super::row::{Author, Row, Sign, TextRow};
 use super::timeline::Window;
 use crate::cells::{self, coordinate};
 use crate::chat::model::{Chat, MessageState};
+use crate::chat::text::alert_state::AlertState;
 use crate::chat::text::lines::LineKind;
 use crate::chat::text::markdown::Mark;
 use crate::paint;
@@ -167,6 +168,9 @@ impl Painter<'_> {
             (mark.has(Mark::LINK), Role::Link),
             (mark.has(Mark::MENTION) && row.mention, Role::Mention),
             (mark.has(Mark::CODE), Role::Code),
+            (mark.has(Mark::of_alert(AlertState::Bad)), Role::Error),
+            (mark.has(Mark::of_alert(AlertState::Warning)), Role::Warning),
+            (mark.has(Mark::of_alert(AlertState::Good)), Role::Good),
             (mark.has(Mark::QUOTE), Role::Dim),
         ];
         let role = roles.iter().find(|(applies, _)| *applies).map_or(Role::Text, |(_, role)| *role);

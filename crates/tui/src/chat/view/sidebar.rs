@@ -88,7 +88,7 @@ fn chat_of(model: &Model, row: SidebarRow) -> Option<&Chat> {
 
 const fn heading(section: Section) -> &'static str {
     match section {
-        Section::Starred => "STARRED",
+        Section::Favourites => "FAVOURITES",
         Section::Rooms => "ROOMS",
         Section::People => "PEOPLE",
     }

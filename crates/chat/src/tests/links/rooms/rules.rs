@@ -416,6 +416,24 @@ fn a_copy_follows_the_pins_of_its_owner() {
     east.agrees();
 }
 
+#[test]
+fn the_favourite_of_a_guest_ends_when_the_owner_deletes_the_room() {
+    let (mut west, mut east) = pair();
+    let (user, conversation) = (east.user(1), east.room().row.id);
+    let device = east.own_device(1);
+    let by = SessionRef { device, epoch: east.state.device(device).unwrap().row.epoch };
+    east.apply(vec![Command::SetAttribute(SetAttribute {
+        by: Requester::User { user, by },
+        change: ChangeId([7; 16]),
+        attribute: Attribute::Favourite { conversation, on: true },
+    })]);
+    assert!(east.state.is_favourite(user, conversation));
+    let row = west.room().row.clone();
+    west.apply(vec![Command::DeleteRoom { room: row.id, created_by: row.created_by }]);
+    east.pull_all(&west);
+    assert!(!east.state.is_favourite(user, conversation));
+}
+
 /// The owner was restored to a state without the room, whose name is free there.
 #[test]
 fn a_name_that_is_given_again_is_that_of_the_new_room() {

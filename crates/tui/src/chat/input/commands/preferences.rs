@@ -2,10 +2,11 @@
 
 use super::named;
 use crate::chat::effect::{DisplayChange, Effect};
-use crate::chat::input::Outcome;
+use crate::chat::input::{Outcome, attributes};
 use crate::chat::model::Model;
 use crate::chat::model::memory::presence_settings;
 use crate::chat::settings::Settings;
+use rustchat_chat::limits;
 
 /// Applies reloaded settings.
 pub(crate) fn on_settings(
@@ -31,12 +32,22 @@ pub(crate) fn on_settings(
     }
 }
 
-pub(super) fn star(model: &mut Model, name: &str) -> Outcome {
+/// Without `on`, it toggles.
+pub(super) fn favourite(model: &mut Model, name: &str, on: Option<bool>) -> Outcome {
+    let count = model.chats.iter().filter(|chat| chat.listing.favourite.get()).count();
     let chat = named::chat_mut(model, name)?;
-    chat.listing.is_starred = !chat.listing.is_starred;
-    let text = match chat.listing.is_starred {
-        true => format!("{} is starred; /star again removes the star", chat.title),
-        false => format!("{} is no longer starred", chat.title),
+    let was_on = chat.listing.favourite.get();
+    let on = on.unwrap_or(!was_on);
+    if on && !chat.is_joined() {
+        return Err(format!("You are not in {}. /join it first", chat.title));
+    }
+    if on && !was_on && count >= limits::FAVOURITES {
+        return Err(attributes::too_many_favourites());
+    }
+    chat.listing.favourite.set(on);
+    let text = match on {
+        true => format!("{} is a favourite; /unfavourite undoes that", chat.title),
+        false => format!("{} is not a favourite", chat.title),
     };
     model.show_info(text);
     model.mark_unsaved();

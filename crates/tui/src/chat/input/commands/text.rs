@@ -1,11 +1,14 @@
 //! Slash commands for reading and copying messages.
 
 use crate::chat::effect::{Destination, Effect};
-use crate::chat::input::{Outcome, downloads, inspect, jump, message_actions, selection, sending};
+use crate::chat::input::{
+    Outcome, downloads, inspect, jump, message_actions, message_links, selection, sending,
+};
 use crate::chat::model::conversation::bundles;
 use crate::chat::model::targets::{self, Openable, Usual};
 use crate::chat::model::{Chat, Model};
 use rustchat_chat::ids::Seq;
+use rustchat_chat::text::message_link::MessageLink;
 
 pub(super) fn copy(model: &mut Model, number: &str, effects: &mut Vec<Effect>) -> Outcome {
     let at = targets::find(model, number, Usual::Last)?;
@@ -13,6 +16,10 @@ pub(super) fn copy(model: &mut Model, number: &str, effects: &mut Vec<Effect>) -
     let text = text.ok_or("There is no such message here")?;
     message_actions::copy_text(model, &text, effects);
     Ok(())
+}
+
+pub(super) fn link(model: &mut Model, number: &str, effects: &mut Vec<Effect>) -> Outcome {
+    message_links::copy(model, targets::find(model, number, Usual::Last)?, effects)
 }
 
 pub(super) fn url(model: &mut Model, number: &str, effects: &mut Vec<Effect>) -> Outcome {
@@ -34,8 +41,14 @@ pub(super) fn open(
     Ok(())
 }
 
-/// Goes to a message by the reference that its details show, such as `#ops/812`.
-pub(super) fn go(model: &mut Model, position: &str) -> Outcome {
+/// Goes to a message by its link, its ID, or the reference in its details, such as `#ops/812`.
+pub(super) fn go(model: &mut Model, position: &str, effects: &mut Vec<Effect>) -> Outcome {
+    if let Some(link) = MessageLink::parse_or_id(position) {
+        return message_links::follow(model, link, effects);
+    }
+    if position.contains("://") {
+        return Err("That is no link to a message, or a part of it is missing".to_owned());
+    }
     let (name, seq) = position.rsplit_once('/').unwrap_or(("", position));
     let seq: Seq = seq.parse().map_err(|_| "/go NAME/NUMBER, as a message's details show it")?;
     let named = |chat: &&Chat| match name {

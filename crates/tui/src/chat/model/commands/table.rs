@@ -68,7 +68,9 @@ commands! {
     Msg "msg" | "query" | "dm" (name: required("NAME", Kind::Name), text: MESSAGE)
         => "write to somebody, or to a #ROOM";
     Switch "switch" | "buffer" (name: optional("NAME|NUMBER", Kind::Name)) => "open a conversation";
-    Star "star" (name: NAME) => "toggle: keep a conversation at the top of the list";
+    Favourite "favourite" | "favorite" (name: NAME) => "keep a conversation at the top of the list";
+    Unfavourite "unfavourite" | "unfavorite" | "unstar" (name: NAME) => "remove a favourite";
+    Star "star" (name: NAME) => "toggle: a favourite or not";
     Unread "unread" => "next unread conversation";
     Older "older" => "earlier messages";
     Mentions "mentions" => "list your mentions and replies to you";
@@ -130,11 +132,13 @@ commands! {
     Presence "presence" (switch: SWITCH, whose: maybe(&["me", "others"]))
         => "show or share who is online or writing";
     Copy "copy" (number: NUMBER) => "copy the last message, or the N-th last";
+    Link "link" (number: NUMBER) => "copy a link to the last message, or the N-th last";
     Url "url" (number: NUMBER) => "copy the last link, or the N-th last";
     Open "open" (file: maybe(&["file"]), number: NUMBER)
         => "open the last link or file on the desktop";
     Inspect "inspect" (number: NUMBER) => "details of the last message, or the N-th last";
-    Go "go" (position: required("[NAME/]NUMBER", Kind::Word)) => "go to a message, such as #ops/812";
+    Go "go" (position: required("[NAME/]NUMBER|LINK", Kind::Word))
+        => "go to a message, such as #ops/812";
     Editor "editor" (text: MESSAGE) => "write in your editor (VISUAL or EDITOR)";
     Bare "bare" => "toggle: only messages, to select with the mouse";
     Members "members" => "toggle: the members beside the messages";

@@ -17,6 +17,7 @@ impl Chat {
         }
         let mark = details.unread_mark.map(|it| UnreadAgain { first: it.first, count: it.count });
         self.read.mark.on_reported(mark.unwrap_or_default(), now_ms);
+        self.listing.favourite.on_reported(details.is_favourite, now_ms);
     }
 
     /// Unread messages that mention the user or answer them. An invitation counts as one.

@@ -17,6 +17,7 @@ mod pins;
 pub(crate) mod read_state;
 pub(crate) mod room;
 mod roster;
+mod synced;
 pub(crate) mod tray;
 pub(crate) mod viewport;
 
@@ -37,6 +38,7 @@ use rustchat_chat::rows::{Notify, RoomRole};
 use rustchat_client_core::Recipient;
 use rustchat_wire::message::Member;
 use std::ops::{Range, RangeBounds};
+use synced::Synced;
 use viewport::Viewport;
 
 /// A message that waited longer than this for the servers shows when it was written, in
@@ -68,7 +70,7 @@ impl UnresolvedName {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Listing {
     /// The user wants it at the top of the list.
-    pub is_starred: bool,
+    pub favourite: Synced<bool>,
     /// The user has taken it off the list, until there is something new.
     pub is_closed: bool,
     /// Whether the title is a placeholder, because only the ID is known.
