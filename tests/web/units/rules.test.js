@@ -9,6 +9,7 @@ import { firstUnread, isSeen } from "../../../assets/web/app/model/unread.js";
 import { toUtf8, userKey } from "../../../assets/web/app/protocol/bytes.js";
 import { Kind } from "../../../assets/web/app/protocol/codes.js";
 import { editedText } from "../../../assets/web/app/text/file-line.js";
+import { messageFragment, parseMessageLink } from "../../../assets/web/app/text/message-link.js";
 import { fold, isExact, isPrefix, rank } from "../../../assets/web/app/text/names.js";
 import { noteInWords, notesInWords } from "../../../assets/web/app/text/notes.js";
 import { parseSearch } from "../../../assets/web/app/text/search.js";
@@ -98,6 +99,12 @@ const RULES = {
     captions: ([original, edit]) => editedText(original, edit),
     direct: (entries) => changed(entries, false),
     room: (entries) => changed(entries, true),
+  },
+  "message-links": {
+    fragments(url) {
+      const link = parseMessageLink(url);
+      return link ? messageFragment(link) : null;
+    },
   },
   names: { folded: fold, matches, order },
   notes: {
