@@ -278,7 +278,6 @@ export class Composer {
   #submit() {
     // A browser's extension may change the value without an event.
     if (this.input.value !== this.#shown) this.#onInput("other");
-    this.#replaceNames();
     this.#completion.close();
     this.#toldAt = -Infinity;
     void this.#submitter.submit();
