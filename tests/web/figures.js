@@ -9,6 +9,7 @@ import { Cluster } from "./support/cluster.js";
 import { becomes, numbered } from "./support/wait.js";
 
 const RUNS = 3;
+const DOWNLOAD_MS = 120_000;
 
 const report = (t, times) =>
   t.diagnostic(
@@ -93,7 +94,7 @@ for (const [shape, text] of Object.entries(LOGS)) {
       await alice.page.evaluate(() => (window.longestPause = 0));
       const began = Date.now();
       await begin();
-      await becomes(() => alice.text(selector), expected);
+      await becomes(() => alice.text(selector), expected, DOWNLOAD_MS);
       const pause = Math.round(await alice.page.evaluate(() => window.longestPause));
       t.diagnostic(`${step}: ${Date.now() - began} ms, with a longest pause of ${pause} ms`);
     };

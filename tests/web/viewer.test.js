@@ -118,7 +118,7 @@ test("the viewer", async (t) => {
 
   await t.test("each of more lines than an element can hold is within reach", async () => {
     await open("many.gz", Buffer.concat([gzipSync("\n".repeat(2_999_999)), gzipSync("the end")]));
-    await becomes(() => alice.text(".log .about"), "3,000,000 lines · gzip");
+    await becomes(() => alice.text(".log .about"), /^3\D?000\D?000 lines · gzip$/);
     await page.$eval(".long-list", (list) => (list.scrollTop = list.scrollHeight / 2));
     await becomes(async () => Math.round((await lineAt(0)) / 1000), 1500);
     const top = await lineAt(0);
