@@ -23,6 +23,7 @@ const KEYS = {
   Escape: "\ue00c",
   Home: "\ue011",
   PageDown: "\ue00f",
+  F9: "\ue039",
   PageUp: "\ue00e",
   Shift: "\ue008",
   Space: " ",
