@@ -8,7 +8,13 @@ import { inspect } from "./support/inspect.js";
 import { becomes, numbered } from "./support/wait.js";
 
 const RUNBOOK = "runbook: fail over to the east";
-const SECRETS = ["secret-live", "secret-pinned", "secret-room", "secret-deleted-room"];
+const SECRETS = [
+  "secret-live",
+  "secret-pinned",
+  "secret-room",
+  "secret-deleted-room",
+  "secret-old",
+];
 
 test("the saved copy", async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
@@ -27,7 +33,8 @@ test("the saved copy", async (t) => {
     await rooms("role", "ops", "alice", "moderator");
     await rooms("set", "ops", "--topic", "Checkout is slow");
     for (const text of ["secret-pinned", RUNBOOK]) await alice.act(text, "p");
-    for (const name of ["room", "deleted-room"]) {
+    await alice.say("/favourite ");
+    for (const name of ["room", "deleted-room", "old"]) {
       await rooms("add", name, "--private", "--owner", "bob");
       await rooms("join", name, "alice");
       await cluster.send("bob", `#${name}`, [`secret-${name}`]);
@@ -43,12 +50,14 @@ test("the saved copy", async (t) => {
     await alice.goTo("bob");
     const address = await alice.page.evaluate(() => location.href);
     await alice.page.goto("about:blank");
+    await cluster.run(["retention", "set", "--room", "old", "--age", "1s", "--yes"]);
     await cluster.send("bob", "#ops", [], "--delete", pinned.id);
     await cluster.send("bob", "#ops", [`${RUNBOOK} first`], "--edit", runbook.id);
     await cluster.send("bob", "#ops", ["👍"], "--react", runbook.id);
     await cluster.send("bob", "#ops", numbered("line", 300));
     await rooms("role", "room", "alice", "none");
     await rooms("delete", "deleted-room", "--yes");
+    await becomes(async () => (await cluster.storedTexts("bob")).includes("secret-old"), false);
     await alice.page.goto(address);
     await alice.press("account");
     await alice.fill("full-name", "Alice Adler");
@@ -67,6 +76,7 @@ test("the saved copy", async (t) => {
     await alice.goTo("#ops");
     await becomes(() => alice.messages(), numbered("line", 300).slice(200));
     assert.match(await alice.text("main header"), /Checkout is slow/);
+    assert.match(await alice.text("nav"), /Favourites.*ops/s);
     await inspect(alice, "saved-copy");
     await alice.click(".pin button");
     await becomes(() => alice.text(".message"), /^[^\n]*east first.*👍[^\n]*$/);

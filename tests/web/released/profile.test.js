@@ -90,7 +90,14 @@ for (const version of versions) {
   });
 
   test(`a logout in a page of ${version} removes the saved copy`, async (t) => {
-    const cluster = await Cluster.start(t, { size: 1 });
+    const program = `${ROOT}/target/released/${version}/rustchat`;
+    const cluster = await Cluster.start(t, { size: 1, program });
+    const [data, backup] = ["data-1", "released-data"].map(cluster.file);
+    await cluster.kill(1, "SIGTERM");
+    fs.cpSync(data, backup, { recursive: true, filter: (file) => !fs.statSync(file).isSocket() });
+    cluster.program = PROGRAM;
+    cluster.up(1);
+    await cluster.ready();
     await cluster.send("bob", "#ops", ["a secret"]);
     const before = (page) =>
       page.evaluateOnNewDocument(() => delete Navigator.prototype.serviceWorker);
@@ -98,10 +105,11 @@ for (const version of versions) {
     await becomes(() => alice.storedOf(["a secret"]), ["a secret"]);
     const currentModule = await mainModule(alice);
     await cluster.kill(1);
-    // The released program only serves its page, so it starts without the newer data.
-    fs.rmSync(cluster.file("data-1"), { recursive: true });
+    // The released program cannot read the newer data.
+    fs.rmSync(data, { recursive: true });
+    fs.renameSync(backup, data);
     await alice.page.goto("about:blank");
-    cluster.program = `${ROOT}/target/released/${version}/rustchat`;
+    cluster.program = program;
     cluster.up(1);
     await cluster.ready();
     await alice.page.goto(cluster.url(1));

@@ -48,7 +48,8 @@ export class Banner {
     if (quietMs > 0 && quietMs < Infinity) this.#timer = setTimeout(() => chat.onChange(), quietMs);
     const failed = chat.outbox.filter(({ failure }) => failure).length;
     let text = "";
-    if (quietMs <= 0 || chat.copy?.isShown)
+    if (chat.copy?.isShown && chat.outbox.length === 0) text = trouble(chat);
+    else if (quietMs <= 0 || chat.copy?.isShown)
       text = `${trouble(chat)} New messages wait here. Keep this page open to send them.`;
     else if (failed > 0) text = `${counted(failed, "message")} could not be sent.`;
     const unsent = text ? chat.outbox.length : 0;
