@@ -26,16 +26,10 @@ test("the text of messages", async (t) => {
       getSelection().selectAllChildren([...document.querySelectorAll(selector)].at(-1));
     }, selector);
   const selected = () => page.evaluate(() => String(getSelection()));
-  await page.evaluate(() =>
-    addEventListener(
-      "paste",
-      (event) => (window.pasted = event.clipboardData.getData("text/plain")),
-    ),
-  );
   const pasted = async () => {
     await alice.fill("message", "");
     await alice.keys("Control-v");
-    return page.evaluate(() => window.pasted);
+    return alice.input();
   };
 
   await t.test("only a bot's alerts are cards, which unfold in their place", async () => {
