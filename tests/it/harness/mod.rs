@@ -30,7 +30,7 @@ pub use person::{ChatProcess, Guard, Person, PrintedMessage, ends, texts};
 #[cfg(feature = "mongodb")]
 pub use proxy::UNWATCHED_PORT;
 pub use pty::Terminal;
-pub use raw::{Raw};
+pub use raw::Raw;
 pub use runtime::block_on;
 pub use stores::Stores;
 pub(crate) use stores::over_every_store;
