@@ -138,6 +138,17 @@ test("a deletion that overtakes an answer holds, also while the room cannot be r
   assert.deepEqual((await storedTexts()).slice(0, 2), ["first", ""]);
 });
 
+test("an old pin whose last edit is deleted has the edit before that", async (t) => {
+  const { wait, tab, room } = await saved(t, ["written"]);
+  for (const text of ["edited", "undone"]) room.add(text, Kind.EDIT, 1);
+  for (const text of numbered("line", 120)) room.add(text);
+  tab.connect([room]);
+  await wait(SETTLE_MS);
+  tab.receive(room.add("deleted", Kind.DELETION, 3));
+  await wait(SETTLE_MS);
+  assert.deepEqual((await storedTexts()).slice(0, 3), ["written", "edited", "line 21"]);
+});
+
 test("a reconnect requests nothing, and a room without holders stops no other", async (t) => {
   const { wait, tab, rooms } = await saved(t, numbered("a", 150), numbered("b", 150));
   tab.requests = 0;
