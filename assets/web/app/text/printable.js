@@ -7,9 +7,9 @@ const CONTROL = /(?![\t\n\x80-\x9f])\p{Cc}/gu;
 /** Joiners and variation selectors are invisible too, but words and emoji need them. */
 const INVISIBLE =
   /(?![\u200c\u200d]|\p{Variation_Selector}|\u034f)[\x80-\x9f\p{Default_Ignorable_Code_Point}\u2028\u2029\ufff9-\ufffb]/gu;
-/** A joiner is valid only between two emoji or two letters of a joining script. */
-const BARE_JOINER =
-  /(?<![\u0300-\u{10ffff}])[\u200c\u200d]|[\u200c\u200d](?![\u0300-\u{10ffff}])|[\u200c\u200d](?=[\p{Mn}\p{Cf}])/gu;
+const JOINER = /[\u200c\u200d](?=(.?))/gsu;
+const ZERO_WIDTH = /[\p{Mn}\p{Cf}]/u;
+const FIRST_JOINING = "\u0300";
 const PILED_MARKS = new RegExp(`([\\p{Mn}\\p{Me}]{${LIMITS.marks}})[\\p{Mn}\\p{Me}]+`, "gu");
 /** Soft hyphens, direction marks, and a phone number as address books copy it. */
 const HARMLESS =
@@ -20,11 +20,21 @@ const COLOUR = /\x1b(?:\[[\d:;]*(?:m\x0f?|K)|\(B)/g;
 /** @param {string} text */
 export const withoutColours = (text) => text.replace(COLOUR, "");
 
+/**
+ * A joiner is valid only between two emoji or two letters of a joining script. In WebKit, a
+ * lookbehind would not match the emoji before it.
+ * @type {(joiner: string, next: string, at: number, text: string) => string}
+ */
+function shownJoiner(joiner, next, at, text) {
+  const joins = text.charAt(at - 1) >= FIRST_JOINING && next >= FIRST_JOINING;
+  return joins && !ZERO_WIDTH.test(next) ? joiner : "\ufffd";
+}
+
 /** @param {string} text */
 export const printable = (text) =>
   text
     .replace(CONTROL, (c) => String.fromCharCode(0x2400 + Math.min(c.charCodeAt(0), 0x21)))
-    .replace(BARE_JOINER, "\ufffd")
+    .replace(JOINER, shownJoiner)
     .replace(INVISIBLE, "\ufffd")
     .replace(PILED_MARKS, "$1");
 
