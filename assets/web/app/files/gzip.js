@@ -1,7 +1,7 @@
 // Unpacks gzip up to a limit, or up to the place where it is damaged.
 
 import { concat } from "../protocol/bytes.js";
-import { nextTask } from "./pace.js";
+import { nextTask } from "../client/pace.js";
 
 /** @import { Bytes } from "../protocol/bytes.js" */
 

@@ -1,7 +1,7 @@
 // Lays a log out in rows, and finds a text in it. Only two counts are kept for each block, so
 // millions of lines or matches take no memory.
 
-import { pacer } from "./pace.js";
+import { pacer } from "../client/pace.js";
 
 /** @import { Block } from "./log.js" */
 /**

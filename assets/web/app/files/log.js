@@ -4,7 +4,7 @@
 import { withoutColours } from "../text/printable.js";
 import { decodePieces, guessUtf16 } from "./encoding.js";
 import { isGzip, unpack } from "./gzip.js";
-import { pacer } from "./pace.js";
+import { pacer } from "../client/pace.js";
 
 /** @import { Bytes } from "../protocol/bytes.js" */
 /**

@@ -1,6 +1,7 @@
 // Exports a conversation in the forms of `rustchat export`, but without the cluster's events, which
 // servers do not report to browsers.
 
+import { pacer } from "../../client/pace.js";
 import { concat, toUtf8, userKey } from "../../protocol/bytes.js";
 import { sizeInWords } from "../../text/file-line.js";
 import { JsonLines } from "./json.js";
@@ -16,8 +17,6 @@ import { Transcript } from "./transcript.js";
 
 /** The whole file is in memory, also on a phone. */
 const MOST_BYTES = 128 << 20;
-/** The page handles keys and draws after each slice of this length. */
-const SLICE_MS = 15;
 /** The session's other requests stay free for the chat. */
 const FILES_AT_ONCE = 4;
 
@@ -26,14 +25,6 @@ export function formatOf(fileName) {
   if (/\.(jsonl?|ndjson)$/.test(fileName)) return "json";
   return /\.(txt|log)$/.test(fileName) ? "text" : "markdown";
 }
-
-/** Unlike a timer, a message is not delayed in a hidden tab. */
-const nextTask = () =>
-  new Promise((resolve) => {
-    const { port1, port2 } = new MessageChannel();
-    port1.onmessage = () => resolve(port1.close());
-    port2.postMessage(0);
-  });
 
 /** @type {(source: Pick<ExportSource, "fileOf">, entries: Entry[]) => Promise<void>} */
 async function describeFiles(source, entries) {
@@ -44,15 +35,12 @@ async function describeFiles(source, entries) {
   await Promise.all(Array.from({ length: FILES_AT_ONCE }, work));
 }
 
-/** @type {(writer: Transcript | JsonLines, entries: Entry[]) => Promise<string>} */
-async function writeInSlices(writer, entries) {
+/** @type {(writer: Transcript | JsonLines, entries: Entry[], signal: AbortSignal) => Promise<string>} */
+async function writeInSlices(writer, entries, signal) {
   let text = "";
-  let sliceEnd = 0;
+  const pace = pacer(signal);
   for (const entry of entries) {
-    if (performance.now() > sliceEnd) {
-      await nextTask();
-      sliceEnd = performance.now() + SLICE_MS;
-    }
+    await pace();
     text += writer.add(entry);
   }
   return text;
@@ -90,7 +78,7 @@ export async function exportConversation(chat, conversation, { format, fromMs, t
   let size = 0;
   for await (const page of source.pages(fromMs, toMs)) {
     const messages = page.filter(({ atMs }) => fromMs <= atMs && atMs < toMs);
-    const part = toUtf8(await writeInSlices(writer, await entriesOf(messages)));
+    const part = toUtf8(await writeInSlices(writer, await entriesOf(messages), reader.signal));
     reader.signal.throwIfAborted();
     size += part.length;
     if (size > MOST_BYTES)

@@ -13,7 +13,7 @@ import { openDialog } from "./dialog.js";
 /** @import { Context } from "../message-actions.js" */
 
 /**
- * The card closes when the user is no longer in its conversation.
+ * The card closes when the user leaves its conversation.
  * @param {Pick<Context, "chat" | "conversation">} context
  * @param {string} title
  * @param {HTMLElement} content
