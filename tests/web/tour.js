@@ -3,14 +3,14 @@
 
 import { test } from "node:test";
 import { DESKTOP, PHONE, Tab, profile } from "./support/browser.js";
-import { Cluster } from "./support/cluster.js";
+import { Cluster, ONLY_EMBEDDED } from "./support/cluster.js";
 import { inspect } from "./support/inspect.js";
 import { chart } from "./support/pictures.js";
 import { INCIDENT, addTeam, playIncident } from "./support/team.js";
 import { becomes } from "./support/wait.js";
 
 for (const viewport of [DESKTOP, PHONE]) {
-  test(`a team's incident, ${viewport.width} px wide`, async (t) => {
+  test(`a team's incident, ${viewport.width} px wide`, ONLY_EMBEDDED, async (t) => {
     const cluster = await Cluster.start(t);
     await addTeam(cluster);
     const alice = await Tab.open(t, await profile(t), cluster.url(1), { viewport });
@@ -21,10 +21,11 @@ for (const viewport of [DESKTOP, PHONE]) {
     };
     const scrollTo = (selector) =>
       page.$eval(selector, (one) => one.closest("article").scrollIntoView());
-    const visit = async (control, selector) => {
-      await alice.press(control);
+    const visit = async (control, selector, within) => {
+      await alice.press(control, within);
       await look(control.split(" ")[0].toLowerCase(), `dialog ${selector}`);
       await alice.press("close");
+      await becomes(() => page.evaluate(() => Boolean(history.state?.viewer)), false);
     };
 
     await playIncident(cluster, await chart(alice));
@@ -43,7 +44,9 @@ for (const viewport of [DESKTOP, PHONE]) {
     await scrollTo(".alert");
     await look("alerts", ".picture img");
     await visit("picture", "img");
-    await visit("file", "[data-line]");
+    await visit("file", "[data-line]", ".attachment:not(:has(.picture))");
+    await alice.press("menu");
+    await visit("Pinned messages", "li");
     await visit("people", "li");
     await scrollTo(".code-block");
     await look("blocks", "table");

@@ -11,6 +11,7 @@ import { counted } from "../widgets.js";
 import { confirm } from "./dialog.js";
 import { showExport } from "./export.js";
 import { createRoom } from "./new-room.js";
+import { showPins } from "./pins.js";
 import { showRoom } from "./room.js";
 import { showSearch } from "./search.js";
 
@@ -71,6 +72,9 @@ function itemsFor(chat, conversation, navigation) {
     isRoom && !isSilent && item("muted", "Mute", muteRoom),
     isRoom &&
       item("people", "Members and settings", () => showRoom(chat, conversation, navigation)),
+    Boolean(details?.pins.length) &&
+      conversation === chat.open &&
+      item("pin", "Pinned messages", () => showPins(chat, conversation, navigation)),
     item("download", "Export…", () => showExport(chat, conversation)),
     isRoom
       ? item("close", "Leave…", () => confirmLeaving(chat, conversation))
