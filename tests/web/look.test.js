@@ -52,7 +52,7 @@ test("the keyboard alone is enough, and an input method's Enter sends nothing", 
   const focused = () =>
     alice.page.evaluate(() => document.activeElement.name ?? document.activeElement.className);
   await becomes(focused, "username");
-  await alice.keys("Tab", "Tab", "Tab", "Enter");
+  await alice.keys("Tab", "Tab", "Tab", "Tab", "Enter");
   await becomes(focused, "username");
   await keyboard.type("alice");
   await alice.keys("Tab");

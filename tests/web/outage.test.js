@@ -189,8 +189,8 @@ test("text stays in the input if storage fails, and lost storage needs the passw
   await alice.say("first");
   await alice.page.evaluate(() => {
     const { add } = IDBObjectStore.prototype;
+    window.freeSpace = () => void (IDBObjectStore.prototype.add = add);
     IDBObjectStore.prototype.add = () => {
-      IDBObjectStore.prototype.add = add;
       throw new DOMException("full", "QuotaExceededError");
     };
   });
@@ -198,6 +198,7 @@ test("text stays in the input if storage fails, and lost storage needs the passw
   await alice.keys("Enter");
   await becomes(() => alice.text(".warnings"), /Not sent.*storage has failed/);
   assert.equal(await alice.input(), "second");
+  await alice.page.evaluate(() => window.freeSpace());
   await alice.keys("Enter");
   await becomes(() => alice.messages(), ["first", "second"]);
 

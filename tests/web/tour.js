@@ -57,6 +57,7 @@ for (const viewport of [DESKTOP, PHONE]) {
     await visit("emoji", "[name='😀']");
     await alice.say("The rollback is done. Errors are falling.");
     await alice.give("paste", "errors.png", await chart(alice));
+    await page.waitForSelector(".preview canvas");
     await alice.insert("Thanks, @Ch");
     await look("writing", ".completion li");
 

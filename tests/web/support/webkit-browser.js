@@ -4,6 +4,7 @@
 
 /* global ARGV */
 
+import Gdk from "gi://Gdk?version=3.0";
 import Gtk from "gi://Gtk?version=3.0";
 import WebKit from "gi://WebKit2?version=4.1";
 
@@ -25,6 +26,11 @@ function openWindow(context) {
     resize: (width, height) => window.resize(width, height),
     present: () => window.present(),
     preferDark: (isDark) => (Gtk.Settings.get_default().gtkApplicationPreferDarkTheme = isDark),
+    screenshot(path) {
+      const picture = Gdk.pixbuf_get_from_window(window.get_window(), 0, 0, ...window.get_size());
+      picture.savev(path, "png", [], []);
+      emit("screenshot");
+    },
     addScript(source) {
       const frames = WebKit.UserContentInjectedFrames.TOP_FRAME;
       const time = WebKit.UserScriptInjectionTime.START;

@@ -3,10 +3,10 @@
 
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
-import fs from "node:fs";
 import { middleOf } from "./click.js";
 import { DEADLINE_MS, becomes, eventually } from "./wait.js";
 
+const FRAMES_UNTIL_PAINTED = 4;
 /** WebDriver's codes for keys. */
 const KEYS = {
   "\n": "\ue006",
@@ -169,8 +169,13 @@ export class WebKitPage extends EventEmitter {
     await this.waitForFunction(() => document.hasFocus());
   }
 
+  /** WebDriver's own command for this sometimes never answers. */
   async screenshot({ path }) {
-    fs.writeFileSync(path, await this.#command("GET /screenshot"), "base64");
+    for (let frame = 0; frame < FRAMES_UNTIL_PAINTED; frame++)
+      await this.evaluate(() => new Promise(requestAnimationFrame));
+    const saved = once(this, "screenshot", { signal: AbortSignal.timeout(DEADLINE_MS) });
+    await this.#tellBrowser("screenshot", path);
+    await saved;
   }
 
   async close() {
