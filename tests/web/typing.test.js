@@ -33,8 +33,11 @@ const KEYS = [
   "Alt-d",
 ];
 const AREAS = ["nav", "header, .pin", ".rows", ".actions", ".composer, .closed"];
-/** These end the walk, leave the page or its input, or are fields that change something. */
-const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name$=unread], [name^="Take off"], [name^=rename], [name=attach], [name=thread], [name=replies], [name=file], [name=Save], .offer *`;
+/**
+ * These end the walk, leave the page or its input, or lead to fields that change something. The
+ * dialog for a phone revokes its unused link when it closes.
+ */
+const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name$=unread], [name^="Take off"], [name^=rename i], [name="Edit the topic"], [name="Add your phone"], [name=attach], [name=thread], [name=replies], [name=file], [name=Save], .offer *`;
 
 /** Runs in the page: records the frames that would change something in the cluster. */
 function recordChanges({ Connection: { prototype } }) {
