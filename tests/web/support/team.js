@@ -63,7 +63,9 @@ async function alert(url, status, alertname, summary) {
 /** Adds to bob and #ops, which every cluster of the tests has. */
 export async function addTeam(cluster) {
   const rows = PEOPLE.map((name) => `${loginOf(name)},${name},${passwordOf(loginOf(name))}\n`);
-  await cluster.run(["user", "import", "-"], { input: `user,full name,password\n${rows.join("")}` });
+  await cluster.run(["user", "import", "-"], {
+    input: `user,full name,password\n${rows.join("")}`,
+  });
   for (const room of ROOMS) {
     const kind = room === "security" ? ["--private"] : [];
     await cluster.run(["rooms", "add", room, "--owner", "alice", ...kind]);
