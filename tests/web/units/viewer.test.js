@@ -1,8 +1,10 @@
 // Reads, lays out and searches logs, and zooms pictures.
 
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
+import { checksum } from "../../../assets/web/app/files/checksum.js";
 import { unpack } from "../../../assets/web/app/files/gzip.js";
 import { LogRows } from "../../../assets/web/app/files/log-rows.js";
 import { isText, readLog } from "../../../assets/web/app/files/log.js";
@@ -113,6 +115,20 @@ test("reading lets other tasks run, and one of them can cancel it", async () => 
   setImmediate(() => work.abort());
   await assert.rejects(readLog(Buffer.alloc(25 << 20, "\n"), work.signal), { name: "AbortError" });
 });
+
+test("the checksum is SHA-256 at each boundary of a block or a step", () =>
+  forSeeds(2, async (below) => {
+    const noise = Uint8Array.from({ length: 200_001 }, () => below(256));
+    for (const length of [...Array(130).keys(), 65_535, 65_536, 65_537, 200_000]) {
+      const bytes = noise.subarray(1, 1 + length);
+      assert(
+        createHash("sha256")
+          .update(bytes)
+          .digest()
+          .equals(await checksum(bytes, signal)),
+      );
+    }
+  }));
 
 test("a zoom keeps the point under the finger, and the picture in its frame", () => {
   const zoom = new Zoom({ x: 2000, y: 1000 });

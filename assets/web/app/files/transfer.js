@@ -7,6 +7,7 @@ import { pause } from "../client/time.js";
 import { hex, sha256 } from "../protocol/bytes.js";
 import { Code, hasCode } from "../protocol/codes.js";
 import { safeName, sizeInWords } from "../text/file-line.js";
+import { checksum } from "./checksum.js";
 import { loadImage } from "./images.js";
 import { withoutPosition } from "./position.js";
 
@@ -127,7 +128,7 @@ export async function download(client, { message, info }, { onProgress, limit, .
   for (let offset = 0; offset < bytes.length; offset += length)
     stripes.push(readStripe(offset, Math.min(offset + length, bytes.length)));
   await Promise.all(stripes).finally(() => failed.abort());
-  if (size >= info.size && hex(await sha256(bytes)) !== hex(info.sha256))
+  if (size >= info.size && hex(await checksum(bytes, reader.signal)) !== hex(info.sha256))
     throw new Error("the file is damaged: ask its sender for it");
   return bytes;
 }
