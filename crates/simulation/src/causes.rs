@@ -63,9 +63,8 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
             Attribute::FullName(_) | Attribute::Away(_) | Attribute::DeviceName { .. } => {
                 UserOp::Profile
             }
-            Attribute::UnreadMark(_) => UserOp::MarkUnread,
+            Attribute::UnreadMark(_) | Attribute::Favourite { .. } => UserOp::MarkUnread,
             Attribute::Pin { .. } => UserOp::Pin,
-            Attribute::Favourite { .. } => UserOp::Favourite,
         }),
         Command::DeleteRoom { .. } => Cause::Admin(AdminOp::DeleteRoom),
         Command::ResolveDeletions(_) => Cause::User(UserOp::Delete),

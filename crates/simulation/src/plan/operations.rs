@@ -13,7 +13,6 @@ choices! {
         Mark,
         MarkUnread,
         Pin,
-        Favourite,
         OpenMentions,
         Profile,
         CatchUp,
