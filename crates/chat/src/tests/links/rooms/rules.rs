@@ -419,7 +419,8 @@ fn a_copy_follows_the_pins_of_its_owner() {
 #[test]
 fn the_favourite_of_a_guest_ends_when_the_owner_deletes_the_room() {
     let (mut west, mut east) = pair();
-    let (user, conversation) = (east.user(1), east.room().row.id);
+    let user = east.user(1);
+    let conversation = east.room().row.id;
     let device = east.own_device(1);
     let by = SessionRef { device, epoch: east.state.device(device).unwrap().row.epoch };
     east.apply(vec![Command::SetAttribute(SetAttribute {
