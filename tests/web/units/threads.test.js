@@ -5,7 +5,9 @@ import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { Conversation } from "../../../assets/web/app/model/conversation.js";
 import { messagesOf } from "../../../assets/web/app/model/message.js";
-import { repliesByRoot, rootOf } from "../../../assets/web/app/model/replies.js";
+import { rootOf } from "../../../assets/web/app/model/replies.js";
+import { REACH, ReplyCounts } from "../../../assets/web/app/model/reply-counts.js";
+import { Search } from "../../../assets/web/app/model/search.js";
 import { MOST_IN_THREAD, Thread } from "../../../assets/web/app/model/thread.js";
 import { Timeline } from "../../../assets/web/app/model/timeline.js";
 import { toUtf8 } from "../../../assets/web/app/protocol/bytes.js";
@@ -29,12 +31,29 @@ class Room {
     const seq = this.log.push({ kind, target }) - 1;
     if (kind === Kind.DELETION) this.log[target] = { kind: Kind.DELETED };
     this.conversation.lastSeq = BigInt(seq);
-    const messages = isDelivered ? messagesOf([this.#run(seq)]) : [];
+    const messages = isDelivered ? messagesOf([this.run(seq)]) : [];
     this.conversation.timeline?.onPush(messages);
     this.thread?.watcher(this.conversation, messages);
+    this.counts?.watcher(this.conversation, messages);
   }
 
-  #run(seq) {
+  /** Adds a text, a reply, an edit or a deletion, whose push may be lost. */
+  write(random) {
+    const target = random(4) ? 1 + random(this.log.length - 1) : 1;
+    const kind = [Kind.EDIT, Kind.DELETION][random(8)] ?? Kind.TEXT;
+    const refers = random(2) && this.log[target].kind === Kind.TEXT;
+    this.push(refers && target > 1 ? kind : Kind.TEXT, refers ? target : undefined, random(8) > 0);
+  }
+
+  async show(seq) {
+    const timeline = (this.conversation.timeline = new Timeline(this.conversation, this.source));
+    this.counts = new ReplyCounts(this.conversation, timeline, this.source);
+    timeline.show(seq);
+    await this.settle();
+    return timeline;
+  }
+
+  run(seq) {
     const { kind, target } = this.log[seq];
     const bodies = [{ kind, data: toUtf8(`text ${seq}`), refersTo: target && idOf(target) }];
     return { ...idOf(seq), firstSeq: BigInt(seq), firstNumber: BigInt(seq), bodies };
@@ -46,7 +65,7 @@ class Room {
     if (from < this.conversation.firstSeq) throw new Refusal(Code.NO_SUCH_MESSAGE);
     const isIn = (seq) => from <= seq && seq <= to;
     const runs = this.log.flatMap(({ kind, target }, seq) =>
-      isIn(seq) || (kind === Kind.EDIT && isIn(target)) ? this.#run(seq) : [],
+      isIn(seq) || (kind === Kind.EDIT && isIn(target)) ? this.run(seq) : [],
     );
     return setImmediate({ history: { to, runs } });
   }
@@ -56,7 +75,10 @@ class Room {
   }
 
   async settle(session = 1) {
-    for (let turn = 0; turn < 60; turn++) await setImmediate(void this.thread?.advance(session));
+    for (let turn = 0; turn < 60; turn++) {
+      this.counts?.update();
+      await setImmediate(void this.thread?.advance(session));
+    }
   }
 
   repliesTo(root) {
@@ -74,25 +96,13 @@ class Room {
 test("a thread has all replies in their last form, whatever happens while it reads", () =>
   forSeeds(20, async (random) => {
     const room = new Room();
-    const write = () => {
-      const target = random(4) ? 1 + random(room.log.length - 1) : 1;
-      const kind = [Kind.EDIT, Kind.DELETION][random(8)] ?? Kind.TEXT;
-      const refers = random(2) && room.log[target].kind === Kind.TEXT;
-      room.push(
-        refers && target > 1 ? kind : Kind.TEXT,
-        refers ? target : undefined,
-        random(8) > 0,
-      );
-    };
     room.push(Kind.TEXT);
-    for (let left = random(random(2) ? 40 : 1000); left > 0; left--) write();
-    const timeline = (room.conversation.timeline = new Timeline(room.conversation, room.source));
-    timeline.show(random(2) ? 1n : undefined);
-    await room.settle();
+    for (let left = random(random(2) ? 40 : 1000); left > 0; left--) room.write(random);
+    await room.show(random(2) ? 1n : undefined);
     const thread = room.open(1);
     for (let step = 0; step < 80; step++) {
       void thread.advance(step >> 4);
-      if (random(6)) write();
+      if (random(6)) room.write(random);
       else await setImmediate();
     }
     await room.settle();
@@ -101,15 +111,53 @@ test("a thread has all replies in their last form, whatever happens while it rea
       thread.messages.map(({ text }) => text),
       [1, ...room.repliesTo(1)].map((seq) => room.textOf(seq)),
     );
-    for (const [key, replies] of timeline.hasNewer ? [] : repliesByRoot(timeline.messages))
-      assert.equal(replies.length, room.repliesTo(Number(key.split("-")[3])).length);
   }));
+
+test("the counts of replies are exact wherever the reader scrolls or jumps", () =>
+  forSeeds(10, async (random) => {
+    const room = new Room();
+    room.push(Kind.TEXT);
+    for (let left = random(700); left > 0; left--) room.write(random);
+    const timeline = await room.show();
+    timeline.isReaderAtEnd = false;
+    for (let step = 1; step <= 200; step++) {
+      if (random(2)) room.write(random);
+      else if (random(2)) await setImmediate();
+      else if (random(3)) timeline.loadOlder();
+      else if (random(2)) timeline.loadNewer();
+      else timeline.show(BigInt(1 + random(room.log.length - 1)));
+      if (random(2)) room.counts.update();
+      if (step % 40 > 0) continue;
+      // Pushes are lost only between sessions, and a new session refreshes the timeline.
+      timeline.refresh();
+      await room.settle();
+      assert.equal(room.counts.mayBeMore, false);
+      for (const root of timeline.messages.filter(({ refersTo }) => !refersTo)) {
+        const seqs = room.counts.repliesTo(root).map(({ seq }) => Number(seq));
+        assert.deepEqual(seqs, room.repliesTo(Number(root.seq)));
+      }
+    }
+  }));
+
+test("counting needs no request while the reader scrolls back, and has a bounded reach", async () => {
+  const room = new Room();
+  for (let seq = 1; seq < 3000; seq++) room.push(Kind.TEXT, seq > 1 ? 1 : undefined, false);
+  const timeline = await room.show();
+  for (let page = 0; page < 5; page++) {
+    timeline.loadOlder();
+    await room.settle();
+  }
+  assert.deepEqual([timeline.hasNewer, room.counts.mayBeMore, room.requests], [true, false, 6]);
+  timeline.show(1n);
+  await room.settle();
+  assert.equal(room.counts.repliesTo(timeline.messages[0]).at(-1).seq, timeline.to + REACH);
+  assert.deepEqual([room.counts.mayBeMore, room.requests], [true, 17]);
+});
 
 test("a loaded thread needs no request, also for new replies", async () => {
   const room = new Room();
   for (const target of [undefined, 1, 2]) room.push(Kind.TEXT, target);
-  (room.conversation.timeline = new Timeline(room.conversation, room.source)).show();
-  await room.settle();
+  await room.show();
   const thread = room.open(3);
   await room.settle();
   room.push(Kind.TEXT, 1);
@@ -134,15 +182,42 @@ test("the replies to a hidden message belong together, and a circle has a root",
   }
 });
 
-test("a thread asks before it reads very far, and its memory is bounded", async () => {
+test("a thread asks before it reads very far, and its memory is bounded", async (t) => {
   const room = new Room();
   for (let seq = 1; seq < 12_000; seq++) room.push(Kind.TEXT, seq > 11_000 ? 1 : undefined, false);
   const thread = room.open(1);
   await room.settle();
   assert.equal(thread.state, "paused");
+  room.push(Kind.TEXT, 1);
+  assert.equal(thread.messages.at(-1).seq, 12_000n, "a new reply appears at once");
   thread.readOn();
   await room.settle();
   assert.deepEqual([thread.state, thread.messages.length], ["full", MOST_IN_THREAD]);
+  const later = performance.now() + 120_000;
+  t.mock.method(performance, "now", () => later);
+  room.requests = 0;
+  await room.settle();
+  assert.equal(room.requests, 1, "retention removes the first message first");
+});
+
+test("a search of the saved copy is repeated in full once a server answers", async () => {
+  const room = new Room();
+  room.push(Kind.TEXT);
+  const chat = {
+    status: {},
+    model: { byId: () => room.conversation, find: () => room.conversation, deleted: new Set() },
+    onChange() {},
+    async read(_, onPart) {
+      if (chat.status.server) onPart({ matches: { runs: [room.run(1)] } });
+      return { searched: {} };
+    },
+  };
+  const search = new Search(chat);
+  await search.run("text");
+  assert.deepEqual([search.isLocal, search.results.length], [true, 0]);
+  chat.status.server = {};
+  await search.verify();
+  assert.deepEqual([search.isLocal, search.results.length], [false, 1]);
 });
 
 test("a link is read as it was written, and a damaged one not at all", () => {

@@ -80,6 +80,23 @@ export class Message {
   }
 
   /**
+   * Applies this change. Returns the message whose last edit it deletes: only that edit was read, so
+   * the text before it is unknown.
+   * @param {Iterable<Message>} messages
+   * @param {boolean} isInRoom
+   */
+  applyTo(messages, isInRoom) {
+    const key = this.refersTo ? messageKey(this.refersTo) : "";
+    let stale;
+    for (const message of messages) {
+      if (message.key !== key && !message.changes.has(key)) continue;
+      if (this.kind === Kind.DELETION && message.lastEdit?.key === key) stale = message;
+      message.apply(this, isInRoom);
+    }
+    return stale;
+  }
+
+  /**
    * @param {Message} change It refers to this message, or deletes one of its changes.
    * @param {boolean} isInRoom
    */

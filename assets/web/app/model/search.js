@@ -61,21 +61,25 @@ export class Search {
 
   /**
    * Searches the results' period again, since edits, retention, and deletions during an outage do
-   * not reach them. If that fails, they stay as they are.
+   * not reach them. A search of the saved copy is repeated in full. If that fails, they stay.
    */
   async verify() {
     const query = this.#query;
+    const { isLocal } = this;
     const times = this.#results.map(({ message }) => message.atMs);
-    if (!query || times.length === 0 || this.state === "running" || !this.#chat.status.server)
-      return;
-    const period = {
+    if (!query || this.state === "running" || !this.#chat.status.server) return;
+    if (times.length === 0 && !isLocal) return;
+    const period = !isLocal && {
       afterMs: BigInt(Math.min(...times)),
       beforeMs: BigInt(Math.max(...times) + 1),
     };
     /** @type {Result[]} */
     const results = [];
     const answer = await this.#ask({ ...query, ...period }, results).catch(() => undefined);
-    if (answer && query === this.#query) this.#results = results;
+    if (!answer || query !== this.#query) return;
+    this.#results = results;
+    this.isLocal = false;
+    if (isLocal) this.state = answer.searched?.more ? "more" : "all";
     this.#chat.onChange();
   }
 

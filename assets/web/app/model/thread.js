@@ -3,7 +3,7 @@
 
 import { pause } from "../client/time.js";
 import { messageKey } from "../protocol/bytes.js";
-import { Code, Kind, explain, hasCode } from "../protocol/codes.js";
+import { Code, explain, hasCode } from "../protocol/codes.js";
 import { RETRY_MS, fetchMessage, fetchPage } from "./history.js";
 import { parentKeyOf, parentOf } from "./replies.js";
 
@@ -34,8 +34,8 @@ const copyOf = (message) =>
 
 export class Thread {
   problem = "";
-  /** The key of the first message, which may be hidden or removed. */
-  rootKey;
+  /** The ID of the first message, as far as it is known. That may be hidden or removed. */
+  root;
   /** Needs all pushes. @type {(conversation: Conversation, messages: Message[]) => void} */
   watcher = (conversation, messages) => {
     if (conversation === this.#conversation) this.#onPush(messages);
@@ -66,7 +66,11 @@ export class Thread {
     this.#conversation = conversation;
     this.#source = source;
     this.#anchor = anchor;
-    this.rootKey = messageKey(anchor);
+    this.root = anchor;
+  }
+
+  get rootKey() {
+    return messageKey(this.root);
   }
 
   /** In order. Those that the timeline has appear before the reading gets to them. */
@@ -91,17 +95,22 @@ export class Thread {
     this.#source.onChange();
   }
 
-  /** Retention is not reported, and neither are changes while there is no session. */
-  #refresh() {
+  /**
+   * Retention is not reported, and neither are changes while there is no session.
+   * @param {boolean} isNewSession
+   */
+  #refresh(isNewSession) {
     this.#refreshedAt = performance.now();
     const found = [...this.#found.values()].sort(bySeq);
-    const isStopped = this.state === "full" || this.state === "paused";
-    this.#stale = new Set([...this.#stale, ...(isStopped ? found : found.slice(0, 1))]);
+    const missesChanges = isNewSession && (this.state === "full" || this.state === "paused");
+    this.#stale = new Set([...this.#stale, ...(missesChanges ? found : found.slice(0, 1))]);
   }
 
   /** @param {Message[]} messages */
   #onPush(messages) {
     for (const message of messages) {
+      // A new reply, such as the user's own, appears even if the reading never gets to it.
+      if (message.seq > (this.#to ?? 0n) && !this.#found.has(message.key)) this.#offer(message);
       this.#add(message);
       if (this.#isReading && message.isChange) this.#pushedChanges.push(message);
     }
@@ -113,7 +122,8 @@ export class Thread {
    */
   async advance(session) {
     const isOld = performance.now() - this.#refreshedAt > RETENTION_CHECK_MS;
-    if (session && (session !== this.#session || isOld)) this.#refresh();
+    const isNewSession = session !== this.#session;
+    if (session && (isNewSession || isOld)) this.#refresh(isNewSession);
     this.#session = session;
     const [stale] = this.#stale;
     if (this.#isReading || (!stale && this.state !== "reading")) return;
@@ -150,7 +160,7 @@ export class Thread {
       const key = messageKey(id);
       const message = timeline?.messages.find((one) => one.key === key) ?? (await this.#fetch(id));
       if (first && message && message.seq >= first.seq) break;
-      this.rootKey = key;
+      this.root = id;
       first = message;
       if (!first) break;
       this.#found.set(key, copyOf(first));
@@ -189,7 +199,9 @@ export class Thread {
   /** @param {Message} message */
   #add(message) {
     if (message.isPlaceholder) this.#conversation.onRemoved(message.seq);
-    if (message.isChange && message.refersTo) this.#apply(message, messageKey(message.refersTo));
+    const { isRoom } = this.#conversation;
+    const stale = message.isChange && message.applyTo(this.#found.values(), isRoom);
+    if (stale) this.#stale.add(stale);
     if (message.seq - 1n !== this.#to) return;
     this.#to = message.seq;
     this.#offer(message);
@@ -200,18 +212,5 @@ export class Thread {
     const parent = parentKeyOf(message);
     const belongs = parent === this.rootKey || this.#found.has(parent);
     if (belongs && this.#found.size < MOST_IN_THREAD) this.#found.set(message.key, copyOf(message));
-  }
-
-  /**
-   * @param {Message} change
-   * @param {string} key
-   */
-  #apply(change, key) {
-    for (const message of this.#found.values()) {
-      if (message.key !== key && !message.changes.has(key)) continue;
-      // Only the last edit was read, so the text before it is unknown.
-      if (change.kind === Kind.DELETION && message.lastEdit?.key === key) this.#stale.add(message);
-      message.apply(change, this.#conversation.isRoom);
-    }
   }
 }

@@ -1,17 +1,16 @@
-// The part of a conversation's history that is in memory: one range of seqs, of bounded length.
+// Moves a conversation's range of messages to where its reader wants it.
 //
 // After each event, `#advance` begins the read that leads towards the goal. One runs at a time.
 
-import { messageKey } from "../protocol/bytes.js";
 import { Code, Kind, explain, hasCode } from "../protocol/codes.js";
-import { Detached } from "./detached.js";
 import { RETRY_MS, fetchPage, inOrder } from "./history.js";
+import { MessageRange, PAGE } from "./range.js";
 
-/** @import { MessageId, ServerFrame } from "../generated.js" */
+/** @import { ServerFrame } from "../generated.js" */
 /** @import { Conversation } from "./conversation.js" */
 /** @import { Message } from "./message.js" */
 /** @import { Page, Source } from "./history.js" */
-/** @typedef {"older" | "newer"} Side */
+/** @import { Side } from "./range.js" */
 /**
  * The newest messages or another range replace the present one. "text" extends it until there is
  * something other than notes beyond `edge`.
@@ -23,33 +22,24 @@ import { RETRY_MS, fetchPage, inOrder } from "./history.js";
  * @typedef {"idle" | {heldBack: Message[]} | "resting"} Activity
  */
 
-const PAGE = 50n;
 /** A message is shown with this many before it. */
 const CONTEXT = PAGE / 5n;
 /** The browser stores a read marker each time that it has moved this far. */
 export const READ_STEP = 10n;
-const MOST_MESSAGES = 150;
 /** More pushes during a read make it start again. */
 const MOST_HELD_BACK = 5000;
 
-export class Timeline {
-  /** Without changes, in order. @type {Message[]} */
-  messages = [];
-  from = 1n;
-  to = 0n;
+export class Timeline extends MessageRange {
   isLoaded = false;
   /** Older messages may then make way for new ones. */
   isReaderAtEnd = true;
   problem = "";
   #conversation;
   #source;
-  #detached;
   /** @type {Goal | undefined} */
   #goal = { kind: "end" };
   /** @type {Activity} */
   #activity = "idle";
-  /** The range grows with each new message. */
-  #isFollowing = true;
   /** The answer to `readEarly`, until it is used. @type {Promise<ServerFrame> | undefined} */
   #early;
 
@@ -58,18 +48,10 @@ export class Timeline {
    * @param {Source} source
    */
   constructor(conversation, source) {
+    super(conversation, source);
     this.#conversation = conversation;
     this.#source = source;
-    this.#detached = new Detached(conversation, source);
-  }
-
-  get hasOlder() {
-    return this.from > this.#conversation.firstSeq;
-  }
-
-  /** Newer messages exist, and are read only on request. */
-  get hasNewer() {
-    return !this.#isFollowing && this.to < this.#conversation.lastSeq;
+    this.onStale = () => this.#reread(false);
   }
 
   /** The range is about to be replaced. */
@@ -79,7 +61,7 @@ export class Timeline {
 
   /** @param {bigint} [seq] The newest messages if it is missing. */
   show(seq) {
-    const isThere = seq === undefined ? this.#isFollowing : this.from <= seq && seq <= this.to;
+    const isThere = seq === undefined ? this.isFollowing : this.from <= seq && seq <= this.to;
     if (isThere && !this.isMoving) this.#goal = undefined;
     else if (seq === undefined) this.#goal = { kind: "end" };
     else this.#goal = { kind: "range", from: seq - CONTEXT, to: seq - CONTEXT + PAGE, seq };
@@ -100,24 +82,15 @@ export class Timeline {
 
   /** Reads the range again, since changes are pushed only while there is a session. */
   refresh() {
-    this.#detached.clear();
+    this.detached.clear();
     if (this.#activity === "resting") this.#activity = "idle";
-    this.#reread(this.#isFollowing && this.isReaderAtEnd);
+    this.#reread(this.isFollowing && this.isReaderAtEnd);
     this.#advance();
   }
 
   onCopyShown() {
-    this.#detached.retryMissing();
+    this.detached.retryMissing();
     this.#advance();
-  }
-
-  /**
-   * The nearest message at the other end that would make way for one more page.
-   * @param {Side} side
-   */
-  displacedBy(side) {
-    const kept = MOST_MESSAGES - Number(PAGE);
-    return this.messages.at(side === "older" ? kept : -kept - 1);
   }
 
   /**
@@ -147,10 +120,10 @@ export class Timeline {
     this.#read(fetch, (page) => {
       const newer = this.messages;
       const to = this.to;
-      this.#replace(page);
+      this.replace(page);
       this.messages.push(...newer);
       this.to = to;
-      this.#trim("newer");
+      this.trim("newer");
     });
   }
 
@@ -159,9 +132,9 @@ export class Timeline {
     if (this.#extendFromCopy()) return;
     const fetch = () => this.#fetch(this.to + 1n, this.to + PAGE);
     this.#read(fetch, (page) => {
-      for (const message of page.messages) this.#add(message, message.seq <= page.to);
-      this.#isFollowing ||= this.to >= this.#conversation.lastSeq;
-      this.#trim("older");
+      for (const message of page.messages) this.add(message, message.seq <= page.to);
+      this.isFollowing ||= this.to >= this.#conversation.lastSeq;
+      this.trim("older");
     });
   }
 
@@ -170,25 +143,15 @@ export class Timeline {
     const heldBack = typeof this.#activity === "object" && this.#activity.heldBack;
     for (const message of messages) {
       if (heldBack) heldBack.push(message);
-      else this.#add(message, this.#isFollowing);
+      else this.add(message, this.isFollowing);
     }
     if (heldBack && heldBack.length > MOST_HELD_BACK) {
       heldBack.length = 0;
       this.#early = undefined;
       this.#goal = { kind: "end" };
     }
-    this.#trim(this.isReaderAtEnd ? "older" : "newer");
+    this.trim(this.isReaderAtEnd ? "older" : "newer");
     this.#advance();
-  }
-
-  /**
-   * A message of this conversation. One that is not in memory is requested, and missing for now.
-   * @param {MessageId} id
-   */
-  find(id) {
-    const key = messageKey(id);
-    const found = this.messages.find((message) => message.key === key) ?? this.#detached.find(id);
-    return found && found.seq >= this.#conversation.firstSeq ? found : undefined;
   }
 
   /** @param {boolean} isEnd */
@@ -197,65 +160,12 @@ export class Timeline {
     this.#goal = isEnd ? { kind: "end" } : { kind: "range", from: this.from, to: this.to };
   }
 
-  /**
-   * @param {Message} message
-   * @param {boolean} mayExtend Whether the range may grow by it.
-   */
-  #add(message, mayExtend) {
-    if (message.isPlaceholder) this.#conversation.onRemoved(message.seq);
-    if (message.isChange && message.refersTo)
-      this.#applyChange(message, messageKey(message.refersTo));
-    if (!mayExtend || message.seq !== this.to + 1n) return;
-    this.to = message.seq;
-    if (!message.isChange) this.messages.push(message);
-  }
-
-  /**
-   * @param {Message} change
-   * @param {string} key
-   */
-  #applyChange(change, key) {
-    this.#detached.onChanged(key);
-    for (const message of [...this.messages, ...this.#detached.messages]) {
-      if (message.key !== key && !message.changes.has(key)) continue;
-      // Only the last edit was read, so the text before it is unknown.
-      const undoesEdit = change.kind === Kind.DELETION && message.lastEdit?.key === key;
-      message.apply(change, this.#conversation.isRoom);
-      if (undoesEdit) this.#reread(false);
-    }
-  }
-
-  /** @param {Page} page */
-  #replace(page) {
-    this.messages = [];
-    this.from = page.from;
-    this.to = page.from - 1n;
-    for (const message of page.messages) this.#add(message, message.seq <= page.to);
-  }
-
-  /** @param {Side} side */
-  #trim(side) {
-    this.messages = this.messages.filter(({ seq }) => seq >= this.#conversation.firstSeq);
-    const { firstSeq } = this.#conversation;
-    if (this.from < firstSeq) this.from = firstSeq;
-    if (this.to < firstSeq) this.to = firstSeq - 1n;
-    const excess = this.messages.length - MOST_MESSAGES;
-    if (excess <= 0) return;
-    if (side === "older") {
-      this.messages.splice(0, excess);
-      this.from = this.messages[0].seq;
-    } else {
-      this.to = this.messages.splice(-excess)[0].seq - 1n;
-      this.#isFollowing = false;
-    }
-  }
-
   #advance() {
     if (!this.#conversation.isDescribed) return;
     if (this.#moveInCopy()) return;
     if (this.#early) return this.#useEarly(this.#early);
     const { lastSeq } = this.#conversation;
-    const isBehind = this.#isFollowing && this.to < lastSeq;
+    const isBehind = this.isFollowing && this.to < lastSeq;
     if (isBehind && this.isReaderAtEnd && lastSeq - this.to > PAGE) this.#reread(true);
     const goal = this.#goal;
     if (!goal || goal.kind === "text") {
@@ -279,7 +189,7 @@ export class Timeline {
     const seq = goal?.kind === "range" ? goal.seq : undefined;
     const page = this.#source.savedPage?.(seq);
     if (!page) return false;
-    const isJump = seq !== undefined || (goal?.kind === "end" && !this.#isFollowing);
+    const isJump = seq !== undefined || (goal?.kind === "end" && !this.isFollowing);
     this.#goal = undefined;
     if (isJump || !this.isLoaded) this.#moveTo(page, page.isEnd);
     return true;
@@ -326,10 +236,10 @@ export class Timeline {
    */
   #moveTo(page, isEnd) {
     this.#goal = undefined;
-    this.#replace(page);
+    this.replace(page);
     this.isLoaded = true;
-    this.#isFollowing = isEnd;
-    this.#trim("older");
+    this.isFollowing = isEnd;
+    this.trim("older");
   }
 
   /**

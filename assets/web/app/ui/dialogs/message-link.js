@@ -50,7 +50,6 @@ export function openMessageLink(chat, navigation, url) {
     dialog.close();
     navigation.open(key, found?.message.seq);
     if (!found) toast("You have joined, but the message is not among those that you can read.");
-    else if (found.message.isDeleted) toast("This message was deleted.");
   };
   /** @type {(room?: bigint) => Promise<void>} */
   const go = (room) =>

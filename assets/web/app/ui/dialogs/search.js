@@ -52,6 +52,7 @@ export function showSearch(chat, navigation, query = "") {
   const list = h("ul", { class: "results" });
   const run = () => {
     kept.scrollTop = list.scrollTop = 0;
+    kept.visited = "";
     void dialog.attempt(() => search.run(input.value));
   };
   const dialog = openDialog(
