@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { exportConversation } from "../../../assets/web/app/model/export/export.js";
+import { messagesOf } from "../../../assets/web/app/model/message.js";
 import { Pairing, addressForPhone } from "../../../assets/web/app/model/pairing.js";
 import { memberChanges } from "../../../assets/web/app/model/room-rights.js";
 import { fromUtf8, toUtf8 } from "../../../assets/web/app/protocol/bytes.js";
@@ -34,14 +35,14 @@ async function exported(length, serve, request = {}) {
     for (let seq = fetch.from; seq <= fetch.to; seq++) runs.push(runAt(seq));
     return { history: { runs: serve(runs, { model, stop }) ?? runs } };
   };
-  const model = { conversations: new Map([[room.key, room]]) };
-  const { bytes, ...result } = await exportConversation(
+  const model = { conversations: new Map([[room.key, room]]), deleted: new Set() };
+  const { contents, ...result } = await exportConversation(
     { model, status: { server: {} }, client: { read } },
     room,
     { format: "json", fromMs: 0, toMs: Infinity, ...request },
     { signal: stop.signal, onDelay() {}, onProgress() {} },
   );
-  return { ...result, lines: fromUtf8(bytes).split("\n").slice(0, -1) };
+  return { ...result, lines: fromUtf8(contents()).split("\n").slice(0, -1) };
 }
 
 test("an export has each message of its time once, however the pages are cut", () =>
@@ -77,6 +78,15 @@ test("an export waits for a server that is behind, and is never silently incompl
   assert.match((await exported(1, lose, { format: "text" })).lines[0], /were lost/);
   const bodies = [{ kind: Kind.TEXT, data: toUtf8("[file: a.log, 1 B]") }];
   assert.match((await exported(1, ([run]) => [{ ...run, bodies }])).caveats[0], /some files/);
+});
+
+test("an export keeps no text that is deleted while it runs", async () => {
+  const [{ key }] = messagesOf([runAt(1n)]);
+  const deleteFirst = ([{ firstSeq }], { model }) => {
+    if (firstSeq > 1n) model.deleted.add(key);
+  };
+  await assert.rejects(exported(100, deleteFirst), /just been deleted/);
+  assert.equal((await exported(100, deleteFirst, { fromMs: 2 })).count, 97);
 });
 
 test("a role is offered the changes that the servers allow it", () => {

@@ -2,10 +2,11 @@
 // servers do not report to browsers.
 
 import { pacer } from "../../client/pace.js";
-import { concat, toUtf8, userKey } from "../../protocol/bytes.js";
+import { concat, messageKey, toUtf8, userKey } from "../../protocol/bytes.js";
+import { Kind } from "../../protocol/codes.js";
 import { sizeInWords } from "../../text/file-line.js";
 import { JsonLines } from "./json.js";
-import { ExportSource, loadedSource } from "./source.js";
+import { ExportSource, localSource } from "./source.js";
 import { Transcript } from "./transcript.js";
 
 /** @import { Reader } from "../../client/client.js" */
@@ -19,6 +20,15 @@ import { Transcript } from "./transcript.js";
 const MOST_BYTES = 128 << 20;
 /** The session's other requests stay free for the chat. */
 const FILES_AT_ONCE = 4;
+/** A deletion is noticed among the pins and this many of the last exported texts. */
+const MOST_WATCHED = 50_000;
+
+/** Deleting one of these keys removes a text of the messages. @param {Message[]} messages */
+const textKeys = (messages) =>
+  messages.flatMap(({ kind, key, refersTo }) => {
+    if (kind === Kind.EDIT && refersTo) return [key, messageKey(refersTo)];
+    return kind === Kind.TEXT || kind === Kind.NOTE ? key : [];
+  });
 
 /** @type {(fileName: string) => Format} */
 export function formatOf(fileName) {
@@ -59,7 +69,7 @@ export async function exportConversation(chat, conversation, { format, fromMs, t
   const myName = chat.model?.myName ?? "";
   const source = chat.status.server
     ? new ExportSource(chat, conversation, reader)
-    : loadedSource(conversation);
+    : localSource(chat, conversation);
   const writer = format === "json" ? new JsonLines(conversation) : new Transcript(title, format);
   /** @param {Message} message */
   const authorOf = ({ senderName, senderKey }) => {
@@ -73,7 +83,11 @@ export async function exportConversation(chat, conversation, { format, fromMs, t
     return entries;
   };
 
-  const parts = [toUtf8(writer.pins(await entriesOf(await source.pins())))];
+  const deletedBefore = new Set(chat.model?.deleted);
+  const pins = await source.pins();
+  const parts = [toUtf8(writer.pins(await entriesOf(pins)))];
+  /** @type {string[]} */
+  let keys = [];
   let count = 0;
   let size = 0;
   for await (const page of source.pages(fromMs, toMs)) {
@@ -84,6 +98,7 @@ export async function exportConversation(chat, conversation, { format, fromMs, t
     if (size > MOST_BYTES)
       throw new Error(`the file would exceed ${sizeInWords(MOST_BYTES)}: choose a shorter time`);
     parts.push(part);
+    keys = keys.concat(textKeys(messages)).slice(-MOST_WATCHED);
     count += messages.filter(({ isChange }) => !isChange).length;
     reader.onProgress(count, source.fractionRead);
   }
@@ -92,5 +107,12 @@ export async function exportConversation(chat, conversation, { format, fromMs, t
     parts.unshift(toUtf8(writer.head(fromMs, endMs, caveats)));
     parts.push(toUtf8(writer.finish()));
   }
-  return { bytes: concat(parts), count, caveats };
+  /** An export can wait for minutes, and its file can be saved again later. */
+  const contents = () => {
+    const all = [...textKeys(pins), ...keys];
+    if (all.some((key) => chat.model?.deleted.has(key) && !deletedBefore.has(key)))
+      throw new Error("one of these messages has just been deleted: export again");
+    return concat(parts);
+  };
+  return { contents, count, caveats };
 }

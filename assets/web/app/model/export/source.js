@@ -21,6 +21,19 @@ const NEAR = 256n;
 /** No user has this number. It sends the stand-ins for lost messages. */
 const LOST_SENDER = 2n ** 64n - 1n;
 
+/**
+ * Returns the pinned messages with their last texts, the newest first.
+ * @type {(request: Chat["read"], conversation: Conversation) => Promise<Message[]>}
+ */
+async function readPins(request, conversation) {
+  const ids = conversation.details?.pins.flatMap(({ message }) => message ?? []) ?? [];
+  const found = await Promise.all(ids.map((id) => fetchMessage(request, conversation, id)));
+  const pins = found.flatMap((pin) => (pin?.kind === Kind.TEXT ? pin : []));
+  for (const pin of pins)
+    if (pin.lastEdit) pin.written = editedText(pin.written, pin.lastEdit.written);
+  return pins.reverse();
+}
+
 export class ExportSource {
   /** Each sentence is a reason why the export is incomplete. @type {Set<string>} */
   caveats = new Set();
@@ -44,16 +57,9 @@ export class ExportSource {
       );
   }
 
-  /** Returns the pinned messages with their last texts, the newest first. */
-  async pins() {
-    const ids = this.#conversation.details?.pins.flatMap(({ message }) => message ?? []) ?? [];
-    const request = (/** @type {Request} */ frame) =>
-      this.#readIfAvailable(frame, "Some pinned messages could not be read.");
-    const found = await Promise.all(ids.map((id) => fetchMessage(request, this.#conversation, id)));
-    const pins = found.flatMap((pin) => (pin?.kind === Kind.TEXT ? pin : []));
-    for (const pin of pins)
-      if (pin.lastEdit) pin.written = editedText(pin.written, pin.lastEdit.written);
-    return pins.reverse();
+  pins() {
+    const caveat = "Some pinned messages could not be read.";
+    return readPins((frame) => this.#readIfAvailable(frame, caveat), this.#conversation);
   }
 
   /** @param {Message} message */
@@ -158,17 +164,19 @@ export class ExportSource {
 }
 
 /**
- * Stands in for the servers while none answers.
+ * Stands in for the servers while none answers, with the saved copy or else the loaded messages.
+ * @param {Chat} chat
  * @param {Conversation} conversation
  * @returns {Pick<ExportSource, keyof ExportSource>}
  */
-export const loadedSource = ({ timeline }) => ({
-  caveats: new Set(["No server answered. These are only the messages that the page had loaded."]),
+export const localSource = ({ copy, read }, conversation) => ({
+  caveats: new Set(["No server answered. These are only the messages that the browser had."]),
   fractionRead: 1,
-  pins: async () => [],
+  pins: () => readPins((frame) => read(frame).catch(() => ({})), conversation),
   fileOf: async () => undefined,
   async *pages() {
-    const all = timeline?.messages.flatMap((one) => [one, ...one.changes.values()]) ?? [];
+    const { messages = [] } = copy?.page(conversation) ?? conversation.timeline ?? {};
+    const all = messages.flatMap((one) => [one, ...one.changes.values()]);
     yield all.sort((a, b) => Number(a.seq - b.seq));
   },
 });

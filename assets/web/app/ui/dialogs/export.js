@@ -32,8 +32,8 @@ const FORMATS = [
   [EXTENSIONS.json, "JSON, one object per line"],
 ];
 const CONTENT =
-  "The file has the pins and the messages that you may read, with edits and reactions. " +
-  "Attached files are only named. Times are in UTC.";
+  "The file has the pins and the messages that you may read, with reactions and all earlier " +
+  "versions of edited texts. Attached files are only named. Times are in UTC.";
 
 /** @type {(name: string, options: (string | number)[][]) => HTMLSelectElement} */
 const select = (name, options) =>
@@ -126,8 +126,9 @@ class ExportDialog {
     const range = this.#range.value;
     const isChosen = range === CHOSEN;
     const fromMs = isChosen ? Date.parse(this.#from.value) || 0 : Date.now() - Number(range);
-    const toMs = isChosen && this.#until.value ? Date.parse(this.#until.value) : Infinity;
-    return { fromMs: Math.max(fromMs, 0), toMs };
+    const untilMs = isChosen && this.#until.value ? Date.parse(this.#until.value) : Infinity;
+    // Users copy the time of the last message that they want, which is shown without seconds.
+    return { fromMs: Math.max(fromMs, 0), toMs: untilMs + MINUTE_MS };
   }
 
   /** @type {(fileName: string, signal: AbortSignal) => Promise<void>} */
@@ -141,14 +142,16 @@ class ExportDialog {
         this.#draw();
       },
     });
-    const { bytes, count, caveats } = exported;
+    const { contents, count, caveats } = exported;
     if (count === 0)
       throw new Error(["No messages were found in this time.", ...caveats].join(" "));
     // JSON has no place for a caveat, and the file will be passed on without this dialog.
     const name = caveats.length > 0 ? fileName.replace(/(\.\w+)?$/, "-incomplete$&") : fileName;
+    const bytes = contents();
     const summary = `${counted(count, "message")}, ${sizeInWords(bytes.length)}.`;
-    this.#result = { name, summary, caveats, save: () => save(name, bytes) };
-    this.#result.save();
+    const saveAgain = () => this.#dialog.attempt(async () => save(name, contents()));
+    this.#result = { name, summary, caveats, save: saveAgain };
+    save(name, bytes);
   }
 
   /** @type {(count: number, fraction: number) => void} */
@@ -162,7 +165,7 @@ class ExportDialog {
   get #state() {
     if (this.#chat.status.server) return this.#running ? this.#delay : "";
     if (this.#running) return "No server answers. The export continues when one does.";
-    return "No server answers, so only the loaded messages can be exported.";
+    return "No server answers, so only the messages in this browser can be exported.";
   }
 
   #draw() {
