@@ -5,9 +5,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { keepPlace, keptPlace } from "../../../assets/web/app/model/bookmarks.js";
+import { Chat } from "../../../assets/web/app/model/chat.js";
 import {
   markLastUnread,
   markUnreadFrom,
+  prepareMarkRead,
+  seeMentions,
   setFavourite,
 } from "../../../assets/web/app/model/marks.js";
 import { Mentions } from "../../../assets/web/app/model/mentions.js";
@@ -64,6 +67,8 @@ class Rooms {
   }
 
   onChange() {}
+  markRead = (room, seq) => room.markRead(seq);
+  markAllRead = Chat.prototype.markAllRead;
 
   async mentioned(count) {
     this.mentions ??= new Mentions(this.model, { request: this.read, onChange() {} });
@@ -151,6 +156,32 @@ test("an unread mark counts the read messages of others", async () => {
   assert.deepEqual([ops.unreadFrom, ops.unread], [200n, 2]);
   await markUnreadFrom(rooms, ops, 250n);
   assert.deepEqual([ops.unreadFrom, ops.unread], [250n, 1]);
+});
+
+test("a mention needs the user until it was in view, however they move", () =>
+  forSeeds(10, (random) => {
+    const rooms = new Rooms(1);
+    const [ops] = rooms.all;
+    let unseen = [];
+    for (let step = 1; step < 200; step++) {
+      const { seq, text } = rooms.push(ops, random(6) ? "chatter" : "@alice");
+      if (text !== "chatter") unseen.push(seq);
+      const to = BigInt(1 + random(step));
+      unseen = unseen.filter((seq) => seq < to - 9n || seq > to);
+      ops.markRead(seeMentions(rooms, ops, to - 9n, to));
+      assert.equal(ops.alerts, unseen.length);
+      assert(ops.read >= to || ops.read + 1n === unseen[0]);
+    }
+  }));
+
+test("a mention that arrives behind the question is not marked as read", async () => {
+  const rooms = new Rooms(1);
+  const [ops] = rooms.all;
+  rooms.push(ops, "@known");
+  const markRead = prepareMarkRead(rooms, rooms.all);
+  rooms.push(ops, "@late");
+  assert.equal(await markRead(), "Marked 1 message as read.");
+  assert.deepEqual(ops.unseenMentions, [2n]);
 });
 
 test("a server of 0.3.0 is not asked for a favourite", async () => {

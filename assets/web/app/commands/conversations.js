@@ -1,6 +1,6 @@
 // The commands that write to, open and close conversations of both kinds.
 
-import { markLastUnread, markRead, setFavourite } from "../model/marks.js";
+import { markLastUnread, prepareMarkRead, setFavourite } from "../model/marks.js";
 import { findUser } from "../model/members.js";
 import { USUAL_MUTE_MS, mute } from "../model/mutes.js";
 import { durationMs } from "../text/time.js";
@@ -41,7 +41,7 @@ export async function read(context, all, name) {
   const chosen = all
     ? [...context.model.conversations.values()]
     : [conversationNamed(context, name)];
-  return markRead(context.chat, chosen);
+  return prepareMarkRead(context.chat, chosen)();
 }
 
 /** @type {Run} */

@@ -179,19 +179,19 @@ export class Chat {
   }
 
   /** @param {Conversation} conversation */
-  async markAllRead(conversation) {
-    const { id, lastSeq, details, isInvitation } = conversation;
+  async markAllRead(conversation, lastSeq = conversation.lastSeq) {
+    const { id, details, isInvitation } = conversation;
     conversation.isKeptUnread = false;
     if (!isInvitation) this.markRead(conversation, lastSeq);
     if (details?.unreadMark) await this.setAttribute({ unreadMark: { conversation: id } });
   }
 
   /** @param {Conversation} conversation Leaves the list until its next message. */
-  async close(conversation) {
+  async close(conversation, lastSeq = conversation.lastSeq) {
     if (this.outbox.some(({ place }) => place === conversation.key))
       throw new Error(`messages to ${conversation.title} are not sent yet: wait, or discard them`);
-    await this.markAllRead(conversation);
-    conversation.closedAt = conversation.lastSeq;
+    await this.markAllRead(conversation, lastSeq);
+    conversation.closedAt = lastSeq;
     this.onChange();
     await storage.save("conversations", this.model?.listed ?? []);
   }

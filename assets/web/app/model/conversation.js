@@ -43,6 +43,8 @@ export class Conversation {
   /** The user has marked it as unread during this visit, so looking at it reads nothing. */
   isKeptUnread = false;
   isMuted = false;
+  /** The user has seen these mentions, but not all that is before them. @type {bigint[]} */
+  seenMentions = [];
   /** The keys of unread messages that were pushed, by seq. @type {Map<bigint, string>} */
   #unreadKeys = new Map();
   /** The number of other unread messages, and a seq that none of them is above. */
@@ -114,11 +116,14 @@ export class Conversation {
     return [...this.#unreadKeys.keys()].reduce((first, seq) => (seq < first ? seq : first));
   }
 
-  get mentions() {
-    if (this.isInvitation) return 1;
-    return (
-      this.details?.mentions.filter((seq) => this.read < seq && seq <= this.lastSeq).length ?? 0
+  get unseenMentions() {
+    return (this.details?.mentions ?? []).filter(
+      (seq) => this.read < seq && seq <= this.lastSeq && !this.seenMentions.includes(seq),
     );
+  }
+
+  get mentions() {
+    return this.isInvitation ? 1 : this.unseenMentions.length;
   }
 
   get isSilent() {
@@ -150,7 +155,7 @@ export class Conversation {
   /** @param {bigint} seq */
   isAlert(seq) {
     if (this.isSilent || !this.#unreadKeys.has(seq)) return false;
-    return this.room?.notify !== Notify.MENTIONS || Boolean(this.details?.mentions.includes(seq));
+    return this.room?.notify !== Notify.MENTIONS || this.unseenMentions.includes(seq);
   }
 
   /**

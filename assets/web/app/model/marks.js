@@ -40,6 +40,7 @@ async function setMark(chat, conversation, findMark) {
   try {
     const mark = await findMark(conversation.read);
     await chat.setAttribute({ unreadMark: { conversation: conversation.id, ...mark } });
+    conversation.seenMentions = conversation.seenMentions.filter((seq) => seq < mark.first);
     return Number(mark.count);
   } catch (error) {
     conversation.isKeptUnread = wasKept;
@@ -82,15 +83,38 @@ export const markLastUnread = (chat, conversation, count = 1) =>
   });
 
 /**
- * Says what it has done.
+ * Records the mentions in view. Returns how far the read marker may move without passing another.
+ * @param {Chat} chat
+ * @param {Conversation} conversation
+ * @param {bigint} from
+ * @param {bigint} to
+ */
+export function seeMentions(chat, conversation, from, to) {
+  const { details, firstSeq, seenMentions, unseenMentions } = conversation;
+  const inView = unseenMentions.filter((seq) => from <= seq && seq <= to);
+  if (inView.length > 0) {
+    const listed = seenMentions.filter((seq) => details?.mentions.includes(seq));
+    conversation.seenMentions = [...listed, ...inView];
+    chat.onChange();
+  }
+  const passed = unseenMentions.find((seq) => firstSeq <= seq && seq < from);
+  return passed && passed <= to ? passed - 1n : to;
+}
+
+/**
+ * Returns an action that marks the messages so far as read, and says so. Those that arrive behind a
+ * menu or a question stay unread.
  * @param {Chat} chat
  * @param {Conversation[]} conversations
  */
-export async function markRead(chat, conversations) {
-  if (!chat.status.server) throw disconnected();
+export function prepareMarkRead(chat, conversations) {
+  const ends = conversations.map(({ lastSeq }) => lastSeq);
   const count = conversations.reduce((sum, one) => sum + one.unread, 0);
-  await Promise.all(conversations.map((one) => chat.markAllRead(one)));
-  return `Marked ${count} ${count === 1 ? "message" : "messages"} as read.`;
+  return async () => {
+    if (!chat.status.server) throw disconnected();
+    await Promise.all(conversations.map((one, at) => chat.markAllRead(one, ends[at])));
+    return `Marked ${count} ${count === 1 ? "message" : "messages"} as read.`;
+  };
 }
 
 /**

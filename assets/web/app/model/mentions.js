@@ -109,7 +109,7 @@ export class Mentions {
    * @returns {Entry[]}
    */
   #entriesOf(conversation) {
-    const { details, firstSeq, lastSeq, read } = conversation;
+    const { details, firstSeq, lastSeq, unseenMentions } = conversation;
     const known = this.#knownIn(conversation);
     const markedFrom = details?.unreadMark?.first ?? Infinity;
     let atMs = conversation.lastAtMs || Number.MAX_SAFE_INTEGER;
@@ -118,7 +118,8 @@ export class Mentions {
       if (seq < firstSeq || seq > lastSeq || typeof message === "string") return [];
       if (message && (message.kind !== Kind.TEXT || message.isPlaceholder)) return [];
       atMs = Math.min(atMs, message?.atMs ?? atMs);
-      return { conversation, seq, isUnread: seq > read || seq >= markedFrom, atMs, message };
+      const isUnread = unseenMentions.includes(seq) || seq >= markedFrom;
+      return { conversation, seq, isUnread, atMs, message };
     });
   }
 

@@ -66,7 +66,7 @@ export class ConversationView {
     };
     const timeline = (this.timeline = new TimelineView(this.#context));
     const header = (this.#header = new ConversationHeader(this.#context));
-    composer.onSent = () => timeline.position.showEnd();
+    composer.onSent = () => timeline.position.showSent();
     composer.onSelectLast = () => timeline.list.selectLast();
     const parts = [header.element, header.pin, timeline.element, this.#writers, this.#notice];
     const element = h("div", { class: "conversation" }, ...parts, composer.element);

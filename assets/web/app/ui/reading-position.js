@@ -2,6 +2,7 @@
 // that they have seen as read. Only the reader scrolls an unread text out of view.
 
 import { keepPlace, keptPlace } from "../model/bookmarks.js";
+import { seeMentions } from "../model/marks.js";
 import { firstUnread } from "../model/unread.js";
 import { isWatched } from "./attention.js";
 import { Scroller } from "./scroller.js";
@@ -66,12 +67,12 @@ export class ReadingPosition {
     return last < this.#conversation.read && last < (this.#unreadFrom ?? 0n);
   }
 
-  /** The seq of the first unread mention below the view. */
+  /** The seq of the first unseen mention outside the view. */
   get nextMention() {
-    const { details, read, mentions } = this.#conversation;
-    if (mentions === 0 || this.scroller.isAtEnd) return undefined;
-    const last = this.#visibleRows.at(-1)?.message.seq ?? Infinity;
-    return details?.mentions.find((seq) => seq > read && seq > last);
+    const { unseenMentions, mentions } = this.#conversation;
+    if (mentions === 0 || (this.scroller.isAtEnd && !this.isPastUnread)) return undefined;
+    const seqs = this.#visibleRows.map(({ message }) => message.seq);
+    return unseenMentions.find((seq) => seq < seqs[0] || seq > seqs[seqs.length - 1]);
   }
 
   /** @returns {Place} */
@@ -103,6 +104,12 @@ export class ReadingPosition {
     this.scroller.followEnd();
     this.#timeline.isReaderAtEnd = true;
     this.#timeline.show();
+  }
+
+  /** An answer to the first of many direct messages must not read the others. */
+  showSent() {
+    this.showEnd();
+    this.isPastUnread = !this.#conversation.isRoom && this.#conversation.unread > 0;
   }
 
   /** @param {HTMLElement} row Stays where it is while rows appear below it. */
@@ -252,20 +259,32 @@ export class ReadingPosition {
     const lastAbove = all[all.indexOf(rows[0]) - 1]?.message.seq ?? this.#timeline.from - 1n;
     this.isPastUnread &&= (this.#unreadFrom ?? Infinity) <= lastAbove;
     const maySlide = rows.some(({ attachment }) => attachment && !attachment.hasItsHeight);
-    if (!this.#drawn || this.isPastUnread || maySlide || !isWatched()) return;
+    if (!this.#drawn || maySlide || !isWatched()) return;
     const last = rows.findLast(({ element }) => scroller.isScrolledThrough(element));
     // The timeline may have messages that are not drawn yet.
     const isAllSeen = last === all.at(-1) && last?.message === this.#timeline.messages.at(-1);
     const seen = isAllSeen ? this.#timeline.to : (last?.message.seq ?? 0n);
     if (conversation.isKeptUnread) this.#hasUnreadMark = false;
-    else this.#chat.markRead(conversation, seen);
+    else this.#markRead(lastAbove + 1n, seen);
     this.#drawn.read = conversation.read;
     const mayFollow = scroller.isAtEnd ? scroller.hasLimit : scroller.pixelsBelow < 1;
     if (isAllSeen && mayFollow && !this.#timeline.hasNewer) {
       this.#hasJumped = false;
       scroller.followEnd();
     }
-    if (!this.#hasUnreadMark || seen < conversation.read) return;
+  }
+
+  /**
+   * @param {bigint} from
+   * @param {bigint} to The seqs of this range are in view.
+   */
+  #markRead(from, to) {
+    const conversation = this.#conversation;
+    const seq = seeMentions(this.#chat, conversation, from, to);
+    if (this.isPastUnread) return;
+    this.isPastUnread = seq < to;
+    this.#chat.markRead(conversation, seq);
+    if (!this.#hasUnreadMark || seq < conversation.read) return;
     this.#hasUnreadMark = false;
     // If this fails, the mark stays until the next visit.
     this.#chat.setAttribute({ unreadMark: { conversation: conversation.id } }).catch(() => {});

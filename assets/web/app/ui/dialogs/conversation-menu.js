@@ -1,6 +1,6 @@
 // The menus of one conversation and of the whole list.
 
-import { markLastUnread, markRead, setFavourite } from "../../model/marks.js";
+import { markLastUnread, prepareMarkRead, setFavourite } from "../../model/marks.js";
 import { USUAL_MUTE_MS, mute } from "../../model/mutes.js";
 import { Notify } from "../../protocol/codes.js";
 import { openMenu } from "../menu.js";
@@ -37,7 +37,7 @@ function item(icon, label, action) {
 
 /** @type {(chat: Chat, conversation: Conversation, navigation: Navigation) => (MenuItem | false)[]} */
 function itemsFor(chat, conversation, navigation) {
-  const { id, title, room, isRoom, isSilent, unread, mentions, details } = conversation;
+  const { id, title, room, isRoom, isSilent, unread, mentions, details, lastSeq } = conversation;
   if (conversation.isInvitation)
     return [item("next", "Answer the invitation", () => navigation.open(conversation.key))];
   const markUnread = async () => {
@@ -58,12 +58,12 @@ function itemsFor(chat, conversation, navigation) {
     return `${title} notifies you again.`;
   };
   const close = async () => {
-    await chat.close(conversation);
+    await chat.close(conversation, lastSeq);
     if (chat.open === conversation) navigation.close();
   };
   return [
     unread + mentions > 0
-      ? item("check", "Mark as read", () => markRead(chat, [conversation]))
+      ? item("check", "Mark as read", prepareMarkRead(chat, [conversation]))
       : item("unread", "Mark as unread", markUnread),
     item("star", details?.favourite ? "Remove from favourites" : "Add to favourites", () =>
       setFavourite(chat, conversation, !details?.favourite),
@@ -78,7 +78,7 @@ function itemsFor(chat, conversation, navigation) {
     item("download", "Export…", () => showExport(chat, conversation)),
     isRoom
       ? item("close", "Leave…", () => confirmLeaving(chat, conversation))
-      : item("close", "Take off the list", close),
+      : unread === 0 && item("close", "Take off the list", close),
   ];
 }
 
@@ -98,10 +98,12 @@ export function showConversationMenu(chat, conversation, navigation, anchor) {
 /** Read markers never move back, so this asks first if anything needs the user. @param {Chat} chat */
 async function markEverythingRead(chat) {
   const all = [...(chat.model?.conversations.values() ?? [])].filter((one) => !one.isInvitation);
-  const urgent = all.filter(({ alerts }) => alerts > 0).length;
+  const markRead = prepareMarkRead(chat, all);
+  // A muted conversation has no alerts, but may have messages for the user.
+  const urgent = all.filter((one) => one.alerts + (one.isRoom ? one.mentions : one.unread)).length;
   const details = `Messages for you are waiting in ${counted(urgent, "conversation")}.`;
   if (urgent === 0 || (await confirm("Mark all as read?", details, "Mark all as read")))
-    return markRead(chat, all);
+    return markRead();
 }
 
 /** @type {(chat: Chat, navigation: Navigation, anchor: Element) => void} */

@@ -31,8 +31,7 @@ async function turn({ chat, conversation: { id, room } }, { key, beforeOn, befor
 /** @param {RoomContext} context */
 function showEarlierTopics({ chat, conversation }) {
   const list = h("div");
-  const hint =
-    "These are among the loaded messages. For older ones, scroll back in the room first.";
+  const hint = "To find older ones, open the room and scroll back first.";
   const dialog = openDialog("Topics, names and reasons", [list, h("small", {}, hint)]);
   dialog.follow(() => {
     const notes = (conversation.timeline?.messages ?? [])
@@ -46,7 +45,7 @@ function showEarlierTopics({ chat, conversation }) {
         return { seq, text, at: timeInWords(atMs, "date"), remove: () => dialog.attempt(remove) };
       });
     render(list, { notes: notes.reverse() }, ({ notes }) => [
-      notes.length === 0 && h("p", {}, "There is nothing to delete."),
+      notes.length === 0 && h("p", {}, "The loaded messages have none."),
       ...notes.map(({ seq, text, at, remove }) =>
         settingRow(at, text, button("Delete", remove, { name: `delete ${seq}` })),
       ),
