@@ -71,10 +71,11 @@ test("a conversation can be followed", async (t) => {
   });
 
   await t.test("an unsent message has its sender, and its final height", async () => {
-    const heights = (selector) =>
-      alice.page.evaluate(
-        (selector) => Array.from(document.querySelectorAll(selector), (row) => row.offsetHeight),
-        selector,
+    // On a slow machine, a line about the wait can appear at any moment.
+    const lastHeight = () =>
+      alice.page.$eval(
+        ".rows > article:last-of-type",
+        (row) => row.offsetHeight - (row.querySelector(".state")?.offsetHeight ?? 0),
       );
     await bob("#ops", "Anybody there?");
     await becomes(async () => (await alice.messages()).at(-1), "Anybody there?");
@@ -91,10 +92,10 @@ test("a conversation can be followed", async (t) => {
     });
     await alice.say("Yes");
     await becomes(() => alice.text(".unsent .person-name"), "Alice Müller alice");
-    const [[whole], [state]] = [await heights(".unsent"), await heights(".unsent .state")];
+    const height = await lastHeight();
     await alice.page.evaluate(() => window.release());
     await becomes(() => alice.count(".unsent"), 0);
-    assert.equal((await heights(".message")).at(-1), whole - state);
+    await becomes(lastHeight, height);
   });
 
   const fillers = await cluster.send("bob", "#ops", numbered("Łódź check", 200));
@@ -107,7 +108,7 @@ test("a conversation can be followed", async (t) => {
       const carol = await Tab.open(t, await profile(t), link, { viewport: PHONE });
       await carol.logIn("carol");
       await becomes(() => carol.text(".found .text"), "The disk of db1 is full");
-      assert.equal(await carol.text(".replies b"), "2+ replies");
+      await becomes(() => carol.text(".replies b"), "3 replies");
       await carol.press("reacted");
       await becomes(() => carol.text(".reacted dd"), "Alice Müller alice");
       await inspect(carol, "reacted");
@@ -126,7 +127,7 @@ test("a conversation can be followed", async (t) => {
         ["I rotate it", "Space is back", "Thanks"],
       );
       await inspect(carol, "thread");
-      assert.equal((await carol.texts('nav [name="#ops"] .badge'))[0], "2");
+      await becomes(async () => (await carol.texts('nav [name="#ops"] .badge'))[0], "2");
       fs.writeFileSync(cluster.file("chart.png"), await chart(carol));
       await cluster.send("bob", "#ops", [], "--file", "chart.png", "--reply-to", root);
       await carol.page.waitForSelector(".thread .picture img");
@@ -164,8 +165,9 @@ test("a conversation can be followed", async (t) => {
     await becomes(() => alice.text(".found .text"), "Failover at noon");
     await cluster.send("bob", "#db", [], "--delete", id);
     await becomes(() => alice.messages(), []);
+    await alice.goTo("bob");
     await pasteLink(alice, elsewhere(id, conversation));
-    await becomes(() => alice.text(".toast"), "This message was deleted.");
+    await becomes(() => alice.text(".found > p"), "(deleted)");
   });
 
   await t.test("the search opens as it was left, without deleted messages", async () => {
@@ -185,6 +187,10 @@ test("a conversation can be followed", async (t) => {
     await becomes(() => alice.count(".results li"), 10);
     await alice.keys("ArrowDown", "Enter");
     await becomes(() => alice.text(".found .text"), "Łódź check 50");
+    await alice.say('/search "check 5"');
+    await becomes(() => alice.text("dialog [role=status]"), "10 messages found.");
+    await alice.keys("ArrowDown", "Enter");
+    await becomes(() => alice.text(".found .text"), "Łódź check 59");
   });
 
   await t.test("a further message of a sender shows its time under the pointer", async () => {
@@ -196,5 +202,40 @@ test("a conversation can be followed", async (t) => {
     };
     await alice.click(`${row} .text`);
     await becomes(() => alice.page.$eval(`${row} time`, isShown), true);
+  });
+
+  const addToAddress = (id) =>
+    alice.page.evaluate((id) => void (location.hash += `&thread=${id}`), id);
+
+  await t.test("a thread that is opened at a reply answers its first message", async () => {
+    await addToAddress(first);
+    await becomes(async () => (await inThread(alice))[0], "The disk of db1 is full");
+    await alice.page.keyboard.type("Closed\nLater");
+    await becomes(async () => (await inThread(alice)).at(-1), "Closed");
+    assert.equal(await alice.count(".thread .message:last-of-type .quoted"), 0);
+    await pasteLink(alice, link);
+    await becomes(() => alice.text(".found .text"), "The disk of db1 is full");
+    await alice.click(".message:has(.quoted) .replies");
+    await becomes(() => alice.page.$eval(".thread textarea", ({ value }) => value), "Later");
+  });
+
+  await t.test("a thread that loads late takes no part of a sentence", async () => {
+    await alice.goTo("#db");
+    await alice.evaluateWith(["parts.js"], ({ rarePart }) => {
+      const { exports } = rarePart;
+      rarePart.exports = undefined;
+      window.release = () => Object.assign(rarePart, { exports }).onChange();
+    });
+    await addToAddress(root);
+    await alice.page.keyboard.type("do not ");
+    await alice.page.evaluate(() => (window.release(), new Promise(requestAnimationFrame)));
+    await alice.page.keyboard.type("restart\n");
+    await becomes(() => alice.messages(), ["do not restart"]);
+  });
+
+  await t.test("an archived room offers no reply", async () => {
+    await cluster.run(["rooms", "archive", "db"]);
+    await alice.click(".message .text");
+    await becomes(() => alice.count(".message:has(.text) .actions button"), 2);
   });
 });

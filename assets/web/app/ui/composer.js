@@ -3,7 +3,6 @@
 import { LIMITS } from "../generated.js";
 import { prepare } from "../files/transfer.js";
 import { emojiPart } from "../parts.js";
-import { messageKey } from "../protocol/bytes.js";
 import { emojiReplacements, trackNames } from "../text/emoji.js";
 import { fileLine, safeName } from "../text/file-line.js";
 import { Completion } from "./composer/completion.js";
@@ -58,22 +57,22 @@ export class Composer {
    * @param {Chat} chat
    * @param {Conversation} conversation
    * @param {Navigation} navigation
-   * @param {import("../generated.js").MessageId} [root] Makes it the input of this message's thread.
+   * @param {import("../model/thread.js").Thread} [thread] Makes it the input of this thread.
    */
-  constructor(chat, conversation, navigation, root) {
+  constructor(chat, conversation, navigation, thread) {
     const { input } = this;
     this.#chat = chat;
     this.#conversation = conversation;
-    this.#drafts = chat.drafts.of(conversation.key + (root ? `/${messageKey(root)}` : ""));
-    this.#isInThread = root !== undefined;
+    this.#drafts = chat.drafts.of(conversation.key + (thread ? `/${thread.rootKey}` : ""));
+    this.#isInThread = thread !== undefined;
     this.#completion = new Completion(input, chat, conversation);
     this.#completion.onAccept = (change) => this.#edit(() => replaceRange(input, change));
     this.#extras = new Extras(this.#drafts, conversation);
-    this.#remarks = root ? new Remarks(chat, conversation) : remarksOf(chat, conversation);
+    this.#remarks = thread ? new Remarks(chat, conversation) : remarksOf(chat, conversation);
     this.#submitter = new Submitter(chat, conversation, navigation, {
       drafts: this.#drafts,
       remarks: this.#remarks,
-      root,
+      thread,
     });
     this.#submitter.onSent = () => this.onSent();
     const above = [this.#completion, this.#remarks, this.#extras].map(({ element }) => element);

@@ -59,8 +59,8 @@ export class ConversationView {
       compose: (mode, message) => composer.compose(mode, message),
       find: (id) => conversation.timeline?.find(id),
       jumpTo: (seq) => timeline.position.goTo({ seq }),
-      openThread: (message) => {
-        openThread(navigation, conversation, message);
+      openThread: (message, keepsId) => {
+        openThread(navigation, conversation, message, keepsId);
         this.#activate(this.#thread ?? this.#main);
       },
     };
@@ -68,6 +68,8 @@ export class ConversationView {
     const header = (this.#header = new ConversationHeader(this.#context));
     composer.onSent = () => timeline.position.showSent();
     composer.onSelectLast = () => timeline.list.selectLast();
+    // A thread that is still loading would take the focus in the middle of the sentence.
+    composer.input.addEventListener("input", () => this.#thread ?? navigation.closeThread());
     const parts = [header.element, header.pin, timeline.element, this.#writers, this.#notice];
     const element = h("div", { class: "conversation" }, ...parts, composer.element);
     this.#active = this.#main = { element, composer, list: timeline.list };

@@ -14,9 +14,11 @@ const ROOM_LINK = /#room=([\w.@-]+)$/;
  * @param {Navigation} navigation
  * @param {import("../model/conversation.js").Conversation} conversation
  * @param {import("../model/message.js").Message} message
+ * @param {boolean} [keepsId] A draft is stored under the ID with which its thread was opened. That
+ *   is a reply's if the first message was not loaded.
  */
-export function openThread(navigation, { timeline }, message) {
-  const root = rootOf(message, (id) => timeline?.find(id));
+export function openThread(navigation, { timeline }, message, keepsId) {
+  const root = keepsId ? message.id : rootOf(message, (id) => timeline?.find(id));
   openRare(() => navigation.openThread(formatMessageId(root)));
 }
 

@@ -28,8 +28,9 @@ import { timeInWords } from "./widgets.js";
  * @property {Conversation} conversation
  * @property {import("./navigation.js").Navigation} navigation
  * @property {{rootKey: string}} [thread] Is set for the rows of a thread.
+ * @property {import("../model/reply-counts.js").ReplyCounts} [counts] Is set for those of a timeline.
  * @property {(id: Message["id"]) => Message | undefined} find
- * @property {(message: Message) => void} openThread
+ * @property {(message: Message, keepsId?: boolean) => void} openThread
  * @property {(mode: "reply" | "edit", message: Message) => void} compose
  * @property {(seq: bigint) => void} jumpTo
  */
@@ -75,6 +76,7 @@ function actionsFor(context, message) {
   const { chat, conversation, navigation, thread, compose, openThread } = context;
   if (message.kind !== Kind.TEXT) return [];
   const isOwn = message.senderKey === chat.model?.me;
+  const isWritable = !conversation.room?.archived;
   const link = messageFragment({ id: message.id, conversation: conversation.id });
   const on = !isPinned(conversation, message);
   const react = () =>
@@ -93,8 +95,8 @@ function actionsFor(context, message) {
   };
   /** @type {(Action | false)[]} */
   const all = [
-    { icon: "react", label: "React", key: "+", run: react },
-    { icon: "reply", label: "Reply", key: "r", run: () => compose("reply", message) },
+    isWritable && { icon: "react", label: "React", key: "+", run: react },
+    isWritable && { icon: "reply", label: "Reply", key: "r", run: () => compose("reply", message) },
     thread
       ? {
           icon: "next",
@@ -129,7 +131,8 @@ function actionsFor(context, message) {
       key: "p",
       run: () => attempt(pin),
     },
-    isOwn && { icon: "edit", label: "Edit", key: "e", run: () => compose("edit", message) },
+    isOwn &&
+      isWritable && { icon: "edit", label: "Edit", key: "e", run: () => compose("edit", message) },
     (isOwn || conversation.isModerator) && {
       icon: "delete",
       label: "Delete",

@@ -1,7 +1,7 @@
 // The rows of a timeline or a thread, and the selection of one of them by keyboard.
 
 import { ONLY_GROUP } from "../generated.js";
-import { parentKeyOf, repliesByRoot } from "../model/replies.js";
+import { parentKeyOf } from "../model/replies.js";
 import { hex } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { h } from "./dom.js";
@@ -142,7 +142,6 @@ export class MessageList {
    * @param {Message} [firstNew]
    */
   #messageElements(model, messages, firstNew) {
-    const replies = repliesByRoot(this.#context.thread ? [] : messages);
     return inRuns(messages).flatMap((run, index, runs) => {
       const [first] = run;
       const before = runs[index - 1]?.[0];
@@ -167,7 +166,7 @@ export class MessageList {
       const continues = elements.length === 0 && this.#continues(before, first);
       for (const message of run) {
         const row = this.#reuse(message.key, () => new MessageRow(this.#context, message));
-        row.draw(model, message, continues, replies.get(message.key) ?? []);
+        row.draw(model, message, continues);
         this.rows.push(row);
         elements.push(row.element);
       }

@@ -133,18 +133,18 @@ export function repliesInWords(count, mayBeMore) {
  * @param {Model} model
  * @param {Context} context
  * @param {Message} root
- * @param {Message[]} replies
  */
-export function repliesProps(model, { chat, conversation, thread, openThread }, root, replies) {
+export function repliesProps(model, { chat, conversation, counts, openThread }, root) {
+  const replies = counts?.repliesTo(root) ?? [];
   const last = replies.at(-1);
-  const mayBeMore = Boolean(conversation.timeline?.hasNewer);
+  const mayBeMore = Boolean(counts?.mayBeMore);
   const isSameDay = last && timeInWords(last.atMs, "day") === timeInWords(root.atMs, "day");
   return {
     count: last && repliesInWords(replies.length, mayBeMore),
     faces: sendersOf(model, conversation, replies).slice(0, MOST_FACES),
     lastAt: last && !mayBeMore && timeInWords(last.atMs, isSameDay ? "clock" : "date"),
-    hasDraft: !thread && chat.drafts.isWaitingAt(`${conversation.key}/${root.key}`),
-    click: () => openThread(root),
+    hasDraft: counts !== undefined && chat.drafts.isWaitingAt(`${conversation.key}/${root.key}`),
+    click: () => openThread(root, true),
   };
 }
 

@@ -63,9 +63,8 @@ export class MessageRow {
    * @param {Model} model
    * @param {Message} message It may have been read again.
    * @param {boolean} isContinuation It shares the head of the message before.
-   * @param {Message[]} replies
    */
-  draw(model, message, isContinuation, replies) {
+  draw(model, message, isContinuation) {
     const context = this.#context;
     const { conversation } = context;
     const { classList } = this.element;
@@ -90,7 +89,7 @@ export class MessageRow {
     };
     render(this.#head, head, headView);
     render(this.#quote, quoteProps(model, context, message, isContinuation), quoteView);
-    render(this.#replies, repliesProps(model, context, message, replies), repliesView);
+    render(this.#replies, repliesProps(model, context, message), repliesView);
     this.#drawReactions(model);
     if (this.#toolbar.hasChildNodes()) drawToolbar(this.#toolbar, context, message);
     const isSeen = message.senderKey === model.me && seq === conversation.readByOther;

@@ -55,7 +55,7 @@ export class ThreadView {
     this.#rootKey = messageKey(root);
     this.#thread = new Thread(conversation, source, root);
     chat.model?.watchers.add(this.#thread.watcher);
-    this.composer = new Composer(chat, conversation, navigation, root);
+    this.composer = new Composer(chat, conversation, navigation, this.#thread);
     /** @type {MessageList} */
     this.list = new MessageList(
       {
@@ -102,7 +102,7 @@ export class ThreadView {
     this.#drawState();
     this.composer.element.hidden = Boolean(room?.archived);
     this.composer.draw();
-    const keys = new Set([this.#rootKey, ...messages.map(({ key }) => key)]);
+    const keys = new Set([this.#rootKey, rootKey, ...messages.map(({ key }) => key)]);
     const outbox = this.#chat.outbox.filter(
       ({ refersTo }) => refersTo && keys.has(messageKey(refersTo)),
     );

@@ -1,5 +1,6 @@
 // The messages of one conversation, with what lies beyond both ends of those that are loaded.
 
+import { ReplyCounts } from "../model/reply-counts.js";
 import { firstUnread } from "../model/unread.js";
 import { arrange, h } from "./dom.js";
 import { iconButton } from "./icons.js";
@@ -15,6 +16,7 @@ export class TimelineView {
   #context;
   #timeline;
   #scroller;
+  #counts;
   #top = h("div", { class: "edge" });
   #bottom = h("div", { class: "edge" });
   #toEnd = h("div");
@@ -31,8 +33,11 @@ export class TimelineView {
     });
     this.#scroller = this.position.scroller;
     this.#context = context;
+    const source = { request: chat.read, onChange: () => chat.onChange() };
+    this.#counts = new ReplyCounts(conversation, this.#timeline, source);
+    chat.model?.watchers.add(this.#counts.watcher);
     /** @type {MessageList} */
-    this.list = new MessageList(context, this.#scroller);
+    this.list = new MessageList({ ...context, counts: this.#counts }, this.#scroller);
     this.list.onToggle = (fold) => this.position.keep(fold);
     this.element = h("div", { class: "timeline" }, this.#scroller.element, this.#toEnd);
   }
@@ -43,12 +48,14 @@ export class TimelineView {
 
   dispose() {
     this.list.dispose();
+    this.#context.chat.model?.watchers.delete(this.#counts.watcher);
     this.#timeline.isReaderAtEnd = true;
   }
 
   /** @param {Model} model */
   draw(model) {
     this.position.beforeDraw();
+    this.#counts.update();
     const { messages, from, hasOlder, hasNewer } = this.#timeline;
     const { newFrom } = this.position;
     const isNewAbove = hasOlder && newFrom !== undefined && newFrom < from;
@@ -82,7 +89,7 @@ export class TimelineView {
   }
 
   /**
-   * @param {import("../model/timeline.js").Side} side
+   * @param {import("../model/range.js").Side} side
    * @param {string} text
    */
   #drawEdge(side, text) {

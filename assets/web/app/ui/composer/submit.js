@@ -18,10 +18,10 @@ import { remarksOf } from "./remarks.js";
 
 /** @import { Screen } from "../../commands/context.js" */
 /** @import { Call } from "../../commands/parse.js" */
-/** @import { MessageId } from "../../generated.js" */
 /** @import { Chat } from "../../model/chat.js" */
 /** @import { Conversation } from "../../model/conversation.js" */
 /** @import { Drafts } from "../../model/drafts.js" */
+/** @import { Thread } from "../../model/thread.js" */
 /** @import { Navigation } from "../navigation.js" */
 /** @import { Remarks } from "./remarks.js" */
 
@@ -35,7 +35,7 @@ export class Submitter {
   #navigation;
   #drafts;
   #remarks;
-  #root;
+  #thread;
   /** The command that is about to open another conversation. @type {Draft | undefined} */
   #opening;
   /** The pasted command that the user was warned of. */
@@ -45,15 +45,15 @@ export class Submitter {
    * @param {Chat} chat
    * @param {Conversation} conversation
    * @param {Navigation} navigation
-   * @param {{drafts: Drafts, remarks: Remarks, root?: MessageId}} input
+   * @param {{drafts: Drafts, remarks: Remarks, thread?: Thread}} input
    */
-  constructor(chat, conversation, navigation, { drafts, remarks, root }) {
+  constructor(chat, conversation, navigation, { drafts, remarks, thread }) {
     this.#chat = chat;
     this.#here = conversation;
     this.#navigation = navigation;
     this.#drafts = drafts;
     this.#remarks = remarks;
-    this.#root = root;
+    this.#thread = thread;
   }
 
   async submit() {
@@ -153,7 +153,7 @@ export class Submitter {
       this.#drafts.change({ text, attached }, draft);
     }
     if (draft.isReading && !(await draft.waitForFiles())) throw new Cancelled();
-    const bodies = draft.bodies(text, to === this.#here ? this.#root : undefined);
+    const bodies = draft.bodies(text, to === this.#here ? this.#thread?.root : undefined);
     const before = draft.subject && to.timeline?.find(draft.subject.id)?.text;
     await this.#drafts.send(draft, (change) => chat.write(to, bodies, change));
     if (!draft.isEdit) {
@@ -193,7 +193,7 @@ export class Submitter {
       showSwitcher: (typed) => showSwitcher(chat, navigation, typed),
       showSearch: (words) => openRare((rare) => rare.showSearch(chat, navigation, words)),
       showRoom: (room) => openRare((rare) => rare.showRoom(chat, room, navigation)),
-      isInThread: this.#root !== undefined,
+      isInThread: this.#thread !== undefined,
       showThread: (message) => openThread(navigation, this.#here, message),
       showMentions: () => openRare((rare) => rare.showMentions(chat, navigation)),
       showPins: (room) => openRare((rare) => rare.showPins(chat, room, navigation)),
