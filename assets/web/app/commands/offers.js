@@ -30,8 +30,6 @@ const MENTION =
 const ROOM = /(?<![^(["])#[\w.@-]*$/;
 /** Ports and smileys, such as `:80` and `:-D`, are no names. */
 const EMOJI = /(?<![^\s(]):(?:[a-z][a-z\d_+-]+|[+-]1)$/;
-/** Shorter words, such as `:on`, begin the name of some emoji by chance. */
-export const TELLING_LENGTH = 3;
 const GROUPS = [
   { text: "@all", about: "notifies everybody in the room" },
   { text: "@here", about: "notifies everybody, even if offline" },
@@ -111,16 +109,15 @@ function mentions(word, people, isDirect) {
   return { word, all: [...likely, ...named.filter(({ fit }) => !isPrefix(fit))], isUnfinished };
 }
 
-/** @type {(word: string, find: Sources["emoji"]) => Offers} */
+/**
+ * As in the terminal, Enter takes none of them: `:port` is more often meant than Portugal's flag.
+ * @type {(word: string, find: Sources["emoji"]) => Offers}
+ */
 function emojiOffers(word, find) {
-  const begun = word.slice(1);
-  const all = find(begun)
-    .slice(0, MOST_NAMES)
-    .map(({ emoji, name }) => ({ text: emoji, label: `:${name}:`, emoji }));
+  const found = find(word.slice(1)).slice(0, MOST_NAMES);
   return {
     word,
-    all,
-    isUnfinished: begun.length >= TELLING_LENGTH && all[0]?.label.startsWith(word),
+    all: found.map(({ emoji, name }) => ({ text: emoji, label: `:${name}:`, emoji })),
   };
 }
 

@@ -54,17 +54,14 @@ export class Completion {
     return true;
   }
 
-  /**
-   * @param {boolean} isLiteral
-   * @param {boolean} [isLate] No key has asked for it, so it must not change what Enter does.
-   */
-  offer(isLiteral, isLate) {
+  /** @param {boolean} isLiteral */
+  offer(isLiteral) {
     const { value, selectionStart } = this.#input;
     if (/[\p{L}\w]/u.test(value.charAt(selectionStart))) return this.close();
     const before = (this.#offeredFor = this.#beforeCaret);
     const emoji = (/** @type {string} */ search) => {
       if (emojiPart.exports) return emojiPart.exports.findEmoji(search);
-      void emojiPart.load().then(() => this.#offeredFor === before && this.offer(isLiteral, true));
+      void emojiPart.load().then(() => this.#offeredFor === before && this.offer(isLiteral));
       return [];
     };
     const { word, all, isUnfinished } = offersFor(before, isLiteral, {
@@ -74,7 +71,7 @@ export class Completion {
       isDirect: !this.#conversation.isRoom,
     });
     this.#word = word;
-    this.#list.show(all, isUnfinished && !isLate);
+    this.#list.show(all, isUnfinished);
   }
 
   close() {

@@ -1,7 +1,6 @@
 // Chooses an emoji for the input, or a reaction. It draws one group at a time, to open quickly on a
 // phone. The quick choices and words work before the list of emoji has loaded.
 
-import { TELLING_LENGTH } from "../../commands/offers.js";
 import { recentEmoji, rememberEmoji } from "../../model/recent-emoji.js";
 import { emojiPart } from "../../parts.js";
 import { h, isComposing } from "../dom.js";
@@ -15,6 +14,8 @@ import { form, openDialog } from "./dialog.js";
 const QUICK = "👍 ✅ 👀 ❤️ 🎉 😂 🙏 🔥 🚀 🤔 😢 👎 ⚠️ 🚨 ❌ ❓ 💯 👏".split(" ");
 const GROUP_SIGNS = [..."😀👋🐻🍔🚗⚽💡🔣🏁"];
 const MOST_FOUND = 120;
+/** Shorter words, such as `no`, begin the name of some emoji by chance. */
+const TELLING_LENGTH = 3;
 /** A sentence that was meant for the input is no reaction, and neither is an unknown `:name`. */
 const WORD = /^(?!:([a-z\d_+-]{2,}|[\w+-]*:)?$)\S{1,20}$/u;
 
