@@ -76,7 +76,9 @@ test("Enter takes a completion only where the word asks for one", () => {
     ["@ch", "@channel", true],
     ["meet @", "@al7", false],
     ["see (#db", "#inc-db", false],
-    ["go :rocke", "🚀", true],
+    ["go :rocke", "🚀", false],
+    ["listen on :port", "🇵🇹", false],
+    ["it returns :warning", "⚠️", false],
     ["turn it :on", "🔛", false],
   ]) {
     const { all, isUnfinished = false } = offersFor(before, false, sources);
@@ -117,6 +119,17 @@ test("a list of people is read without guessing", () => {
   const list = '"Ann Levy" <a@example.org>; @Dan\r\nkb bob@east,,Kim Berg\tAnn Other';
   const names = inviteesIn(list, PEOPLE).map(({ name, problem }) => (problem ? `${name}?` : name));
   assert.deepEqual(names, ["al7", "dan", "kb", "bob@east", "Kim Berg?", "Ann Other?"]);
+  for (const [pasted, expected] of [
+    ['"Lévy, Ann" <a@example.org>, "Other, Dan" <d@example.org>', ["al7", "Dan Other"]],
+    ["Lévy, Ann <a@example.org>; Other, Dan <d@example.org>", ["al7", "Dan Other"]],
+    ["Lévy, Ann\r\nOkafor, Dan\r\n", ["al7", "dan"]],
+    ["Ann Lee <a@example.org>, Dan Okafor <d@example.org>", ["ann", "dan"]],
+    ["Ann, Dan", ["ann", "dan"]],
+  ])
+    assert.deepEqual(
+      inviteesIn(pasted, PEOPLE).map(({ name }) => name),
+      expected,
+    );
   assert.equal(groupStem(["cho", "bob@east", "ann.lee"]), "ann-bob-cho-");
   assert.equal(groupStem(["a".repeat(32), "bob"]).length, 27);
 });

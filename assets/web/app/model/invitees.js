@@ -8,6 +8,27 @@ import { namesIn } from "./members.js";
 export const LIST_SEPARATOR = /[,;\t\r\n]/;
 /** With its random end, a group's name stays within the 32 characters of a room's. */
 const STEM_LENGTH = 26;
+const ADDRESS = / <[^<>]*>/g;
+/** Mail programs write `Lee, Ann <ann@example.org>`, and semicolons between the people. */
+const SURNAME_FIRST = /^ *\p{Lu}[^,<]*,[^,<]*<[^,]*$/u;
+
+/** Turns `Lee, Ann` into `Ann Lee`. @param {string} name */
+const givenNameFirst = (name) => namesIn(name.split(",").reverse().join(" ")).join(" ");
+
+/**
+ * A comma within a name separates nothing, since either half may be somebody else's login.
+ * @param {string} text
+ * @param {string[]} fullNames They are folded.
+ */
+function entriesIn(text, fullNames) {
+  const unquoted = text.replace(/"([^"\n]*)"/g, (_, name) => givenNameFirst(name));
+  return unquoted.split(/[;\t\r\n]/).flatMap((part) => {
+    const names = part.replace(ADDRESS, "");
+    const asOne = givenNameFirst(names);
+    const isKnown = /\p{Lu}/u.test(asOne) && fullNames.includes(fold(asOne));
+    return isKnown || SURNAME_FIRST.test(part) ? asOne : names.split(",");
+  });
+}
 
 /**
  * Only whole names count, since a guess could let the wrong person into a private room.
@@ -16,11 +37,10 @@ const STEM_LENGTH = 26;
  * @returns {Invitee[]}
  */
 export function inviteesIn(text, people) {
-  const fullNames = people.map(({ fullName }) => fold(fullName));
+  const fullNames = people.map(({ fullName }) => fold(givenNameFirst(fullName)));
   const logins = new Set(people.map(({ name }) => name));
   const login = (/** @type {string} */ word) => word.toLowerCase().replace(/^@/, "");
-  const entries = text.split(LIST_SEPARATOR).map((entry) => entry.replace(/ <[^<>]*>|"/g, ""));
-  return entries.flatMap((entry) => {
+  return entriesIn(text, fullNames).flatMap((entry) => {
     const words = namesIn(entry);
     const name = words.join(" ");
     if (!name) return [];
