@@ -52,6 +52,12 @@ test("the viewer", async (t) => {
       side,
     );
   const lineAt = async (index) => (await page.evaluate(linesInView)).at(index);
+  const copied = () =>
+    page.$eval(".window", (rows) => {
+      const clipboardData = new DataTransfer();
+      rows.dispatchEvent(Object.assign(new Event("copy", { bubbles: true }), { clipboardData }));
+      return clipboardData.getData("text/plain");
+    });
 
   await t.test("keys zoom, move and change a picture, and Back closes it", async () => {
     await send("first.png", await chart(alice));
@@ -104,13 +110,8 @@ test("the viewer", async (t) => {
     await alice.press("wrap");
     await becomes(() => page.evaluate(linesInView), [10, 0, 2500, 0]);
     assert.equal(await alice.text(".matches"), "2 of 2");
-    const copied = await page.$eval(".window", (rows) => {
-      getSelection().selectAllChildren(rows);
-      const clipboardData = new DataTransfer();
-      rows.dispatchEvent(Object.assign(new Event("copy", { bubbles: true }), { clipboardData }));
-      return clipboardData.getData("text/plain");
-    });
-    assert.equal(copied, `${lines[9]}\n${lines[9]}`.replaceAll("\u202e", "\ufffd"));
+    await page.$eval(".window", (rows) => getSelection().selectAllChildren(rows));
+    assert.equal(await copied(), `${lines[9]}\n${lines[9]}`.replaceAll("\u202e", "\ufffd"));
     await alice.press("download");
     await isSaved("app.log", lines.join("\r\n"));
     await close();
@@ -131,11 +132,30 @@ test("the viewer", async (t) => {
     await close();
   });
 
-  await t.test("a damaged file is shown in part, and a binary one can be saved", async () => {
+  await t.test("a damaged file is shown in part", async () => {
     await open("cut.gz", gzipSync(numbered("line", 20_000).join("\n")).subarray(0, 20_000));
     await becomes(() => alice.text(".incomplete"), /damaged/);
     assert.equal(await alice.text('[data-line="2"]'), "line 2");
     await close();
+  });
+
+  await t.test("a selection stays whole while the log scrolls", async () => {
+    await open("long.log", numbered("line", 2000).join("\n"));
+    await becomes(() => lineAt(0), 1);
+    await page.$eval('[data-line="2"]', (row) => {
+      getSelection().selectAllChildren(row);
+      row.closest(".long-list").scrollBy(0, 100 * row.offsetHeight);
+    });
+    await becomes(() => lineAt(0), 101);
+    await page.$eval('[data-line="110"]', (row) => getSelection().extend(row, 1));
+    assert.equal(await copied(), numbered("line", 110).slice(1).join("\n"));
+    await page.$eval(".long-list", (list) => (list.scrollTop = list.scrollHeight));
+    await becomes(() => lineAt(-1), 2000);
+    assert((await alice.count("[data-line]")) < 100);
+    await close();
+  });
+
+  await t.test("a binary file can be saved", async () => {
     const dump = randomBytes(300_000);
     await open("core", dump);
     await becomes(() => alice.text(".viewer .empty p"), /neither a text nor a picture/);

@@ -27,7 +27,12 @@ test("writing", async (t) => {
   await cluster.run(["user", "import", "users.csv"]);
   const alice = await Tab.join(t, cluster, "alice");
   const carol = await Tab.join(t, cluster, "carol", { viewport: PHONE });
-  for (const tab of [alice, carol]) await tab.installed();
+  for (const tab of [alice, carol]) {
+    await tab.installed();
+    await tab.evaluateWith(["parts.js"], async ({ rarePart, emojiPart }) => {
+      await Promise.all([rarePart.load(), emojiPart.load()]);
+    });
+  }
   const type = (text) => alice.page.keyboard.type(text);
   const arrives = (text) => becomes(async () => (await cluster.storedTexts("alice")).at(-1), text);
   const focused = () => alice.page.evaluate(() => document.activeElement.name);
@@ -38,17 +43,19 @@ test("writing", async (t) => {
     await inspect(alice, "completion");
     await type("v\n#o");
     await alice.keys("Tab");
-    await type(":rocke\n:fire: ");
+    await type(":rocke");
+    await alice.keys("Tab");
+    await type(":fire: ");
     await paste(alice, ":fire:");
-    await type(" 10:30 :D\n");
-    await arrives("@al7 #ops 🚀 🔥 :fire: 10:30 :D");
+    await type(" 10:30 :port\n");
+    await arrives("@al7 #ops 🚀 🔥 :fire: 10:30 :port");
     await alice.act("10:30", "e");
     await type(" :+1: no");
     await alice.keys("Shift-ArrowLeft", "Shift-ArrowLeft", "Control-b", "Control-i");
     assert.match(await alice.input(), /\*\*_no_\*\*$/);
     await alice.page.evaluate(() => document.execCommand("undo"));
     await alice.keys("Enter");
-    await arrives("@al7 #ops 🚀 🔥 :fire: 10:30 :D 👍 **no**");
+    await arrives("@al7 #ops 🚀 🔥 :fire: 10:30 :port 👍 **no**");
   });
 
   await t.test("one picker serves the input and reactions", async () => {
@@ -79,7 +86,11 @@ test("writing", async (t) => {
     assert.equal(await carol.count("[data-drop]"), 1);
     await carol.give("drop", "load.png", await chart(carol));
     assert.equal(await carol.count("[data-drop]"), 0);
-    await carol.give("paste", "db1.log", Buffer.from("<b>pool is full</b>\n".repeat(500)));
+    await carol.give(
+      "paste",
+      "db1.log",
+      Buffer.from("<b>pool is full</b>\n".repeat(500), "utf16le"),
+    );
     await becomes(() => carol.count(".preview canvas, .first-lines"), 2);
     await carol.writeDraft("the load");
     await carol.page.reload();
@@ -112,6 +123,7 @@ test("writing", async (t) => {
 
   await t.test("each invitation has its result, and failures stay in the field", async () => {
     await alice.say("/ban bob");
+    await becomes(() => alice.text(".remark bdi"), /bob is banned/);
     await alice.press("people");
     await alice.fill("guest", "Ann Lee, bob, carol, zed");
     await alice.press("Invite");
@@ -123,7 +135,7 @@ test("writing", async (t) => {
 
   await t.test("the recent emoji go with their user", async () => {
     const recent = () => carol.call("model/recent-emoji.js", "recentEmoji");
-    assert.deepEqual(await recent(), ["🍋"]);
+    await becomes(recent, ["🍋"]);
     await carol.call("client/storage.js", "forgetUser");
     assert.deepEqual(await recent(), []);
   });

@@ -7,7 +7,7 @@ import { gzipSync } from "node:zlib";
 import { checksum } from "../../../assets/web/app/files/checksum.js";
 import { unpack } from "../../../assets/web/app/files/gzip.js";
 import { LogRows } from "../../../assets/web/app/files/log-rows.js";
-import { isText, readLog } from "../../../assets/web/app/files/log.js";
+import { firstLines, isText, readLog } from "../../../assets/web/app/files/log.js";
 import { Zoom } from "../../../assets/web/app/ui/viewer/zoom.js";
 import { forSeeds } from "../support/seeds.js";
 import { numbered } from "../support/wait.js";
@@ -41,6 +41,36 @@ test("Latin-1 may stand beside UTF-8, and other encodings can be chosen", async 
   const mixed = Buffer.concat([Buffer.from("Maß 日本 "), Buffer.from("café\nGröße", "latin1")]);
   assert.equal(await decoded(mixed), "Maß 日本 café\nGröße");
   assert.equal(await decoded(Buffer.from("e4e8f1ea", "hex"), "Windows-1251"), "диск");
+});
+
+test("joined files, bare carriage returns and a cut letter leave the lines readable", async () => {
+  assert.equal(await decoded(Buffer.from("\ufeffone\n\ufefftwo")), "one\ntwo");
+  assert.equal(await decoded(Buffer.from("one\r\rthree")), "one\n\nthree");
+  assert.equal(await decoded(Buffer.from("Größ").subarray(0, -1)), "Grö\ufffd");
+});
+
+test("a preview has the first lines of whatever the viewer reads", async () => {
+  const text = "\x1b[31mGröße\x1b[0m\r\ncafé\r\n".repeat(2);
+  for (const bytes of [Buffer.from(text, "utf16le"), Buffer.from(text, "latin1"), gzipSync(text)])
+    assert.equal(await firstLines(bytes, 2), "Größe\ncafé");
+  assert.equal(await firstLines(Buffer.from("\x7fELF\x02\x01\x01\0"), 2), "");
+});
+
+test("a search finds what looks like its query", async () => {
+  const forms = ["café down", "CAFE\u0301\u00a0down", "café\tdown"];
+  for (const query of forms) {
+    const rows = await rowsOf(`${forms.join(", ")}, café\ndown`, { query });
+    const marked = rows.slice(0, 2).flatMap(({ pieces }) => pieces.filter((one) => "match" in one));
+    assert.deepEqual(
+      marked.map(({ text }) => text),
+      forms,
+    );
+  }
+});
+
+test("wrapped rows leave room for tabs and wide letters", async () => {
+  const rows = await rowsOf("\tat 接続できません🔥 again", { columns: 10 });
+  assert.deepEqual(rows.slice(0, 9).map(textOf), ["\tat 接続", "できません", "🔥 again"]);
 });
 
 test("holes are counted, progress bars hide nothing, and lines keep their numbers", async () => {

@@ -36,7 +36,7 @@ const decodeMixed = (bytes) =>
   new TextDecoder("windows-1252").decode(bytes).replace(/\P{ASCII}{2,}/gu, (legacy, at) => {
     const text = fromUtf8(bytes.subarray(at, at + legacy.length));
     // Invalid bytes become one sign each, so only real UTF-8 gets much shorter.
-    return 3 * text.length < 2 * legacy.length ? text : legacy;
+    return 3 * text.length <= 2 * legacy.length ? text : legacy;
   });
 
 /**
@@ -56,7 +56,7 @@ export const decodePieces = function* (bytes, encoding) {
     } else {
       const plain = fromUtf8(piece);
       const text = plain.includes("\ufffd") ? decodeMixed(piece) : plain;
-      yield { text: start === 0 ? text.replace(/^\ufeff/, "") : text, isGuess: text !== plain };
+      yield { text, isGuess: text !== plain };
     }
   }
 };

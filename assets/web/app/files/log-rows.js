@@ -4,6 +4,7 @@
 import { pacer } from "../client/pace.js";
 
 /** @import { Block } from "./log.js" */
+/** @import { Span } from "../text/code.js" */
 /**
  * @typedef {object} Layout
  * @property {string} query Is found as it is written, in either case.
@@ -19,8 +20,37 @@ import { pacer } from "../client/pace.js";
  * @property {{text: string, match?: number}[]} pieces Matches are numbered from 0.
  */
 
+const TAB = 0x09;
+const FIRST_WIDE = 0x2600;
+
 /** @param {string} character */
 const isBreak = (character) => character === "\n" || character === "\r";
+
+/**
+ * Letters that look the same match: one with its accent composed or apart, and all kinds of blanks.
+ * @param {string} letter
+ */
+function patternOf(letter) {
+  if (/\s/.test(letter)) return "[\\t\\p{Zs}]";
+  const forms = new Set([letter.normalize("NFD"), letter.normalize(), letter]);
+  return `(?:${[...forms].map((form) => form.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&")).join("|")})`;
+}
+
+/**
+ * Finds the end of a row within its line. Tabs, emoji and East Asian letters take two columns.
+ * @type {(text: string, line: Span, columns: number) => number}
+ */
+function rowEnd(text, { start, end }, columns) {
+  if (2 * (end - start) <= columns) return end;
+  let at = start;
+  for (let width = 0; at < end;) {
+    const code = Number(text.codePointAt(at));
+    width += code === TAB || code >= FIRST_WIDE ? 2 : 1;
+    if (width > columns) break;
+    at += code > 0xffff ? 2 : 1;
+  }
+  return at;
+}
 
 export class LogRows {
   count = 0;
@@ -38,7 +68,7 @@ export class LogRows {
   constructor(blocks, layout) {
     this.#blocks = blocks;
     this.#layout = layout;
-    this.#pattern = new RegExp(layout.query.replace(/[$()*+.?[\\\]^{|}]/g, "\\$&"), "giu");
+    this.#pattern = new RegExp(layout.query.replace(/.\p{M}*/gsu, patternOf), "giu");
   }
 
   /** @param {AbortSignal} signal */
@@ -87,30 +117,31 @@ export class LogRows {
 
   /** The first match from this place on, or else the first of all. @param {Place} place */
   matchFrom({ block, at }) {
-    const before = this.#matchesIn(block).filter((start) => start < at).length;
+    const before = this.#matchesIn(block).filter(({ start }) => start < at).length;
     return (this.#firsts[block].match + before) % this.matches;
   }
 
   /** @param {number} match */
   placeOf(match) {
     const block = this.#firsts.findLastIndex((first) => first.match <= match);
-    return { block, at: this.#matchesIn(block)[match - this.#firsts[block].match] };
+    return { block, at: this.#matchesIn(block)[match - this.#firsts[block].match].start };
   }
 
-  /** The offsets at which matches begin. The last may end in the next block. @param {number} block */
+  /** The last one may end in the next block. @param {number} block */
   #matchesIn(block) {
-    const { length } = this.#layout.query;
+    const { length } = this.#layout.query.normalize("NFD");
     if (length === 0) return [];
-    const text =
-      this.#blocks[block].text + (this.#blocks[block + 1]?.text.slice(0, length - 1) ?? "");
-    const starts = [];
-    while (this.#pattern.test(text)) starts.push(this.#pattern.lastIndex - length);
-    return starts;
+    const own = this.#blocks[block].text;
+    const text = own + (this.#blocks[block + 1]?.text.slice(0, length) ?? "");
+    const matches = [];
+    for (const { index, 0: found } of text.matchAll(this.#pattern))
+      if (index < own.length) matches.push({ start: index, end: index + found.length });
+    return matches;
   }
 
   /**
    * @param {number} block
-   * @param {number[]} matches
+   * @param {Span[]} matches
    * @param {(start: number, end: number, line: number) => unknown} onRow
    */
   #walk(block, matches, onRow) {
@@ -122,11 +153,10 @@ export class LogRows {
     let match = 0;
     for (let start = 0, end = 0; start < text.length; start = ++end) {
       while (end < text.length && !isBreak(text[end])) end++;
-      while (match < matches.length && matches[match] < start) match++;
-      if (showsAll || matches[match] < end) {
+      while (match < matches.length && matches[match].start < start) match++;
+      if (showsAll || matches[match]?.start < end) {
         do {
-          let cut = Math.min(start + columns, end);
-          if (cut < end && Number(text.codePointAt(cut - 1)) > 0xffff) cut++;
+          const cut = rowEnd(text, { start, end }, columns);
           onRow(start, cut, line === numbered ? 0 : line);
           numbered = line;
           start = cut;
@@ -139,15 +169,15 @@ export class LogRows {
   /**
    * @param {Place} place
    * @param {number} end
-   * @param {number[]} matches
+   * @param {Span[]} matches
    */
   #pieces({ block, at }, end, matches) {
     const { text } = this.#blocks[block];
     /** @type {Row["pieces"]} */
     const pieces = [];
-    for (let index = 0; matches[index] < end; index++) {
-      const from = Math.max(matches[index], at);
-      const to = Math.min(matches[index] + this.#layout.query.length, end);
+    for (let index = 0; matches[index]?.start < end; index++) {
+      const from = Math.max(matches[index].start, at);
+      const to = Math.min(matches[index].end, end);
       if (from >= to) continue;
       if (from > at) pieces.push({ text: text.slice(at, from) });
       pieces.push({ text: text.slice(from, to), match: this.#firsts[block].match + index });

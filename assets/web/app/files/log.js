@@ -26,6 +26,7 @@ const SHOWN_ZEROS = 15;
 /** Only a longer line is spread over several blocks. */
 const LONGEST_LINE = 16 << 10;
 const LONGEST_COLOUR_CODE = 64;
+const LINE_FEED = 0x0a;
 
 /**
  * Zero bytes alone do not speak against a text: a crash or a rotation leaves them in logs.
@@ -77,6 +78,8 @@ class BlockWriter {
   #addBlock(length) {
     // A progress bar overwrites its line. Here each state gets a row, so that no text is hidden.
     const text = withoutColours(this.#pending.slice(0, length))
+      // Joined files have a byte order mark each.
+      .replace(/^\ufeff/gm, "")
       .replace(/\r+/g, "\r")
       .replace(/^\r|\r(?=\n)/gm, "");
     this.#pending = this.#pending.slice(length);
@@ -97,11 +100,26 @@ export async function readLog(file, signal, chosenEncoding) {
   const utf16 = guessUtf16(bytes);
   const pace = pacer(signal);
   const writer = new BlockWriter();
+  const hasLineFeeds = bytes.includes(LINE_FEED);
   let isLegacy = Boolean(chosenEncoding);
   for (const { text, isGuess } of decodePieces(bytes, chosenEncoding || utf16)) {
-    writer.write(text);
+    writer.write(hasLineFeeds ? text : text.replaceAll("\r", "\n"));
     isLegacy ||= isGuess;
     await pace();
   }
   return { ...writer.end(), isCut, isDamaged, isPacked: isGzip(file), utf16, isLegacy };
+}
+
+/**
+ * The result is empty if the file is no text.
+ * @param {Bytes} beginning
+ * @param {number} count
+ */
+export async function firstLines(beginning, count) {
+  const { signal } = new AbortController();
+  if (!(await isText(beginning, signal))) return "";
+  const { bytes } = await unpack(beginning, HEAD_BYTES, signal);
+  const { blocks } = await readLog(bytes, signal);
+  const text = blocks.map((block) => block.text).join("");
+  return text.split(/[\r\n]/, count).join("\n");
 }

@@ -23,8 +23,8 @@ import { foreign } from "./widgets.js";
 const INLINE_BYTES = 10 << 20;
 const PICTURE_NAME = /\.(png|jpe?g|gif|webp)$/i;
 /** These are meant for other apps, so a click saves them at once. */
-const DOCUMENT_NAME =
-  /\.(pdf|docx?|xlsx?|pptx?|svg|heic|mp[34]|mov|zip|7z|tar(\.\w+)?|tgz|bin|pcap)$/i;
+export const DOCUMENT_NAME =
+  /\.(pdf|docx?|xlsx?|pptx?|svg|heic|mp[34]|mov|zip|7z|tar(\.gz)?|xz|bz2|zst|tgz|bin|pcap)$/i;
 
 /** @type {WeakMap<Element, ViewedFile>} */
 const files = new WeakMap();

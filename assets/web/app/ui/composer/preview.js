@@ -2,7 +2,8 @@
 
 import { readContent } from "../../client/contents.js";
 import { loadImage } from "../../files/images.js";
-import { withoutColours } from "../../text/printable.js";
+import { HEAD_BYTES, firstLines } from "../../files/log.js";
+import { DOCUMENT_NAME } from "../attachment.js";
 import { h } from "../dom.js";
 import { foreign } from "../widgets.js";
 
@@ -10,7 +11,6 @@ import { foreign } from "../widgets.js";
 
 const PICTURE_BYTES = 25 << 20;
 const THUMBNAIL_PIXELS = 480;
-const TEXT_BYTES = 2048;
 const LINES = 5;
 
 /** A small copy keeps eight photos from filling a phone's memory. @param {Attachment} file */
@@ -30,7 +30,7 @@ async function thumbnail(file) {
 /** Returns a thumbnail, the first lines of a text, or nothing. @param {Attachment} file */
 export async function previewOf(file) {
   if (file.info.width > 0) return file.info.size <= PICTURE_BYTES ? thumbnail(file) : undefined;
-  const text = new TextDecoder().decode(await readContent(file, 0, TEXT_BYTES), { stream: true });
-  if (/[\0\ufffd]/.test(text)) return undefined;
-  return foreign(withoutColours(text).split(/\r?\n/, LINES).join("\n"), "first-lines");
+  if (DOCUMENT_NAME.test(file.info.name)) return undefined;
+  const text = await firstLines(await readContent(file, 0, HEAD_BYTES), LINES);
+  return text && foreign(text, "first-lines");
 }

@@ -37,7 +37,7 @@ export class LogView {
   #wrap = h("input", { type: "checkbox", name: "wrap", change: () => this.#layOut() });
   #encoding = h(
     "select",
-    { name: "encoding", "aria-label": "Encoding", hidden: true, change: () => this.#layOut() },
+    { name: "encoding", "aria-label": "Encoding", hidden: true, change: () => this.#read() },
     h("option", { value: "" }, "Windows-1252"),
     ...ENCODINGS.split(" ").map((name) => h("option", {}, name)),
   );
@@ -52,7 +52,9 @@ export class LogView {
   #work = new AbortController();
   /** @type {{bytes: Bytes, isCut: boolean} | undefined} */
   #file;
-  /** @type {{log: Log, encoding: string, rows: LogRows, columns: number} | undefined} */
+  /** Is missing while the file is being decoded. @type {Log | undefined} */
+  #log;
+  /** @type {{log: Log, rows: LogRows, columns: number} | undefined} */
   #shown;
   #match = 0;
 
@@ -87,7 +89,7 @@ export class LogView {
    */
   show(bytes, isCut) {
     this.#file = { bytes, isCut };
-    return this.#layOut();
+    return this.#read();
   }
 
   /** Returns whether the key was used. @param {KeyboardEvent} event */
@@ -122,30 +124,45 @@ export class LogView {
     return Math.max(Math.floor(all || 0) - String(lines).length - MARGIN_COLUMNS, LEAST_COLUMNS);
   }
 
-  /** Follows the controls. The previous rows stay in use until the next ones are ready. */
-  async #layOut() {
-    if (!this.#file) return;
+  /** Cancels the previous work. @param {(signal: AbortSignal) => Promise<void>} work */
+  async #start(work) {
     this.#work.abort();
     this.#work = new AbortController();
     const signal = AbortSignal.any([this.#closed, this.#work.signal]);
-    const query = this.#input.value;
-    const encoding = this.#encoding.value;
-    const kept = this.#shown?.encoding === encoding ? this.#shown : undefined;
-    this.#count.textContent = query && "Searching…";
     try {
-      const log = kept?.log ?? (await readLog(this.#file.bytes, signal, encoding));
+      await work(signal);
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+
+  async #read() {
+    const file = this.#file;
+    if (!file) return;
+    this.#log = undefined;
+    await this.#start(async (signal) => {
+      this.#log = await readLog(file.bytes, signal, this.#encoding.value);
+      this.#describe(this.#log, this.#log.isCut || file.isCut);
+    });
+    await this.#layOut();
+  }
+
+  /** Follows the controls. The previous rows stay in use until the next ones are ready. */
+  async #layOut() {
+    const log = this.#log;
+    if (!log) return;
+    const query = this.#input.value;
+    this.#count.textContent = query && "Searching…";
+    await this.#start(async (signal) => {
       const layout = { query, isFiltered: this.#filter.checked, columns: this.#columns(log) };
       const rows = await new LogRows(log.blocks, layout).index(signal);
-      const { top, match } = kept ? this.#placesInView(kept.rows) : {};
-      this.#shown = { log, encoding, rows, columns: layout.columns };
-      this.#describe(log, log.isCut || this.#file.isCut);
+      const { top, match } = this.#shown?.log === log ? this.#placesInView(this.#shown.rows) : {};
+      this.#shown = { log, rows, columns: layout.columns };
       this.#match = match && rows.matches > 0 ? rows.matchFrom(match) : 0;
       this.#list.reset(rows.count, top ? rows.rowAt(top) : 0);
       this.#count.textContent = query && "No matches";
       this.#step(0);
-    } catch (error) {
-      if (!signal.aborted) throw error;
-    }
+    });
   }
 
   /**

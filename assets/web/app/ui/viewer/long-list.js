@@ -12,6 +12,7 @@ const END_PIXELS = 200_000;
 const JUMP_PIXELS = 4000;
 const REST_MS = 200;
 const SPARE_ROWS = 25;
+const MOST_SELECTED_ROWS = 500;
 const ROW_REMS = 1.3;
 
 /**
@@ -101,9 +102,26 @@ export class LongList {
     this.draw();
   }
 
+  /**
+   * Returns the rows at both ends of the selection, since it would shrink unnoticed without their
+   * elements. A selection too far from the view is dropped.
+   */
+  #selectedRows() {
+    const selection = getSelection();
+    if (!selection || selection.isCollapsed) return [];
+    const { anchorNode, focusNode } = selection;
+    const ends = [...this.#rows].flatMap(([row, element]) =>
+      element.contains(anchorNode) || element.contains(focusNode) ? row : [],
+    );
+    if (ends.every((row) => Math.abs(row - this.topRow) <= MOST_SELECTED_ROWS)) return ends;
+    selection.removeAllRanges();
+    return [];
+  }
+
   draw() {
-    const first = Math.max(this.topRow - SPARE_ROWS, 0);
-    const end = Math.min(this.topRow + this.pageRows + SPARE_ROWS, this.#count);
+    const needed = [this.topRow, this.topRow + this.pageRows, ...this.#selectedRows()];
+    const first = Math.max(Math.min(...needed) - SPARE_ROWS, 0);
+    const end = Math.min(Math.max(...needed) + SPARE_ROWS, this.#count);
     const elements = Array.from(
       { length: end - first },
       (_, at) => this.#rows.get(first + at) ?? h("div"),
