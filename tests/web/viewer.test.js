@@ -168,7 +168,7 @@ test("the viewer", async (t) => {
     await open("short.log", "still here");
     await cluster.send("bob", "#ops", numbered("alert", 600));
     await cluster.send("bob", "alice", ["after the flood"]);
-    await becomes(() => alice.text("[role=log]"), /after the flood/);
+    await becomes(() => alice.text('nav [name="bob"] .badge'), "1");
     await becomes(() => alice.text("[data-line]"), "still here");
     await cluster.kill(1);
     await page.waitForSelector(".banner p");

@@ -68,6 +68,7 @@ test("writing", async (t) => {
     await arrives("✅ ok");
     for (const [typed, reaction] of [
       ["turt", "🐢"],
+      ["check", "✅"],
       ["done", "done"],
     ]) {
       await alice.act("✅ ok", "+");
@@ -131,6 +132,15 @@ test("writing", async (t) => {
     assert.deepEqual(await alice.texts(".person-chip bdi"), ["bob", "zed"]);
     assert.match(await alice.text(".people-picker .problem"), /bob: Banned.*“zed” was not found/);
     await inspect(alice, "invitations");
+  });
+
+  await t.test("the blanks in a new room's name become hyphens", async () => {
+    await alice.press("close", "dialog .bar");
+    await alice.keys("Control-k", "Tab", "Enter");
+    await type("okaf\n");
+    await alice.fill("name", "War Room");
+    await alice.keys("Enter");
+    await becomes(() => alice.text("main h1 bdi"), "#war-room");
   });
 
   await t.test("the recent emoji go with their user", async () => {

@@ -103,7 +103,10 @@ export class Composer {
     this.#extras.draw();
     this.#resize();
     const label = this.#isInThread ? "Reply in thread" : `Message ${this.#conversation.title}`;
-    if (input.placeholder !== label) input.placeholder = input.ariaLabel = label;
+    if (input.ariaLabel === label) return;
+    input.ariaLabel = label;
+    // A phone has no room for the name, and a placeholder gets no ellipsis.
+    input.placeholder = touch.matches && !this.#isInThread ? "Write a message" : label;
   }
 
   /** @param {string} text Goes in at the caret. */

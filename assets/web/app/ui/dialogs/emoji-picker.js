@@ -89,8 +89,14 @@ export class EmojiPicker {
     const found = (typed && emojiPart.exports?.findEmoji(typed).slice(0, MOST_FOUND)) || [];
     const word = this.#isReaction && WORD.test(typed) ? typed : "";
     const begun = typed.toLowerCase();
+    // A quick choice is the likely meaning of a word in its name, such as `check`.
+    const best = found.find(
+      ({ name, emoji }) =>
+        name === begun || (QUICK.includes(emoji) && name.split("_").includes(begun)),
+    );
+    if (best) return { found: [...new Set([best, ...found])], word, emoji: best.emoji };
     const { name = "", emoji = "" } = found.at(0) ?? {};
-    const isNamed = begun.length < TELLING_LENGTH ? name === begun : name.startsWith(begun);
+    const isNamed = begun.length >= TELLING_LENGTH && name.startsWith(begun);
     return { found, word, emoji: !word || isNamed ? emoji : "" };
   }
 

@@ -34,7 +34,7 @@ function openCreation(chat, navigation, { noun, picker, fields, read }) {
 
   const create = async () => {
     const { sharesHistory, ...settings } = read();
-    const name = settings.name.trim().toLowerCase().replace(/^#/, "");
+    const name = settings.name.trim().toLowerCase().replace(/^#\s*/, "").replace(/\s+/g, "-");
     // The answer to an earlier attempt may have been lost with its connection.
     const find = () =>
       conversationsOf(chat).find(
