@@ -10,13 +10,15 @@ globalThis.BroadcastChannel = class {
   postMessage() {}
 };
 // Keys are made on another thread, which would make the order of events differ between runs.
-crypto.subtle.generateKey = () => Promise.reject(new DOMException("", "NotSupportedError"));
+crypto.subtle.generateKey = () =>
+  Promise.reject(new DOMException("", "NotSupportedError"));
 
 const open = new Set();
 
 export const disk = {
-  /** Decides for each write. */
+  /** These two decide for each write. */
   fails: () => false,
+  isFull: () => false,
   /** The number of transactions that a loss of power could undo after their commit. */
   unsynced: 0,
   /** Rolls back all transactions that have not reached the disk. */
@@ -29,7 +31,8 @@ const { transaction: begin } = IDBDatabase.prototype;
 IDBDatabase.prototype.transaction = function (...parameters) {
   const transaction = begin.apply(this, parameters);
   if (transaction.mode === "versionchange") return transaction;
-  if (transaction.mode === "readwrite" && transaction.durability !== "strict") disk.unsynced++;
+  if (transaction.mode === "readwrite" && transaction.durability !== "strict")
+    disk.unsynced++;
   open.add(transaction);
   transaction.addEventListener("complete", () => open.delete(transaction));
   transaction.abort = () => {
@@ -44,7 +47,8 @@ IDBDatabase.prototype.transaction = function (...parameters) {
 for (const name of ["add", "put", "delete"]) {
   const write = IDBObjectStore.prototype[name];
   IDBObjectStore.prototype[name] = function (...parameters) {
-    if (disk.fails()) throw new DOMException("full", "QuotaExceededError");
+    if (disk.fails()) throw new DOMException("broken", "UnknownError");
+    if (disk.isFull()) throw new DOMException("full", "QuotaExceededError");
     return write.apply(this, parameters);
   };
 }

@@ -17,6 +17,8 @@ import { Keeper } from "./keeper.js";
 
 /** A copy that had to make room, or could not be written, is begun again after this time. */
 const REFILL_MS = 10 * 60_000;
+/** A copy that still exists must follow deletions. A tab that was frozen may have claimed it late. */
+const RECLAIM_MS = 5000;
 const MOST_MATCHES = 1000;
 
 export class SavedCopy {
@@ -53,7 +55,9 @@ export class SavedCopy {
   /** @param {boolean} keepsCopy */
   async choose(keepsCopy) {
     this.choice = keepsCopy ? "on" : "off";
-    await storage.chooseCopy(keepsCopy).finally(() => this.#chat.client.onCopyChanged());
+    await storage
+      .chooseCopy(keepsCopy)
+      .finally(() => this.#chat.client.onCopyChanged());
   }
 
   /** @param {ClientEvent} event The model gets it afterwards. */
@@ -72,7 +76,11 @@ export class SavedCopy {
       this.#begin();
     } else if (event.type === "copy") {
       this.#begin(-Infinity);
-    } else if (event.type === "frame" && !event.frame.presence && !event.frame.pong) {
+    } else if (
+      event.type === "frame" &&
+      !event.frame.presence &&
+      !event.frame.pong
+    ) {
       this.#keeper?.onChange(event.frame.push?.runs ?? []);
     } else if (event.type === "outbox" && event.runs) {
       this.#keeper?.onChange(event.runs);
@@ -103,7 +111,13 @@ export class SavedCopy {
     const record = records?.get((fetch ?? fetchMessage)?.conversation);
     const history = record && historyOf(record.kept, frame);
     if (!history) throw disconnected();
-    return { history: { ...history, request: 0, conversation: record.description.info.id } };
+    return {
+      history: {
+        ...history,
+        request: 0,
+        conversation: record.description.info.id,
+      },
+    };
   };
 
   /** @param {number} since When the last session ended. */
@@ -117,7 +131,12 @@ export class SavedCopy {
   async #readChoice() {
     const found = await checkCopy().catch(() => undefined);
     if (!found) return;
-    this.choice = found.keepsCopy === undefined ? "unasked" : found.keepsCopy ? "on" : "off";
+    this.choice =
+      found.keepsCopy === undefined
+        ? "unasked"
+        : found.keepsCopy
+          ? "on"
+          : "off";
     this.#chat.onChange();
   }
 
@@ -130,7 +149,11 @@ export class SavedCopy {
     while (!signal.aborted && chat.model && chat.client.isLeader) {
       this.#keeper = new Keeper(chat, chat.model, this.#retentionCheckedAt);
       await this.#keeper.run();
-      await pause(REFILL_MS, signal);
+      const isGone = await checkCopy().then(
+        ({ head }) => !head,
+        () => false,
+      );
+      await pause(isGone ? REFILL_MS : RECLAIM_MS, signal);
     }
   }
 
@@ -161,21 +184,30 @@ export class SavedCopy {
   #standIn(model, { head, records }) {
     const byId = new Map(records.map((one) => [one.description.info.id, one]));
     this.#shown = { atMs: head.atMs, records: byId };
-    for (const { description, kept } of model.beginSaved(head.features) ? records : []) {
+    for (const { description, kept } of model.beginSaved(head.features)
+      ? records
+      : []) {
       const { info, details, people } = description;
-      model.onFrame({ conversations: { conversations: [info] }, details, people: { people } });
+      model.onFrame({
+        conversations: { conversations: [info] },
+        details,
+        people: { people },
+      });
       const conversation = model.byId(info.id);
       if (!conversation) continue;
       conversation.announced = info.lastSeq;
       for (const run of kept.runs)
-        if (run.firstSeq > conversation.read) conversation.onMessage(messageOf(run), model.me);
+        if (run.firstSeq > conversation.read)
+          conversation.onMessage(messageOf(run), model.me);
     }
-    for (const { timeline } of model.conversations.values()) timeline?.onCopyShown();
+    for (const { timeline } of model.conversations.values())
+      timeline?.onCopyShown();
   }
 
   /** @param {Model} model */
   #withdraw(model) {
     this.#shown = undefined;
-    for (const conversation of model.conversations.values()) conversation.timeline = undefined;
+    for (const conversation of model.conversations.values())
+      conversation.timeline = undefined;
   }
 }
