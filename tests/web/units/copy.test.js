@@ -372,6 +372,18 @@ for (const [name, end] of Object.entries(ENDS)) {
   });
 }
 
+test("only a user who logged in without the choice is asked for it", async (t) => {
+  const wait = await beginVisit(t);
+  await storage.save("keepsCopy", undefined);
+  const [loggedIn, atLogin] = [new CopyTab(), new CopyTab()];
+  atLogin.model = undefined;
+  await wait(WRITE_MS);
+  assert.deepEqual(
+    [loggedIn.copy.choice, atLogin.copy.choice],
+    ["unasked", undefined],
+  );
+});
+
 test("a tab that has lost the connection to another writes nothing more", async (t) => {
   const { wait, tab, room } = await saved(t, ["secret"]);
   const late = room.add("late");

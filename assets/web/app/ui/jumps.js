@@ -18,7 +18,9 @@ const ROOM_LINK = /#room=([\w.@-]+)$/;
  *   is a reply's if the first message was not loaded.
  */
 export function openThread(navigation, { timeline }, message, keepsId) {
-  const root = keepsId ? message.id : rootOf(message, (id) => timeline?.find(id));
+  const root = keepsId
+    ? message.id
+    : rootOf(message, (id) => timeline?.find(id));
   openRare(() => navigation.openThread(formatMessageId(root)));
 }
 
@@ -28,7 +30,8 @@ export const isMessageLink = (text) => text.includes(LINK_START);
 /** @type {(chat: Chat, navigation: Navigation, url: string) => void} */
 export function followLink(chat, navigation, url) {
   const written = ROOM_LINK.exec(url)?.[1];
-  if (!written) return openRare((rare) => rare.openMessageLink(chat, navigation, url));
+  if (!written)
+    return openRare((rare) => rare.openMessageLink(chat, navigation, url));
   const [bare, cluster] = written.split("@");
   const name = cluster === chat.model?.device.cluster?.name ? bare : written;
   const own = [...(chat.model?.conversations.values() ?? [])].find(
@@ -39,12 +42,15 @@ export function followLink(chat, navigation, url) {
 }
 
 /**
- * A link stays in the address until a server has accepted the login.
+ * A link stays in the address until a server, or for a message the saved copy, can be asked.
  * @type {(chat: Chat, navigation: Navigation) => void}
  */
 export function followAddress(chat, navigation) {
   const { href } = location;
-  if (!(isMessageLink(href) || ROOM_LINK.test(href)) || !chat.status.server) return;
+  const isDue = isMessageLink(href)
+    ? chat.canRead
+    : ROOM_LINK.test(href) && chat.status.server;
+  if (!isDue) return;
   history.replaceState(history.state, "", "/");
   followLink(chat, navigation, href);
 }
@@ -55,8 +61,16 @@ export function followAddress(chat, navigation) {
  */
 export function followClick(chat, navigation, event) {
   const { target, ctrlKey, metaKey, shiftKey, defaultPrevented } = event;
-  const link = target instanceof Element && target.closest(`a[href^="${LINK_START}"], a.room`);
-  if (!(link instanceof HTMLAnchorElement) || ctrlKey || metaKey || shiftKey || defaultPrevented)
+  const link =
+    target instanceof Element &&
+    target.closest(`a[href^="${LINK_START}"], a.room`);
+  if (
+    !(link instanceof HTMLAnchorElement) ||
+    ctrlKey ||
+    metaKey ||
+    shiftKey ||
+    defaultPrevented
+  )
     return;
   event.preventDefault();
   followLink(chat, navigation, link.href);
