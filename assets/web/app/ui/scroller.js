@@ -16,11 +16,32 @@ const SLACK_PX = 4;
  */
 const bottomOf = (row) => row.offsetTop + row.offsetHeight;
 
+/**
+ * Finds by bisection the index of the first row that is not above some line.
+ * @param {HTMLElement[]} rows
+ * @param {(row: HTMLElement) => boolean} isAbove
+ */
+function partitionPoint(rows, isAbove) {
+  let low = 0;
+  let high = rows.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (isAbove(rows[middle])) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 export class Scroller {
   rows = h("div", { class: "rows" });
   element = h(
     "div",
-    { class: "scroller", role: "region", "aria-label": "Messages", tabindex: 0 },
+    {
+      class: "scroller",
+      role: "region",
+      "aria-label": "Messages",
+      tabindex: 0,
+    },
     this.rows,
   );
   #followsEnd = true;
@@ -58,7 +79,11 @@ export class Scroller {
   }
 
   get pixelsBelow() {
-    return this.element.scrollHeight - this.element.clientHeight - this.element.scrollTop;
+    return (
+      this.element.scrollHeight -
+      this.element.clientHeight -
+      this.element.scrollTop
+    );
   }
 
   /** The messages that are in view, at least in part. */
@@ -67,21 +92,27 @@ export class Scroller {
     const all = /** @type {HTMLElement[]} */ ([
       ...this.rows.querySelectorAll(":scope > [data-seq]"),
     ]);
-    return all.filter(
-      (row) => bottomOf(row) > scrollTop && row.offsetTop < scrollTop + clientHeight,
+    // Each drawing asks several times, and measuring all rows would take much of its time.
+    return all.slice(
+      partitionPoint(all, (row) => bottomOf(row) <= scrollTop),
+      partitionPoint(all, (row) => row.offsetTop < scrollTop + clientHeight),
     );
   }
 
   /** @param {HTMLElement} row */
   isScrolledThrough(row) {
-    return bottomOf(row) <= this.element.scrollTop + this.element.clientHeight + SLACK_PX;
+    return (
+      bottomOf(row) <=
+      this.element.scrollTop + this.element.clientHeight + SLACK_PX
+    );
   }
 
   /** Takes note of the reader's scrolling. Call this before rows change. */
   follow() {
     const moved = this.element.scrollTop - this.#lastTop;
     // When rows shrink, the browser moves the position by itself.
-    if (moved === 0 || (this.#followsEnd && moved < 0 && this.pixelsBelow < 1)) return;
+    if (moved === 0 || (this.#followsEnd && moved < 0 && this.pixelsBelow < 1))
+      return;
     this.stay();
     this.#followsEnd = this.pixelsBelow < END_PX;
   }
@@ -109,7 +140,9 @@ export class Scroller {
     }
     const { scrollTop } = this.element;
     const end = scrollTop + this.pixelsBelow;
-    const limit = this.#limit ? Math.max(this.#limit.row.offsetTop - this.#limit.offset, 0) : end;
+    const limit = this.#limit
+      ? Math.max(this.#limit.row.offsetTop - this.#limit.offset, 0)
+      : end;
     const anchor = this.#anchors.find(({ row }) => row.isConnected);
     this.#isAtLimit = limit <= end - END_PX;
     let top = anchor ? bottomOf(anchor.row) - anchor.offset : scrollTop;
@@ -121,6 +154,9 @@ export class Scroller {
 
   #remember() {
     const top = (this.#lastTop = this.element.scrollTop);
-    this.#anchors = this.visibleRows.map((row) => ({ row, offset: bottomOf(row) - top }));
+    this.#anchors = this.visibleRows.map((row) => ({
+      row,
+      offset: bottomOf(row) - top,
+    }));
   }
 }
