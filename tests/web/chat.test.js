@@ -14,8 +14,11 @@ test("two people write, reply, edit, react, pin and delete", async (t) => {
   const both = (read, expected) =>
     Promise.all([alice, carol].map((tab) => becomes(() => read(tab), expected)));
 
-  await alice.fill("message", "the disk is ful");
-  await becomes(() => carol.text(".writers"), "alice is writing…");
+  // The sign lasts only while she writes.
+  await becomes(async () => {
+    await alice.fill("message", "the disk is ful");
+    return carol.text(".writers");
+  }, "alice is writing…");
   await alice.keys("Enter");
   await carol.act("the disk is ful", "r");
   await carol.say("which one?");
@@ -40,9 +43,9 @@ test("two people write, reply, edit, react, pin and delete", async (t) => {
   await alice.act("db-2", "p");
   await both((tab) => tab.text(".pin bdi"), "alice: the disk of db-2 is full");
 
-  await carol.page.reload();
+  await carol.reconnect();
   await becomes(() => carol.messages(), ["the disk of db-2 is full (edited)", "which one?"]);
-  assert.equal(await carol.text(".reactions"), "👀 1");
+  await becomes(() => carol.text(".reactions"), "👀 1");
 
   await alice.act("db-2", "d");
   await alice.press("Delete");
@@ -67,7 +70,7 @@ test("unread counts, mentions, direct messages, presence and search", async (t) 
   await becomes(() => alice.page.title(), "(1) bob · west");
   await cluster.send("bob", "#ops", [], "--delete", mention.id);
   await becomes(badge, "99+");
-  await alice.page.reload();
+  await alice.reconnect();
   await becomes(() => alice.text('[name="#ops"] .spoken'), ", 250 unread");
 
   await alice.press("#ops");
@@ -229,8 +232,10 @@ test("an invitation's link registers once, and a device's link logs in once", as
   await phone.logIn("bob");
   await phone.page.waitForSelector(".message");
   assert.equal(await phone.input(), "");
-  const { devices } = JSON.parse(await cluster.as("alice", ["devices", "--json"]));
-  assert.equal(devices.find(({ name }) => name === "my phone").revoked, true);
+  await becomes(async () => {
+    const { devices } = JSON.parse(await cluster.as("alice", ["devices", "--json"]));
+    return devices.find(({ name }) => name === "my phone").revoked;
+  }, true);
 });
 
 test("the password is changed only with the present one", async (t) => {

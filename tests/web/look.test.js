@@ -61,6 +61,7 @@ test("the keyboard alone is enough, and an input method's Enter sends nothing", 
   await keyboard.type(`${passwordOf("alice")}\n`);
   await becomes(focused, "message");
   await becomes(() => alice.text("main h1"), "#ops");
+  await alice.loaded();
   await keyboard.type("hello @b");
   await alice.page.waitForSelector(".completion li");
   await alice.keys("Tab", "Shift-Enter");

@@ -44,7 +44,7 @@ test("a message whose acknowledgement is lost is not sent twice", async (t) => {
   await alice.page.evaluate(() => (window.isDeaf = true));
   await alice.say("once");
   await becomes(() => cluster.storedTexts("alice"), ["once"]);
-  assert.equal(await alice.count(".unsent"), 1);
+  await becomes(() => alice.count(".unsent"), 1);
   await alice.page.reload();
   await alice.say("and then");
   await becomes(() => alice.texts(":is(.message, .unsent) .text"), ["once", "and then"]);
@@ -60,6 +60,7 @@ test("the page leaves a frozen server, reads without a majority, and writes with
   await becomes(() => alice.messages(), ["past the frozen one"]);
   await cluster.kill(1);
   const own = await alice.server();
+  await becomes(() => alice.call("client/storage.js", "loadOutbox"), []);
   await becomes(() => alice.storedOf(["past the frozen one"]), ["past the frozen one"]);
   await cluster.kill(own);
 
@@ -77,6 +78,7 @@ test("the page leaves a frozen server, reads without a majority, and writes with
   await alice.page.reload();
   await becomes(() => alice.text(".banner"), /No server answers/);
   await alice.say("discarded", "without any server");
+  await becomes(() => alice.count(".unsent"), 3);
   await alice.press("Discard", ".unsent:nth-last-of-type(2)");
   await becomes(() => alice.texts(".unsent .text"), ["without a majority", "without any server"]);
   await becomes(() => alice.messages(), ["past the frozen one"]);
@@ -171,7 +173,7 @@ test("a page that slept has all messages, and holds up no other tab", ONLY_CHROM
   await cluster.send("bob", "#ops", texts);
   await control.send("Page.setWebLifecycleState", { state: "active" });
   await becomes(() => alice.text(".to-end"), /\d+ new/);
-  assert.equal((await alice.messages())[0], texts[0]);
+  await becomes(async () => (await alice.messages())[0], texts[0]);
   await alice.page.$eval(".to-end", (button) => button.click());
   await becomes(() => alice.messages(), texts);
 

@@ -31,6 +31,8 @@ const ACTIONS = {
   u: "unread",
   l: "link",
 };
+/** The topmost dialog, or the page if none is open. */
+const ON_TOP = ":is(dialog[open]:not(:has(~ dialog[open])), body:not(:has(> dialog[open])))";
 
 function executable() {
   const names = IS_FIREFOX
@@ -134,7 +136,7 @@ export class Tab {
     return tab;
   }
 
-  /** A new user in a new profile, with #ops open and all servers known. */
+  /** A new user in a new profile, with #ops open, all servers known and all parts loaded. */
   static async join(t, cluster, name, options = {}) {
     const tab = await Tab.open(
       t,
@@ -152,7 +154,15 @@ export class Tab {
         ((await tab.call("client/storage.js", "load", "urls"))?.length ?? 1) >= cluster.ids.length,
       true,
     );
+    // The page of 0.3.0 has no parts.
+    if (await tab.count("link[href*='-part.css']")) await tab.loaded();
     return tab;
+  }
+
+  /** Waits for the last parts. Until then, a dialog opens late and takes only text. */
+  loaded() {
+    const hasAll = ({ rarePart, emojiPart }) => Boolean(rarePart.exports && emojiPart.exports);
+    return becomes(() => this.evaluateWith(["parts.js"], hasAll), true);
   }
 
   async logIn(name, password = passwordOf(name)) {
@@ -179,9 +189,8 @@ export class Tab {
   }
 
   /** Clicks the control with this name; in the topmost dialog, if one is open. */
-  async press(name, within = "") {
-    const scope = within || ((await this.count("dialog[open]")) ? "dialog:last-of-type" : "");
-    await this.click(`${scope} [name="${name}"]`);
+  press(name, within = "") {
+    return this.click(`${within || ON_TOP} [name="${name}"]`);
   }
 
   /** Waits until the element can be clicked. */
@@ -300,7 +309,11 @@ export class Tab {
       row.dispatchEvent(new Event("pointerenter"));
       const inToolbar = row.querySelector(`.actions [name=${name}]`);
       if (!inToolbar) row.querySelector(".actions [name=more]").click();
-      (inToolbar ?? document.querySelector(`dialog[open] [name=${name}]`)).click();
+      const button = inToolbar ?? document.querySelector(`dialog[open] [name=${name}]`);
+      if (button) return button.click();
+      // The role that allows the action may still be on its way, and a menu does not change.
+      document.querySelector("dialog.menu[open]").close();
+      throw new Error(`"${text}" has no action ${name}`);
     };
     return eventually(() => this.page.evaluate(press, text, ACTIONS[key]));
   }
@@ -324,6 +337,12 @@ export class Tab {
       assert(found, "the page has no server");
       return Number(found[1]);
     });
+  }
+
+  /** Reloads, and waits for a server, since the saved copy stands in for a slow one. */
+  async reconnect() {
+    await this.page.reload();
+    await this.server();
   }
 
   /** Waits until the browser has a copy of the page. */
