@@ -31,7 +31,11 @@ test("a layer imports only those below it, and only ui has the DOM", () => {
 });
 
 const withView = (view) => `
-  import { button, imported, render } from "./render.js";
+  import { emojiPart } from "../parts.js";
+  import { touch } from "./dom.js";
+  import { render } from "./render.js";
+  import { isByKeyboard } from "./typing.js";
+  import { button, time as imported } from "./widgets.js";
   const WORDS = { a: "A" };
   const seen = new Set();
   const state = { count: 0 };
@@ -68,6 +72,9 @@ test("a view that could go stale is rejected", () => {
     "() => [1].map(() => location.hash)",
     "() => impure()",
     "() => TABLE.a()",
+    "() => [emojiPart.exports]",
+    "() => [touch.matches]",
+    "isByKeyboard",
     "impure",
     "local",
     "this.view",
