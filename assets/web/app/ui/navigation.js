@@ -3,6 +3,13 @@
 
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Place } from "./reading-position.js" */
+/**
+ * @typedef {object} Visit
+ * @property {number} entry The ID of its entry in the history.
+ * @property {string} key
+ * @property {string} thread
+ * @property {Visit} [below] The entry before it, if closing it leads there.
+ */
 
 const PARAMETER = "open";
 /** Browsers keep no more entries. */
@@ -11,17 +18,46 @@ const MOST_PLACES = 100;
 /** The part after the `#` never reaches a server. */
 export const fragment = () => new URLSearchParams(location.hash.slice(1));
 
+/** Is set until the browser has gone back. @type {(() => void)[] | undefined} */
+let waiting;
+
+/**
+ * Going back takes time, and would undo a change that is made meanwhile.
+ * @param {() => void} change
+ */
+export const changeHistory = (change) => (waiting ? void waiting.push(change) : change());
+
+/** Call this only within `changeHistory`. */
+export function goBack() {
+  waiting = [];
+  history.back();
+}
+
+/** @type {(key: string, thread?: string, below?: Visit) => Visit} */
+const newVisit = (key, thread = "", below) => ({ entry: Math.random(), key, thread, below });
+
+/** @type {(how: "pushState" | "replaceState", visit: Visit) => Visit} */
+function record(how, visit) {
+  const { key, thread } = visit;
+  const address = key ? `#${PARAMETER}=${key}${thread && `&thread=${thread}`}` : "/";
+  changeHistory(() => history[how](visit, "", address));
+  return visit;
+}
+
+/** @returns {Visit} */
+function readAddress() {
+  if (!history.state?.entry) history.replaceState({ entry: Math.random() }, "");
+  const [key, thread] = [PARAMETER, "thread"].map((name) => fragment().get(name) ?? "");
+  return { ...newVisit(key, thread, history.state.below), entry: history.state.entry };
+}
+
+/** The screen moves at once and the history follows, since the next key does not wait. */
 export class Navigation {
   onMove = () => {};
   /** @type {() => Place | undefined} */
   placeNow = () => undefined;
-  /** The ID of a message whose thread is open, or empty. */
-  thread = "";
   #chat;
-  /** The ID of the history's entry that is shown. */
-  #entry = 0;
-  /** That entry has a thread, even if it is being closed. */
-  #hasThread = false;
+  #visit = readAddress();
   /**
    * Not in the entries themselves, which cannot be changed once Back has left them.
    * @type {Map<number, Place | undefined>}
@@ -31,8 +67,18 @@ export class Navigation {
   /** @param {Chat} chat */
   constructor(chat) {
     this.#chat = chat;
-    addEventListener("popstate", () => history.state?.entry !== this.#entry && this.#move());
-    this.#readAddress();
+    addEventListener("popstate", () => {
+      const changes = waiting;
+      waiting = undefined;
+      changes?.forEach(changeHistory);
+      if (!waiting && history.state?.entry !== this.#visit.entry) this.#move(readAddress());
+    });
+    chat.show(this.#visit.key);
+  }
+
+  /** The ID of a message whose thread is open, or empty. */
+  get thread() {
+    return this.#visit.thread;
   }
 
   /**
@@ -40,67 +86,66 @@ export class Navigation {
    * @param {bigint} [seq] The message to show.
    */
   open(key, seq) {
-    const { openKey } = this.#chat;
-    if (key === openKey && !seq && !this.thread) return;
-    const state = { entry: Math.random(), isAboveList: !openKey };
-    history.pushState(state, "", key ? `#${PARAMETER}=${key}` : "/");
-    this.#move(seq);
+    const from = this.#visit;
+    if (key === from.key && !seq && !from.thread) return;
+    this.#move(record("pushState", newVisit(key, "", from.key ? undefined : from)), seq);
   }
 
-  /** @param {string} id Takes the place of an open thread, so that Back closes the panel. */
-  openThread(id) {
-    const address = `#${PARAMETER}=${this.#chat.openKey}&thread=${id}`;
-    if (this.thread) history.replaceState(history.state, "", address);
-    else history.pushState({ isAboveRoom: true }, "", address);
-    this.#move();
+  /** @param {string} thread Takes the place of an open one, so that Back closes the panel. */
+  openThread(thread) {
+    const from = this.#visit;
+    if (from.thread) this.#move(record("replaceState", { ...from, thread }));
+    else this.#move(record("pushState", newVisit(from.key, thread, from)));
   }
 
-  /** Closes it at once, since the next key may come before the browser has gone back. */
   closeThread() {
-    if (!this.thread) return;
-    this.thread = "";
-    if (history.state?.isAboveRoom) history.back();
-    else this.beginAt(this.#chat.openKey);
-    this.onMove();
+    const { key, thread, below } = this.#visit;
+    if (thread && below) this.#returnTo(below);
+    else if (thread) this.#move(record("replaceState", newVisit(key)));
   }
 
   /** @param {string} key Takes the place of the list, so that Back leaves the page. */
   beginAt(key) {
-    history.replaceState(null, "", `#${PARAMETER}=${key}`);
-    this.#readAddress();
+    this.#visit = record("replaceState", newVisit(key));
+    this.#chat.show(key);
   }
 
   /** Goes to the list. */
   close() {
-    if (history.state?.isAboveList) history.back();
+    const { thread, below } = this.#visit;
+    if (below && !thread) this.#returnTo(below);
     else this.open("");
   }
 
   /** Returns, once, the place to show in the open conversation. */
   takePlace() {
-    const place = this.#places.get(this.#entry);
-    this.#places.delete(this.#entry);
+    const place = this.#places.get(this.#visit.entry);
+    this.#places.delete(this.#visit.entry);
     return place;
   }
 
-  /** @param {bigint} [seq] */
-  #move(seq) {
-    const [oldest] = this.#places.set(this.#entry, this.placeNow()).keys();
-    if (this.#places.size > MOST_PLACES) this.#places.delete(oldest);
-    const { openKey } = this.#chat;
-    const hadThread = this.#hasThread;
-    this.#readAddress();
-    // The reader may have scrolled on beside the thread.
-    if (hadThread && openKey === this.#chat.openKey) this.#places.delete(this.#entry);
-    if (seq) this.#places.set(this.#entry, { seq });
-    this.onMove();
+  /** @param {Visit} below */
+  #returnTo(below) {
+    // The entry of a closed viewer may lie on top.
+    changeHistory(() =>
+      history.state?.below ? goBack() : record("replaceState", { ...below, below: undefined }),
+    );
+    this.#move(below);
   }
 
-  #readAddress() {
-    if (!history.state?.entry) history.replaceState({ ...history.state, entry: Math.random() }, "");
-    this.#entry = history.state.entry;
-    this.thread = fragment().get("thread") ?? "";
-    this.#hasThread = this.thread !== "";
-    this.#chat.show(fragment().get(PARAMETER) ?? "");
+  /**
+   * @param {Visit} to
+   * @param {bigint} [seq]
+   */
+  #move(to, seq) {
+    const from = this.#visit;
+    const [oldest] = this.#places.set(from.entry, this.placeNow()).keys();
+    if (this.#places.size > MOST_PLACES) this.#places.delete(oldest);
+    this.#visit = to;
+    this.#chat.show(to.key);
+    // The reader may have scrolled on beside the thread.
+    if (from.thread && from.key === to.key) this.#places.delete(to.entry);
+    if (seq) this.#places.set(to.entry, { seq });
+    this.onMove();
   }
 }

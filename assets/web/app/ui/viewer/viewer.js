@@ -8,6 +8,7 @@ import { printable } from "../../text/printable.js";
 import { openDialog } from "../dialogs/dialog.js";
 import { fill, h } from "../dom.js";
 import { iconButton } from "../icons.js";
+import { changeHistory, goBack } from "../navigation.js";
 import { render } from "../render.js";
 import { save } from "../save.js";
 import { restFocus } from "../typing.js";
@@ -38,12 +39,15 @@ const NOT_SHOWN = "this file is neither a text nor a picture: save it to open it
 function closeOnBack(dialog) {
   const viewer = Math.random();
   const close = () => dialog.close();
-  history.pushState({ entry: history.state?.entry, viewer }, "");
-  addEventListener("popstate", close);
-  dialog.addEventListener("close", () => {
-    removeEventListener("popstate", close);
-    if (history.state?.viewer === viewer) history.back();
+  changeHistory(() => {
+    history.pushState({ entry: history.state?.entry, viewer }, "");
+    addEventListener("popstate", close);
   });
+  const leave = () => {
+    removeEventListener("popstate", close);
+    if (history.state?.viewer === viewer) goBack();
+  };
+  dialog.addEventListener("close", () => changeHistory(leave));
 }
 
 class Viewer {
