@@ -35,19 +35,22 @@ let hasClosedDialog = false;
 export const isByKeyboard = () => typeof lastInput === "string";
 
 /** @param {string | number} input */
-const movesFocus = (input) => /^(Tab|Arrow)/.test(String(input));
+const movesFocus = (input) => /^(Tab|Arrow|Home|End)/.test(String(input));
 
 /** @param {string} selector */
 const isFocused = (selector) => Boolean(document.activeElement?.matches(selector));
+
+/** A field keeps the focus for a moment after it is hidden. @param {Element} field */
+const isShown = (field) => field.getClientRects().length > 0;
 
 /** The field that gets the next letter, if one is on the screen. */
 export function currentField() {
   const dialog = openDialogs().at(-1);
   const focused = document.activeElement;
-  let field = dialog ? dialog.querySelector("input:is([autofocus], [data-typing])") : page?.input();
-  // A field keeps the focus for a moment after it is hidden.
-  if (focused?.matches(TEXT_FIELD) && focused.getClientRects().length > 0) field = focused;
-  return /** @type {HTMLInputElement | HTMLTextAreaElement | undefined} */ (field ?? undefined);
+  const marked = dialog?.querySelectorAll("input:is([autofocus], [data-typing])");
+  let field = marked ? [...marked].find(isShown) : page?.input();
+  if (focused?.matches(TEXT_FIELD) && isShown(focused)) field = focused;
+  return /** @type {HTMLInputElement | HTMLTextAreaElement | undefined} */ (field);
 }
 
 /** Chromium returns the focus from a dialog without the caret, which a paste needs. */
