@@ -63,7 +63,7 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
             Attribute::FullName(_) | Attribute::Away(_) | Attribute::DeviceName { .. } => {
                 UserOp::Profile
             }
-            Attribute::UnreadMark(_) | Attribute::Favourite { .. } => UserOp::MarkUnread,
+            Attribute::UnreadMark(_) | Attribute::Favourite { .. } => UserOp::Flag,
             Attribute::Pin { .. } => UserOp::Pin,
         }),
         Command::DeleteRoom { .. } => Cause::Admin(AdminOp::DeleteRoom),

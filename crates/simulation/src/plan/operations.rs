@@ -11,7 +11,8 @@ choices! {
         Withdraw,
         Retry,
         Mark,
-        MarkUnread,
+        /// Marks a conversation as unread, or as a favourite.
+        Flag,
         Pin,
         OpenMentions,
         Profile,

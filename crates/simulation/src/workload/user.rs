@@ -83,7 +83,7 @@ impl User {
                 client.mark(ConversationId(message.conversation), seq, seq);
             }
             UserOp::OpenMentions => return self.switch_mention_all().await,
-            UserOp::MarkUnread | UserOp::Pin | UserOp::Profile => {
+            UserOp::Flag | UserOp::Pin | UserOp::Profile => {
                 let attribute = self.attribute(op)?;
                 note!("{} sets {attribute:?}", device.label());
                 return Some(client.set_attribute(attribute).await);
@@ -196,6 +196,7 @@ impl User {
             UserOp::Pin => {
                 Attribute::Pin { room, pin: Pin { message: message_id(message.id), seq }, on }
             }
+            _ if one_in(3) => Attribute::Favourite { conversation: room, on },
             _ => Attribute::UnreadMark(UnreadMark {
                 conversation: room,
                 first: seq,
