@@ -17,14 +17,17 @@ import { ALERT_WORDS } from "../generated.js";
 const LEAD = /^(?:[ *#]|[^\p{ASCII}\p{Alphabetic}\p{N}]|\([^)]*\))*/u;
 const SIGN = /[🔴🟠🟡🟢🔵🟣⚪]/u;
 const TAGS = /^(?: ?\[[^[\]]{1,60}\](?!\())+/u;
+const UPPER_CASE_TAG = /^[^a-z\]]*[A-Z][^a-z\]]*\]/;
 const ITEM = /^- (firing|resolved)(?=$|:| since | after )/;
 
-/**
- * The names of the lists that have a word of the text. `FIRING:0` does not count.
- * @param {string} text
- */
-function listsOf(text, sign = "") {
-  const words = [sign, ...(text.toLowerCase().match(/[a-z]+(?::0)?/g) ?? [])];
+/** `FIRING:0` does not count. @param {string} text */
+const wordsOf = (text) =>
+  (text.toLowerCase().match(/[a-z]+(?::0)?/g) ?? []).filter(
+    (word) => !word.endsWith(":0"),
+  );
+
+/** The names of the lists that have one of the words. @param {(string | undefined)[]} words */
+function listsOf(words) {
   const lists = Object.entries(ALERT_WORDS).filter(([, list]) =>
     list.some((word) => words.includes(word)),
   );
@@ -33,13 +36,21 @@ function listsOf(text, sign = "") {
 
 /** @type {(tags: string, sign?: string) => State} */
 function stateOf(tags, sign) {
-  const lists = listsOf(tags, sign);
-  if (lists.has("firing")) return "bad";
-  if (lists.has("negation")) return "neutral";
-  if (lists.has("ended")) return "good";
-  if (lists.has("good")) return lists.size > 1 ? "neutral" : "good";
-  if (lists.has("bad")) return "bad";
-  return lists.has("warning") ? "warning" : "neutral";
+  const written = listsOf(wordsOf(tags));
+  const all = listsOf([sign, ...wordsOf(tags)]);
+  // Good news must end a tag, unlike in `[SUCCESS RATE LOW]` and `[RECOVERY FAILED]`.
+  const last = listsOf([
+    sign,
+    ...tags.split("]").map((tag) => wordsOf(tag).at(-1)),
+  ]);
+  const hasGood = written.has("good") || written.has("ended");
+  const hasTrouble = all.has("bad") || all.has("warning");
+  if (all.has("firing") || (all.has("denial") && hasGood)) return "bad";
+  if (all.has("denial") || all.has("negation")) return "neutral";
+  if (last.has("ended")) return "good";
+  if (last.has("good")) return hasTrouble ? "neutral" : "good";
+  if (all.has("bad") && !hasGood) return "bad";
+  return hasTrouble ? "warning" : "neutral";
 }
 
 /** @type {(text: string, isFirst: boolean) => Head | undefined} */
@@ -48,10 +59,17 @@ function headOf(text, isFirst) {
   const lead = LEAD.exec(text)?.[0] ?? "";
   const sign = SIGN.exec(lead)?.[0];
   const tags = TAGS.exec(text.slice(lead.length))?.[0] ?? "";
-  const isState = (/[A-Z]/.test(tags) && !/[a-z]/.test(tags)) || listsOf(tags).size > 0;
+  const isState =
+    UPPER_CASE_TAG.test(tags) ||
+    listsOf(wordsOf(tags)).size > 0;
   // Hooks write a button as `[OK]` on a line of its own.
   if (isState && (isFirst || text.slice(lead.length + tags.length).trim()))
-    return { state: stateOf(tags, sign), label: tags, start: lead.length, sign };
+    return {
+      state: stateOf(tags, sign),
+      label: tags,
+      start: lead.length,
+      sign,
+    };
   return sign
     ? { state: stateOf("", sign), label: sign, start: lead.indexOf(sign), sign }
     : undefined;
@@ -65,7 +83,9 @@ function endOfQuoted(lines) {
   if (/ fields? omitted$/.test(lines[1]?.text ?? "")) return lines.length;
   const word = /^\[(FIRING|RESOLVED)/.exec(lines[0].text)?.[1];
   const time = word === "FIRING" ? /^since \d/ : /^after \d/;
-  return word ? lines.findIndex(({ text }) => time.test(text) || ITEM.test(text)) : 0;
+  return word
+    ? lines.findIndex(({ text }) => time.test(text) || ITEM.test(text))
+    : 0;
 }
 
 /**
@@ -78,12 +98,13 @@ export function findHeads(lines) {
   return lines.map(({ kind, text }, at) => {
     if (kind !== "prose" || (at > 0 && at < quotedEnd)) return undefined;
     const item = ITEM.exec(text)?.[0];
-    if (item) return { state: stateOf(item), label: item, start: 0, isItem: true };
+    if (item)
+      return { state: stateOf(item), label: item, start: 0, isItem: true };
     const head = headOf(text, at === 0);
     hasSigns ||= Boolean(head?.sign);
     if (!head || head.sign || !hasSigns) return head;
     // Within a coloured attachment, `[CRITICAL]` is a severity, which a resolved alert has too.
-    const lists = listsOf(head.label);
+    const lists = listsOf(wordsOf(head.label));
     return lists.has("firing") || lists.has("ended") ? head : undefined;
   });
 }

@@ -6,6 +6,7 @@
 //! ```
 
 mod conditions;
+mod failure;
 mod fields;
 mod roles;
 
@@ -13,7 +14,8 @@ use crate::styles::without_mention_of_all;
 use crate::texts::{join, shortened};
 use crate::value::Value;
 use crate::words;
-use conditions::has_condition;
+use conditions::{has_condition, is_good_news};
+use failure::Failure;
 use fields::{Field, SHOWN_BYTES, SIBLINGS};
 use roles::{Role, has_verb};
 
@@ -40,12 +42,14 @@ struct Chosen<'a> {
     sentence: Option<Field<'a>>,
     figure: Option<Field<'a>>,
     reference: Option<Field<'a>>,
+    failure: Option<Failure>,
 }
 
 impl<'a> Chosen<'a> {
     fn of(document: &'a Value) -> Self {
         let mut fields = fields::of(document);
         fields.retain(|field| field.value.has_rest());
+        let failure = Failure::among(&fields);
         let mut choose = |role: Role| {
             let scores = fields.iter().map(|field| role.score(field)).enumerate();
             let (at, score) = scores.rev().max_by_key(|(_, score)| *score)?;
@@ -63,6 +67,7 @@ impl<'a> Chosen<'a> {
             reference: choose(Role::Reference),
             states: [state, choose(Role::State).filter(roles::is_second_state)],
             events: [event, choose(Role::Event).filter(|field| field.distance == 0)],
+            failure,
         }
     }
 
@@ -70,6 +75,9 @@ impl<'a> Chosen<'a> {
     fn lead(&mut self, has_implied_event: bool) -> Option<Field<'a>> {
         let [state, _] = &mut self.states;
         let [event, _] = &mut self.events;
+        // That a host is online says nothing about the incident on it.
+        state
+            .take_if(|it| self.title.is_some() && roles::is_of_place(it) && is_good_news(&it.text));
         // `monitor.deleted` says more than `active`, and `build.ended` less than `failed`.
         let has_outcome = event.as_ref().is_some_and(|event| has_condition(&event.text));
         let is_clear = |state: &mut Field<'_>| {
@@ -109,7 +117,12 @@ pub(super) fn with_text(document: &Value, header: &str, text: &str) -> Option<St
         return None;
     }
 
-    let mut line = Line { state: lead.map_or_else(|| label(&implied), take_state), parts: vec![] };
+    let state = lead.as_ref().map_or(implied, state_of);
+    let corrected = chosen.failure.as_ref().and_then(|failure| failure.correct(&state));
+    if let (Some(lead), None) = (&lead, &corrected) {
+        take(lead);
+    }
+    let mut line = Line { state: label(&corrected.unwrap_or(state)), parts: vec![] };
     line.add(title, LINE_BYTES);
     let mut below = if line.parts.is_empty() { line.add_first_line(text) } else { text };
     let is_titled = title.is_some() || document["title"].is_text();
@@ -163,12 +176,11 @@ fn implied_event(document: &Value) -> String {
     event.unwrap_or_default()
 }
 
-fn take_state(field: Field<'_>) -> String {
-    take(&field);
-    if roles::needs_name(&field) {
-        return label(&join(field.words.iter().chain([&field.text]), " "));
+fn state_of(field: &Field<'_>) -> String {
+    if roles::needs_name(field) {
+        return join(field.words.iter().chain([&field.text]), " ");
     }
-    label(&roles::flag(&field).unwrap_or(field.text))
+    roles::flag(field).unwrap_or_else(|| field.text.clone())
 }
 
 /// Both `deploy.failed` and `DeployFailed` become `[DEPLOY FAILED]`.

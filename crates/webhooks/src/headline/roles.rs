@@ -4,7 +4,7 @@ use super::conditions::{has_condition, is_condition, is_trouble};
 use super::fields::Field;
 use crate::words::{self, Vocabulary, is_link};
 
-const STATES: Vocabulary =
+pub(super) const STATES: Vocabulary =
     Vocabulary("state status result outcome conclusion health transition verdict");
 const EVENTS: Vocabulary = Vocabulary("event action trigger operation activity verb topic phase");
 const KINDS: Vocabulary = Vocabulary("type kind category class klass");
@@ -14,13 +14,13 @@ const MESSAGES: Vocabulary = Vocabulary("message msg error exception reason caus
 const DESCRIPTIONS: Vocabulary =
     Vocabulary("description desc detail body content note memo remark comment info information");
 /// The things that events are about.
-const MATTERS: Vocabulary = Vocabulary(
+pub(super) const MATTERS: Vocabulary = Vocabulary(
     "alert alarm incident problem issue ticket case check monitor rule policy trigger condition \
     detector search test sensor probe finding vulnerability threat job pipeline \
     workflow build deployment deploy release task story card maintenance component budget \
     backup anomaly violation goal watch",
 );
-const ERRORS: Vocabulary = Vocabulary("error exception fault");
+pub(super) const ERRORS: Vocabulary = Vocabulary("error exception fault");
 /// The things that they happen to.
 const PLACES: Vocabulary = Vocabulary(
     "host server device node instance machine computer agent entity service application app site \

@@ -81,6 +81,32 @@ fn a_failure_is_not_headed_as_good_news() {
         (r#"{"name":"web","last_status":"up","expected_status":"up","status":"down"}"#, "[DOWN]"),
         (r#"{"event":"disk.failed","host":{"name":"db1","status":"online"}}"#, "[DISK FAILED]"),
         (r#"{"name":"nightly","checks":[{"status":"ok"},{"status":"failed"}]}"#, "[FAILED]"),
+        (r#"{"status":"SUCCESS","qualityGate":{"status":"ERROR"}}"#, "[GATE ERROR]"),
+        (r#"{"event":"SCAN_SUCCESS","policy":{"ok":false}}"#, "[POLICY NOT OK]"),
+        (r#"{"status":"ok","checks":[{"status":"ok"},{"status":"down"}]}"#, "[CHECKS DOWN]"),
+        (r#"{"status":"ok","is_healthy":false}"#, "[NOT HEALTHY]"),
+        (r#"{"state":"open","delivery":{"status":"success"}}"#, "[OPEN]"),
+        (r#"{"status":"ok","event":"backup.failed"}"#, "[OK, BACKUP FAILED]"),
+        (r#"{"status":"up","disk":"critical"}"#, "[UP, DISK CRITICAL]"),
+        (r#"{"status":"success","error":"No space left"}"#, "[SUCCESS, ERROR]"),
+        (r#"{"status":"resolved","rules":[{"state":"firing"}]}"#, "[RESOLVED, RULES FIRING]"),
+        (r#"{"title":"Malware","level":"critical","agent":{"status":"online"}}"#, "[CRITICAL]"),
+    ] {
+        let text = post(body).texts.concat();
+        assert!(text.starts_with(beginning), "{text}");
+    }
+}
+
+#[test]
+fn good_news_may_name_the_trouble_that_is_over() {
+    for (body, beginning) in [
+        (r#"{"status":"SUCCESS","qualityGate":{"status":"OK"}}"#, "[SUCCESS]"),
+        (r#"{"status":"up","last_status":"down","old_state":"down","down":false}"#, "[UP]"),
+        (r#"{"status":"ok","type":"alarm","severity":"critical","error":"none"}"#, "[OK]"),
+        (r#"{"status":"resolved","error":"disk full","reason":"timeout"}"#, "[RESOLVED]"),
+        (r#"{"status":"resolved","updates":[{"status":"investigating"}]}"#, "[RESOLVED]"),
+        (r#"{"status":"passed","result":"0 failed","request":{"state":"opened"}}"#, "[PASSED]"),
+        (r#"{"host":{"name":"db1","status":"online"}}"#, "[ONLINE]"),
     ] {
         let text = post(body).texts.concat();
         assert!(text.starts_with(beginning), "{text}");

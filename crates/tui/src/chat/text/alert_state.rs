@@ -4,18 +4,21 @@ use rustchat_chat::text::markup;
 use std::ops::Range;
 
 const FIRING: &str = "firing";
-const NEGATION: &str = "not no non never false partially";
+const DENIAL: &str = "not";
+const NEGATION: &str = "no non never false partial partially closed deactivated";
 const ENDED: &str = "resolved recovered cleared restored fixed";
-const GOOD: &str =
-    "ok up recovery success successful succeeded passed passing healthy operational online 🟢";
+const GOOD: &str = "ok up recovery success successful succeeded passed passing healthy \
+                    operational online responding 🟢";
 const BAD: &str = "alerting alarm fired triggered down critical crit fatal emergency error errored \
                    fail failed failing failure broken crashed problem outage offline unhealthy \
-                   unavailable unreachable 🔴";
-const WARNING: &str =
-    "warning warn degraded unstable trouble acknowledged investigating identified 🟠 🟡";
+                   unavailable unreachable open trigger unresolved timeout breached exceeded \
+                   violation danger 🔴";
+const WARNING: &str = "warning warn degraded unstable trouble acknowledged investigating \
+                       identified anomalous aborted expired expiring missed missing 🟠 🟡";
 /// The lists of words, with the names under which the page gets them.
-pub const ALERT_WORDS: [(&str, &str); 6] = [
+pub const ALERT_WORDS: [(&str, &str); 7] = [
     ("firing", FIRING),
+    ("denial", DENIAL),
     ("negation", NEGATION),
     ("ended", ENDED),
     ("good", GOOD),
@@ -49,32 +52,43 @@ struct Words<'a> {
 }
 
 impl Words<'_> {
-    /// `FIRING:0` does not count.
     fn has(self, list: &str) -> bool {
-        let is_listed = |word: &str| list.split(' ').any(|it| it.eq_ignore_ascii_case(word));
-        let mut rest = self.tags;
-        while let Some(start) = rest.find(|c: char| c.is_ascii_alphabetic()) {
-            let length = rest[start..].bytes().take_while(u8::is_ascii_alphabetic).count();
-            let (word, after) = rest[start..].split_at(length);
-            if is_listed(word) && !after.starts_with(":0") {
-                return true;
-            }
-            rest = after;
-        }
-        is_listed(self.sign)
+        words_of(self.tags).chain([self.sign]).any(|word| is_in(list, word))
+    }
+
+    /// Good news must end a tag, unlike in `[SUCCESS RATE LOW]` and `[RECOVERY FAILED]`.
+    fn ends_with(self, list: &str) -> bool {
+        let last = self.tags.split(']').filter_map(|tag| words_of(tag).last());
+        last.chain([self.sign]).any(|word| is_in(list, word))
     }
 
     fn state(self) -> AlertState {
-        match (self.has(GOOD), self.has(BAD), self.has(WARNING)) {
-            _ if self.has(FIRING) => AlertState::Bad,
-            _ if self.has(NEGATION) => AlertState::Neutral,
-            _ if self.has(ENDED) => AlertState::Good,
-            (true, false, false) => AlertState::Good,
-            (false, true, _) => AlertState::Bad,
-            (false, false, true) => AlertState::Warning,
+        let has_good = words_of(self.tags).any(|word| is_in(GOOD, word) || is_in(ENDED, word));
+        match (self.ends_with(GOOD), self.has(BAD) || self.has(WARNING)) {
+            _ if self.has(FIRING) || self.has(DENIAL) && has_good => AlertState::Bad,
+            _ if self.has(DENIAL) || self.has(NEGATION) => AlertState::Neutral,
+            _ if self.ends_with(ENDED) => AlertState::Good,
+            (true, false) => AlertState::Good,
+            (false, true) if self.has(BAD) && !has_good => AlertState::Bad,
+            (false, true) => AlertState::Warning,
             _ => AlertState::Neutral,
         }
     }
+}
+
+fn is_in(list: &str, word: &str) -> bool {
+    list.split(' ').any(|it| it.eq_ignore_ascii_case(word))
+}
+
+/// `FIRING:0` does not count.
+fn words_of(mut text: &str) -> impl Iterator<Item = &str> {
+    let all = std::iter::from_fn(move || {
+        let rest = &text[text.find(|c: char| c.is_ascii_alphabetic())?..];
+        let (word, after) = rest.split_at(rest.bytes().take_while(u8::is_ascii_alphabetic).count());
+        text = after;
+        Some((!after.starts_with(":0")).then_some(word))
+    });
+    all.flatten()
 }
 
 /// At most one label for each line, in order.
@@ -136,8 +150,9 @@ fn head(line: &str, is_first: bool) -> Option<(Range<usize>, Words<'_>)> {
     let range = line.len() - tagged.len()..line.len() - title.len();
     let sign = line[..range.start].match_indices(SIGNS).next();
     let tags = &line[range.clone()];
-    let is_upper_case = tags.contains(|c: char| c.is_ascii_uppercase())
-        && !tags.contains(|c: char| c.is_ascii_lowercase());
+    let first = tags.split_once(']').map_or("", |(first, _)| first);
+    let is_upper_case = first.contains(|c: char| c.is_ascii_uppercase())
+        && !first.contains(|c: char| c.is_ascii_lowercase());
     let is_listed = || ALERT_WORDS.iter().any(|(_, list)| Words { tags, sign: "" }.has(list));
     // Hooks write a button as `[OK]` on a line of its own.
     if (is_first || !title.trim().is_empty()) && (is_upper_case || is_listed()) {
