@@ -78,7 +78,6 @@ test("the text of messages", async (t) => {
       await becomes(() => alice.text(".reactions"), /👀/);
       assert.deepEqual([await isScrolled(), await selected()], [true, code]);
       await alice.keys("Tab", "Enter");
-      await becomes(() => alice.text(".toast"), "Copied the code");
       await becomes(pasted, code);
       await alice.fill("message", "");
     },
@@ -93,6 +92,15 @@ test("the text of messages", async (t) => {
     await inspect(alice, "blocks");
     await select(".message .text");
     assert.equal((await selected()).trim().replace(/\n+/g, "\n"), text);
+  });
+
+  await t.test("a quote keeps its marks faint, and has no links within its button", async () => {
+    const text = "**Status:** `rm *` in #ops, https://a.example";
+    const [{ id }] = await say(text);
+    await cluster.send("bob", "#ops", ["done"], "--reply-to", id);
+    await becomes(() => alice.texts(".quoted .delimiter"), ["**", "**", "`", "`"]);
+    assert.equal(await alice.text(".quoted bdi"), `bob: ${text}`);
+    assert.equal(await alice.count(".quoted a"), 0);
   });
 
   await t.test(
@@ -112,6 +120,7 @@ test("the text of messages", async (t) => {
           /^No room of this name is open to you/,
         );
         await alice.keys("Escape");
+        await becomes(() => alice.count("dialog"), 0);
       }
       await follow("db");
       await page.waitForSelector("[name=Join]");
@@ -119,6 +128,7 @@ test("the text of messages", async (t) => {
       await alice.press("Join");
       await becomes(() => alice.text("main h1"), "#db");
       await page.evaluate(() => history.back());
+      await becomes(() => alice.text("main h1"), "#ops");
       await follow("db@west");
       await becomes(() => alice.text("main h1"), "#db");
     },

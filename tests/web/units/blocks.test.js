@@ -9,6 +9,7 @@ import { flatten, toBlocks } from "../../../assets/web/app/text/blocks.js";
 import { copyable } from "../../../assets/web/app/text/clipboard.js";
 import { shorten } from "../../../assets/web/app/text/links.js";
 import { Mark, parse } from "../../../assets/web/app/text/markdown.js";
+import { snippet } from "../../../assets/web/app/text/snippet.js";
 import { forSeeds } from "../support/seeds.js";
 
 const PAYLOADS = new URL("../../it/hooks/payloads/", import.meta.url);
@@ -192,5 +193,6 @@ test("rooms and strike-through are marked only in prose", () => {
 test("an excerpt has no fences or rules, and copied code no control characters", () => {
   assert.equal(flatten("run\n```sh\nls | wc\n```\n```pwd\n```"), "run ls | wc pwd");
   assert.equal(flatten("| a | b |\n|---|--:|\n| 1 | 2 |"), "a | b · 1 | 2");
+  assert.deepEqual(snippet("run\n```sh\nls\n```", ["ls"]), ["run ", "ls"]);
   assert.equal(copyable("\ta \r\nrm\x1b[201~ x\x9b\0 \n\n"), "\ta \nrm[201~ x ");
 });

@@ -22,9 +22,7 @@ const ITEM = /^- (firing|resolved)(?=$|:| since | after )/;
 
 /** `FIRING:0` does not count. @param {string} text */
 const wordsOf = (text) =>
-  (text.toLowerCase().match(/[a-z]+(?::0)?/g) ?? []).filter(
-    (word) => !word.endsWith(":0"),
-  );
+  (text.toLowerCase().match(/[a-z]+(?::0)?/g) ?? []).filter((word) => !word.endsWith(":0"));
 
 /** The names of the lists that have one of the words. @param {(string | undefined)[]} words */
 function listsOf(words) {
@@ -39,10 +37,7 @@ function stateOf(tags, sign) {
   const written = listsOf(wordsOf(tags));
   const all = listsOf([sign, ...wordsOf(tags)]);
   // Good news must end a tag, unlike in `[SUCCESS RATE LOW]` and `[RECOVERY FAILED]`.
-  const last = listsOf([
-    sign,
-    ...tags.split("]").map((tag) => wordsOf(tag).at(-1)),
-  ]);
+  const last = listsOf([sign, ...tags.split("]").map((tag) => wordsOf(tag).at(-1))]);
   const hasGood = written.has("good") || written.has("ended");
   const hasTrouble = all.has("bad") || all.has("warning");
   if (all.has("firing") || (all.has("denial") && hasGood)) return "bad";
@@ -59,9 +54,7 @@ function headOf(text, isFirst) {
   const lead = LEAD.exec(text)?.[0] ?? "";
   const sign = SIGN.exec(lead)?.[0];
   const tags = TAGS.exec(text.slice(lead.length))?.[0] ?? "";
-  const isState =
-    UPPER_CASE_TAG.test(tags) ||
-    listsOf(wordsOf(tags)).size > 0;
+  const isState = UPPER_CASE_TAG.test(tags) || listsOf(wordsOf(tags)).size > 0;
   // Hooks write a button as `[OK]` on a line of its own.
   if (isState && (isFirst || text.slice(lead.length + tags.length).trim()))
     return {
@@ -83,9 +76,7 @@ function endOfQuoted(lines) {
   if (/ fields? omitted$/.test(lines[1]?.text ?? "")) return lines.length;
   const word = /^\[(FIRING|RESOLVED)/.exec(lines[0].text)?.[1];
   const time = word === "FIRING" ? /^since \d/ : /^after \d/;
-  return word
-    ? lines.findIndex(({ text }) => time.test(text) || ITEM.test(text))
-    : 0;
+  return word ? lines.findIndex(({ text }) => time.test(text) || ITEM.test(text)) : 0;
 }
 
 /**
@@ -98,8 +89,7 @@ export function findHeads(lines) {
   return lines.map(({ kind, text }, at) => {
     if (kind !== "prose" || (at > 0 && at < quotedEnd)) return undefined;
     const item = ITEM.exec(text)?.[0];
-    if (item)
-      return { state: stateOf(item), label: item, start: 0, isItem: true };
+    if (item) return { state: stateOf(item), label: item, start: 0, isItem: true };
     const head = headOf(text, at === 0);
     hasSigns ||= Boolean(head?.sign);
     if (!head || head.sign || !hasSigns) return head;

@@ -1,5 +1,6 @@
 // Cuts a search result down to the part around the words that were looked for.
 
+import { flatten } from "./blocks.js";
 import { fold } from "./names.js";
 import { printable } from "./printable.js";
 
@@ -12,7 +13,7 @@ const LENGTH = 260;
  * @param {string[]} words
  */
 export function snippet(text, words) {
-  const letters = printable(text.replace(/\s+/g, " ")).match(/.\p{M}*/gu) ?? [];
+  const letters = printable(flatten(text)).match(/.\p{M}*/gu) ?? [];
   const byLetter = new Map([...new Set(letters)].map((letter) => [letter, fold(letter)]));
   let folded = "";
   /** Folding changes lengths, so each place in `folded` names its letter. @type {number[]} */

@@ -9,7 +9,7 @@ import { tally } from "./list-row.js";
 import { menuButton } from "./menu.js";
 import { namesOf, presenceOf } from "./person.js";
 import { render } from "./render.js";
-import { TextView, excerpt } from "./text.js";
+import { TextView, excerpt, excerptElement } from "./text.js";
 import { avatar, foreign } from "./widgets.js";
 
 /** @import { Model } from "../model/model.js" */
@@ -84,7 +84,13 @@ export class ConversationHeader {
     const click = () => message && jumpTo(message.seq);
     render(this.pin, { text, click }, ({ text, click }) => [
       text &&
-        h("button", { type: "button", click }, icon("pin"), spoken("Pinned: "), foreign(text)),
+        h(
+          "button",
+          { type: "button", click },
+          icon("pin"),
+          spoken("Pinned: "),
+          excerptElement(text),
+        ),
     ]);
   }
 }

@@ -5,7 +5,7 @@ import { printable } from "../text/printable.js";
 import { h, spoken } from "./dom.js";
 import { icon } from "./icons.js";
 import { namesOf, personName } from "./person.js";
-import { excerpt } from "./text.js";
+import { excerpt, excerptElement } from "./text.js";
 import { avatar, foreign, time, timeInWords } from "./widgets.js";
 
 /** @import { Conversation } from "../model/conversation.js" */
@@ -73,7 +73,9 @@ export function quoteProps(model, context, reply, isContinuation) {
 /** @param {ReturnType<typeof quoteProps>} props */
 export function quoteView({ text, click }) {
   const attributes = { type: "button", class: "quoted", name: "quoted", click };
-  return [text && h("button", attributes, icon("reply"), spoken("In reply to "), foreign(text))];
+  return [
+    text && h("button", attributes, icon("reply"), spoken("In reply to "), excerptElement(text)),
+  ];
 }
 
 /**

@@ -3,7 +3,7 @@
 import { Kind } from "../protocol/codes.js";
 import { toCards } from "../text/alerts.js";
 import { flatten, toBlocks } from "../text/blocks.js";
-import { parse } from "../text/markdown.js";
+import { Mark, parse, slice } from "../text/markdown.js";
 import { noteInWords } from "../text/notes.js";
 import { printable, printableProse } from "../text/printable.js";
 import { h } from "./dom.js";
@@ -27,6 +27,8 @@ import { inline } from "./text/inline.js";
 const MOST_PARTS = 2000;
 const MOST_ELEMENTS = 4000;
 const EXCERPT_LENGTH = 200;
+/** Excerpts stand in buttons, which cannot hold links. */
+const EXCERPT_MARKS = ~(Mark.LINK | Mark.ROOM);
 const RIGHT_TO_LEFT = /[\u0590-\u08ff]/;
 
 /** Missing if the text has too many styles. @param {TextProps} props */
@@ -90,4 +92,20 @@ export function excerpt(message) {
   // Rules and the padding of columns can take most of the beginning.
   const flat = flatten(text.slice(0, 5 * EXCERPT_LENGTH)) || text;
   return printableProse(flat.slice(0, EXCERPT_LENGTH));
+}
+
+/**
+ * Draws an excerpt with the styles that it has in its message.
+ * @param {string[]} pieces Every second one is highlighted.
+ */
+export function excerptElement(...pieces) {
+  const [line] = parse(pieces.join("").replaceAll("\n", " "), "");
+  line.parts = line.parts.map(({ text, marks }) => ({ text, marks: marks & EXCERPT_MARKS }));
+  let end = 0;
+  const nodes = pieces.flatMap(({ length }, at) => {
+    end += length;
+    const own = inline([slice(line, end - length, end)], { isMixed: false, hasShortLinks: false });
+    return at % 2 ? h("mark", {}, ...own) : own;
+  });
+  return h("bdi", { class: "text-line" }, ...nodes);
 }

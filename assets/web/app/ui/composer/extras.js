@@ -9,7 +9,7 @@ import { openRare } from "../dialogs/rare.js";
 import { arrange, h } from "../dom.js";
 import { icon, iconButton } from "../icons.js";
 import { render } from "../render.js";
-import { excerpt } from "../text.js";
+import { excerpt, excerptElement } from "../text.js";
 import { button, foreign } from "../widgets.js";
 
 /** @import { Attached, Attachment, Subject } from "../../client/storage.js" */
@@ -110,7 +110,7 @@ export class Extras {
     const row = this.#row(subject);
     render(row, { mode: subject.mode, text, cancel }, ({ mode, text, cancel }) => [
       icon(mode),
-      foreign(text),
+      excerptElement(text),
       iconButton("close", "Cancel", cancel),
     ]);
     return row;

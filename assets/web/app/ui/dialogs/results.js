@@ -2,7 +2,7 @@
 
 import { h, isComposing } from "../dom.js";
 import { namesOf, personName } from "../person.js";
-import { excerpt } from "../text.js";
+import { excerpt, excerptElement } from "../text.js";
 import { foreign, time } from "../widgets.js";
 
 /** @import { Conversation } from "../../model/conversation.js" */
@@ -35,9 +35,8 @@ export function resultItem({ key, names, place, atMs, isCurrent, pieces, click }
     foreign(place, "faint"),
     time(atMs, "date"),
   );
-  const text = pieces.map((piece, at) => (at % 2 ? h("mark", {}, piece) : piece));
   const attributes = { type: "button", name: key, "aria-current": isCurrent && "true", click };
-  return h("li", {}, h("button", attributes, head, h("bdi", {}, ...text)));
+  return h("li", {}, h("button", attributes, head, excerptElement(...pieces)));
 }
 
 /**
