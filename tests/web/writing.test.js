@@ -27,12 +27,7 @@ test("writing", async (t) => {
   await cluster.run(["user", "import", "users.csv"]);
   const alice = await Tab.join(t, cluster, "alice");
   const carol = await Tab.join(t, cluster, "carol", { viewport: PHONE });
-  for (const tab of [alice, carol]) {
-    await tab.installed();
-    await tab.evaluateWith(["parts.js"], async ({ rarePart, emojiPart }) => {
-      await Promise.all([rarePart.load(), emojiPart.load()]);
-    });
-  }
+  for (const tab of [alice, carol]) await tab.installed();
   const type = (text) => alice.page.keyboard.type(text);
   const arrives = (text) => becomes(async () => (await cluster.storedTexts("alice")).at(-1), text);
   const focused = () => alice.page.evaluate(() => document.activeElement.name);
