@@ -239,5 +239,11 @@ test("a snippet begins near the first match, and marks all of them", () => {
     "lodz",
   ]);
   const [before, match, after] = snippet(`${"a".repeat(999)}.*${"b".repeat(999)}`, [".*"]);
-  assert.match(`${before}[${match}]${after}`, /^…a{60}\[\.\*\]b{198}…$/);
+  assert.match(`${before}[${match}]${after}`, /^…a{60}\[\.\*\]b{98}…$/);
+});
+
+test("a snippet shortens a link, unless that would hide the match", () => {
+  const text = "pool https://prom.example/graph?expr=rate%28errors%29 is full";
+  assert.deepEqual(snippet(text, ["pool"]), ["", "pool", " prom.example/graph… is full"]);
+  assert.equal(snippet(text, ["errors"]).join(""), text);
 });

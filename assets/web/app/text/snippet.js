@@ -1,11 +1,31 @@
 // Cuts a search result down to the part around the words that were looked for.
 
 import { flatten } from "./blocks.js";
+import { findLinks, shorten } from "./links.js";
 import { fold } from "./names.js";
 import { printable } from "./printable.js";
 
 const BEFORE_MATCH = 60;
-const LENGTH = 260;
+const LENGTH = 160;
+
+/**
+ * A link stays whole only if the match is in the part that would go.
+ * @type {(line: string, words: string[]) => string}
+ */
+function withShortLinks(line, words) {
+  let result = "";
+  let next = 0;
+  for (const { start, end } of findLinks(line)) {
+    const link = line.slice(start, end);
+    const { shown, after } = shorten(link);
+    const rest = fold(shown);
+    const whole = fold(link);
+    if (!after || words.some((word) => whole.includes(word) && !rest.includes(word))) continue;
+    result += `${line.slice(next, start)}${shown}…`;
+    next = end;
+  }
+  return result + line.slice(next);
+}
 
 /**
  * Returns pieces of which every second is a match. As on the servers, case and accents do not count.
@@ -13,7 +33,8 @@ const LENGTH = 260;
  * @param {string[]} words
  */
 export function snippet(text, words) {
-  const letters = printable(flatten(text)).match(/.\p{M}*/gu) ?? [];
+  const wanted = words.map(fold).filter(Boolean);
+  const letters = printable(withShortLinks(flatten(text), wanted)).match(/.\p{M}*/gu) ?? [];
   const byLetter = new Map([...new Set(letters)].map((letter) => [letter, fold(letter)]));
   let folded = "";
   /** Folding changes lengths, so each place in `folded` names its letter. @type {number[]} */
@@ -23,7 +44,7 @@ export function snippet(text, words) {
     while (origins.length < folded.length) origins.push(at);
   }
   const matched = new Uint8Array(letters.length);
-  for (const word of words.map(fold).filter(Boolean)) {
+  for (const word of wanted) {
     for (let at = folded.indexOf(word); at >= 0; at = folded.indexOf(word, at + word.length))
       matched.fill(1, origins[at], origins[at + word.length - 1] + 1);
   }

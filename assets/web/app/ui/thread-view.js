@@ -18,6 +18,8 @@ import { button, foreign } from "./widgets.js";
 /** @import { Model } from "../model/model.js" */
 /** @import { Context } from "./message-actions.js" */
 
+const UNTOLD =
+  "A reply here notifies only the first message’s sender. To reach others, mention them with @.";
 const STATES = {
   complete: "",
   reading: "Looking for replies…",
@@ -116,14 +118,19 @@ export class ThreadView {
   }
 
   #drawState() {
-    const { state, problem } = this.#thread;
+    const { state, problem, rootKey } = this.#thread;
     const isComplete = state === "complete";
     const { length } = this.#messages.filter(parentOf);
     const count = length > 0 ? repliesInWords(length, !isComplete) : "No replies yet";
     this.#count.hidden = length === 0 && !isComplete;
     render(this.#count, { count }, ({ count }) => [count]);
+    const told = [this.#chat.model?.me, this.#find(rootKey)?.senderKey];
+    const hasUntold =
+      this.#conversation.room?.archived === false &&
+      this.#messages.some(({ senderKey }) => !told.includes(senderKey));
+    const note = isComplete && hasUntold ? UNTOLD : STATES[state];
     const props = {
-      text: problem ? `Replies may be missing. ${problem}` : STATES[state],
+      text: problem ? `Replies may be missing. ${problem}` : note,
       readOn: state === "paused" && (() => this.#thread.readOn()),
     };
     render(this.#state, props, ({ text, readOn }) => [

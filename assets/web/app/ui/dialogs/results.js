@@ -1,13 +1,25 @@
 // A message in a list, which leads to its place in the conversation.
 
+import { toCards } from "../../text/alerts.js";
+import { parse } from "../../text/markdown.js";
 import { h, isComposing } from "../dom.js";
 import { namesOf, personName } from "../person.js";
 import { excerpt, excerptElement } from "../text.js";
+import { badgeNodes } from "../text/alert.js";
 import { foreign, time } from "../widgets.js";
 
 /** @import { Conversation } from "../../model/conversation.js" */
 /** @import { Message } from "../../model/message.js" */
 /** @import { Model } from "../../model/model.js" */
+
+/** The state of an alert is within this many characters. */
+const OPENING_LENGTH = 200;
+
+/** A snippet may begin after the state, so the head repeats that. @param {string} opening */
+function stateElement(opening) {
+  const [row] = toCards(parse(opening, ""));
+  return row?.kind === "card" && h("span", { class: "text" }, ...badgeNodes(row.badges));
+}
 
 /**
  * @param {Model} model
@@ -21,18 +33,20 @@ export const resultProps = (model, conversation, message, click, pieces = [excer
   names: namesOf(model, conversation, message),
   place: conversation.isRoom ? conversation.title : `with ${conversation.title}`,
   atMs: message.atMs,
+  opening: message.text.slice(0, OPENING_LENGTH),
   isCurrent: false,
   pieces,
   click,
 });
 
 /** @param {ReturnType<typeof resultProps>} props */
-export function resultItem({ key, names, place, atMs, isCurrent, pieces, click }) {
+export function resultItem({ key, names, place, atMs, opening, isCurrent, pieces, click }) {
   const head = h(
     "span",
     { class: "head" },
     personName(names),
     foreign(place, "faint"),
+    names.isBot && stateElement(opening),
     time(atMs, "date"),
   );
   const attributes = { type: "button", name: key, "aria-current": isCurrent && "true", click };

@@ -36,13 +36,16 @@ function foldLabel(folded) {
     : counted(folded.flatMap(({ lines }) => lines).length, "more detail");
 }
 
-/** @type {(card: Card, style: Style) => HTMLElement} */
-function card({ state, lead, badges, title, shown, folded }, style) {
-  const elements = (/** @type {Row[]} */ rows) => rows.map((row) => rowElement(row, style));
-  const states = badges.flatMap(({ state, word }, at) => [
+/** @param {Card["badges"]} badges */
+export const badgeNodes = (badges) =>
+  badges.flatMap(({ state, word }, at) => [
     at > 0 && " ",
     h("span", { class: "alert-state", "data-state": state }, icon(ICONS[state]), foreign(word)),
   ]);
+
+/** @type {(card: Card, style: Style) => HTMLElement} */
+function card({ state, lead, badges, title, shown, folded }, style) {
+  const elements = (/** @type {Row[]} */ rows) => rows.map((row) => rowElement(row, style));
   return h(
     "div",
     { class: "alert", "data-state": state },
@@ -50,7 +53,7 @@ function card({ state, lead, badges, title, shown, folded }, style) {
       "div",
       { class: "alert-head" },
       ...inline([lead], style),
-      ...states,
+      ...badgeNodes(badges),
       h("strong", {}, ...inline([title], style)),
     ),
     ...elements(shown),
