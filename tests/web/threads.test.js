@@ -206,7 +206,10 @@ test("a conversation can be followed", async (t) => {
   });
 
   const addToAddress = (id) =>
-    alice.page.evaluate((id) => void (location.hash += `&thread=${id}`), id);
+    alice.page.evaluate((id) => {
+      location.hash += `&thread=${id}`;
+      return new Promise((resolve) => addEventListener("hashchange", () => resolve()));
+    }, id);
 
   await t.test("a thread that is opened at a reply answers its first message", async () => {
     await addToAddress(first);

@@ -121,10 +121,11 @@ test("the counts of replies are exact wherever the reader scrolls or jumps", () 
     const timeline = await room.show();
     timeline.isReaderAtEnd = false;
     for (let step = 1; step <= 200; step++) {
-      if (random(2)) room.write(random);
-      else if (random(2)) await setImmediate();
-      else if (random(3)) timeline.loadOlder();
-      else if (random(2)) timeline.loadNewer();
+      const choice = random(24);
+      if (choice < 12) room.write(random);
+      else if (choice < 18) await setImmediate();
+      else if (choice < 22) timeline.loadOlder();
+      else if (choice < 23) timeline.loadNewer();
       else timeline.show(BigInt(1 + random(room.log.length - 1)));
       if (random(2)) room.counts.update();
       if (step % 40 > 0) continue;
