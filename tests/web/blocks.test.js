@@ -57,6 +57,13 @@ test("the text of messages", async (t) => {
     await alice.keys("Tab", "Enter");
     await becomes(() => alice.count("details[open]"), 1);
     await becomes(() => alice.count(".to-end"), 1);
+    const hasActionsAtItsEnd = (details) => {
+      details.scrollIntoView({ block: "end" });
+      const actions = details.closest("article").querySelector(".actions");
+      const { x, y } = actions.getBoundingClientRect();
+      return actions.contains(document.elementFromPoint(x + 20, y + 20));
+    };
+    await becomes(() => page.$eval("details[open]", hasActionsAtItsEnd), true);
     await alice.keys("Enter");
     await select("a.short");
     await alice.keys("Control-c");

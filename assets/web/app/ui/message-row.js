@@ -39,6 +39,7 @@ export class MessageRow {
   #replies = h("div");
   #seen = h("small", { class: "seen" }, "Seen");
   #toolbar = h("div", { class: "actions", role: "group", "aria-label": "Actions" });
+  #track = h("div", { class: "actions-track" }, this.#toolbar);
   /** @type {Attachment | undefined} */
   attachment;
 
@@ -99,7 +100,7 @@ export class MessageRow {
       ...this.#body(model, names),
       ...filled(this.#reactions, this.#replies),
       ...(isSeen ? [this.#seen] : []),
-      this.#toolbar,
+      this.#track,
     ]);
   }
 
