@@ -68,6 +68,13 @@ test("the text of messages", async (t) => {
     await select("a.short");
     await alice.keys("Control-c");
     await becomes(pasted, address);
+    await alice.press("search");
+    await alice.fill("search", "firing");
+    await alice.keys("Enter");
+    await becomes(() => alice.count(".results li"), 2);
+    assert.deepEqual(await alice.texts(".results .alert-state"), ["FIRING:1", "RESOLVED:1"]);
+    await alice.keys("Escape");
+    await becomes(() => alice.count("dialog"), 0);
   });
 
   await t.test(
