@@ -10,8 +10,7 @@ globalThis.BroadcastChannel = class {
   postMessage() {}
 };
 // Keys are made on another thread, which would make the order of events differ between runs.
-crypto.subtle.generateKey = () =>
-  Promise.reject(new DOMException("", "NotSupportedError"));
+crypto.subtle.generateKey = () => Promise.reject(new DOMException("", "NotSupportedError"));
 
 const open = new Set();
 
@@ -31,8 +30,7 @@ const { transaction: begin } = IDBDatabase.prototype;
 IDBDatabase.prototype.transaction = function (...parameters) {
   const transaction = begin.apply(this, parameters);
   if (transaction.mode === "versionchange") return transaction;
-  if (transaction.mode === "readwrite" && transaction.durability !== "strict")
-    disk.unsynced++;
+  if (transaction.mode === "readwrite" && transaction.durability !== "strict") disk.unsynced++;
   open.add(transaction);
   transaction.addEventListener("complete", () => open.delete(transaction));
   transaction.abort = () => {

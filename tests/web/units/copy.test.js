@@ -5,17 +5,11 @@ import { CopyTab, DEVICE, Room, beginVisit } from "../support/fake-rooms.js";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { transact } from "../../../assets/web/app/client/database.js";
-import {
-  claimCopy,
-  ownerOf,
-} from "../../../assets/web/app/client/copy-store.js";
+import { claimCopy, ownerOf } from "../../../assets/web/app/client/copy-store.js";
 import { logIn } from "../../../assets/web/app/client/login.js";
 import { SentAway, Session } from "../../../assets/web/app/client/session.js";
 import * as storage from "../../../assets/web/app/client/storage.js";
-import {
-  MOST_BYTES_EACH,
-  MOST_CONVERSATIONS,
-} from "../../../assets/web/app/model/copy/keeper.js";
+import { MOST_BYTES_EACH, MOST_CONVERSATIONS } from "../../../assets/web/app/model/copy/keeper.js";
 import { Timeline } from "../../../assets/web/app/model/timeline.js";
 import { fromUtf8, userKey } from "../../../assets/web/app/protocol/bytes.js";
 import { parseSearch } from "../../../assets/web/app/text/search.js";
@@ -28,13 +22,9 @@ const SETTLE_MS = 40_000;
 const WRITE_MS = 3000;
 
 const records = async () =>
-  (await transact("readonly", ({ copy }) => copy.getAll())).filter(
-    ({ kept }) => kept,
-  );
+  (await transact("readonly", ({ copy }) => copy.getAll())).filter(({ kept }) => kept);
 const storedTexts = async () =>
-  (await records()).flatMap(({ kept }) =>
-    kept.runs.map(({ bodies }) => fromUtf8(bodies[0].data)),
-  );
+  (await records()).flatMap(({ kept }) => kept.runs.map(({ bodies }) => fromUtf8(bodies[0].data)));
 
 /** A tab that has saved one room for each list of texts. Their first messages are pinned. */
 async function saved(t, ...lists) {
@@ -63,10 +53,7 @@ function assertShows(tab, room) {
       request: () => new Promise(() => {}),
     });
     timeline.show(seq);
-    return timeline.messages.map(({ text, reactions }) => [
-      text,
-      ...reactions.keys(),
-    ]);
+    return timeline.messages.map(({ text, reactions }) => [text, ...reactions.keys()]);
   };
   const expected = ({ seq, text }) => [
     room.changesOf(seq, Kind.EDIT).at(-1)?.text ?? text,
@@ -77,32 +64,21 @@ function assertShows(tab, room) {
     .filter(({ subject }) => !subject)
     .slice(-100);
   assert.deepEqual(shownAt(), last.map(expected));
-  for (const seq of room.pins.filter(
-    (seq) => room.removedTo < seq && seq < last[0].seq,
-  ))
+  for (const seq of room.pins.filter((seq) => room.removedTo < seq && seq < last[0].seq))
     assert.deepEqual(shownAt(BigInt(seq)), [expected(room.log[seq - 1])]);
 }
 
 test("the copy follows changes, retention and removals through reconnects and reloads", (t) =>
   forSeeds(12, async (random) => {
-    const {
-      wait,
-      tab: first,
-      rooms,
-    } = await saved(t, numbered("a", 130), numbered("b", 20));
+    const { wait, tab: first, rooms } = await saved(t, numbered("a", 130), numbered("b", 20));
     let tab = first;
     let count = 0;
     const pick = (list) => list[random(list.length)];
-    const add = (room, ...change) =>
-      tab.receive(room.add(`text ${++count}`, ...change));
+    const add = (room, ...change) => tab.receive(room.add(`text ${++count}`, ...change));
     /** Half of all changes concern pins, which are the hardest to follow. */
     const target = (room, ...kinds) => {
-      const all = room.log
-        .slice(room.removedTo)
-        .filter(({ kind }) => kinds.includes(kind));
-      const ofPins = all.filter(({ seq, subject }) =>
-        room.pins.includes(subject ?? seq),
-      );
+      const all = room.log.slice(room.removedTo).filter(({ kind }) => kinds.includes(kind));
+      const ofPins = all.filter(({ seq, subject }) => room.pins.includes(subject ?? seq));
       return ((random(2) && pick(ofPins)) || pick(all))?.seq;
     };
     const change =
@@ -111,8 +87,7 @@ test("the copy follows changes, retention and removals through reconnects and re
         const seq = target(room, ...targets);
         if (seq) add(room, kind, seq);
       };
-    const describe = (room, changes) =>
-      tab.receive(Object.assign(room, changes).description);
+    const describe = (room, changes) => tab.receive(Object.assign(room, changes).description);
     const reload = () => {
       tab.close();
       tab = new CopyTab();
@@ -127,14 +102,10 @@ test("the copy follows changes, retention and removals through reconnects and re
       change(Kind.DELETION, Kind.EDIT, Kind.REACTION),
       (room) =>
         describe(room, {
-          pins: [
-            ...new Set([...room.pins, target(room, Kind.TEXT) ?? 1]),
-          ].slice(-3),
+          pins: [...new Set([...room.pins, target(room, Kind.TEXT) ?? 1])].slice(-3),
         }),
       (room) => describe(room, { isMember: random(4) > 0 }),
-      (room) =>
-        random(4) ||
-        (room.removedTo += random(room.log.length - room.removedTo)),
+      (room) => random(4) || (room.removedTo += random(room.log.length - room.removedTo)),
       () => tab.disconnect(),
       () => pick([reload, () => tab.connect(rooms)])(),
     ];
@@ -145,9 +116,7 @@ test("the copy follows changes, retention and removals through reconnects and re
     }
     reload();
     await wait(SETTLE_MS);
-    const readable = rooms.flatMap((room) =>
-      room.isMember ? room.log.slice(room.removedTo) : [],
-    );
+    const readable = rooms.flatMap((room) => (room.isMember ? room.log.slice(room.removedTo) : []));
     const texts = new Set(readable.map(({ text }) => text));
     assert.deepEqual(
       (await storedTexts()).filter((text) => !texts.has(text)),
@@ -159,11 +128,7 @@ test("the copy follows changes, retention and removals through reconnects and re
   }));
 
 test("a deletion that overtakes an answer holds, also while the room cannot be read", async (t) => {
-  const { wait, tab, room } = await saved(t, [
-    "first",
-    "secret",
-    ...numbered("line", 120),
-  ]);
+  const { wait, tab, room } = await saved(t, ["first", "secret", ...numbered("line", 120)]);
   tab.delayMs = () => 10_000;
   room.pins.push(2);
   tab.receive(room.description);
@@ -182,12 +147,7 @@ test("edits and reactions go with their message, also if that is too old to be s
   await wait(WRITE_MS);
   tab.receive(room.add("deleted", Kind.DELETION, 2));
   await wait(WRITE_MS);
-  assert.deepEqual((await storedTexts()).slice(-4), [
-    "line 120",
-    "",
-    "",
-    "deleted",
-  ]);
+  assert.deepEqual((await storedTexts()).slice(-4), ["line 120", "", "", "deleted"]);
 });
 
 test("an old pin whose last edit is deleted has the edit before that", async (t) => {
@@ -198,19 +158,11 @@ test("an old pin whose last edit is deleted has the edit before that", async (t)
   await wait(SETTLE_MS);
   tab.receive(room.add("deleted", Kind.DELETION, 3));
   await wait(SETTLE_MS);
-  assert.deepEqual((await storedTexts()).slice(0, 3), [
-    "written",
-    "edited",
-    "line 21",
-  ]);
+  assert.deepEqual((await storedTexts()).slice(0, 3), ["written", "edited", "line 21"]);
 });
 
 test("a reconnect requests nothing, and a room without holders stops no other", async (t) => {
-  const { wait, tab, rooms } = await saved(
-    t,
-    numbered("a", 150),
-    numbered("b", 150),
-  );
+  const { wait, tab, rooms } = await saved(t, numbered("a", 150), numbered("b", 150));
   tab.requests = 0;
   tab.connect(rooms);
   await wait(SETTLE_MS);
@@ -230,15 +182,8 @@ test("a reconnect requests nothing, and a room without holders stops no other", 
 });
 
 test("a server that is behind brings back no text and no room, and removes none", async (t) => {
-  const { wait, tab, rooms, room } = await saved(
-    t,
-    ["secret"],
-    ["private"],
-    ["newer"],
-  );
-  const behind = rooms
-    .slice(0, 2)
-    .map((one) => Object.assign(new Room(0), structuredClone(one)));
+  const { wait, tab, rooms, room } = await saved(t, ["secret"], ["private"], ["newer"]);
+  const behind = rooms.slice(0, 2).map((one) => Object.assign(new Room(0), structuredClone(one)));
   tab.receive(room.add("deleted", Kind.DELETION, 1));
   rooms[1].isMember = false;
   tab.receive(rooms[1].description);
@@ -263,17 +208,9 @@ test("a restored server without a majority adds nothing to the copy of the lost 
   room.add("of another room with this ID");
   const frames = [room.description, { ready: {} }, { goAway: {} }];
   const connection = { send() {}, next: async () => frames.shift() };
-  const welcome = {
-    cluster: DEVICE.cluster.id,
-    generation: 2n,
-    features: Feature.READ_ONLY,
-  };
-  const onReady = ({ device }) =>
-    tab.connect([room], { ...device.cluster, isReadOnly: true });
-  await assert.rejects(
-    new Session({ connection, welcome }, DEVICE, onReady).run(),
-    SentAway,
-  );
+  const welcome = { cluster: DEVICE.cluster.id, generation: 2n, features: Feature.READ_ONLY };
+  const onReady = ({ device }) => tab.connect([room], { ...device.cluster, isReadOnly: true });
+  await assert.rejects(new Session({ connection, welcome }, DEVICE, onReady).run(), SentAway);
   await wait(WRITE_MS);
   assert.deepEqual(await storedTexts(), ["lost"]);
   tab.disconnect();
@@ -301,21 +238,13 @@ test("long texts and many rooms stay within the bounds", async (t) => {
   await saved(t, numbered("x".repeat(16_000), 100));
   const texts = await storedTexts();
   assert(texts.join("").length <= MOST_BYTES_EACH);
-  assert(
-    texts[0].endsWith(" 1") &&
-      texts.at(-1).endsWith(" 100") &&
-      texts.length > 30,
-  );
+  assert(texts[0].endsWith(" 1") && texts.at(-1).endsWith(" 100") && texts.length > 30);
   await saved(t, ...Array(MOST_CONVERSATIONS + 5).fill([]));
   assert.equal((await records()).length, MOST_CONVERSATIONS);
 });
 
 test("the search finds last texts, by all conditions", async (t) => {
-  const { wait, tab, room } = await saved(
-    t,
-    ["disk in Łódź", "disk is ful"],
-    ["no disk"],
-  );
+  const { wait, tab, room } = await saved(t, ["disk in Łódź", "disk is ful"], ["no disk"]);
   tab.receive(room.add("all is well", Kind.EDIT, 2));
   tab.disconnect();
   await wait(WRITE_MS);
@@ -337,22 +266,15 @@ test("the search finds last texts, by all conditions", async (t) => {
 });
 
 const logInAs = (number, keepsCopy) =>
-  logIn(
-    DEVICE,
-    { kind: "password", password: "", keepsCopy },
-    {},
-    async () => ({
-      name: "alice",
-      user: { ...DEVICE.account.user, number },
-      token: DEVICE.token,
-    }),
-  );
+  logIn(DEVICE, { kind: "password", password: "", keepsCopy }, {}, async () => ({
+    name: "alice",
+    user: { ...DEVICE.account.user, number },
+    token: DEVICE.token,
+  }));
 const ENDS = {
   "a logout": () => storage.forgetUser(),
   "a revocation": () =>
-    storage.change(
-      (stored) => (stored.device = { ...DEVICE, token: undefined }),
-    ),
+    storage.change((stored) => (stored.device = { ...DEVICE, token: undefined })),
   "another user's login": () => logInAs(7n, true),
   "a login that declines it": () => logInAs(1n, false),
   "the switch": () => storage.chooseCopy(false),
@@ -378,10 +300,7 @@ test("only a user who logged in without the choice is asked for it", async (t) =
   const [loggedIn, atLogin] = [new CopyTab(), new CopyTab()];
   atLogin.model = undefined;
   await wait(WRITE_MS);
-  assert.deepEqual(
-    [loggedIn.copy.choice, atLogin.copy.choice],
-    ["unasked", undefined],
-  );
+  assert.deepEqual([loggedIn.copy.choice, atLogin.copy.choice], ["unasked", undefined]);
 });
 
 test("a tab that has lost the connection to another writes nothing more", async (t) => {

@@ -13,10 +13,7 @@ import {
   sweepContents,
 } from "../../../assets/web/app/client/contents.js";
 import { transact } from "../../../assets/web/app/client/database.js";
-import {
-  countUnfinished,
-  logIn,
-} from "../../../assets/web/app/client/login.js";
+import { countUnfinished, logIn } from "../../../assets/web/app/client/login.js";
 import { Session } from "../../../assets/web/app/client/session.js";
 import * as storage from "../../../assets/web/app/client/storage.js";
 import { randomId, userKey } from "../../../assets/web/app/protocol/bytes.js";
@@ -34,12 +31,9 @@ const DEVICE = {
 const ANN = userKey(DEVICE.account.user);
 const BYTES = new Uint8Array(randomBytes(1500 << 10));
 
-const attach = () =>
-  storeContent({ name: "log", size: BigInt(BYTES.length) }, BYTES);
+const attach = () => storeContent({ name: "log", size: BigInt(BYTES.length) }, BYTES);
 const storedParts = () =>
-  transact("readonly", ({ values }) =>
-    values.count(IDBKeyRange.lowerBound([])),
-  );
+  transact("readonly", ({ values }) => values.count(IDBKeyRange.lowerBound([])));
 
 async function reset() {
   disk.fails = () => false;
@@ -67,16 +61,11 @@ test("a write that fails without aborting its transaction is noticed, and undoes
 
 test("a file stays exactly as long as a draft or a message names it", async () => {
   const file = await attach();
-  await storage.changeDrafts(ANN, {
-    put: ["one", "two"].map((key) => [key, { files: [file] }]),
-  });
+  await storage.changeDrafts(ANN, { put: ["one", "two"].map((key) => [key, { files: [file] }]) });
   await storage.addToOutbox(ANN, [{ file }], { remove: ["one"] });
   await storage.changeDrafts(ANN, { remove: ["two"] });
   assert.equal(
-    Buffer.compare(
-      await readContent(file, 1_000_000, Infinity),
-      BYTES.subarray(1_000_000),
-    ),
+    Buffer.compare(await readContent(file, 1_000_000, Infinity), BYTES.subarray(1_000_000)),
     0,
   );
   await storage.change((stored) => (stored.outbox = []));
@@ -102,26 +91,16 @@ test("no bytes are left of a file that did not fit, was abandoned, or whose user
 });
 
 test("a tab of the previous user neither reads, writes nor sends", async () => {
-  await storage.forgetUser({
-    ...DEVICE,
-    id: randomId(),
-    account: accountOf("ben", 2n),
-  });
+  await storage.forgetUser({ ...DEVICE, id: randomId(), account: accountOf("ben", 2n) });
   await assert.rejects(storage.loadDrafts(ANN), /log in again/);
-  await assert.rejects(
-    storage.changeDrafts(ANN, { put: [["ops", {}]] }),
-    /log in again/,
-  );
+  await assert.rejects(storage.changeDrafts(ANN, { put: [["ops", {}]] }), /log in again/);
   await assert.rejects(storage.addToOutbox(ANN, [{}]), /log in again/);
   assert.deepEqual(await countUnfinished(), { drafts: 0, unsent: 0 });
 
   const greeted = new FakeCluster(() => false).connect();
   const frames = [{ ready: { sends: [] } }];
-  greeted.connection.next = async () =>
-    frames.pop() ?? assert.fail("the session has begun");
-  await assert.rejects(new Session(greeted, DEVICE, () => {}).run(), {
-    code: Code.DISCONNECTED,
-  });
+  greeted.connection.next = async () => frames.pop() ?? assert.fail("the session has begun");
+  await assert.rejects(new Session(greeted, DEVICE, () => {}).run(), { code: Code.DISCONNECTED });
 });
 
 for (const kind of ["password", "register", "link"]) {
@@ -129,34 +108,18 @@ for (const kind of ["password", "register", "link"]) {
     const attempt = async (account, generation, agrees) => {
       await reset();
       const device = kind === "link" ? { id: randomId() } : DEVICE;
-      const credentials = {
-        kind,
-        password: "",
-        mayReplace: async () => agrees,
-      };
-      await logIn(
-        device,
-        credentials,
-        { cluster: ID, generation },
-        async () => account,
-      ).catch((error) => assert.equal(error.code, Code.DEVICE_TAKEN));
+      const credentials = { kind, password: "", mayReplace: async () => agrees };
+      await logIn(device, credentials, { cluster: ID, generation }, async () => account).catch(
+        (error) => assert.equal(error.code, Code.DEVICE_TAKEN),
+      );
       const { drafts, unsent } = await countUnfinished();
       return [(await storage.load("device")).account.name, drafts + unsent];
     };
-    assert.deepEqual(await attempt(accountOf("renamed", 1n), 1n, false), [
-      "renamed",
-      2,
-    ]);
-    assert.deepEqual(await attempt(accountOf("ben", 2n), 1n, false), [
-      "ann",
-      2,
-    ]);
+    assert.deepEqual(await attempt(accountOf("renamed", 1n), 1n, false), ["renamed", 2]);
+    assert.deepEqual(await attempt(accountOf("ben", 2n), 1n, false), ["ann", 2]);
     assert.deepEqual(await attempt(accountOf("ben", 2n), 1n, true), ["ben", 0]);
     // A recovery has lost ann, and ben has got her ID.
-    assert.deepEqual(await attempt(accountOf("ben", 1n), 2n, false), [
-      "ann",
-      2,
-    ]);
+    assert.deepEqual(await attempt(accountOf("ben", 1n), 2n, false), ["ann", 2]);
   });
 }
 
@@ -165,9 +128,7 @@ test("a lock that is refused is requested again only after a pause", async (t) =
   for (const name of ["AbortError", "InvalidStateError"]) {
     let requests = 0;
     const request = () =>
-      ++requests < 3
-        ? Promise.reject(new DOMException("", name))
-        : new Promise(() => {});
+      ++requests < 3 ? Promise.reject(new DOMException("", name)) : new Promise(() => {});
     Object.defineProperty(globalThis, "navigator", {
       value: { locks: { request } },
       configurable: true,

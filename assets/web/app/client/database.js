@@ -23,9 +23,7 @@ let resumed;
 let makingRoom;
 
 document.addEventListener("freeze", () => {
-  resumed = new Promise((resolve) =>
-    document.addEventListener("resume", resolve, { once: true }),
-  );
+  resumed = new Promise((resolve) => document.addEventListener("resume", resolve, { once: true }));
   uncommitted.forEach(abort);
 });
 
@@ -53,10 +51,7 @@ async function open() {
   const request = indexedDB.open("rustchat", 1);
   request.onupgradeneeded = () => {
     request.result.createObjectStore("values");
-    request.result.createObjectStore("outbox", {
-      keyPath: "key",
-      autoIncrement: true,
-    });
+    request.result.createObjectStore("outbox", { keyPath: "key", autoIncrement: true });
     request.result.createObjectStore("drafts");
   };
   const opened = await result(request);
@@ -134,14 +129,10 @@ export async function transact(mode, work) {
     if (!(error instanceof DOMException)) throw error;
     // After a phone has slept, only a new connection to the database works.
     database = undefined;
-    const advice =
-      error.name === "QuotaExceededError" ? "free some space" : "try again";
-    throw new Error(
-      `the browser's storage has failed (${error.name}): ${advice}`,
-      {
-        cause: error,
-      },
-    );
+    const advice = error.name === "QuotaExceededError" ? "free some space" : "try again";
+    throw new Error(`the browser's storage has failed (${error.name}): ${advice}`, {
+      cause: error,
+    });
   }
 }
 
@@ -159,13 +150,9 @@ async function attempt(mode, work) {
       : opened.transaction(STORES, "readwrite", { durability: mode });
   const committed = new Promise((resolve, reject) => {
     transaction.oncomplete = resolve;
-    transaction.onabort = () =>
-      reject(transaction.error ?? new DOMException("", "AbortError"));
+    transaction.onabort = () => reject(transaction.error ?? new DOMException("", "AbortError"));
   });
-  const [value] = await Promise.all([
-    commitOrAbort(transaction, work),
-    committed,
-  ]);
+  const [value] = await Promise.all([commitOrAbort(transaction, work), committed]);
   return value;
 }
 
@@ -177,9 +164,7 @@ async function attempt(mode, work) {
 async function commitOrAbort(transaction, work) {
   /** @type {Promise<unknown>[]} */
   const results = [];
-  const [values, outbox, drafts] = STORES.map((name) =>
-    transaction.objectStore(name),
-  );
+  const [values, outbox, drafts] = STORES.map((name) => transaction.objectStore(name));
   const stores = {
     values: checked(values, results),
     outbox: checked(outbox, results),

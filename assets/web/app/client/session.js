@@ -29,10 +29,7 @@ import { upload } from "./upload.js";
 export class SentAway extends Error {
   /** @param {{text?: string, retryAfterMs: number}} reason */
   constructor({ text, retryAfterMs }) {
-    super(
-      text ||
-        "the server is busy, or there were too many attempts: try again in a moment",
-    );
+    super(text || "the server is busy, or there were too many attempts: try again in a moment");
     this.retryAfterMs = retryAfterMs;
   }
 }
@@ -65,9 +62,7 @@ export class Session {
     this.device = device;
     this.cluster = welcome.state;
     this.isReadOnly = Boolean(welcome.features & Feature.READ_ONLY);
-    this.leaderlessSince = hasLeader(this.cluster)
-      ? undefined
-      : performance.now();
+    this.leaderlessSince = hasLeader(this.cluster) ? undefined : performance.now();
     this.requests = new Requests(connection);
     this.fileParts = new FileParts({ connection, welcome }, this.requests);
     this.keepalive = new Keepalive(connection, this.fileParts);
@@ -85,31 +80,24 @@ export class Session {
    */
   request(frame, onPart) {
     const range = frame.fetchFile?.range;
-    return range?.length
-      ? this.fileParts.fetch(range)
-      : this.requests.ask(frame, onPart);
+    return range?.length ? this.fileParts.fetch(range) : this.requests.ask(frame, onPart);
   }
 
   /** @param {Credentials | undefined} credentials */
   async logIn(credentials) {
     // The windows of files need a round trip without load.
     void this.connection.ping();
-    this.device = await logIn(
-      this.device,
-      credentials,
-      this.welcome,
-      async (attempt) => {
-        this.connection.send(attempt);
-        if (this.welcome.features & Feature.EARLY_RESUME) {
-          this.#resume();
-          if (!credentials) this.askEarly((frame) => this.request(frame));
-        }
-        for (;;) {
-          const { authenticated } = await this.#next();
-          if (authenticated) return authenticated;
-        }
-      },
-    );
+    this.device = await logIn(this.device, credentials, this.welcome, async (attempt) => {
+      this.connection.send(attempt);
+      if (this.welcome.features & Feature.EARLY_RESUME) {
+        this.#resume();
+        if (!credentials) this.askEarly((frame) => this.request(frame));
+      }
+      for (;;) {
+        const { authenticated } = await this.#next();
+        if (authenticated) return authenticated;
+      }
+    });
     if (credentials) this.#emit({ type: "outbox" });
   }
 
@@ -128,16 +116,10 @@ export class Session {
       generation: welcome.generation,
       name: welcome.clusterName,
     };
-    if (!this.isReadOnly)
-      await this.#beginSending(frame.ready, frames, cluster);
+    if (!this.isReadOnly) await this.#beginSending(frame.ready, frames, cluster);
     this.isReady = true;
     const { id, nextNumber, account } = this.device;
-    this.#emit({
-      type: "ready",
-      device: { id, nextNumber, account, cluster },
-      welcome,
-      frames,
-    });
+    this.#emit({ type: "ready", device: { id, nextNumber, account, cluster }, welcome, frames });
     this.onChange();
     for (;;) this.#onFrame(await this.#next());
   }
@@ -175,8 +157,7 @@ export class Session {
    * @param {NonNullable<Device["cluster"]>} cluster
    */
   async #beginSending(ready, frames, cluster) {
-    const lastNumber =
-      ready.sends.find(({ group }) => group === ONLY_GROUP)?.lastNumber ?? 0n;
+    const lastNumber = ready.sends.find(({ group }) => group === ONLY_GROUP)?.lastNumber ?? 0n;
     const unplaced = frames.flatMap(({ ack }) => ack?.outcomes ?? []);
     const spare = await newDevice();
     const device = await storage.change((stored) => {
@@ -185,29 +166,21 @@ export class Session {
       if (hex(stored.device.id) !== hex(this.device.id)) throw disconnected();
       const own = Object.assign(stored, { device: stored.device });
       if (resume(own, { lastNumber, unplaced, cluster })) return own.device;
-      own.device = {
-        ...spare,
-        account: own.device.account,
-        cluster: own.device.cluster,
-      };
+      own.device = { ...spare, account: own.device.account, cluster: own.device.cluster };
       return undefined;
     });
     this.#emit({ type: "outbox" });
     if (!device) throw new Renewed();
     this.device = device;
     this.cursor = ready.cursor;
-    this.sender = new Sender(this.connection, device, this.#emit, (entry) =>
-      this.#upload(entry),
-    );
+    this.sender = new Sender(this.connection, device, this.#emit, (entry) => this.#upload(entry));
     this.sender.pump();
   }
 
   /** @param {Unsent} entry */
   #upload(entry) {
     const { key } = entry;
-    return upload(entry, this, (fraction) =>
-      this.#emit({ type: "upload", key, fraction }),
-    );
+    return upload(entry, this, (fraction) => this.#emit({ type: "upload", key, fraction }));
   }
 
   /** @param {ServerFrame} frame */
@@ -220,19 +193,14 @@ export class Session {
     if (push) this.sender?.onPush(push.runs);
     if (ack) this.sender?.onAck(ack);
     else if (busy) this.sender?.resendAfter(busy.retryAfterMs);
-    else if (refused?.request === WARNING)
-      this.#emit({ type: "warning", text: refused.text });
-    else if (!this.requests.onFrame(frame))
-      this.#emit({ type: "frame", frame });
+    else if (refused?.request === WARNING) this.#emit({ type: "warning", text: refused.text });
+    else if (!this.requests.onFrame(frame)) this.#emit({ type: "frame", frame });
   }
 }
 
 /** The device was replaced by a new one, which needs the password. */
 export class Renewed extends Refusal {
   constructor() {
-    super(
-      Code.UNKNOWN_DEVICE,
-      "the cluster was restored to an earlier state: log in again",
-    );
+    super(Code.UNKNOWN_DEVICE, "the cluster was restored to an earlier state: log in again");
   }
 }

@@ -18,9 +18,7 @@ const ROOM_LINK = /#room=([\w.@-]+)$/;
  *   is a reply's if the first message was not loaded.
  */
 export function openThread(navigation, { timeline }, message, keepsId) {
-  const root = keepsId
-    ? message.id
-    : rootOf(message, (id) => timeline?.find(id));
+  const root = keepsId ? message.id : rootOf(message, (id) => timeline?.find(id));
   openRare(() => navigation.openThread(formatMessageId(root)));
 }
 
@@ -30,8 +28,7 @@ export const isMessageLink = (text) => text.includes(LINK_START);
 /** @type {(chat: Chat, navigation: Navigation, url: string) => void} */
 export function followLink(chat, navigation, url) {
   const written = ROOM_LINK.exec(url)?.[1];
-  if (!written)
-    return openRare((rare) => rare.openMessageLink(chat, navigation, url));
+  if (!written) return openRare((rare) => rare.openMessageLink(chat, navigation, url));
   const [bare, cluster] = written.split("@");
   const name = cluster === chat.model?.device.cluster?.name ? bare : written;
   const own = [...(chat.model?.conversations.values() ?? [])].find(
@@ -47,9 +44,7 @@ export function followLink(chat, navigation, url) {
  */
 export function followAddress(chat, navigation) {
   const { href } = location;
-  const isDue = isMessageLink(href)
-    ? chat.canRead
-    : ROOM_LINK.test(href) && chat.status.server;
+  const isDue = isMessageLink(href) ? chat.canRead : ROOM_LINK.test(href) && chat.status.server;
   if (!isDue) return;
   history.replaceState(history.state, "", "/");
   followLink(chat, navigation, href);
@@ -61,16 +56,8 @@ export function followAddress(chat, navigation) {
  */
 export function followClick(chat, navigation, event) {
   const { target, ctrlKey, metaKey, shiftKey, defaultPrevented } = event;
-  const link =
-    target instanceof Element &&
-    target.closest(`a[href^="${LINK_START}"], a.room`);
-  if (
-    !(link instanceof HTMLAnchorElement) ||
-    ctrlKey ||
-    metaKey ||
-    shiftKey ||
-    defaultPrevented
-  )
+  const link = target instanceof Element && target.closest(`a[href^="${LINK_START}"], a.room`);
+  if (!(link instanceof HTMLAnchorElement) || ctrlKey || metaKey || shiftKey || defaultPrevented)
     return;
   event.preventDefault();
   followLink(chat, navigation, link.href);

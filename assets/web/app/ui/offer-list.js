@@ -30,12 +30,8 @@ export class OfferList {
     });
     input.setAttribute("aria-autocomplete", "list");
     // The input keeps the focus, and a phone its keyboard.
-    this.element.addEventListener("pointerdown", (event) =>
-      event.preventDefault(),
-    );
-    this.element.addEventListener("mousedown", (event) =>
-      event.preventDefault(),
-    );
+    this.element.addEventListener("pointerdown", (event) => event.preventDefault());
+    this.element.addEventListener("mousedown", (event) => event.preventDefault());
   }
 
   /** @param {Offer[]} offers */
@@ -48,11 +44,7 @@ export class OfferList {
       const { person, emoji, text, label = text, about = "" } = offer;
       return h(
         "li",
-        {
-          id: `${this.element.id}-${at}`,
-          role: "option",
-          click: () => this.#accept(offer),
-        },
+        { id: `${this.element.id}-${at}`, role: "option", click: () => this.#accept(offer) },
         person && avatar(person),
         emoji && h("span", { class: "glyph" }, emoji),
         foreign(label, "name"),
@@ -69,8 +61,7 @@ export class OfferList {
     const { length } = this.#offers;
     const at = this.#highlighted;
     if (length === 0 || shiftKey) return false;
-    if (key === "Tab" || (key === "Enter" && at >= 0))
-      this.#accept(this.#offers[Math.max(at, 0)]);
+    if (key === "Tab" || (key === "Enter" && at >= 0)) this.#accept(this.#offers[Math.max(at, 0)]);
     else if (key === "ArrowDown") this.#highlight((at + 1) % length);
     else if (key === "ArrowUp") this.#highlight((at > 0 ? at : length) - 1);
     else return false;
@@ -81,9 +72,7 @@ export class OfferList {
   #highlight(index) {
     const options = [...this.element.children];
     this.#highlighted = index;
-    options.forEach((option, at) =>
-      option.setAttribute("aria-selected", String(at === index)),
-    );
+    options.forEach((option, at) => option.setAttribute("aria-selected", String(at === index)));
     options[index]?.scrollIntoView({ block: "nearest" });
     for (const [name, id] of [
       ["aria-controls", options.length > 0 ? this.element.id : ""],

@@ -36,12 +36,7 @@ export class Scroller {
   rows = h("div", { class: "rows" });
   element = h(
     "div",
-    {
-      class: "scroller",
-      role: "region",
-      "aria-label": "Messages",
-      tabindex: 0,
-    },
+    { class: "scroller", role: "region", "aria-label": "Messages", tabindex: 0 },
     this.rows,
   );
   #followsEnd = true;
@@ -79,11 +74,7 @@ export class Scroller {
   }
 
   get pixelsBelow() {
-    return (
-      this.element.scrollHeight -
-      this.element.clientHeight -
-      this.element.scrollTop
-    );
+    return this.element.scrollHeight - this.element.clientHeight - this.element.scrollTop;
   }
 
   /** The messages that are in view, at least in part. */
@@ -101,18 +92,14 @@ export class Scroller {
 
   /** @param {HTMLElement} row */
   isScrolledThrough(row) {
-    return (
-      bottomOf(row) <=
-      this.element.scrollTop + this.element.clientHeight + SLACK_PX
-    );
+    return bottomOf(row) <= this.element.scrollTop + this.element.clientHeight + SLACK_PX;
   }
 
   /** Takes note of the reader's scrolling. Call this before rows change. */
   follow() {
     const moved = this.element.scrollTop - this.#lastTop;
     // When rows shrink, the browser moves the position by itself.
-    if (moved === 0 || (this.#followsEnd && moved < 0 && this.pixelsBelow < 1))
-      return;
+    if (moved === 0 || (this.#followsEnd && moved < 0 && this.pixelsBelow < 1)) return;
     this.stay();
     this.#followsEnd = this.pixelsBelow < END_PX;
   }
@@ -140,9 +127,7 @@ export class Scroller {
     }
     const { scrollTop } = this.element;
     const end = scrollTop + this.pixelsBelow;
-    const limit = this.#limit
-      ? Math.max(this.#limit.row.offsetTop - this.#limit.offset, 0)
-      : end;
+    const limit = this.#limit ? Math.max(this.#limit.row.offsetTop - this.#limit.offset, 0) : end;
     const anchor = this.#anchors.find(({ row }) => row.isConnected);
     this.#isAtLimit = limit <= end - END_PX;
     let top = anchor ? bottomOf(anchor.row) - anchor.offset : scrollTop;
@@ -154,9 +139,6 @@ export class Scroller {
 
   #remember() {
     const top = (this.#lastTop = this.element.scrollTop);
-    this.#anchors = this.visibleRows.map((row) => ({
-      row,
-      offset: bottomOf(row) - top,
-    }));
+    this.#anchors = this.visibleRows.map((row) => ({ row, offset: bottomOf(row) - top }));
   }
 }

@@ -20,8 +20,8 @@ export function statusLine({ status: { server } }) {
 function trouble({ status: { server, problem }, copy }) {
   const cluster = server?.cluster;
   if (copy?.atMs) {
-    const time = timeInWords(copy.atMs, "date");
-    return `${problem?.text ?? "No server answers."} This is a saved copy from ${time}.`;
+    const saved = `This is a saved copy from ${timeInWords(copy.atMs, "date")}.`;
+    return problem ? `${problem.text} ${saved} Still connecting…` : `No server answers. ${saved}`;
   }
   if (!cluster) return problem?.text ?? "No server answers. Trying all of them.";
   if (hasMajority(cluster) && !hasLeader(cluster)) return "The servers are electing a leader.";

@@ -38,10 +38,7 @@ export function subjectOf(run) {
 
 /** @param {Run[]} runs */
 export const bytesOf = (runs) =>
-  runs.reduce(
-    (sum, { bodies }) => sum + bodies[0].data.length + OVERHEAD_BYTES,
-    0,
-  );
+  runs.reduce((sum, { bodies }) => sum + bodies[0].data.length + OVERHEAD_BYTES, 0);
 
 /** @type {(run: Run) => Run[]} */
 const split = (run) =>
@@ -55,22 +52,12 @@ const split = (run) =>
 /** @type {(run: Run) => Run} */
 function tombstone(run) {
   const { isChange, refersTo } = messageOf(run);
-  const body = {
-    kind: Kind.DELETED,
-    data: concat([]),
-    refersTo: isChange ? refersTo : undefined,
-  };
+  const body = { kind: Kind.DELETED, data: concat([]), refersTo: isChange ? refersTo : undefined };
   return { ...run, bodies: [body] };
 }
 
 /** @type {(to: bigint) => Kept} */
-export const emptyAt = (to) => ({
-  runs: [],
-  from: to + 1n,
-  to,
-  floor: 1n,
-  fetchedPins: [],
-});
+export const emptyAt = (to) => ({ runs: [], from: to + 1n, to, floor: 1n, fetchedPins: [] });
 
 /**
  * Removes the texts of deleted messages, and of their edits and reactions.
@@ -78,9 +65,7 @@ export const emptyAt = (to) => ({
  * @param {boolean} isRoom
  */
 function withoutDeleted(runs, isRoom) {
-  const byKey = new Map(
-    runs.map(messageOf).map((message) => [message.key, message]),
-  );
+  const byKey = new Map(runs.map(messageOf).map((message) => [message.key, message]));
   const deleted = new Set();
   for (const run of runs) {
     const message = messageOf(run);
@@ -93,9 +78,7 @@ function withoutDeleted(runs, isRoom) {
   return runs.map((run) => {
     const { key, kind, isDeleted } = messageOf(run);
     const hasText = !isDeleted && kind !== Kind.DELETION;
-    return hasText && (deleted.has(key) || deleted.has(subjectOf(run)))
-      ? tombstone(run)
-      : run;
+    return hasText && (deleted.has(key) || deleted.has(subjectOf(run))) ? tombstone(run) : run;
   });
 }
 
@@ -111,15 +94,12 @@ function pinnedOf(runs, { pins, bytes }) {
   for (const { message } of pins.toReversed()) {
     const key = message && messageKey(message);
     const ofKind = (/** @type {number} */ kind) =>
-      runs.filter(
-        (run, index) => subjects[index] === key && messageOf(run).kind === kind,
-      );
+      runs.filter((run, index) => subjects[index] === key && messageOf(run).kind === kind);
     const pin = runs.find((run) => messageOf(run).key === key);
     if (!pin) continue;
     const reactions = ofKind(Kind.REACTION).slice(0, MOST_PIN_REACTIONS);
     const whole = [pin, ...ofKind(Kind.EDIT).slice(-1), ...reactions];
-    if (bytesOf(pinned) + bytesOf(whole) <= PINS_SHARE * bytes)
-      pinned.push(...whole);
+    if (bytesOf(pinned) + bytesOf(whole) <= PINS_SHARE * bytes) pinned.push(...whole);
   }
   return pinned;
 }
@@ -136,24 +116,14 @@ function bounded({ runs, from, to, floor, fetchedPins }, rules) {
   let messages = 0;
   for (const run of runs.filter(({ firstSeq }) => firstSeq >= from).reverse()) {
     if (!chosen.has(run)) bytes += bytesOf([run]);
-    if (
-      bytes > rules.bytes ||
-      messages === MOST_MESSAGES ||
-      to - run.firstSeq >= MOST_SEQS
-    ) {
+    if (bytes > rules.bytes || messages === MOST_MESSAGES || to - run.firstSeq >= MOST_SEQS) {
       floor = from = run.firstSeq + 1n;
       break;
     }
     if (!messageOf(run).isChange) messages++;
     chosen.add(run);
   }
-  return {
-    runs: runs.filter((run) => chosen.has(run)),
-    from,
-    to,
-    floor,
-    fetchedPins,
-  };
+  return { runs: runs.filter((run) => chosen.has(run)), from, to, floor, fetchedPins };
 }
 
 /**
@@ -176,9 +146,7 @@ export function merge(kept, added, rules) {
   if (to < from) to = from - 1n;
   while (bySeq.has(to + 1n)) to++;
   while (from > floor && bySeq.has(from - 1n)) from--;
-  const sorted = [...bySeq.values()].sort((a, b) =>
-    Number(a.firstSeq - b.firstSeq),
-  );
+  const sorted = [...bySeq.values()].sort((a, b) => Number(a.firstSeq - b.firstSeq));
   const cleared = withoutDeleted(sorted, rules.isRoom);
 
   // An old pin has only its last edit, so it is fetched again if that is undone.
@@ -187,20 +155,17 @@ export function merge(kept, added, rules) {
       messageOf(run).kind === Kind.EDIT ? run.firstSeq : [],
     ),
   );
-  const isUndone = (/** @type {Run} */ run) =>
-    edits.has(run.firstSeq) && messageOf(run).isDeleted;
+  const isUndone = (/** @type {Run} */ run) => edits.has(run.firstSeq) && messageOf(run).isDeleted;
   const subjects = new Set(cleared.filter(isUndone).map(subjectOf));
   const outdated = cleared
     .filter((run) => run.firstSeq < from && subjects.has(messageOf(run).key))
     .map((run) => run.firstSeq);
 
   const runs = cleared.filter(
-    ({ firstSeq: seq }) =>
-      firstSeq <= seq && seq <= to && !outdated.includes(seq),
+    ({ firstSeq: seq }) => firstSeq <= seq && seq <= to && !outdated.includes(seq),
   );
   const fetchedPins = kept.fetchedPins.filter(
-    (seq) =>
-      rules.pins.some((pin) => pin.seq === seq) && !outdated.includes(seq),
+    (seq) => rules.pins.some((pin) => pin.seq === seq) && !outdated.includes(seq),
   );
   return bounded({ runs, from, to, floor, fetchedPins }, rules);
 }

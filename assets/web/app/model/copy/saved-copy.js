@@ -55,9 +55,7 @@ export class SavedCopy {
   /** @param {boolean} keepsCopy */
   async choose(keepsCopy) {
     this.choice = keepsCopy ? "on" : "off";
-    await storage
-      .chooseCopy(keepsCopy)
-      .finally(() => this.#chat.client.onCopyChanged());
+    await storage.chooseCopy(keepsCopy).finally(() => this.#chat.client.onCopyChanged());
   }
 
   /** @param {ClientEvent} event The model gets it afterwards. */
@@ -76,11 +74,7 @@ export class SavedCopy {
       this.#begin();
     } else if (event.type === "copy") {
       this.#begin(-Infinity);
-    } else if (
-      event.type === "frame" &&
-      !event.frame.presence &&
-      !event.frame.pong
-    ) {
+    } else if (event.type === "frame" && !event.frame.presence && !event.frame.pong) {
       this.#keeper?.onChange(event.frame.push?.runs ?? []);
     } else if (event.type === "outbox" && event.runs) {
       this.#keeper?.onChange(event.runs);
@@ -111,13 +105,7 @@ export class SavedCopy {
     const record = records?.get((fetch ?? fetchMessage)?.conversation);
     const history = record && historyOf(record.kept, frame);
     if (!history) throw disconnected();
-    return {
-      history: {
-        ...history,
-        request: 0,
-        conversation: record.description.info.id,
-      },
-    };
+    return { history: { ...history, request: 0, conversation: record.description.info.id } };
   };
 
   /** @param {number} since When the last session ended. */
@@ -131,12 +119,9 @@ export class SavedCopy {
   async #readChoice() {
     const found = await checkCopy().catch(() => undefined);
     if (!found) return;
-    this.choice =
-      found.keepsCopy === undefined
-        ? "unasked"
-        : found.keepsCopy
-          ? "on"
-          : "off";
+    // Without a user, the login form asks.
+    const unanswered = this.#chat.model && "unasked";
+    this.choice = found.keepsCopy === undefined ? unanswered : found.keepsCopy ? "on" : "off";
     this.#chat.onChange();
   }
 
@@ -184,30 +169,21 @@ export class SavedCopy {
   #standIn(model, { head, records }) {
     const byId = new Map(records.map((one) => [one.description.info.id, one]));
     this.#shown = { atMs: head.atMs, records: byId };
-    for (const { description, kept } of model.beginSaved(head.features)
-      ? records
-      : []) {
+    for (const { description, kept } of model.beginSaved(head.features) ? records : []) {
       const { info, details, people } = description;
-      model.onFrame({
-        conversations: { conversations: [info] },
-        details,
-        people: { people },
-      });
+      model.onFrame({ conversations: { conversations: [info] }, details, people: { people } });
       const conversation = model.byId(info.id);
       if (!conversation) continue;
       conversation.announced = info.lastSeq;
       for (const run of kept.runs)
-        if (run.firstSeq > conversation.read)
-          conversation.onMessage(messageOf(run), model.me);
+        if (run.firstSeq > conversation.read) conversation.onMessage(messageOf(run), model.me);
     }
-    for (const { timeline } of model.conversations.values())
-      timeline?.onCopyShown();
+    for (const { timeline } of model.conversations.values()) timeline?.onCopyShown();
   }
 
   /** @param {Model} model */
   #withdraw(model) {
     this.#shown = undefined;
-    for (const conversation of model.conversations.values())
-      conversation.timeline = undefined;
+    for (const conversation of model.conversations.values()) conversation.timeline = undefined;
   }
 }

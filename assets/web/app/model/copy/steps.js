@@ -53,11 +53,7 @@ async function fetchPins({ conversation, kept }, request) {
   const pins = missingPins(conversation, kept);
   const runs = [];
   for (const { message } of pins) {
-    const fetchMessage = {
-      conversation: conversation.id,
-      message,
-      withChanges: true,
-    };
+    const fetchMessage = { conversation: conversation.id, message, withChanges: true };
     try {
       runs.push(...((await request({ fetchMessage })).history?.runs ?? []));
     } catch (error) {
@@ -77,63 +73,42 @@ async function fetchNewer(state, request) {
   // The gap may hide deletions, so all is replaced, but only once the pins are here again.
   const fresh = emptyAt(lastSeq);
   const { runs, pins } = await fetchPins({ ...state, kept: fresh }, request);
-  const page = await fetchPage(
-    request,
-    conversation,
-    lastSeq - length + 1n,
-    lastSeq,
-  );
+  const page = await fetchPage(request, conversation, lastSeq - length + 1n, lastSeq);
   return { runs: [...runs, ...page.runs], pins, fresh };
 }
 
 /** @type {Step["fetch"]} */
 const fetchOlder = ({ conversation, kept }, request) =>
-  fetchPage(
-    request,
-    conversation,
-    kept.from - pageLength(kept),
-    kept.from - 1n,
-  );
+  fetchPage(request, conversation, kept.from - pageLength(kept), kept.from - 1n);
 
 /**
  * Servers do not report what retention removes. An answer that begins with placeholders ends with
  * the last of them.
  * @type {Step["fetch"]}
  */
-async function checkRetention(
-  { conversation: { id: conversation }, kept },
-  request,
-) {
+async function checkRetention({ conversation: { id: conversation }, kept }, request) {
   const from = kept.runs[0].firstSeq;
   const read = async (/** @type {bigint} */ to) =>
     (await request({ fetch: { conversation, from, to } })).history?.runs ?? [];
   const [oldest] = await read(from);
-  if (!oldest || !messageOf(oldest).isPlaceholder)
-    return { runs: [], isRetained: true };
+  if (!oldest || !messageOf(oldest).isPlaceholder) return { runs: [], isRetained: true };
   const more = await read(kept.to);
-  return {
-    runs: [oldest, ...more.filter((run) => messageOf(run).isPlaceholder)],
-  };
+  return { runs: [oldest, ...more.filter((run) => messageOf(run).isPlaceholder)] };
 }
 
 /** The most urgent first: texts that must go, then those that matter most. @type {Step[]} */
 export const STEPS = [
-  {
-    isDue: ({ conversation, kept }) => kept.to < conversation.lastSeq,
-    fetch: fetchNewer,
-  },
+  { isDue: ({ conversation, kept }) => kept.to < conversation.lastSeq, fetch: fetchNewer },
   {
     isDue: ({ kept }, isRetentionDue) => isRetentionDue && kept.runs.length > 0,
     fetch: checkRetention,
   },
   {
-    isDue: ({ conversation, kept }) =>
-      missingPins(conversation, kept).length > 0,
+    isDue: ({ conversation, kept }) => missingPins(conversation, kept).length > 0,
     fetch: fetchPins,
   },
   {
-    isDue: ({ conversation, kept }) =>
-      kept.from > kept.floor && kept.to <= conversation.lastSeq,
+    isDue: ({ conversation, kept }) => kept.from > kept.floor && kept.to <= conversation.lastSeq,
     fetch: fetchOlder,
   },
 ];

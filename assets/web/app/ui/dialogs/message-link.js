@@ -8,8 +8,7 @@ import { button, foreign } from "../widgets.js";
 import { openDialog } from "./dialog.js";
 
 const DAMAGED = "This link is incomplete. Ask its sender to copy all of it.";
-const UNSAVED =
-  "This message is not in the saved copy. It opens as soon as a server answers.";
+const UNSAVED = "This message is not in the saved copy. It opens as soon as a server answers.";
 const UNREADABLE =
   "This message was removed, is from before you joined, or is in a private conversation that you are not in. Ask the sender of the link.";
 
@@ -22,11 +21,7 @@ export function openMessageLink(chat, navigation, url) {
   const link = parseMessageLink(url);
   const state = h("p", { role: "status" });
   const buttons = h("div", { class: "buttons" });
-  const dialog = openDialog(
-    "Link to a message",
-    [state, buttons],
-    "small late",
-  );
+  const dialog = openDialog("Link to a message", [state, buttons], "small late");
   if (!link) return fill(state, DAMAGED);
 
   /** @type {(text: string, ...choices: HTMLElement[]) => void} */
@@ -41,14 +36,9 @@ export function openMessageLink(chat, navigation, url) {
     const advice = found.room?.sharedHistory
       ? "Join it to read on."
       : "New members do not see its earlier messages.";
-    const join = button(`Join ${title}`, () => go(found.id), {
-      class: "button primary",
-    });
+    const join = button(`Join ${title}`, () => go(found.id), { class: "button primary" });
     // A link from another cluster may have the number of a room here by chance.
-    show(
-      `This message seems to be in ${title}, which you are not in. ${advice}`,
-      join,
-    );
+    show(`This message seems to be in ${title}, which you are not in. ${advice}`, join);
   };
   /** @param {bigint} [room] Is joined first. */
   const follow = async (room) => {
@@ -60,19 +50,14 @@ export function openMessageLink(chat, navigation, url) {
     if (!key) return offerRoom();
     dialog.close();
     navigation.open(key, found?.message.seq);
-    if (!found)
-      toast(
-        "You have joined, but the message is not among those that you can read.",
-      );
+    if (!found) toast("You have joined, but the message is not among those that you can read.");
   };
   /** @type {(room?: bigint) => Promise<void>} */
   const go = (room) =>
     dialog.attempt(() =>
       follow(room).catch((/** @type {unknown} */ error) => {
         if (chat.copy?.isShown && !room) {
-          void chat.client
-            .nextSession()
-            .then(() => dialog.element.open && go());
+          void chat.client.nextSession().then(() => dialog.element.open && go());
           return show(UNSAVED);
         }
         show(
