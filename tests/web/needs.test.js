@@ -72,6 +72,7 @@ test("with many rooms on a phone", async (t) => {
     assert.match(await alice.text("header [name=back]"), /1 unread/);
     await alice.click(".to-mention");
     await becomes(inView, /@alice the disk/);
+    await becomes(() => marks("#ops"), /^, \d+ unread$/);
     await press("menu", "Mark as read", "back");
     await page.mouse.move(0, 0);
     await becomes(() => section("Needs you"), ["bob"]);

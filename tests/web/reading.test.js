@@ -66,6 +66,22 @@ test("neither a burst nor a jump marks texts as read that were never in view", a
   await becomes(() => unread(alice), 0);
   await cluster.send("bob", "#ops", numbered("next", 3));
   await sees(alice, "next 3");
+
+  const burst = [...numbered("before", 45), "@alice between", ...numbered("after", 45)];
+  await cluster.send("bob", "#ops", burst);
+  await cluster.send("bob", "alice", numbered("question", 99));
+  await becomes(() => unread(alice, "bob"), 99);
+  await alice.say("on it");
+  await sees(alice, "on it");
+  await becomes(() => unread(alice), 46);
+  await alice.click(".to-mention");
+  await sees(alice, "@alice between");
+  await becomes(() => alice.count('[name="#ops"] .urgent'), 0);
+  await alice.goTo("bob");
+  await sees(alice, "question 1");
+  await alice.say("one moment");
+  await sees(alice, "one moment");
+  assert((await unread(alice, "bob")) > 0, "an answer reads no direct messages that it passes");
 });
 
 test("notes are folded, also more of them than the page keeps", async (t) => {

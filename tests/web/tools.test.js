@@ -178,13 +178,29 @@ async function compareExports({ cluster, alice }) {
     await alice.say(`/export ${file}`);
     await compare("#ops", format);
   }
-  await cluster.send("bob", "alice", ["/me asks"]);
+  const [question] = await cluster.send("bob", "alice", ["/me asks"]);
   await alice.say("/msg bob an answer");
   await becomes(async () => (await alice.messages()).at(-1), "an answer");
   await alice.press("menu", "main header");
   await alice.press("Export…");
   await alice.keys("Tab", "ArrowDown", "Tab", "Tab", "Enter");
   await compare("bob", "markdown", "--since", "2h");
+
+  await alice.say("/export ");
+  await alice.page.waitForSelector("[name=range]");
+  await alice.page.evaluate(() => {
+    const { range, until } = document.querySelector("dialog form").elements;
+    const now = new Date();
+    range.value = "chosen";
+    until.value = new Date(now - now.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+  });
+  await alice.press("Export");
+  await becomes(() => alice.text(".export-status p"), /^2 messages/);
+  await cluster.send("bob", "alice", [], "--delete", question.id);
+  await eventually(async () => assert.doesNotMatch(await alice.text("main"), /asks/));
+  await alice.press("Save again");
+  await becomes(() => alice.text("dialog .problem"), /just been deleted/);
+  await alice.press("close");
   await alice.goTo("#ops");
 }
 
@@ -221,6 +237,7 @@ async function addPhone({ cluster, alice }, t) {
   await becomes(() => phone.text(".account"), /alice/);
   await becomes(() => alice.text(".pairing"), /Your phone is logged in/);
   await alice.press("Done");
+  await becomes(() => alice.text(".entries"), /Last login/);
   await becomes(unused, []);
 }
 
@@ -240,6 +257,20 @@ async function endRoom({ cluster, alice }) {
   await becomes(() => alice.count("dialog"), 0);
 }
 
+async function exportCopy({ cluster, alice }) {
+  await cluster.send("bob", "alice", ["never opened"]);
+  await becomes(() => alice.storedOf(["never opened"]), ["never opened"]);
+  await alice.page.reload();
+  await alice.press("Options of bob");
+  await alice.press("Export…");
+  await cluster.kill(1);
+  await becomes(() => alice.text(".banner"), /saved copy/);
+  await alice.press("Export");
+  await becomes(() => alice.text(".export-status strong"), /-incomplete\.md$/);
+  const file = cluster.file(`saved/${await alice.text(".export-status strong")}`);
+  await becomes(() => fs.readFileSync(file, "utf8"), /No server answered.*never opened/s);
+}
+
 test("without a terminal", async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
   const downloadBehavior = { policy: "allow", downloadPath: cluster.file("saved") };
@@ -256,6 +287,7 @@ test("without a terminal", async (t) => {
     "a mute outlasts a reload": muteRoom,
     "a phone logs in by the code, and an unused link is withdrawn": addPhone,
     "the dialog follows the room's name and the user's role": endRoom,
+    "without a server, the saved copy is exported": exportCopy,
   })) {
     await t.test(name, (t) => check({ cluster, alice }, t));
     await alice.call("ui/dialogs/dialog.js", "closeDialogs");
