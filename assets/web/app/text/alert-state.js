@@ -57,12 +57,7 @@ function headOf(text, isFirst) {
   const isState = UPPER_CASE_TAG.test(tags) || listsOf(wordsOf(tags)).size > 0;
   // Hooks write a button as `[OK]` on a line of its own.
   if (isState && (isFirst || text.slice(lead.length + tags.length).trim()))
-    return {
-      state: stateOf(tags, sign),
-      label: tags,
-      start: lead.length,
-      sign,
-    };
+    return { state: stateOf(tags, sign), label: tags, start: lead.length, sign };
   return sign
     ? { state: stateOf("", sign), label: sign, start: lead.indexOf(sign), sign }
     : undefined;
