@@ -209,8 +209,11 @@ async function muteRoom({ cluster, alice }) {
   await alice.goTo("bob");
   const stored = async ({ load }) => (await load("bookmarks")).mutes.size;
   await becomes(() => alice.evaluateWith(["client/storage.js"], stored), 1);
-  await alice.page.reload();
   await cluster.send("bob", "#ops", ["@alice look"]);
+  await alice.page.goto(cluster.url(1));
+  await alice.server();
+  assert.notEqual(await alice.text("main h1"), "#ops");
+  await alice.goTo("bob");
   await cluster.send("bob", "alice", ["later"]);
   await becomes(async () => (await alice.messages()).at(-1), "later");
   await alice.say("/read");
@@ -284,7 +287,7 @@ test("without a terminal", async (t) => {
     "an owner changes roles and settings, also by keyboard": runRoom,
     "no change overwrites another one unseen": changeTogether,
     "an export equals that of the command line": compareExports,
-    "a mute outlasts a reload": muteRoom,
+    "a muted room stays so, and the next visit does not begin in it": muteRoom,
     "a phone logs in by the code, and an unused link is withdrawn": addPhone,
     "the dialog follows the room's name and the user's role": endRoom,
     "without a server, the saved copy is exported": exportCopy,

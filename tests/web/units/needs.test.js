@@ -136,6 +136,7 @@ test("the mentions follow edits, deletions and removals, and outlast a refusal",
   const { requests } = rooms;
   rooms.push(dev, "corrected", { kind: Kind.EDIT, refersTo: typo.id });
   rooms.push(ops, "@live");
+  rooms.push(ops, "@all", { sender: ALICE });
   assert.deepEqual(await rooms.mentioned(20), ["@live", "corrected"]);
   assert.equal(rooms.requests, requests);
   const info = { id: dev.id, members: [], room: { role: Role.NONE } };

@@ -118,6 +118,8 @@ export class Mentions {
       if (seq < firstSeq || seq > lastSeq || typeof message === "string") return [];
       if (message && (message.kind !== Kind.TEXT || message.isPlaceholder)) return [];
       atMs = Math.min(atMs, message?.atMs ?? atMs);
+      // The servers also list the user's own @all.
+      if (message?.senderKey === this.#model.me) return [];
       const isUnread = unseenMentions.includes(seq) || seq >= markedFrom;
       return { conversation, seq, isUnread, atMs, message };
     });

@@ -153,13 +153,7 @@ export class LoginView {
       if (mode === "link")
         return [
           title,
-          h(
-            "p",
-            {},
-            "Continue only if you have made this link yourself, with ",
-            h("code", {}, "rustchat devices add"),
-            ".",
-          ),
+          h("p", {}, "Continue only if you have made this link yourself, on another device."),
         ];
       const isNew = mode === "register";
       return [

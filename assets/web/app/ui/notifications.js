@@ -33,6 +33,7 @@ export class Notifications {
   constructor(chat) {
     this.#chat = chat;
     followMutes(chat);
+    applyMutes(chat);
   }
 
   /**

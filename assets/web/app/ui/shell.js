@@ -80,7 +80,7 @@ export class Shell {
 
   /**
    * A wide page without a conversation in its address begins in the latest one. Opening reads it,
-   * so one that waits for the user is left for them to choose, unless it is their only one.
+   * so one that is muted or waits for the user is left to them, unless it is their only one.
    * @param {Model} model
    */
   #begin(model) {
@@ -89,7 +89,9 @@ export class Shell {
     const all = [...model.conversations.values()]
       .filter(({ isClosed }) => !isClosed)
       .sort((a, b) => b.lastAtMs - a.lastAtMs);
-    const first = all.find(({ isRoom, mayAlert }) => !mayAlert || (isRoom && all.length === 1));
+    const first = all.find(
+      ({ isRoom, mayAlert, isSilent }) => !(mayAlert || isSilent) || (isRoom && all.length === 1),
+    );
     if (first) this.#navigation.beginAt(first.key);
   }
 

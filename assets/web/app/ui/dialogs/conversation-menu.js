@@ -10,7 +10,7 @@ import { toast } from "../toast.js";
 import { counted } from "../widgets.js";
 import { confirm } from "./dialog.js";
 import { showExport } from "./export.js";
-import { createRoom } from "./new-room.js";
+import { createGroup, createRoom } from "./new-room.js";
 import { showPins } from "./pins.js";
 import { showRoom } from "./room.js";
 import { showSearch } from "./search.js";
@@ -111,6 +111,7 @@ export function showListMenu(chat, navigation, anchor) {
   const items = [
     item("search", "Search messages", () => showSearch(chat, navigation)),
     item("plus", "New room…", () => createRoom(chat, navigation, "")),
+    item("people", "New group…", () => createGroup(chat, navigation)),
     item("check", "Mark all as read", () => markEverythingRead(chat)),
   ];
   openMenu("All conversations", items, anchor);

@@ -33,7 +33,7 @@ const FORMATS = [
 ];
 const CONTENT =
   "The file has the pins and the messages that you may read, with reactions and all earlier " +
-  "versions of edited texts. Attached files are only named. Times are in UTC.";
+  "versions of edited texts. Attached files are only named. Its times are in UTC.";
 
 /** @type {(name: string, options: (string | number)[][]) => HTMLSelectElement} */
 const select = (name, options) =>
@@ -66,7 +66,7 @@ class ExportDialog {
   });
   #until = h("input", { name: "until", type: "datetime-local" });
   #times = [
-    field("From", this.#from),
+    field("From", this.#from, "In your own time zone."),
     field("Until", this.#until, "Without a time, up to the last message."),
   ];
   #progress = h("progress", { "aria-label": "Export" });
