@@ -8,7 +8,8 @@ import { middleOf } from "./support/click.js";
 import { Cluster } from "./support/cluster.js";
 import { chart } from "./support/pictures.js";
 import { forSeeds } from "./support/seeds.js";
-import { becomes, eventually } from "./support/wait.js";
+import { check, settled, watch } from "./support/typed.js";
+import { becomes } from "./support/wait.js";
 
 const ROUNDS = 40;
 const SENTENCES = [
@@ -31,33 +32,12 @@ const KEYS = [
   "Control-Shift-F",
   "Alt-r",
   "Alt-d",
+  "Alt-t",
+  "F9",
 ];
 const AREAS = ["nav", "header, .pin", ".rows", ".actions", ".composer, .closed"];
-/**
- * These end the walk, leave the page or its input, or lead to fields that change something. The
- * dialog for a phone revokes its unused link when it closes.
- */
-const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name$=unread], [name^="Take off"], [name^=rename i], [name="Edit the topic"], [name="Add your phone"], [name=attach], [name=thread], [name=replies], [name=file], [name=Save], .offer *`;
-
-/** Runs in the page: records the frames that would change something in the cluster. */
-function recordChanges({ Connection: { prototype } }) {
-  const { send } = prototype;
-  const numbers = new Set();
-  window.changes = [];
-  prototype.send = function (frame) {
-    for (const { firstNumber, conversation, bodies } of frame.send?.runs ?? []) {
-      const [{ data, refersTo }] = bodies;
-      const text = new TextDecoder().decode(data);
-      if (!numbers.has(firstNumber))
-        window.changes.push({ text, to: String(conversation), refers: Boolean(refersTo) });
-      numbers.add(firstNumber);
-    }
-    // The servers refuse a sentence as the name of a room.
-    if (frame.setAttribute || frame.revoke || (frame.changeRoom && !frame.changeRoom.action.create))
-      window.changes.push(Object.keys(frame)[0]);
-    send.call(this, frame);
-  };
-}
+/** These end the walk, leave the page, or lead to fields whose purpose is to change something. */
+const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name^=rename i], [name="Edit the topic"], [name=attach], [name=file], [name=Save], .offer *`;
 
 /** Runs in the page: the middles of the uncovered things that can be clicked. */
 function pointsIn(area, avoided) {
@@ -72,35 +52,6 @@ function pointsIn(area, avoided) {
     return element.contains(document.elementFromPoint(x, y)) ? { x, y, name } : [];
   });
 }
-
-/** Runs in the page. */
-async function look() {
-  await new Promise(requestAnimationFrame);
-  const dialog = [...document.querySelectorAll("dialog[open]")].at(-1);
-  const input = document.querySelector(".composer:not([hidden]) textarea");
-  return {
-    address: location.hash,
-    title: document.querySelector("main h1").textContent,
-    dialog: dialog?.ariaLabel,
-    isBusy: Boolean(document.querySelector("[aria-busy=true]")),
-    draft: input?.value,
-    refers: Boolean(document.querySelector(".extra")),
-    fields: [...(dialog?.querySelectorAll("input, .person-chip") ?? [input])].map(
-      (field) => field?.value ?? field?.textContent,
-    ),
-    changes: window.changes,
-  };
-}
-
-/** Waits until all that the user has done has reached the servers. */
-const settled = (tab) =>
-  eventually(async () => {
-    const outbox = await tab.call("client/storage.js", "loadOutbox");
-    assert(outbox.every(({ failure }) => failure));
-    const state = await tab.page.evaluate(look);
-    assert(!state.isBusy);
-    return state;
-  });
 
 /** Pastes as the browser's menu does, without a key. */
 const paste = (tab, text, fileName) =>
@@ -139,8 +90,7 @@ async function furnish(t, viewport) {
   await alice.act("the load", "p");
   await alice.say("failover done");
   await becomes(() => alice.count(".pin button, .picture img"), 2);
-  await settled(alice);
-  await alice.evaluateWith(["protocol/connection.js"], recordChanges);
+  await watch(alice);
   return { cluster, alice };
 }
 
@@ -159,7 +109,11 @@ async function step(cluster, tab, random) {
     () => click(pick(AREAS)),
     () => click(pick(AREAS)),
     () => click("header"),
-    async () => `${await click(".rows")}, ${await click(".actions")}`,
+    async () => {
+      const first = await click(".rows");
+      await settled(tab);
+      return `${first}, ${await click(".actions")}`;
+    },
     () => keys(pick(KEYS)),
     async () =>
       (await tab.count("dialog[open]"))
@@ -167,30 +121,6 @@ async function step(cluster, tab, random) {
         : keys("ArrowUp", pick(["Tab", "Shift-Tab", ...KEYS])),
     () => cluster.send("bob", pick(["#ops", "alice"]), ["@alice news"]).then(() => "a message"),
   ])();
-}
-
-/** Ends a sentence with Enter, and checks what has become of it. */
-async function check(tab, before, sentence) {
-  const isWhole = ({ fields }) => fields.some((value) => value?.includes(sentence));
-  const typed = await tab.page.evaluate(look);
-  assert(isWhole(typed), `the fields have ${JSON.stringify(typed.fields)}`);
-  await tab.keys(tab.page.viewport().hasTouch && !typed.dialog ? "Control-Enter" : "Enter");
-  const isSent = !before.dialog && before.draft !== undefined;
-  if (isSent) await becomes(async () => (await tab.input()).includes(sentence), false);
-  const after = await settled(tab);
-  const changes = after.changes.slice(before.changes.length);
-  assert.equal(after.address, before.address);
-  if (isSent) {
-    const to = /room-(\d+)/.exec(before.address)?.[1] ?? changes[0]?.to;
-    assert.equal(typed.draft.replace(sentence, ""), before.draft);
-    assert.deepEqual(changes, [{ text: typed.draft, to, refers: before.refers }]);
-    if (!before.refers)
-      await becomes(async () => (await tab.messages()).includes(typed.draft), true);
-  } else {
-    assert.deepEqual(changes, []);
-    assert(isWhole(after), "the sentence is gone");
-    await tab.keys("Control-a", "Backspace");
-  }
 }
 
 for (const viewport of [DESKTOP, PHONE]) {
@@ -238,11 +168,14 @@ test("a sentence changes nothing in any dialog, and a selection acts only on req
     () => alice.act("the load", "d"),
     () => alice.keys("ArrowUp"),
   ];
+  const write = async (sentence) => {
+    const before = await settled(alice);
+    await keyboard.type(sentence);
+    return (await check(alice, before, sentence)).map(({ refers }) => refers);
+  };
   for (const [index, open] of ways.entries()) {
     await open();
-    const before = await settled(alice);
-    await keyboard.type(`restart db${index}`);
-    await check(alice, before, `restart db${index}`);
+    await write(`restart db${index}`);
     await alice.keys("Escape");
   }
 
@@ -257,6 +190,69 @@ test("a sentence changes nothing in any dialog, and a selection acts only on req
   await alice.press("search");
   await alice.keys("Escape", "Enter", "Space");
   assert.deepEqual([await alice.count("dialog[open]"), await alice.input()], [0, " "]);
+  await alice.keys("Backspace");
+
+  await t.test("in a thread, it is a reply until the thread is closed", async () => {
+    await alice.act("failover done", "t");
+    assert.deepEqual(await write("r 1"), [true]);
+    await alice.click(".thread .text");
+    assert.deepEqual(await write("r 2"), [true]);
+    await alice.click("textarea");
+    assert.deepEqual(await write("m 1"), [false]);
+    await alice.press("replies");
+    assert.deepEqual(await write("r 3"), [true]);
+    await alice.keys("Escape");
+    assert.deepEqual(await write("m 2"), [false]);
+  });
+
+  await t.test("keys may come before the browser has gone back", async () => {
+    const withSlowBack = async (...keys) => {
+      await alice.page.evaluate(() => {
+        const { back } = history;
+        history.back = () => (window.goOn = () => (history.back = back).call(history));
+        window.goOn = undefined;
+      });
+      await alice.keys("Escape");
+      await alice.page.waitForFunction(() => Boolean(window.goOn));
+      await alice.keys(...keys);
+      await alice.page.evaluate(() => window.goOn());
+      return settled(alice);
+    };
+    const { address } = await settled(alice);
+    await alice.press("replies");
+    const searching = await withSlowBack("Control-k", "d");
+    assert.deepEqual([searching.address, searching.fields], [address, ["d"]]);
+    await alice.keys("Escape");
+    for (const name of ["replies", "picture"]) {
+      await alice.press(name);
+      const moved = await withSlowBack("Control-k", ..."dev", "Enter");
+      assert.equal(moved.title, "#dev");
+      assert.notEqual(moved.address, address);
+      await alice.page.evaluate(() => history.back());
+      assert.equal((await settled(alice)).address, address);
+    }
+  });
+
+  await t.test("it is kept after the items of menus", async () => {
+    await cluster.send("bob", "alice", ["hello"]);
+    for (const [sent, ...names] of [
+      [0, "account", "Add your phone"],
+      [0, "menu"],
+      [0, "menu", "Export…"],
+      [1, "menu", "Mark as unread"],
+      [0, "bob", "menu", "Take off the list"],
+    ]) {
+      for (const name of names) await alice.press(name);
+      assert.equal((await write("y z")).length, sent, String(names));
+      await alice.keys("Escape");
+    }
+    await alice.press("#ops");
+    await alice.press("menu");
+    await alice.keys("End", "Enter");
+    await becomes(() => alice.text("dialog[open] h2"), "Leave #ops?");
+    assert.deepEqual(await write("y"), []);
+  });
+
   await alice.press("people");
   await paste(alice, "a line", "db1.log");
   await becomes(() => alice.text(".extras"), /db1\.log/);
