@@ -1,13 +1,16 @@
 //! Asks the servers for the page with which a link begins, and for the message that it names.
 
 use crate::chat::msg::{LinkTarget, Msg};
-use futures::{StreamExt, stream};
+use futures::{Stream, StreamExt, stream};
 use rustchat_chat::ids::{ConversationId, MessageId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::BodyKind;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::message_link::MessageLink;
 use rustchat_client_core::{Client, ClientError};
+use std::pin::pin;
+
+type Lookup = Result<Option<LinkTarget>, ClientError>;
 
 pub(super) async fn make(client: Client, link: MessageLink) -> Msg {
     let page = client.web_urls().await.unwrap_or_default().into_iter().next();
@@ -23,18 +26,12 @@ async fn find(
     link: MessageLink,
     others: Vec<ConversationId>,
 ) -> Result<LinkTarget, ClientError> {
-    if let Some(hint) = link.conversation
-        && let Some(found) = look_in(client, hint, link.message).await?
-    {
-        return Ok(found);
-    }
-    let lookups = stream::iter(others).map(|id| look_in(client, id, link.message));
+    let look = |id| look_in(client, id, link.message);
     // The other half of the requests stays free for the screen.
-    let mut answers = lookups.buffer_unordered(limits::REQUESTS / 2);
-    while let Some(answer) = answers.next().await {
-        if let Some(found) = answer? {
-            return Ok(found);
-        }
+    let others = stream::iter(others).map(look).buffer_unordered(limits::REQUESTS / 2);
+    let answers = stream::iter(link.conversation).then(look).chain(others);
+    if let Some(found) = first_found(answers).await? {
+        return Ok(found);
     }
     let mut rooms = client.rooms("").await?.into_iter();
     let named = rooms.find(|info| Some(info.id) == link.conversation);
@@ -42,11 +39,21 @@ async fn find(
     Ok(unjoined.map_or(LinkTarget::Missing, |info| LinkTarget::Room(info.title)))
 }
 
-async fn look_in(
-    client: &Client,
-    conversation: ConversationId,
-    message: MessageId,
-) -> Result<Option<LinkTarget>, ClientError> {
+/// A conversation whose holders are down must not hide a message in another one.
+async fn first_found(answers: impl Stream<Item = Lookup>) -> Lookup {
+    let mut answers = pin!(answers);
+    let mut otherwise = Ok(None);
+    while let Some(answer) = answers.next().await {
+        match answer {
+            Ok(None) => {}
+            Err(ClientError::Refused(_)) => otherwise = answer,
+            Ok(Some(_)) | Err(_) => return answer,
+        }
+    }
+    otherwise
+}
+
+async fn look_in(client: &Client, conversation: ConversationId, message: MessageId) -> Lookup {
     match client.message(conversation, message).await {
         Ok(run) => {
             let is_deleted = run.bodies.iter().any(|body| body.kind == BodyKind::Deleted);
@@ -56,5 +63,21 @@ async fn look_in(
             Refusal::NoSuchMessage | Refusal::NoSuchConversation | Refusal::NotMember,
         )) => Ok(None),
         Err(error) => Err(error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::ids::Seq;
+
+    #[tokio::test]
+    async fn a_refusal_counts_only_if_no_conversation_has_the_message() {
+        let down = ClientError::Refused(Refusal::HistoryUnavailable);
+        let after_refusal = |answer| first_found(stream::iter([Err(down.clone()), Ok(answer)]));
+        let conversation = ConversationId(2);
+        let found = LinkTarget::Message { conversation, seq: Seq(7), is_deleted: false };
+        assert!(after_refusal(Some(found)).await.unwrap().is_some());
+        assert_eq!(after_refusal(None).await.unwrap_err(), down);
     }
 }

@@ -43,7 +43,7 @@ pub(super) fn on_made(
 pub(super) fn follow(model: &mut Model, link: MessageLink, effects: &mut Vec<Effect>) -> Outcome {
     end_selection(model);
     if let Some(target) = model.chats.iter().find_map(|chat| loaded(chat, link.message)) {
-        return go(model, link.message, target);
+        return go(model, target);
     }
     if !model.ready() {
         return Err("No server answers now, and that message is not on this device".to_owned());
@@ -75,32 +75,26 @@ pub(super) fn on_followed(
     }
     model.flash = None;
     let result = result.map_err(|why| format!("Cannot look for the message: {why}"));
-    if let Err(why) = result.and_then(|target| go(model, message, target)) {
+    if let Err(why) = result.and_then(|target| go(model, target)) {
         model.show_error(why);
     }
 }
 
-fn go(model: &mut Model, message: MessageId, target: LinkTarget) -> Outcome {
-    let is_foreign = model.me.is_some_and(|me| me.cluster != message.origin);
-    Err(match target {
+fn go(model: &mut Model, target: LinkTarget) -> Outcome {
+    match target {
         LinkTarget::Message { conversation, seq, is_deleted } => {
             jump::to_message(model, conversation, seq)?;
             if is_deleted {
                 model.show_info("That message was deleted");
             }
-            return Ok(());
+            Ok(())
         }
-        LinkTarget::Room(name) if is_foreign => {
-            format!("That message is in another cluster, or in #{name}: /join #{name}")
-        }
+        // A link from another cluster may have the number of a room here by chance.
         LinkTarget::Room(name) => {
-            format!("You are not in #{name}. /join #{name}, then open the link again")
-        }
-        LinkTarget::Missing if is_foreign => {
-            "That message is from another cluster, and in none of your conversations".to_owned()
+            Err(format!("It seems to be in #{name}. /join #{name}, then open the link again"))
         }
         LinkTarget::Missing => {
-            "That message was removed, or is in a conversation that you cannot read".to_owned()
+            Err("That message was removed, is from before you joined, or is private".to_owned())
         }
-    })
+    }
 }

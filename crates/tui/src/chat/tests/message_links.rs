@@ -71,7 +71,7 @@ fn a_link_that_leads_to_no_text_says_why() {
     for (target, words) in [
         (found(true), "was deleted"),
         (LinkTarget::Room("db".into()), "/join #db"),
-        (LinkTarget::Missing, "that you cannot read"),
+        (LinkTarget::Missing, "from before you joined, or is private"),
     ] {
         let mut b = following(7);
         answer(&mut b, target);
