@@ -140,7 +140,7 @@ fn restart(cluster: &mut Cluster) {
     cluster.healthy();
 }
 
-fn mentions_threads_and_pins_outlast_a_restart(stores: Stores) {
+fn mentions_threads_and_pins_outlast_a_restart_and_a_restore(stores: Stores) {
     let (mut cluster, runtime) = start(stores, 3);
     let (ops, question, runbook) = runtime.block_on(async {
         let alice = Device::of(&cluster, "alice").await;
@@ -199,6 +199,19 @@ fn mentions_threads_and_pins_outlast_a_restart(stores: Stores) {
     let pinned: Vec<_> = pins.lines().filter_map(|line| Some(line.split_once("Z` ")?.1)).collect();
     assert_eq!(pinned, ["**alice**: runbook 2", "**bob**: shall I fail over?"], "{exported}");
     assert!(timeline.contains("alice pinned \"runbook 1\" (alice, "), "{exported}");
+
+    let file = cluster.home().join("cluster.backup");
+    cluster.done(&["backup", "create", "--out", file.to_str().unwrap()]);
+    cluster.kill_all();
+    ends(&cluster.node(1).restore(&file, &["--successor", "--move-aside"]), 0);
+    cluster.up(1);
+    runtime.block_on(async {
+        let bob = Device::of(&cluster, "bob").await;
+        bob.has("the pins, the mark and the favourite of the backup", ops, |details| {
+            details.pins.len() == 2 && details.unread_mark.is_some() && details.is_favourite
+        })
+        .await;
+    });
 }
 
 fn the_directory_has_everybody_and_devices_have_names(stores: Stores) {
@@ -238,7 +251,7 @@ fn the_directory_has_everybody_and_devices_have_names(stores: Stores) {
 
 over_every_store! {
     #[ignore = "slow: tests/all"]
-    mentions_threads_and_pins_outlast_a_restart,
+    mentions_threads_and_pins_outlast_a_restart_and_a_restore,
     #[ignore = "slow: tests/all"]
     the_directory_has_everybody_and_devices_have_names,
 }

@@ -1,9 +1,13 @@
 //! Servers and clusters of a release beside those of this version.
 
 use super::{SOON, V0_1_0, V0_2_0, V0_3_0, releases_since, replace};
-use crate::harness::{Cluster, PROGRAM, noise, wait_until};
+use crate::harness::{Cluster, PROGRAM, Raw, noise, wait_until};
 use crate::presence::Watcher;
 use crate::rooms;
+use rustchat_chat::command::Attribute;
+use rustchat_chat::ids::{ConversationId, DeviceId};
+use rustchat_chat::refusal::Refusal;
+use rustchat_wire::message::{Reply, Request};
 use rustchat_wire::peer::MessageKind;
 use std::path::Path;
 
@@ -129,6 +133,20 @@ fn use_changed_rules(cluster: &Cluster, round: u32) {
     drop(alice.run(&["--send", &format!("newcomer{round}")], &["anybody there?"]));
 }
 
+/// An older server would stop at this command. Unlike adding one, it needs no conversation.
+fn remove_favourite(cluster: &Cluster, round: u8) -> Result<(), Refusal> {
+    let mut raw = Raw::connect(cluster.address(1), DeviceId([round; 16]));
+    raw.register(&format!("reader{round}"), "a long password");
+    raw.resume(Vec::new());
+    let attribute = Attribute::Favourite { conversation: ConversationId(1), on: false };
+    raw.send(&Request::SetAttribute { request: 1, attribute });
+    raw.until("the answer", |reply| match reply {
+        Reply::Done { .. } => Some(Ok(())),
+        Reply::RequestRefused { refusal, .. } => Some(Err(refusal)),
+        _ => None,
+    })
+}
+
 #[test]
 #[ignore = "needs released programs: tests/all"]
 fn changed_rules_keep_the_state_of_a_mixed_cluster_equal() {
@@ -138,11 +156,15 @@ fn changed_rules_keep_the_state_of_a_mixed_cluster_equal() {
         cluster.start_all();
         cluster.leader();
         use_changed_rules(&cluster, 1);
+        if release <= V0_3_0 {
+            assert_eq!(remove_favourite(&cluster, 1), Err(Refusal::OldServers));
+        }
         cluster.same_state();
         cluster.done(&["verify"]);
         replace(&mut cluster, 3, Path::new(PROGRAM));
         cluster.newest_format();
         use_changed_rules(&cluster, 2);
+        assert_eq!(remove_favourite(&cluster, 2), Ok(()));
         cluster.same_state();
         cluster.done(&["verify"]);
     }
