@@ -14,10 +14,12 @@ use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// Waits for this many milliseconds, or forever.
-pub(super) async fn pause(ms: Option<u64>) {
+/// Waits until `ms` milliseconds after the Unix time `since_ms`, or forever. A loop may cancel and
+/// repeat the call without delaying its end.
+pub(super) async fn pause(since_ms: u64, ms: Option<u64>) {
+    let passed_ms = now_ms().saturating_sub(since_ms);
     match ms {
-        Some(ms) => tokio::time::sleep(Duration::from_millis(ms)).await,
+        Some(ms) => tokio::time::sleep(Duration::from_millis(ms.saturating_sub(passed_ms))).await,
         None => std::future::pending().await,
     }
 }
@@ -133,5 +135,16 @@ pub(super) fn next(model: &Model, quits: bool, suspends: bool) -> LoopStep {
         _ if quits => LoopStep::End(None),
         _ if suspends => LoopStep::Suspend,
         _ => LoopStep::Continue,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_repeated_pause_does_not_begin_anew() {
+        let rest = pause(now_ms() - 3_600_000, Some(3_600_000));
+        tokio::time::timeout(Duration::from_secs(60), rest).await.unwrap();
     }
 }

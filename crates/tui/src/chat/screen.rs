@@ -70,7 +70,7 @@ pub(super) async fn show(
             messages = events.next() => batch.extend(messages),
             // A closed terminal does not always send a signal.
             _ = watchdog.tick() => if display.screen.is_gone() { break Ok(None) } else { continue },
-            () = pause(model.next_update_in()) => {}
+            () = pause(model.now_ms, model.next_update_in()) => {}
             () = tokio::time::sleep_until(drawn + FRAME), if dirty => continue,
         }
         dirty = true;

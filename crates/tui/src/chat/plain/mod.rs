@@ -70,7 +70,7 @@ pub(super) async fn show(
             },
             Some(msg) = answers.recv() => batch.push_back(msg),
             messages = events.next() => batch.extend(messages),
-            () = pause(printer.next_update_in(model)) => {}
+            () = pause(model.now_ms, printer.next_update_in(model)) => {}
         }
         let next = handle_batch(model, batch, &mut runner, &mut output);
         // The user's editor may have the terminal. A closed terminal ends the chat.

@@ -50,7 +50,7 @@ fn changes_do_not_make_keys_more_expensive() {
 }
 
 /// Lets time pass as the event loop does, until the chat sleeps. Returns how long that took.
-fn run_until_idle(b: &mut Bench) -> u64 {
+pub(super) fn run_until_idle(b: &mut Bench) -> u64 {
     let start_ms = b.model.now_ms;
     while let Some(ms) = b.model.next_update_in() {
         b.after(ms);

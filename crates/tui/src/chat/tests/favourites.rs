@@ -62,7 +62,7 @@ fn a_star_of_version_0_3_0_stays_and_is_sent_until_the_servers_are_upgraded() {
     let mut b = started(serde_json::from_value(file).unwrap(), false);
     assert_eq!(answer(&mut b, Err(Refusal::OldServers)), Some(true));
     assert!(is_shown(&b));
-    b.after(60_000);
+    super::costs::run_until_idle(&mut b);
     assert_eq!(answer(&mut b, Ok(())), Some(true));
 }
 

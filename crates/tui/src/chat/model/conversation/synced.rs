@@ -25,6 +25,10 @@ impl<T: Copy + PartialEq> Synced<T> {
         (self.due_ms.is_some() || self.is_sending).then_some(self.value)
     }
 
+    pub(crate) const fn due_ms(&self) -> Option<u64> {
+        self.due_ms
+    }
+
     pub(crate) fn set(&mut self, value: T) {
         if self.value != value {
             *self = Self { value, due_ms: Some(0), received_ms: None, ..*self };
