@@ -15,7 +15,7 @@ import { foreign, time } from "../widgets.js";
 /** The state of an alert is within this many characters. */
 const OPENING_LENGTH = 200;
 
-/** A snippet may begin after the state, so the head repeats that. @param {string} opening */
+/** A snippet may begin after the state, so that is repeated above it. @param {string} opening */
 function stateElement(opening) {
   const [row] = toCards(parse(opening, ""));
   return row?.kind === "card" && h("span", { class: "text" }, ...badgeNodes(row.badges));
@@ -46,11 +46,11 @@ export function resultItem({ key, names, place, atMs, opening, isCurrent, pieces
     { class: "head" },
     personName(names),
     foreign(place, "faint"),
-    names.isBot && stateElement(opening),
     time(atMs, "date"),
   );
+  const state = names.isBot && stateElement(opening);
   const attributes = { type: "button", name: key, "aria-current": isCurrent && "true", click };
-  return h("li", {}, h("button", attributes, head, excerptElement(...pieces)));
+  return h("li", {}, h("button", attributes, head, state, excerptElement(...pieces)));
 }
 
 /**
