@@ -57,7 +57,7 @@ export function openMessageLink(chat, navigation, url) {
     dialog.attempt(() =>
       follow(room).catch((/** @type {unknown} */ error) => {
         if (chat.copy?.isShown && !room) {
-          void chat.client.nextSession().then(() => dialog.element.open && go());
+          void chat.client.nextSession().then(() => (dialog.element.open ? go() : undefined));
           return show(UNSAVED);
         }
         show(
