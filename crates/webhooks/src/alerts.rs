@@ -61,16 +61,18 @@ pub(super) fn read(group: &Value) -> Option<String> {
     let all_resolved = group["status"].peek() == "resolved";
     let mut alerts: Vec<_> = listed.iter().map(|alert| Alert::new(alert, all_resolved)).collect();
     alerts.sort_by_key(|alert| alert.resolved);
-    let is_firing = alerts.iter().any(|alert| !alert.resolved);
+    let left_out = group["truncatedAlerts"].peek().parse::<u64>().ok();
+    let is_firing = alerts.iter().any(|alert| !alert.resolved)
+        || left_out > Some(0) && group["status"].peek() == "firing";
     let labels = take_common(alerts.iter_mut().map(|alert| &mut alert.labels).collect());
     let details = take_common(alerts.iter_mut().map(|alert| &mut alert.details).collect());
-    let mut lines = vec![join([counts(&alerts), label_text(&labels)], " ")];
+    let mut lines = vec![join([counts(&alerts, is_firing), label_text(&labels)], " ")];
     lines.extend(sentences(&details));
     match alerts.as_slice() {
         [only] => lines.extend([only.time.clone(), only.rest.clone()]),
         several => lines.extend(several.iter().map(Alert::text)),
     }
-    if let Ok(more) = group["truncatedAlerts"].peek().parse::<u64>() {
+    if let Some(more) = left_out {
         group.skip(&["truncatedAlerts"]);
         lines.extend((more > 0).then(|| format!("- {more} more, which the sender left out")));
     }
@@ -250,12 +252,14 @@ fn take_common<'a>(all: Vec<&mut Pairs<'a>>) -> Pairs<'a> {
     common
 }
 
-fn counts(alerts: &[Alert<'_>]) -> String {
+/// A group may fire through alerts that the sender has left out.
+fn counts(alerts: &[Alert<'_>], is_firing: bool) -> String {
     let count = |word: &str, resolved: bool| match alerts
         .iter()
         .filter(|alert| alert.resolved == resolved)
         .count()
     {
+        0 if is_firing && !resolved => word.to_owned(),
         0 => String::new(),
         _ if alerts.len() == 1 => word.to_owned(),
         count => format!("{word}:{count}"),

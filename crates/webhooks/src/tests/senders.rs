@@ -117,3 +117,13 @@ fn events_with_fields_of_unexpected_types_are_shown() {
         assert!(text.contains("marker") || text.contains("omitted"), "{body}");
     });
 }
+
+#[test]
+fn a_group_fires_even_if_its_sender_lists_only_resolved_alerts() {
+    let alerts = r#""alerts":[{"status":"resolved","labels":{"alertname":"Down"}}]"#;
+    for (status, head) in [("firing", "[FIRING, RESOLVED]"), ("resolved", "[RESOLVED]")] {
+        let body = format!(r#"{{"status":"{status}","truncatedAlerts":3,{alerts}}}"#);
+        let expected = format!("{head} Down\n- 3 more, which the sender left out");
+        assert_eq!(post(&body).texts, [expected]);
+    }
+}

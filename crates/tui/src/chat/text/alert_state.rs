@@ -5,7 +5,7 @@ use std::ops::Range;
 
 const FIRING: &str = "firing";
 const DENIAL: &str = "not";
-const NEGATION: &str = "no non never false partial partially closed deactivated";
+const NEGATION: &str = "no non never false partial partially closed deactivated gave giving";
 const ENDED: &str = "resolved recovered cleared restored fixed";
 const GOOD: &str = "ok up recovery success successful succeeded passed passing healthy \
                     operational online responding 🟢";
