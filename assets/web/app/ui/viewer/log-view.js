@@ -141,8 +141,8 @@ export class LogView {
     if (!file) return;
     this.#log = undefined;
     await this.#start(async (signal) => {
-      this.#log = await readLog(file.bytes, signal, this.#encoding.value);
-      this.#describe(this.#log, this.#log.isCut || file.isCut);
+      const log = await readLog(file.bytes, signal, this.#encoding.value);
+      this.#log = { ...log, isCut: log.isCut || file.isCut };
     });
     await this.#layOut();
   }
@@ -158,6 +158,7 @@ export class LogView {
       const rows = await new LogRows(log.blocks, layout).index(signal);
       const { top, match } = this.#shown?.log === log ? this.#placesInView(this.#shown.rows) : {};
       this.#shown = { log, rows, columns: layout.columns };
+      this.#describe(log);
       this.#match = match && rows.matches > 0 ? rows.matchFrom(match) : 0;
       this.#list.reset(rows.count, top ? rows.rowAt(top) : 0);
       this.#count.textContent = query && "No matches";
@@ -182,11 +183,8 @@ export class LogView {
     return row >= this.#list.topRow && row <= this.#list.topRow + this.#list.pageRows;
   }
 
-  /**
-   * @param {Log} log
-   * @param {boolean} isCut
-   */
-  #describe({ lines, isPacked, isDamaged, utf16, isLegacy }, isCut) {
+  /** @param {Log} log */
+  #describe({ lines, isPacked, isCut, isDamaged, utf16, isLegacy }) {
     const facts = [counted(lines, "line"), isPacked && "gzip", utf16];
     this.#about.textContent = facts.filter(Boolean).join(" · ");
     this.#encoding.hidden = !isLegacy;
