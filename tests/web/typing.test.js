@@ -203,6 +203,17 @@ test("a sentence changes nothing in any dialog, and a selection acts only on req
     assert.deepEqual(await write("r 3"), [true]);
     await alice.keys("Escape");
     assert.deepEqual(await write("m 2"), [false]);
+
+    await alice.evaluateWith(["parts.js"], ({ rarePart }) => {
+      const { exports } = rarePart;
+      rarePart.exports = undefined;
+      window.arrive = () => Object.assign(rarePart, { exports }).onChange();
+      history.forward();
+    });
+    await becomes(async () => (await settled(alice)).address, /thread/);
+    await keyboard.type("m");
+    await alice.page.evaluate(() => window.arrive());
+    assert.deepEqual(await write(" 3"), [false], "a thread that loads late splits no sentence");
   });
 
   await t.test("keys may come before the browser has gone back", async () => {

@@ -70,6 +70,8 @@ export class ConversationView {
     composer.onSelectLast = () => timeline.list.selectLast();
     // A thread that is still loading would take the focus in the middle of the sentence.
     composer.input.addEventListener("input", () => this.#thread ?? navigation.closeThread());
+    // A thread whose part is still loading would take the focus in the middle of a sentence.
+    composer.input.addEventListener("input", () => this.#thread ?? navigation.closeThread());
     const parts = [header.element, header.pin, timeline.element, this.#writers, this.#notice];
     const element = h("div", { class: "conversation" }, ...parts, composer.element);
     this.#active = this.#main = { element, composer, list: timeline.list };
