@@ -33,7 +33,9 @@ async function visit(t, faults) {
     if (status) return response.writeHead(status).end();
     const options = { method, headers: { "accept-encoding": "gzip" } };
     try {
-      const [answer] = await once(http.get(cluster.url(1) + url, options), "response");
+      // The server may be killed after its headers, when `once` has stopped listening.
+      const request = http.get(cluster.url(1) + url, options).on("error", () => {});
+      const [answer] = await once(request, "response");
       const body = await buffer(answer);
       if (!DECORATION.test(name)) traffic.names.push(name);
       traffic.bytes += answer.rawHeaders.join("\r\n").length + body.length;
@@ -76,6 +78,13 @@ test("the login takes three requests, and the first room 150 KB", ONLY_EMBEDDED,
   t.diagnostic(`${traffic.bytes} bytes until the first room`);
   assert(traffic.bytes <= FIRST_ROOM_BYTES);
 
+  await becomes(() => tab.count("link[href*=rare-part]"), 1);
+  const isNewElementDrawn = async () => {
+    await new Promise(requestAnimationFrame);
+    return document.body.appendChild(document.createElement("span")).checkVisibility();
+  };
+  assert(await tab.page.evaluate(isNewElementDrawn), "styles that are loading hide what is new");
+
   gates.dispatchEvent(new Event("rest"));
   await tab.installed();
   t.diagnostic(`${traffic.bytes} bytes with the offline copy`);
@@ -106,7 +115,7 @@ test("parts that fail are tried again, and a late dialog gets the keys that were
   await becomes(() => tab.text("dialog"), /Trying again/);
   delete faults["rare-part.css"];
   await becomes(() => tab.text("mark"), "disk");
-  assert.equal(await tab.count("dialog"), 1);
+  assert.equal(await tab.count("dialog[open]"), 1);
   assert.equal(await tab.input(), "");
   assert.deepEqual(await cluster.storedTexts("bob"), ["the disk is full"]);
 });

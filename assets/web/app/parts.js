@@ -11,8 +11,10 @@ const NOT_FOUND = 404;
 /** @param {string} href */
 const loadStyles = (href) =>
   new Promise((resolve, reject) => {
-    const link = Object.assign(document.createElement("link"), { rel: "stylesheet", href });
-    link.onload = resolve;
+    const link = document.createElement("link");
+    // While styles for the screen are loading, WebKit draws no new element, such as a message.
+    Object.assign(link, { rel: "stylesheet", media: "print", fetchPriority: "high", href });
+    link.onload = () => resolve((link.media = "all"));
     link.onerror = () => {
       link.remove();
       reject(new Error(`${href} has not loaded`));
