@@ -5,7 +5,7 @@ import fs from "node:fs";
 import { test } from "node:test";
 import { ONLY_CHROMIUM, Tab, withBrowser } from "./support/browser.js";
 import { Cluster, passwordOf } from "./support/cluster.js";
-import { DEADLINE_MS, becomes, numbered } from "./support/wait.js";
+import { becomes, numbered } from "./support/wait.js";
 
 test("servers die and the page is reloaded while its user writes", async (t) => {
   const cluster = await Cluster.start(t);
@@ -142,13 +142,11 @@ test("two tabs send 100 messages each, and one of them is closed", async (t) => 
       }
     }, texts);
   await Promise.all([write(first, ofFirst), write(second, ofSecond)]);
-  // Each message is synced to the browser's disk by itself.
-  const deadlineMs = 5 * DEADLINE_MS;
-  await becomes(() => second.input(), "", deadlineMs);
+  await becomes(() => second.input(), "");
   await second.page.close();
   await first.page.bringToFront();
-  await becomes(() => first.input(), "", deadlineMs);
-  await becomes(() => first.call("client/storage.js", "loadOutbox"), [], deadlineMs);
+  await becomes(() => first.input(), "");
+  await becomes(() => first.call("client/storage.js", "loadOutbox"), []);
   await becomes(() => first.count(".unsent, dialog, .warnings p"), 0);
   const stored = (await cluster.waitForStored("alice", 200)).map(({ text }) => text);
   assert.deepEqual(

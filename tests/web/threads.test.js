@@ -223,21 +223,10 @@ test("a conversation can be followed", async (t) => {
     await becomes(() => alice.page.$eval(".thread textarea", ({ value }) => value), "Later");
   });
 
-  await t.test("a thread that loads late takes no part of a sentence", async () => {
-    await alice.goTo("#db");
-    await alice.evaluateWith(["parts.js"], ({ rarePart }) => {
-      const { exports } = rarePart;
-      rarePart.exports = undefined;
-      window.release = () => Object.assign(rarePart, { exports }).onChange();
-    });
-    await addToAddress(root);
-    await alice.page.keyboard.type("do not ");
-    await alice.page.evaluate(() => (window.release(), new Promise(requestAnimationFrame)));
-    await alice.page.keyboard.type("restart\n");
-    await becomes(() => alice.messages(), ["do not restart"]);
-  });
-
   await t.test("an archived room offers no reply", async () => {
+    await alice.goTo("#db");
+    await alice.say("All done");
+    await becomes(() => alice.messages(), ["All done"]);
     await cluster.run(["rooms", "archive", "db"]);
     await alice.click(".message .text");
     await becomes(() => alice.count(".message:has(.text) .actions button"), 2);

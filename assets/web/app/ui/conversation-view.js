@@ -68,8 +68,6 @@ export class ConversationView {
     const header = (this.#header = new ConversationHeader(this.#context));
     composer.onSent = () => timeline.position.showSent();
     composer.onSelectLast = () => timeline.list.selectLast();
-    // A thread that is still loading would take the focus in the middle of the sentence.
-    composer.input.addEventListener("input", () => this.#thread ?? navigation.closeThread());
     // A thread whose part is still loading would take the focus in the middle of a sentence.
     composer.input.addEventListener("input", () => this.#thread ?? navigation.closeThread());
     const parts = [header.element, header.pin, timeline.element, this.#writers, this.#notice];
