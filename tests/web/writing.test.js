@@ -101,8 +101,8 @@ test("writing", async (t) => {
   });
 
   await t.test("those who join a group later read its first message", async () => {
-    await alice.keys("Control-k", "Tab", "Enter");
-    await type("okaf\n");
+    await alice.keys("Control-k", ..."oka", "Tab", "Enter");
+    await type("f\n");
     await paste(alice, "Ann Levy\ncarol, zed@east");
     await alice.keys("Enter");
     await becomes(() => alice.texts(".person-chip.refusal bdi"), ["zed@east"]);

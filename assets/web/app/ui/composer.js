@@ -190,7 +190,7 @@ export class Composer {
   #resize() {
     const { input } = this;
     if (CSS.supports("field-sizing", "content") || !input.isConnected) return;
-    const content = `${innerWidth} ${input.value}`;
+    const content = `${input.offsetWidth} ${input.value}`;
     if (content === this.#sizedFor) return;
     this.#sizedFor = content;
     // The line keeps its height meanwhile, or the messages above would scroll.

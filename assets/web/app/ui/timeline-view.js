@@ -75,7 +75,7 @@ export class TimelineView {
       chat.status.server ? problem || "Loading…" : `${which} appear as soon as a server answers.`;
     const isCut = conversation.firstSeq > 1n;
     const beginning = isCut
-      ? "Earlier messages are from before you joined, or were removed."
+      ? "Any earlier messages are from before you joined, or were removed."
       : `This is the beginning of ${conversation.isRoom ? "" : "your conversation with "}${conversation.title}.`;
     const top =
       !isLoaded || hasOlder ? waiting(isLoaded ? "Earlier messages" : "Messages") : beginning;

@@ -120,13 +120,14 @@ export function createRoom(chat, navigation, suggestion) {
  * @param {Chat} chat
  * @param {Navigation} navigation
  */
-export function createGroup(chat, navigation) {
+export function createGroup(chat, navigation, typed = "") {
   // Anybody can test whether a name is taken, and would learn from a plain one who talks to whom.
   const random = crypto.randomUUID().slice(0, RANDOM_LENGTH);
   const picker = new PeoplePicker(chat, "People", true);
   const name = verbatimInput({ name: "name" });
   const similar = h("p", { class: "faint", hidden: true });
   picker.input.autofocus = true;
+  picker.input.value = typed;
   picker.onChange = () => {
     const stem = groupStem([chat.model?.myName ?? "", ...picker.chosen.map((one) => one.name)]);
     name.defaultValue = picker.chosen.length > 0 ? stem + random : "";

@@ -134,7 +134,7 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
   });
   const newGroup = () => {
     dialog.close();
-    openRare((rare) => rare.createGroup(chat, navigation));
+    openRare((rare) => rare.createGroup(chat, navigation, input.value));
   };
   const group = iconButton("people", "", newGroup, "New group…");
   group.classList.add("new-group");
