@@ -14,7 +14,7 @@ const loadStyles = (href) =>
     const link = document.createElement("link");
     // While styles for the screen are loading, WebKit draws no new element, such as a message.
     Object.assign(link, { rel: "stylesheet", media: "print", fetchPriority: "high", href });
-    link.onload = () => resolve((link.media = "all"));
+    link.addEventListener("load", () => resolve((link.media = "all")), { once: true });
     link.onerror = () => {
       link.remove();
       reject(new Error(`${href} has not loaded`));
