@@ -70,8 +70,16 @@ test("with many rooms on a phone", async (t) => {
     await press("#ops");
     await becomes(inView, /later 1,/);
     assert.match(await alice.text("header [name=back]"), /1 unread/);
+    // A scroll event may come when older messages are loaded, but not drawn yet.
+    await page.$eval(".scroller", (scroller) => {
+      const request = requestAnimationFrame;
+      window.requestAnimationFrame = (draw) => {
+        request(() => scroller.dispatchEvent(new Event("scroll")));
+        return request(draw);
+      };
+    });
     await alice.click(".to-mention");
-    await becomes(inView, /@alice the disk/);
+    await becomes(inView, /later 45,.*@alice the disk/);
     await becomes(() => marks("#ops"), /^, \d+ unread$/);
     await press("menu", "Mark as read", "back");
     await page.mouse.move(0, 0);

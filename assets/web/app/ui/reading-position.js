@@ -40,6 +40,8 @@ export class ReadingPosition {
   #target;
   /** Missing until a server or the saved copy has answered. @type {{lastSeq: bigint, read: bigint} | undefined} */
   #drawn;
+  /** The rows begin at this seq, while the timeline may have loaded older messages already. */
+  #rowsFrom = 1n;
   #hasJumped = false;
   /** Only a mark from before this visit ends, once all its messages were seen. */
   #hasUnreadMark = false;
@@ -145,6 +147,7 @@ export class ReadingPosition {
 
   /** @param {Model} model */
   afterDraw(model) {
+    this.#rowsFrom = this.#timeline.from;
     this.scroller.restore();
     // Messages that the saved copy lacks count as arriving with the next session.
     if (this.#drawn && this.#chat.copy?.isShown) this.#drawn.lastSeq = this.#timeline.to;
@@ -256,7 +259,7 @@ export class ReadingPosition {
     const conversation = this.#conversation;
     const { scroller } = this;
     const all = this.#view.rows();
-    const lastAbove = all[all.indexOf(rows[0]) - 1]?.message.seq ?? this.#timeline.from - 1n;
+    const lastAbove = all[all.indexOf(rows[0]) - 1]?.message.seq ?? this.#rowsFrom - 1n;
     this.isPastUnread &&= (this.#unreadFrom ?? Infinity) <= lastAbove;
     const maySlide = rows.some(({ attachment }) => attachment && !attachment.hasItsHeight);
     if (!this.#drawn || maySlide || !isWatched()) return;
