@@ -106,3 +106,24 @@ test("the page outlives its server, and asks before it is left with unsent messa
   await becomes(() => alice.messages(), texts);
   await becomes(() => cluster.storedTexts("alice"), texts);
 });
+
+test("a page that is left in the middle of a write blocks no other, and works after Back", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const left = await Tab.join(t, cluster, "alice");
+  await left.installed();
+  await left.evaluateWith(["client/database.js"], ({ transact }) => {
+    const endless = async ({ values }) => {
+      for (;;) await values.get("device");
+    };
+    transact("relaxed", endless).catch(() => {});
+  });
+  await left.page.goto("about:blank");
+  const other = await Tab.open(t, left.context, cluster.url(1));
+  await other.say("one");
+  await becomes(() => other.messages(), ["one"]);
+  await other.page.close();
+  await left.page.bringToFront();
+  await left.page.goBack();
+  await left.say("two");
+  await becomes(() => left.messages(), ["one", "two"]);
+});

@@ -6,6 +6,7 @@ import "fake-indexeddb/auto";
 export const clock = { ms: 0 };
 performance.now = () => clock.ms;
 globalThis.document = new EventTarget();
+globalThis.addEventListener = () => {};
 globalThis.BroadcastChannel = class {
   postMessage() {}
 };

@@ -26,7 +26,6 @@ const urlOf = (seat) => `https://server-${seat}.invalid`;
 // The client of each test listens for as long as the page lives.
 setMaxListeners(Infinity, document, storageEvents);
 globalThis.location = { origin: urlOf(1) };
-globalThis.addEventListener = () => {};
 Object.defineProperty(globalThis, "navigator", {
   value: { userAgent: "", locks: { request: (_name, _options, hold) => hold() } },
 });

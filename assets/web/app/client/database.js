@@ -22,10 +22,17 @@ let resumed;
 /** The removal of the saved copy from a full storage. @type {Promise<boolean> | undefined} */
 let makingRoom;
 
-document.addEventListener("freeze", () => {
-  resumed = new Promise((resolve) => document.addEventListener("resume", resolve, { once: true }));
+document.addEventListener("freeze", suspend);
+// WebKit also freezes a page that it keeps for the Back button, but has no event "freeze".
+addEventListener("pagehide", ({ persisted }) => persisted && suspend());
+
+function suspend() {
+  resumed = new Promise((resolve) => {
+    document.addEventListener("resume", resolve, { once: true });
+    addEventListener("pageshow", resolve, { once: true });
+  });
   uncommitted.forEach(abort);
-});
+}
 
 /** @param {IDBTransaction} transaction */
 function abort(transaction) {
