@@ -142,6 +142,8 @@ test("two tabs send 100 messages each, and one of them is closed", async (t) => 
       }
     }, texts);
   await Promise.all([write(first, ofFirst), write(second, ofSecond)]);
+  // One deadline for all 200 messages would test the machine's speed.
+  await becomes(async () => (await second.messages()).length >= 100, true);
   await becomes(() => second.input(), "");
   await second.page.close();
   await first.page.bringToFront();

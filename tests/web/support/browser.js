@@ -203,8 +203,13 @@ export class Tab {
   async fill(name, text) {
     const selector = `:is(input, textarea)[name="${name}"]`;
     await this.page.waitForSelector(selector, { visible: true });
-    await this.page.$eval(selector, (element) => (element.focus(), element.select()));
-    await this.insert(text);
+    // It is one step, since the page may meanwhile put a stored name or draft into the field.
+    const replace = (element, text) => {
+      element.focus();
+      element.select();
+      document.execCommand("insertText", false, text);
+    };
+    await this.page.$eval(selector, replace, text);
   }
 
   insert(text) {
