@@ -19,7 +19,7 @@ import { button, foreign } from "./widgets.js";
 /** @import { Context } from "./message-actions.js" */
 
 const UNTOLD =
-  "A reply here notifies only the first message’s sender. To reach others, mention them with @.";
+  "A reply here notifies only the first message’s sender. To reach others, @mention them.";
 const STATES = {
   complete: "",
   reading: "Looking for replies…",
