@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
-import { PHONE, Tab } from "./support/browser.js";
+import { IS_FIREFOX, PHONE, Tab } from "./support/browser.js";
 import { Cluster } from "./support/cluster.js";
 import { inspect } from "./support/inspect.js";
 import { becomes } from "./support/wait.js";
@@ -105,7 +105,9 @@ test("the text of messages", async (t) => {
     assert.deepEqual(await alice.texts("[data-align=end]"), ["failed", "4,120"]);
     await inspect(alice, "blocks");
     await select(".message .text");
-    assert.equal((await selected()).trim().replace(/\n+/g, "\n"), text);
+    // Firefox indents lists and quotes by itself, with four blanks for each level.
+    const breaks = IS_FIREFOX ? /\n+( {4})*/g : /\n+/g;
+    assert.equal((await selected()).trim().replace(breaks, "\n"), text);
   });
 
   await t.test("a quote keeps its marks faint, and has no links within its button", async () => {

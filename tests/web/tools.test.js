@@ -73,7 +73,7 @@ async function runRoom({ cluster, alice }) {
   await becomes(() => alice.count(".members [name=user3]"), 0);
 
   await alice.page.focus("[name=Members]");
-  await alice.keys("ArrowRight", "Tab", "Tab", "Tab", "Tab", "Space");
+  await alice.keys("ArrowRight", "Tab", "Tab", "Tab", "Tab", " ");
   await isOn(alice, "moderated");
   await alice.press("openMentions");
   await alice.press("openTopic");

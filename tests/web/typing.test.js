@@ -181,14 +181,14 @@ test("a sentence changes nothing in any dialog, and a selection acts only on req
 
   await alice.keys("ArrowUp", "Alt-e");
   assert.equal(await alice.input(), "restart db10");
-  await alice.keys("Escape", "ArrowUp", "ArrowLeft", "Enter", "End", "Enter", "Tab", "Space");
+  await alice.keys("Escape", "ArrowUp", "ArrowLeft", "Enter", "End", "Enter", "Tab", " ");
   await becomes(
     () => cluster.storedTexts("alice"),
     ["failover done", "restart db5", "restart db6"],
   );
 
   await alice.press("search");
-  await alice.keys("Escape", "Enter", "Space");
+  await alice.keys("Escape", "Enter", " ");
   assert.deepEqual([await alice.count("dialog[open]"), await alice.input()], [0, " "]);
   await alice.keys("Backspace");
 

@@ -56,8 +56,10 @@ function launch({ args = [], ...options } = {}) {
     "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
   ];
   const mouse = "--blink-settings=primaryHoverType=2,primaryPointerType=4";
+  // The panel of downloads would take the arrow keys.
+  const extraPrefsFirefox = { "browser.download.alwaysOpenPanel": false };
   const own = IS_FIREFOX
-    ? { browser: "firefox" }
+    ? { browser: "firefox", extraPrefsFirefox }
     : { args: [...sandbox, ...quiet, mouse, ...args], pipe: true };
   return puppeteer.launch({
     executablePath: executable(),
@@ -119,8 +121,9 @@ export class Tab {
     tab.context = context;
     if (!IS_WEBKIT) tab.page.setDefaultTimeout(DEADLINE_MS);
     tab.page.on("pageerror", (error) => {
-      // Firefox also reports sockets that fail, and the refusal of HTML even if that is caught.
-      if (/ wss?:\/\/|^Content-Security-Policy.*injection sink/.test(error.message)) return;
+      // Firefox also reports failed sockets and imports, and refused HTML, even if they are caught.
+      if (/ wss?:\/\/|^Loading module|^Content-Security-Policy.*injection sink/.test(error.message))
+        return;
       tab.errors.push(error);
       t.diagnostic(`uncaught in the page: ${error.stack}`);
     });
@@ -217,6 +220,7 @@ export class Tab {
   }
 
   async keys(...names) {
+    if (IS_FIREFOX) await this.page.bringToFront();
     for (const name of names) {
       const [key, ...held] = name.split("-").reverse();
       for (const one of held) await this.page.keyboard.down(one);

@@ -26,7 +26,6 @@ const KEYS = {
   F9: "\ue039",
   PageUp: "\ue00e",
   Shift: "\ue008",
-  Space: " ",
   Tab: "\ue004",
 };
 
