@@ -116,6 +116,7 @@ test("parts that fail are tried again, and a late dialog gets the keys that were
   delete faults["rare-part.css"];
   await becomes(() => tab.text("mark"), "disk");
   assert.equal(await tab.count("dialog[open]"), 1);
+  await becomes(() => tab.count("dialog"), 1);
   assert.equal(await tab.input(), "");
   assert.deepEqual(await cluster.storedTexts("bob"), ["the disk is full"]);
 });
