@@ -175,7 +175,9 @@ const fn kind_of_refusal(refusal: Refusal) -> Kind {
         R::RegistrationClosed | R::Disabled => Kind::Auth,
         R::OldServers | R::UserChanged => Kind::Again,
         R::NoRenamesThere | R::NotBot | R::TooManyTokens | R::OverQuota => Kind::Refused,
-        R::LabelInvalid => Kind::Usage,
+        R::LabelInvalid | R::EndpointInvalid | R::NoSubscription => Kind::Usage,
+        R::UrgentRecipients | R::UrgentLinked => Kind::Usage,
+        R::PushOff | R::PushHost | R::TooManySubscriptions | R::TooManyUrgent => Kind::Refused,
     }
 }
 

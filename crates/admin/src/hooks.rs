@@ -84,6 +84,7 @@ async fn add(admin: &AdminServices, request: AddRequest) -> Reply<HookAdded> {
         token_hash: *hash.as_bytes(),
         label: "webhook".to_owned(),
         no_replay: false,
+        calls: Default::default(),
         hook,
     };
     add_token(&admin.server, token).await?;

@@ -133,6 +133,11 @@ fn rename(state: &mut [Row], new: &NewCluster) -> Result<Row, BackupError> {
     let at_ms = if after > now_ms.saturating_add(AHEAD_MS) { now_ms } else { now_ms.max(after) };
     meta.begin(1, at_ms, new.skip);
     meta.last_at_ms = at_ms;
+    if !meta.push.key.0.is_empty() {
+        // A trial restore must not ring real phones.
+        meta.push.is_paused = true;
+        meta.push.since_ms = at_ms;
+    }
     let rows = stored::rows(LogIndex::ZERO, &Write::Meta(meta));
     *row = rows.into_iter().next().ok_or_else(|| damaged("it names no cluster"))?;
     Ok(row.clone())

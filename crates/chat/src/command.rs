@@ -9,6 +9,7 @@ use crate::ids::{
 };
 use crate::links::{ChainHash, Export, LinkFeatures, Stop};
 use crate::messages::Body;
+use crate::push::{Alert, Endpoint, HookCalls, PushCommand};
 use crate::rooms::Switch;
 use crate::rows::{Invitation, Notify, PasswordLink, Pin, Registration, RoomRole, UnreadMark};
 use crate::shards::ShardCommand;
@@ -108,6 +109,8 @@ pub enum Command {
     Space(SpaceCommand),
     Shards(ShardCommand),
     Account(AccountCommand),
+    /// Proposed from [`Feature::Push`] on.
+    Push(PushCommand),
     /// Written by an administrator's recovery after a permanent loss of the majority: the cluster
     /// continues with the data of one server. No effect unless the generation is later than the
     /// current one.
@@ -283,6 +286,25 @@ pub enum Attribute {
     Favourite {
         conversation: ConversationId,
         on: bool,
+    },
+    /// Replaces the subscription of the requesting device.
+    Subscribe(Endpoint),
+    /// This and the next one are for any device of the requester.
+    Unsubscribe {
+        device: DeviceId,
+    },
+    TestPush {
+        device: DeviceId,
+    },
+    /// A recipient acknowledges an urgent message, even where they may not write.
+    Acknowledge {
+        conversation: ConversationId,
+        seq: Seq,
+    },
+    /// For the message's sender, and for moderators.
+    EndUrgent {
+        conversation: ConversationId,
+        seq: Seq,
     },
 }
 
@@ -504,10 +526,11 @@ pub struct AddToken {
     pub device: DeviceId,
     /// BLAKE3 hash of the token.
     pub token_hash: [u8; 32],
-    /// See [`crate::rows::Token`] for this field and the next two.
+    /// See [`crate::rows::Token`] for this field and the next three.
     pub label: String,
     pub no_replay: bool,
     pub hook: Option<ConversationId>,
+    pub calls: HookCalls,
 }
 
 /// One request to a webhook. It is dropped if the hook's last post about the same subject had the
@@ -528,5 +551,7 @@ pub struct HookPost {
     /// It has no effect if the hook remembers a post about the subject. Only such a post could
     /// change its key, so its server needs no quorum read.
     pub only_if_first: bool,
+    /// Ignored before [`Feature::Push`].
+    pub alert: Option<Alert>,
     pub bodies: Vec<Body>,
 }

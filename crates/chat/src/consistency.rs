@@ -55,6 +55,7 @@ impl State {
         compare!(
             meta shards users names devices user_devices room_hooks conversations direct rooms
             room_names copies default_rooms room_index memberships links remote_names shelves
+            push_index
         );
         Ok(())
     }
@@ -72,6 +73,8 @@ impl State {
                 "a device has a user",
                 device,
             )?;
+            let is_valid = !device.row.revoked && self.active_user(user).is_ok();
+            ensure(is_valid || device.row.push.is_none(), "only logins get push", device)?;
             for sent in device.sent.values() {
                 let numbers = || sent.refusals.iter().map(|(number, _)| *number);
                 let holds = numbers().is_sorted_by(|a, b| a < b)

@@ -59,6 +59,8 @@ pub enum Feature {
     /// A link lets its user choose a password.
     PasswordLinks,
     Favourites,
+    /// Subscriptions, urgent messages and drills.
+    Push,
 }
 
 impl Feature {
@@ -73,7 +75,7 @@ impl Feature {
             Files | Attributes | StrictRooms | StrictChanges | StrictMentions | StrictNames
             | RestoredLinks | Undelivered | RoomDeletion | AddedUsers | InvitationLabels
             | PairingLinks | IrcState | SkippedSendNumbers | RecordedLosses => 6,
-            FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites => 7,
+            FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push => 7,
         })
     }
 }

@@ -16,6 +16,7 @@ pub mod limits;
 pub mod links;
 pub mod messages;
 pub mod name;
+pub mod push;
 pub mod refusal;
 pub mod rooms;
 pub mod rows;

@@ -440,6 +440,35 @@ pub const ROOM_BACKLOG: u64 = 200;
 /// Rooms or members in one page of a list.
 pub const ROOM_PAGE: usize = 500;
 
+/// Devices of one user that get push. Each costs a request for every mention.
+pub const SUBSCRIPTIONS: usize = 10;
+/// Length of an endpoint's URL, which is in its device's row.
+pub const ENDPOINT_BYTES: usize = 2048;
+/// Length of an endpoint's access token, and of its page's origin, which is in every push.
+pub const ENDPOINT_FIELD_BYTES: usize = 300;
+/// The pause between two pushes for one conversation, since iPhones do not merge them.
+pub const PUSH_GAP_MS: u64 = 30_000;
+/// After this many unread pushes, a conversation's pause is [`FLOOD_GAP_MS`]. Nobody can mute a
+/// direct conversation, so its other user could else ring all night.
+pub const UNREAD_PUSHES: u32 = 10;
+pub const FLOOD_GAP_MS: u64 = 3_600_000;
+/// The time in which the daily limits count.
+pub const RINGING_WINDOW_MS: u64 = 86_400_000;
+/// How often an urgent message rings.
+pub const URGENT_ROUNDS: u32 = 15;
+/// People whom one urgent message calls. Each answer writes them all.
+pub const URGENT_RECIPIENTS: usize = 100;
+/// Open urgent messages of one sender.
+pub const OPEN_URGENT: usize = 3;
+/// Urgent messages of one sender in a day. The sender's row keeps as many.
+pub const DAILY_URGENT: usize = 20;
+/// Repeats from one sender to one person in a day. Further urgent messages ring once.
+pub const DAILY_REPEATS: u32 = 60;
+/// Open urgent messages in one room. Each member gets all of them with every change.
+pub const ROOM_URGENT: usize = 16;
+/// Ended urgent messages of a conversation whose answers clients still get.
+pub const ENDED_URGENT: usize = 8;
+
 /// Appends an item, and forgets the oldest ones beyond `most`.
 pub(crate) fn push<T>(list: &mut Vec<T>, item: T, most: usize) {
     list.push(item);

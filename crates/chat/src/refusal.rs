@@ -121,6 +121,18 @@ pub enum Refusal {
     CopyLost,
     /// All copies of a part of the file are lost.
     FileLost,
+    EndpointInvalid,
+    /// Push is off on this server, or paused.
+    PushOff,
+    /// The server does not list the endpoint's host.
+    PushHost,
+    TooManySubscriptions,
+    NoSubscription,
+    TooManyUrgent,
+    /// An urgent message would call nobody, or too many.
+    UrgentRecipients,
+    /// An urgent message is for another cluster's user or room.
+    UrgentLinked,
 }
 
 impl Refusal {
@@ -222,6 +234,22 @@ impl Refusal {
         (Self::UploadGone, 48, "the servers lack this upload: send the file again"),
         (Self::CopyLost, 48, "this device has lost its copy of the file: send it again"),
         (Self::FileLost, 48, "the servers that held this file have lost it"),
+        (Self::EndpointInvalid, 49, "a push address begins with https://, and needs valid keys"),
+        (Self::PushOff, 50, "push is off or paused here: ask an administrator"),
+        (Self::PushHost, 51, "this push service is not in push_hosts: ask an administrator"),
+        (Self::TooManySubscriptions, 52, "at most 10 of your devices get push: turn one off first"),
+        (Self::NoSubscription, 53, "this device gets no push: turn it on first"),
+        (
+            Self::TooManyUrgent,
+            54,
+            "too many urgent messages (3 open, 20 a day): call one off, or send a plain one",
+        ),
+        (
+            Self::UrgentRecipients,
+            55,
+            "an urgent message calls 1 to 100 other people who are here: name them with @",
+        ),
+        (Self::UrgentLinked, 56, "urgent messages stay within one cluster: send a plain one"),
     ];
 
     /// The stable code, from 1.

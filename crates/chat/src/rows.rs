@@ -9,6 +9,7 @@ use crate::ids::{
 use crate::links::{ChainHash, Export, Link, LinkNumber, UnseenRun};
 use crate::messages::Run;
 use crate::name::{RoomName, UserName};
+use crate::push::{ClusterPush, DrillResult, HookCalls, Subscription, Urgent};
 use crate::refusal::Refusal;
 use crate::rooms::{Switch, Switches};
 use crate::shards::ShardMap;
@@ -81,6 +82,7 @@ pub struct Meta {
     /// [`crate::limits::INVITATIONS`] unused ones and as many used ones.
     pub invitations: Vec<Invitation>,
     pub space: ClusterSpace,
+    pub push: ClusterPush,
 }
 
 /// Who may register.
@@ -136,6 +138,8 @@ pub struct User {
     pub account: Account,
     pub profile: Profile,
     pub space: UserSpace,
+    /// The user's last urgent messages, oldest first; at most [`crate::limits::DAILY_URGENT`].
+    pub urgent: Vec<Urgent>,
 }
 
 impl User {
@@ -150,6 +154,7 @@ impl User {
             account: Account::default(),
             profile: Profile::default(),
             space: UserSpace::default(),
+            urgent: Vec::new(),
         }
     }
 
@@ -199,6 +204,7 @@ pub struct Account {
     /// reserved.
     pub former_names: Vec<String>,
     pub password_link: PasswordLink,
+    pub drill: DrillResult,
 }
 
 /// Lets a user choose a password, once. The default stands for no link, since it has expired.
@@ -270,6 +276,7 @@ pub struct Device {
     pub token: Option<Box<Token>>,
     /// The name given by its user, with the limits of a token's label; may be empty.
     pub name: String,
+    pub push: Option<Box<Subscription>>,
 }
 
 /// The settings of a token for a bot, a webhook or an IRC client.
@@ -283,6 +290,7 @@ pub struct Token {
     pub hook: Option<ConversationId>,
     /// A webhook's last posts, oldest first.
     pub posts: Vec<RecentPost>,
+    pub calls: HookCalls,
 }
 
 /// A hook's record of a [`crate::command::HookPost`].
@@ -325,6 +333,7 @@ impl Device {
             irc: IrcDevice::default(),
             token: None,
             name: String::new(),
+            push: None,
         }
     }
 }

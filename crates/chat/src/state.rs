@@ -7,7 +7,7 @@ use crate::event::Event;
 use crate::feature::Feature;
 use crate::files::Shelves;
 use crate::ids::{ClusterId, ConversationId, DeviceId, Format, Group, Seq, UserId};
-use crate::indexes::{RoomIndex, UserDevices};
+use crate::indexes::{PushIndex, RoomIndex, UserDevices};
 use crate::links::{Link, LinkNumber};
 use crate::name::{RoomName, UserName};
 use crate::refusal::Refusal;
@@ -75,6 +75,7 @@ pub struct State {
     /// Users of other clusters, by cluster and name.
     pub(crate) remote_names: BTreeMap<(ClusterId, UserName), UserId>,
     pub(crate) shelves: Shelves,
+    pub(crate) push_index: PushIndex,
 }
 
 impl State {
@@ -102,6 +103,7 @@ impl State {
                 Command::Files(command) => self.change_files(&mut changes, command),
                 Command::Space(command) => self.change_space(&mut changes, command),
                 Command::Shards(command) => self.change_shards(&mut changes, command),
+                Command::Push(command) => self.change_push(&mut changes, command),
                 Command::Marks(marks) => self.advance(&mut changes, marks),
                 Command::SetFormat(format) => self.set_format(&mut changes, at_ms, *format),
                 Command::ChangeRoom(request) => self.change_room(&mut changes, request),

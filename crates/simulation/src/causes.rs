@@ -65,7 +65,9 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
             }
             Attribute::UnreadMark(_) | Attribute::Favourite { .. } => UserOp::Flag,
             Attribute::Pin { .. } => UserOp::Pin,
+            _ => return Cause::Routine("Push"),
         }),
+        Command::Push(_) => Cause::Routine("Push"),
         Command::DeleteRoom { .. } => Cause::Admin(AdminOp::DeleteRoom),
         Command::ResolveDeletions(_) => Cause::User(UserOp::Delete),
         Command::Files(FileCommand::Begin(_) | FileCommand::Chunk { .. }) => {

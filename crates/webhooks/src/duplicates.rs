@@ -154,6 +154,7 @@ mod tests {
             token_hash: [BOT; 32],
             label: String::new(),
             no_replay: false,
+            calls: Default::default(),
             hook: Some(OPS),
         };
         let commands = [
@@ -182,6 +183,7 @@ mod tests {
             key,
             window_ms: WINDOW_MS,
             only_if_first: false,
+            alert: None,
             bodies: vec![Body::text("disk full")],
         }
     }

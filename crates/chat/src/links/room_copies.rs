@@ -623,8 +623,8 @@ fn note_from(alias: &str, body: &Body, format: Format) -> Body {
         Note::Role(user, role) => Note::Role(name(user), role),
         Note::Voice(user, on) => Note::Voice(name(user), on),
         Note::Renamed(room) => Note::Renamed(name(room)),
-        // As servers store them that do not know pins.
-        Note::Pinned(_) | Note::Unpinned => return body.clone(),
+        // As servers store them that do not know these notes.
+        Note::Pinned(_) | Note::Unpinned | Note::Unanswered(_) => return body.clone(),
         note => note,
     };
     note.body_with(reason)

@@ -87,7 +87,7 @@ impl State {
         device.row.seen_at_ms = at_ms;
         changes.devices.insert(post.device);
         if is_new {
-            self.post_as(changes, post.device, room, &post.bodies);
+            self.post_alert(changes, room, post);
         }
     }
 }

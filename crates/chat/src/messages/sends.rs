@@ -59,11 +59,21 @@ impl State {
         let new = send.bodies.get(usize::try_from(repeated).unwrap_or(usize::MAX)..);
         if let Some(bodies @ [_, ..]) = new {
             let bodies = self.attach_files(changes, device, next, bodies);
-            self.post(changes, at_ms, send, sender, next, &bodies);
+            // An urgent message is posted alone, since its limits depend on all before it.
+            let has_urgent = self.supports(Feature::Push);
+            let is_plain = |body: &Body| !(has_urgent && body.is_marked_urgent());
+            let mut number = next;
+            for part in bodies.chunk_by(|a, b| is_plain(a) && is_plain(b)) {
+                if !self.post(changes, at_ms, send, sender, number, part) {
+                    return;
+                }
+                number += part.len() as u64;
+            }
         }
     }
 
-    /// Posts new bodies, numbered from `number`, in runs with the same outcome.
+    /// Posts new bodies, numbered from `number`, in runs with the same outcome. Returns whether all
+    /// have an outcome.
     fn post(
         &mut self,
         changes: &mut Changes,
@@ -72,13 +82,18 @@ impl State {
         sender: UserId,
         mut number: u64,
         bodies: &[Body],
-    ) {
+    ) -> bool {
         let resolved = self.target_conversation(changes, sender, send.to);
         let mut quota = self.quota_left(sender);
+        let mut call = None;
         let check = |(number, body): (u64, &Body)| {
             let from = Sender { user: sender, device: send.device, number };
             let conversation = self.check_body(resolved, send.to, from, body)?;
-            quota.take(body).map(|()| conversation)
+            quota.take(body)?;
+            if body.is_marked_urgent() && self.supports(Feature::Push) {
+                call = Some(self.call_of_text(sender, send.device, conversation, body)?);
+            }
+            Ok(conversation)
         };
         let results: Vec<_> = (number..).zip(bodies).map(check).collect();
         let mut rest = bodies;
@@ -99,9 +114,13 @@ impl State {
             };
             number += done;
             if done < count {
-                return;
+                return false;
             }
         }
+        if let Some(call) = call {
+            self.open_call(changes, send.device, call);
+        }
+        true
     }
 
     /// Posts bodies under the next send numbers of a device that has no session to assign them. The
@@ -209,6 +228,7 @@ impl State {
     pub(crate) fn append(&mut self, changes: &mut Changes, run: Run) {
         let bytes = self.count_run(changes, &run);
         self.follow_files(changes, &run);
+        self.follow_urgent(changes, &run);
         let has_new_message = !run.bodies.iter().all(|body| self.meta.is_change(body));
         let Some(direct) = self.conversations.get_mut(&run.conversation) else { return };
         let last_seq = run.last_seq();

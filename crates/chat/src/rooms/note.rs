@@ -33,6 +33,9 @@ pub enum Note {
     Pinned(u64),
     /// The message that the body refers to was unpinned.
     Unpinned,
+    /// The users, separated by spaces, who have not acknowledged the urgent message that the body
+    /// refers to.
+    Unanswered(String),
 }
 
 /// The word for a role in notes, in the program's output and on the command line.
@@ -78,6 +81,7 @@ impl fmt::Display for Note {
             Self::Deleted => f.write_str("set deleted on"),
             Self::Pinned(distance) => write!(f, "pinned {distance}"),
             Self::Unpinned => f.write_str("unpinned"),
+            Self::Unanswered(users) => write!(f, "unanswered {users}"),
         }
     }
 }
@@ -152,6 +156,7 @@ impl Note {
             }
             "pinned" => Self::Pinned(rest.parse().ok()?),
             "unpinned" => Self::Unpinned,
+            "unanswered" => Self::Unanswered(name),
             _ => return None,
         })
     }
@@ -186,6 +191,7 @@ mod tests {
             Note::Deleted,
             Note::Pinned(12),
             Note::Unpinned,
+            Note::Unanswered("bob carol".to_owned()),
         ];
         for note in notes {
             let body = note.body_with("no spam");

@@ -60,6 +60,9 @@ impl Sentence {
             Some(Note::Deleted) => did("deleted the room"),
             Some(Note::Pinned(_)) => did(&format!("pinned {message}")),
             Some(Note::Unpinned) => did(&format!("unpinned {message}")),
+            Some(Note::Unanswered(names)) => {
+                did(&format!("got no answer from {} to {message}", names.replace(' ', ", ")))
+            }
             Some(Note::Role(..)) | None => did("changed the room"),
         };
         Self { reason: reason.map(|reason| format!(" ({reason})")).unwrap_or_default(), ..sentence }

@@ -5,7 +5,7 @@ use crate::changes::Changes;
 use crate::command::RoomSetting;
 use crate::event::Event;
 use crate::feature::Feature;
-use crate::ids::{ChangeId, ConversationId, Format, Seq, UserId};
+use crate::ids::{ChangeId, ConversationId, DeviceId, Format, Seq, UserId};
 use crate::limits;
 use crate::links::Link;
 use crate::messages::{Body, BodyKind, Run};
@@ -42,7 +42,7 @@ impl State {
 
     /// Appends messages or notes to a room.
     pub(crate) fn append_to_room(&mut self, changes: &mut Changes, run: Run) {
-        let has_right = self.has_right_to_all(&run);
+        let has_right = self.has_right_to_all(run.conversation, run.sender, run.device);
         self.append_with_right(changes, run, has_right);
     }
 
@@ -52,6 +52,7 @@ impl State {
         let sender = run.sender;
         let bytes = self.count_run(changes, &run);
         self.follow_files(changes, &run);
+        self.follow_urgent(changes, &run);
         let now_ms = self.meta.last_at_ms;
         let Some(room) = self.rooms.get_mut(&id) else { return };
         room.row.space.bytes = room.row.space.bytes.saturating_add(bytes);
@@ -100,18 +101,35 @@ impl State {
         })
     }
 
-    /// Whether the sender of a run may mention everybody in a room of any size. In a copy, only the
+    /// Whether a sender may mention everybody in a room of any size. In a copy, only the
     /// room's owner knows that.
-    fn has_right_to_all(&self, run: &Run) -> bool {
-        let Some(room) = self.room(run.conversation) else { return false };
-        let is_hook = || self.device(run.device).is_some_and(|device| device.row.hook().is_some());
-        room.role(run.sender) >= RoomRole::Moderator
+    pub(crate) fn has_right_to_all(
+        &self,
+        id: ConversationId,
+        sender: UserId,
+        device: DeviceId,
+    ) -> bool {
+        let Some(room) = self.room(id) else { return false };
+        let is_hook = || self.device(device).is_some_and(|device| device.row.hook().is_some());
+        let is_drill = || self.is_bot(sender) && self.eraser_of(sender) == Some(device);
+        room.role(sender) >= RoomRole::Moderator
             || room.row.is(Switch::MentionAll)
             || (self.supports(Feature::StrictMentions) && is_hook())
+            || (self.supports(Feature::Push) && is_drill())
     }
 
-    /// Records who a message mentions: everybody, those whom it names, and the author of the
-    /// message that it answers.
+    /// The local users whom a body names, and the author of the message that it answers.
+    pub(crate) fn named_in(&self, mentions: &Mentions, sender: UserId, body: &Body) -> Vec<UserId> {
+        let is_reply = self.supports(Feature::StrictMentions) && body.kind == BodyKind::Text;
+        let answered = if is_reply { body.refers_to } else { None };
+        let author = answered.and_then(|message| self.owner(message.device));
+        let author = author.filter(|author| self.is_local(*author));
+        let names = mentions.names_in(&self.meta.name, self.is_local(sender));
+        let named = names.filter_map(|name| self.names.get(name).copied());
+        named.chain(author).filter(|user| *user != sender).collect()
+    }
+
+    /// Records who a message mentions.
     fn mention(
         &mut self,
         changes: &mut Changes,
@@ -125,10 +143,7 @@ impl State {
         let kept = if is_current { limits::KEPT_MENTIONS } else { limits::ROOM_MENTIONS };
         let mentions = Mentions::in_body(body, self.meta.format);
         let is_local = self.is_local(run.sender);
-        let answered =
-            if is_current && body.kind == BodyKind::Text { body.refers_to } else { None };
-        let author = answered.and_then(|message| self.owner(message.device));
-        let author = author.filter(|author| self.is_local(*author));
+        let named = self.named_in(&mentions, run.sender, body);
         let Some(room) = self.rooms.get_mut(&id) else { return };
         if mentions.all && (has_right || room.shares_markers()) {
             limits::push(&mut room.row.all_mentions, seq, kept);
@@ -136,9 +151,7 @@ impl State {
         } else if mentions.all && is_local {
             changes.events.push(Event::AllIgnored { device: run.device });
         }
-        let names = mentions.names_in(&self.meta.name, is_local);
-        let named = names.filter_map(|name| self.names.get(name).copied());
-        for user in named.chain(author).filter(|user| *user != run.sender) {
+        for user in named {
             let member = room.member_mut(user).filter(|member| member.role.is_present());
             if let Some(member) = member.filter(|member| member.mentions.last() != Some(&seq)) {
                 let mut mentions = std::mem::take(&mut member.mentions).into_vec();

@@ -50,6 +50,7 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
             token_hash,
             label: name(rng),
             no_replay: rng.random(),
+            calls: Default::default(),
             hook: state
                 .rooms
                 .keys()
@@ -65,6 +66,7 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
             key: rng.random_range(0..2),
             window_ms: rng.random_range(0..5000),
             only_if_first: state.meta().last_at_ms.is_multiple_of(3),
+            alert: None,
             bodies: vec![Body::text("disk full"); rng.random_range(0..3)],
         }),
         7 => {

@@ -157,6 +157,7 @@ fn row(command: &Command) -> Row {
         | Command::ResolveDeletions(_)
         | Command::DeleteRoom { .. }
         | Command::Files(_)
+        | Command::Push(_)
         | Command::Trust(_)
         | Command::Distrust { .. }
         | Command::Resume { .. }
@@ -385,8 +386,17 @@ fn add_token(by: Requester, change: ChangeId) -> Command {
     let device = device(77);
     let token_hash = [77; 32];
     let label = String::new();
-    let add =
-        AddToken { by, change, user, device, token_hash, label, no_replay: false, hook: None };
+    let add = AddToken {
+        by,
+        change,
+        user,
+        device,
+        token_hash,
+        label,
+        no_replay: false,
+        calls: Default::default(),
+        hook: None,
+    };
     Command::Account(AccountCommand::AddToken(add))
 }
 

@@ -4,7 +4,9 @@
 mod attention;
 mod limits_of_users;
 mod private;
+mod push;
 mod rules;
+mod urgent;
 
 use crate::command::{
     Advance, ChangeRoom, Command, Register, Requester, RoomAction, RoomSetting, Send, SessionRef,

@@ -63,6 +63,7 @@ fn token(owner: u64, number: u8, hook: Option<ConversationId>) -> AddToken {
         token_hash: [number; 32],
         label: "phone".into(),
         no_replay: false,
+        calls: Default::default(),
         hook,
     }
 }
@@ -99,6 +100,7 @@ fn post(state: &mut State, id: u64, subject: u64, key: u64) -> Result<bool, Refu
         key,
         window_ms: WINDOW_MS,
         only_if_first: false,
+        alert: None,
         bodies,
     };
     let before = state.last_seq(OPS);

@@ -6,6 +6,7 @@ use crate::ids::Format;
 use crate::limits;
 use crate::messages::{Body, BodyKind};
 use crate::name::{ALL, FullName, UserName};
+use crate::push::Urgency;
 use crate::text::markup;
 use std::ops::Range;
 
@@ -126,6 +127,8 @@ impl Mentions {
     fn in_text(text: &str, format: Format) -> Self {
         let mut found = Self::default();
         if format.supports(Feature::StrictMentions) {
+            // `name:` may follow the marker.
+            let text = if format.supports(Feature::Push) { Urgency::split(text).1 } else { text };
             find(text).iter().for_each(|mention| found.add(mention, mention.is_for_all()));
             return found;
         }

@@ -87,6 +87,7 @@ impl State {
         self.edit_device(device, |row| {
             row.revoked = true;
             row.token_hash = [0; 32];
+            row.push = None;
         });
     }
 

@@ -6,6 +6,7 @@ use crate::command::{AccountCommand, ChangeUser, UserAction};
 use crate::event::Event;
 use crate::feature::Feature;
 use crate::ids::{ChangeId, DeviceId, UserId};
+use crate::indexes::Step;
 use crate::limits;
 use crate::links::{Link, LinkFeatures};
 use crate::name::UserName;
@@ -178,12 +179,15 @@ impl State {
                 user.account.status = UserStatus::Disabled;
                 user.account.password_link = PasswordLink::default();
                 self.log_out(changes, id);
+                let tokens: Vec<_> = self.subscriptions_of(id).map(|(row, _)| row.id).collect();
+                tokens.into_iter().for_each(|token| self.set_subscription(changes, token, None));
             }
             UserAction::Enable => user.account.status = UserStatus::Active,
             UserAction::Delete => {
                 self.leave_all_rooms(changes, id);
                 self.clear_devices(changes, id);
                 self.export_user(changes, id, None);
+                changes.details.extend(user.urgent.iter().map(|it| (it.conversation, None)));
                 user = user.without_name(UserStatus::Deleted);
             }
             UserAction::Rename(name) => {
@@ -239,11 +243,11 @@ impl State {
         if self.user(user.id).is_some_and(|old| old.name != user.name) {
             changes.events.push(Event::Renamed { user: user.id });
         }
-        if let Some(old) = self.users.remove(&user.id).filter(User::has_name) {
+        if let Some(old) = self.users.get(&user.id).filter(|old| old.has_name()) {
             if self.is_local(old.id) {
                 self.names.remove(&old.name);
             } else {
-                self.remote_names.remove(&(old.id.cluster, old.name));
+                self.remote_names.remove(&(old.id.cluster, old.name.clone()));
             }
         }
         let id = user.id;
@@ -259,6 +263,10 @@ impl State {
         } else if user.has_name() {
             self.remote_names.insert((user.id.cluster, user.name.clone()), user.id);
         }
+        if let Some(old) = self.users.get(&user.id) {
+            self.push_index.follow(old, Step::Remove);
+        }
+        self.push_index.follow(&user, Step::Add);
         self.users.insert(user.id, user);
     }
 

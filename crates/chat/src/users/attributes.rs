@@ -19,6 +19,11 @@ impl Attribute {
     pub const fn feature(&self) -> Feature {
         match self {
             Self::Favourite { .. } => Feature::Favourites,
+            Self::Subscribe(_)
+            | Self::Unsubscribe { .. }
+            | Self::TestPush { .. }
+            | Self::Acknowledge { .. }
+            | Self::EndUrgent { .. } => Feature::Push,
             _ => Feature::Attributes,
         }
     }
@@ -34,7 +39,10 @@ impl Attribute {
                 check_label(&irc.real_name)
             }
             Self::Irc(_) => Err(Refusal::NameInvalid),
+            Self::Subscribe(endpoint) => endpoint.check(),
             Self::UnreadMark(_) | Self::Pin { .. } | Self::Favourite { .. } => Ok(()),
+            Self::Unsubscribe { .. } | Self::TestPush { .. } => Ok(()),
+            Self::Acknowledge { .. } | Self::EndUrgent { .. } => Ok(()),
         }
     }
 }
@@ -66,7 +74,7 @@ impl State {
     pub(crate) fn set_attribute(&mut self, changes: &mut Changes, request: &SetAttribute) {
         let Requester::User { user, by } = request.by else { return };
         self.change_once(changes, user, by, request.change, |state, changes| {
-            state.try_set_attribute(changes, user, &request.attribute)
+            state.try_set_attribute(changes, user, by.device, &request.attribute)
         });
     }
 
@@ -99,6 +107,7 @@ impl State {
         &mut self,
         changes: &mut Changes,
         user: UserId,
+        own_device: DeviceId,
         attribute: &Attribute,
     ) -> Result<(), Refusal> {
         self.require(attribute.feature())?;
@@ -114,6 +123,17 @@ impl State {
             }
             Attribute::DeviceName { device, name } => {
                 self.name_device(changes, user, *device, name)?
+            }
+            Attribute::Subscribe(endpoint) => {
+                self.subscribe(changes, user, own_device, endpoint)?
+            }
+            Attribute::Unsubscribe { device } => self.unsubscribe(changes, user, *device)?,
+            Attribute::TestPush { device } => self.request_test(changes, user, *device)?,
+            Attribute::Acknowledge { conversation, seq } => {
+                self.acknowledge(changes, user, *conversation, *seq)?
+            }
+            Attribute::EndUrgent { conversation, seq } => {
+                self.call_off(changes, user, *conversation, *seq)?
             }
             Attribute::UnreadMark(mark) => self.mark_unread(changes, user, *mark)?,
             Attribute::Favourite { conversation, on: true } => {

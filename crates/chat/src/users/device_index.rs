@@ -34,6 +34,9 @@ impl State {
         let tokens = usize::from(row.token.is_some());
         step.set(&mut owned.all, id);
         owned.tokens_ever = step.count(owned.tokens_ever, tokens);
+        if row.push.is_some() {
+            step.set(&mut self.push_index.subscribed, (row.user, id));
+        }
         if !row.revoked {
             step.set(&mut owned.valid, id);
             owned.tokens = step.count(owned.tokens, tokens);

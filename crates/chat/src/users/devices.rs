@@ -133,6 +133,7 @@ impl State {
             irc: IrcDevice::default(),
             token: None,
             name: String::new(),
+            push: None,
         };
         let existing = self.devices.get(&id).map(|device| device.row.clone());
         let (mut row, after) = existing.map_or_else(|| (fresh(), 0), |row| (row, after));

@@ -3,6 +3,8 @@
 use crate::changes::Changes;
 use crate::command::{AddToken, Requester};
 use crate::feature::Feature;
+use crate::limits;
+use crate::push::HookCalls;
 use crate::refusal::Refusal;
 use crate::rows::{self, Token};
 use crate::state::State;
@@ -52,6 +54,9 @@ impl State {
         if owned.is_some_and(|owned| owned.tokens >= USER_TOKENS) {
             return Err(Refusal::TooManyTokens);
         }
+        if self.supports(Feature::Push) && add.calls.people.len() > limits::ROOM_MENTIONS {
+            return Err(Refusal::UrgentRecipients);
+        }
         match add.hook {
             None => Ok(()),
             Some(_) if add.by != Requester::Operator => Err(Refusal::NotAllowed),
@@ -73,11 +78,14 @@ impl State {
             let label = add.label.clone();
             let no_replay = add.no_replay;
             let hook = add.hook;
+            // Older servers do not see this field.
+            let calls =
+                if self.supports(Feature::Push) { add.calls.clone() } else { HookCalls::default() };
             let row = rows::Device {
                 token_hash: add.token_hash,
                 seen_at_ms: 0,
                 revoked: false,
-                token: Some(Box::new(Token { label, no_replay, hook, posts: Vec::new() })),
+                token: Some(Box::new(Token { label, no_replay, hook, posts: Vec::new(), calls })),
                 ..rows::Device::without_login(add.device, add.user, self.meta.last_at_ms)
             };
             self.insert_device(changes, row);

@@ -162,6 +162,7 @@ const fn without_bodies(
         key: identity.key,
         window_ms: window.as_secs() * 1000,
         only_if_first: false,
+        alert: None,
         bodies: Vec::new(),
     }
 }

@@ -122,7 +122,17 @@ impl Session {
         let user = own.user;
         let change = ChangeId(self.unique());
         let by = own.requester();
-        let add = AddToken { by, change, user, device, token_hash, label, no_replay, hook: None };
+        let add = AddToken {
+            by,
+            change,
+            user,
+            device,
+            token_hash,
+            label,
+            no_replay,
+            calls: Default::default(),
+            hook: None,
+        };
         // Older servers must not get the command at all.
         if let Some(Err(refusal)) = self.context.state.read(|r| r.state.token_outcome(&add)) {
             self.refuse(request, refusal, "");

@@ -22,6 +22,7 @@ document!(Meta {
     registration: Optional,
     invitations: Optional,
     space: Sparse,
+    push: Sparse,
 });
 
 document!(Invitation {

@@ -25,13 +25,14 @@ document!(Device, names: Directory {
     irc: Nullable,
     token,
     name: Nullable,
+    push: Sparse,
 });
 
 document!(IrcDevice { gaps, ended_epoch });
 
 document!(ReplayGap { conversation, first });
 
-document!(Token { label, no_replay, hook, posts });
+document!(Token { label, no_replay, hook, posts, calls: Sparse });
 
 document!(RecentPost { id, subject, key, at_ms as "at": Date, until_ms as "until": Date });
 

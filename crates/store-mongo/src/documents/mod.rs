@@ -11,6 +11,7 @@ mod layout;
 mod links;
 pub(crate) mod messages;
 mod node;
+mod push;
 mod reader;
 pub(crate) mod rooms;
 pub(crate) mod shards;

@@ -17,6 +17,7 @@ document!(User {
     account [if exists("account")],
     profile [if exists("profile")],
     space: Sparse,
+    urgent: Sparse,
 });
 
 document!(Account {
@@ -30,6 +31,7 @@ document!(Account {
     emergency: Sparse,
     was_operator: Sparse,
     former_names: Sparse,
+    drill: Sparse,
 });
 
 document!(PasswordLink {

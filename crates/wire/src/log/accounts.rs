@@ -84,6 +84,7 @@ conversion!(struct AddToken = pb::AddTokenAs {
     label,
     no_replay,
     hook: _,
+    calls: unless_default,
 });
 conversion!(struct HookPost = pb::HookPost {
     device: _,
@@ -93,6 +94,7 @@ conversion!(struct HookPost = pb::HookPost {
     key,
     window_ms,
     only_if_first,
+    alert: _,
     bodies: _,
 });
 conversion!(struct (DeviceId, LogIndex) = pb::ReplayPosition (device: _, index: _));
@@ -110,6 +112,7 @@ conversion!(struct Account = pb::AccountRow {
     emergency,
     was_operator,
     former_names,
+    drill: unless_default,
 });
 conversion!(numbers UserStatus, "status of a user" {
     Active = 0,
@@ -119,5 +122,11 @@ conversion!(numbers UserStatus, "status of a user" {
 });
 conversion!(struct (ConversationId, u64) = pb::ReadTimeRow (conversation: _, at_ms));
 
-conversion!(struct Token = pb::TokenRow { label, no_replay, hook: _, posts: _ });
+conversion!(struct Token = pb::TokenRow {
+    label,
+    no_replay,
+    hook: _,
+    posts: _,
+    calls: unless_default,
+});
 conversion!(struct RecentPost = pb::RecentPostRow { id, subject, key, at_ms, until_ms });

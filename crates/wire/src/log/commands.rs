@@ -29,6 +29,7 @@ conversion!(enum Command = Kind {
     Files(command: _) = Files,
     Space(command: _) = Space,
     Shards(command: _) = Shards,
+    Push(command: _) = Push,
     Send(send: _) = Send,
     Marks(marks: _) = Marks(pb::AdvanceMarks),
     SetFormat(format: _) = RaiseFormat(pb::RaiseFormat),

@@ -3,6 +3,7 @@
 mod accounts;
 mod commands;
 mod files;
+mod push;
 mod rows;
 mod shards;
 mod space;

@@ -22,6 +22,7 @@ conversion!(struct Meta = pb::MetaRow {
     former: former_clusters,
     registration: _,
     invitations: _,
+    push: unless_default,
     space: unless_default,
 });
 
@@ -33,6 +34,7 @@ conversion!(struct User = pb::UserRow {
     passwords,
     account: unless_default,
     profile: unless_default,
+    urgent: _,
     space: unless_default,
 });
 
@@ -49,6 +51,7 @@ conversion!(struct Device = pb::DeviceRow {
     replayed: _,
     irc: unless_default,
     token: _,
+    push: _,
     name,
 });
 

@@ -1,7 +1,7 @@
 //! Random attributes, with their frames, commands and rows.
 
 use super::parts::{irc_server, pin, seqs};
-use super::{conversation, device, files, list, rooms, seq, small, some, text, user};
+use super::{conversation, device, files, list, push_log, rooms, seq, small, some, text, user};
 use crate::message::{Details, Person, Reply, Request};
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -43,7 +43,8 @@ pub(super) fn irc_device(rng: &mut StdRng) -> IrcDevice {
 
 /// `None` stands for [`mention_all`], which is encoded as an attribute, too.
 fn attribute(rng: &mut StdRng, room: ConversationId) -> Option<Attribute> {
-    Some(match rng.random_range(0..8) {
+    Some(match rng.random_range(0..10) {
+        8 | 9 => push_log::attribute(rng),
         6 => Attribute::Irc(irc_profile(rng)),
         0 => Attribute::FullName(text(rng)),
         1 => Attribute::Away(text(rng)),
@@ -63,6 +64,9 @@ fn mention_all(rng: &mut StdRng) -> RoomAction {
 pub(super) fn command(rng: &mut StdRng) -> Command {
     if rng.random_bool(0.3) {
         return Command::Files(files::command(rng));
+    }
+    if rng.random_bool(0.3) {
+        return Command::Push(push_log::command(rng));
     }
     let change = rooms::change(rng);
     if rng.random_bool(0.2) {

@@ -3,8 +3,8 @@
 use super::parts::target;
 use super::rooms::{self, session_ref};
 use super::{
-    attributes, blob, body, cluster, conversation, device, export, list, number, refusal, runs,
-    seq, some, space, text, user,
+    attributes, blob, body, cluster, conversation, device, export, list, number, push_log, refusal,
+    runs, seq, some, space, text, user,
 };
 use crate::record::{Checkpoint, LogId};
 use rand::Rng;
@@ -129,12 +129,22 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
             label: text(rng),
             no_replay: rng.random(),
             hook: some(rng, self::conversation),
+            calls: push_log::calls(rng),
         }),
         4 => {
             let (id, subject, key, window_ms, only_if_first) = rng.random();
             let bodies = list(rng, 0, body);
-            let post =
-                HookPost { device, token_hash, id, subject, key, window_ms, only_if_first, bodies };
+            let post = HookPost {
+                device,
+                token_hash,
+                id,
+                subject,
+                key,
+                window_ms,
+                only_if_first,
+                alert: push_log::alert(rng),
+                bodies,
+            };
             AccountCommand::HookPost(post)
         }
         5 if version.is_multiple_of(3) => {
@@ -292,6 +302,7 @@ fn meta(rng: &mut StdRng) -> Meta {
         registration: registration(rng),
         invitations: list(rng, 0, invitation),
         space: space::of_cluster(rng),
+        push: some(rng, push_log::of_cluster).unwrap_or_default(),
     }
 }
 
@@ -307,6 +318,7 @@ fn user_row(rng: &mut StdRng) -> rows::User {
         emergency: rng.random(),
         was_operator: rng.random(),
         former_names: list(rng, 0, text),
+        drill: some(rng, push_log::drill).unwrap_or_default(),
     };
     rows::User {
         id: user(rng),
@@ -317,6 +329,7 @@ fn user_row(rng: &mut StdRng) -> rows::User {
         account: some(rng, account).unwrap_or_default(),
         profile: some(rng, attributes::profile).unwrap_or_default(),
         space: space::of_user(rng),
+        urgent: list(rng, 0, push_log::urgent),
     }
 }
 
@@ -330,6 +343,7 @@ fn device_row(rng: &mut StdRng) -> rows::Device {
         no_replay: rng.random(),
         hook: some(rng, conversation),
         posts: list(rng, 0, post),
+        calls: push_log::calls(rng),
     };
     rows::Device {
         id: device(rng),
@@ -344,6 +358,7 @@ fn device_row(rng: &mut StdRng) -> rows::Device {
         replayed: LogIndex(rng.random()),
         irc: some(rng, attributes::irc_device).unwrap_or_default(),
         token: some(rng, token).map(Box::new),
+        push: some(rng, push_log::subscription).map(Box::new),
         name: text(rng),
     }
 }

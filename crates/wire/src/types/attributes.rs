@@ -17,6 +17,11 @@ conversion!(enum Attribute = pb::attribute::Attribute {
     DeviceName { device: _, name } = DeviceName(pb::DeviceName),
     Pin { room: _, pin: required("pin"), on } = Pin(pb::PinChange),
     Favourite { conversation: _, on } = Favourite(pb::Favourite),
+    Subscribe(endpoint: _) = Subscribe,
+    Unsubscribe { device: _ } = Unsubscribe,
+    TestPush { device: _ } = TestPush,
+    Acknowledge { conversation: _, seq: _ } = Acknowledge(pb::UrgentRef),
+    EndUrgent { conversation: _, seq: _ } = EndUrgent(pb::UrgentRef),
 } from_pb {
     // Requests and commands decode this one as a change of its room.
     pb::attribute::Attribute::OpenMentions(_) => return Err(WireError::Unknown("attribute")),

@@ -20,7 +20,7 @@ use crate::scripts::{CLUSTER, device, user};
 use crate::space::{Adjustment, HistoryAdjustment, SpaceCommand};
 
 impl World {
-    fn request(&mut self, by: u64, attribute: Attribute) -> Command {
+    pub(super) fn request(&mut self, by: u64, attribute: Attribute) -> Command {
         let Command::ChangeRoom(order) =
             self.order(by, OPS, RoomAction::SetNotify(Default::default()))
         else {
@@ -65,13 +65,13 @@ impl World {
     }
 
     /// Bypasses the model, which knows neither large rooms nor cuts nor resolved deletions.
-    fn unchecked(&mut self, command: Command) -> Vec<Event> {
+    pub(super) fn unchecked(&mut self, command: Command) -> Vec<Event> {
         let events = self.state.apply(0, &[command]).events;
         assert_eq!(self.state.check(), Ok(()));
         events
     }
 
-    fn cut(&mut self, upto: Seq) -> Vec<Event> {
+    pub(super) fn cut(&mut self, upto: Seq) -> Vec<Event> {
         let cut = HistoryAdjustment { conversation: OPS, bytes: 0, remove_upto: upto, notes: 0 };
         let version = self.state.meta().space.version;
         let cut = Adjustment { version, histories: vec![cut], ..Adjustment::default() };
@@ -80,7 +80,7 @@ impl World {
 }
 
 /// `#ops` with one member more than those in which everybody may use `@all`.
-fn large() -> World {
+pub(super) fn large() -> World {
     let mut world = ops(false);
     for number in 6..6 + limits::ROOM_SHARED_MARKERS as u8 {
         world.apply(&register(&format!("user{number}"), number));
@@ -127,6 +127,7 @@ fn a_webhook_mentions_everybody_in_a_large_room() {
         token_hash,
         label: String::new(),
         no_replay: false,
+        calls: Default::default(),
         hook: Some(OPS),
     })));
     let bodies = vec![Body::text("@all the database is down")];
@@ -138,6 +139,7 @@ fn a_webhook_mentions_everybody_in_a_large_room() {
         key: 1,
         window_ms: 0,
         only_if_first: false,
+        alert: None,
         bodies,
     };
     world.unchecked(Command::Account(AccountCommand::HookPost(post)));

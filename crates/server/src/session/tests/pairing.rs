@@ -35,6 +35,7 @@ fn with_token(format: Format, token_hash: [u8; 32], age: Duration) -> Server {
         token_hash,
         label: "unused link".to_owned(),
         no_replay: false,
+        calls: Default::default(),
         hook: None,
     });
     let at_ms = now_ms() - u64::try_from(age.as_millis()).unwrap();

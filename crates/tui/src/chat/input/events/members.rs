@@ -87,6 +87,7 @@ fn follow_note(chat: &mut Chat, run: &Run, note: &Note) {
         | Note::Renamed(_)
         | Note::Pinned(_)
         | Note::Unpinned
+        | Note::Unanswered(_)
         | Note::Switch(..)
         | Note::UnknownSwitch(..)
         | Note::Deleted => {}

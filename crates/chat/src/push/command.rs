@@ -1,0 +1,78 @@
+//! The commands of servers and administrators. Those of users are attributes.
+
+use crate::ids::{ConversationId, DeviceId, Seq, UserId};
+use crate::push::subscription::Secret;
+
+/// Each may be repeated or delayed without harm.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PushCommand {
+    /// Only the first key counts, because browsers bind their subscriptions to it.
+    SetKey(Secret<Vec<u8>>),
+    Pause {
+        on: bool,
+        /// [`crate::push::ClusterPush::since_ms`] when this was proposed. No effect if it has
+        /// changed since.
+        since_ms: u64,
+    },
+    Reports(Vec<Report>),
+    /// Begins the round after this one of an urgent message. It ends the message if that was the
+    /// last round, or if nobody is awaited.
+    NextRound {
+        conversation: ConversationId,
+        seq: Seq,
+        round: u32,
+    },
+    End {
+        conversation: ConversationId,
+        seq: Seq,
+    },
+    Drill(Drill),
+}
+
+/// The fate of one push.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Report {
+    pub device: DeviceId,
+    /// See [`crate::push::Subscription::since_ms`].
+    pub since_ms: u64,
+    pub occasion: Occasion,
+    pub status: Status,
+}
+
+/// The reason for a push. A smaller value is sent first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Occasion {
+    Urgent { conversation: ConversationId, seq: Seq, round: u32 },
+    Test { at_ms: u64 },
+    Unread { conversation: ConversationId, upto: Seq },
+}
+
+/// After any of these, the occasion is no longer due.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Status {
+    /// There was nothing to show, or it was too old.
+    Skipped,
+    Accepted,
+    /// The device has sent a receipt.
+    Shown,
+    /// The service has answered with this HTTP status, and would do so again.
+    Rejected(u32),
+    /// The service no longer knows the subscription, which ends it.
+    Gone,
+}
+
+/// An administrator's urgent message, which tests whom a real one would reach.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Drill {
+    /// Random. It becomes [`crate::push::Urgent::cause`].
+    pub id: u64,
+    /// The sender, who need not be in the room.
+    pub bot: UserId,
+    /// A new ID, for the case that the bot has no device without a login yet.
+    pub device: DeviceId,
+    pub room: ConversationId,
+    /// Empty: all people of this cluster in the room.
+    pub people: Vec<UserId>,
+    /// At most [`crate::limits::URGENT_ROUNDS`] count.
+    pub rounds: u32,
+}

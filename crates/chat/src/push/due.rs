@@ -1,0 +1,120 @@
+//! Derives which pushes a subscription has not had. Presence plays no part, since an idle desktop
+//! would swallow them.
+
+use crate::ids::{DeviceId, Seq, UserId};
+use crate::limits;
+use crate::messages::{Body, BodyKind, Run};
+use crate::push::command::Occasion;
+use crate::push::subscription::Subscription;
+use crate::rooms::ListedRoom;
+use crate::rows::Notify;
+use crate::state::{Listed, State};
+use std::ops::Bound;
+
+/// It stays due until a [`crate::push::Report`] about its occasion is applied.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Due {
+    pub occasion: Occasion,
+    /// The unread messages begin after this seq.
+    pub after: Seq,
+    /// Set if only these of them count, which mention the user.
+    pub only: Option<Vec<Seq>>,
+    /// Messages from before this time do not count.
+    pub since_ms: u64,
+    /// Log time of the conversation's last push.
+    pub last_ms: u64,
+    /// The pause that must follow that push.
+    pub gap_ms: u64,
+}
+
+impl Due {
+    const fn at_once(occasion: Occasion) -> Self {
+        Self { occasion, after: Seq::ZERO, only: None, since_ms: 0, last_ms: 0, gap_ms: 0 }
+    }
+}
+
+impl State {
+    /// In the order of their occasions.
+    pub fn due(&self, device: DeviceId) -> Vec<Due> {
+        let row = self.device(device).map(|device| &device.row);
+        let Some((user, Some(subscription))) = row.map(|row| (row.user, row.push.as_deref()))
+        else {
+            return Vec::new();
+        };
+        if self.meta.push.is_paused {
+            return Vec::new();
+        }
+        let urgent = self.open_urgent().filter_map(|urgent| {
+            let round = urgent.recipient(user).filter(|it| self.rings(urgent, it))?.round;
+            let (conversation, seq) = (urgent.conversation, urgent.seq);
+            let is_new = round > subscription.rung_round(conversation, seq);
+            is_new.then_some(Occasion::Urgent { conversation, seq, round })
+        });
+        let at_ms = subscription.test_ms;
+        let test = (at_ms > 0).then_some(Occasion::Test { at_ms });
+        let listed = self.listed_after(user, Bound::Unbounded);
+        let unread = listed.filter_map(|listed| self.due_in(user, subscription, listed));
+        urgent.chain(test).map(Due::at_once).chain(unread).collect()
+    }
+
+    fn due_in(&self, user: UserId, subscription: &Subscription, listed: Listed<'_>) -> Option<Due> {
+        let conversation = listed.id();
+        let markers = self.markers(user, conversation)?;
+        let pushed = subscription.pushed_in(conversation);
+        let hidden =
+            listed.visibility().first_seq().previous().max(self.removed_upto(conversation));
+        let after = markers.read.max(hidden).max(pushed.upto);
+        if markers.last <= after {
+            return None;
+        }
+        // A restore may have set the log's time back.
+        let own_ms = Some(subscription.since_ms).filter(|ms| *ms <= self.meta.last_at_ms);
+        let since_ms = own_ms.unwrap_or(0).max(self.meta.push.since_ms);
+        let mut is_flood = markers.read < pushed.upto && pushed.count >= limits::UNREAD_PUSHES;
+        let mut only = None;
+        let last_at_ms = match listed {
+            Listed::Direct(direct) => direct.row.last_at_ms,
+            Listed::Room(ListedRoom { room, member }) => {
+                match member.notify {
+                    // The user has asked for this flood.
+                    Notify::All if room.unread(member) > 0 => is_flood = false,
+                    Notify::All | Notify::Nothing => return None,
+                    Notify::Mentions => only = Some(room.mentioned(member)),
+                }
+                room.row.last_at_ms
+            }
+        };
+        let mut upto = markers.last;
+        if let Some(seqs) = &mut only {
+            seqs.retain(|seq| *seq > after);
+            upto = *seqs.last()?;
+        }
+        (last_at_ms >= since_ms).then_some(Due {
+            occasion: Occasion::Unread { conversation, upto },
+            after,
+            only,
+            since_ms,
+            last_ms: pushed.at_ms,
+            gap_ms: if is_flood { limits::FLOOD_GAP_MS } else { limits::PUSH_GAP_MS },
+        })
+    }
+
+    /// Whether this message is a reason for an [`Occasion::Unread`]. The state has no bodies, so
+    /// the caller reads it, as the user may see it.
+    pub fn is_worth_a_push(
+        &self,
+        user: UserId,
+        due: &Due,
+        run: &Run,
+        seq: Seq,
+        body: &Body,
+    ) -> bool {
+        let urgent = self.urgent(run.conversation, seq);
+        body.kind == BodyKind::Text
+            && run.sender != user
+            && run.at_ms >= due.since_ms
+            && seq > due.after
+            && due.only.as_ref().is_none_or(|only| only.contains(&seq))
+            && urgent.is_none_or(|urgent| urgent.recipient(user).is_none())
+    }
+}

@@ -1,0 +1,18 @@
+//! Push notifications and urgent messages. There is no queue: [`State::due`] derives from the read
+//! markers and a subscription's progress what is still to be sent, so any server can send it.
+//!
+//! [`State::due`]: crate::state::State::due
+
+mod calls;
+mod command;
+mod drills;
+mod due;
+mod rounds;
+mod subscription;
+mod subscriptions;
+mod urgent;
+
+pub use command::{Drill, Occasion, PushCommand, Report, Status};
+pub use due::Due;
+pub use subscription::{ClusterPush, Endpoint, PushKind, Pushed, Secret, Subscription};
+pub use urgent::{Alert, DrillResult, HookCalls, Reach, Recipient, Urgency, Urgent};

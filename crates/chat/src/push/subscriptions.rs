@@ -1,0 +1,169 @@
+//! Adds and ends subscriptions, and records what was sent to them.
+
+use crate::changes::Changes;
+use crate::feature::Feature;
+use crate::ids::{DeviceId, Seq, UserId};
+use crate::limits;
+use crate::push::command::{Occasion, PushCommand, Report, Status};
+use crate::push::subscription::{Endpoint, Pushed, Subscription};
+use crate::refusal::Refusal;
+use crate::rows::Device;
+use crate::state::State;
+
+impl State {
+    /// In the order of their users.
+    pub fn subscriptions(&self) -> impl Iterator<Item = (&Device, &Subscription)> {
+        self.push_index.subscribed.iter().filter_map(|(_, device)| self.subscription(*device))
+    }
+
+    pub fn subscriptions_of(&self, user: UserId) -> impl Iterator<Item = (&Device, &Subscription)> {
+        let own = (user, DeviceId([0; 16]))..=(user, DeviceId([u8::MAX; 16]));
+        self.push_index.subscribed.range(own).filter_map(|(_, device)| self.subscription(*device))
+    }
+
+    pub fn subscription(&self, device: DeviceId) -> Option<(&Device, &Subscription)> {
+        let row = &self.device(device)?.row;
+        Some((row, row.push.as_deref()?))
+    }
+
+    pub(crate) fn change_push(&mut self, changes: &mut Changes, command: &PushCommand) {
+        if !self.supports(Feature::Push) {
+            return;
+        }
+        let push = &mut self.meta.push;
+        match *command {
+            PushCommand::SetKey(ref key) if push.key.0.is_empty() => push.key.clone_from(key),
+            PushCommand::Pause { on, since_ms }
+                if push.since_ms == since_ms && push.is_paused != on =>
+            {
+                push.is_paused = on;
+                push.since_ms = self.meta.last_at_ms;
+            }
+            PushCommand::SetKey(_) | PushCommand::Pause { .. } => {}
+            PushCommand::Reports(ref reports) => {
+                reports.iter().for_each(|report| self.record_push(changes, *report));
+            }
+            PushCommand::NextRound { conversation, seq, round } => {
+                self.next_round(changes, conversation, seq, round);
+            }
+            PushCommand::End { conversation, seq } => self.end_urgent(changes, conversation, seq),
+            PushCommand::Drill(ref drill) => self.begin_drill(changes, drill),
+        }
+    }
+
+    pub(crate) fn subscribe(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        device: DeviceId,
+        endpoint: &Endpoint,
+    ) -> Result<(), Refusal> {
+        if self.subscription(device).is_some_and(|(_, old)| old.endpoint == *endpoint) {
+            return Ok(());
+        }
+        let others = || self.subscriptions_of(user).filter(|(row, _)| row.id != device);
+        let twin = others().find(|(_, other)| other.endpoint.url == endpoint.url);
+        match twin.map(|(row, _)| row.id) {
+            // One phone would get each push twice.
+            Some(twin) => self.set_subscription(changes, twin, None),
+            None if others().count() < limits::SUBSCRIPTIONS => {}
+            None => return Err(Refusal::TooManySubscriptions),
+        }
+        let since_ms = self.meta.last_at_ms;
+        let new = Subscription { endpoint: endpoint.clone(), since_ms, ..Subscription::default() };
+        self.set_subscription(changes, device, Some(new));
+        Ok(())
+    }
+
+    pub(crate) fn unsubscribe(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        device: DeviceId,
+    ) -> Result<(), Refusal> {
+        if self.owner(device) != Some(user) {
+            return Err(Refusal::NoSuchDevice);
+        }
+        self.set_subscription(changes, device, None);
+        Ok(())
+    }
+
+    pub(crate) fn request_test(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        device: DeviceId,
+    ) -> Result<(), Refusal> {
+        let own = self.subscription(device).filter(|(row, _)| row.user == user);
+        let (_, old) = own.ok_or(Refusal::NoSubscription)?;
+        if self.meta.push.is_paused {
+            return Err(Refusal::PushOff);
+        }
+        let new = Subscription { test_ms: self.meta.last_at_ms, ..old.clone() };
+        self.set_subscription(changes, device, Some(new));
+        Ok(())
+    }
+
+    pub(crate) fn set_subscription(
+        &mut self,
+        changes: &mut Changes,
+        device: DeviceId,
+        subscription: Option<Subscription>,
+    ) {
+        self.edit_device(device, |row| row.push = subscription.map(Box::new));
+        changes.devices.insert(device);
+    }
+
+    fn record_push(&mut self, changes: &mut Changes, report: Report) {
+        let Report { device, since_ms, occasion, status } = report;
+        let meant = self.subscription(device).filter(|(_, it)| it.since_ms == since_ms);
+        let Some((user, mut new)) = meant.map(|(row, it)| (row.user, it.clone())) else { return };
+        let now_ms = self.meta.last_at_ms;
+        match status {
+            Status::Gone => return self.set_subscription(changes, device, None),
+            Status::Rejected(status) => new.rejection = status,
+            Status::Shown => new.shown_ms = now_ms,
+            Status::Accepted | Status::Skipped => {}
+        }
+        // A receipt may overtake the sender's report.
+        let is_accepted = matches!(status, Status::Accepted | Status::Shown);
+        if is_accepted {
+            new.accepted_ms = now_ms;
+            new.rejection = 0;
+        }
+        match occasion {
+            Occasion::Test { at_ms } if at_ms == new.test_ms => new.test_ms = 0,
+            Occasion::Test { .. } => {}
+            Occasion::Urgent { conversation, seq, round } => {
+                new.record_round(conversation, seq, round);
+                if is_accepted {
+                    self.record_reach(changes, user, conversation, seq, status);
+                }
+            }
+            Occasion::Unread { conversation, upto } => {
+                let Some(markers) = self.markers(user, conversation) else { return };
+                let sent_ms = (status != Status::Skipped).then_some(now_ms);
+                let old = new.pushed_in(conversation);
+                new.record_pushed(advanced(old, upto.min(markers.last), markers.read, sent_ms));
+            }
+        }
+        new.rung.retain(|(id, seq, _)| self.push_index.open.contains(&(*id, *seq)));
+        new.pushed.retain(|pushed| {
+            let is_recent = now_ms.abs_diff(pushed.at_ms) < limits::PUSH_GAP_MS;
+            let markers = self.markers(user, pushed.conversation);
+            markers.is_some_and(|markers| is_recent || markers.read < pushed.upto)
+        });
+        self.set_subscription(changes, device, Some(new));
+    }
+}
+
+/// The progress after a report. `sent_ms` is `None` if the messages were skipped.
+fn advanced(old: Pushed, upto: Seq, read: Seq, sent_ms: Option<u64>) -> Pushed {
+    if upto <= old.upto {
+        return old;
+    }
+    let at_ms = sent_ms.unwrap_or(old.at_ms);
+    let begins_anew = read >= old.upto || at_ms.abs_diff(old.at_ms) >= limits::RINGING_WINDOW_MS;
+    let before = if begins_anew { 0 } else { old.count };
+    Pushed { upto, at_ms, count: before.saturating_add(sent_ms.is_some().into()), ..old }
+}

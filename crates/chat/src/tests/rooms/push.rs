@@ -1,0 +1,211 @@
+//! Subscriptions, and what is due for them.
+
+use super::rules::{ALICE, BOB, CAROL, OPS, three};
+use super::{World, result_of};
+use crate::command::{
+    AccountCommand, AddToken, Attribute, ChangeUser, Command, Requester, RoomAction, SessionRef,
+    SetAttribute, UserAction,
+};
+use crate::ids::{ChangeId, ConversationId, Format, Seq};
+use crate::limits;
+use crate::push::{Endpoint, HookCalls, Occasion, PushCommand, PushKind, Report, Secret, Status};
+use crate::refusal::Refusal;
+use crate::rows::{Notify, RoomRole};
+use crate::scripts::{device, user};
+
+pub(super) fn topic(name: impl std::fmt::Display) -> Attribute {
+    let url = Secret(format!("https://ntfy.example/{name}"));
+    Attribute::Subscribe(Endpoint { kind: PushKind::Ntfy, url, ..Endpoint::default() })
+}
+
+impl World {
+    pub(super) fn ask(&mut self, by: u64, attribute: Attribute) -> Result<(), Refusal> {
+        let request = self.request(by, attribute);
+        result_of(&self.unchecked(request))
+    }
+
+    pub(super) fn push(&mut self, command: PushCommand) {
+        self.unchecked(Command::Push(command));
+    }
+
+    pub(super) fn occasions(&self, number: u8) -> Vec<Occasion> {
+        self.state.due(device(number)).iter().map(|due| due.occasion).collect()
+    }
+
+    /// Reports all that is due for a device, and returns the command.
+    pub(super) fn report(&mut self, number: u8, status: Status) -> PushCommand {
+        let device = device(number);
+        let since_ms = self.state.subscription(device).unwrap().1.since_ms;
+        let report = |occasion| Report { device, since_ms, occasion, status };
+        let command =
+            PushCommand::Reports(self.occasions(number).into_iter().map(report).collect());
+        self.push(command.clone());
+        command
+    }
+
+    pub(super) fn administer(&mut self, number: u64, action: UserAction) {
+        let version = self.state.user(user(number)).unwrap().account.version;
+        let change = ChangeUser { user: user(number), version, action };
+        self.unchecked(Command::Account(AccountCommand::ChangeUser(change)));
+    }
+
+    pub(super) fn add_token(
+        &mut self,
+        of: u64,
+        number: u8,
+        hook: Option<ConversationId>,
+        calls: HookCalls,
+    ) {
+        self.unchecked(Command::Account(AccountCommand::AddToken(AddToken {
+            by: Requester::Operator,
+            change: ChangeId::default(),
+            user: user(of),
+            device: device(number),
+            token_hash: [1; 32],
+            label: String::new(),
+            no_replay: false,
+            hook,
+            calls,
+        })));
+    }
+
+    /// Subscribes a new token of Bob.
+    fn further_device(&mut self, number: u8, attribute: Attribute) -> Result<(), Refusal> {
+        self.add_token(BOB, number, None, HookCalls::default());
+        let by = Requester::User {
+            user: user(BOB),
+            by: SessionRef { device: device(number), epoch: 0 },
+        };
+        let request = SetAttribute { by, change: ChangeId([number; 16]), attribute };
+        result_of(&self.unchecked(Command::SetAttribute(request)))
+    }
+
+    fn says(&mut self, text: &str) -> Occasion {
+        assert_eq!(self.say(ALICE, OPS, text), Ok(()));
+        Occasion::Unread { conversation: OPS, upto: self.last() }
+    }
+
+    pub(super) fn last(&self) -> Seq {
+        self.state.last_seq(OPS).unwrap()
+    }
+}
+
+/// Bob's device has a subscription.
+pub(super) fn subscribed() -> World {
+    let mut world = three();
+    assert_eq!(world.ask(BOB, topic("bob")), Ok(()));
+    world
+}
+
+#[test]
+fn the_level_of_a_room_decides_what_is_due() {
+    let mut world = subscribed();
+    let mention = world.says("@bob look");
+    let plain = world.says("hello");
+    for (level, due) in
+        [(Notify::All, Some(plain)), (Notify::Nothing, None), (Notify::Mentions, Some(mention))]
+    {
+        assert_eq!(world.change(BOB, OPS, RoomAction::SetNotify(level)), Ok(()));
+        assert_eq!(world.occasions(2), Vec::from_iter(due), "{level:?}");
+    }
+}
+
+#[test]
+fn a_mention_stays_due_until_one_of_these() {
+    let ends: [fn(&mut World); 8] = [
+        |world| world.reads(BOB, OPS, world.last()),
+        |world| drop(world.report(2, Status::Accepted)),
+        |world| drop(world.report(2, Status::Gone)),
+        |world| drop(world.cut(world.last())),
+        |world| world.role(ALICE, OPS, BOB, RoomRole::None).unwrap(),
+        |world| world.ask(BOB, Attribute::Unsubscribe { device: device(2) }).unwrap(),
+        |world| world.administer(BOB, UserAction::Revoke(vec![device(2)])),
+        |world| world.push(PushCommand::Pause { on: true, since_ms: 0 }),
+    ];
+    for (index, end) in ends.iter().enumerate() {
+        let mut world = subscribed();
+        let mention = world.says("@bob look");
+        assert_eq!(world.ask(BOB, topic("bob")), Ok(()));
+        let foreign = world.ask(CAROL, Attribute::Unsubscribe { device: device(2) });
+        assert_eq!((foreign, world.occasions(2)), (Err(Refusal::NoSuchDevice), vec![mention]));
+        end(&mut world);
+        assert_eq!(world.occasions(2), [], "end {index}");
+    }
+}
+
+#[test]
+fn each_device_has_its_own_progress_and_disabling_ends_those_of_tokens_too() {
+    let mut world = subscribed();
+    assert_eq!(world.further_device(20, topic("tablet")), Ok(()));
+    let mention = world.says("@bob look");
+    world.report(2, Status::Accepted);
+    assert_eq!([world.occasions(2), world.occasions(20)], [vec![], vec![mention]]);
+    world.administer(BOB, UserAction::Disable);
+    assert_eq!(world.state.subscriptions().count(), 0);
+}
+
+#[test]
+fn subscriptions_are_limited_and_an_endpoint_has_one() {
+    let mut world = subscribed();
+    for number in 21..20 + limits::SUBSCRIPTIONS as u8 {
+        assert_eq!(world.further_device(number, topic(number)), Ok(()));
+    }
+    assert_eq!(world.further_device(50, topic("more")), Err(Refusal::TooManySubscriptions));
+    assert_eq!(world.further_device(51, topic("bob")), Ok(()));
+    assert!(world.state.subscription(device(2)).is_none());
+    assert_eq!(world.ask(CAROL, topic("a b")), Err(Refusal::EndpointInvalid));
+    assert!(!format!("{:?}", world.state).contains("ntfy.example"));
+}
+
+#[test]
+fn late_commands_undo_nothing_and_earlier_messages_stay_silent() {
+    let mut world = subscribed();
+    world.says("@bob one");
+    let gone = world.report(2, Status::Gone);
+    assert_eq!(world.ask(BOB, topic("bob")), Ok(()));
+    assert_eq!(world.occasions(2), []);
+    let pause = PushCommand::Pause { on: true, since_ms: 0 };
+    world.push(pause.clone());
+    world.says("@bob two");
+    world.push(PushCommand::Pause { on: false, since_ms: world.state.meta().push.since_ms });
+    assert_eq!(world.occasions(2), []);
+    let third = world.says("@bob three");
+    let key = |byte| PushCommand::SetKey(Secret(vec![byte]));
+    [gone, pause, key(1), key(2)].into_iter().for_each(|command| world.push(command));
+    assert_eq!(world.occasions(2), [third]);
+    assert_eq!(world.state.meta().push.key.0, [1]);
+}
+
+#[test]
+fn a_flood_is_slowed_until_it_is_read() {
+    let mut world = subscribed();
+    let next_gap = |world: &mut World| {
+        world.says("@bob wake up");
+        let gap_ms = world.state.due(device(2))[0].gap_ms;
+        let repeated = world.report(2, Status::Accepted);
+        world.push(repeated);
+        gap_ms
+    };
+    for _ in 0..2 {
+        for _ in 0..limits::UNREAD_PUSHES {
+            assert_eq!(next_gap(&mut world), limits::PUSH_GAP_MS);
+        }
+        assert_eq!(next_gap(&mut world), limits::FLOOD_GAP_MS);
+        world.reads(BOB, OPS, world.last());
+    }
+}
+
+#[test]
+fn format_6_has_no_push_and_reads_the_marker_as_text() {
+    let mut world = World::of_format(Format(6));
+    assert_eq!(world.create(ALICE, "ops", false), Ok(()));
+    assert_eq!(world.role(BOB, OPS, BOB, RoomRole::Member), Ok(()));
+    assert_eq!(world.ask(BOB, topic("bob")), Err(Refusal::OldServers));
+    world.push(PushCommand::SetKey(Secret(vec![1])));
+    for text in ["[!urgent] nobody", "[!urgent] bob: look", "[!urgent] @bob look"] {
+        world.says(text);
+    }
+    assert_eq!(world.unread(OPS, BOB), (3, 1));
+    assert_eq!(world.state.open_urgent().count(), 0);
+    assert_eq!(world.state.meta().push, Default::default());
+}

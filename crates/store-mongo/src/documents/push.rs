@@ -1,0 +1,81 @@
+//! The parts of documents that hold subscriptions and urgent messages.
+
+use super::forms::{Date, Form, Sparse};
+use super::layout::document;
+use super::values::{BadField, Value, value, words};
+use bytes::Bytes;
+use mongodb::bson::Bson;
+use rustchat_chat::ids::{ConversationId, Seq};
+use rustchat_chat::push::{
+    ClusterPush, DrillResult, Endpoint, HookCalls, PushKind, Pushed, Reach, Recipient, Secret,
+    Subscription, Urgent,
+};
+
+document!(ClusterPush { key, is_paused as "paused", since_ms as "since": Sparse<Date> });
+
+document!(Subscription {
+    endpoint,
+    since_ms as "since": Date,
+    pushed,
+    rung,
+    test_ms as "test_at": Sparse<Date>,
+    accepted_ms as "accepted_at": Sparse<Date>,
+    shown_ms as "shown_at": Sparse<Date>,
+    rejection,
+});
+
+document!(Endpoint { kind, url, public_key: Hex, auth, page, with_text });
+
+document!(Pushed { conversation, upto, at_ms as "at": Date, count });
+
+document!((ConversationId, Seq, u32) as (conversation, seq, round) { conversation, seq, round });
+
+document!(Urgent {
+    conversation,
+    seq,
+    message,
+    is_drill as "drill",
+    cause,
+    at_ms as "at": Date,
+    round,
+    rounds,
+    round_ms as "round_at": Date,
+    ended_ms as "ended_at": Sparse<Date>,
+    is_deleted as "deleted",
+    recipients,
+});
+
+document!(Recipient {
+    user,
+    round,
+    accepted_ms as "accepted_at": Sparse<Date>,
+    shown_ms as "shown_at": Sparse<Date>,
+    acknowledged_ms as "acknowledged_at": Sparse<Date>,
+});
+
+document!(DrillResult { at_ms as "at": Date, reach, was_pushed as "pushed" });
+
+document!(HookCalls { people, all, urgent });
+
+words!(PushKind { "web": Web, "ntfy": Ntfy, "irc": Irc });
+words!(Reach {
+    "no_subscription": NoSubscription,
+    "not_accepted": NotAccepted,
+    "accepted": Accepted,
+    "shown": Shown,
+    "acknowledged": Acknowledged,
+});
+value!(Secret<String> as text, |url| url.0.clone(), |url| Some(Self(url.to_owned())));
+value!(Secret<Vec<u8>>, |key| hex::encode(&key.0), |bson| Hex::read(bson).ok().map(Self));
+
+struct Hex;
+
+impl Form<Vec<u8>> for Hex {
+    fn write(bytes: &Vec<u8>) -> Option<Bson> {
+        Some(hex::encode(bytes).into())
+    }
+
+    fn read(bson: &Bson) -> Result<Vec<u8>, BadField> {
+        Bytes::from_bson(bson).map(Vec::from)
+    }
+}
