@@ -1,17 +1,33 @@
 //! Makes the keys of authorities, servers and devices.
 
-use ring::rand::SystemRandom;
-use ring::signature::Ed25519KeyPair;
+use ring::error::Unspecified;
+use ring::pkcs8::Document;
+use ring::rand::{SecureRandom, SystemRandom};
+use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair};
 use std::io;
 
 /// A new Ed25519 key pair, as PKCS #8.
 ///
 /// # Errors
 /// The system's random number generator fails.
-#[expect(clippy::disallowed_methods, reason = "this is the seam")]
 pub fn new_key_pair() -> io::Result<Vec<u8>> {
-    let generate = |random: &dyn ring::rand::SecureRandom| {
-        Ed25519KeyPair::generate_pkcs8(random)
+    new_key(Ed25519KeyPair::generate_pkcs8)
+}
+
+/// The same for P-256, which Web Push demands.
+pub fn new_push_key() -> io::Result<Vec<u8>> {
+    new_key(|random| EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, random))
+}
+
+/// A simulation cannot repeat its bytes, so there they must decide nothing, not even a length.
+#[expect(clippy::disallowed_methods, reason = "this is the seam")]
+pub(crate) fn system_random() -> SystemRandom {
+    SystemRandom::new()
+}
+
+fn new_key(make: fn(&dyn SecureRandom) -> Result<Document, Unspecified>) -> io::Result<Vec<u8>> {
+    let generate = |random: &dyn SecureRandom| {
+        make(random)
             .map(|pair| pair.as_ref().to_vec())
             .map_err(|_| io::Error::other("cannot get random bytes for a key from the system"))
     };
@@ -23,5 +39,5 @@ pub fn new_key_pair() -> io::Result<Vec<u8>> {
             bytes: &rand::random::<[u8; 32]>(),
         });
     }
-    generate(&SystemRandom::new())
+    generate(&system_random())
 }

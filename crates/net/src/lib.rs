@@ -11,6 +11,7 @@ pub mod discovery;
 pub mod dns;
 pub mod https;
 pub mod keygen;
+pub mod push;
 pub mod security;
 pub mod socket;
 pub mod status;

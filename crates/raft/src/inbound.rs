@@ -323,6 +323,7 @@ impl Inbound {
             | MessageKind::Export
             | MessageKind::Progress
             | MessageKind::Challenges
+            | MessageKind::Pushes
             | MessageKind::Quarantine => Ok(self.requests.handle(kind, payload).await),
             MessageKind::Admit => {
                 let member = raft::decode_admit(payload)?;

@@ -28,6 +28,8 @@ pub enum Topic {
     Quarantine,
     /// The ACME challenges that a server is to answer for the sender.
     Challenges,
+    /// The push notifications that a server leaves to the sender.
+    Pushes,
 }
 
 impl Topic {
@@ -39,6 +41,7 @@ impl Topic {
             Self::Progress => MessageKind::Progress,
             Self::Quarantine => MessageKind::Quarantine,
             Self::Challenges => MessageKind::Challenges,
+            Self::Pushes => MessageKind::Pushes,
         }
     }
 }

@@ -1,5 +1,6 @@
 //! A server's configuration, and why it may fail.
 
+use crate::push::config::PushConfig;
 use crate::web::config::WebConfig;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits;
@@ -51,6 +52,7 @@ pub struct ServerConfig {
     pub hooks_listen: Option<SocketAddr>,
     /// The page for browsers; `None`: disabled.
     pub web: Option<Arc<WebConfig>>,
+    pub push: PushConfig,
     /// The operator's certificate for IRC, webhooks and browsers.
     pub public_certificate: Option<Arc<PublicCertificate>>,
     /// The gateways whose setting is `off`. Others that are off may have been forgotten.

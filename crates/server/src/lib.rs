@@ -9,6 +9,7 @@
 //! Node → replica → chat::apply → store, then hub → session::task
 //! presence: who is online and who is writing, beside the log
 //! acme: orders the gateways' certificate, also beside the log
+//! push: posts to push services what the state says is due
 //! shards: which part of the history this server holds; history: reads all of it
 //! repair: replaces damaged history with the copies of other servers
 //! administration: hands the connections of operators to the crate `rustchat-admin`
@@ -24,6 +25,7 @@ pub mod history;
 pub mod integrity;
 #[cfg(feature = "simulation")]
 pub mod probe;
+pub mod push;
 pub mod retention;
 pub mod shards;
 pub mod stopped_store;

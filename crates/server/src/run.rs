@@ -20,6 +20,7 @@ use super::login_limits::PendingLogins;
 use super::login_limits::passwords::HashQueue;
 use super::open_store::{OpenedStore, open, open_replacement, wait_until_dispensable};
 use super::presence::{self, Presence};
+use super::push::Pusher;
 use super::read_limit::{self, ReadLimit};
 use super::read_markers::MarkerQueue;
 use super::replica::{self, Replica};
@@ -463,6 +464,7 @@ impl Supervisor {
         let counts = Arc::<MessageCounts>::default();
         let searches = Arc::<Searches>::default();
         let presence = Presence::default();
+        let pusher = Arc::new(Pusher::new(config.push.clone()));
         let pending_logins = PendingLogins::default();
         let read_limit = ReadLimit::default();
         let web_urls = Arc::new(WebUrls::new(server.clone(), config, gateways.web));
@@ -494,6 +496,7 @@ impl Supervisor {
             started: self.started,
             founders: config.founders,
             reload_failed: config.reload_failed.clone(),
+push: Arc::clone(&pusher),
         });
         let admin = Arc::new(AdminServices {
             server: server.clone(),
@@ -503,6 +506,7 @@ impl Supervisor {
             shards: Arc::clone(&shards),
             presence: presence.clone(),
             passwords: Arc::clone(&passwords),
+push: Arc::clone(&pusher),
             downloads,
             liveness: self.liveness.subscribe(),
         });

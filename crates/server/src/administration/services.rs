@@ -7,6 +7,7 @@ use crate::history::History;
 use crate::liveness::Liveness;
 use crate::login_limits::passwords::HashQueue;
 use crate::presence::{Presence, Recipients};
+use crate::push::Pusher;
 use crate::shards::Shards;
 use crate::status::last_backup::LastBackup;
 use crate::status::{self, StatusReporter};
@@ -26,6 +27,7 @@ pub struct AdminServices {
     pub audit: Arc<Audit>,
     pub history: History,
     pub shards: Arc<Shards>,
+    pub push: Arc<Pusher>,
     pub(crate) presence: Presence,
     pub(crate) passwords: Arc<HashQueue>,
     pub(crate) downloads: Downloads,

@@ -17,6 +17,7 @@ use bytes::Bytes;
 use last_backup::LastBackup;
 use old_data::OldData;
 use readiness::Readiness;
+use crate::push::Pusher;
 use rustchat_chat::ids::{Format, LogIndex};
 use rustchat_chat::rows::Registration;
 use rustchat_federation::LinkStatuses;
@@ -51,6 +52,7 @@ pub(crate) struct StatusReporter {
     pub started: Instant,
     pub founders: Founders,
     pub reload_failed: watch::Receiver<bool>,
+    pub push: Arc<Pusher>,
 }
 
 /// Message counts since the node started.

@@ -5,6 +5,7 @@ pub mod export;
 pub mod history;
 mod position;
 pub mod progress;
+pub mod pushes;
 pub mod quarantine;
 
 pub use position::{PeerPosition, Standing};
@@ -33,6 +34,8 @@ bitflags::bitflags! {
         const REQUESTS = 2;
         /// It knows [`MessageKind::Challenges`].
         const CHALLENGES = 4;
+        /// It knows [`MessageKind::Pushes`].
+        const PUSHES = 8;
     }
 }
 
@@ -204,10 +207,12 @@ pub enum MessageKind {
     Quarantine = 18,
     /// Asks the server to answer the sender's ACME challenges.
     Challenges = 19,
+    /// Asks which push notifications the server leaves to the sender.
+    Pushes = 20,
 }
 
 impl MessageKind {
-    pub const ALL: [Self; 19] = [
+    pub const ALL: [Self; 20] = [
         Self::Append,
         Self::Heartbeat,
         Self::Vote,
@@ -227,6 +232,7 @@ impl MessageKind {
         Self::Progress,
         Self::Quarantine,
         Self::Challenges,
+        Self::Pushes,
     ];
 
     /// The lane in which it is sent.
@@ -241,7 +247,7 @@ impl MessageKind {
             | Self::Order => Lane::Control,
             Self::Append => Lane::Log,
             Self::Forward => Lane::Forward,
-            Self::Read | Self::Progress | Self::Quarantine | Self::Challenges => Lane::Read,
+            Self::Read | Self::Progress | Self::Quarantine | Self::Challenges | Self::Pushes => Lane::Read,
             Self::Bulk | Self::Export => Lane::Bulk,
             Self::SnapshotOffer | Self::SnapshotRows | Self::SnapshotDone | Self::Presence => {
                 Lane::Snapshot
@@ -302,6 +308,7 @@ impl PeerHello {
         match (kind, kind.lane()) {
             (MessageKind::Presence, _) => self.features.contains(PeerFeatures::PRESENCE),
             (MessageKind::Challenges, _) => self.features.contains(PeerFeatures::CHALLENGES),
+            (MessageKind::Pushes, _) => self.features.contains(PeerFeatures::PUSHES),
             (_, Lane::Read | Lane::Bulk) => self.features.contains(PeerFeatures::REQUESTS),
             _ => true,
         }

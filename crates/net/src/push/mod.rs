@@ -1,0 +1,16 @@
+//! Posts notifications to push services: by Web Push (RFC 8030, 8291 and 8292), or to ntfy. Start
+//! at [`web_request`] and [`post`].
+
+mod answer;
+mod encryption;
+mod request;
+mod settings;
+#[cfg(test)]
+mod tests;
+mod vapid;
+
+pub use answer::{Answer, post, probe};
+pub use encryption::{PAYLOAD_BYTES, encrypt};
+pub use request::{NtfyMessage, is_usable, ntfy_request, web_request};
+pub use settings::{Contact, Host, Hosts, SettingError};
+pub use vapid::Vapid;
