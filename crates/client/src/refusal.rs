@@ -2,6 +2,8 @@
 
 use crate::convert::{Convert, error_like};
 use rustchat_chat as chat;
+use rustchat_wire::client::known_refusal;
+use rustchat_wire::message::ClientFeatures;
 
 /// Declares the variants in the order of their codes.
 macro_rules! refusals {
@@ -125,7 +127,8 @@ impl Refusal {
 
 impl Convert<Refusal> for chat::refusal::Refusal {
     fn convert(self) -> Refusal {
-        Refusal::from_code(self.code()).unwrap_or(Refusal::Protocol)
+let known = known_refusal(self, ClientFeatures::ROOMS | ClientFeatures::ACCOUNTS);
+Refusal::from_code(known.code()).unwrap_or(Refusal::Protocol)
     }
 }
 

@@ -31,9 +31,16 @@ pub(super) enum Cap {
     SetName,
     StandardReplies,
     HostsInNames,
+    WebPush,
+    SojuWebPush,
 }
 
-const ALL: [(Cap, &str); 24] = [
+impl Cap {
+    /// Two names for the same.
+    const PUSH: [Self; 2] = [Self::WebPush, Self::SojuWebPush];
+}
+
+const ALL: [(Cap, &str); 26] = [
     (Cap::AccountTag, "account-tag"),
     (Cap::AwayNotify, "away-notify"),
     (Cap::Batch, "batch"),
@@ -45,6 +52,7 @@ const ALL: [(Cap, &str); 24] = [
     (Cap::Multiline, "draft/multiline"),
     (Cap::DraftNoImplicitNames, "draft/no-implicit-names"),
     (Cap::ReadMarker, "draft/read-marker"),
+(Cap::WebPush, "draft/webpush"),
     (Cap::Echo, "echo-message"),
     (Cap::ExtendedJoin, "extended-join"),
     (Cap::ExtendedMonitor, "extended-monitor"),
@@ -56,6 +64,7 @@ const ALL: [(Cap, &str); 24] = [
     (Cap::Sasl, "sasl"),
     (Cap::Time, "server-time"),
     (Cap::SetName, "setname"),
+(Cap::SojuWebPush, "soju.im/webpush"),
     (Cap::StandardReplies, "standard-replies"),
     (Cap::HostsInNames, "userhost-in-names"),
 ];
@@ -66,6 +75,17 @@ pub(super) struct Capabilities(u32);
 impl Capabilities {
     pub(super) const fn has(self, cap: Cap) -> bool {
         self.0 & (1 << cap as u32) != 0
+    }
+
+    pub(super) fn has_push(self) -> bool {
+        Cap::PUSH.into_iter().any(|cap| self.has(cap))
+    }
+
+    /// Removes and returns those for push.
+    pub(super) fn take_push(&mut self) -> Self {
+        let taken = self.0 & Cap::PUSH.into_iter().fold(0, |bits, cap| bits | (1 << cap as u32));
+        self.0 &= !taken;
+        Self(taken)
     }
 
     /// The set after a `CAP REQ`; `None` if it names an unknown capability.
@@ -83,8 +103,9 @@ impl Capabilities {
     }
 
     /// The list for `CAP LS`. Without values it fits into one line, as version 301 requires.
-    pub(super) fn offered(with_values: bool) -> String {
-        let words = ALL.map(|(cap, name)| match cap {
+    pub(super) fn offered(with_values: bool, with_push: bool) -> String {
+        let offered = ALL.into_iter().filter(|(cap, _)| with_push || !Cap::PUSH.contains(cap));
+let words = offered.map(|(cap, name)| match cap {
             Cap::Sasl if with_values => format!("{name}=PLAIN"),
             Cap::Registration if with_values => format!("{name}=before-connect"),
             Cap::Multiline if with_values => {
@@ -92,6 +113,6 @@ impl Capabilities {
             }
             _ => name.to_owned(),
         });
-        words.join(" ")
+        words.collect::<Vec<_>>().join(" ")
     }
 }

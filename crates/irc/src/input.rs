@@ -97,9 +97,13 @@ impl Message {
     }
 
     pub fn tag(&self, name: &str) -> Option<String> {
-        let mut tags = self.tags.rsplit(';').map(|tag| tag.split_once('=').unwrap_or((tag, "")));
-        tags.find(|(key, _)| *key == name).map(|(_, value)| unescaped(value))
+tag_value(&self.tags, name)
     }
+}
+
+pub(super) fn tag_value(tags: &str, name: &str) -> Option<String> {
+    let mut tags = tags.rsplit(';').map(|tag| tag.split_once('=').unwrap_or((tag, "")));
+    tags.find(|(key, _)| *key == name).map(|(_, value)| unescaped(value))
 }
 
 /// The first word, and what follows it.

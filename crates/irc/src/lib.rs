@@ -14,6 +14,7 @@ mod names;
 mod numeric;
 mod output;
 mod packing;
+pub mod push;
 pub mod query;
 mod text;
 pub mod token;

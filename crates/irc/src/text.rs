@@ -14,6 +14,16 @@ pub(super) enum Style {
     Notice,
 }
 
+impl Style {
+    /// What stands before and after a text of this style in a line.
+    pub(super) const fn delimiters(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Action => ("\x01ACTION ", "\x01"),
+            Self::Plain | Self::Notice => ("", ""),
+        }
+    }
+}
+
 /// The style of a stored text, and the text without its prefix.
 pub(super) fn styled(text: &str) -> (Style, &str) {
     let after = |prefix: &str| text.strip_prefix(prefix).filter(|rest| !rest.is_empty());

@@ -2,8 +2,9 @@
 
 use crate::VERSION;
 use crate::convert::Convert;
-use crate::message::{ClientFeatures, Purpose, ServerFeatures, WARNING};
+use crate::message::{ClientFeatures, Purpose, PushState, ServerFeatures, WARNING};
 use rustchat_chat::messages::BodyKind;
+use rustchat_chat::push::{PushKind, Reach};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::{Notify, RoomRole};
@@ -16,7 +17,7 @@ const PAGE_FEATURES: ClientFeatures = ClientFeatures::ROOMS
     .union(ClientFeatures::ACCOUNTS)
     .union(ClientFeatures::WARNINGS)
     .union(ClientFeatures::READ_ONLY)
-    .union(ClientFeatures::DETAILS);
+    .union(ClientFeatures::DETAILS).union(ClientFeatures::PUSH);
 
 // To keep the page small, these lists have only the values that it names.
 const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
@@ -25,7 +26,7 @@ const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
     .union(ServerFeatures::FILE_PIECES)
     .union(ServerFeatures::FAR_APART)
     .union(ServerFeatures::EARLY_RESUME)
-    .union(ServerFeatures::FAVOURITES);
+    .union(ServerFeatures::FAVOURITES).union(ServerFeatures::PUSH);
 const KINDS: &[BodyKind] = {
     use BodyKind::*;
     &[Text, Note, Edit, Deletion, Reaction, Deleted, File]
@@ -42,6 +43,11 @@ const CODES: &[Refusal] = &[
     Refusal::NoEditsYet,
     Refusal::HistoryUnavailable,
 ];
+/// The page lacks the sentences of these refusals, so servers send them along.
+pub const EXPLAINED: &[Refusal] = {
+    use Refusal::*;
+    &[EndpointInvalid, PushOff, PushHost, TooManySubscriptions, NoSubscription]
+};
 const LIMITS: &[(&str, &dyn Display)] = &[
     ("bodyBytes", &limits::BODY_BYTES),
     ("favourites", &limits::FAVOURITES),
@@ -66,7 +72,7 @@ const LIMITS: &[(&str, &dyn Display)] = &[
 /// Exports of a JavaScript module.
 pub fn constants() -> String {
     let features = FEATURES.iter_names().map(|(name, bit)| (name, format!("{}n", bit.bits())));
-    let refusals = (1..).map_while(Refusal::from_code);
+    let refusals = (1..).map_while(Refusal::from_code).filter(|refusal| !EXPLAINED.contains(refusal));
     [
         export("VERSION", VERSION),
         export("PURPOSE_CHAT", Purpose::Chat.to_pb()),
@@ -78,6 +84,9 @@ pub fn constants() -> String {
         object("Kind", KINDS.iter().map(|kind| (constant_name(kind), kind.code()))),
         object("Role", variants::<RoomRole>()),
         object("Notify", variants::<Notify>()),
+object("PushKind", variants::<PushKind>()),
+object("PushState", variants::<PushState>()),
+object("Reach", variants::<Reach>()),
         object("CODES", CODES.iter().map(|refusal| (constant_name(refusal), refusal.code()))),
         object("LIMITS", LIMITS.iter().copied()),
         texts("REFUSALS", refusals.map(|refusal| (refusal.code(), refusal.to_string()))),

@@ -292,6 +292,7 @@ const fn must_be_asked_for(reply: &Reply) -> bool {
             | Reply::File { .. }
             | Reply::WebUrls { .. }
             | Reply::DeviceLink(_)
+            | Reply::PushInfo(_)
     )
 }
 

@@ -7,6 +7,7 @@ use crate::requests::{Answer, Question};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::refusal::Refusal;
+use rustchat_wire::message::PushInfo;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
@@ -30,6 +31,23 @@ impl Client {
     pub async fn device_names(&self) -> Result<BTreeMap<DeviceId, String>, ClientError> {
         match self.ask(Question::DeviceNames).await? {
             Answer::DeviceNames(names) => Ok(names.into_iter().collect()),
+            _ => Err(ClientError::Refused(Refusal::Protocol)),
+        }
+    }
+
+    /// Whether the cluster knows urgent messages and subscriptions, according to the latest server.
+    /// False until the first login.
+    pub fn has_push(&self) -> bool {
+        self.shared.has_push.load(Ordering::Relaxed)
+    }
+
+    /// Whether push is on, and the subscriptions of the user's devices.
+    ///
+    /// # Errors
+    /// Not all servers are upgraded, no answer in time, or the client has ended.
+    pub async fn push_info(&self) -> Result<PushInfo, ClientError> {
+        match self.ask(Question::PushInfo).await? {
+            Answer::PushInfo(info) => Ok(info),
             _ => Err(ClientError::Refused(Refusal::Protocol)),
         }
     }

@@ -58,7 +58,7 @@ fn the_server_is_told_only_what_it_needs_to_know() {
                     | ClientFeatures::EDITS
                     | ClientFeatures::ACCOUNTS
                     | ClientFeatures::WARNINGS
-                    | ClientFeatures::DETAILS
+                    | ClientFeatures::DETAILS | ClientFeatures::PUSH
                     | hello,
                 Vec::from_iter(expected)
             )

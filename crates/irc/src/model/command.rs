@@ -31,6 +31,7 @@ pub(crate) enum Waiting {
     Lookup(String),
     Change(RoomRequest),
     Profile(ProfileChange),
+    Push(PushRequest),
     /// See [`Step::Settle`].
     Outcomes(Instant),
     /// Until the state has this read time.
@@ -41,7 +42,7 @@ impl Waiting {
     pub(crate) const fn deadline(&self) -> Option<Instant> {
         match self {
             Self::Outcomes(until) | Self::ReadTime(.., until) => Some(*until),
-            Self::Session | Self::Lookup(_) | Self::Change(_) | Self::Profile(_) => None,
+            Self::Session | Self::Lookup(_) | Self::Change(_) | Self::Profile(_) | Self::Push(_) => None,
         }
     }
 }
@@ -52,6 +53,12 @@ pub(crate) struct Draft {
     pub body: Body,
     /// IRC answers no `NOTICE` with an error, so that programs cannot answer each other forever.
     pub is_notice: bool,
+}
+
+/// The parameters of `WEBPUSH` that its answer repeats.
+pub(crate) struct PushRequest {
+pub subcommand: String,
+pub url: String,
 }
 
 pub(crate) struct RoomRequest {

@@ -1,5 +1,6 @@
 //! The parts of a connection's state. The translator's files change them.
 
+pub(super) mod calls;
 pub(super) mod command;
 pub(super) mod keepalive;
 pub(super) mod login;

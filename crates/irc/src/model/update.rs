@@ -38,6 +38,8 @@ pub(crate) enum Update {
     Profile(UserId, ProfileText),
     /// Changes of profiles may have been dropped.
     MissedProfiles,
+    /// Urgent messages from or to the user may have changed.
+    Calls,
     /// Monitored users may have come or gone.
     Monitored {
         is_reply: bool,

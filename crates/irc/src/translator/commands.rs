@@ -12,7 +12,7 @@ use rustchat_chat::text::time::rfc3339;
 
 /// The syntax of each command, and what it does. `HELP` shows the syntax, and requests are checked
 /// against it: `<` marks a required parameter.
-const COMMANDS: [(&str, &str); 39] = [
+const COMMANDS: [(&str, &str); 40] = [
     ("ADMIN", "Names the cluster."),
     ("AUTHENTICATE <data>", "Logs in by SASL PLAIN, with a token or your password."),
     ("AWAY [text]", "Tells others why you are away; `*` hides this client. No text ends both."),
@@ -52,6 +52,7 @@ const COMMANDS: [(&str, &str); 39] = [
     ("USER <name> <mode> <unused> <realname>", "Completes the login."),
     ("USERHOST <nicks>", "Shows the sources of users."),
     ("VERSION", "Shows the server's version."),
+("WEBPUSH REGISTER|UNREGISTER endpoint [keys]", "Turns push on or off for this token."),
     ("WHO <mask> [%fields]", "Lists the members of a room, or users who share one with you."),
     ("WHOIS <nick>", "Describes a user."),
     ("WHOWAS <nick>", "Describes a user who is offline."),
@@ -80,7 +81,7 @@ impl Translator {
             }
             "PONG" => self.on_pong(message),
             "QUIT" => self.on_quit(),
-            "CAP" => self.on_cap(message)?,
+            "CAP" => self.on_cap(view, message)?,
             "AUTHENTICATE" => self.on_authenticate(view, message.param(0))?,
             "REGISTER" => self.on_register(message)?,
             "NICK" => self.on_nick(view.state, message.param(0))?,
@@ -106,6 +107,8 @@ impl Translator {
         let usage = help_for(command).map_or("", |(usage, _)| usage);
         let is_short = (0..usage.matches('<').count()).any(|at| message.param(at).is_empty());
         match message.flaw {
+            // An app has no say in the length of its endpoint, and the answer is shorter.
+Some(Flaw::TooLong) if command == "WEBPUSH" => Ok(()),
             Some(Flaw::TooLong) => {
                 Err(self.numeric(ERR_INPUTTOOLONG, &[], "The line is too long: send it in parts"))
             }
@@ -151,11 +154,12 @@ impl Translator {
             "MONITOR" => self.on_monitor(message)?,
             "CHATHISTORY" => self.on_chathistory(state, message)?,
             "MARKREAD" => self.on_markread(view, message)?,
+"WEBPUSH" => self.on_webpush(state, message)?,
             "MOTD" => self.motd(),
             "INFO" => self.info(),
             "ADMIN" => self.admin(state),
             "LUSERS" => self.lusers(view),
-            "VERSION" => self.version(state),
+            "VERSION" => self.version(view),
             "TIME" => {
                 self.out.reply(self.numeric(RPL_TIME, &[&self.server], &rfc3339(view.now_ms)))
             }

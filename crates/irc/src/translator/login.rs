@@ -34,21 +34,26 @@ const ACCOUNT_REQUIRED: &str =
     "log in by SASL PLAIN or a server password: `rustchat irc add NAME` prints the settings";
 
 impl Translator {
-    pub(super) fn on_cap(&mut self, message: &Message) -> Refusable {
+    pub(super) fn on_cap(&mut self, view: View<'_>, message: &Message) -> Refusable {
         let subcommand = message.param(0).to_ascii_uppercase();
         let list = message.param(1);
         match subcommand.as_str() {
             "LS" => {
                 let with_values = list.parse::<u32>().is_ok_and(|version| version >= 302);
-                self.list_capabilities(&Capabilities::offered(with_values));
+                self.list_capabilities(&Capabilities::offered(with_values, self.offers_push(view)));
             }
             "LIST" => self.reply("CAP", &["LIST"], &self.caps.names()),
             "REQ" => {
                 let granted = self.caps.requested(list);
+let granted = granted.filter(|caps| !caps.has_push() || self.offers_push(view));
+let had_push = self.caps.has_push();
                 self.caps = granted.unwrap_or(self.caps);
                 self.reply("CAP", &[if granted.is_some() { "ACK" } else { "NAK" }], list);
                 if self.login.is_none() {
                     self.subscribe();
+if !had_push {
+self.announce_push_key(view);
+}
                 }
             }
             "END" => {}
@@ -233,7 +238,7 @@ impl Translator {
             max: VERSION,
             features: ClientFeatures::ROOMS
                 | ClientFeatures::EDITS
-                | ClientFeatures::ACCOUNTS
+                | ClientFeatures::ACCOUNTS | ClientFeatures::PUSH
                 | ClientFeatures::WARNINGS,
             purpose: Purpose::Chat,
             device: Some(device),

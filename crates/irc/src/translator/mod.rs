@@ -21,13 +21,16 @@ mod render;
 mod sends;
 mod steps;
 mod updates;
+mod urgent;
 mod users;
+mod webpush;
 mod welcome;
 
 use super::capabilities::{Cap, Capabilities};
 use super::identity::Identity;
 use super::input::Input;
 use super::line::Line;
+use super::model::calls::Calls;
 use super::model::command::{Step, Waiting};
 use super::model::keepalive::Keepalive;
 use super::model::login::Login;
@@ -58,6 +61,8 @@ pub struct View<'a> {
     pub applied: LogIndex,
     pub is_online: &'a dyn Fn(UserId) -> bool,
     pub count_online: &'a dyn Fn() -> OnlineCounts,
+    /// The public VAPID key; `None` while push is off.
+    pub push_key: &'a dyn Fn() -> Option<Vec<u8>>,
     pub now: Instant,
     /// Milliseconds of UNIX time.
     pub now_ms: u64,
@@ -119,6 +124,7 @@ pub struct Translator {
     /// The last page of each conversation, if it was full.
     pages: BTreeMap<ConversationId, PageEnds>,
     people: People,
+calls: Calls,
     reactions: RecentReactions,
     sends: SendWindow,
     multiline: Option<Box<Multiline>>,
@@ -150,6 +156,7 @@ impl Translator {
             read_times: BTreeMap::new(),
             pages: BTreeMap::new(),
             people: People::default(),
+calls: Calls::default(),
             reactions: RecentReactions::default(),
             sends: SendWindow::default(),
             multiline: None,
@@ -231,7 +238,7 @@ impl Translator {
     }
 
     /// Notes that the session has sent everything up to this log index, and has nothing pending.
-    /// Returns whether that lets a command continue.
+    /// Returns whether the translator has work again.
     pub fn on_caught_up(&mut self, index: LogIndex, now: Instant) -> bool {
         // The client's own messages are not pushed, so their echoes may still be missing.
         if self.sends.is_empty() {
@@ -240,9 +247,13 @@ impl Translator {
         self.on_idle(now)
     }
 
-    /// Notes that the session has sent all that it can for now. Returns whether that lets a command
-    /// continue.
+    /// Notes that the session has sent all that it can for now. Returns whether the translator has
+    /// work again.
     pub fn on_idle(&mut self, now: Instant) -> bool {
+if !std::mem::replace(&mut self.calls.is_current, true) {
+self.updates.push_back(Update::Calls);
+return true;
+}
         let continues = self.is_settling() && self.sends.is_settled(now);
         if continues {
             self.waiting = None;

@@ -156,7 +156,7 @@ impl Translator {
         let Some(first) = lines.first_mut() else { return };
         let line = std::mem::take(first).tag("msgid", &format!("{}{number}", to.id));
         *first = match refers_to.map(|id| id.to_string()) {
-            Some(id) => line.tag("+draft/reply", &id).tag("+reply", &id),
+            Some(id) => line.replying_to(&id),
             None => line,
         };
     }
@@ -191,7 +191,7 @@ impl Translator {
         let notice = (style == Style::Notice).then(|| to.line("NOTICE"));
         let head = notice.as_ref().unwrap_or(&to.privmsg);
         let (before, after) =
-            if style == Style::Action { ("\x01ACTION ", "\x01") } else { ("", "") };
+            style.delimiters();
         let max_bytes = head.capacity().saturating_sub(before.len() + after.len());
         let count =
             || relayed_lines(text).map(|line| pieces(&line, max_bytes).count()).sum::<usize>();
@@ -251,7 +251,11 @@ impl Translator {
             Note::Switch(Switch::Private, on) => mode(*on, 'i'),
             Note::Switch(Switch::Moderated, on) => mode(*on, 'm'),
             Note::Switch(Switch::OpenTopic, on) => mode(!on, 't'),
-            other => to.line("NOTICE").text(&note_text::action(other)),
+            other => {
+let text = note_text::action(other);
+let parts = pieces(&text, to.line("NOTICE").capacity());
+return parts.map(|part| to.line("NOTICE").text(part)).collect();
+}
         };
         vec![line]
     }

@@ -11,13 +11,13 @@ use crate::query::Query;
 use rustchat_chat::ids::{ConversationId, LogIndex, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::messages::send_numbers::password_devices;
-use rustchat_chat::state::State;
 use rustchat_chat::users::tokens::LABEL_BYTES;
 use rustchat_wire::message::{Cursor, Request};
 use std::ops::Bound;
 
 /// Maximum number of tokens in one `RPL_ISUPPORT`.
 const TOKENS_PER_LINE: usize = 13;
+const SUPPORTED: &str = "are supported by this server";
 
 impl Translator {
     pub(super) fn welcome(&mut self, view: View<'_>) {
@@ -28,7 +28,8 @@ impl Translator {
         self.reply(RPL_CREATED, &[], &format!("This server belongs to the cluster {}", meta.name));
         let info = [&*self.server, VERSION, "Bi", "bimnostv", "bov"];
         self.out.reply(self.addressed(RPL_MYINFO).params(&info));
-        self.isupport(view.state);
+        self.withdraw_push(view.state);
+self.isupport(view);
         self.motd();
         // Clients assume that a new connection is not away.
         if self.identity(view.state, self.user).away().is_some() {
@@ -79,10 +80,10 @@ impl Translator {
         }
     }
 
-    fn isupport(&mut self, state: &State) {
+    fn isupport(&mut self, view: View<'_>) {
         let channel = NICK_BYTES + 1;
         let topic = limits::TOPIC_BYTES;
-        let network: String = state.meta().name.chars().filter(char::is_ascii_graphic).collect();
+        let network: String = view.state.meta().name.chars().filter(char::is_ascii_graphic).collect();
         let tokens = format!(
             "AWAYLEN={topic} BOT=B \
              CASEMAPPING=ascii CHANMODES=b,,,imnpst CHANNELLEN={channel} CHANTYPES=# \
@@ -94,12 +95,19 @@ impl Translator {
              TOPICLEN={topic} USERLEN={NICK_BYTES} UTF8ONLY WHOX"
         );
         for part in tokens.split(' ').collect::<Vec<_>>().chunks(TOKENS_PER_LINE) {
-            self.reply(RPL_ISUPPORT, part, "are supported by this server");
-        }
+            self.reply(RPL_ISUPPORT, part, SUPPORTED);
+}
+self.announce_push_key(view);
+}
+
+pub(super) fn announce_push_key(&mut self, view: View<'_>) {
+if let Some(token) = self.vapid(view) {
+self.reply(RPL_ISUPPORT, &[&token], SUPPORTED);
+}
     }
 
-    pub(super) fn version(&mut self, state: &State) {
+    pub(super) fn version(&mut self, view: View<'_>) {
         self.out.reply(self.numeric(RPL_VERSION, &[VERSION, &self.server], "IRC gateway"));
-        self.isupport(state);
+        self.isupport(view);
     }
 }

@@ -55,8 +55,9 @@ impl Bridge {
             let state = &r.state;
             let applied = r.applied;
             let count_online = &|| count_online(presence, state);
+let push_key = &|| self.context.push_key(state);
             let now = now.into_std();
-            self.translator.advance(View { state, applied, is_online, count_online, now, now_ms })
+            self.translator.advance(View { state, applied, is_online, count_online, push_key, now, now_ms })
         });
         translated || (self.translator.has_capacity() && self.advance_session(mailbox, now))
     }
@@ -78,6 +79,7 @@ impl Bridge {
         if mailbox.take_behind() {
             self.record_scan();
             self.translator.on_behind();
+self.translator.on_details_changed();
             self.session.on_behind(now);
         } else if let Some(delivery) = mailbox.try_next() {
             // Events after the end of this session are not for it.
@@ -93,6 +95,9 @@ impl Bridge {
                     SessionEvent::Event(Event::ProfileChanged { user, text }) => {
                         self.translator.on_profile(user, text);
                     }
+SessionEvent::Event(Event::DetailsChanged { user: None, .. }) => {
+self.translator.on_details_changed();
+}
                     SessionEvent::Event(Event::PersonChanged { .. }) => {
                         self.translator.check_monitored();
                     }

@@ -58,11 +58,11 @@ impl Searches {
         let end = out.clone().try_reserve_owned().ok()?;
         let run = async move {
             let request = order.request;
-            let knows_accounts = order.knows_accounts;
+            let features = order.features;
             let reader = Reader::new(history);
             let search = Search { finder: Finder::new(state, order), reader, out, request };
             if let Some(last) = search.run().await {
-                let last = if knows_accounts { last } else { client::with_older_refusals(last) };
+                let last = client::with_older_refusals(last, features);
                 drop(end.send(client::encode_reply(&last)));
             }
             drop((share, permit));

@@ -1,6 +1,7 @@
 //! The terms of a search, and whom it is for.
 
 use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_wire::message::ClientFeatures;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct SearchOrder {
@@ -10,8 +11,8 @@ pub(crate) struct SearchOrder {
     pub user: UserId,
     /// The client supports rooms; otherwise rooms are not searched.
     pub rooms: bool,
-    /// The client has the feature `ACCOUNTS`; else it gets older refusals.
-    pub knows_accounts: bool,
+    /// They decide which refusals the client can decode.
+    pub features: ClientFeatures,
     pub words: Vec<String>,
     pub author: Option<UserId>,
     /// The only conversation to search.

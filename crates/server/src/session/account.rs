@@ -12,6 +12,7 @@ use rustchat_chat::limits;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::{Device, State};
 use rustchat_chat::users::password::check_length;
+use rustchat_wire::javascript::EXPLAINED;
 use rustchat_wire::message::{ChangePassword, DeviceInfo, NewToken, Reply, is_request_number};
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -66,8 +67,9 @@ impl Session {
         now: Instant,
     ) {
         let supported = self.context.state.require(attribute.feature());
-        if let Err(refusal) = supported.and_then(|()| attribute.check()) {
-            return self.refuse(request, refusal, "");
+let valid = supported.and_then(|()| attribute.check());
+        if let Err(refusal) = valid.and_then(|()| self.check_push(own.user, &attribute)) {
+            return self.refuse_change(request, refusal);
         }
         if self.admit(request) {
             let command = self.attribute_command(own, attribute);
@@ -214,8 +216,13 @@ impl Session {
         self.requests = self.requests.saturating_sub(1);
         match result {
             Ok(answer) => self.send(answer),
-            Err(refusal) => self.refuse(request, refusal, ""),
+            Err(refusal) => self.refuse_change(request, refusal),
         }
+    }
+
+    fn refuse_change(&mut self, request: u32, refusal: Refusal) {
+        let text = if EXPLAINED.contains(&refusal) { refusal.to_string() } else { String::new() };
+        self.refuse(request, refusal, text);
     }
 
     /// Finds finished changes in the state after events were dropped.

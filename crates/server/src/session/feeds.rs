@@ -1,12 +1,12 @@
-//! Sends a client the details of its conversations, and the directory.
+//! Sends a client its conversations and the directory.
 
 use super::subscriptions::{DirectoryFeed, Scan};
 use super::{Output, Session};
 use rustchat_chat::feature::Feature;
-use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_chat::rows::User;
-use rustchat_wire::message::{ConversationInfo, Details, Person, PresenceNews, Reply};
+use rustchat_wire::message::{ConversationInfo, Person, PresenceNews, Reply};
 use std::ops::Bound;
 
 impl Session {
@@ -15,21 +15,6 @@ impl Session {
         self.add_presence_of_members(&infos);
         infos.iter().for_each(|info| self.send_details(info.id));
         self.send(Reply::Conversations(infos));
-    }
-
-    pub(super) fn send_details(&mut self, id: ConversationId) {
-        let (Some(own), Some(detailed)) = (self.phase.account(), &mut self.feeds.detailed) else {
-            return;
-        };
-        let details = self.context.state.read(|r| Details::of(&r.state, own.user, id));
-        if details.is_empty() {
-            if !detailed.remove(&id) {
-                return;
-            }
-        } else {
-            detailed.insert(id);
-        }
-        self.send(Reply::Details(details));
     }
 
     pub(super) fn on_person_changed(&mut self, user: UserId) {

@@ -5,6 +5,7 @@ mod account;
 mod audit;
 mod delivery;
 mod describe;
+mod details;
 mod early_requests;
 mod feeds;
 mod files;
@@ -21,6 +22,7 @@ mod phase;
 mod pieces;
 mod presence;
 mod presence_feed;
+mod push;
 pub(super) mod queries;
 mod read_only;
 mod redirect;
@@ -40,6 +42,7 @@ pub(crate) use output::{Output, PasswordChange, PeerKind, Query, QueryResult, Ve
 
 use super::hub::{Ending, SessionEvent, SessionEvents};
 use super::presence::Presence;
+use super::push::PushConfig;
 use super::read_limit::ReadLimit;
 use super::state_reader::StateReader;
 use bytes::Bytes;
@@ -80,6 +83,7 @@ pub(crate) struct SessionContext {
     pub state: StateReader,
     pub presence: Presence,
     pub read_limit: ReadLimit,
+pub push: PushConfig,
 }
 
 /// How a client has reached this server. Only the client port serves other purposes than chat.
@@ -341,7 +345,7 @@ impl Session {
             Event::Changed { change, result, .. } => self.on_changed(change, result),
             Event::RoomChanged { room } => self.on_room_changed(room, None),
             Event::RoleChanged { room, user } => self.on_room_changed(room, Some(user)),
-            Event::DetailsChanged { conversation, .. } => self.send_details(conversation),
+            Event::DetailsChanged { conversation, .. } => self.on_details_changed(conversation, now),
             Event::PersonChanged { user } => self.on_person_changed(user),
             Event::AllIgnored { .. } => self.warn_of_ignored_all(),
             // Only IRC clients are told of these.
@@ -443,6 +447,7 @@ impl Session {
             }
         }
         self.send_presence(now);
+self.send_due_details(now);
         self.pump(now);
     }
 
@@ -456,7 +461,7 @@ impl Session {
         [self.login_deadline(), self.login_tick(), self.changes_tick(), presence, live]
             .into_iter()
             .flatten()
-            .chain(self.read_limit_at)
+            .chain(self.read_limit_at).chain(self.details_tick())
             .min()
     }
 
@@ -520,11 +525,7 @@ impl Session {
     }
 
     fn send(&mut self, message: Reply) {
-        let message = if self.knows(ClientFeatures::ACCOUNTS) {
-            message
-        } else {
-            with_older_refusals(message)
-        };
+let message = with_older_refusals(message, self.client_features);
         self.out.push(Output::Send(message));
     }
 

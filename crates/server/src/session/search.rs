@@ -52,7 +52,7 @@ fn order(
         request: search.request,
         user,
         rooms: features.contains(ClientFeatures::ROOMS),
-        knows_accounts: features.contains(ClientFeatures::ACCOUNTS),
+        features,
         author: author.map(|name| user_named(state, name)).transpose()?,
         conversation: only.map(|name| conversation(state, user, name)).transpose()?,
         after_ms: search.after_ms,

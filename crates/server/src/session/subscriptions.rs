@@ -1,15 +1,29 @@
 //! The feeds that a client has subscribed to, and how far it has got them.
 
 use rustchat_chat::ids::{ConversationId, UserId};
-use std::collections::BTreeSet;
+use rustchat_wire::message::Details;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
+use std::time::Duration;
+use tokio::time::Instant;
 
 #[derive(Debug, Default)]
 pub(super) struct Feeds {
     /// The conversations whose last sent details were not empty; `None` if the client wants none.
     pub detailed: Option<BTreeSet<ConversationId>>,
+    /// Those of them with urgent messages.
+    pub urgent: BTreeMap<ConversationId, UrgentFeed>,
     pub directory: Option<DirectoryFeed>,
     pub has_suggested_name: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct UrgentFeed {
+    /// The last sent details, without other recipients than the user.
+    pub own_part: Details,
+    /// How long the progress of the others is collected.
+    pub delay: Duration,
+    pub due: Option<Instant>,
 }
 
 #[derive(Clone, Copy, Debug)]

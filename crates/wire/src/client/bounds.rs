@@ -55,9 +55,13 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[30, 2], limits::STATUS_ITEMS, "number of servers"),
     Bound::new(&[30, 6], limits::STATUS_ITEMS, "number of tokens"),
     Bound::new(&[32, 3], limits::STATUS_ITEMS, "number of pins"),
+    Bound::new(&[32, 7], limits::STATUS_ITEMS, "number of urgent messages"),
+    Bound::new(&[32, 7, 4], limits::RUNS_PER_FRAME, "number of recipients"),
     Bound::new(&[33, 1], limits::RUNS_PER_FRAME, "number of people"),
     Bound::new(&[34, 2], limits::DEVICES_LISTED, "number of devices"),
     Bound::new(&[40, 2], limits::STATUS_ITEMS, "number of servers"),
     Bound::new(&[40, 3], limits::STATUS_ITEMS, "number of servers"),
     Bound::new(&[41, 2], limits::STATUS_ITEMS, "number of URLs"),
+    Bound::new(&[44, 4], limits::STATUS_ITEMS, "number of subscriptions"),
+    Bound::new(&[44, 5], limits::STATUS_ITEMS, "number of hosts"),
 ];

@@ -64,6 +64,7 @@ conversion!(enum Request = Frame {
     WebUrls { request } = AskWebUrls(pb::AskWebUrls),
     Pair(pairing: _) = Pair,
     NewDeviceLink { request, url } = NewDeviceLink(pb::NewDeviceLink),
+    PushInfo { request } = AskPush(pb::AskPush),
 } to_pb {
     &Self::ChangeRoom {
         request,

@@ -7,7 +7,7 @@ use crate::convert::with::{
 use crate::convert::{Convert, conversion, range};
 use crate::message::{
     Ack, ClusterState, ConversationInfo, DeviceCertificate, DeviceInfo, IrcAccess, Matches, Member,
-    NO_REQUEST, OutcomeRun, Person, Ready, Reply, WARNING, Welcome, Where,
+    NO_REQUEST, OutcomeRun, Person, PushInfo, PushState, Ready, Reply, SubscriptionInfo, UrgentInfo, UrgentRecipient, WARNING, Welcome, Where,
 };
 use crate::pb::server_frame::Frame;
 use crate::web::DeviceLink;
@@ -54,6 +54,7 @@ conversion!(enum Reply = Frame {
     File { request, part: or_default } = FetchedFile(pb::FetchedFile),
     WebUrls { request, urls, complete } = WebUrls(pb::WebUrls),
     DeviceLink(link: _) = DeviceLink,
+    PushInfo(info: _) = PushInfo,
 } to_pb {
     Self::UploadRefused { request, refusal } => {
         Frame::UploadRefused(pb::UploadRefused { request: *request, ..refusal.to_pb() })
@@ -145,6 +146,36 @@ conversion!(struct Person = pb::Person {
     is_disabled as disabled,
 });
 conversion!(struct Matches = pb::Matches { request, runs: _, back_to_ms, searched });
+
+conversion!(numbers PushState, "state of push" { Off = 0, On = 1, Paused = 2 });
+conversion!(struct PushInfo = pb::PushInfo { request, state: _, key: _, subscriptions: _, hosts });
+conversion!(struct SubscriptionInfo = pb::SubscriptionInfo {
+    device: _,
+    kind: _,
+    host,
+    with_text,
+    since_ms,
+    test_ms,
+    accepted_ms,
+    shown_ms,
+    rejection,
+});
+conversion!(struct UrgentInfo = pb::UrgentInfo {
+    seq: _,
+    is_drill,
+    is_open,
+    recipients: _,
+    message: required("message id"),
+    sender,
+});
+conversion!(struct UrgentRecipient = pb::UrgentRecipient {
+    user: _,
+    name,
+    reach: _,
+    round,
+    acknowledged_ms,
+    is_awaited,
+});
 
 impl Convert<pb::Ack> for Ack {
     fn to_pb(&self) -> pb::Ack {

@@ -10,4 +10,4 @@ mod status;
 
 pub use frames::*;
 pub use history::{Page, cut, encode_history, encode_push};
-pub use older_clients::{for_older_client, with_older_refusals};
+pub use older_clients::{for_older_client, known_refusal, with_older_refusals};

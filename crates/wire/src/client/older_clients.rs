@@ -1,7 +1,7 @@
 //! Translates replies for clients that lack a feature.
 
 use super::frames::{decode_reply, encode_reply};
-use crate::message::Reply;
+use crate::message::{ClientFeatures, Reply};
 use bytes::Bytes;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::messages::Body;
@@ -26,15 +26,14 @@ pub fn for_older_client(encoded: Bytes) -> Bytes {
     if is_changed { encode_reply(&message) } else { encoded }
 }
 
-/// For a client without [`ACCOUNTS`], replaces the refusals whose codes it cannot decode.
-///
-/// [`ACCOUNTS`]: crate::message::ClientFeatures::ACCOUNTS
-pub fn with_older_refusals(mut reply: Reply) -> Reply {
+/// Replaces the refusals whose codes a client with these features cannot decode.
+pub fn with_older_refusals(mut reply: Reply, features: ClientFeatures) -> Reply {
     match &mut reply {
         Reply::SessionRefused { refusal, text }
         | Reply::RequestRefused { refusal, text, .. }
         | Reply::Warning { cause: refusal, text } => {
-            if let Some(substitute) = substitute(*refusal) {
+            let substitute = known_refusal(*refusal, features);
+if substitute != *refusal {
                 *text = refusal.to_string();
                 *refusal = substitute;
             }
@@ -42,7 +41,7 @@ pub fn with_older_refusals(mut reply: Reply) -> Reply {
         Reply::Ack(ack) => {
             for run in &mut ack.outcomes {
                 if let Outcome::Refused(refusal) = &mut run.outcome {
-                    *refusal = substitute(*refusal).unwrap_or(*refusal);
+                    *refusal = known_refusal(*refusal, features);
                 }
             }
         }
@@ -51,13 +50,27 @@ pub fn with_older_refusals(mut reply: Reply) -> Reply {
     reply
 }
 
-/// An older refusal that is equally permanent or temporary. Refusals with one code share it.
-fn substitute(refusal: Refusal) -> Option<Refusal> {
-    match Refusal::from_code(refusal.code())? {
-        Refusal::Disabled => Some(Refusal::BadCredentials),
-        Refusal::OverQuota => Some(Refusal::BodySize),
-        Refusal::HistoryUnavailable => Some(Refusal::Overloaded),
-        Refusal::MessageLost => Some(Refusal::NoSuchConversation),
-        _ => None,
-    }
+/// The refusal, or else an older one that the client knows, and that is equally permanent or
+/// temporary. Refusals with one code share it.
+pub fn known_refusal(refusal: Refusal, features: ClientFeatures) -> Refusal {
+    let (needed, older) = match Refusal::from_code(refusal.code()).unwrap_or(refusal) {
+        Refusal::Disabled => (ClientFeatures::ACCOUNTS, Refusal::BadCredentials),
+        Refusal::OverQuota => (ClientFeatures::ACCOUNTS, Refusal::BodySize),
+        Refusal::HistoryUnavailable => (ClientFeatures::ACCOUNTS, Refusal::Overloaded),
+        Refusal::MessageLost => (ClientFeatures::ACCOUNTS, Refusal::NoSuchConversation),
+        Refusal::UrgentRecipients => (ClientFeatures::PUSH, Refusal::NoSuchUser),
+        // A client without rooms lacks the next two substitutes, too.
+        Refusal::UrgentLinked | Refusal::TooManyUrgent if !features.contains(ClientFeatures::ROOMS) => {
+            (ClientFeatures::PUSH, Refusal::Protocol)
+        }
+        Refusal::UrgentLinked => (ClientFeatures::PUSH, Refusal::LocalOnly),
+        Refusal::EndpointInvalid
+        | Refusal::PushOff
+        | Refusal::PushHost
+        | Refusal::TooManySubscriptions
+        | Refusal::NoSubscription
+        | Refusal::TooManyUrgent => (ClientFeatures::PUSH, Refusal::NotAllowed),
+_ => return refusal,
+};
+if features.contains(needed) { refusal } else { older }
 }

@@ -1,5 +1,6 @@
 //! Conversations and rooms as one user sees them.
 
+use super::push::UrgentInfo;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::rooms::{Switch, Switches};
 use rustchat_chat::rows::{Kind, Notify, Pin, RoomRole, UnreadMark};
@@ -88,9 +89,12 @@ pub struct Details {
     pub is_favourite: bool,
     /// Adds `MentionAll` to [`RoomInfo::switches`].
     pub switches: Switches,
+    /// The open and the last ended ones, in order of seq.
+    pub urgent: Vec<UrgentInfo>,
 }
 
 impl Details {
+    /// Without urgent messages.
     pub fn of(state: &State, user: UserId, conversation: ConversationId) -> Self {
         let unread_mark = state.unread_mark(user, conversation);
         let is_favourite = state.is_favourite(user, conversation);
@@ -103,6 +107,13 @@ impl Details {
             details.switches.set(Switch::MentionAll, own.room.row.is(Switch::MentionAll));
         }
         details
+    }
+
+    /// Adds the urgent messages that the user may see, with the chosen ones of their recipients.
+    pub fn with_urgent(self, state: &State, user: UserId, is_listed: impl Fn(UserId) -> bool) -> Self {
+        let visible = state.urgent_in(user, self.conversation).into_iter();
+        let urgent = visible.map(|urgent| UrgentInfo::of(state, urgent, &is_listed)).collect();
+        Self { urgent, ..self }
     }
 
     /// Whether nothing concerns the user.

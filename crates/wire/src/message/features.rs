@@ -18,6 +18,8 @@ bitflags::bitflags! {
         const DETAILS = 128;
         /// Another cluster wants all former IDs in the welcome.
         const ALL_FORMER_IDS = 256;
+        /// It wants urgent messages in the details, and knows their refusals and those of push.
+        const PUSH = 512;
     }
 
     /// The features in a server's welcome.
@@ -53,5 +55,7 @@ bitflags::bitflags! {
         const EARLY_RESUME = 16384;
         /// It also makes device links.
         const FAVOURITES = 32768;
+        /// The cluster supports urgent messages and subscriptions. Push itself may be off.
+        const PUSH = 65536;
     }
 }

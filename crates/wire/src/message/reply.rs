@@ -4,6 +4,7 @@ use super::accounts::{DeviceInfo, Person};
 use super::conversations::{ConversationInfo, Details, MarkEntry, Member};
 use super::features::ServerFeatures;
 use super::history::Matches;
+use super::push::PushInfo;
 use super::sends::Ack;
 use super::session::{ClusterState, Ready, Welcome, Where};
 use crate::address::ServerAddress;
@@ -179,4 +180,6 @@ pub enum Reply {
     },
     /// Answer to `NewDeviceLink`.
     DeviceLink(DeviceLink),
+    /// Answer to `PushInfo`.
+    PushInfo(PushInfo),
 }

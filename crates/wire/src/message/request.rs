@@ -12,6 +12,7 @@ use crate::irc_access::NewToken;
 use crate::web::Pairing;
 use bytes::Bytes;
 use rustchat_chat::command::{Attribute, RoomAction, RoomSetting};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::files::UploadId;
 use rustchat_chat::ids::{ConversationId, DeviceId, MessageId, Seq, UserId};
 use rustchat_chat::rooms::Switch;
@@ -186,12 +187,15 @@ pub enum Request {
         /// The new device reaches the page here.
         url: String,
     },
+    PushInfo { request: u32 },
 }
 
 impl Request {
     /// A server without these features cannot answer the request.
     pub const fn required_features(&self) -> ServerFeatures {
         match self {
+Self::PushInfo { .. } => ServerFeatures::PUSH,
+Self::SetAttribute { attribute, .. } if matches!(attribute.feature(), Feature::Push) => ServerFeatures::PUSH,
             Self::SetAttribute { attribute: Attribute::Favourite { .. }, .. }
             | Self::NewDeviceLink { .. } => ServerFeatures::FAVOURITES,
             Self::ChangeRoom {

@@ -4,7 +4,7 @@ use super::parts::{address, target};
 use super::status::status;
 use super::{
     attributes, blob, body, cluster, conversation, device, files, list, log_index, message_id,
-    node_id, number, presence, refusal, role, rooms, run, seq, small, some, text, user,
+    node_id, number, presence, push_frames, refusal, role, rooms, run, seq, small, some, text, user,
 };
 use crate::message::{
     Ack, ChangePassword, ClientFeatures, ClusterState, ConversationInfo, Credentials, Cursor,
@@ -73,7 +73,7 @@ fn send_run(rng: &mut StdRng) -> SendRun {
 
 pub fn request(rng: &mut StdRng) -> Request {
     let request = small(rng);
-    match rng.random_range(0..37) {
+    match rng.random_range(0..38) {
         0 => Request::Hello(hello(rng)),
         1 => Request::Register(credentials(rng)),
         2 => Request::Login(Credentials { invite: String::new(), ..credentials(rng) }),
@@ -131,6 +131,7 @@ pub fn request(rng: &mut StdRng) -> Request {
         26 => Request::Pair(Pairing { secret: rng.random(), key: some(rng, Rng::random) }),
         27..30 => files::request(rng),
         30 => Request::NewDeviceLink { request, url: text(rng) },
+31 => Request::PushInfo { request },
         _ => attributes::request(rng),
     }
 }
@@ -237,7 +238,7 @@ fn device_info(rng: &mut StdRng) -> DeviceInfo {
 pub fn reply(rng: &mut StdRng) -> Reply {
     let request = small(rng);
     let retry_after_ms = small(rng);
-    match rng.random_range(0..40) {
+    match rng.random_range(0..41) {
         0 => Reply::Welcome(welcome(rng)),
         1 => Reply::Redirect(address(rng)),
         2 => Reply::Where(where_(rng)),
@@ -308,6 +309,7 @@ pub fn reply(rng: &mut StdRng) -> Reply {
             qr_width: rng.random(),
             qr: blob(rng, 64),
         }),
+36 => Reply::PushInfo(push_frames::info(rng)),
         _ => attributes::reply(rng),
     }
 }

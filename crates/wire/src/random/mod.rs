@@ -8,6 +8,7 @@ mod links;
 mod log;
 mod parts;
 mod presence;
+mod push_frames;
 mod push_log;
 mod rooms;
 mod space;

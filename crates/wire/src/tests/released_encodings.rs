@@ -1,11 +1,11 @@
 //! Values whose released encoding has another shape than their type.
 
 use crate::client::{
-    decode_reply, decode_request, encode_reply, encode_request, with_older_refusals,
+    decode_reply, decode_request, encode_reply, encode_request, known_refusal, with_older_refusals,
 };
 use crate::convert::{self, Convert};
 use crate::log::{decode_command, encode_command};
-use crate::message::{Reply, Request, next_request_number};
+use crate::message::{ClientFeatures, Reply, Request, next_request_number};
 use crate::status::{LinkView, Status, Undelivered};
 use crate::stored::{rows, write_of};
 use crate::{pb, random};
@@ -102,9 +102,22 @@ fn older_clients_get_a_substitute_for_each_refusal_with_an_unknown_code() {
     for refusal in [Refusal::MessageLost, Refusal::UploadGone, Refusal::FileLost] {
         let refused = |refusal, text| Reply::RequestRefused { request: 1, refusal, text };
         assert_eq!(
-            with_older_refusals(refused(refusal, String::new())),
+            with_older_refusals(refused(refusal, String::new()), ClientFeatures::empty()),
             refused(Refusal::NoSuchConversation, refusal.to_string())
         );
+    }
+}
+
+#[test]
+fn released_clients_know_each_refusal_that_they_get() {
+    for refusal in (1..).map_while(Refusal::from_code) {
+        assert_eq!(known_refusal(refusal, ClientFeatures::all()), refusal);
+        let known = known_refusal(refusal, ClientFeatures::all() - ClientFeatures::PUSH);
+        assert!(known.code() <= 48, "{refusal:?}");
+        assert_eq!(known.is_temporary(), refusal.is_temporary());
+    }
+    for refusal in [Refusal::TooManyUrgent, Refusal::UrgentRecipients, Refusal::UrgentLinked] {
+        assert!(known_refusal(refusal, ClientFeatures::empty()).code() <= 20, "{refusal:?}");
     }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::history::History;
 use crate::hub::Hub;
+use crate::push::PushConfig;
 use crate::read_limit::ReadLimit;
 use crate::replica::Replica;
 use crate::session::SessionContext;
@@ -32,6 +33,7 @@ pub(super) struct Server {
     pub history: History,
     pub state: StateReader,
     pub read_limit: ReadLimit,
+pub push: PushConfig,
     applied: usize,
 }
 
@@ -44,12 +46,21 @@ impl Server {
         let history = History::local(Arc::clone(&store), state.clone());
         let read_limit = ReadLimit::default();
         read_limit.on_leader(0);
-        Self { replica, hub, store, history, state, read_limit, applied: 0 }
+        Self { replica, hub, store, history, state, read_limit, push: PushConfig::default(), applied: 0 }
     }
 
     /// Applies the next entry of the log, if there is one.
     pub(super) fn apply(&mut self, log: &[Vec<Command>]) -> bool {
         let Some(commands) = log.get(self.applied) else { return false };
+self.apply_entry(commands);
+true
+}
+
+pub(super) fn append(&mut self, command: Command) {
+self.apply_entry(&[command]);
+}
+
+fn apply_entry(&mut self, commands: &[Command]) {
         let index = self.applied as u64 + 1;
         self.applied += 1;
         let entry = Committed {
@@ -59,7 +70,6 @@ impl Server {
             membership: None,
         };
         block_on(self.replica.apply(vec![entry])).unwrap();
-        true
     }
 
     pub(super) fn context(&self, node_id: u32) -> Arc<SessionContext> {
@@ -72,6 +82,7 @@ impl Server {
             state,
             presence: Default::default(),
             read_limit: self.read_limit.clone(),
+push: self.push.clone(),
         })
     }
 }

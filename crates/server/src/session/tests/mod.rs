@@ -8,6 +8,7 @@ mod login;
 mod pairing;
 mod password_link;
 mod presence;
+mod push;
 mod read_only;
 mod reads;
 mod rooms_cost;

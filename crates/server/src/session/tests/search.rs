@@ -23,7 +23,7 @@ use rustchat_chat::search::Pattern;
 use rustchat_chat::state::Listed;
 use rustchat_wire::client::decode_reply;
 use rustchat_wire::history_filter::HistoryFilter;
-use rustchat_wire::message::{Reply, Request, Search};
+use rustchat_wire::message::{ClientFeatures, Reply, Request, Search};
 use rustchat_wire::stored::decode_runs;
 use std::cmp::Reverse;
 use std::ops::Bound;
@@ -47,7 +47,7 @@ fn everything(user: UserId) -> SearchOrder {
         request: 5,
         user,
         rooms: true,
-        knows_accounts: true,
+        features: ClientFeatures::ACCOUNTS,
         words: Vec::new(),
         author: None,
         conversation: None,
