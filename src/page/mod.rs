@@ -9,8 +9,8 @@ pub(crate) use emoji::emoji_module;
 
 use bundle::Sources;
 use module::SourceError;
+use rustchat_chat::text::alert_state::ALERT_WORDS;
 use rustchat_server::web::{Page, PageFile};
-use rustchat_tui::chat::ALERT_WORDS;
 use rustchat_wire::javascript;
 
 const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/page_files.rs"));

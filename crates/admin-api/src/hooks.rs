@@ -23,6 +23,12 @@ pub struct AddRequest {
     pub token_hash: String,
     /// The beginning of the URL, if the server is not to choose it.
     pub base: Option<String>,
+    /// The names of those whom a firing alert calls, or `all`. Releases up to 0.3.0 refuse this
+    /// field and the next.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub mention: Vec<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub urgent: bool,
 }
 
 #[derive(Debug, Deserialize, Serialize)]
@@ -52,6 +58,17 @@ pub struct HookEntry {
     pub refused: Option<String>,
     pub added_at: String,
     pub last_at: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub calls: Option<Calls>,
+}
+
+/// Those whom a hook calls while its alert fires.
+#[derive(Debug, Deserialize, Serialize)]
+pub struct Calls {
+    pub mention: Vec<String>,
+    /// They were named, too, but have left the room or are disabled.
+    pub absent: Vec<String>,
+    pub urgent: bool,
 }
 
 impl Entry for HookEntry {

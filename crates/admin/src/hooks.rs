@@ -2,6 +2,7 @@
 //! so that each of its processes logs in as a device of its own.
 
 use crate::caller::Operator;
+use crate::hook_calls;
 use crate::propose::current_node;
 use crate::reply::{AdminError, Reply};
 use crate::users::changes::{add_token, change, ensure_bot, set_password};
@@ -41,6 +42,7 @@ pub(crate) async fn list(State(state): State<AdminState>, _: Operator) -> Reply<
 fn description(chat: &Chat, hook: &Device, room: ConversationId) -> HookEntry {
     HookEntry {
         added_at: rfc3339(hook.added_at_ms),
+        calls: hook.token.as_ref().and_then(|it| hook_calls::described(chat, room, &it.calls)),
         id: hook.id.to_string(),
         last_at: (hook.seen_at_ms > 0).then(|| rfc3339(hook.seen_at_ms)),
         name: chat.name_of(hook.user),
@@ -71,7 +73,8 @@ async fn add(admin: &AdminServices, request: AddRequest) -> Reply<HookAdded> {
     let hash = blake3::Hash::from_hex(&request.token_hash).map_err(|_| malformed())?;
     let room = RoomName::fold(&request.room)
         .map_err(|why| AdminError::malformed(format!("room {:?}: {why}", request.room)))?;
-    let hook = Some(admin.server.state.read(|r| room_for_hook(&r.state, &room))?);
+    let id = admin.server.state.read(|r| room_for_hook(&r.state, &room))?;
+    let calls = admin.server.state.read(|r| hook_calls::requested(&r.state, id, &request))?;
     let added = match request.base {
         Some(base) => HookAdded { base, advice: String::new(), servers: Vec::new() },
         None => addresses(admin).await?,
@@ -84,8 +87,8 @@ async fn add(admin: &AdminServices, request: AddRequest) -> Reply<HookAdded> {
         token_hash: *hash.as_bytes(),
         label: "webhook".to_owned(),
         no_replay: false,
-        calls: Default::default(),
-        hook,
+        calls,
+        hook: Some(id),
     };
     add_token(&admin.server, token).await?;
     let text = format!(

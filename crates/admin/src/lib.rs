@@ -10,6 +10,7 @@ mod caller;
 mod command_line;
 mod file_limits;
 mod hand_over;
+mod hook_calls;
 mod hooks;
 mod http;
 mod links;

@@ -6,6 +6,7 @@ use super::request::{AlertGroup, Key};
 use super::texts::{adds_to, join};
 use super::value::Value;
 use jiff::Timestamp;
+use rustchat_chat::push;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
@@ -62,8 +63,7 @@ pub(super) fn read(group: &Value) -> Option<String> {
     let mut alerts: Vec<_> = listed.iter().map(|alert| Alert::new(alert, all_resolved)).collect();
     alerts.sort_by_key(|alert| alert.resolved);
     let left_out = group["truncatedAlerts"].peek().parse::<u64>().ok();
-    let is_firing = alerts.iter().any(|alert| !alert.resolved)
-        || left_out > Some(0) && group["status"].peek() == "firing";
+    let is_firing = is_firing(group, listed);
     let labels = take_common(alerts.iter_mut().map(|alert| &mut alert.labels).collect());
     let details = take_common(alerts.iter_mut().map(|alert| &mut alert.details).collect());
     let mut lines = vec![join([counts(&alerts, is_firing), label_text(&labels)], " ")];
@@ -142,6 +142,23 @@ pub(super) fn key(group: &Value) -> Option<Key> {
         resolved: members(true),
     };
     Some(Key::Alerts { subject: combine_unordered(names), key: combine_unordered(states), group })
+}
+
+/// A group is one alert, whose members may change. `None` if the document is not a group.
+pub(super) fn alert(group: &Value) -> Option<push::Alert> {
+    let alerts = listed(group)?;
+    let id = match group["groupKey"].peek() {
+        "" => combine_unordered(alerts.iter().map(|alert| alert["labels"].digest(&[]))),
+        key => hash([key, group["orgId"].peek()]),
+    };
+    Some(if is_firing(group, alerts) { push::Alert::Firing(id) } else { push::Alert::Resolved(id) })
+}
+
+fn is_firing(group: &Value, alerts: &[Value]) -> bool {
+    let status = group["status"].peek();
+    let has_more = group["truncatedAlerts"].peek().parse::<u64>().is_ok_and(|more| more > 0);
+    alerts.iter().any(|alert| !is_resolved(alert, status == "resolved"))
+        || has_more && status == "firing"
 }
 
 fn is_resolved(alert: &Value, all_resolved: bool) -> bool {

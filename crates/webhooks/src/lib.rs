@@ -3,6 +3,7 @@
 
 mod alerts;
 pub mod attachments;
+mod calls;
 mod charset;
 mod colour;
 mod discord;
@@ -33,9 +34,11 @@ pub use request::{
 };
 
 use attachments::Separator;
+use calls::{Hints, Reading};
 use encoding_rs::Encoding;
 use hashing::combine;
 use rustchat_chat::limits;
+use rustchat_chat::push::Alert;
 use texts::join;
 use value::{Parser, Value};
 
@@ -81,7 +84,24 @@ fn read_separated(request: &Request) -> Result<Post, Unreadable> {
     if texts.is_empty() && attachments.is_empty() {
         return Err(Unreadable::NoText);
     }
-    Ok(Post { texts, long_text, attachments, contents: Vec::new(), key })
+    let alert = if request.calls_people { alert_of(request)? } else { None };
+    Ok(Post { texts, long_text, attachments, contents: Vec::new(), key, alert })
+}
+
+/// Reads the body again, since the alert must not depend on the layout that the URL has chosen.
+fn alert_of(request: &Request) -> Result<Option<Alert>, Unreadable> {
+    let (text, hints) = match parse(request)?.0 {
+        Content::Text(charset) => (charset::decode(&request.body, charset), Hints::default()),
+        Content::Document(mut document) => {
+            Parser::new().unpack(&mut document, "", 0);
+            let usual = Request { topic: request.topic.clone(), ..Request::default() };
+            match calls::of_fields(&document) {
+                Reading::Decided(alert) => return Ok(alert),
+                Reading::Hinted(hints) => (read_document(document, &usual), hints),
+            }
+        }
+    };
+    Ok(Some(calls::of_text(&text, hints)))
 }
 
 /// The key must be the same in all versions, so it does not depend on how the content is shown.

@@ -1,5 +1,6 @@
 //! A webhook request, and what is read from it.
 
+use rustchat_chat::push::Alert;
 use rustchat_chat::text::units::size_in_words;
 use std::fmt::Display;
 
@@ -35,6 +36,8 @@ pub struct Request {
     pub shows_all_fields: bool,
     pub as_json: Option<AsJson>,
     pub layout: Layout,
+    /// The hook calls people, so its post needs [`Post::alert`].
+    pub calls_people: bool,
     /// Bytes of the largest attachment; 0: the cluster takes no files.
     pub largest_file: u64,
     /// Makes the body a file of this name; empty if the sender gives none.
@@ -105,6 +108,7 @@ pub struct Post {
     /// The bytes of the attachments, unless they were separated before the request was read.
     pub contents: Vec<u8>,
     pub key: Key,
+    pub alert: Option<Alert>,
 }
 
 /// A text as a file.

@@ -36,6 +36,13 @@ pub enum HookCommand {
         #[expect(rustdoc::bare_urls, reason = "the text is the help")]
         #[arg(long, value_name = "URL", value_parser = base)]
         base: Option<String>,
+        /// Mention these members of the room, or `all`, unless a post says that its alert is
+        /// resolved; separated by commas
+        #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = mentioned)]
+        mention: Vec<String>,
+        /// Repeat the call until they acknowledge it, or the alert is resolved
+        #[arg(long, requires = "mention")]
+        urgent: bool,
         #[command(flatten)]
         call: CallArgs,
     },
@@ -79,10 +86,15 @@ fn base(url: &str) -> Result<String, &'static str> {
     base.ok_or("write it as https://HOST:PORT")
 }
 
+fn mentioned(name: &str) -> Result<String, &'static str> {
+    let name = UserName::fold(name.trim().trim_start_matches('@'));
+    name.map(|name| name.to_string()).map_err(|_| "name users of this cluster, as in bob,carol")
+}
+
 /// `rustchat hook`. Exits with 64 if there is no such room or hook.
 pub(crate) async fn hook(command: &HookCommand) -> Outcome {
     match command {
-        HookCommand::Add { room, name, base, call } => {
+        HookCommand::Add { room, name, base, mention, urgent, call } => {
             let (hook, path) = Credential::new(DeviceId(rand::random()), rand::random());
             let request = HookRequest::Add(AddRequest {
                 room: room.as_str().to_owned(),
@@ -90,6 +102,8 @@ pub(crate) async fn hook(command: &HookCommand) -> Outcome {
                 id: hook.device.to_string(),
                 token_hash: blake3::Hash::from_bytes(hook.token_hash).to_string(),
                 base: base.clone(),
+                mention: mention.clone(),
+                urgent: *urgent,
             });
             let added = ask::<HookAdded>(&call.admin, &Request::post(HOOKS, &request)).await?;
             print_urls(call.json, &added, &path)
@@ -143,6 +157,23 @@ pub(crate) async fn bot(command: &BotCommand) -> Outcome {
     Ok(End::Done)
 }
 
+fn state(hook: &HookEntry) -> String {
+    let calls = match (&hook.refused, &hook.calls) {
+        (Some(why), _) => return why.clone(),
+        (None, None) => return "ok".to_owned(),
+        (None, Some(calls)) => calls,
+    };
+    let called = match calls.mention.join(", ") {
+        names if names.is_empty() => "calls nobody".to_owned(),
+        names if calls.urgent => format!("calls {names} urgently"),
+        names => format!("mentions {names}"),
+    };
+    match calls.absent.as_slice() {
+        [] => format!("ok, {called}"),
+        absent => format!("{called}; cannot call {}", absent.join(", ")),
+    }
+}
+
 fn table(hooks: &[HookEntry]) -> Vec<String> {
     let columns = [
         Column::left("ID", 10),
@@ -153,7 +184,7 @@ fn table(hooks: &[HookEntry]) -> Vec<String> {
     ];
     let row = |hook: &HookEntry| {
         let room = hook.room.clone().unwrap_or_default();
-        let state = hook.refused.as_deref().unwrap_or("ok").to_owned();
+        let state = state(hook);
         [format!("{:.8}", hook.id), hook.name.clone(), room, minute(hook.last_at.as_deref()), state]
     };
     lay_out(columns, hooks.iter().map(row))

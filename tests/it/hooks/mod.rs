@@ -2,6 +2,7 @@
 
 mod attachments;
 mod bots;
+mod calls;
 mod ports;
 mod posts;
 mod senders;

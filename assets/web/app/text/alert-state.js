@@ -18,6 +18,8 @@ const LEAD = /^(?:[ *#]|[^\p{ASCII}\p{Alphabetic}\p{N}]|\([^)]*\))*/u;
 const SIGN = /[🔴🟠🟡🟢🔵🟣⚪]/u;
 const TAGS = /^(?: ?\[[^[\]]{1,60}\](?!\())+/u;
 const UPPER_CASE_TAG = /^[^a-z\]]*[A-Z][^a-z\]]*\]/;
+/** A hook that calls people mentions them in a line before its text. */
+const CALL = /^(?:\[!(?:urgent|drill)\] )?@[^ ]*(?: @[^ ]*)*$/;
 const ITEM = /^- (firing|resolved)(?=$|:| since | after )/;
 
 /** `FIRING:0` does not count. @param {string} text */
@@ -79,6 +81,12 @@ function endOfQuoted(lines) {
  * @returns {(Head | undefined)[]} One for each line.
  */
 export function findHeads(lines) {
+  const hasCall = lines.length > 1 && CALL.test(lines[0].text);
+  return hasCall ? [undefined, ...headsOf(lines.slice(1))] : headsOf(lines);
+}
+
+/** @type {typeof findHeads} */
+function headsOf(lines) {
   const quotedEnd = endOfQuoted(lines);
   let hasSigns = false;
   return lines.map(({ kind, text }, at) => {

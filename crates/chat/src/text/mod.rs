@@ -1,6 +1,7 @@
 //! Makes untrusted text safe to display: it cannot move the cursor, change colours, write to the
 //! clipboard or reverse the reading direction.
 
+pub mod alert_state;
 pub mod colours;
 pub mod links;
 pub mod markup;

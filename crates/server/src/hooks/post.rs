@@ -183,6 +183,7 @@ async fn command(
     let id = post_id(post.key, rand::random());
     let command_with = |identity| HookPost {
         bodies: post.texts.iter().cloned().map(Body::text).collect(),
+        alert: post.alert,
         ..without_bodies(hook, id, identity, window)
     };
     if window.is_zero() {

@@ -12,6 +12,7 @@ use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use rustchat_chat::feature::Feature;
 use rustchat_chat::limits;
+use rustchat_chat::push::HookCalls;
 use rustchat_webhooks::attachments::media;
 use rustchat_webhooks::secret::{self, Credential};
 use rustchat_webhooks::{AsJson, Key, Layout, hash};
@@ -63,7 +64,7 @@ async fn execute(
     let (_, token) = secret::split(head.uri.path()).ok_or(Rejection::Unknown)?;
     let pairs = query.split('&').filter(|pair| !pair.is_empty() && !pair.starts_with("window="));
     let pairs: Vec<_> = pairs.collect();
-    let request = without_body(hooks, head, &pairs, token);
+    let request = without_body(hooks, credential, head, &pairs, token);
     let received = Box::pin(body::receive(hooks, request, &pairs, is_gzip, body));
     let Received { mut post, spool, memory: _memory } =
         timeout_at(deadline, received).await.map_err(|_| Rejection::Slow)??;
@@ -141,6 +142,7 @@ fn header_text(head: &Parts, name: header::HeaderName) -> String {
 
 fn without_body(
     hooks: &Hooks,
+    credential: Credential,
     head: &Parts,
     query: &[&str],
     token: &str,
@@ -153,12 +155,21 @@ fn without_body(
         shows_all_fields: query.contains(&"fields=all"),
         as_json: query.iter().copied().find_map(AsJson::of_parameter),
         layout: if query.contains(&"layout=0.3") { Layout::List } else { Layout::Headline },
+        calls_people: calls_people(hooks, credential),
         content_type: header_text(head, header::CONTENT_TYPE),
         event: event(&head.headers).unwrap_or_default(),
         topic: topic(&head.headers).unwrap_or_default(),
         token: token.to_owned(),
         ..Default::default()
     }
+}
+
+/// Such a hook exists only once all servers know alerts.
+fn calls_people(hooks: &Hooks, hook: Credential) -> bool {
+    hooks.server.state.read(|r| {
+        let token = r.state.device(hook.device).and_then(|device| device.row.token.as_ref());
+        token.is_some_and(|token| token.calls != HookCalls::default())
+    })
 }
 
 /// The limit is in bytes, and 0 if the cluster takes no files.

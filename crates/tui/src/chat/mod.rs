@@ -24,7 +24,6 @@ mod text;
 mod view;
 
 pub use effects::memory_file::erase_texts;
-pub use text::alert_state::ALERT_WORDS;
 pub use text::emoji;
 
 use crate::theme::Theme;

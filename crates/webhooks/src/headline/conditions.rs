@@ -1,20 +1,21 @@
-//! The words that say how something stands.
+//! The words that say how something stands. They are those by which clients colour an alert.
 
 use crate::words::{self, Vocabulary};
+use rustchat_chat::text::alert_state;
 
-const GOOD: Vocabulary =
-    Vocabulary("up ok passed passing success successful succeeded operational healthy online");
-const ENDED: Vocabulary =
-    Vocabulary("closed resolved recovered recovery restored cleared clear fixed deactivated");
+/// These are bad while they are open, unlike a pull request.
+pub(super) const INCIDENTS: Vocabulary = Vocabulary("alert alarm incident problem");
+/// These end an incident, but are no good news about a connection or an account.
+const CLOSED: Vocabulary = Vocabulary("closed clear deactivated recovery");
 /// These mean trouble for an alert, but not for a pull request or a job.
 const STAGES: Vocabulary =
     Vocabulary("triggered opened acknowledged identified activated canceled cancelled");
-const BAD: Vocabulary = Vocabulary(
-    "down alarm alerting firing fired failed failure failing fail error errored broken critical \
-    warning warn degraded outage unhealthy offline unavailable unreachable investigating aborted \
-    expired crashed unstable problem timeout danger insufficient missing missed late expiring \
-    exceeded breached violation trouble",
-);
+/// These are states in a heading, but too common in the fields of other events.
+const COMMON: Vocabulary = Vocabulary("open close trigger");
+
+pub(crate) fn is_state(word: &str) -> bool {
+    is_condition(word) || COMMON.has(word)
+}
 
 pub(super) fn is_condition(word: &str) -> bool {
     is_good(&word.to_lowercase()) || is_trouble(word)
@@ -22,18 +23,31 @@ pub(super) fn is_condition(word: &str) -> bool {
 
 pub(super) fn is_trouble(word: &str) -> bool {
     let word = word.to_lowercase();
-    BAD.has(&word) || STAGES.has(&word)
+    is_bad(&word) || STAGES.has(&word)
+}
+
+/// Accepts the plural, too.
+fn is_bad(word: &str) -> bool {
+    let mut forms = word.strip_suffix('s').into_iter().chain([word]);
+    forms.any(alert_state::is_trouble) && !STAGES.has(word) && !COMMON.has(word)
 }
 
 fn is_good(word: &str) -> bool {
-    GOOD.has(word) || ENDED.has(word)
+    alert_state::is_good(word) || CLOSED.has(word)
+}
+
+/// Whether a heading says that an incident is closed, and nothing else.
+pub(crate) fn is_closure(heading: &str) -> bool {
+    words::split(heading).split_last().is_some_and(|(last, before)| {
+        (CLOSED.has(last) || last == "close") && before.iter().all(|word| INCIDENTS.has(word))
+    })
 }
 
 /// The last word decides, as in `deploy.failed` and `not ok`, but not in `0 failed`.
 pub(super) fn is_failure(text: &str) -> bool {
     match words::split(text).as_slice() {
         [.., before, last] if Vocabulary("not no without 0").has(before) => is_good(last),
-        [.., last] => BAD.has(last),
+        [.., last] => is_bad(last),
         [] => false,
     }
 }
@@ -43,7 +57,7 @@ pub(super) fn is_good_news(text: &str) -> bool {
 }
 
 pub(super) fn has_ended(text: &str) -> bool {
-    ENDED.has_any(&words::split(text))
+    words::split(text).iter().any(|word| alert_state::is_ended(word) || CLOSED.has(word))
 }
 
 pub(super) fn has_condition(text: &str) -> bool {

@@ -1,7 +1,7 @@
 //! Keeps good news from heading a document that also reports a failure, such as that of a scan
 //! which has succeeded in finding a fault. Clients colour an alert by its heading.
 
-use super::conditions::{has_ended, is_failure, is_good_news};
+use super::conditions::{INCIDENTS, has_ended, is_failure, is_good_news};
 use super::fields::Field;
 use super::roles::{self, ERRORS, MATTERS, Role, STATES};
 use crate::texts::join;
@@ -9,8 +9,6 @@ use crate::words::{self, Vocabulary};
 
 /// The states of these do not describe the present.
 const PAST: Vocabulary = Vocabulary("last initial history timeline update");
-/// These are bad while they are open, unlike a pull request.
-const INCIDENTS: Vocabulary = Vocabulary("alert alarm incident problem");
 
 pub(super) enum Failure {
     /// A field for a state reports it, as `gate.status` does.

@@ -5,16 +5,17 @@
 //! [STATE] title · name · place · sentence · event · severity
 //! ```
 
-mod conditions;
+pub(crate) mod conditions;
 mod failure;
 mod fields;
 mod roles;
 
+use crate::hashing::hash;
 use crate::styles::without_mention_of_all;
 use crate::texts::{join, shortened};
 use crate::value::Value;
 use crate::words;
-use conditions::{has_condition, is_good_news};
+use conditions::{has_condition, is_good_news, is_state};
 use failure::Failure;
 use fields::{Field, SHOWN_BYTES, SIBLINGS};
 use roles::{Role, has_verb};
@@ -156,6 +157,19 @@ pub(super) fn with_text(document: &Value, header: &str, text: &str) -> Option<St
         line.parts.push(format!("and {others} more"));
     }
     Some(join([line.text().as_str(), below], "\n"))
+}
+
+/// A hash of the fields that name what the document is about. `None` unless another field has its
+/// state: the name beside a text is often only that of the sender.
+pub(super) fn subject(document: &Value) -> Option<u64> {
+    let mut chosen = Chosen::of(document);
+    let state = words::split(&state_of(&chosen.lead(false)?));
+    let Chosen { title, names, places, .. } = &chosen;
+    let is_named = title.is_some() || names[0].is_some();
+    let fields = names.iter().chain(places).chain([title]).flatten();
+    // A title may repeat the state.
+    let all = fields.flat_map(|field| words::split(&field.text)).filter(|it| !state.contains(it));
+    (is_named && state.iter().any(|word| is_state(word))).then(|| hash(all))
 }
 
 /// Some senders name the event only by a field, as in `{"push": {…}}` and `{"error": "…"}`.

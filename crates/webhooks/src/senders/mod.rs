@@ -3,9 +3,12 @@
 
 mod github;
 mod gitlab;
+mod monitor;
 mod monitoring;
 mod table;
 mod template;
+
+pub(crate) use monitor::Monitor;
 
 use super::list;
 use super::request::{Layout, Request};

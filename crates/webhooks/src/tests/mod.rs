@@ -1,6 +1,7 @@
 //! Payloads that follow the senders' documented schemas, and seeded property tests.
 
 mod attachments;
+mod calls;
 mod headlines;
 mod senders;
 mod unknown;

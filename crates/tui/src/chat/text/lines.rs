@@ -1,11 +1,11 @@
 //! The text of messages as lines of the timeline. Laying out a long text is slow, so the lines are
 //! cached until the width or the display options change.
 
-use super::alert_state::{self, StateLabel};
 use super::markdown::{self, Line, Mark, Part};
 use super::{bundle, emoji};
 use crate::cells;
 use crate::chat::settings::Reading;
+use rustchat_chat::text::alert_state::{self, StateLabel};
 use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -3,8 +3,8 @@
 //! commands that people run. Takes linear time and accepts any text, because one message must not
 //! stop the screens of all its readers.
 
-use super::alert_state::{AlertState, StateLabel};
 use super::links;
+use rustchat_chat::text::alert_state::{AlertState, StateLabel};
 use rustchat_chat::text::{markup, mentions};
 use std::ops::Range;
 
@@ -271,8 +271,8 @@ fn mark_emphasis(line: &str, marks: &mut [u16]) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::text::alert_state;
     use proptest::prelude::*;
+    use rustchat_chat::text::alert_state;
     use rustchat_testing::hostile;
 
     #[track_caller]

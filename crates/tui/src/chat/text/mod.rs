@@ -1,6 +1,5 @@
 //! Functions of message texts alone, without the model.
 
-pub(super) mod alert_state;
 pub(super) mod bundle;
 pub(super) mod clipboard;
 pub mod emoji;

@@ -1,8 +1,8 @@
 //! The rules that the page for browsers implements again. Its tests read the same cases.
 
+use super::emoji;
 use super::markdown::{Line, Mark, Part, parse};
 use super::names::{self, Rank};
-use super::{alert_state, emoji};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use rustchat_chat::files::safe_name;
@@ -10,6 +10,7 @@ use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rooms::note_text::{self, Sentence};
 use rustchat_chat::text;
+use rustchat_chat::text::alert_state;
 use rustchat_chat::text::message_link::MessageLink;
 use rustchat_chat::text::units;
 use rustchat_chat::users::password;

@@ -6,7 +6,6 @@ use super::row::{Author, Row, Sign, TextRow};
 use super::timeline::Window;
 use crate::cells::{self, coordinate};
 use crate::chat::model::{Chat, MessageState};
-use crate::chat::text::alert_state::AlertState;
 use crate::chat::text::lines::LineKind;
 use crate::chat::text::markdown::Mark;
 use crate::paint;
@@ -15,6 +14,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 use rustchat_chat::ids::UserId;
+use rustchat_chat::text::alert_state::AlertState;
 
 impl Painter<'_> {
     pub(super) fn timeline(&self, buf: &mut Buffer, chat: &Chat, window: &Window) {

@@ -1,6 +1,8 @@
-//! Finds the states of alerts in a bot's text. Cases: `tests/shared/alerts.json`.
+//! Finds the states of alerts in a bot's text. Clients colour it by them, and hooks decide whether
+//! it calls people. Cases: `tests/shared/alerts.json`.
 
-use rustchat_chat::text::markup;
+use crate::push::Urgency;
+use crate::text::markup;
 use std::ops::Range;
 
 const FIRING: &str = "firing";
@@ -14,7 +16,8 @@ const BAD: &str = "alerting alarm fired triggered down critical crit fatal emerg
                    unavailable unreachable open trigger unresolved timeout breached exceeded \
                    violation danger 🔴";
 const WARNING: &str = "warning warn degraded unstable trouble acknowledged investigating \
-                       identified anomalous aborted expired expiring missed missing 🟠 🟡";
+                       identified anomalous aborted expired expiring missed missing late \
+                       insufficient 🟠 🟡";
 /// The lists of words, with the names under which the page gets them.
 pub const ALERT_WORDS: [(&str, &str); 7] = [
     ("firing", FIRING),
@@ -31,7 +34,7 @@ const SIGNS: [char; 7] = ['🔴', '🟠', '🟡', '🟢', '🔵', '🟣', '⚪']
 const TAG_LENGTH: usize = 60;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum AlertState {
+pub enum AlertState {
     Bad,
     Warning,
     Good,
@@ -39,7 +42,7 @@ pub(crate) enum AlertState {
 }
 
 /// The bytes of a text that are shown in the colour of a state.
-pub(super) struct StateLabel {
+pub struct StateLabel {
     pub range: Range<usize>,
     pub state: AlertState,
 }
@@ -63,7 +66,7 @@ impl Words<'_> {
     }
 
     fn state(self) -> AlertState {
-        let has_good = words_of(self.tags).any(|word| is_in(GOOD, word) || is_in(ENDED, word));
+        let has_good = words_of(self.tags).any(is_good);
         match (self.ends_with(GOOD), self.has(BAD) || self.has(WARNING)) {
             _ if self.has(FIRING) || self.has(DENIAL) && has_good => AlertState::Bad,
             _ if self.has(DENIAL) || self.has(NEGATION) => AlertState::Neutral,
@@ -74,6 +77,18 @@ impl Words<'_> {
             _ => AlertState::Neutral,
         }
     }
+}
+
+pub fn is_good(word: &str) -> bool {
+    is_in(GOOD, word) || is_ended(word)
+}
+
+pub fn is_ended(word: &str) -> bool {
+    is_in(ENDED, word)
+}
+
+pub fn is_trouble(word: &str) -> bool {
+    [FIRING, BAD, WARNING].iter().any(|list| is_in(list, word))
 }
 
 fn is_in(list: &str, word: &str) -> bool {
@@ -92,7 +107,8 @@ fn words_of(mut text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// At most one label for each line, in order.
-pub(super) fn find(text: &str) -> Vec<StateLabel> {
+pub fn find(text: &str) -> Vec<StateLabel> {
+    let (call, text) = text.split_at(end_of_call(text));
     let quoted = 1..end_of_quoted(text);
     let mut blocks = markup::code(text).into_iter().filter(|code| code.info.is_some()).peekable();
     let mut labels = Vec::new();
@@ -109,11 +125,18 @@ pub(super) fn find(text: &str) -> Vec<StateLabel> {
         has_signs |= !words.sign.is_empty();
         // Within a coloured attachment, `[CRITICAL]` is a severity, which a resolved alert has too.
         if !has_signs || !words.sign.is_empty() || words.has(FIRING) || words.has(ENDED) {
+            let start = call.len() + start;
             let range = start + range.start..start + range.end;
             labels.push(StateLabel { range, state: words.state() });
         }
     }
     labels
+}
+
+/// A hook that calls people mentions them in a line before its text.
+fn end_of_call(text: &str) -> usize {
+    let is_call = |line: &str| Urgency::split(line).1.split(' ').all(|word| word.starts_with('@'));
+    text.find('\n').filter(|end| is_call(&text[..*end])).map_or(0, |end| end + 1)
 }
 
 /// From the second line up to this one, a hook quotes an alert's annotations or somebody's comment.
