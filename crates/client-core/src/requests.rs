@@ -12,7 +12,8 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_wire::files::{FilePart, FileRange, UploadPart};
 use rustchat_wire::message::{
     ChangePassword, ConversationInfo, DeviceCertificate, DeviceInfo, Fetch, IrcAccess, IrcServer,
-    Matches, Member, NewToken, PushInfo, Reply, Request, Search, ServerFeatures, next_request_number,
+    Matches, Member, NewToken, PushInfo, Reply, Request, Search, ServerFeatures,
+    next_request_number,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -121,7 +122,7 @@ pub enum Answer {
     DeviceNames(Vec<(DeviceId, String)>),
     IrcAccess(IrcAccess),
     WebUrls(Vec<String>),
-PushInfo(PushInfo),
+    PushInfo(PushInfo),
     IrcServers {
         servers: Vec<IrcServer>,
         unknown: Vec<String>,
@@ -363,7 +364,7 @@ impl Requests {
                 (request, Answer::IrcServers { servers, unknown })
             }
             Reply::WebUrls { request, urls, .. } => (request, Answer::WebUrls(urls)),
-Reply::PushInfo(info) => (info.request, Answer::PushInfo(info)),
+            Reply::PushInfo(info) => (info.request, Answer::PushInfo(info)),
             Reply::RoomList { request, rooms, more } => (request, Answer::Rooms { rooms, more }),
             Reply::MemberList { request, members, more, .. } => {
                 (request, Answer::Members { members, more })
@@ -466,7 +467,7 @@ fn frame(request: u32, question: &Question) -> Request {
         Question::DeviceNames => Request::DeviceNames { request },
         Question::IrcServers => Request::IrcServers { request },
         Question::WebUrls => Request::WebUrls { request },
-Question::PushInfo => Request::PushInfo { request },
+        Question::PushInfo => Request::PushInfo { request },
         Question::Upload(part) => Request::Upload(UploadPart { request, ..(**part).clone() }),
         Question::File(range) => Request::File { request, range: *range },
         Question::Lookup(name) => Request::Lookup { request, name: name.clone() },

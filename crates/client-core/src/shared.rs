@@ -56,7 +56,7 @@ pub(super) struct ClientShared {
     pub reconnect: AtomicBool,
     /// The latest connection that became ready is read-only.
     pub is_read_only: AtomicBool,
-pub has_push: AtomicBool,
+    pub has_push: AtomicBool,
     /// If set, only `Client::mark` marks received messages as delivered.
     pub marks_by_hand: AtomicBool,
     /// Cancelled when the program closes the client.
@@ -147,9 +147,9 @@ impl ClientShared {
         self.is_read_only.store(is_read_only, Ordering::Relaxed);
     }
 
-pub(super) fn set_has_push(&self, has_push: bool) {
-self.has_push.store(has_push, Ordering::Relaxed);
-}
+    pub(super) fn set_has_push(&self, has_push: bool) {
+        self.has_push.store(has_push, Ordering::Relaxed);
+    }
 
     /// Takes the markers set since the last call.
     pub(super) fn take_marks(&self) -> BTreeMap<ConversationId, MarkerPair> {

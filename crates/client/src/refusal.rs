@@ -127,8 +127,8 @@ impl Refusal {
 
 impl Convert<Refusal> for chat::refusal::Refusal {
     fn convert(self) -> Refusal {
-let known = known_refusal(self, ClientFeatures::ROOMS | ClientFeatures::ACCOUNTS);
-Refusal::from_code(known.code()).unwrap_or(Refusal::Protocol)
+        let known = known_refusal(self, ClientFeatures::ROOMS | ClientFeatures::ACCOUNTS);
+        Refusal::from_code(known.code()).unwrap_or(Refusal::Protocol)
     }
 }
 

@@ -116,7 +116,7 @@ fn refusals_convert_by_their_codes() {
     }
     assert_eq!(InnerRefusal::NoMajority.convert(), Refusal::Overloaded);
     assert_eq!(InnerRefusal::UploadGone.convert(), Refusal::MessageLost);
-assert_eq!(InnerRefusal::TooManyUrgent.convert(), Refusal::NotAllowed);
+    assert_eq!(InnerRefusal::TooManyUrgent.convert(), Refusal::NotAllowed);
 }
 
 #[test]

@@ -52,7 +52,7 @@ const ALL: [(Cap, &str); 26] = [
     (Cap::Multiline, "draft/multiline"),
     (Cap::DraftNoImplicitNames, "draft/no-implicit-names"),
     (Cap::ReadMarker, "draft/read-marker"),
-(Cap::WebPush, "draft/webpush"),
+    (Cap::WebPush, "draft/webpush"),
     (Cap::Echo, "echo-message"),
     (Cap::ExtendedJoin, "extended-join"),
     (Cap::ExtendedMonitor, "extended-monitor"),
@@ -64,7 +64,7 @@ const ALL: [(Cap, &str); 26] = [
     (Cap::Sasl, "sasl"),
     (Cap::Time, "server-time"),
     (Cap::SetName, "setname"),
-(Cap::SojuWebPush, "soju.im/webpush"),
+    (Cap::SojuWebPush, "soju.im/webpush"),
     (Cap::StandardReplies, "standard-replies"),
     (Cap::HostsInNames, "userhost-in-names"),
 ];
@@ -105,7 +105,7 @@ impl Capabilities {
     /// The list for `CAP LS`. Without values it fits into one line, as version 301 requires.
     pub(super) fn offered(with_values: bool, with_push: bool) -> String {
         let offered = ALL.into_iter().filter(|(cap, _)| with_push || !Cap::PUSH.contains(cap));
-let words = offered.map(|(cap, name)| match cap {
+        let words = offered.map(|(cap, name)| match cap {
             Cap::Sasl if with_values => format!("{name}=PLAIN"),
             Cap::Registration if with_values => format!("{name}=before-connect"),
             Cap::Multiline if with_values => {

@@ -97,7 +97,7 @@ impl Message {
     }
 
     pub fn tag(&self, name: &str) -> Option<String> {
-tag_value(&self.tags, name)
+        tag_value(&self.tags, name)
     }
 }
 

@@ -87,9 +87,9 @@ impl Line {
         self
     }
 
-pub(super) fn replying_to(self, id: &str) -> Self {
-self.tag("+draft/reply", id).tag("+reply", id)
-}
+    pub(super) fn replying_to(self, id: &str) -> Self {
+        self.tag("+draft/reply", id).tag("+reply", id)
+    }
 
     pub(super) fn with_tags_of(mut self, other: &Self) -> Self {
         self.tags.push_str(&other.tags);

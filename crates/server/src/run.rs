@@ -496,7 +496,7 @@ impl Supervisor {
             started: self.started,
             founders: config.founders,
             reload_failed: config.reload_failed.clone(),
-push: Arc::clone(&pusher),
+            push: Arc::clone(&pusher),
         });
         let admin = Arc::new(AdminServices {
             server: server.clone(),
@@ -506,7 +506,7 @@ push: Arc::clone(&pusher),
             shards: Arc::clone(&shards),
             presence: presence.clone(),
             passwords: Arc::clone(&passwords),
-push: Arc::clone(&pusher),
+            push: Arc::clone(&pusher),
             downloads,
             liveness: self.liveness.subscribe(),
         });
@@ -531,6 +531,7 @@ push: Arc::clone(&pusher),
             state: server.state.clone(),
             presence: presence.clone(),
             read_limit: read_limit.clone(),
+            push: config.push.clone(),
         };
         let sessions = Arc::new(SessionServices {
             server: server.clone(),

@@ -77,7 +77,7 @@ fn config(own: u8, node_id: u8, n: u8, store: Arc<dyn Store>) -> ServerConfig {
         log_file_bytes: limits::LOG_FILE_BYTES,
         shards: tokio::sync::watch::channel(Default::default()).1,
         reload_failed: watch::channel(false).1,
-push: Default::default(),
+        push: Default::default(),
     }
 }
 

@@ -326,7 +326,7 @@ impl Cluster {
             log_file_bytes: 0,
             shards: server.settings.subscribe(),
             reload_failed: watch::channel(false).1,
-push: Default::default(),
+            push: Default::default(),
         }
     }
 

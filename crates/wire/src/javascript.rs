@@ -17,7 +17,8 @@ const PAGE_FEATURES: ClientFeatures = ClientFeatures::ROOMS
     .union(ClientFeatures::ACCOUNTS)
     .union(ClientFeatures::WARNINGS)
     .union(ClientFeatures::READ_ONLY)
-    .union(ClientFeatures::DETAILS).union(ClientFeatures::PUSH);
+    .union(ClientFeatures::DETAILS)
+    .union(ClientFeatures::PUSH);
 
 // To keep the page small, these lists have only the values that it names.
 const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
@@ -26,7 +27,8 @@ const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
     .union(ServerFeatures::FILE_PIECES)
     .union(ServerFeatures::FAR_APART)
     .union(ServerFeatures::EARLY_RESUME)
-    .union(ServerFeatures::FAVOURITES).union(ServerFeatures::PUSH);
+    .union(ServerFeatures::FAVOURITES)
+    .union(ServerFeatures::PUSH);
 const KINDS: &[BodyKind] = {
     use BodyKind::*;
     &[Text, Note, Edit, Deletion, Reaction, Deleted, File]
@@ -72,7 +74,8 @@ const LIMITS: &[(&str, &dyn Display)] = &[
 /// Exports of a JavaScript module.
 pub fn constants() -> String {
     let features = FEATURES.iter_names().map(|(name, bit)| (name, format!("{}n", bit.bits())));
-    let refusals = (1..).map_while(Refusal::from_code).filter(|refusal| !EXPLAINED.contains(refusal));
+    let refusals =
+        (1..).map_while(Refusal::from_code).filter(|refusal| !EXPLAINED.contains(refusal));
     [
         export("VERSION", VERSION),
         export("PURPOSE_CHAT", Purpose::Chat.to_pb()),
@@ -84,9 +87,9 @@ pub fn constants() -> String {
         object("Kind", KINDS.iter().map(|kind| (constant_name(kind), kind.code()))),
         object("Role", variants::<RoomRole>()),
         object("Notify", variants::<Notify>()),
-object("PushKind", variants::<PushKind>()),
-object("PushState", variants::<PushState>()),
-object("Reach", variants::<Reach>()),
+        object("PushKind", variants::<PushKind>()),
+        object("PushState", variants::<PushState>()),
+        object("Reach", variants::<Reach>()),
         object("CODES", CODES.iter().map(|refusal| (constant_name(refusal), refusal.code()))),
         object("LIMITS", LIMITS.iter().copied()),
         texts("REFUSALS", refusals.map(|refusal| (refusal.code(), refusal.to_string()))),

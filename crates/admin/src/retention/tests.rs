@@ -60,7 +60,7 @@ fn config(store: Arc<Memory>, data: &Path) -> ServerConfig {
         log_file_bytes: limits::LOG_FILE_BYTES,
         shards: watch::channel(Default::default()).1,
         reload_failed: watch::channel(false).1,
-push: Default::default(),
+        push: Default::default(),
     }
 }
 

@@ -42,7 +42,8 @@ impl Session {
             | ClientFeatures::EDITS
             | ClientFeatures::ACCOUNTS
             | ClientFeatures::WARNINGS
-            | ClientFeatures::DETAILS | ClientFeatures::PUSH
+            | ClientFeatures::DETAILS
+            | ClientFeatures::PUSH
             | self.presence.features();
         features.set(ClientFeatures::READ_ONLY, self.asks_read_only);
         Hello {

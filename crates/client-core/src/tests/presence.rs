@@ -58,7 +58,8 @@ fn the_server_is_told_only_what_it_needs_to_know() {
                     | ClientFeatures::EDITS
                     | ClientFeatures::ACCOUNTS
                     | ClientFeatures::WARNINGS
-                    | ClientFeatures::DETAILS | ClientFeatures::PUSH
+                    | ClientFeatures::DETAILS
+                    | ClientFeatures::PUSH
                     | hello,
                 Vec::from_iter(expected)
             )

@@ -42,7 +42,11 @@ impl Waiting {
     pub(crate) const fn deadline(&self) -> Option<Instant> {
         match self {
             Self::Outcomes(until) | Self::ReadTime(.., until) => Some(*until),
-            Self::Session | Self::Lookup(_) | Self::Change(_) | Self::Profile(_) | Self::Push(_) => None,
+            Self::Session
+            | Self::Lookup(_)
+            | Self::Change(_)
+            | Self::Profile(_)
+            | Self::Push(_) => None,
         }
     }
 }
@@ -57,8 +61,8 @@ pub(crate) struct Draft {
 
 /// The parameters of `WEBPUSH` that its answer repeats.
 pub(crate) struct PushRequest {
-pub subcommand: String,
-pub url: String,
+    pub subcommand: String,
+    pub url: String,
 }
 
 pub(crate) struct RoomRequest {

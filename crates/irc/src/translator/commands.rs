@@ -52,7 +52,7 @@ const COMMANDS: [(&str, &str); 40] = [
     ("USER <name> <mode> <unused> <realname>", "Completes the login."),
     ("USERHOST <nicks>", "Shows the sources of users."),
     ("VERSION", "Shows the server's version."),
-("WEBPUSH REGISTER|UNREGISTER endpoint [keys]", "Turns push on or off for this token."),
+    ("WEBPUSH REGISTER|UNREGISTER endpoint [keys]", "Turns push on or off for this token."),
     ("WHO <mask> [%fields]", "Lists the members of a room, or users who share one with you."),
     ("WHOIS <nick>", "Describes a user."),
     ("WHOWAS <nick>", "Describes a user who is offline."),
@@ -108,7 +108,7 @@ impl Translator {
         let is_short = (0..usage.matches('<').count()).any(|at| message.param(at).is_empty());
         match message.flaw {
             // An app has no say in the length of its endpoint, and the answer is shorter.
-Some(Flaw::TooLong) if command == "WEBPUSH" => Ok(()),
+            Some(Flaw::TooLong) if command == "WEBPUSH" => Ok(()),
             Some(Flaw::TooLong) => {
                 Err(self.numeric(ERR_INPUTTOOLONG, &[], "The line is too long: send it in parts"))
             }
@@ -154,7 +154,7 @@ Some(Flaw::TooLong) if command == "WEBPUSH" => Ok(()),
             "MONITOR" => self.on_monitor(message)?,
             "CHATHISTORY" => self.on_chathistory(state, message)?,
             "MARKREAD" => self.on_markread(view, message)?,
-"WEBPUSH" => self.on_webpush(state, message)?,
+            "WEBPUSH" => self.on_webpush(state, message)?,
             "MOTD" => self.motd(),
             "INFO" => self.info(),
             "ADMIN" => self.admin(state),

@@ -45,15 +45,15 @@ impl Translator {
             "LIST" => self.reply("CAP", &["LIST"], &self.caps.names()),
             "REQ" => {
                 let granted = self.caps.requested(list);
-let granted = granted.filter(|caps| !caps.has_push() || self.offers_push(view));
-let had_push = self.caps.has_push();
+                let granted = granted.filter(|caps| !caps.has_push() || self.offers_push(view));
+                let had_push = self.caps.has_push();
                 self.caps = granted.unwrap_or(self.caps);
                 self.reply("CAP", &[if granted.is_some() { "ACK" } else { "NAK" }], list);
                 if self.login.is_none() {
                     self.subscribe();
-if !had_push {
-self.announce_push_key(view);
-}
+                    if !had_push {
+                        self.announce_push_key(view);
+                    }
                 }
             }
             "END" => {}
@@ -238,7 +238,8 @@ self.announce_push_key(view);
             max: VERSION,
             features: ClientFeatures::ROOMS
                 | ClientFeatures::EDITS
-                | ClientFeatures::ACCOUNTS | ClientFeatures::PUSH
+                | ClientFeatures::ACCOUNTS
+                | ClientFeatures::PUSH
                 | ClientFeatures::WARNINGS,
             purpose: Purpose::Chat,
             device: Some(device),

@@ -124,7 +124,7 @@ pub struct Translator {
     /// The last page of each conversation, if it was full.
     pages: BTreeMap<ConversationId, PageEnds>,
     people: People,
-calls: Calls,
+    calls: Calls,
     reactions: RecentReactions,
     sends: SendWindow,
     multiline: Option<Box<Multiline>>,
@@ -156,7 +156,7 @@ impl Translator {
             read_times: BTreeMap::new(),
             pages: BTreeMap::new(),
             people: People::default(),
-calls: Calls::default(),
+            calls: Calls::default(),
             reactions: RecentReactions::default(),
             sends: SendWindow::default(),
             multiline: None,
@@ -250,10 +250,10 @@ calls: Calls::default(),
     /// Notes that the session has sent all that it can for now. Returns whether the translator has
     /// work again.
     pub fn on_idle(&mut self, now: Instant) -> bool {
-if !std::mem::replace(&mut self.calls.is_current, true) {
-self.updates.push_back(Update::Calls);
-return true;
-}
+        if !std::mem::replace(&mut self.calls.is_current, true) {
+            self.updates.push_back(Update::Calls);
+            return true;
+        }
         let continues = self.is_settling() && self.sends.is_settled(now);
         if continues {
             self.waiting = None;

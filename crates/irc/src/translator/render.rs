@@ -190,8 +190,7 @@ impl Translator {
         let text = &*packed(text);
         let notice = (style == Style::Notice).then(|| to.line("NOTICE"));
         let head = notice.as_ref().unwrap_or(&to.privmsg);
-        let (before, after) =
-            style.delimiters();
+        let (before, after) = style.delimiters();
         let max_bytes = head.capacity().saturating_sub(before.len() + after.len());
         let count =
             || relayed_lines(text).map(|line| pieces(&line, max_bytes).count()).sum::<usize>();
@@ -252,10 +251,10 @@ impl Translator {
             Note::Switch(Switch::Moderated, on) => mode(*on, 'm'),
             Note::Switch(Switch::OpenTopic, on) => mode(!on, 't'),
             other => {
-let text = note_text::action(other);
-let parts = pieces(&text, to.line("NOTICE").capacity());
-return parts.map(|part| to.line("NOTICE").text(part)).collect();
-}
+                let text = note_text::action(other);
+                let parts = pieces(&text, to.line("NOTICE").capacity());
+                return parts.map(|part| to.line("NOTICE").text(part)).collect();
+            }
         };
         vec![line]
     }

@@ -123,7 +123,7 @@ impl Translator {
                 self.on_profile_changed(state, &change, result.map_err(|(_, why)| why));
             }
             (Some(Waiting::Change(request)), result) => self.on_changed(request, result),
-(Some(Waiting::Push(request)), result) => self.on_push_changed(&request, result),
+            (Some(Waiting::Push(request)), result) => self.on_push_changed(&request, result),
             // The next step reports an unknown user in its own way.
             (Some(Waiting::Lookup(nick)), Err((refusal, why)))
                 if refusal != Refusal::NoSuchUser =>

@@ -42,7 +42,8 @@ impl Translator {
             let sender = device.row.user;
             let Urgent { conversation, seq, .. } = *urgent;
             for recipient in &urgent.recipients {
-                if [sender, recipient.user].contains(&self.user) && state.awaits(urgent, recipient) {
+                if [sender, recipient.user].contains(&self.user) && state.awaits(urgent, recipient)
+                {
                     let call = Call { conversation, seq, sender, recipient: recipient.user };
                     calls.insert(call, (urgent, recipient.round));
                 }

@@ -13,7 +13,8 @@ use rustchat_chat::state::State;
 use rustchat_wire::message::Request;
 
 const USAGE: &str = "Usage: WEBPUSH REGISTER <endpoint> <keys>, or WEBPUSH UNREGISTER <endpoint>";
-const ONLY_TOKENS: &str = "Push needs a token instead of your password: run `rustchat irc add NAME`";
+const ONLY_TOKENS: &str =
+    "Push needs a token instead of your password: run `rustchat irc add NAME`";
 
 /// A key that is missing or unreadable stays empty, which the session refuses.
 fn endpoint(url: &str, keys: &str) -> Endpoint {

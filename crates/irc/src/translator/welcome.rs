@@ -29,7 +29,7 @@ impl Translator {
         let info = [&*self.server, VERSION, "Bi", "bimnostv", "bov"];
         self.out.reply(self.addressed(RPL_MYINFO).params(&info));
         self.withdraw_push(view.state);
-self.isupport(view);
+        self.isupport(view);
         self.motd();
         // Clients assume that a new connection is not away.
         if self.identity(view.state, self.user).away().is_some() {
@@ -83,7 +83,8 @@ self.isupport(view);
     fn isupport(&mut self, view: View<'_>) {
         let channel = NICK_BYTES + 1;
         let topic = limits::TOPIC_BYTES;
-        let network: String = view.state.meta().name.chars().filter(char::is_ascii_graphic).collect();
+        let network: String =
+            view.state.meta().name.chars().filter(char::is_ascii_graphic).collect();
         let tokens = format!(
             "AWAYLEN={topic} BOT=B \
              CASEMAPPING=ascii CHANMODES=b,,,imnpst CHANNELLEN={channel} CHANTYPES=# \
@@ -96,14 +97,14 @@ self.isupport(view);
         );
         for part in tokens.split(' ').collect::<Vec<_>>().chunks(TOKENS_PER_LINE) {
             self.reply(RPL_ISUPPORT, part, SUPPORTED);
-}
-self.announce_push_key(view);
-}
+        }
+        self.announce_push_key(view);
+    }
 
-pub(super) fn announce_push_key(&mut self, view: View<'_>) {
-if let Some(token) = self.vapid(view) {
-self.reply(RPL_ISUPPORT, &[&token], SUPPORTED);
-}
+    pub(super) fn announce_push_key(&mut self, view: View<'_>) {
+        if let Some(token) = self.vapid(view) {
+            self.reply(RPL_ISUPPORT, &[&token], SUPPORTED);
+        }
     }
 
     pub(super) fn version(&mut self, view: View<'_>) {

@@ -31,7 +31,8 @@ fn browser() -> Endpoint {
 #[expect(deprecated, reason = "ring has no other way to choose a private key")]
 fn the_encryption_matches_the_example_of_rfc_8291() {
     let bytes = &decode("yfWPiYE-n46HLnH0KqZOF1fJJU3MYrct3AELtAQ-oRw");
-    let own = EphemeralPrivateKey::generate(&ECDH_P256, &ring::test::rand::FixedSliceRandom { bytes });
+    let own =
+        EphemeralPrivateKey::generate(&ECDH_P256, &ring::test::rand::FixedSliceRandom { bytes });
     let salt = decode("DGv6ra1nlYgDCS1FRnbzlw").try_into().unwrap();
     let text = b"When I grow up, I want to be a watermelon";
     let Endpoint { public_key, auth, .. } = browser();
@@ -70,7 +71,8 @@ fn a_token_is_signed_for_the_origin_and_reused_for_an_hour() {
         let (signed, signature) = token.rsplit_once('.').unwrap();
         let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, decode(key));
         key.verify(signed.as_bytes(), &decode(signature)).unwrap();
-        let claims: Value = serde_json::from_slice(&decode(signed.split_once('.').unwrap().1)).unwrap();
+        let claims: Value =
+            serde_json::from_slice(&decode(signed.split_once('.').unwrap().1)).unwrap();
         assert_eq!(claims, json!({"aud": origin, "exp": 43_200, "sub": "mailto:ops@example.org"}));
         assert_eq!(at(3_599_999), header);
         assert_ne!(at(3_600_000), header);
@@ -158,7 +160,10 @@ fn each_status_has_its_meaning() {
         assert_eq!(answer(kind, code, ""), Answer::Final(status));
     }
     for (pause, s) in [("7", Some(7)), ("Thu, 01 Jan 2026 00:01:00 GMT", Some(60)), ("x", None)] {
-        assert_eq!(answer(PushKind::Web, 429, pause), Answer::Throttled(s.map(Duration::from_secs)));
+        assert_eq!(
+            answer(PushKind::Web, 429, pause),
+            Answer::Throttled(s.map(Duration::from_secs))
+        );
     }
     let failed = Answer::Failed("it answers 502 Bad Gateway".to_owned());
     assert_eq!(answer(PushKind::Web, 502, ""), failed);

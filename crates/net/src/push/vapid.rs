@@ -55,7 +55,8 @@ impl Vapid {
         }
         let signed = format!("{}.{claims}", BASE64.encode(r#"{"typ":"JWT","alg":"ES256"}"#));
         let signature = BASE64.encode(self.key.sign(&system_random(), signed.as_bytes()).ok()?);
-        let header = format!("vapid t={signed}.{signature}, k={}", BASE64.encode(self.public_key()));
+        let header =
+            format!("vapid t={signed}.{signature}, k={}", BASE64.encode(self.public_key()));
         tokens.by_claims.insert(claims, header.clone());
         Some(header)
     }

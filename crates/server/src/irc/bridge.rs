@@ -55,9 +55,17 @@ impl Bridge {
             let state = &r.state;
             let applied = r.applied;
             let count_online = &|| count_online(presence, state);
-let push_key = &|| self.context.push_key(state);
+            let push_key = &|| self.context.push_key(state);
             let now = now.into_std();
-            self.translator.advance(View { state, applied, is_online, count_online, push_key, now, now_ms })
+            self.translator.advance(View {
+                state,
+                applied,
+                is_online,
+                count_online,
+                push_key,
+                now,
+                now_ms,
+            })
         });
         translated || (self.translator.has_capacity() && self.advance_session(mailbox, now))
     }
@@ -79,7 +87,7 @@ let push_key = &|| self.context.push_key(state);
         if mailbox.take_behind() {
             self.record_scan();
             self.translator.on_behind();
-self.translator.on_details_changed();
+            self.translator.on_details_changed();
             self.session.on_behind(now);
         } else if let Some(delivery) = mailbox.try_next() {
             // Events after the end of this session are not for it.
@@ -95,9 +103,9 @@ self.translator.on_details_changed();
                     SessionEvent::Event(Event::ProfileChanged { user, text }) => {
                         self.translator.on_profile(user, text);
                     }
-SessionEvent::Event(Event::DetailsChanged { user: None, .. }) => {
-self.translator.on_details_changed();
-}
+                    SessionEvent::Event(Event::DetailsChanged { user: None, .. }) => {
+                        self.translator.on_details_changed();
+                    }
                     SessionEvent::Event(Event::PersonChanged { .. }) => {
                         self.translator.check_monitored();
                     }

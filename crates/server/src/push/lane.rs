@@ -87,7 +87,13 @@ impl Lane {
         }
     }
 
-    pub(super) fn on_answer(&mut self, user: UserId, is_retry: bool, answer: &Answer, now: Instant) {
+    pub(super) fn on_answer(
+        &mut self,
+        user: UserId,
+        is_retry: bool,
+        answer: &Answer,
+        now: Instant,
+    ) {
         if let Answer::Final(_) = answer {
             self.trouble = None;
             // A request from before the throttling proves nothing.

@@ -153,7 +153,12 @@ impl Schedule {
             let is_admitted = self.lanes.get(host).is_none_or(|lane| lane.admits(priority, now));
             if is_admitted && in_flight + jobs.len() < IN_FLIGHT {
                 self.lanes.entry(host.clone()).or_default().in_flight += 1;
-                jobs.push(Job { device, host: host.clone(), since_ms: *since_ms, due: due.clone() });
+                jobs.push(Job {
+                    device,
+                    host: host.clone(),
+                    since_ms: *since_ms,
+                    due: due.clone(),
+                });
             }
         }
         for job in &jobs {

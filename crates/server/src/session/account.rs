@@ -67,7 +67,7 @@ impl Session {
         now: Instant,
     ) {
         let supported = self.context.state.require(attribute.feature());
-let valid = supported.and_then(|()| attribute.check());
+        let valid = supported.and_then(|()| attribute.check());
         if let Err(refusal) = valid.and_then(|()| self.check_push(own.user, &attribute)) {
             return self.refuse_change(request, refusal);
         }

@@ -174,7 +174,7 @@ impl Session {
             Request::NewDeviceLink { request, url } => {
                 self.on_new_device_link(account, request, &url, now);
             }
-Request::PushInfo { request } => self.on_push_info(account.user, request),
+            Request::PushInfo { request } => self.on_push_info(account.user, request),
             Request::Upload(part) => self.on_upload(account, part),
             Request::CancelUpload(upload) => self.on_cancel_upload(account, upload),
             Request::File { request, range } => {

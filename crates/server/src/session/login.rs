@@ -183,17 +183,16 @@ impl Session {
         self.context.state.read(|r| {
             let meta = r.state.meta();
             features.set(ServerFeatures::EDITS, r.state.supports(Feature::Edits));
-features.set(ServerFeatures::PUSH, r.state.supports(Feature::Push));
+            features.set(ServerFeatures::PUSH, r.state.supports(Feature::Push));
             features | succession::features(meta.cluster, &meta.former)
         })
     }
 
     /// Tells the client once all servers are upgraded, so that it may use what they have gained.
     pub(super) fn send_features(&mut self) {
-let mut awaited = ServerFeatures::EDITS;
-awaited.set(ServerFeatures::PUSH, self.knows(ClientFeatures::PUSH));
-if self.knows(ClientFeatures::EDITS) && !self.sent_features.contains(awaited)
-        {
+        let mut awaited = ServerFeatures::EDITS;
+        awaited.set(ServerFeatures::PUSH, self.knows(ClientFeatures::PUSH));
+        if self.knows(ClientFeatures::EDITS) && !self.sent_features.contains(awaited) {
             let features = self.features();
             if features != self.sent_features {
                 self.sent_features = features;

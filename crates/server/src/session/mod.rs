@@ -83,7 +83,7 @@ pub(crate) struct SessionContext {
     pub state: StateReader,
     pub presence: Presence,
     pub read_limit: ReadLimit,
-pub push: PushConfig,
+    pub push: PushConfig,
 }
 
 /// How a client has reached this server. Only the client port serves other purposes than chat.
@@ -345,7 +345,9 @@ impl Session {
             Event::Changed { change, result, .. } => self.on_changed(change, result),
             Event::RoomChanged { room } => self.on_room_changed(room, None),
             Event::RoleChanged { room, user } => self.on_room_changed(room, Some(user)),
-            Event::DetailsChanged { conversation, .. } => self.on_details_changed(conversation, now),
+            Event::DetailsChanged { conversation, .. } => {
+                self.on_details_changed(conversation, now)
+            }
             Event::PersonChanged { user } => self.on_person_changed(user),
             Event::AllIgnored { .. } => self.warn_of_ignored_all(),
             // Only IRC clients are told of these.
@@ -447,7 +449,7 @@ impl Session {
             }
         }
         self.send_presence(now);
-self.send_due_details(now);
+        self.send_due_details(now);
         self.pump(now);
     }
 
@@ -461,7 +463,8 @@ self.send_due_details(now);
         [self.login_deadline(), self.login_tick(), self.changes_tick(), presence, live]
             .into_iter()
             .flatten()
-            .chain(self.read_limit_at).chain(self.details_tick())
+            .chain(self.read_limit_at)
+            .chain(self.details_tick())
             .min()
     }
 
@@ -525,7 +528,7 @@ self.send_due_details(now);
     }
 
     fn send(&mut self, message: Reply) {
-let message = with_older_refusals(message, self.client_features);
+        let message = with_older_refusals(message, self.client_features);
         self.out.push(Output::Send(message));
     }
 

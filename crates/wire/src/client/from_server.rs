@@ -7,7 +7,8 @@ use crate::convert::with::{
 use crate::convert::{Convert, conversion, range};
 use crate::message::{
     Ack, ClusterState, ConversationInfo, DeviceCertificate, DeviceInfo, IrcAccess, Matches, Member,
-    NO_REQUEST, OutcomeRun, Person, PushInfo, PushState, Ready, Reply, SubscriptionInfo, UrgentInfo, UrgentRecipient, WARNING, Welcome, Where,
+    NO_REQUEST, OutcomeRun, Person, PushInfo, PushState, Ready, Reply, SubscriptionInfo,
+    UrgentInfo, UrgentRecipient, WARNING, Welcome, Where,
 };
 use crate::pb::server_frame::Frame;
 use crate::web::DeviceLink;

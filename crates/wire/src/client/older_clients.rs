@@ -33,7 +33,7 @@ pub fn with_older_refusals(mut reply: Reply, features: ClientFeatures) -> Reply 
         | Reply::RequestRefused { refusal, text, .. }
         | Reply::Warning { cause: refusal, text } => {
             let substitute = known_refusal(*refusal, features);
-if substitute != *refusal {
+            if substitute != *refusal {
                 *text = refusal.to_string();
                 *refusal = substitute;
             }
@@ -60,7 +60,9 @@ pub fn known_refusal(refusal: Refusal, features: ClientFeatures) -> Refusal {
         Refusal::MessageLost => (ClientFeatures::ACCOUNTS, Refusal::NoSuchConversation),
         Refusal::UrgentRecipients => (ClientFeatures::PUSH, Refusal::NoSuchUser),
         // A client without rooms lacks the next two substitutes, too.
-        Refusal::UrgentLinked | Refusal::TooManyUrgent if !features.contains(ClientFeatures::ROOMS) => {
+        Refusal::UrgentLinked | Refusal::TooManyUrgent
+            if !features.contains(ClientFeatures::ROOMS) =>
+        {
             (ClientFeatures::PUSH, Refusal::Protocol)
         }
         Refusal::UrgentLinked => (ClientFeatures::PUSH, Refusal::LocalOnly),
@@ -70,7 +72,7 @@ pub fn known_refusal(refusal: Refusal, features: ClientFeatures) -> Refusal {
         | Refusal::TooManySubscriptions
         | Refusal::NoSubscription
         | Refusal::TooManyUrgent => (ClientFeatures::PUSH, Refusal::NotAllowed),
-_ => return refusal,
-};
-if features.contains(needed) { refusal } else { older }
+        _ => return refusal,
+    };
+    if features.contains(needed) { refusal } else { older }
 }

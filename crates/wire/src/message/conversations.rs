@@ -110,7 +110,12 @@ impl Details {
     }
 
     /// Adds the urgent messages that the user may see, with the chosen ones of their recipients.
-    pub fn with_urgent(self, state: &State, user: UserId, is_listed: impl Fn(UserId) -> bool) -> Self {
+    pub fn with_urgent(
+        self,
+        state: &State,
+        user: UserId,
+        is_listed: impl Fn(UserId) -> bool,
+    ) -> Self {
         let visible = state.urgent_in(user, self.conversation).into_iter();
         let urgent = visible.map(|urgent| UrgentInfo::of(state, urgent, &is_listed)).collect();
         Self { urgent, ..self }

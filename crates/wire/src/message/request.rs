@@ -187,15 +187,21 @@ pub enum Request {
         /// The new device reaches the page here.
         url: String,
     },
-    PushInfo { request: u32 },
+    PushInfo {
+        request: u32,
+    },
 }
 
 impl Request {
     /// A server without these features cannot answer the request.
     pub const fn required_features(&self) -> ServerFeatures {
         match self {
-Self::PushInfo { .. } => ServerFeatures::PUSH,
-Self::SetAttribute { attribute, .. } if matches!(attribute.feature(), Feature::Push) => ServerFeatures::PUSH,
+            Self::PushInfo { .. } => ServerFeatures::PUSH,
+            Self::SetAttribute { attribute, .. }
+                if matches!(attribute.feature(), Feature::Push) =>
+            {
+                ServerFeatures::PUSH
+            }
             Self::SetAttribute { attribute: Attribute::Favourite { .. }, .. }
             | Self::NewDeviceLink { .. } => ServerFeatures::FAVOURITES,
             Self::ChangeRoom {

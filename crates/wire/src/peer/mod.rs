@@ -247,7 +247,9 @@ impl MessageKind {
             | Self::Order => Lane::Control,
             Self::Append => Lane::Log,
             Self::Forward => Lane::Forward,
-            Self::Read | Self::Progress | Self::Quarantine | Self::Challenges | Self::Pushes => Lane::Read,
+            Self::Read | Self::Progress | Self::Quarantine | Self::Challenges | Self::Pushes => {
+                Lane::Read
+            }
             Self::Bulk | Self::Export => Lane::Bulk,
             Self::SnapshotOffer | Self::SnapshotRows | Self::SnapshotDone | Self::Presence => {
                 Lane::Snapshot

@@ -1,7 +1,9 @@
 //! Random attributes, with their frames, commands and rows.
 
 use super::parts::{irc_server, pin, seqs};
-use super::{conversation, device, files, list, push_frames, push_log, rooms, seq, small, some, text, user};
+use super::{
+    conversation, device, files, list, push_frames, push_log, rooms, seq, small, some, text, user,
+};
 use crate::message::{Details, Person, Reply, Request};
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -126,7 +128,7 @@ pub(super) fn reply(rng: &mut StdRng) -> Reply {
             pins: list(rng, 0, pin),
             unread_mark: some(rng, unread_mark),
             is_favourite: rng.random(),
-urgent: list(rng, 0, push_frames::urgent),
+            urgent: list(rng, 0, push_frames::urgent),
             switches: Switches::default().with(Switch::MentionAll, rng.random()),
         }),
     }

@@ -4,7 +4,8 @@ use super::parts::{address, target};
 use super::status::status;
 use super::{
     attributes, blob, body, cluster, conversation, device, files, list, log_index, message_id,
-    node_id, number, presence, push_frames, refusal, role, rooms, run, seq, small, some, text, user,
+    node_id, number, presence, push_frames, refusal, role, rooms, run, seq, small, some, text,
+    user,
 };
 use crate::message::{
     Ack, ChangePassword, ClientFeatures, ClusterState, ConversationInfo, Credentials, Cursor,
@@ -131,7 +132,7 @@ pub fn request(rng: &mut StdRng) -> Request {
         26 => Request::Pair(Pairing { secret: rng.random(), key: some(rng, Rng::random) }),
         27..30 => files::request(rng),
         30 => Request::NewDeviceLink { request, url: text(rng) },
-31 => Request::PushInfo { request },
+        31 => Request::PushInfo { request },
         _ => attributes::request(rng),
     }
 }
@@ -309,7 +310,7 @@ pub fn reply(rng: &mut StdRng) -> Reply {
             qr_width: rng.random(),
             qr: blob(rng, 64),
         }),
-36 => Reply::PushInfo(push_frames::info(rng)),
+        36 => Reply::PushInfo(push_frames::info(rng)),
         _ => attributes::reply(rng),
     }
 }

@@ -33,7 +33,7 @@ pub(super) struct Server {
     pub history: History,
     pub state: StateReader,
     pub read_limit: ReadLimit,
-pub push: PushConfig,
+    pub push: PushConfig,
     applied: usize,
 }
 
@@ -46,21 +46,30 @@ impl Server {
         let history = History::local(Arc::clone(&store), state.clone());
         let read_limit = ReadLimit::default();
         read_limit.on_leader(0);
-        Self { replica, hub, store, history, state, read_limit, push: PushConfig::default(), applied: 0 }
+        Self {
+            replica,
+            hub,
+            store,
+            history,
+            state,
+            read_limit,
+            push: PushConfig::default(),
+            applied: 0,
+        }
     }
 
     /// Applies the next entry of the log, if there is one.
     pub(super) fn apply(&mut self, log: &[Vec<Command>]) -> bool {
         let Some(commands) = log.get(self.applied) else { return false };
-self.apply_entry(commands);
-true
-}
+        self.apply_entry(commands);
+        true
+    }
 
-pub(super) fn append(&mut self, command: Command) {
-self.apply_entry(&[command]);
-}
+    pub(super) fn append(&mut self, command: Command) {
+        self.apply_entry(&[command]);
+    }
 
-fn apply_entry(&mut self, commands: &[Command]) {
+    fn apply_entry(&mut self, commands: &[Command]) {
         let index = self.applied as u64 + 1;
         self.applied += 1;
         let entry = Committed {
@@ -82,7 +91,7 @@ fn apply_entry(&mut self, commands: &[Command]) {
             state,
             presence: Default::default(),
             read_limit: self.read_limit.clone(),
-push: self.push.clone(),
+            push: self.push.clone(),
         })
     }
 }
