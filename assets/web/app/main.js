@@ -37,6 +37,8 @@ let shell;
 let banner;
 /** @type {Notifications | undefined} */
 let notifications;
+/** @type {import("./rare-part.js").UrgentBar | undefined} */
+let urgent;
 /** @type {"login" | "chat" | "stopped" | undefined} */
 let screen;
 /** The last alert of each conversation, until `notifications` has loaded. */
@@ -112,7 +114,7 @@ function drawChat(model) {
   earlyNews.clear();
   banner ??= new views.Banner(chat);
   shell ??= new views.Shell(chat, navigation);
-  arrange(root, [banner.element, shell.element]);
+  arrange(root, [urgent?.element ?? [], banner.element, shell.element].flat());
   if (hasUpgrade) banner.upgrade = restart;
   banner.draw();
   shell.draw(model);
@@ -140,6 +142,8 @@ function draw() {
   if (!isDrawDue || screen === "stopped") return;
   isDrawDue = false;
   chat.copy ??= rarePart.exports && new rarePart.exports.SavedCopy(chat);
+  urgent ??= rarePart.exports && new rarePart.exports.UrgentBar(chat, navigation);
+  urgent?.draw();
   if (chat.model) drawChat(chat.model);
   else drawLogin();
   drawDialogs();

@@ -16,3 +16,8 @@ export { showReactions, showSender, showTopic } from "./ui/dialogs/details.js";
 export { openMessageLink } from "./ui/dialogs/message-link.js";
 export { ThreadView } from "./ui/thread-view.js";
 export { showFile } from "./ui/viewer/viewer.js";
+export { ack, calloff } from "./commands/urgent.js";
+export { awaitingMe } from "./model/urgent.js";
+export { whomItRings } from "./model/urgent-draft.js";
+export { drawAnswers } from "./ui/urgent/answers.js";
+export { UrgentBar } from "./ui/urgent/bar.js";

@@ -132,7 +132,7 @@ export class Client {
    * @param {storage.Unsent} entry
    * @param {"retry" | "discard"} action
    */
-  async resolveUnsent({ key, file }, action) {
+  async resolveUnsent({ key, file, text }, action) {
     await storage.change((stored) => {
       stored.outbox = stored.outbox.flatMap((entry) => {
         if (entry.key !== key || entry.number !== undefined) return [entry];
@@ -140,6 +140,7 @@ export class Client {
         return [
           {
             ...entry,
+            text,
             failure: undefined,
             file: entry.file && { ...entry.file, isUploaded: false },
           },

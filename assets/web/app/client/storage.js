@@ -44,6 +44,7 @@ import { transact } from "./database.js";
  * @property {boolean} [wasLiteral]
  * @property {TypedName[]} [typedNames]
  * @property {Subject} [reply]
+ * @property {string} [marker] Begins the edited message, if that is urgent.
  * @property {string} [fileLine] Ends the edited message.
  */
 /**

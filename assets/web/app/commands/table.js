@@ -1,5 +1,6 @@
 // The table of commands. Parsing, help, completion and confirmation all follow it.
 
+import { URGENT, splitUrgency } from "../text/urgency.js";
 import { roomNamed } from "./context.js";
 import * as conversations from "./conversations.js";
 import * as messages from "./messages.js";
@@ -48,6 +49,25 @@ export const COMMANDS = [
     help: "say what you do, such as /me restarts db1",
     run: ({ screen, here }, text) => screen.send(here, `/me ${text}`),
     sends: "here",
+  },
+  {
+    names: ["urgent"],
+    parameters: [required("TEXT", "text")],
+    help: "ring those whom it mentions until they answer",
+    run: ({ screen, here }, text) => screen.send(here, URGENT + splitUrgency(text).rest),
+    sends: "here",
+  },
+  {
+    names: ["ack"],
+    parameters: [],
+    help: "acknowledge an urgent message",
+    run: async (context) => (await context.screen.urgentCommands()).ack(context),
+  },
+  {
+    names: ["calloff"],
+    parameters: [],
+    help: "end your urgent message",
+    run: async (context) => (await context.screen.urgentCommands()).calloff(context),
   },
   {
     names: ["switch", "buffer"],

@@ -15,7 +15,7 @@ import { findUser, guestNames, isPresent, loadMembers, userName } from "./member
  * @param {Chat} chat
  * @param {string} text
  */
-function mentioned(chat, text) {
+export function mentioned(chat, text) {
   const isKnown = (/** @type {string} */ name) => chat.model?.people.named(name);
   const names = allMentions(text).flatMap((mention) => {
     const { word, hasSign } = mention;

@@ -3,6 +3,9 @@
 
 import { SWITCHES } from "../generated.js";
 
+/** This note is too important to be folded with others. @param {{written: string}} note */
+export const isUnanswered = ({ written }) => written.startsWith("unanswered ");
+
 /** A line has at most this many sentences, the newest. */
 const MOST_SENTENCES = 6;
 
@@ -53,6 +56,8 @@ export function sentenceOf(by, text, message = "a message") {
     case "set":
       if (rest === "deleted on") return did("deleted the room");
       return did(SWITCHES[rest] ?? `turned ${name} ${value}`);
+    case "unanswered":
+      return did(`got no answer from ${others.join(", ")} to ${message}`);
     case "pinned":
     case "unpinned":
       return did(`${word} ${message}`);
@@ -89,5 +94,8 @@ export function notesInWords(notes) {
   return shown.reverse().join(" · ");
 }
 
-/** The words that follow the name of the note's sender. @param {string} text */
-export const noteInWords = (text) => inWords(sentenceOf("", text)).trimStart();
+/**
+ * The words that follow the name of the note's sender.
+ * @type {(text: string, message?: string) => string}
+ */
+export const noteInWords = (text, message) => inWords(sentenceOf("", text, message)).trimStart();

@@ -5,6 +5,7 @@ import { prepare } from "../files/transfer.js";
 import { emojiPart } from "../parts.js";
 import { emojiReplacements, trackNames } from "../text/emoji.js";
 import { fileLine, safeName } from "../text/file-line.js";
+import { URGENT_DRAFT } from "../text/urgency.js";
 import { Completion } from "./composer/completion.js";
 import {
   formatSelection,
@@ -21,6 +22,7 @@ import { openRare } from "./dialogs/rare.js";
 import { h, isComposing, touch } from "./dom.js";
 import { iconButton } from "./icons.js";
 import { warn } from "./notices.js";
+import { urgencyOf } from "./text.js";
 
 /** @import { Attached } from "../client/storage.js" */
 /** @import { Chat } from "../model/chat.js" */
@@ -43,6 +45,7 @@ export class Composer {
   #extras;
   #remarks;
   #submitter;
+  #urgent = iconButton("urgent", "Urgent: ring until they answer", () => this.#toggleUrgent());
   /** The input's value as the draft knows it. */
   #shown = "";
   /** The offset of the pending change, if the browser has said so. @type {number | undefined} */
@@ -100,7 +103,11 @@ export class Composer {
       this.#shown = text;
       this.#completion.close();
     }
-    this.#extras.draw();
+    const { current } = this.#drafts;
+    const isUrgent = !current.isEdit && !current.isLiteral && URGENT_DRAFT.test(current.text);
+    this.#urgent.hidden = current.isEdit;
+    if (this.#urgent.ariaPressed !== String(isUrgent)) this.#urgent.ariaPressed = String(isUrgent);
+    this.#extras.draw(isUrgent ? this.#submitter.whomItRings(current)?.advice : undefined);
     this.#resize();
     const label = this.#isInThread ? "Reply in thread" : `Message ${this.#conversation.title}`;
     if (input.ariaLabel === label) return;
@@ -144,7 +151,9 @@ export class Composer {
    * @param {"reply" | "edit"} mode
    * @param {Message} message
    */
-  compose(mode, { id, text, senderKey, senderName }) {
+  compose(mode, message) {
+    const { id, senderKey, senderName } = message;
+    const { marker, rest: text } = urgencyOf(message);
     const { current } = this.#drafts;
     if (current.isEdit) this.#drafts.change(current.withoutSubject);
     // The draft is stored, so it gets no text of others, which they may delete.
@@ -159,7 +168,14 @@ export class Composer {
         typedNames: current.typedNames,
         reply: current.subject,
       };
-      const subject = { mode, id, label, ...kept, fileLine: text.slice(caption.length).trim() };
+      const subject = {
+        mode,
+        id,
+        label,
+        ...kept,
+        marker,
+        fileLine: text.slice(caption.length).trim(),
+      };
       this.#drafts.change({
         subject,
         text: caption,
@@ -183,8 +199,22 @@ export class Composer {
     emoji.name = "emoji";
     const send = iconButton("send", "Send", () => this.#submit());
     // The input keeps the focus, and a phone its keyboard.
-    send.addEventListener("mousedown", (event) => event.preventDefault());
-    return h("div", { class: "line" }, attach, this.input, emoji, send, picker);
+    for (const button of [this.#urgent, send])
+      button.addEventListener("mousedown", (event) => event.preventDefault());
+    return h("div", { class: "line" }, attach, this.input, emoji, this.#urgent, send, picker);
+  }
+
+  /** The command is part of the text, so the stored draft stays urgent. */
+  #toggleUrgent() {
+    const { text, isLiteral } = this.#drafts.current;
+    const rest = text.replace(URGENT_DRAFT, "");
+    const isOn = isLiteral || rest === text;
+    this.#drafts.change({
+      text: isOn ? `/urgent ${rest}` : rest,
+      isLiteral: !isOn && beginsWithSlash(rest),
+      typedNames: [],
+    });
+    this.input.focus();
   }
 
   #resize() {

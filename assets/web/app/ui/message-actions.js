@@ -13,7 +13,7 @@ import { iconButton } from "./icons.js";
 import { menuButton, openMenu } from "./menu.js";
 import { attempt } from "./notices.js";
 import { render } from "./render.js";
-import { excerpt } from "./text.js";
+import { excerpt, urgencyOf } from "./text.js";
 import { copyText, toast } from "./toast.js";
 import { restFocus } from "./typing.js";
 import { timeInWords } from "./widgets.js";
@@ -106,7 +106,12 @@ function actionsFor(context, message) {
         }
       : { icon: "thread", label: "Open the thread", key: "t", run: () => openThread(message) },
     { icon: "unread", label: "Mark as unread", key: "u", run: () => attempt(markUnread) },
-    { icon: "copy", label: "Copy the text", key: "y", run: () => copyText(copyable(message.text)) },
+    {
+      icon: "copy",
+      label: "Copy the text",
+      key: "y",
+      run: () => copyText(copyable(urgencyOf(message).rest)),
+    },
     {
       icon: "link",
       label: "Copy a link",

@@ -4,6 +4,7 @@ import { ONLY_GROUP } from "../generated.js";
 import { parentKeyOf } from "../model/replies.js";
 import { hex } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
+import { isUnanswered } from "../text/notes.js";
 import { h } from "./dom.js";
 import { ACTION_MODIFIER, isPinned, runAction } from "./message-actions.js";
 import { MessageRow } from "./message-row.js";
@@ -31,6 +32,9 @@ const PAGE_SHARE = 0.85;
 /** @param {Message} message */
 const dayOf = ({ atMs }) => new Date(atMs).toDateString();
 
+/** @param {Message} message */
+const isFoldable = (message) => message.kind === Kind.NOTE && !isUnanswered(message);
+
 /**
  * Each message alone, except that consecutive notes of one day are together.
  * @param {Message[]} messages
@@ -40,7 +44,7 @@ function inRuns(messages) {
   const runs = [];
   for (const message of messages) {
     const run = runs.at(-1);
-    const continues = message.kind === Kind.NOTE && run?.[0].kind === Kind.NOTE;
+    const continues = run && isFoldable(message) && isFoldable(run[0]);
     if (continues && dayOf(run[0]) === dayOf(message)) run.push(message);
     else runs.push([message]);
   }

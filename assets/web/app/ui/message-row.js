@@ -1,8 +1,9 @@
 // One message in a list. Each part draws itself, so a reaction leaves a selection in the text alone.
 
+import { rarePart } from "../parts.js";
 import { Kind } from "../protocol/codes.js";
 import { fileLine } from "../text/file-line.js";
-import { noteInWords } from "../text/notes.js";
+import { isUnanswered, noteInWords } from "../text/notes.js";
 import { Attachment } from "./attachment.js";
 import { openRare } from "./dialogs/rare.js";
 import { arrange, h } from "./dom.js";
@@ -20,7 +21,7 @@ import {
 import { attempt } from "./notices.js";
 import { namesOf } from "./person.js";
 import { render } from "./render.js";
-import { TextView } from "./text.js";
+import { TextView, excerpt, urgencyOf } from "./text.js";
 import { foreign, time } from "./widgets.js";
 
 /** @import { Message } from "../model/message.js" */
@@ -35,6 +36,7 @@ export class MessageRow {
   #text = new TextView();
   /** Stands in the place of the text for a note or a deleted message. */
   #notice = h("p", { class: "faint" });
+  #answers = h("div", { class: "answers" });
   #reactions = h("div");
   #replies = h("div");
   #seen = h("small", { class: "seen" }, "Seen");
@@ -78,7 +80,9 @@ export class MessageRow {
       !message.isDeleted && Boolean(conversation.details?.mentions.includes(seq)),
     );
     if (kind === Kind.NOTE) {
-      this.#drawNotice(`${names.login} ${noteInWords(message.text)}`, atMs);
+      const urgent = isUnanswered(message) && message.refersTo && context.find(message.refersTo);
+      const quoted = urgent ? `“${excerpt(urgent, false)}”` : undefined;
+      this.#drawNotice(`${names.login} ${noteInWords(message.text, quoted)}`, atMs);
       return arrange(this.element, [this.#notice]);
     }
     const head = {
@@ -119,23 +123,30 @@ export class MessageRow {
    * @param {Names} names
    */
   #body(model, { login, isBot }) {
-    const { id, kind, text, isDeleted, lastEdit } = this.message;
+    const { id, seq, kind, isDeleted, lastEdit } = this.message;
     if (kind !== Kind.TEXT) {
       this.attachment?.dispose();
       this.attachment = undefined;
       this.#drawNotice(isDeleted ? "(deleted)" : "(not a text)");
       return [this.#notice];
     }
+    const { word: urgency, rest: text } = urgencyOf(this.message);
     const file = fileLine(text);
     if (file) this.attachment ??= new Attachment(this.#context.chat, id, file);
     this.#text.draw({
       ...withSubject(file?.caption ?? text, login),
       reader: model.myName,
       isBot,
+      urgency,
       isEdited: lastEdit !== undefined,
       author: login,
     });
-    return [this.#text.element, ...(this.attachment ? [this.attachment.element] : [])];
+    if (urgency) rarePart.exports?.drawAnswers(this.#answers, model, this.#context, seq);
+    return [
+      this.#text.element,
+      ...(this.attachment ? [this.attachment.element] : []),
+      ...(this.#answers.firstChild ? [this.#answers] : []),
+    ];
   }
 
   /** @param {Model} model */

@@ -1,6 +1,7 @@
 // Tells the user of messages while the page is open but not looked at.
 
 import { applyMutes, followMutes } from "../model/bookmarks.js";
+import { rarePart } from "../parts.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { announce } from "./notices.js";
@@ -18,9 +19,13 @@ const DELAY_MS = 500;
  * while that is being shown, so the calls take turns.
  * @param {(registration: ServiceWorkerRegistration) => Promise<void>} call
  */
-async function inTurn(call) {
+export async function inTurn(call) {
   await navigator.locks.request("notifications", () => navigator.serviceWorker.ready.then(call));
 }
+
+/** Of several tabs, one notifies. @param {Chat} chat */
+export const mayNotify = ({ client }) =>
+  "Notification" in window && Notification.permission === "granted" && client.isLeader;
 
 export class Notifications {
   #chat;
@@ -57,6 +62,11 @@ export class Notifications {
     this.#due.set(conversation, message);
   }
 
+  /** These urgent messages have notifications of their own. */
+  get #calls() {
+    return rarePart.exports?.awaitingMe(this.#chat) ?? [];
+  }
+
   /** Updates the title, and withdraws notifications of messages that are read or deleted. */
   draw() {
     applyMutes(this.#chat);
@@ -65,7 +75,9 @@ export class Notifications {
       (sum, one) => sum + one.alerts,
       0,
     );
+    const call = this.#calls.at(0);
     const title =
+      (call ? `${call.word} · ` : "") +
       (alerts > 0 ? `(${alerts}) ` : "") +
       [open?.title, model?.device.cluster?.name ?? "rustchat"].filter(Boolean).join(" · ");
     if (title !== document.title) {
@@ -91,11 +103,9 @@ export class Notifications {
   async #show(conversation) {
     const message = this.#due.get(conversation);
     this.#due.delete(conversation);
-    const mayShow =
-      "Notification" in window &&
-      Notification.permission === "granted" &&
-      this.#chat.client.isLeader;
-    if (!message || !mayShow || !conversation.isAlert(message.seq)) return;
+    if (!message || !mayNotify(this.#chat) || !conversation.isAlert(message.seq)) return;
+    if (this.#calls.some((call) => call.conversation === conversation && call.seq === message.seq))
+      return;
     this.#shown.set(conversation, message);
     const title = this.#title(conversation, message);
     const options = {

@@ -6,6 +6,7 @@ import { flatten, toBlocks } from "../text/blocks.js";
 import { Mark, parse, slice } from "../text/markdown.js";
 import { noteInWords } from "../text/notes.js";
 import { printable, printableProse } from "../text/printable.js";
+import { splitUrgency } from "../text/urgency.js";
 import { h } from "./dom.js";
 import { render } from "./render.js";
 import { rowElement } from "./text/alert.js";
@@ -19,6 +20,7 @@ import { inline } from "./text/inline.js";
  * @property {string} [author] In a text of `bob@west`, or the topic of `#ops@west`, `#db` is west's.
  * @property {boolean} [isBot] Alerts become cards, and links are short.
  * @property {boolean} [isLine] There are no blocks, and links are short.
+ * @property {string} [urgency] The word of its badge.
  * @property {boolean} [isEdited]
  * @property {boolean} [isAction]
  */
@@ -59,6 +61,11 @@ function styled({ text, reader = "", author = "", isBot = false, isLine = false 
 /** @param {TextProps} props */
 function textNodes(props) {
   const blocks = props.text ? (styled(props) ?? [h("p", {}, printable(props.text))]) : [];
+  const { urgency } = props;
+  if (urgency) {
+    if (!blocks[0]?.matches("p")) blocks.unshift(h("p"));
+    blocks[0].prepend(h("span", { class: "urgency", "data-word": urgency }, urgency), " ");
+  }
   if (!props.isEdited) return blocks;
   const edited = h("small", { class: "faint" }, " (edited)");
   const last = blocks.at(-1);
@@ -82,16 +89,23 @@ export class TextView {
   }
 }
 
+/** An edit neither adds a marker nor removes it. @param {Message} message */
+export function urgencyOf({ written, text }) {
+  const original = splitUrgency(written);
+  return { ...original, rest: original.marker ? splitUrgency(text).rest : text };
+}
+
 /**
  * The beginning of a message, on one line.
  * @param {Message} message
  */
-export function excerpt(message) {
+export function excerpt(message, withUrgency = true) {
   if (message.isDeleted) return "(deleted)";
-  const text = message.kind === Kind.NOTE ? noteInWords(message.text) : message.text;
+  const { word, rest } = urgencyOf(message);
+  const text = message.kind === Kind.NOTE ? noteInWords(rest) : rest;
   // Rules and the padding of columns can take most of the beginning.
   const flat = flatten(text.slice(0, 5 * EXCERPT_LENGTH)) || text;
-  return printableProse(flat.slice(0, EXCERPT_LENGTH));
+  return (word && withUrgency ? `${word}: ` : "") + printableProse(flat.slice(0, EXCERPT_LENGTH));
 }
 
 /**

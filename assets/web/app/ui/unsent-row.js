@@ -2,6 +2,7 @@
 
 import { Kind, explain } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
+import { splitUrgency } from "../text/urgency.js";
 import { h, spoken } from "./dom.js";
 import { icon } from "./icons.js";
 import { quoteProps, quoteView, withSubject } from "./message-parts.js";
@@ -73,9 +74,10 @@ export class UnsentRow {
       render(this.#head, { names, isContinuation, isSending: !state }, headView);
       render(this.#quote, quoteProps(model, context, entry, isContinuation), quoteView);
     }
-    const text = file ? textWithFile(entry.text, file.info) : entry.text;
+    const { word: urgency, rest } = splitUrgency(entry.text);
+    const text = file ? textWithFile(rest, file.info) : rest;
     const shown = kind === Kind.DELETION ? "Deletion of a message" : (KINDS[kind] ?? "") + text;
-    this.#text.draw({ ...withSubject(shown, model.myName), author: model.myName });
+    this.#text.draw({ ...withSubject(shown, model.myName), author: model.myName, urgency });
     this.#drawState(entry, state || (context ? "" : SENDING));
   }
 
@@ -85,16 +87,21 @@ export class UnsentRow {
    */
   #drawState(entry, state) {
     const { client } = this.#chat;
-    const resolve = (/** @type {"retry" | "discard"} */ action) => () =>
-      attempt(() => client.resolveUnsent(entry, action));
+    const resolve =
+      (/** @type {"retry" | "discard"} */ action, text = entry.text) =>
+      () =>
+        attempt(() => client.resolveUnsent({ ...entry, text }, action));
+    const { marker, rest } = splitUrgency(entry.text);
     const props = {
       state,
       retry: Boolean(entry.failure) && resolve("retry"),
+      plain: Boolean(entry.failure && marker) && entry.kind === Kind.TEXT && resolve("retry", rest),
       discard: entry.number === undefined && state !== "" && resolve("discard"),
     };
-    render(this.#state, props, ({ state, retry, discard }) => [
+    render(this.#state, props, ({ state, retry, plain, discard }) => [
       state !== "" && foreign(state),
       retry && button("Send again", retry, { class: "link-button" }),
+      plain && button("Send as a plain message", plain, { class: "link-button" }),
       discard && button("Discard", discard, { class: "link-button" }),
     ]);
   }

@@ -66,14 +66,15 @@ export class Extras {
     this.#conversation = conversation;
   }
 
-  draw() {
+  /** @param {string} [advice] Takes the place of the help for a command. */
+  draw(advice) {
     const { current, others, leaving } = this.#drafts;
     const apart = others.filter(
       (draft) => draft !== leaving || draft.attached.length > 0 || draft.typedNames.length > 0,
     );
     const attached = current.isEdit ? [] : current.attached;
     this.#drawFiles(attached);
-    const hint = this.#hintText();
+    const hint = this.#hintText(advice);
     render(this.#hint, { hint }, ({ hint }) => [hint]);
     arrange(this.element, [
       ...apart.map((draft) => this.#draftRow(draft)),
@@ -83,9 +84,11 @@ export class Extras {
     ]);
   }
 
-  #hintText() {
+  /** @param {string} [advice] */
+  #hintText(advice) {
     const { current, problem } = this.#drafts;
     if (problem && !current.isEmpty) return `This draft is not saved. ${problem}`;
+    if (advice) return advice;
     const command = /\s/.test(current.text) && !current.isEdit && commandIn(current.text);
     if (!command) return "";
     if (current.isLiteral) return "This was pasted, so it is sent as text.";

@@ -4,9 +4,10 @@ import { commandIn, parse } from "../../commands/parse.js";
 import { prepare } from "../../files/transfer.js";
 import { Draft } from "../../model/draft.js";
 import { addsMention } from "../../model/untold.js";
-import { emojiPart } from "../../parts.js";
-import { explain } from "../../protocol/codes.js";
+import { emojiPart, rarePart } from "../../parts.js";
+import { Feature, explain } from "../../protocol/codes.js";
 import { emojiReplacements, replaced } from "../../text/emoji.js";
+import { URGENT, URGENT_DRAFT } from "../../text/urgency.js";
 import { confirm } from "../dialogs/dialog.js";
 import { showHelp } from "../dialogs/help.js";
 import { openRare } from "../dialogs/rare.js";
@@ -88,6 +89,25 @@ export class Submitter {
     }
   }
 
+  /**
+   * Missing while its part, or the first message of the thread, has not loaded.
+   * @param {Draft} draft
+   */
+  whomItRings({ text, subject }) {
+    const chat = this.#chat;
+    const thread = this.#thread;
+    const root = thread?.messages.find(({ key }) => key === thread.rootKey);
+    const answered =
+      subject?.label ?? (root && chat.model?.nameOf(this.#here, root.senderKey, root.senderName));
+    if (thread && !answered) return undefined;
+    return rarePart.exports?.whomItRings(
+      chat,
+      this.#here,
+      text.replace(URGENT_DRAFT, ""),
+      answered,
+    );
+  }
+
   /** Later texts pass it, as they pass a file that is being read. @param {Draft} draft */
   async #waitForEmoji(draft) {
     if (!(await draft.waitFor(emojiPart.load()))) throw new Cancelled();
@@ -136,9 +156,14 @@ export class Submitter {
   async #send(draft, to, typed) {
     const chat = this.#chat;
     let text = typed.replace(/^\n+/, "").trimEnd();
+    const isUrgent = text.startsWith(URGENT);
+    if (isUrgent && draft.isEdit) throw new Error("an edit rings nobody: send a new message");
+    const ringing = isUrgent && to === this.#here ? this.whomItRings(draft) : undefined;
+    if (ringing?.isInVain) throw new Error(ringing.advice);
+    text = (draft.subject?.marker ?? "") + text;
     const why = draft.whyTooLong(text);
     if (why) {
-      if (draft.isEdit || to !== this.#here) throw new Error(`${why} Shorten it.`);
+      if (draft.isEdit || isUrgent || to !== this.#here) throw new Error(`${why} Shorten it.`);
       if (!(await confirm("Send this text as a file?", why, "Send as a file")))
         throw new Cancelled();
       const source = new File([typed], "message.txt");
@@ -159,6 +184,8 @@ export class Submitter {
     if (!draft.isEdit) {
       if (chat.open === this.#here) this.onSent();
       void this.#remarksIn(to).checkMentions(text);
+      if (isUrgent && chat.model?.features && !chat.model.supports(Feature.PUSH))
+        this.#remarksIn(to).add("untold", "This will not repeat: that needs newer servers.");
     } else if (addsMention(chat, before ?? "", text)) {
       this.#remarks.add("untold", "An edit tells nobody. Mention them in a new message.");
     }
@@ -203,6 +230,7 @@ export class Submitter {
           throw new Cancelled();
       },
       showHelp,
+      urgentCommands: () => rarePart.load(),
     };
   }
 

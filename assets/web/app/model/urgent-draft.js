@@ -1,0 +1,42 @@
+// Says whom an urgent draft will ring. This is only advice: the servers decide.
+
+import { LIMITS } from "../generated.js";
+import { Feature } from "../protocol/codes.js";
+import { mentioned } from "./untold.js";
+
+/** @import { Chat } from "./chat.js" */
+/** @import { Conversation } from "./conversation.js" */
+
+/**
+ * With `isInVain`, the servers would refuse it.
+ * @param {Chat} chat
+ * @param {Conversation} conversation
+ * @param {string} text Has no marker.
+ * @param {string} [answered] The author of the message that it answers.
+ * @returns {{advice: string, isInVain?: boolean}}
+ */
+export function whomItRings(chat, conversation, text, answered) {
+  const { model } = chat;
+  const { title, isRoom, room, memberNames, isModerator, details } = conversation;
+  if (chat.status.server && !model?.supports(Feature.PUSH))
+    return { advice: "Urgent messages need newer servers, so this one will not repeat." };
+  if (title.includes("@"))
+    return { advice: "Urgent messages stay within one cluster: send a plain one.", isInVain: true };
+  const named = new Set(isRoom ? mentioned(chat, text).slice(0, LIMITS.mentions) : [title]);
+  const isSmall = (room?.members ?? 0) <= LIMITS.smallRoom;
+  if (named.delete("all") && (isSmall || isModerator || details?.openMentions))
+    return { advice: `Rings everybody in ${title} until they answer.` };
+  if (answered) named.add(answered);
+  // A large room does not list its members.
+  const members = room && memberNames.size >= room.members && [...memberNames.values()];
+  const rung = [...named].filter((name) => {
+    const person = model?.people.named(name);
+    const isPerson = person ? !person.bot && !person.disabled : !model?.people.byKey.size;
+    return isPerson && name !== model?.myName && (!members || members.includes(name));
+  });
+  const missed = [...named].filter((name) => !rung.includes(name) && name !== model?.myName);
+  const rest = missed.length > 0 ? ` It cannot ring ${missed.join(", ")} here.` : "";
+  if (rung.length > 0) return { advice: `Rings ${rung.join(", ")} until they answer.${rest}` };
+  const advice = isRoom ? "Name with @ whom this should ring." : "This rings only other people.";
+  return { advice: advice + rest, isInVain: named.size === 0 || chat.status.phase === "live" };
+}

@@ -1,0 +1,12 @@
+// The marker with which an urgent text begins, as in crates/chat/src/push/urgent.rs.
+
+export const URGENT = "[!urgent] ";
+
+/** `marker` and its `word`, such as `URGENT`, are empty for a plain text. @param {string} text */
+export function splitUrgency(text) {
+  const [marker = "", word = ""] = /^\[!(urgent|drill)\] /.exec(text) ?? [];
+  return { marker, word: word.toUpperCase(), rest: text.slice(marker.length) };
+}
+
+/** Matches the command or marker of a draft that will ring. */
+export const URGENT_DRAFT = /^(?:\/[Uu]rgent(?:\s+|$)|\n*\[!urgent\] )/;

@@ -1,0 +1,93 @@
+// Notifies in each round of the urgent messages that await the user, whatever is read or muted.
+
+import { pause } from "../../client/time.js";
+import { fetchMessage } from "../../model/history.js";
+import { senderAndPlace } from "../../model/urgent.js";
+import { messageFragment } from "../../text/message-link.js";
+import { isWatched } from "../attention.js";
+import { announce } from "../notices.js";
+import { inTurn, mayNotify } from "../notifications.js";
+import { excerpt } from "../text.js";
+
+/** @import { Message } from "../../model/message.js" */
+/** @import { Call } from "../../model/urgent.js" */
+
+const TAG = "urgent-";
+/** The servers that hold the text may be down, and it must ring all the same. */
+const TEXT_WAIT_MS = 2000;
+
+/** Pushes have the same tag, so that each replaces the other. @param {Call} call */
+const tagOf = ({ conversation, seq }) => `${TAG}${conversation.id}-${seq}`;
+
+export class Ringer {
+  #chat;
+  /** By tag. @type {Map<string, {round: number, message?: Message}>} */
+  #rung = new Map();
+  /** Pushes may have left notifications while the page was closed. */
+  #hasStale = true;
+
+  /** @param {import("../../model/chat.js").Chat} chat */
+  constructor(chat) {
+    this.#chat = chat;
+  }
+
+  /** Empty until the message is read. @param {Call} call */
+  textOf(call) {
+    const loaded = call.conversation.timeline?.messages.find(({ seq }) => seq === call.seq);
+    const message = loaded ?? this.#rung.get(tagOf(call))?.message;
+    return message ? excerpt(message, false) : "";
+  }
+
+  /** @param {Call[]} calls All that await the user. */
+  follow(calls) {
+    // An outage answers no call.
+    if (this.#chat.model && !this.#chat.status.server) return;
+    const tags = calls.map(tagOf);
+    for (const tag of this.#rung.keys())
+      if (!tags.includes(tag)) this.#hasStale = this.#rung.delete(tag);
+    for (const call of calls) void this.#ring(call);
+    if (this.#hasStale) this.#withdraw().catch(console.warn);
+  }
+
+  /** @param {Call} call */
+  async #ring(call) {
+    const chat = this.#chat;
+    const { conversation, message: id, own } = call;
+    const tag = tagOf(call);
+    const rung = this.#rung.get(tag) ?? { round: 0 };
+    if (!id || !own || own.round <= rung.round) return;
+    // Somebody who is looking sees the bar appear.
+    const isSeen = rung.round === 0 && isWatched();
+    rung.round = own.round;
+    this.#rung.set(tag, rung);
+    const read = fetchMessage(chat.read, conversation, id).then((message) => {
+      rung.message = message;
+      chat.onChange();
+    });
+    await Promise.race([read.catch(() => {}), pause(TEXT_WAIT_MS)]);
+    if (!this.#rung.has(tag)) return;
+    const title = `${call.word}: ${senderAndPlace(call)}`;
+    const body = this.textOf(call);
+    announce(`${title}: ${body}`);
+    if (isSeen || !mayNotify(chat)) return;
+    const navigate = `${location.origin}/${messageFragment({ id, conversation: conversation.id })}`;
+    const options = {
+      body,
+      tag,
+      icon: "/icon.png",
+      renotify: true,
+      requireInteraction: true,
+      data: { navigate },
+    };
+    await inTurn((registration) => registration.showNotification(title, options));
+  }
+
+  async #withdraw() {
+    this.#hasStale = false;
+    if (!("Notification" in window) || Notification.permission !== "granted") return;
+    await inTurn(async (registration) => {
+      for (const shown of await registration.getNotifications())
+        if (shown.tag.startsWith(TAG) && !this.#rung.has(shown.tag)) shown.close();
+    });
+  }
+}

@@ -1,0 +1,128 @@
+// Urgent messages ring until they are answered, and both sides see who has answered.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ONLY_CHROMIUM, PHONE, Tab, profile } from "./support/browser.js";
+import { Cluster } from "./support/cluster.js";
+import { inspect } from "./support/inspect.js";
+import { becomes } from "./support/wait.js";
+
+const ROUNDS = 15;
+const BAR = ".urgent-bar";
+
+/** Those below the last message that has any. */
+const answers = (tab) => tab.texts(".message:not(:has(~ .message .answers)) .answers > *");
+
+test("an urgent message awaits its answers", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const carol = await Tab.join(t, cluster, "carol");
+  const alice = await Tab.join(t, cluster, "alice", { viewport: PHONE });
+
+  await t.test("the bell says whom it rings, and a text for nobody stays", async () => {
+    await alice.fill("message", "db1 is down");
+    await alice.press("urgent");
+    await alice.press("send");
+    await becomes(() => alice.text(".remark.refusal"), /Name with @/);
+    assert.equal(await alice.input(), "/urgent db1 is down");
+    await alice.press("urgent");
+    assert.equal(await alice.input(), "db1 is down");
+    await alice.press("urgent");
+    await alice.insert(" @bob @carol ");
+    await becomes(() => alice.text(".hint"), "Rings bob, carol until they answer.");
+    await inspect(alice, "urgent-draft");
+  });
+
+  await t.test("a bar stays in every conversation until it is acknowledged", async () => {
+    await carol.say("/notify none");
+    await carol.goTo("bob");
+    await alice.press("send");
+    await becomes(
+      () => answers(alice),
+      ["Waiting for: bob (no push), carol (no push)", "Call off"],
+    );
+    await becomes(() => carol.text(BAR), /^URGENT alice in #ops.*db1 is down/);
+    assert.match(await carol.page.evaluate(() => document.title), /^URGENT/);
+    await carol.reconnect();
+    await carol.press("show-urgent");
+    await becomes(() => answers(carol), ["Waiting for: bob (no push), you", "Acknowledge"]);
+    await inspect(carol, "urgent");
+    await carol.press("Acknowledge", BAR);
+    await becomes(() => carol.text(BAR), "");
+    await becomes(
+      () => answers(alice),
+      ["Answered: carol", "Waiting for: bob (no push)", "Call off"],
+    );
+  });
+
+  await t.test("an edit keeps the marker, and the sender calls it off", async () => {
+    await alice.act("db1 is down", "e");
+    await becomes(() => alice.input(), "db1 is down @bob @carol");
+    await alice.fill("message", "db2 is down");
+    await alice.press("send");
+    await becomes(() => carol.messages(), ["URGENT db2 is down (edited)"]);
+    await becomes(() => cluster.storedTexts("alice"), ["[!urgent] db2 is down"]);
+    await alice.press("Call off");
+    await becomes(() => answers(carol), ["Answered: you", "No answer: bob (no push)"]);
+  });
+
+  await t.test("in a thread it rings the first message's sender", async () => {
+    await carol.act("db2 is down", "t");
+    await carol.press("urgent", ".thread");
+    await carol.insert("Which site?");
+    await becomes(() => carol.text(".thread .hint"), "Rings alice until they answer.");
+    await carol.keys("Enter");
+    await becomes(() => alice.text(BAR), /Which site/);
+    await alice.say("/ack");
+    await becomes(() => carol.text(".thread .answers"), /Answered: alice$/);
+    await carol.keys("Escape");
+  });
+
+  await t.test("one too many is kept, and can be sent as a plain message", async () => {
+    for (const number of [1, 2, 3, 4]) await alice.say(`/urgent @bob call ${number}`);
+    await becomes(() => alice.text(".unsent.failed"), /URGENT @bob call 4.*Too many urgent/);
+    await alice.press("Send as a plain message");
+    await becomes(async () => (await carol.messages()).at(-1), "@bob call 4");
+    await alice.say("/calloff");
+    await becomes(() => answers(alice), ["No answer: bob (no push)"]);
+  });
+
+  await t.test("a hook's alert keeps its colour, and rings until it is resolved", async () => {
+    const url = await cluster.run("hook add ops --name pager --mention alice --urgent".split(" "));
+    const post = async (body) => assert((await fetch(url.trim(), { method: "POST", body })).ok);
+    await post("[FIRING] DiskFull on db1\n97% of /var");
+    await becomes(() => alice.text(BAR), /pager in #ops.*DiskFull/);
+    await becomes(() => alice.count(".message:has(.urgency) .alert[data-state=bad]"), 1);
+    await inspect(alice, "urgent");
+    await post("[RESOLVED] DiskFull on db1");
+    await becomes(() => alice.text(BAR), "");
+  });
+});
+
+test("each round notifies, and a note names who gave no answer", ONLY_CHROMIUM, async (t) => {
+  const settings = () => ["--urgent-interval", "500ms"];
+  const cluster = await Cluster.start(t, { size: 1, settings });
+  // Private profiles show no notifications.
+  const context = (await profile(t)).browser().defaultBrowserContext();
+  await context.overridePermissions(cluster.url(1), ["notifications"]);
+  const alice = await Tab.join(t, cluster, "alice", { context });
+  t.after(() => alice.page.close());
+  await alice.installed();
+  await alice.say("/mute");
+  await alice.page.evaluate(() => {
+    const { showNotification } = ServiceWorkerRegistration.prototype;
+    window.rung = [];
+    ServiceWorkerRegistration.prototype.showNotification = function (title, options) {
+      window.rung.push(`${title}: ${options.body}`);
+      return showNotification.call(this, title, options);
+    };
+  });
+  await cluster.send("bob", "#ops", ["[!urgent] @alice wake up"]);
+  await becomes(() => alice.text(".note"), /bob got no answer from alice to “@alice wake up”/);
+  const rung = await alice.page.evaluate(() => window.rung);
+  assert(rung.length > 1 && rung.length <= ROUNDS, `${rung}`);
+  assert(rung.includes("URGENT: bob in #ops: @alice wake up"), `${rung}`);
+  const shown = async () => (await (await navigator.serviceWorker.ready).getNotifications()).length;
+  await becomes(() => alice.page.evaluate(shown), 0);
+  await alice.press("Acknowledge", ".answers");
+  await becomes(() => answers(alice), ["Answered: you"]);
+});
