@@ -20,7 +20,7 @@ use super::login_limits::PendingLogins;
 use super::login_limits::passwords::HashQueue;
 use super::open_store::{OpenedStore, open, open_replacement, wait_until_dispensable};
 use super::presence::{self, Presence};
-use super::push::Pusher;
+use super::push::{self, Pusher};
 use super::read_limit::{self, ReadLimit};
 use super::read_markers::MarkerQueue;
 use super::replica::{self, Replica};
@@ -602,6 +602,7 @@ impl Supervisor {
         tasks.spawn(retention::run(server.clone(), history.clone()));
         tasks.spawn(shards::run(Arc::clone(&shards), history.clone()));
         tasks.spawn(repair::run(server.clone(), history.clone()));
+        push::start(&server, history.clone(), pusher, &tasks);
         tasks.spawn(history::serve(server.clone(), history));
         tasks.spawn(gather::run(shards));
         tasks.spawn(presence::run(server.clone(), presence, hub));

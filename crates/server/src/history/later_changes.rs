@@ -46,6 +46,18 @@ impl History {
         Ok(Some(to))
     }
 
+    /// A message that was read earlier, with the text of its last edit; `None` if it has been
+    /// deleted. It needs no holder.
+    pub(crate) async fn as_it_is_now(&self, mut message: Run) -> Result<Option<Run>, HistoryError> {
+        let id = message.conversation;
+        let edits = self.last_edits(id, &mut vec![message.clone()], Seq::MAX).await?;
+        for (body, edit) in message.bodies.iter_mut().zip(edits.iter().flat_map(|it| &it.bodies)) {
+            body.apply_edit(edit);
+        }
+        let deletions = self.store.deletions(&[message.id(0)]).await?;
+        Ok(deletions.iter().all(|deletion| deletion.conversation != id).then_some(message))
+    }
+
     /// The last edit of each message. Drops the messages that then do not fit into a page. Every
     /// server stores all edits.
     async fn last_edits(

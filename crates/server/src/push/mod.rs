@@ -1,9 +1,26 @@
-//! Sends the pushes that the state says are due, and keeps the time of urgent messages.
+//! Sends the pushes that the state says are due, and keeps the time of urgent messages. Start at
+//! `task`.
+//!
+//! ```text
+//! state → task → schedule (sans-IO), with a lane for each host ⇄ takeover: the other servers
+//! schedule → courier: notice, quorum read, payload, request → reports → the log
+//! ```
 
 pub(crate) mod config;
+mod courier;
 mod lane;
+mod notice;
+mod payload;
 mod pusher;
+pub(crate) mod receipt;
+mod reports;
+mod rounds;
 mod schedule;
+mod takeover;
+mod task;
+#[cfg(test)]
+mod tests;
 
 pub use config::{PushConfig, public_key};
 pub use pusher::{PushCounts, Pusher};
+pub(crate) use task::start;

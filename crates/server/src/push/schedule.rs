@@ -7,7 +7,7 @@
 use super::config::PushConfig;
 use super::lane::{Lane, Priority, backoff};
 use rustchat_chat::ids::{DeviceId, UserId};
-use rustchat_chat::push::{Due, Occasion};
+use rustchat_chat::push::{Due, Occasion, Report, Status};
 use rustchat_net::push::{Answer, Host};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -34,6 +34,12 @@ pub(super) struct Job {
     pub host: Host,
     pub since_ms: u64,
     pub due: Due,
+}
+
+impl Job {
+    pub(super) const fn report(&self, occasion: Occasion, status: Status) -> Report {
+        Report { device: self.device, since_ms: self.since_ms, occasion, status }
+    }
 }
 
 /// Whether the wait for `old` also counts for `new`. It does not once the user has read the

@@ -16,6 +16,7 @@ pub use page::{Page, PageFile};
 use super::hooks::{self, Delivery, Hooks};
 use super::listener::{self, ClientListener, Permits, Protocol};
 use super::login_limits::{LoginPermit, PendingLogins};
+use super::push::receipt;
 use super::session::task::ChatSessions;
 use axum::body::Body;
 use http_body_util::Full;
@@ -23,7 +24,7 @@ use hyper::body::Incoming;
 use hyper::header::{HOST, ORIGIN};
 use hyper::service::service_fn;
 use hyper::upgrade::OnUpgrade;
-use hyper::{Request, StatusCode};
+use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use page::{Response, refusal};
 use parking_lot::Mutex;
@@ -146,6 +147,11 @@ impl WebGateway {
             answered.notify_one();
             let response = match request.uri().path() {
                 SOCKET => self.upgrade(request, peer, has_tls, &mut upgrade.lock()),
+                receipt::PATH if request.method() == Method::POST => {
+                    let (status, text) =
+                        Box::pin(receipt::take(&self.chat.sessions.server, request)).await;
+                    refusal(status, text)
+                }
                 path if !path.starts_with(secret::PREFIX) => {
                     self.config.page.answer(&request, has_tls)
                 }

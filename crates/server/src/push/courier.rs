@@ -1,0 +1,113 @@
+//! Carries out one job, from reading the message to the report.
+
+use super::notice::{Content, Notice};
+use super::payload::{Payload, compose};
+use super::pusher::Pusher;
+use super::reports::Reporter;
+use super::schedule::Job;
+use crate::handle::ServerHandle;
+use crate::history::History;
+use rustchat_chat::limits;
+use rustchat_chat::push::{Endpoint, Report, Status};
+use rustchat_net::https::HttpsClient;
+use rustchat_net::push::{self, Answer, Vapid};
+use rustchat_os::task_thread::TaskThread;
+use rustchat_os::{priority, simulation};
+use std::io;
+use std::time::Duration;
+use tokio::sync::OnceCell;
+use tokio::time::sleep;
+use tokio_util::task::AbortOnDropHandle;
+
+/// Follows a job without a result, which may start again at once.
+const PAUSE: Duration = Duration::from_millis(20);
+/// The result for an endpoint from which no request can be made.
+const UNUSABLE: Answer = Answer::Final(Status::Rejected(400));
+
+pub(super) struct Courier<'a> {
+    server: &'a ServerHandle,
+    history: &'a History,
+    pusher: &'a Pusher,
+    key: Vapid,
+    reporter: Reporter,
+    /// Made on demand, so that an unreadable file of roots is retried and shown like any failure.
+    client: OnceCell<HttpsClient>,
+    /// Encrypts and runs TLS at a low priority. It never locks the state, so apply cannot wait for
+    /// it.
+    thread: TaskThread,
+}
+
+impl<'a> Courier<'a> {
+    pub(super) fn new(
+        server: &'a ServerHandle,
+        history: &'a History,
+        pusher: &'a Pusher,
+        key: Vapid,
+        reporter: Reporter,
+    ) -> io::Result<Self> {
+        let thread = TaskThread::start("push")?;
+        if !simulation::is_active() {
+            drop(thread.enter(|| tokio::spawn(async { priority::lower_priority_moderately() })));
+        }
+        Ok(Self { server, history, pusher, key, reporter, client: OnceCell::new(), thread })
+    }
+
+    pub(super) async fn deliver(&self, job: Job) -> Job {
+        match self.attempt(&job).await {
+            Some(report) => self.reporter.report(report).await,
+            None => sleep(PAUSE).await,
+        }
+        job
+    }
+
+    async fn attempt(&self, job: &Job) -> Option<Report> {
+        let ServerHandle { node, state, .. } = self.server;
+        let (notice, applied) = state.read(|r| (Notice::of(&r.state, job), r.applied));
+        let mut notice = notice?;
+        node.wait_applied(applied, limits::READ_TIME).await.then_some(())?;
+        notice.draft(state, self.history, node.now_ms()).await;
+        // A server that is cut off might not know of a removal, a deletion or an acknowledgement.
+        node.read_barrier().await.ok()?;
+        let notice = notice.confirm(state, self.history, job).await?;
+        if notice.content == Content::Nothing {
+            return Some(job.report(notice.due.occasion, Status::Skipped));
+        }
+        let now_ms = node.now_ms();
+        let (endpoint, payload) = state.read(|r| compose(&r.state, job, &notice, now_ms))?;
+        let answer = self.post(job, endpoint, payload, now_ms).await?;
+        self.pusher.on_answer(job, &answer);
+        match answer {
+            Answer::Final(status) => Some(job.report(notice.due.occasion, status)),
+            Answer::Throttled(_) | Answer::Failed(_) => None,
+        }
+    }
+
+    async fn post(
+        &self,
+        job: &Job,
+        endpoint: Endpoint,
+        payload: Payload,
+        now_ms: u64,
+    ) -> Option<Answer> {
+        let config = &self.pusher.config;
+        // Two subscriptions of a device can have the same time, and only this host is known to be
+        // listed.
+        push::Host::of(&endpoint.url.0).filter(|host| *host == job.host)?;
+        let client = match self.client.get_or_try_init(|| config.client()).await {
+            Ok(client) => client.clone(),
+            Err(error) => return Some(Answer::Failed(error.to_string())),
+        };
+        let authorization = self.key.authorization(&job.host, &config.contact, now_ms)?;
+        let send = async move {
+            let request = match payload {
+                Payload::Ntfy(message) => push::ntfy_request(&endpoint, &message),
+                Payload::Web { plaintext, ttl } => {
+                    push::web_request(&endpoint, &authorization, &plaintext, ttl)
+                }
+            };
+            let Some(request) = request else { return UNUSABLE };
+            push::post(&client, endpoint.kind, request).await
+        };
+        AbortOnDropHandle::new(self.thread.enter(|| tokio::spawn(send))).await.ok()
+    }
+}

@@ -1,0 +1,145 @@
+//! Decides what a push is about. [`Notice::draft`] may wait for other servers, so
+//! [`Notice::confirm`] decides again just before the request, from local data alone.
+
+use super::schedule::{Job, continues};
+use crate::history::{History, HistoryError};
+use crate::state_reader::StateReader;
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange, UserId};
+use rustchat_chat::messages::{BodyKind, Run};
+use rustchat_chat::push::{Due, Occasion};
+use rustchat_chat::state::State;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// Nothing older is pushed, and a service keeps a push for as long.
+pub(super) const LIFETIME: Duration = Duration::from_secs(86_400);
+/// A push does not wait longer for its text.
+const READ_TIME: Duration = Duration::from_secs(5);
+/// The search for the newest text goes back in steps that double up to this many messages.
+const LONGEST_STEP: u64 = 256;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Content {
+    /// A run of one message.
+    Message(Run),
+    /// It is a test, or the message cannot be read.
+    NoText,
+    /// Nothing is worth a push.
+    Nothing,
+}
+
+#[derive(Debug)]
+pub(super) struct Notice {
+    pub user: UserId,
+    pub due: Due,
+    pub content: Content,
+}
+
+impl Notice {
+    /// `None` if the job is not due any more.
+    pub(super) fn of(state: &State, job: &Job) -> Option<Self> {
+        let (row, subscription) = state.subscription(job.device)?;
+        let due = state.due(job.device).into_iter().find(|due| continues(&job.due, due))?;
+        let notice = Self { user: row.user, due, content: Content::NoText };
+        (subscription.since_ms == job.since_ms).then_some(notice)
+    }
+
+    /// Reads the content. The store must have all that the state had in [`Notice::of`].
+    pub(super) async fn draft(&mut self, state: &StateReader, history: &History, now_ms: u64) {
+        let oldest_ms = now_ms.saturating_sub(LIFETIME.as_secs() * 1000);
+        let read = timeout(READ_TIME, Box::pin(self.read(state, history, oldest_ms))).await;
+        self.content = read.ok().and_then(Result::ok).unwrap_or(Content::NoText);
+    }
+
+    /// Follows edits and deletions. `None` if the draft is outdated.
+    pub(super) async fn confirm(
+        mut self,
+        state: &StateReader,
+        history: &History,
+        job: &Job,
+    ) -> Option<Self> {
+        if let Content::Message(message) = self.content {
+            self.content = match Box::pin(history.as_it_is_now(message)).await {
+                Ok(message) => Content::Message(message?),
+                Err(_) => Content::NoText,
+            };
+        }
+        state.read(|r| {
+            let Self { due, .. } = Self::of(&r.state, job)?;
+            match (due.occasion, &self.content) {
+                (Occasion::Urgent { .. }, _) => Some(Self { due, ..self }),
+                (_, Content::Message(run)) => self.newest_in(&r.state, &due, run).and(Some(self)),
+                _ => Some(self),
+            }
+        })
+    }
+
+    async fn read(
+        &self,
+        state: &StateReader,
+        history: &History,
+        oldest_ms: u64,
+    ) -> Result<Content, HistoryError> {
+        let (id, upto) = match self.due.occasion {
+            Occasion::Test { at_ms } if at_ms < oldest_ms => return Ok(Content::Nothing),
+            Occasion::Test { .. } => return Ok(Content::NoText),
+            Occasion::Urgent { conversation, seq, .. } => {
+                let mut runs =
+                    self.visible(state, history, conversation, SeqRange::new(seq, seq)).await?;
+                runs.retain(|run| run.body_at(seq).is_some_and(|it| it.kind == BodyKind::Text));
+                return Ok(runs.pop().map_or(Content::NoText, Content::Message));
+            }
+            Occasion::Unread { conversation, upto } => (conversation, upto),
+        };
+        for seqs in candidates(&self.due, upto) {
+            for run in self.visible(state, history, id, seqs).await?.iter().rev() {
+                if run.at_ms < oldest_ms.max(self.due.since_ms) {
+                    return Ok(Content::Nothing);
+                }
+                if let Some(message) = state.read(|r| self.newest_in(&r.state, &self.due, run)) {
+                    return Ok(Content::Message(message));
+                }
+            }
+        }
+        Ok(Content::Nothing)
+    }
+
+    fn newest_in(&self, state: &State, due: &Due, run: &Run) -> Option<Run> {
+        let (seq, _) = run
+            .messages()
+            .rfind(|(seq, body)| state.is_worth_a_push(self.user, due, run, *seq, body))?;
+        Some(run.part(seq.since(run.first_seq) as usize, 1))
+    }
+
+    async fn visible(
+        &self,
+        state: &StateReader,
+        history: &History,
+        id: ConversationId,
+        mut seqs: SeqRange,
+    ) -> Result<Vec<Run>, HistoryError> {
+        let mut runs = Vec::new();
+        while !seqs.is_empty()
+            && let Ok(visibility) = state.read(|r| r.state.visibility(self.user, id))
+        {
+            let page = history.visible_runs(visibility, id, seqs).await?;
+            seqs.from = page.last().map_or(seqs.to, Run::last_seq).next();
+            runs.extend(page);
+        }
+        Ok(runs)
+    }
+}
+
+/// The seqs to read, newest first.
+fn candidates(due: &Due, mut to: Seq) -> Box<dyn Iterator<Item = SeqRange> + Send + '_> {
+    if let Some(only) = &due.only {
+        return Box::new(only.iter().rev().map(|seq| SeqRange::new(*seq, *seq)));
+    }
+    let mut step = 1;
+    Box::new(std::iter::from_fn(move || {
+        let seqs = SeqRange::new(to.saturating_sub(step).max(due.after).next(), to);
+        to = seqs.from.previous();
+        step = LONGEST_STEP.min(2 * step);
+        (!seqs.is_empty()).then_some(seqs)
+    }))
+}

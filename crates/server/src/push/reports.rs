@@ -1,0 +1,81 @@
+//! Writes the results of pushes into the log, in batches.
+
+use crate::handle::ServerHandle;
+use rustchat_chat::command::Command;
+use rustchat_chat::push::{Occasion, PushCommand, Report, Status};
+use rustchat_chat::state::State;
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::sleep;
+
+/// Each report rewrites a device's row, while messages wait.
+const BATCH: usize = 32;
+/// Follows each batch. A push keeps its place until it is reported, so this also paces an `@all`.
+const PAUSE: Duration = Duration::from_millis(50);
+const SUBMIT_TIME: Duration = Duration::from_secs(5);
+
+pub(super) struct Reporter(mpsc::Sender<(Report, oneshot::Sender<()>)>);
+
+impl Reporter {
+    /// Waits until the state has the report, however long there is no majority.
+    pub(super) async fn report(&self, report: Report) {
+        let (guard, dropped) = oneshot::channel();
+        if self.0.send((report, guard)).await.is_ok() {
+            dropped.await.unwrap_or_default();
+        }
+    }
+}
+
+/// The caller runs the returned future.
+pub(super) fn start(server: ServerHandle) -> (Reporter, impl Future<Output = ()>) {
+    let (sender, mut receiver) = mpsc::channel(BATCH);
+    let reporter = Reporter(sender);
+    (reporter, async move {
+        let mut batch = Vec::new();
+        while receiver.recv_many(&mut batch, BATCH).await > 0 {
+            let reports: Vec<Report> = batch.iter().map(|(report, _)| *report).collect();
+            while !submit(&server, &reports).await {}
+            batch.clear();
+            sleep(PAUSE).await;
+        }
+    })
+}
+
+/// Returns whether they were recorded in time.
+pub(super) async fn submit(server: &ServerHandle, reports: &[Report]) -> bool {
+    let command = [Command::Push(PushCommand::Reports(reports.to_vec()))];
+    let outcome = |state: &State| reports.iter().all(|it| is_recorded(state, it)).then_some(());
+    server.propose_until(&command, SUBMIT_TIME, outcome).await.is_some()
+}
+
+/// Whether the report would tell the state nothing new.
+pub(super) fn is_recorded(state: &State, report: &Report) -> bool {
+    let meant = state.subscription(report.device).filter(|(_, it)| it.since_ms == report.since_ms);
+    let Some((device, subscription)) = meant else { return true };
+    match (report.occasion, report.status) {
+        (_, Status::Gone) => false,
+        (Occasion::Test { at_ms }, Status::Shown) => subscription.shown_ms >= at_ms,
+        (Occasion::Test { at_ms }, _) => subscription.test_ms != at_ms,
+        (Occasion::Unread { conversation, upto }, _) => {
+            let mut pushed = subscription.pushed.iter();
+            pushed.any(|it| it.conversation == conversation && it.upto >= upto)
+                || state
+                    .markers(device.user, conversation)
+                    .is_none_or(|it| it.read >= upto || it.last < upto)
+        }
+        (Occasion::Urgent { conversation, seq, round }, status) => {
+            let Some(urgent) = state.urgent(conversation, seq) else { return true };
+            let mut rung = subscription.rung.iter();
+            let is_rung = !urgent.is_open()
+                || rung.any(|(id, at, last)| (*id, *at) == (conversation, seq) && *last >= round);
+            is_rung
+                && urgent.recipient(device.user).is_none_or(|recipient| match status {
+                    Status::Shown => {
+                        recipient.shown_ms > 0 && subscription.shown_ms >= urgent.at_ms
+                    }
+                    Status::Accepted => recipient.accepted_ms > 0,
+                    _ => true,
+                })
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Asks the earlier servers which overdue pushes they leave to this one, and answers the later ones.
+
+use super::pusher::Pusher;
+use crate::handle::ServerHandle;
+use crate::placement::Dismissal;
+use rustchat_chat::ids::NodeId;
+use rustchat_raft::Topic;
+use rustchat_wire::peer::pushes::PushDevices;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// Well below the first backoff, because a server cedes a device only between its own attempts.
+pub(super) const ASK_INTERVAL: Duration = Duration::from_millis(300);
+const ASK_TIME: Duration = Duration::from_secs(3);
+/// Keeps a request below 80 KiB.
+const ASKED_DEVICES: usize = 4096;
+
+/// The leader, and then the connected servers with a lower ID. `None` while this server cannot
+/// know what is due.
+pub(super) fn earlier_servers(server: &ServerHandle) -> Option<Vec<NodeId>> {
+    let leader = {
+        let status = server.node.status();
+        let status = status.borrow();
+        status.leader.filter(|_| Dismissal::of(&status) != Some(Dismissal::Behind))?
+    };
+    if leader == server.node_id {
+        return Some(Vec::new());
+    }
+    let connected = server.node.presence_peers().into_iter();
+    let lower = connected.filter(|peer| *peer < server.node_id && *peer != leader);
+    Some([leader].into_iter().chain(lower).collect())
+}
+
+pub(super) async fn ask(server: &ServerHandle, pusher: &Pusher) {
+    loop {
+        pusher.wait_for_work().await;
+        sleep(ASK_INTERVAL).await;
+        let Some(earlier) = earlier_servers(server).filter(|it| !it.is_empty()) else { continue };
+        let rank = earlier.len() as u32;
+        let devices =
+            pusher.schedule.lock().overdue(rank, Instant::now()).take(ASKED_DEVICES).collect();
+        let mut asked = PushDevices { devices };
+        for peer in earlier {
+            // A server that declines or does not answer cedes them all.
+            if !asked.devices.is_empty()
+                && let Ok(answer) =
+                    server.node.ask(peer, Topic::Pushes, asked.encode(), ASK_TIME).await
+                && let Ok(ceded) = PushDevices::decode(answer)
+            {
+                asked = ceded;
+            }
+        }
+        pusher.schedule.lock().on_ceded(&asked.devices, Instant::now());
+    }
+}
+
+pub(super) async fn answer(server: &ServerHandle, pusher: &Pusher) {
+    let mut requests = server.node.requests(Topic::Pushes);
+    while let Some(request) = requests.recv().await {
+        if earlier_servers(server).is_some()
+            && let Ok(asked) = PushDevices::decode(request.payload.clone())
+        {
+            let devices = pusher.schedule.lock().cede(asked.devices, Instant::now());
+            request.answer(PushDevices { devices }.encode());
+        }
+    }
+}

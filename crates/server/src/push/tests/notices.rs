@@ -1,0 +1,238 @@
+//! What Bob's device is told of Alice's messages, on a real replica and store.
+
+use crate::history::History;
+use crate::hub::Hub;
+use crate::push::notice::{Content, LIFETIME, Notice};
+use crate::push::payload::{Payload, compose};
+use crate::push::receipt;
+use crate::push::reports::is_recorded;
+use crate::push::rounds::Rounds;
+use crate::push::schedule::Job;
+use crate::replica::Replica;
+use crate::state_reader::StateReader;
+use rustchat_chat::command::{
+    Attribute, ChangeRoom, Command, Register, Requester, RoomAction, Send, SessionRef,
+    SetAttribute, Target,
+};
+use rustchat_chat::ids::{ChangeId, ConversationId, Format, LogIndex, LoginId, MessageId, NodeId};
+use rustchat_chat::limits;
+use rustchat_chat::messages::Body;
+use rustchat_chat::push::{Endpoint, Occasion, PushCommand, PushKind, Secret, Status};
+use rustchat_chat::rows::RoomRole;
+use rustchat_chat::scripts::{CLUSTER, device, user};
+use rustchat_net::push::{Host, PAYLOAD_BYTES};
+use rustchat_raft::{Committed, Machine};
+use rustchat_store::memory::Memory;
+use rustchat_store::record::LogId;
+use rustchat_wire::log::encode_command;
+use serde_json::Value;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+const OPS: ConversationId = ConversationId(1);
+const IN_OPS: Target = Target::Conversation(OPS);
+
+fn browser() -> Endpoint {
+    Endpoint {
+        kind: PushKind::Web,
+        url: Secret("https://push.example/1".to_owned()),
+        public_key: vec![4; 65],
+        auth: Secret(vec![0; 16]),
+        page: "https://chat.example".to_owned(),
+        with_text: true,
+    }
+}
+
+struct Chat {
+    replica: Replica,
+    state: StateReader,
+    history: History,
+    entries: u64,
+    sent: u64,
+}
+
+impl Chat {
+    async fn new(endpoint: Endpoint) -> Self {
+        let store = Arc::new(Memory::new(NodeId(1)));
+        let (replica, state) =
+            Replica::load(store.clone(), Hub::default(), String::new()).await.unwrap();
+        let history = History::local(store, state.clone());
+        let mut chat = Self { replica, state, history, entries: 0, sent: 0 };
+        chat.commit(Command::InitCluster { cluster: CLUSTER, name: "west".to_owned() }).await;
+        chat.commit(Command::SetFormat(Format::CURRENT)).await;
+        chat.commit(Command::Push(PushCommand::SetKey(Secret(vec![1])))).await;
+        let name = "ops".to_owned();
+        chat.change(RoomAction::Create { name, topic: String::new(), private: true }).await;
+        for (number, name, role) in [(1, "alice", RoomRole::Owner), (2, "bob", RoomRole::Member)] {
+            let register = Register {
+                name: name.to_owned(),
+                password_hash: "hash".to_owned(),
+                device: device(number),
+                token_hash: [number; 32],
+                device_key: Default::default(),
+                session: LoginId([number; 16]),
+                invite: None,
+            };
+            chat.commit(Command::Register(register)).await;
+            chat.change(RoomAction::SetRole { user: user(number.into()), role }).await;
+        }
+        chat.ask(Attribute::Subscribe(endpoint)).await;
+        chat
+    }
+
+    async fn commit(&mut self, command: Command) {
+        self.entries += 1;
+        let id = LogId { term: 1, index: LogIndex(self.entries) };
+        let items = vec![encode_command(&command)];
+        let entry = Committed { id, at_ms: self.entries, items, membership: None };
+        self.replica.apply(vec![entry]).await.unwrap();
+    }
+
+    async fn change(&mut self, action: RoomAction) {
+        let change = ChangeId([self.entries as u8; 16]);
+        let by = Requester::Operator;
+        self.commit(Command::ChangeRoom(ChangeRoom { by, change, room: OPS, action })).await;
+    }
+
+    async fn ask(&mut self, attribute: Attribute) {
+        let change = ChangeId([self.entries as u8; 16]);
+        let by = Requester::User { user: user(2), by: SessionRef { device: device(2), epoch: 1 } };
+        self.commit(Command::SetAttribute(SetAttribute { by, change, attribute })).await;
+    }
+
+    async fn post(&mut self, to: Target, body: Body) -> MessageId {
+        let confirmed = self.sent;
+        self.sent += 1;
+        let device = device(1);
+        let bodies = vec![body];
+        let send =
+            Send { device, epoch: 1, group: 0, first_number: self.sent, confirmed, to, bodies };
+        self.commit(Command::Send(send)).await;
+        MessageId { origin: CLUSTER, device, group: 0, number: self.sent }
+    }
+
+    async fn draft(&self, now_ms: u64) -> (Job, Notice) {
+        let job = self.state.read(|r| Job {
+            device: device(2),
+            host: Host::of(&browser().url.0).unwrap(),
+            since_ms: r.state.subscription(device(2)).unwrap().1.since_ms,
+            due: r.state.due(device(2)).remove(0),
+        });
+        let mut notice = self.state.read(|r| Notice::of(&r.state, &job)).unwrap();
+        notice.draft(&self.state, &self.history, now_ms).await;
+        (job, notice)
+    }
+
+    async fn payload(&self, (job, notice): (Job, Notice)) -> Option<Payload> {
+        let notice = notice.confirm(&self.state, &self.history, &job).await?;
+        self.state.read(|r| compose(&r.state, &job, &notice, 0)).map(|(_, payload)| payload)
+    }
+
+    async fn shown(&self, draft: (Job, Notice)) -> Value {
+        let Some(Payload::Web { plaintext, .. }) = self.payload(draft).await else { panic!() };
+        assert!(plaintext.len() <= PAYLOAD_BYTES);
+        serde_json::from_slice::<Value>(&plaintext).unwrap()["notification"].take()
+    }
+}
+
+#[tokio::test]
+async fn a_push_has_the_newest_mention_as_it_reads_at_the_last_moment() {
+    let mut chat = Chat::new(browser()).await;
+    let first = chat.post(IN_OPS, Body::text("@bob one")).await;
+    let second = chat.post(IN_OPS, Body::text("@bob two")).await;
+    chat.post(IN_OPS, Body::text("chatter")).await;
+    let draft = chat.draft(0).await;
+    chat.post(IN_OPS, Body::deletion(second)).await;
+    assert!(chat.payload(draft).await.is_none());
+
+    let draft = chat.draft(0).await;
+    chat.post(IN_OPS, Body::edit("@bob first\n\nline", first)).await;
+    let shown = chat.shown(draft).await;
+    assert_eq!(shown["title"], "alice in #ops");
+    assert_eq!(shown["body"], "@bob first line");
+    assert_eq!(shown["navigate"], format!("https://chat.example/#message={first}&in=1"));
+
+    let draft = chat.draft(0).await;
+    chat.change(RoomAction::SetRole { user: user(2), role: RoomRole::Banned }).await;
+    assert!(chat.payload(draft).await.is_none());
+}
+
+#[tokio::test]
+async fn reactions_hide_no_text_and_old_or_deleted_ones_are_skipped() {
+    let mut chat = Chat::new(browser()).await;
+    let id = chat.post(Target::User(user(2)), Body::text("hello")).await;
+    for _ in 0..20 {
+        chat.post(Target::User(user(2)), Body::reaction("👍", id)).await;
+        assert_eq!(chat.shown(chat.draft(0).await).await["body"], "hello");
+    }
+    assert_eq!(chat.draft(2000 * LIFETIME.as_secs()).await.1.content, Content::Nothing);
+    chat.post(Target::User(user(2)), Body::deletion(id)).await;
+    assert_eq!(chat.draft(0).await.1.content, Content::Nothing);
+}
+
+#[tokio::test]
+async fn without_text_ntfy_learns_no_name_either() {
+    let topic = Endpoint { kind: PushKind::Ntfy, url: browser().url, ..Endpoint::default() };
+    let mut chat = Chat::new(topic).await;
+    for text in ["@bob secret", "[!urgent] @bob secret"] {
+        chat.post(IN_OPS, Body::text(text)).await;
+        let all = format!("{:?}", chat.payload(chat.draft(0).await).await.unwrap());
+        assert!(!["alice", "bob", "ops", "secret"].iter().any(|word| all.contains(word)), "{all}");
+    }
+}
+
+#[tokio::test]
+async fn the_longest_payload_fits_and_only_its_own_receipt_counts() {
+    let page = "\\".repeat(limits::ENDPOINT_FIELD_BYTES);
+    let mut chat = Chat::new(Endpoint { page, ..browser() }).await;
+    chat.post(IN_OPS, Body::text(format!("[!urgent] @bob {}", "\"\"\"é".repeat(500)))).await;
+    let (job, notice) = chat.draft(0).await;
+    let report = job.report(notice.due.occasion, Status::Shown);
+    let shown = chat.shown((job, notice)).await;
+    assert_eq!(shown["title"], "URGENT: alice in #ops");
+    assert!(shown["body"].as_str().unwrap().starts_with("@bob \""));
+    let token = shown["data"]["receipt"].as_str().unwrap().as_bytes();
+    assert_eq!(chat.state.read(|r| receipt::verify(&r.state, token)), Some(vec![report]));
+    for at in 0..token.len() {
+        let mut changed = token.to_vec();
+        changed[at] ^= 1;
+        assert_eq!(chat.state.read(|r| receipt::verify(&r.state, &changed)), None);
+    }
+}
+
+#[tokio::test]
+async fn a_report_counts_as_recorded_exactly_once_it_is_applied() {
+    for status in [Status::Accepted, Status::Shown, Status::Skipped, Status::Rejected(403)] {
+        let mut chat = Chat::new(browser()).await;
+        chat.post(IN_OPS, Body::text("[!urgent] @bob")).await;
+        for _ in ["urgent", "test", "unread"] {
+            let (job, _) = chat.draft(0).await;
+            let report = job.report(job.due.occasion, status);
+            assert!(!chat.state.read(|r| is_recorded(&r.state, &report)), "{report:?}");
+            chat.commit(Command::Push(PushCommand::Reports(vec![report]))).await;
+            assert!(chat.state.read(|r| is_recorded(&r.state, &report)), "{report:?}");
+            if let Occasion::Urgent { .. } = report.occasion {
+                chat.ask(Attribute::TestPush { device: device(2) }).await;
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_round_lasts_its_interval_unless_nobody_is_awaited() {
+    let mut chat = Chat::new(browser()).await;
+    chat.post(IN_OPS, Body::text("[!urgent] @bob")).await;
+    let state = chat.state.clone();
+    let mut rounds = Rounds::default();
+    let begin = Instant::now();
+    let mut at = |seconds| {
+        let now = begin + Duration::from_secs(seconds);
+        state.read(|r| rounds.on_tick(&r.state, Duration::from_secs(120), now))
+    };
+    assert_eq!([0, 119, 120, 120].map(|seconds| at(seconds).len()), [0, 0, 1, 0]);
+    chat.commit(at(900).remove(0)).await;
+    assert!(at(901).is_empty(), "missed rounds are not made up for");
+    chat.change(RoomAction::SetRole { user: user(2), role: RoomRole::Banned }).await;
+    assert_eq!(at(902).len(), 1);
+}
