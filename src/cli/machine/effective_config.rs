@@ -5,11 +5,13 @@ use super::installed::given_or_here;
 use super::last_store::Server;
 use crate::cli::outcome::Failure;
 use crate::config::dirs::{keys_beside, keys_of_data};
-use crate::config::settings::{Given, Origin, Settings, Sources};
+use crate::config::settings::{Given, Origin, PushSettings, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
 use crate::page;
 use rustchat_chat::text::units;
+use rustchat_net::push::Hosts;
 use rustchat_net::tls;
+use rustchat_server::push::PushConfig;
 use rustchat_server::web::WebConfig;
 use rustchat_server::{AcmeConfig, AcmeFiles, ShardSettings};
 use rustchat_wire::code::GatewayKind;
@@ -118,11 +120,12 @@ impl Effective {
         row("web_proxies", list(&settings.web_proxies.value), &settings.web_proxies.origin);
         row("tls_cert", path(settings.tls_cert.as_ref()), &origin(settings.tls_cert.as_ref()));
         row("tls_key", path(settings.tls_key.as_ref()), &origin(settings.tls_key.as_ref()));
-        let Settings { acme, acme_email, acme_roots, https_proxy, .. } = settings;
+        let Settings { acme, acme_email, https_roots, https_proxy, .. } = settings;
         row("acme", or_off(acme.value.as_ref()), &acme.origin);
         row("acme_email", list(acme_email.value.as_slice()), &acme_email.origin);
-        row("acme_roots", path(acme_roots.as_ref()), &origin(acme_roots.as_ref()));
+        row("https_roots", path(https_roots.as_ref()), &origin(https_roots.as_ref()));
         row("https_proxy", or_off(https_proxy.value.as_ref()), &https_proxy.origin);
+        push_rows(&settings.push, &mut row);
         row("audit_days", settings.audit_days.value.to_string(), &settings.audit_days.origin);
         row("links", list(&settings.links.value), &settings.links.origin);
         let trust_new = &settings.trust_new_links;
@@ -224,7 +227,7 @@ impl Effective {
     }
 
     fn acme(&self, web: &WebConfig) -> Result<Option<AcmeConfig>, ConfigError> {
-        let Settings { acme, acme_email, acme_roots, https_proxy, .. } = &self.settings;
+        let Settings { acme, acme_email, https_roots, https_proxy, .. } = &self.settings;
         let Some(directory) = acme.value.clone() else { return Ok(None) };
         let names = Vec::from_iter(web.own_names(&self.own.host));
         if names.is_empty() {
@@ -235,10 +238,23 @@ impl Effective {
             directory,
             names,
             email: acme_email.value.clone(),
-            roots: acme_roots.clone().map(|given| given.value),
+            roots: https_roots.clone().map(|given| given.value),
             proxy: https_proxy.value.clone(),
             files: AcmeFiles::in_data(&self.data.value),
         }))
+    }
+
+    pub(crate) fn push(&self) -> PushConfig {
+        let Settings { push, https_roots, https_proxy, .. } = self.settings.clone();
+        PushConfig {
+            is_on: push.is_on.value,
+            hosts: push.hosts.value,
+            contact: push.contact.value,
+            delay: push.delay.value,
+            urgent_interval: push.urgent_interval.value,
+            roots: https_roots.map(|given| given.value),
+            proxy: https_proxy.value,
+        }
     }
 
     /// All settings on one line, for the log.
@@ -268,6 +284,18 @@ impl Effective {
         }
         rows
     }
+}
+
+fn push_rows(push: &PushSettings, mut row: impl FnMut(&str, String, &Origin)) {
+    let PushSettings { is_on, hosts, contact, delay, urgent_interval } = push;
+    // The whole list would push the origins of all settings off the screen.
+    let is_usual = hosts.value == Hosts::default();
+    let listed = if is_usual { "default".to_owned() } else { list(&hosts.value.entries()) };
+    row("push", is_on.value.to_string(), &is_on.origin);
+    row("push_hosts", listed, &hosts.origin);
+    row("push_contact", contact.value.to_string(), &contact.origin);
+    row("push_delay", units::show_duration(delay.value), &delay.origin);
+    row("urgent_interval", units::show_duration(urgent_interval.value), &urgent_interval.origin);
 }
 
 fn or_off<T: ToString>(value: Option<T>) -> String {

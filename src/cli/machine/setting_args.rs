@@ -82,12 +82,28 @@ pub struct SettingArgs {
     /// Mail address for the authority's notices
     #[arg(long, value_name = "ADDRESS", value_parser = checked("acme_email"))]
     pub acme_email: Option<String>,
-    /// Further root certificates for the connection to the authority
+    /// Further root certificates for connections to the authority and to push services
     #[arg(long, value_name = "FILE")]
-    pub acme_roots: Option<String>,
-    /// HTTP proxy for the connection to the authority [default: off]
+    pub https_roots: Option<String>,
+    /// HTTP proxy for these connections [default: off]
     #[arg(long, value_name = "URL")]
     pub https_proxy: Option<String>,
+    /// Send push notifications; set it on all servers
+    #[arg(long)]
+    pub push: bool,
+    /// Push services to which the server may post, separated by commas; `default` stands for those
+    /// of Apple, Google, Mozilla, Microsoft, Goguma and ntfy.sh [default: default]
+    #[arg(long, value_name = "HOST,…", value_parser = checked("push_hosts"))]
+    pub push_hosts: Option<String>,
+    /// A mailto: or https: address at which push services can reach you
+    #[arg(long, value_name = "URL", value_parser = checked("push_contact"))]
+    pub push_contact: Option<String>,
+    /// Time for which a message stays unread before it is pushed [default: 5s]
+    #[arg(long, value_name = "TIME", value_parser = checked("push_delay"))]
+    pub push_delay: Option<String>,
+    /// Time between the repeats of an urgent message [default: 2m]
+    #[arg(long, value_name = "TIME", value_parser = checked("urgent_interval"))]
+    pub urgent_interval: Option<String>,
     /// Number of days to keep the audit trail [default: 30]
     #[arg(long, value_name = "DAYS", value_parser = checked("audit_days"))]
     pub audit_days: Option<String>,
@@ -150,6 +166,7 @@ impl SettingArgs {
         let plain = self.insecure_plain.then(|| "true".to_owned());
         let trust_new = self.trust_new_links.then(|| "true".to_owned());
         let preferred = self.preferred_leader.then(|| "true".to_owned());
+        let push = self.push.then(|| "true".to_owned());
         let all = [
             ("node", &self.node),
             ("nodes", &self.nodes),
@@ -169,8 +186,13 @@ impl SettingArgs {
             ("tls_key", &self.tls_key),
             ("acme", &self.acme),
             ("acme_email", &self.acme_email),
-            ("acme_roots", &self.acme_roots),
+            ("https_roots", &self.https_roots),
             ("https_proxy", &self.https_proxy),
+            ("push", &push),
+            ("push_hosts", &self.push_hosts),
+            ("push_contact", &self.push_contact),
+            ("push_delay", &self.push_delay),
+            ("urgent_interval", &self.urgent_interval),
             ("audit_days", &self.audit_days),
             ("links", &self.links),
             ("trust_new_links", &trust_new),
@@ -208,7 +230,7 @@ impl SettingArgs {
         let config = self.config.as_deref().filter(|file| *file != Path::new(DEFAULT_FILE));
         let config = config.map(|file| format!("--config {}", shell::path(file)));
         let flags = self.sources().flags.into_iter().map(|(key, value)| match key {
-            "insecure_plain" | "trust_new_links" | "preferred_leader" => flag(key),
+            "insecure_plain" | "push" | "trust_new_links" | "preferred_leader" => flag(key),
             _ => format!("{} {}", flag(key), shell::word(&hidden_in(&value))),
         });
         config.into_iter().chain(flags).collect::<Vec<_>>().join(" ")

@@ -9,6 +9,7 @@ use crate::cli::outcome::{End, Failure, Outcome};
 use crate::page;
 use clap::Subcommand;
 use rustchat_chat::text::{printable, printable_json};
+use rustchat_net::https::HttpsClient;
 use rustchat_report::gateways;
 use rustchat_server::GatewayCheck;
 use rustchat_wire::code::{GatewayFault, GatewayKind, GatewayState};
@@ -73,6 +74,12 @@ fn check(effective: &Effective) -> Result<Findings, Failure> {
     warnings.extend(effective.compare_store()?);
     warnings.extend(prerequisites::keys::check(effective)?);
     warnings.extend(prerequisites::data::check(effective)?);
+    let push = effective.push();
+    if push.is_on
+        && let Err(why) = HttpsClient::new(push.roots.as_deref(), push.proxy)
+    {
+        warnings.push(format!("no push can be sent: https_roots: {why}"));
+    }
     let gateways = check_gateways(effective, &mut warnings)?;
     let Some(json) = service::check(effective)? else { return Ok(Findings { warnings, gateways }) };
     let of_service: Findings = serde_json::from_slice(&json).map_err(std::io::Error::from)?;

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use toml::de::DeValue;
 
 /// All keys and their types. A dot separates the table from its key.
-const TABLE: [(&str, Kind); 35] = [
+const TABLE: [(&str, Kind); 40] = [
     ("node", Kind::Number),
     ("nodes", Kind::Text),
     ("data", Kind::Text),
@@ -30,8 +30,13 @@ const TABLE: [(&str, Kind); 35] = [
     ("tls_key", Kind::Text),
     ("acme", Kind::Text),
     ("acme_email", Kind::Text),
-    ("acme_roots", Kind::Text),
+    ("https_roots", Kind::Text),
     ("https_proxy", Kind::Text),
+    ("push", Kind::Switch),
+    ("push_hosts", Kind::List),
+    ("push_contact", Kind::Text),
+    ("push_delay", Kind::Amount),
+    ("urgent_interval", Kind::Amount),
     ("audit_days", Kind::Amount),
     ("links", Kind::List),
     ("trust_new_links", Kind::Switch),

@@ -3,18 +3,20 @@
 
 mod layers;
 mod level;
+mod push;
 mod sources;
 
 use super::error::ConfigError;
 pub use super::error::{Given, Origin};
 use super::store_url::StoreUrl;
 pub(crate) use super::values::flag;
-use super::values::switch;
 pub use super::values::variable;
+use super::values::{list, switch};
 use ipnet::IpNet;
 pub use layers::KEYS;
 use layers::Layers;
 pub(crate) use layers::typed;
+pub use push::PushSettings;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_chat::text::units;
@@ -95,9 +97,10 @@ pub struct Settings {
     /// The authority from which the server orders that certificate; `None` turns it off.
     pub acme: Given<Option<Directory>>,
     pub acme_email: Given<Option<String>>,
-    /// Further roots for the connection to the authority.
-    pub acme_roots: Option<Given<PathBuf>>,
+    /// Further roots for connections to the authority and to push services.
+    pub https_roots: Option<Given<PathBuf>>,
     pub https_proxy: Given<Option<Proxy>>,
+    pub push: PushSettings,
     /// Number of days to keep the audit trail, 1 to 3650.
     pub audit_days: Given<u32>,
     /// Servers of other clusters, as `host:port`; at most [`limits::LINKS`].
@@ -177,8 +180,9 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
         tls_key: layers.path("tls_key"),
         acme: layers.take("acme", acme).unwrap_or_else(|| Given::default_of(None)),
         acme_email: layers.take("acme_email", email).unwrap_or_else(|| Given::default_of(None)),
-        acme_roots: layers.path("acme_roots"),
+        https_roots: layers.path("https_roots"),
         https_proxy: layers.take("https_proxy", proxy).unwrap_or_else(|| Given::default_of(None)),
+        push: push::read(layers),
         audit_days: layers
             .take("audit_days", days)
             .unwrap_or_else(|| Given::default_of(limits::AUDIT_DAYS)),
@@ -418,10 +422,6 @@ fn proxy(text: &str) -> Result<Option<Proxy>, String> {
     }
 }
 
-fn list(text: &str) -> impl Iterator<Item = &str> {
-    text.split(',').map(str::trim).filter(|item| !item.is_empty())
-}
-
 fn listener(text: &str, example: &str) -> Result<Option<SocketAddr>, String> {
     match text {
         "off" => Ok(None),
@@ -479,6 +479,9 @@ pub fn check(key: &str, text: &str) -> Result<(), String> {
         "web_proxies" => web_proxies(text).map(drop),
         "acme" => acme(text).map(drop),
         "acme_email" => email(text).map(drop),
+        "push_hosts" => push::hosts(text).map(drop),
+        "push_contact" => push::contact(text).map(drop),
+        "push_delay" | "urgent_interval" => push::wait(text).map(drop),
         _ => Ok(()),
     }
 }

@@ -22,7 +22,7 @@ fn complaints(sources: &Sources) -> Vec<String> {
 }
 
 /// For every key, different valid values in the file, the environment and a flag.
-const VALUES: [(&str, [&str; 3]); 35] = [
+const VALUES: [(&str, [&str; 3]); 40] = [
     ("node", ["1", "2", "3"]),
     ("nodes", ["\"/a\"", "/b", "/c"]),
     ("data", ["\"/a\"", "/b", "/c"]),
@@ -41,8 +41,13 @@ const VALUES: [(&str, [&str; 3]); 35] = [
     ("tls_key", ["", "", ""]),
     ("acme", ["", "", ""]),
     ("acme_email", ["\"a@x\"", "b@x", "c@x"]),
-    ("acme_roots", ["\"/a\"", "/b", "/c"]),
+    ("https_roots", ["\"/a\"", "/b", "/c"]),
     ("https_proxy", ["\"http://a:1\"", "http://b:2", "http://[::1]:3"]),
+    ("push", ["true", "false", "true"]),
+    ("push_hosts", ["[\"a.org\", \"b.org:2\"]", "*.b.org", "c.org,d.org"]),
+    ("push_contact", ["\"mailto:a@a.org\"", "mailto:b@b.org", "https://c.org/it"]),
+    ("push_delay", ["\"1s\"", "2m", "300ms"]),
+    ("urgent_interval", ["\"1s\"", "3m", "1h"]),
     ("audit_days", ["1", "2", "3"]),
     ("links", ["[\"a:1\", \"b.c:2\"]", "b:2", "c:3,d:4"]),
     ("trust_new_links", ["true", "false", "true"]),
@@ -89,8 +94,13 @@ fn value(settings: &Settings, key: &str) -> (String, Origin) {
         "web_urls" => of(&settings.web_urls, joined),
         "web_proxies" => of(&settings.web_proxies, joined),
         "acme_email" => of(&settings.acme_email, Option::unwrap),
-        "acme_roots" => path(&settings.acme_roots),
+        "https_roots" => path(&settings.https_roots),
         "https_proxy" => of(&settings.https_proxy, |proxy| proxy.unwrap().to_string()),
+        "push" => of(&settings.push.is_on, |on| on.to_string()),
+        "push_hosts" => of(&settings.push.hosts, |hosts| joined(hosts.entries())),
+        "push_contact" => of(&settings.push.contact, |contact| contact.to_string()),
+        "push_delay" => of(&settings.push.delay, units::show_duration),
+        "urgent_interval" => of(&settings.push.urgent_interval, units::show_duration),
         "audit_days" => of(&settings.audit_days, |days| days.to_string()),
         "links" => of(&settings.links, joined),
         "trust_new_links" => of(&settings.trust_new_links, |on| on.to_string()),
@@ -292,5 +302,22 @@ fn a_number_of_days_may_have_a_unit() {
     assert_eq!((settings.audit_days.value, settings.log.keep.value), (365, 14));
     for bad in ["0d", "36h", "11y", "200y"] {
         assert!(check("audit_days", bad).is_err(), "{bad}");
+    }
+}
+
+#[test]
+fn push_is_off_by_default_and_no_server_starts_with_settings_that_would_break_it() {
+    let sources = |flags| Sources { file: Some("/dev/null".into()), flags, ..Sources::default() };
+    assert!(!sources(Vec::new()).load().unwrap().push.is_on.value);
+    for (key, wrong) in [
+        // Apple refuses these two.
+        ("push_contact", "mailto:root@localhost"),
+        ("push_contact", "https://localhost"),
+        ("push_hosts", "*"),
+        ("push_hosts", "http://ntfy.example"),
+        ("push_delay", "0"),
+        ("urgent_interval", "2d"),
+    ] {
+        assert!(complaints(&sources(vec![(key, wrong.to_owned())]))[0].contains(key), "{wrong}");
     }
 }

@@ -27,7 +27,7 @@ fn prepare(program: &str, servers: u32, life_s: u64) -> (Cluster, Pebble) {
         let node = cluster.node(id);
         node.option("--web", &format!("{host}:{WEB_PORT}"));
         node.option("--acme", &pebble.directory());
-        node.option("--acme-roots", pebble.roots.to_str().unwrap());
+        node.option("--https-roots", pebble.roots.to_str().unwrap());
         node.option("--acme-email", "ops@chat.test");
     }
     (cluster, pebble)

@@ -88,12 +88,15 @@ fn setup_asks_again_after_a_wrong_answer() {
         ("Page for browsers", "yes\r"),
         ("write off, acme, own", "own\r"),
         ("One host name", "chat.example\r"),
+        ("Push: on, off", "maybe\r"),
+        ("write on or off", "yes\r"),
     ] {
         terminal.wait_for(SOON, shown);
         terminal.keys(typed);
     }
     assert_eq!(terminal.ended(SOON), 0);
-    assert!(fs::read_to_string(out.join("web.toml")).unwrap().contains("chat.example"));
+    let choices = fs::read_to_string(out.join("web.toml")).unwrap();
+    assert!(choices.contains("chat.example") && choices.contains("push = true"), "{choices}");
     assert!(out.join("chat-3.tar.gz").is_file());
     assert_eq!(fs::read_to_string(out.join("invitations.txt")).unwrap().lines().count(), 3);
 }
@@ -161,10 +164,24 @@ fn archives_carry_the_choice_of_a_proxy_or_an_authority() {
     let public = format!("setup --cluster east --hosts {} --web public --ssh", site.subnet.host(2));
     let without_key = site.run(1, 78, &format!("{public} --tls-cert {roots} --tls-key {roots}"));
     assert!(without_key.contains(roots) && !without_key.contains("Checking"), "{without_key}");
-    site.run(1, 0, &format!("{east} a.example --acme-roots {roots}"));
+    site.run(1, 0, &format!("{east} a.example --https-roots {roots}"));
     site.run(1, 0, "setup add --host b.example --dir rustchat-east");
     site.run(1, 0, "setup install rustchat-east/east-2.tar.gz --into east");
     let read = |name| fs::read_to_string(site.path(name)).unwrap();
     assert!(read("east/rustchat.toml").contains("\nacme = \"https://ca.example/dir\"\n"));
-    assert_eq!(read("east/acme-roots.pem"), read(roots));
+    assert_eq!(read("east/https-roots.pem"), read(roots));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn push_is_off_until_it_is_chosen_and_further_servers_follow_the_choice() {
+    for (options, is_on) in [(&[][..], false), (&["--push", "off"], false), (&["--push"], true)] {
+        let site = Site::with(1, options);
+        site.run(1, 0, &format!("setup add --host {} --dir rustchat-west", site.subnet.host(2)));
+        for id in 1..=2 {
+            site.run(1, 0, &format!("setup install rustchat-west/west-{id}.tar.gz --into to{id}"));
+            let settings = fs::read_to_string(site.path(&format!("to{id}/rustchat.toml"))).unwrap();
+            assert_eq!(settings.contains("\npush = true\n"), is_on, "{options:?}");
+        }
+    }
 }

@@ -7,7 +7,7 @@ const RATE_LIMITED: &str = "urn:ietf:params:acme:error:rateLimited";
 
 #[derive(Debug, thiserror::Error)]
 pub enum AcmeError {
-    #[error("{0}: put its root into a file, and name that in acme_roots")]
+    #[error("{0}: put its root into a file, and name that in https_roots")]
     Untrusted(HttpsError),
     #[error(transparent)]
     Https(HttpsError),

@@ -20,7 +20,7 @@ pub struct AcmeConfig {
 impl AcmeConfig {
     /// The problems that show without asking the authority. Blocks.
     pub fn warnings(&self) -> Vec<String> {
-        let roots = self.client().err().map(|error| format!("acme_roots: {error}"));
+        let roots = self.client().err().map(|error| format!("https_roots: {error}"));
         let private = self.names.iter().filter(|name| self.directory.refuses(name)).map(|name| {
             format!("{} refuses orders with {name}: take it out of web_urls", self.directory)
         });

@@ -35,7 +35,7 @@ const ADVICE_INTERVAL: Duration = Duration::from_secs(6 * 3600);
 enum OrderError {
     #[error(transparent)]
     Authority(#[from] AcmeError),
-    #[error("acme_roots: {0}")]
+    #[error("https_roots: {0}")]
     Roots(#[from] HttpsError),
     #[error(transparent)]
     Disk(#[from] io::Error),

@@ -368,7 +368,7 @@ fn server_config(
         log_file_bytes: args.log_file_bytes.unwrap_or(limits::LOG_FILE_BYTES),
         shards,
         reload_failed,
-        push: Default::default(),
+        push: running.push(),
     }
 }
 

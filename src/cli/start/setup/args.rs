@@ -1,7 +1,7 @@
 //! Arguments of `rustchat setup`.
 
 use super::invitations::parse_count;
-use super::values::parse_setting;
+use super::values::{parse_on_off, parse_setting};
 use super::web::{Certificate, parse_name};
 use crate::cli::connection::ssh::SshLogin;
 use crate::cli::machine::installed::{CONFIG_DIR, STATE_DIR};
@@ -33,6 +33,11 @@ pub struct SetupArgs {
     /// One host name for the page, which you point at all servers [default: each server's own]
     #[arg(long, value_name = "HOST", value_parser = parse_name, requires = "web")]
     pub web_name: Option<String>,
+    /// Let the servers notify phones through Apple, Google, Mozilla, Microsoft or ntfy [default:
+    /// ask, if it asks anything; else off]
+    #[arg(long, value_name = "on|off", num_args = 0..=1, default_missing_value = "on")]
+    #[arg(value_parser = parse_on_off)]
+    pub push: Option<bool>,
     /// For --web acme: letsencrypt, letsencrypt-staging, or the URL of another authority
     #[arg(long, value_name = "AUTHORITY", env = "RUSTCHAT_ACME", default_value = "letsencrypt")]
     #[arg(value_parser = checked("acme"))]
@@ -41,8 +46,8 @@ pub struct SetupArgs {
     #[arg(long, value_name = "ADDRESS", value_parser = checked("acme_email"))]
     pub acme_email: Option<String>,
     /// For --web acme: root certificates for connecting to a private authority
-    #[arg(long, value_name = "FILE", env = "RUSTCHAT_ACME_ROOTS")]
-    pub acme_roots: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", env = "RUSTCHAT_HTTPS_ROOTS")]
+    pub https_roots: Option<PathBuf>,
     /// For --web public with --ssh: your certificate, valid for all names
     #[arg(long, value_name = "FILE", requires = "tls_key")]
     pub tls_cert: Option<PathBuf>,

@@ -4,7 +4,7 @@ use super::files::{NODES, PUBLIC};
 use super::invitations;
 use super::plan::ClusterPlan;
 use super::server::{self, archive_name};
-use super::web::{self, Certificate};
+use super::web::{self, Certificate, WebPlan};
 use crate::cli::codes::new_code;
 use crate::cli::console::json::print_json_line;
 use crate::cli::console::output::output;
@@ -27,6 +27,9 @@ pub(super) const CODES: &str = "invitations.txt";
 
 pub(super) const PROXY_ADVICE: &str =
     "Set up the proxy on each server: docs/admin/gateways.md has nginx and Caddy.";
+
+pub(super) const PUSH_ADVICE: &str =
+    "Each person turns push on with /push; `rustchat drill ROOM` tests it.";
 
 pub(super) fn run(plan: &ClusterPlan, as_json: bool) -> Outcome {
     let written = directory(plan)?;
@@ -66,7 +69,7 @@ fn write(plan: &ClusterPlan) -> Result<Written, Failure> {
     }
     let nodes = config::read(&plan.out.join(NODES))?;
     let web_certificate = plan.web.issue(&plan.out, &nodes)?;
-    if plan.web.certificate != Certificate::Off {
+    if plan.web != WebPlan::default() {
         let text = toml::to_string(&plan.web).map_err(|why| Failure::new(Kind::Bug, why))?;
         write_new(&plan.out.join(web::FILE), text.as_bytes(), PUBLIC)?;
     }
@@ -90,6 +93,7 @@ fn document(plan: &ClusterPlan, written: &Written) -> Value {
         "dir": plan.out.display().to_string(),
         "fingerprint": written.key.to_string(),
         "invitations": (plan.invitations > 0).then(|| file(CODES)),
+        "push": plan.web.push,
         "servers": servers.collect::<Vec<_>>(),
         "web_url": written.web_url,
     })
@@ -118,6 +122,9 @@ fn report(plan: &ClusterPlan, written: &Written) -> io::Result<()> {
     }
     if let Some(url) = &written.web_url {
         page_advice(plan, url, written).lines().try_for_each(|line| writeln!(out, "   {line}"))?;
+    }
+    if plan.web.push {
+        writeln!(out, "   {PUSH_ADVICE}")?;
     }
     writeln!(out, "\n3. Keep the directory in a safe place, off the servers.")?;
     writeln!(out, "   `rustchat setup add` and renewals of keys need it; no backup has its keys.")

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 pub(super) const SETTINGS: &str = "rustchat.toml";
 pub(super) const NODES: &str = "nodes.conf";
 pub(super) const AUTHORITY: &str = "keys/cluster.crt";
-pub(super) const ACME_ROOTS: &str = "acme-roots.pem";
+pub(super) const HTTPS_ROOTS: &str = "https-roots.pem";
 
 /// The administrator's own certificate.
 pub(super) const TLS_CERT: &str = "fullchain.pem";
@@ -56,7 +56,7 @@ impl HostFile {
 /// The files of an archive, as they are installed in this directory.
 pub(super) fn placed(files: Files, into: &Path) -> HostFiles {
     let place = |(name, bytes): (String, Vec<u8>)| {
-        let is_public = [NODES, SETTINGS, AUTHORITY, ACME_ROOTS].contains(&name.as_str());
+        let is_public = [NODES, SETTINGS, AUTHORITY, HTTPS_ROOTS].contains(&name.as_str());
         let file = if is_public { HostFile::public(bytes) } else { HostFile::private(bytes) };
         (into.join(name), file)
     };

@@ -2,7 +2,7 @@
 //! needs.
 
 use super::files::{
-    ACME_ROOTS, ADDED_LATER, AUTHORITY, HostFiles, NODES, SETTINGS, is_added_later, placed,
+    ADDED_LATER, AUTHORITY, HTTPS_ROOTS, HostFiles, NODES, SETTINGS, is_added_later, placed,
 };
 use super::invitations;
 use crate::cli::console::output::{output, warn};
@@ -68,7 +68,7 @@ fn describe(files: &Files) -> Result<String, String> {
     let own = nodes.nodes.iter().find(|node| files.contains_key(&key(node)));
     let own = own.ok_or("it has no server key")?;
     let optional = [invitations::FILE, ADDED_LATER, WEB_FILE].map(|name| format!("keys/{name}"));
-    let others = [&optional[..], &[key(own), ACME_ROOTS.to_owned()]].concat();
+    let others = [&optional[..], &[key(own), HTTPS_ROOTS.to_owned()]].concat();
     match files.keys().find(|name| !needed.contains(&name.as_str()) && !others.contains(name)) {
         Some(other) => Err(format!("it has the file {other:?}")),
         None => Ok(format!("Server {} ({}) of cluster {:?}", own.node_id, own.host, nodes.cluster)),

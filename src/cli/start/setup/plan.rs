@@ -4,8 +4,9 @@ use super::args::SetupArgs;
 use super::files::NODES;
 use super::invitations::parse_count;
 use super::server::{self, NODES_END};
-use super::values::quoted;
+use super::values::{parse_on_off, quoted};
 use super::web::{Certificate, WebPlan, parse_certificate, parse_name};
+use crate::cli::console::prompt::can_ask;
 use crate::cli::console::shell;
 use crate::cli::machine::archive::failed;
 use crate::cli::outcome::Failure;
@@ -16,7 +17,7 @@ use rustchat_net::tls::Fingerprint;
 use rustchat_wire::message::host_port;
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 const DEFAULT_NAME: &str = "chat";
 const DEFAULT_INVITATIONS: usize = 10;
@@ -62,9 +63,10 @@ impl ClusterPlan {
         if has_shared_host && (args.remote.ssh.is_some() || web.acme.is_some()) {
             return Err(Failure::usage("--ssh and --web acme need a host for each server"));
         }
+        let out = args.out.clone().unwrap_or_else(|| format!("rustchat-{cluster}").into());
         Ok(Self {
-            web,
-            out: args.out.clone().unwrap_or_else(|| format!("rustchat-{cluster}").into()),
+            web: WebPlan { push: push(args, asks, &out)?, ..web },
+            out,
             data: args.data.clone(),
             discovery: args.discovery,
             cluster,
@@ -119,9 +121,23 @@ fn web(args: &SetupArgs, asks: bool) -> Result<WebPlan, Failure> {
     Ok(WebPlan {
         acme: Some(args.acme.clone()),
         acme_email: args.acme_email.clone(),
-        acme_roots: args.acme_roots.as_deref().map(read).transpose()?,
+        https_roots: args.https_roots.as_deref().map(read).transpose()?,
         ..web
     })
+}
+
+fn push(args: &SetupArgs, asks: bool, out: &Path) -> Result<bool, Failure> {
+    let remote = &args.remote;
+    let will_confirm = remote.ssh.is_some() && !remote.yes && !remote.dry_run && can_ask();
+    let question = "Push calls people whose chat is closed. For that, the servers post to Apple,\n\
+                    Google, Mozilla, Microsoft, Goguma or ntfy.sh. Push: on, off";
+    match args.push {
+        Some(given) => Ok(given),
+        // A repeated command continues with the earlier answer.
+        None if out.is_dir() => Ok(WebPlan::read(out)?.push),
+        None if asks || will_confirm => ask(question, "off", parse_on_off),
+        None => Ok(false),
+    }
 }
 
 fn node_tables(hosts: &[String]) -> String {

@@ -1,6 +1,6 @@
 //! The configuration of one server: its table in `nodes.conf`, its settings, and its archive.
 
-use super::files::{ACME_ROOTS, ADDED_LATER, AUTHORITY, NODES, SETTINGS};
+use super::files::{ADDED_LATER, AUTHORITY, HTTPS_ROOTS, NODES, SETTINGS};
 use super::invitations;
 use super::values::{Values, is_loopback, quoted};
 use super::web::WebPlan;
@@ -74,7 +74,7 @@ pub(super) fn files(
     let mut files = keys(dir, node_id)?;
     files.extend(read(dir, &[NODES], &format!("keys/{}", invitations::FILE))?);
     files.insert(SETTINGS.to_owned(), settings(&values).into_bytes());
-    files.extend(web.acme_roots.clone().map(|roots| (ACME_ROOTS.to_owned(), roots.into_bytes())));
+    files.extend(web.https_roots.clone().map(|roots| (HTTPS_ROOTS.to_owned(), roots.into_bytes())));
     Ok(files)
 }
 

@@ -33,6 +33,14 @@ pub(super) fn parse_setting(text: &str) -> Result<(String, toml::Value), String>
     }
 }
 
+pub(super) fn parse_on_off(text: &str) -> Result<bool, String> {
+    match text.to_ascii_lowercase().as_str() {
+        "on" | "yes" | "y" | "true" => Ok(true),
+        "off" | "no" | "n" | "false" => Ok(false),
+        _ => Err("write on or off".to_owned()),
+    }
+}
+
 pub(super) fn quoted(text: &str) -> toml::Value {
     toml::Value::String(text.to_owned())
 }

@@ -1,7 +1,7 @@
-//! The page for browsers in a cluster's directory: the choice, which `setup add` repeats, and what
-//! follows from it for each server.
+//! The page for browsers and push in a cluster's directory: the choices, which `setup add` repeats,
+//! and what follows from them for each server.
 
-use super::files::{ACME_ROOTS, TLS_CERT, TLS_KEY};
+use super::files::{HTTPS_ROOTS, TLS_CERT, TLS_KEY};
 use super::values::{Values, is_loopback, quoted};
 use crate::cli::machine::toml_file;
 use crate::cli::outcome::Failure;
@@ -49,7 +49,10 @@ pub(super) struct WebPlan {
     pub acme: Option<String>,
     pub acme_email: Option<String>,
     /// The certificates themselves, as PEM.
-    pub acme_roots: Option<String>,
+    pub https_roots: Option<String>,
+    /// It works without a page, too: for ntfy and IRC.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub push: bool,
 }
 
 impl WebPlan {
@@ -90,14 +93,14 @@ impl WebPlan {
     }
 
     pub(super) fn settings(&self, nodes: &Nodes, node_id: NodeId) -> Values {
-        let Some((host, port)) = self.address(nodes, node_id) else { return Values::new() };
+        let mut values = Values::from_iter(self.push.then(|| ("push".to_owned(), true.into())));
+        let Some((host, port)) = self.address(nodes, node_id) else { return values };
         let listen = match Host::parse(host) {
             Some(Host::Address(address)) if address.is_loopback() => host,
             Some(Host::Address(address)) if address.is_ipv6() => "::",
             _ if is_loopback(host) => "127.0.0.1",
             _ => "0.0.0.0",
         };
-        let mut values = Values::new();
         let mut set = |key: &str, value| drop(values.insert(key.to_owned(), value));
         set("web", quoted(&host_port(listen, port)));
         set("web_urls", self.urls(nodes, node_id).into());
@@ -116,7 +119,7 @@ impl WebPlan {
                 for (key, value) in [
                     ("acme", self.acme.as_deref()),
                     ("acme_email", self.acme_email.as_deref()),
-                    ("acme_roots", self.acme_roots.is_some().then_some(ACME_ROOTS)),
+                    ("https_roots", self.https_roots.is_some().then_some(HTTPS_ROOTS)),
                 ] {
                     if let Some(value) = value {
                         set(key, quoted(value));

@@ -20,7 +20,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 /// The settings that name a file which the server reads.
-const FILE_SETTINGS: [&str; 4] = ["tls_cert", "tls_key", "store_file", "acme_roots"];
+const FILE_SETTINGS: [&str; 4] = ["tls_cert", "tls_key", "store_file", "https_roots"];
 
 pub(super) async fn run() -> Result<Installation, Failure> {
     let effective = Effective::load(&sources(None))?;

@@ -74,7 +74,7 @@ fn earlier_nodes(plan: &ClusterPlan) -> Result<Nodes, Failure> {
     let difference = if nodes.cluster != plan.cluster || hosts != plan.hosts {
         format!("cluster {:?} on {}", nodes.cluster, hosts.join(","))
     } else if WebPlan::read(&plan.out)? != plan.web {
-        "another page, which its web.toml describes".to_owned()
+        "other choices of --web or --push, which its web.toml has".to_owned()
     } else {
         return Ok(nodes);
     };
@@ -138,6 +138,10 @@ fn steps(plan: &ClusterPlan, hosts: &[Host]) -> Vec<String> {
     if plan.web.certificate == Certificate::Public {
         steps.push(format!("Install your certificate as {TLS_CERT} and {TLS_KEY} on each."));
     }
+    steps.push(match plan.web.push {
+        true => "Turn on push, through the services of Apple, Google and others.".to_owned(),
+        false => "Leave push off: without --push, a closed chat calls nobody.".to_owned(),
+    });
     let how = match hosts.iter().filter(|host| host.state.has_settings).count() {
         kept if kept == hosts.len() => "with the settings that they have",
         _ if cfg!(not(feature = "age")) => "NOT encrypted in this build",
@@ -204,6 +208,7 @@ fn report(plan: &ClusterPlan, nodes: &Nodes) -> Outcome {
         Certificate::Proxy => lines.push(create::PROXY_ADVICE.to_owned()),
         _ => {}
     }
+    lines.extend(plan.web.push.then(|| create::PUSH_ADVICE.to_owned()));
     if plan.invitations == 0 {
         lines.push("Anybody may register until you run `rustchat registration invite`.".into());
     } else {

@@ -180,7 +180,7 @@ mod tests {
     fn a_server_gets_the_settings_of_the_others_with_its_own_id_and_address() {
         let settings = "node = N\ndata = '/srv/1/N'\nirc = '10.0.0.N:6697'\nhooks = 'off'\n\
              web_urls = ['https://chat.example', 'https://10.0.0.N:8443', 'https://10.0.0.11']\n\
-             [log]\nkeep = 3";
+             push = true\npush_hosts = ['default', 'ntfy.example']\n[log]\nkeep = 3";
         let new = third(&two(settings), &Overrides::default());
         assert_eq!(new.settings, values(&settings.replace('N', "3")));
         assert_eq!([new.warnings, new.refusals].concat(), [""; 0]);
