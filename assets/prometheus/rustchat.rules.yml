@@ -156,6 +156,30 @@ groups:
           summary: "{{ $labels.instance }} gets no new certificate by ACME"
           action: "rustchat status has the error; correct its cause, and reload the server"
 
+      - alert: RustchatPushPaused
+        expr: max by (job) (rustchat_push_paused * rustchat_push_enabled) == 1
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "push is paused in {{ $labels.job }}, so no phone is called"
+          action: "run rustchat push resume"
+
+      - alert: RustchatPushFailing
+        expr: rustchat_push_failing_hosts > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} fails to send to a push service"
+          action: "rustchat status names the service and the error"
+
+      - alert: RustchatPushMissing
+        expr: rustchat_push_enabled == 0 and on (job) rustchat_push_enabled == 1
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has push off, unlike other servers"
+          action: "set push = true, and restart the server"
+
       - alert: RustchatGatewayMissing
         expr: >
           rustchat_gateway_port{port="unset"} == 1

@@ -773,6 +773,62 @@ tests:
         action: rustchat status has the error; correct its cause, and reload the server
 - interval: 1m
   input_series:
+  - series: rustchat_push_enabled{job="rustchat",instance="n1"}
+    values: 0x40
+  - series: rustchat_push_enabled{job="rustchat",instance="n2"}
+    values: 1x40
+  alert_rule_test:
+  - eval_time: 29m
+    alertname: RustchatPushMissing
+  - eval_time: 31m
+    alertname: RustchatPushMissing
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: warning
+      exp_annotations:
+        summary: n1 has push off, unlike other servers
+        action: set push = true, and restart the server
+- interval: 1m
+  input_series:
+  - series: rustchat_push_failing_hosts{job="rustchat",instance="n1"}
+    values: 1x40
+  - series: rustchat_push_failing_hosts{job="rustchat",instance="n2"}
+    values: 0x40
+  alert_rule_test:
+  - eval_time: 29m
+    alertname: RustchatPushFailing
+  - eval_time: 31m
+    alertname: RustchatPushFailing
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: warning
+      exp_annotations:
+        summary: n1 fails to send to a push service
+        action: rustchat status names the service and the error
+- interval: 1m
+  input_series:
+  - series: rustchat_push_paused{job="rustchat",instance="n1"}
+    values: 1x40
+  - series: rustchat_push_enabled{job="rustchat",instance="n1"}
+    values: 1x40
+  alert_rule_test:
+  - eval_time: 29m
+    alertname: RustchatPushPaused
+  - eval_time: 31m
+    alertname: RustchatPushPaused
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: warning
+      exp_annotations:
+        summary: push is paused in rustchat, so no phone is called
+        action: run rustchat push resume
+- interval: 1m
+  input_series:
   - series: rustchat_gateway_port{job="rustchat",instance="n1",gateway="hooks",port="own"}
     values: 1x60
   - series: rustchat_gateway_port{job="rustchat",instance="n2",gateway="hooks",port="own"}

@@ -5,7 +5,7 @@ use super::judge::Judgement;
 use super::links::LinkState;
 use super::reason::Reason;
 use super::standstill::Standstill;
-use super::{NodeReport, gateways, shards, space, summary, upgrade};
+use super::{NodeReport, gateways, push, shards, space, summary, upgrade};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_wire::code::Role;
 use rustchat_wire::status::{Elections, Event, Load, MemberView, PeerView, Status};
@@ -142,6 +142,7 @@ fn node(rows: &[NodeReport], index: usize, judgement: &Judgement) -> Value {
         node.extend(raft);
         node.insert("gateways".to_owned(), gateways::document(rows, gateways::of(row)));
         node.insert("moved_aside".to_owned(), json!(row.fresh().map(|s| &s.old_data)));
+        node.insert("push".to_owned(), push::document(row));
     }
     node
 }

@@ -3,7 +3,7 @@
 
 use super::links::{LinkCondition, LinkState};
 use super::reason::Reason;
-use super::{NodeReport, gateways, shards};
+use super::{NodeReport, gateways, push, shards};
 use rustchat_chat::ids::ClusterId;
 use rustchat_wire::code::Role;
 use rustchat_wire::status::Status;
@@ -117,11 +117,17 @@ pub struct Judgement {
 }
 
 impl Judgement {
-    /// Whether a rolling restart may go on. Gateways may differ meanwhile, since such a restart is
-    /// the way to turn one on. It may also be the remedy for a failed renewal.
+    /// Whether a rolling restart may go on. Gateways and push may differ meanwhile, since such a
+    /// restart is the way to turn them on. It may also be the remedy for their failures.
     pub fn allows_restart(&self) -> bool {
         let serves = matches!(self.verdict, Verdict::Healthy | Verdict::Degraded);
-        let excused = [Reason::GatewayMissing, Reason::OrderFailed];
+        let excused = [
+            Reason::GatewayMissing,
+            Reason::OrderFailed,
+            Reason::PushPaused,
+            Reason::PushFailing,
+            Reason::PushMissing,
+        ];
         serves && self.reasons.iter().all(|reason| excused.contains(reason))
     }
 
@@ -276,6 +282,7 @@ fn of_node(
     if status.gateways.iter().any(|gateway| gateways::is_missing(rows, gateway)) {
         reasons.insert(Reason::GatewayMissing);
     }
+    reasons.extend(push::reason(rows, row));
     let left = |until: u64| until.saturating_sub(status.now_ms);
     if status.certificate_until_ms.is_some_and(|until| left(until) < EXPIRING_MS) {
         reasons.insert(Reason::CertExpiring);

@@ -17,6 +17,7 @@ pub mod hook_urls;
 pub mod judge;
 pub mod links;
 mod node_report;
+pub mod push;
 pub mod reason;
 pub mod shards;
 pub mod shell;

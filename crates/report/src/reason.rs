@@ -63,6 +63,10 @@ pub enum Reason {
     LinkDown,
     /// This cluster or a linked one has recently turned down a direct message of the other.
     LinkTurnedDown,
+    /// Push is on, but an administrator or a restore has paused it.
+    PushPaused,
+    /// The node's requests to a push service fail.
+    PushFailing,
     /// The leader changes often.
     Flapping,
     /// The node's certificate expires soon, or has expired.
@@ -87,11 +91,13 @@ pub enum Reason {
     Draining,
     /// The node's settings say nothing of a gateway that the others have.
     GatewayMissing,
+    /// The node has push off, unlike another one.
+    PushMissing,
 }
 
 impl Reason {
     #[cfg(test)]
-    pub const ALL: [Self; 40] = [
+    pub const ALL: [Self; 43] = [
         Self::SplitView,
         Self::Diverged,
         Self::PoisonEntry,
@@ -120,6 +126,8 @@ impl Reason {
         Self::LinkStopped,
         Self::LinkDown,
         Self::LinkTurnedDown,
+        Self::PushPaused,
+        Self::PushFailing,
         Self::Flapping,
         Self::CertExpiring,
         Self::TlsCertExpiring,
@@ -132,6 +140,7 @@ impl Reason {
         Self::Learner,
         Self::Draining,
         Self::GatewayMissing,
+        Self::PushMissing,
     ];
 
     pub fn is_reported_by(self, status: &Status) -> bool {
@@ -169,6 +178,8 @@ impl Reason {
             Self::LinkStopped => "link_stopped",
             Self::LinkDown => "link_down",
             Self::LinkTurnedDown => "link_turned_down",
+            Self::PushPaused => "push_paused",
+            Self::PushFailing => "push_failing",
             Self::Flapping => "flapping",
             Self::CertExpiring => "cert_expiring",
             Self::TlsCertExpiring => "tls_cert_expiring",
@@ -181,6 +192,7 @@ impl Reason {
             Self::Learner => "learner",
             Self::Draining => "draining",
             Self::GatewayMissing => "gateway_missing",
+            Self::PushMissing => "push_missing",
         }
     }
 
@@ -226,6 +238,8 @@ impl Reason {
             Self::LinkStopped => "`link list` says why; then `link trust` or `link resume`",
             Self::LinkDown => "another cluster cannot be reached: `link list` says why",
             Self::LinkTurnedDown => "messages between clusters were turned down: see `link list`",
+            Self::PushPaused => "no phone is called until you run `rustchat push resume`",
+            Self::PushFailing => "a push service fails: see `rustchat push status`",
             Self::Flapping => "the leader changes often: check disks and network",
             Self::CertExpiring => "renew its key: `keys renew ID`",
             Self::TlsCertExpiring => {
@@ -244,6 +258,7 @@ impl Reason {
             Self::GatewayMissing => {
                 "give that setting an address or \"off\", and restart the server"
             }
+            Self::PushMissing => "set push = true on every server, and restart it",
         }
     }
 }

@@ -21,7 +21,7 @@ pub fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
     for line in super::upgrade::lines(nodes) {
         text += &format!("\n{line}");
     }
-    for line in super::gateways::lines(nodes) {
+    for line in super::gateways::lines(nodes).into_iter().chain(super::push::lines(nodes)) {
         text += &format!("\n{}", line.text);
     }
     // Problems that no node's row explains.
@@ -34,6 +34,8 @@ pub fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
         Reason::LinkStopped,
         Reason::LinkDown,
         Reason::LinkTurnedDown,
+        Reason::PushPaused,
+        Reason::PushMissing,
     ];
     for reason in whole.into_iter().filter(|reason| judgement.reasons.contains(reason)) {
         text += &format!("\n{}: {}", reason.code(), reason.advice());

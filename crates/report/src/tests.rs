@@ -10,7 +10,8 @@ use bytes::Bytes;
 use rustchat_chat::ids::{ClusterId, Format, LogIndex, NodeId, RaftId};
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::status::{
-    GatewayProblem, GatewayStatus, LinkView, MemberView, ShardStatus, Status, Undelivered,
+    FailingHost, GatewayProblem, GatewayStatus, LinkView, MemberView, PushStatus, ShardStatus,
+    Status, Undelivered,
 };
 use std::time::Duration;
 
@@ -484,6 +485,11 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
             s.certificate_until_ms = Some((1 << 41) + 29 * 24 * 3_600_000);
         }),
         Reason::GatewayMissing => with_pages(["on", "on", "unset"]),
+        Reason::PushPaused => with_push(|push| push.is_paused = true),
+        Reason::PushMissing => with_push(|push| push.is_on = false),
+        Reason::PushFailing => with_push(|push| {
+            push.failing.push(FailingHost { host: "ntfy.sh".into(), why: "429\u{1b}".into() });
+        }),
         Reason::VersionSkew => third(&|s| s.version = "0.2.0".into()),
         Reason::StorageUnavailable => vec![up(1, f), up(2, l), waiting(3)],
         Reason::DiskFull
@@ -528,6 +534,27 @@ fn every_reason_is_found_where_it_is_provoked_and_nowhere_else() {
     assert!(judge(&healthy).reasons.is_empty());
 }
 
+/// The first server is of a release without push, and the third has this difference.
+fn with_push(differ: fn(&mut PushStatus)) -> Vec<NodeReport> {
+    let on = || PushStatus { is_on: true, ..PushStatus::default() };
+    let second = change(up(2, "leader"), |s| s.push = Some(on()));
+    vec![up(1, "follower"), second, change(up(3, "follower"), |s| differ(s.push.insert(on())))]
+}
+
+#[test]
+fn push_is_shown_only_where_it_is_used_and_a_copy_may_stay_paused() {
+    let text = |rows: &[NodeReport]| table(rows, &judge(rows));
+    let failing = text(&provoked(Reason::PushFailing));
+    assert!(failing.contains("\npush: n1 unknown, n2 on, n3 on\npush on n3: ntfy.sh: 429"));
+    assert!(!failing.contains('\u{1b}'));
+    let paused = |also: fn(&mut Status)| {
+        text(&Vec::from_iter(provoked(Reason::PushPaused).into_iter().map(|it| change(it, also))))
+    };
+    assert!(paused(|_| {}).contains("rustchat push resume"));
+    assert!(paused(|s| s.is_copy = true).contains("all is well"));
+    assert!(!paused(|s| s.push.get_or_insert_default().is_on = false).contains("push"));
+}
+
 /// A server with an empty state reports no gateways, like one of an earlier release.
 fn with_pages(states: [&str; 3]) -> Vec<NodeReport> {
     let mut rows = vec![up(1, "follower"), up(2, "leader"), up(3, "follower")];
@@ -562,7 +589,14 @@ fn a_forgotten_gateway_is_reported_and_stops_no_rolling_restart() {
         assert!(judgement.allows_restart(), "{states:?}");
     }
     for reason in Reason::ALL {
-        let is_excused = matches!(reason, Reason::GatewayMissing | Reason::OrderFailed);
+        let is_excused = matches!(
+            reason,
+            Reason::GatewayMissing
+                | Reason::OrderFailed
+                | Reason::PushPaused
+                | Reason::PushFailing
+                | Reason::PushMissing
+        );
         assert_eq!(judge(&provoked(reason)).allows_restart(), is_excused, "{reason:?}");
     }
 }

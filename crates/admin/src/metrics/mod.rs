@@ -78,6 +78,7 @@ pub(crate) fn text(state: &AdminState) -> Option<String> {
         let backup = seconds(admin.last_backup().at_ms().unwrap_or(0));
         gauge!("rustchat_backup_last_success_timestamp_seconds").set(backup);
         record_gateways(&admin);
+        record_push(&admin);
     }
     Some(in_seconds(&handle.render()))
 }
@@ -198,6 +199,33 @@ fn record_gateways(admin: &AdminServices) {
     }
     if let Some(at_s) = certificates().filter_map(|it| it.overdue_at_s()).min() {
         gauge!("rustchat_tls_cert_overdue_timestamp_seconds").set(float(at_s));
+    }
+}
+
+fn record_push(admin: &AdminServices) {
+    let (is_paused, subscriptions) = admin
+        .server
+        .state
+        .read(|r| (r.state.meta().push.is_paused, r.state.subscriptions().count()));
+    let counts = admin.push.counts();
+    let failing = admin.push.failing().len();
+    for (name, value, text) in [
+        ("rustchat_push_enabled", admin.push.config.is_on.into(), "Whether it has push on"),
+        ("rustchat_push_paused", is_paused.into(), "Whether push is paused in the cluster"),
+        ("rustchat_push_subscriptions", subscriptions as u64, "Devices that get push"),
+        ("rustchat_push_waiting", counts.waiting, "Subscriptions for which a push is due"),
+        ("rustchat_push_failing_hosts", failing as u64, "Push services at which it fails"),
+    ] {
+        metrics::describe_gauge!(name, text);
+        gauge!(name).set(float(value));
+    }
+    for (result, total) in [
+        ("accepted", counts.accepted),
+        ("rejected", counts.rejected),
+        ("gone", counts.gone),
+        ("failed", counts.failed),
+    ] {
+        raise_counter("rustchat_push_requests_total", Some(("result", result)), total);
     }
 }
 
@@ -382,6 +410,7 @@ fn describe_counters_and_times() {
         ("rustchat_messages_accepted_total", "Messages of its clients that were committed"),
         ("rustchat_messages_delivered_total", "Messages pushed to its clients"),
         ("rustchat_presence_bytes_total", "Bytes sent about who is online or writing, by receiver"),
+        ("rustchat_push_requests_total", "Its requests to push services, by result"),
         ("rustchat_retention_removed_messages_total", "Messages that retention has removed"),
         ("rustchat_shard_copied_bytes_total", "History that it has copied from other servers"),
         ("process_cpu_seconds_total", "Processor time"),

@@ -28,12 +28,15 @@ use rustchat_report::reason::Reason;
 use rustchat_store::disk::Disk;
 use rustchat_wire::code::Role;
 use rustchat_wire::message::{Reply, Where};
-use rustchat_wire::status::{Load, Status};
+use rustchat_wire::status::{FailingHost, Load, PushStatus, Status};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
+
+/// Users choose the hosts of their subscriptions, and a status must fit into one frame.
+const FAILING_HOSTS: usize = 8;
 
 /// The parts of a server that its status describes.
 pub(crate) struct StatusReporter {
@@ -164,6 +167,7 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
         irc: reporter.irc_gateway.map(|address| irc_server(&reporter.server, address)),
         web_urls: reporter.web_urls.own(),
         gateways: reporter.gateways.statuses(),
+        push: Some(push(reporter)),
     }
 }
 
@@ -180,6 +184,15 @@ fn public_certificate(reporter: &StatusReporter) -> Option<(Reason, String)> {
     let mut all = reporter.public_certificates.iter();
     let warning = all.find_map(|certificate| certificate.expiry_warning(now_ms() / 1000))?;
     Some((Reason::TlsCertExpiring, warning))
+}
+
+fn push(reporter: &StatusReporter) -> PushStatus {
+    let failing = reporter.push.failing().into_iter().take(FAILING_HOSTS);
+    PushStatus {
+        is_on: reporter.push.config.is_on,
+        is_paused: reporter.server.state.read(|r| r.state.meta().push.is_paused),
+        failing: failing.map(|(host, why)| FailingHost { host: host.to_string(), why }).collect(),
+    }
 }
 
 fn failed_reload(reporter: &StatusReporter) -> Option<(Reason, String)> {

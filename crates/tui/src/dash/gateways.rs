@@ -1,15 +1,16 @@
-//! The panel of the gateways: the page, webhooks and IRC of each server, and their problems.
+//! The panel of the gateways: the page, webhooks, IRC and push of each server, and their problems.
 
 use super::cluster::ClusterView;
 use super::figures::{StyledLine, one};
 use crate::cells;
 use crate::theme::Role;
 use rustchat_report::gateways::{self, LineKind};
+use rustchat_report::push;
 
 /// At most `height` lines; none if no server has a gateway.
 pub(super) fn panel(state: &ClusterView, width: usize, height: usize) -> Vec<StyledLine> {
     let mut lines = Vec::new();
-    for line in gateways::lines(&state.rows) {
+    for line in gateways::lines(&state.rows).into_iter().chain(push::lines(&state.rows)) {
         let role = if line.kind == LineKind::Problem { Role::Warning } else { Role::Text };
         let mut indent = " ";
         for text in cells::wrap(&line.text, width.saturating_sub(3)) {

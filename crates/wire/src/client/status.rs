@@ -4,8 +4,8 @@ use crate::code::EventKind;
 use crate::convert::with::{cluster_or_zero, or_default, or_none, required};
 use crate::convert::{Convert, conversion};
 use crate::status::{
-    BackupNote, Elections, Event, GatewayProblem, GatewayStatus, LastLeader, LinkView, Load,
-    MemberView, PeerView, Status, Undelivered,
+    BackupNote, Elections, Event, FailingHost, GatewayProblem, GatewayStatus, LastLeader, LinkView,
+    Load, MemberView, PeerView, PushStatus, Status, Undelivered,
 };
 use crate::{WireError, pb};
 use rustchat_chat::ids::ClusterId;
@@ -67,6 +67,7 @@ conversion!(struct Status = pb::Status {
     web_urls,
     gateways: _,
     last_backup: _,
+    push: _,
 } except { links: Vec::new() });
 
 /// Protobuf has some fields in a nested message, which lists the links a second time.
@@ -189,3 +190,5 @@ conversion!(struct GatewayStatus = pb::GatewayStatus {
 });
 conversion!(struct GatewayProblem = pb::GatewayProblem { cause: _, text });
 conversion!(struct BackupNote = pb::BackupNote { at_ms, node_id as seat: _ });
+conversion!(struct PushStatus = pb::PushStatus { is_on, is_paused, failing: _ });
+conversion!(struct FailingHost = pb::FailingHost { host, why });

@@ -7,8 +7,9 @@ use crate::code::{
     LinkTrust, Role,
 };
 use crate::status::{
-    BackupNote, Elections, Event, GatewayProblem, GatewayStatus, HolderView, LastLeader, LinkView,
-    Load, MemberView, PeerView, ShardStatus, SpaceStatus, Status, Undelivered,
+    BackupNote, Elections, Event, FailingHost, GatewayProblem, GatewayStatus, HolderView,
+    LastLeader, LinkView, Load, MemberView, PeerView, PushStatus, ShardStatus, SpaceStatus, Status,
+    Undelivered,
 };
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -158,6 +159,11 @@ fn gateway(rng: &mut StdRng) -> GatewayStatus {
     }
 }
 
+fn push(rng: &mut StdRng) -> PushStatus {
+    let failing = list(rng, 0, |rng| FailingHost { host: text(rng), why: text(rng) });
+    PushStatus { is_on: rng.random(), is_paused: rng.random(), failing }
+}
+
 fn space_status(rng: &mut StdRng) -> SpaceStatus {
     SpaceStatus {
         bytes: rng.random(),
@@ -227,6 +233,7 @@ pub(super) fn status(rng: &mut StdRng) -> Status {
         irc: some(rng, irc_server),
         web_urls: list(rng, 0, text),
         gateways: list(rng, 0, gateway),
+        push: some(rng, push),
         last_backup: some(rng, |rng| BackupNote { at_ms: number(rng), node_id: node_id(rng) }),
     }
 }

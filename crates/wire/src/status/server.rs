@@ -3,6 +3,7 @@
 use super::consensus::{Elections, Event, MemberView, PeerView};
 use super::gateways::GatewayStatus;
 use super::links::LinkView;
+use super::push::PushStatus;
 use super::shards::ShardStatus;
 use super::space::SpaceStatus;
 use crate::address::ServerAddress;
@@ -115,6 +116,8 @@ pub struct Status {
     pub gateways: Vec<GatewayStatus>,
     /// The newest that the server knows of, from any server.
     pub last_backup: Option<BackupNote>,
+    /// `None` from versions without push, and while the server waits for its database.
+    pub push: Option<PushStatus>,
 }
 
 /// A server's load and resource use.

@@ -1,0 +1,61 @@
+//! Push on each server, compared with the others, as reasons, text and JSON.
+
+use crate::NodeReport;
+use crate::gateways::{Line, LineKind};
+use crate::reason::Reason;
+use rustchat_chat::text::printable;
+use rustchat_wire::status::PushStatus;
+use serde_json::{Value, json};
+
+fn of(row: &NodeReport) -> Option<&PushStatus> {
+    row.fresh()?.push.as_ref()
+}
+
+fn is_used(rows: &[NodeReport]) -> bool {
+    rows.iter().filter_map(of).any(|push| push.is_on)
+}
+
+const fn state(push: &PushStatus) -> &'static str {
+    match push {
+        PushStatus { is_on: false, .. } => "off",
+        PushStatus { is_paused: true, .. } => "paused",
+        _ => "on",
+    }
+}
+
+pub(crate) fn reason(rows: &[NodeReport], row: &NodeReport) -> Option<Reason> {
+    let push = of(row).filter(|_| is_used(rows))?;
+    if !push.is_on {
+        return Some(Reason::PushMissing);
+    }
+    if push.is_paused {
+        // A copy for inspection is meant to stay silent.
+        return (!row.fresh()?.is_copy).then_some(Reason::PushPaused);
+    }
+    (!push.failing.is_empty()).then_some(Reason::PushFailing)
+}
+
+/// `null` if the server reports nothing.
+pub(crate) fn document(row: &NodeReport) -> Value {
+    let Some(push) = of(row) else { return Value::Null };
+    let failing = push.failing.iter().map(|it| json!({ "host": it.host, "why": it.why }));
+    json!({ "failing": failing.collect::<Value>(), "state": state(push) })
+}
+
+/// A summary, and a line for each failing host. Empty if no server has push on.
+pub fn lines(rows: &[NodeReport]) -> Vec<Line> {
+    if !is_used(rows) {
+        return Vec::new();
+    }
+    let answering = || rows.iter().filter(|row| row.fresh().is_some());
+    let server = |row: &NodeReport| format!("{} {}", row.name(), of(row).map_or("unknown", state));
+    let text = format!("push: {}", answering().map(server).collect::<Vec<_>>().join(", "));
+    let mut lines = vec![Line { kind: LineKind::Summary, text }];
+    for row in answering() {
+        for failing in of(row).iter().flat_map(|push| &push.failing) {
+            let text = format!("push on {}: {}: {}", row.name(), failing.host, failing.why);
+            lines.push(Line { kind: LineKind::Problem, text: printable(&text).into_owned() });
+        }
+    }
+    lines
+}
