@@ -2,11 +2,13 @@
 
 use super::administer::backup::args::BackupCommand;
 pub use super::administer::dash::DashArgs;
+use super::administer::drill::DrillArgs;
 pub use super::administer::events::{EventsArgs, KindName};
 use super::administer::hooks::{BotCommand, HookCommand};
 use super::administer::invitations::InviteArgs;
 use super::administer::links::LinkCommand;
 use super::administer::members::args::{DrainArgs, LeaderCommand, MemberCommand};
+use super::administer::push::PushCommand;
 use super::administer::registration::RegistrationArgs;
 use super::administer::rooms::args::RoomsCommand;
 use super::administer::space::{QuotaArgs, RetentionArgs};
@@ -109,6 +111,11 @@ pub enum Command {
     /// Add a user for a program, with a token instead of a password
     #[command(subcommand, alias = "bots")]
     Bot(BotCommand),
+    /// Check, pause and resume push notifications
+    #[command(subcommand)]
+    Push(PushCommand),
+    /// Call the people in a room for practice, and report whom it reaches; exits with 1 if not all
+    Drill(DrillArgs),
     /// List other clusters, and choose which ones to trust
     #[command(subcommand, alias = "links")]
     Link(LinkCommand),

@@ -26,8 +26,8 @@ mod runtime;
 mod shared_args;
 
 use administer::{
-    backup, dash, events, hooks, invitations, links, members, registration, rooms, space, status,
-    users,
+    backup, dash, drill, events, hooks, invitations, links, members, push, registration, rooms,
+    space, status, users,
 };
 use args::Command;
 use chat::{account, download, export, screen, search, send, tail};
@@ -78,6 +78,8 @@ fn execute(command: Command) -> Outcome {
         Command::Rooms(command) => wait_for(rooms::rooms(&command)),
         Command::Hook(command) => wait_for(hooks::hook(&command)),
         Command::Bot(command) => wait_for(hooks::bot(&command)),
+        Command::Push(command) => wait_for(push::run(&command)),
+        Command::Drill(args) => wait_for(drill::run(&args)),
         Command::Retention(args) => wait_for(space::retention(&args)),
         Command::Quota(args) => wait_for(space::quota(&args)),
         Command::Link(command) => wait_for(links::link(&command)),

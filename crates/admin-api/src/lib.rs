@@ -7,6 +7,7 @@
 pub mod cluster;
 pub mod hooks;
 pub mod leavers;
+pub mod push;
 pub mod rooms;
 pub mod space;
 pub mod users;
@@ -24,12 +25,15 @@ pub const ADD_USERS: &str = "/v1/users/add";
 pub const AUDIT: &str = "/v1/audit";
 pub const BACKUP: &str = "/v1/backup";
 pub const DISABLE_USERS: &str = "/v1/users/disable";
+pub const DRILLS: &str = "/v1/drills";
+pub const DRILL_PROGRESS: &str = "/v1/drills/progress";
 pub const HOOKS: &str = "/v1/hooks";
 pub const INVITATIONS: &str = "/v1/invitations";
 pub const LINKS: &str = "/v1/links";
 pub const METRICS: &str = "/metrics";
 pub const ORDERS: &str = "/v1/orders";
 pub const PASSWORD_LINKS: &str = "/v1/users/links";
+pub const PUSH: &str = "/v1/push";
 pub const QUOTAS: &str = "/v1/quotas";
 pub const REGISTRATION: &str = "/v1/registration";
 pub const RETENTION: &str = "/v1/retention";
@@ -41,6 +45,7 @@ pub const VERIFY: &str = "/v1/verify";
 /// Only for the other servers of the cluster.
 pub const DIGESTS: &str = "/v1/digests";
 pub const LAST_BACKUP: &str = "/v1/last-backup";
+pub const PUSH_PROBES: &str = "/v1/push/probes";
 
 /// The query of a POST whose command was typed with `add`. It only chooses the word in the audit
 /// trail, where programs may look for the earlier spelling.

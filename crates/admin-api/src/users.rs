@@ -1,5 +1,6 @@
 //! Requests and answers about registration, invitations and users. Times are in RFC 3339.
 
+use super::push::LastDrill;
 use super::{Entry, Page};
 use rustchat_chat::ids::Seq;
 use serde::{Deserialize, Serialize};
@@ -252,6 +253,11 @@ pub struct UserEntry {
     pub emergency: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_names: Vec<String>,
+    /// The devices that get push; `None` in a cluster that has never had it on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub subscriptions: Option<usize>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_drill: Option<LastDrill>,
 }
 
 impl Entry for UserEntry {

@@ -59,7 +59,7 @@ pub(crate) async fn command(
     answer
 }
 
-/// Lets administrators through without a record, for reading the trail itself.
+/// Lets administrators through without a record: for reading the trail itself, and for polling.
 pub(crate) async fn unrecorded(
     State(state): State<AdminState>,
     Extension(caller): Extension<Caller>,

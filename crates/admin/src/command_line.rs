@@ -7,6 +7,7 @@ use rustchat_admin_api as api;
 use rustchat_admin_api::cluster::{BackupQuery, LinkAction, LinkRequest, OrderKind, OrderRequest};
 use rustchat_admin_api::hooks::HookRequest;
 use rustchat_admin_api::leavers::DisableRequest;
+use rustchat_admin_api::push::{DRILL_BOT, DrillRequest, PauseRequest};
 use rustchat_admin_api::rooms::{RoomQuery, RoomRequest, SetRequest};
 use rustchat_admin_api::space::{Limit, QuotaRequest, RetentionRequest, UsageQuery};
 use rustchat_admin_api::users::{
@@ -78,6 +79,7 @@ fn of_get(uri: &Uri) -> Option<Line> {
         }
         api::HOOKS => Line::new("hook list"),
         api::INVITATIONS => Line::new("invite list"),
+        api::PUSH => Line::new("push status"),
         api::QUOTAS => Line::new("quota list").option("--user", query::<UsageQuery>(uri)?.name),
         api::REGISTRATION => Line::new("registration"),
         api::RETENTION => {
@@ -107,11 +109,14 @@ fn of_post(uri: &Uri, body: &[u8]) -> Option<Line> {
         // The second request of the command, once the file is stored.
         api::BACKUP => Line::new("backup create"),
         api::DISABLE_USERS => of_leavers(&read(body)?),
+        api::DRILLS => of_drill(read(body)?),
         api::HOOKS => of_hook(read(body)?),
         api::INVITATIONS => of_invitation(&read(body)?, is_add),
         api::LINKS => of_link(read(body)?),
         api::ORDERS => of_order(read(body)?),
         api::PASSWORD_LINKS => of_password_links(&read(body)?),
+        api::PUSH if read::<PauseRequest>(body)?.paused => Line::new("push pause"),
+        api::PUSH => Line::new("push resume"),
         api::QUOTAS => {
             let QuotaRequest { user, max_bytes } = read(body)?;
             Line::new("quota set").word(size(max_bytes)).option("--user", user)
@@ -278,6 +283,17 @@ fn of_hook(request: HookRequest) -> Line {
         HookRequest::Revoke { hook } => Line::new("hook revoke").id(&hook),
         HookRequest::AddBot { name, token: _ } => Line::new("bot add").word(name),
         HookRequest::BotToken { name, token: _ } => Line::new("bot token").word(name),
+    }
+}
+
+fn of_drill(request: DrillRequest) -> Line {
+    match request {
+        DrillRequest::Start(new) => Line::new("drill")
+            .word(new.room)
+            .text("--within", &time(new.within_s))
+            .option("--name", Some(new.name).filter(|name| name != DRILL_BOT))
+            .words(new.people),
+        DrillRequest::End(_) => Line::new("drill # ends it"),
     }
 }
 

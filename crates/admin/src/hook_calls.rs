@@ -27,14 +27,7 @@ pub(crate) fn requested(
             calls.all = true;
             continue;
         }
-        let user = person(chat, name)?;
-        if !is_called(chat, room, user) {
-            let room = &request.room;
-            return Err(AdminError::refused(format!(
-                "{name} is not in #{room}, and would not be called: first run `rustchat rooms \
-                 join {room} {name}`"
-            )));
-        }
+        let user = member(chat, room, &request.room, name)?;
         if !calls.people.contains(&user) {
             calls.people.push(user);
         }
@@ -52,6 +45,24 @@ pub(crate) fn requested(
         )));
     }
     Ok(calls)
+}
+
+/// The user with this name, if a hook or a drill in the room would call them.
+pub(crate) fn member(
+    chat: &Chat,
+    room: ConversationId,
+    room_name: &str,
+    name: &str,
+) -> Result<UserId, AdminError> {
+    let user = person(chat, name)?;
+    if is_called(chat, room, user) {
+        return Ok(user);
+    }
+    let room = room_name.trim_start_matches('#');
+    Err(AdminError::refused(format!(
+        "{name} is not in #{room}, and would not be called: first run `rustchat rooms join {room} \
+         {name}`"
+    )))
 }
 
 fn person(chat: &Chat, name: &str) -> Result<UserId, AdminError> {

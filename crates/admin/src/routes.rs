@@ -3,8 +3,8 @@
 use crate::caller::Caller;
 use crate::users::{self, invitations, registration};
 use crate::{
-    access, audit, backup, backup_notes, hooks, links, metrics, orders, peers, retention, rooms,
-    verify,
+    access, audit, backup, backup_notes, drills, hooks, links, metrics, orders, peers, push,
+    retention, rooms, verify,
 };
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
@@ -30,7 +30,8 @@ pub(crate) fn routes(state: AdminState, caller: Caller) -> Router {
         .route(api::METRICS, get(metrics))
         .route("/v1/status", get(status))
         .route("/v1/events", get(events))
-        .route(api::AUDIT, get(audit::page).route_layer(unrecorded))
+        .route(api::AUDIT, get(audit::page).route_layer(unrecorded.clone()))
+        .route(api::DRILL_PROGRESS, get(drills::progress).route_layer(unrecorded))
         .merge(commands().route_layer(from_fn_with_state(state.clone(), access::command)))
         .layer(Extension(caller))
         .with_state(state)
@@ -42,6 +43,7 @@ pub(crate) fn for_servers(state: AdminState, caller: Caller) -> Router {
         .route(api::AUDIT, get(audit::page))
         .route(api::DIGESTS, post(verify::digests))
         .route(api::LAST_BACKUP, post(backup_notes::receive))
+        .route(api::PUSH_PROBES, get(push::probes))
         .layer(axum::extract::DefaultBodyLimit::max(limits::ADMIN_BODY))
         .layer(Extension(caller))
         .with_state(state)
@@ -63,6 +65,8 @@ fn commands() -> Router<AdminState> {
         .route(api::DISABLE_USERS, post(users::leavers::disable))
         .route(api::PASSWORD_LINKS, post(users::password_links::make))
         .route(api::HOOKS, get(hooks::list).post(hooks::handle))
+        .route(api::PUSH, get(push::overview).post(push::set_paused))
+        .route(api::DRILLS, post(drills::handle))
         .route(api::LINKS, post(links::handle))
         .route(api::ROOMS, get(rooms::list).post(rooms::handle))
         .route(api::RETENTION, get(retention::show_retention).post(retention::set_retention))

@@ -4,12 +4,14 @@
 mod audit;
 pub(super) mod backup;
 pub(super) mod dash;
+pub(super) mod drill;
 pub(super) mod events;
 pub(super) mod hooks;
 pub(super) mod invitations;
 pub(super) mod links;
 pub(super) mod members;
 mod print;
+pub(super) mod push;
 pub(super) mod registration;
 pub(super) mod rooms;
 pub(super) mod space;

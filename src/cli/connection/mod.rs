@@ -2,6 +2,7 @@
 
 pub(super) mod api;
 pub(super) mod error;
+pub(super) mod failover;
 pub(super) mod http;
 mod login;
 mod session;

@@ -5,6 +5,7 @@ use crate::caller::Operator;
 use crate::reply::AdminError;
 use axum::extract::{Query, State};
 use axum::response::{IntoResponse, Response};
+use rustchat_admin_api::push::{DrillOutcome, LastDrill};
 use rustchat_admin_api::users::{ConversationEntry, Described, DeviceEntry, UserEntry, UserQuery};
 use rustchat_admin_api::{Answer, Page};
 use rustchat_chat::ids::{ConversationId, UserId};
@@ -84,6 +85,9 @@ fn time(ms: u64) -> Option<String> {
 
 fn user(chat: &Chat, user: &User, online: &BTreeSet<UserId>) -> UserEntry {
     let devices = || chat.devices_of(user.id).map(|device| &device.row);
+    let drill = user.account.drill;
+    let outcome = DrillOutcome::new(drill.reach, drill.was_pushed);
+    let has_push = !chat.meta().push.key.0.is_empty();
     UserEntry {
         awaits_password: user.awaits_password(),
         bot: user.account.bot,
@@ -94,6 +98,7 @@ fn user(chat: &Chat, user: &User, online: &BTreeSet<UserId>) -> UserEntry {
         full_name: user.profile.full_name.clone(),
         id: user.id.to_string(),
         invitation: user.account.invitation.clone(),
+        last_drill: time(drill.at_ms).map(|at| LastDrill { at, outcome }),
         link_expires_at: chat.password_link(user, now_ms()).map(|link| rfc3339(link.expires_at_ms)),
         name: user.name.as_str().to_owned(),
         online: online.contains(&user.id),
@@ -102,6 +107,7 @@ fn user(chat: &Chat, user: &User, online: &BTreeSet<UserId>) -> UserEntry {
         registered_at: time(user.registered_at_ms),
         seen_at: devices().map(|row| row.seen_at_ms).max().and_then(time),
         status: user.account.status.word().to_owned(),
+        subscriptions: has_push.then(|| chat.subscriptions_of(user.id).count()),
     }
 }
 

@@ -124,6 +124,13 @@ fn notes(
     }
     lines.extend(rollback::access(state, &rfc3339(checked.head.at_ms)));
     lines.extend(undone.iter().map(|line| format!("undone: {line}")));
+    let push = &state.meta().push;
+    if push.is_paused && !push.key.0.is_empty() {
+        lines.push(match args.successor {
+            true => "push is paused: once the cluster runs, run `rustchat push resume`".to_owned(),
+            false => "push is paused; `rustchat push resume` would ring real phones".to_owned(),
+        });
+    }
     let own = &target.new.own;
     let address = shell::word(&host_port(&own.host, own.client));
     if !args.successor {

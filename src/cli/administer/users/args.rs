@@ -33,7 +33,7 @@ pub enum UserCommand {
     Links(LinksArgs),
     /// List all users and bots, and note who has not logged in for 30 days
     List {
-        /// Only people who have never logged in, or not for this long
+        /// Only people who have never logged in, or not for this long; also those whom push misses
         #[arg(long, value_name = "TIME", num_args = 0..=1, default_missing_value = "30d")]
         #[arg(value_parser = duration)]
         absent: Option<Duration>,

@@ -16,7 +16,7 @@ mod user_file;
 use super::print::{print_list, print_secret};
 use super::values::OnOff;
 use crate::cli::codes::new_code;
-use crate::cli::console::json::print;
+use crate::cli::console::json::{print, print_json};
 use crate::cli::console::output::warn;
 use crate::cli::console::prompt::{confirm_by_typing, new_password_from};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
@@ -87,11 +87,10 @@ pub(crate) async fn user(command: &UserCommand) -> Outcome {
 }
 
 async fn list(call: &CallArgs, absent: Option<Duration>) -> Outcome {
-    let mut users = requests::present_users(&call.admin).await?;
+    let users = requests::present_users(&call.admin).await?;
     let now = jiff::Timestamp::now();
     if let Some(time) = absent {
-        users.0.retain(|user| absence(user, now, time).is_some());
-        return print_list(call.json, &users, user_table, "everybody has logged in");
+        return list_absent(call, users, |user| absence(user, now, time).is_some());
     }
     let if_empty = "there are no users yet; `rustchat user add NAME` adds one";
     print_list(call.json, &users, user_table, if_empty)?;
@@ -110,6 +109,27 @@ async fn list(call: &CallArgs, absent: Option<Duration>) -> Outcome {
             "never logged in, or not for 30 days: {count}. Ask them to log in before an outage; \
              `rustchat user list --absent` shows only them"
         ));
+    }
+    Ok(End::Done)
+}
+
+/// Scripts may disable everybody whom this lists, so those whom only push misses stand apart.
+fn list_absent(
+    call: &CallArgs,
+    mut users: List<UserEntry>,
+    is_absent: impl Fn(&UserEntry) -> bool,
+) -> Outcome {
+    let unreached: Vec<_> = users.0.iter().filter(|user| tables::is_unreached(user)).collect();
+    if call.json {
+        let absent: Vec<_> = users.0.iter().filter(|user| is_absent(user)).collect();
+        return print_json(serde_json::json!({ "unreached": unreached, "users": absent }));
+    }
+    let remark = (!unreached.is_empty()).then(|| tables::push_table(&unreached));
+    users.0.retain(is_absent);
+    print_list(false, &users, user_table, "everybody has logged in")?;
+    if let Some(table) = remark {
+        warn("without a push subscription, or missing in their last drill:");
+        table.iter().for_each(|line| warn(line));
     }
     Ok(End::Done)
 }

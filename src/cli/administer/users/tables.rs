@@ -16,12 +16,35 @@ pub(super) const LONG_ABSENCE: Duration = Duration::from_secs(30 * DAY_S);
 
 /// A note about a person who may log in, and has never done so, or not for `time`.
 pub(super) fn absence(user: &UserEntry, now: Timestamp, time: Duration) -> Option<String> {
-    if user.bot || user.online || user.status != UserStatus::Active.word() {
+    if !is_active_person(user) || user.online {
         return None;
     }
     let Some(seen_at) = &user.seen_at else { return Some("never logged in".to_owned()) };
     let absent = Duration::try_from(now.duration_since(seen_at.parse().ok()?)).ok()?;
     (absent >= time).then(|| format!("no login for {} days", absent.as_secs() / DAY_S))
+}
+
+fn is_active_person(user: &UserEntry) -> bool {
+    !user.bot && user.status == UserStatus::Active.word()
+}
+
+/// Whether push is used, and this person has no subscription or was missing in their last drill.
+pub(super) fn is_unreached(user: &UserEntry) -> bool {
+    let was_missing = user.last_drill.as_ref().is_some_and(|drill| drill.outcome.missing);
+    is_active_person(user) && (user.subscriptions == Some(0) || was_missing)
+}
+
+fn last_drill(user: &UserEntry) -> Option<String> {
+    let drill = user.last_drill.as_ref()?;
+    Some(format!("{} {}", minute(Some(&drill.at)), drill.outcome.words()))
+}
+
+pub(super) fn push_table(users: &[&UserEntry]) -> Vec<String> {
+    let row = |user: &&UserEntry| {
+        let subscriptions = user.subscriptions.unwrap_or(0).to_string();
+        [user.name.clone(), subscriptions, or_dash(&last_drill(user).unwrap_or_default())]
+    };
+    lay_out(["USER", "SUBSCRIPTIONS", "LAST DRILL (UTC)"].map(Column::fit), users.iter().map(row))
 }
 
 pub(super) fn needs_link(user: &UserEntry) -> bool {
@@ -79,7 +102,12 @@ pub(super) fn account(user: &UserEntry, rooms: &[ConversationEntry]) -> Vec<Stri
         ("full name", or_dash(&user.full_name)),
         ("invitation", or_dash(&user.invitation)),
     ];
-    let lines = lines.into_iter().chain(link_note(user).map(|note| ("note", note)));
+    let optional = [
+        user.subscriptions.map(|count| ("subscriptions", count.to_string())),
+        last_drill(user).map(|drill| ("last drill (UTC)", drill)),
+        link_note(user).map(|note| ("note", note)),
+    ];
+    let lines = lines.into_iter().chain(optional.into_iter().flatten());
     lay_out(["user", &user.name].map(Column::fit), lines.map(|(key, text)| [key.into(), text]))
 }
 

@@ -1,0 +1,119 @@
+//! `rustchat drill`: starts a drill, follows it at any server that answers, and ends it.
+
+mod report;
+
+use super::{push, values};
+use crate::cli::connection::failover::Failover;
+use crate::cli::console::json::print;
+use crate::cli::console::output::warn;
+use crate::cli::console::signals::Signals;
+use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::shared_args::CallArgs;
+use clap::Args;
+use rustchat_admin_api::push::{
+    DRILL_BOT, DrillId, DrillReport, DrillRequest, DrilledPerson, NewDrill,
+};
+use rustchat_admin_api::{DRILL_PROGRESS, DRILLS, Request};
+use rustchat_chat::name::{RoomName, UserName};
+use rustchat_chat::text::units::duration;
+use serde_json::json;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+/// Short enough for an operator's session to be reused.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How long the start and the end wait for an election or a restart.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+#[derive(Clone, Debug, Args)]
+pub struct DrillArgs {
+    /// The room in which the drill is posted
+    #[arg(value_parser = RoomName::fold)]
+    pub room: RoomName,
+    /// Call only these members [default: all people of this cluster in the room]
+    #[arg(value_name = "USER", value_parser = values::user, value_delimiter = ',')]
+    pub people: Vec<UserName>,
+    /// Time that people have to acknowledge it
+    #[arg(long, value_name = "TIME", default_value = "10m", value_parser = time_limit)]
+    pub within: Duration,
+    /// The bot in whose name it is posted; created if there is none
+    #[arg(long, default_value = DRILL_BOT, value_parser = UserName::fold)]
+    pub name: UserName,
+    #[command(flatten)]
+    pub call: CallArgs,
+}
+
+fn time_limit(text: &str) -> Result<Duration, String> {
+    let time = Some(duration(text)?).filter(|time| time.as_secs() > 0);
+    time.ok_or_else(|| "write at least 1s, such as 10m".to_owned())
+}
+
+pub(crate) async fn run(args: &DrillArgs) -> Outcome {
+    let probes = push::overview(&args.call).await?.servers;
+    let (drill, is_interrupted) = hold(args).await?;
+    let missing: Vec<_> = report::missing(&drill).map(|person| &person.user).collect();
+    let document = json!({
+        "at": drill.at, "interrupted": is_interrupted, "missing": missing, "people": drill.people,
+        "room": args.room.to_string(), "servers": probes,
+    });
+    print(args.call.json, &document, &report::text(&drill, &probes))?;
+    Ok(if missing.is_empty() { End::Done } else { End::Degraded })
+}
+
+/// The last report, and whether a signal has ended the drill.
+async fn hold(args: &DrillArgs) -> Result<(DrillReport, bool), Failure> {
+    let mut servers = Failover::new(&args.call.admin).await?;
+    let id = rand::random();
+    let start = DrillRequest::Start(NewDrill {
+        id,
+        room: args.room.to_string(),
+        people: args.people.iter().map(ToString::to_string).collect(),
+        name: args.name.to_string(),
+        within_s: args.within.as_secs(),
+    });
+    // A signal waits for the start, or the end could overtake it and leave phones ringing.
+    let mut signals = Signals::new()?;
+    let started = servers.ask(&Request::post(DRILLS, &start), PATIENCE).await?;
+    warn(&format!("{}; Ctrl+C ends it", started.text));
+    let is_interrupted = tokio::select! {
+        followed = timeout(args.within, follow(&mut servers, id, started.fields)) => {
+            match followed {
+                Ok(drill) => return Ok((drill?, false)),
+                Err(_) => false,
+            }
+        }
+        () = signals.next() => true,
+    };
+    let end = Request::post(DRILLS, &DrillRequest::End(DrillId { id }));
+    let ended = tokio::select! {
+        ended = servers.ask(&end, PATIENCE) => ended,
+        () = signals.next() => Err(Failure::text(Kind::Again, "stopped by a signal")),
+    };
+    let advice = "The drill ends by itself; `rustchat user list --absent` then shows the result";
+    let ended = ended.map_err(|why| Failure::text(why.kind, format!("{why}. {advice}")))?;
+    Ok((ended.fields, is_interrupted))
+}
+
+/// Prints the changes until the drill is over.
+async fn follow(
+    servers: &mut Failover,
+    id: u32,
+    mut drill: DrillReport,
+) -> Result<DrillReport, Failure> {
+    let request = Request::get(DRILL_PROGRESS, &DrillId { id });
+    let mut before = Vec::new();
+    loop {
+        report::changes(&before, &drill).iter().for_each(|line| warn(line));
+        if !drill.open && !drill.people.iter().any(has_answered_before_push) {
+            return Ok(drill);
+        }
+        sleep(POLL_INTERVAL).await;
+        before = drill.people;
+        drill = servers.ask(&request, Duration::MAX).await?.fields;
+    }
+}
+
+/// The last answer ends the drill, and may overtake the service's.
+const fn has_answered_before_push(person: &DrilledPerson) -> bool {
+    person.acknowledged_seconds.is_some() && person.outcome.missing && person.subscriptions > 0
+}

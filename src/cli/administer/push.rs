@@ -1,0 +1,79 @@
+//! `rustchat push`.
+
+use crate::cli::connection::api::{ask, execute};
+use crate::cli::console::json::print;
+use crate::cli::outcome::{End, Failure, Outcome};
+use crate::cli::shared_args::CallArgs;
+use clap::Subcommand;
+use rustchat_admin_api::push::{HostUsage, PauseRequest, PushOverview, ServerProbes};
+use rustchat_admin_api::{Empty, PUSH, Request};
+use rustchat_report::columns::{Column, lay_out};
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum PushCommand {
+    /// Count the subscriptions, and check that each server reaches their services
+    Status(CallArgs),
+    /// Stop all pushes, also urgent ones; subscriptions stay
+    Pause(CallArgs),
+    /// Push again after a pause or a restore; ordinary messages from before are not pushed
+    Resume(CallArgs),
+}
+
+pub(crate) async fn run(command: &PushCommand) -> Outcome {
+    match command {
+        PushCommand::Status(call) => status(call).await,
+        PushCommand::Pause(call) => execute(call, PUSH, &PauseRequest { paused: true }).await,
+        PushCommand::Resume(call) => execute(call, PUSH, &PauseRequest { paused: false }).await,
+    }
+}
+
+pub(super) async fn overview(call: &CallArgs) -> Result<PushOverview, Failure> {
+    Ok(ask(&call.admin, &Request::get(PUSH, &Empty {})).await?.fields)
+}
+
+async fn status(call: &CallArgs) -> Outcome {
+    let overview = overview(call).await?;
+    let PushOverview { paused, people, subscribed, hosts, servers } = &overview;
+    let state = match (servers.iter().any(|server| server.push == Some(true)), paused) {
+        (false, _) => "off: set push = true on every server, and restart them",
+        (true, true) => "paused until you run `rustchat push resume`",
+        (true, false) => "on",
+    };
+    let mut lines = vec![
+        format!("push is {state}"),
+        format!("people with a subscription: {subscribed} of {people}"),
+        String::new(),
+    ];
+    if !hosts.is_empty() {
+        let row = |usage: &HostUsage| {
+            [usage.host.clone(), usage.subscriptions.to_string(), usage.rejected.to_string()]
+        };
+        let titles = ["SERVICE", "SUBSCRIPTIONS", "LAST PUSH REJECTED"];
+        lines.extend(lay_out(titles.map(Column::fit), hosts.iter().map(row)));
+        lines.push(String::new());
+    }
+    lines.extend(servers.iter().flat_map(server_lines));
+    print(call.json, &overview, &lines.join("\n"))?;
+    let works = |server: &ServerProbes| {
+        server.push == Some(true) && server.hosts.iter().all(|probe| probe.error.is_none())
+    };
+    Ok(if !paused && servers.iter().all(works) { End::Done } else { End::Degraded })
+}
+
+pub(super) fn server_lines(ServerProbes { node, push, hosts }: &ServerProbes) -> Vec<String> {
+    let mut reached = Vec::new();
+    let mut facts = Vec::new();
+    for probe in hosts {
+        match &probe.error {
+            None => reached.push(probe.host.as_str()),
+            Some(why) => facts.push(format!("DOES NOT REACH {}: {why}", probe.host)),
+        }
+    }
+    facts.extend(match push {
+        None => Some("does not answer, or is of an earlier version".to_owned()),
+        Some(false) => Some("has push off".to_owned()),
+        Some(true) if hosts.is_empty() => Some("has push on".to_owned()),
+        Some(true) => (!reached.is_empty()).then(|| format!("reaches {}", reached.join(", "))),
+    });
+    facts.iter().map(|fact| format!("server {node} {fact}")).collect()
+}
