@@ -1,11 +1,23 @@
 // Keeps one whole version of the page, and answers from it first, so that the page opens while its
-// server is down. The server fills in the placeholders.
+// server is down. It also shows pushes. The server fills in the placeholders.
 
 const worker = /** @type {ServiceWorkerGlobalScope} */ (/** @type {unknown} */ (self));
 
 /** The number of the release, a hyphen, and the hash of all files. It also names their cache. */
 const BUILD = "{{build}}";
 const PATHS = "{{paths}}".split(" ").filter((path) => path !== "/service-worker.js");
+/** The page's notification of the same message within this time is a twin of the push. */
+const TWIN_MS = 45_000;
+/** A push waits no longer for the decision whether it is silent. */
+const LOOKUP_MS = 1000;
+const RECEIPT_ATTEMPTS = 3;
+const RECEIPT_MS = 5000;
+const RECEIPT_PAUSE_MS = 2000;
+
+/** @typedef {NotificationOptions & {title: string, navigate?: string}} Pushed */
+
+/** @type {(ms: number) => Promise<void>} */
+const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** @param {string} path */
 async function fetched(path) {
@@ -43,11 +55,96 @@ async function answer(request) {
   );
 }
 
-/** @param {string} conversation */
-async function open(conversation) {
-  const [page] = await worker.clients.matchAll({ type: "window" });
-  page?.postMessage(conversation);
-  await (page ? page.focus() : worker.clients.openWindow(`/#open=${conversation}`));
+/**
+ * Safari ends a subscription whose pushes show nothing, so an unreadable one is shown, too.
+ * @param {PushEvent} event
+ * @returns {Pushed}
+ */
+function readPush(event) {
+  try {
+    const pushed = Reflect.get(event, "notification") ?? event.data?.json().notification;
+    if (pushed.title) return pushed;
+  } catch {
+    // The words below fit any push.
+  }
+  return { title: "rustchat", body: "You have a new message." };
+}
+
+/**
+ * The servers do not know of a mute for a time. See model/bookmarks.js.
+ * @param {string} conversation
+ */
+async function isMuted(conversation) {
+  /** @type {<T>(request: IDBRequest<T>) => Promise<T>} */
+  const resultOf = (request) =>
+    new Promise((resolve, reject) => {
+      request.onsuccess = () => resolve(request.result);
+      request.onerror = () => reject(request.error);
+    });
+  const opening = indexedDB.open("rustchat");
+  // Only the page may create the database.
+  opening.onupgradeneeded = () => opening.transaction?.abort();
+  const database = await resultOf(opening);
+  const reading = database.transaction("values").objectStore("values").get("bookmarks");
+  database.close();
+  return (await resultOf(reading))?.mutes?.get(conversation) > Date.now();
+}
+
+/** @type {(tag: string, fragment: string) => Promise<boolean>} */
+async function isSilent(tag, fragment) {
+  const last = (await worker.registration.getNotifications({ tag })).at(-1)?.data;
+  const isTwin = last?.fragment === fragment && Math.abs(Date.now() - last.pageMs) < TWIN_MS;
+  return isTwin || isMuted(tag);
+}
+
+/** A further attempt may reach another server of the shared name. @param {string} body */
+async function sendReceipt(body) {
+  for (let attempt = 0; attempt < RECEIPT_ATTEMPTS; attempt++) {
+    if (attempt > 0) await pause(RECEIPT_PAUSE_MS);
+    const request = { method: "POST", body, signal: AbortSignal.timeout(RECEIPT_MS) };
+    if ((await fetch("/push/receipt", request).catch(() => undefined))?.ok) return;
+  }
+}
+
+/** It has no icon, for which the browser would wait on a dead server. @param {PushEvent} event */
+async function onPush(event) {
+  const { title, body, tag = "", navigate, requireInteraction, data } = readPush(event);
+  const fragment = /#.*/.exec(navigate ?? "")?.[0] ?? "";
+  const lookup = isSilent(tag, fragment).catch(() => false);
+  const silent = Boolean(await Promise.race([lookup, pause(LOOKUP_MS)]));
+  const options = {
+    body,
+    tag,
+    requireInteraction,
+    silent,
+    renotify: tag !== "" && !silent,
+    // A browser that has parsed the push itself also handles the tap, and needs the address.
+    navigate: event.data ? undefined : navigate,
+    data: { fragment, pushMs: silent ? undefined : Date.now() },
+  };
+  await worker.registration.showNotification(title, options);
+  if (data?.receipt) await sendReceipt(data.receipt);
+}
+
+/** Only the page can log in and give the servers a new endpoint. */
+async function onSubscriptionEnd() {
+  new BroadcastChannel("rustchat push").postMessage("changed");
+  if ((await worker.clients.matchAll({ type: "window" })).length > 0) return;
+  const options = { body: "Push has stopped. Open the chat to renew it.", tag: "stopped" };
+  await worker.registration.showNotification("rustchat", options);
+}
+
+/** A push whose message could not be read still names its conversation. @param {Notification} tapped */
+async function open({ data, tag }) {
+  const conversation = /^(room|user)-/.test(tag) ? tag : "";
+  const target = data?.fragment || conversation;
+  const [page] = await worker.clients.matchAll({ type: "window", includeUncontrolled: true });
+  if (target) page?.postMessage(target);
+  // A phone may list a page that it has discarded.
+  if (await page?.focus().catch(() => undefined)) return;
+  await worker.clients.openWindow(
+    `/${data?.fragment || (conversation && `#open=${conversation}`)}`,
+  );
 }
 
 worker.addEventListener("install", (event) => event.waitUntil(install()));
@@ -57,7 +154,9 @@ worker.addEventListener("fetch", (event) => {
   if (event.request.url.startsWith(`${worker.location.origin}/`))
     event.respondWith(answer(event.request));
 });
+worker.addEventListener("push", (event) => event.waitUntil(onPush(event)));
+worker.addEventListener("pushsubscriptionchange", (event) => event.waitUntil(onSubscriptionEnd()));
 worker.addEventListener("notificationclick", (event) => {
   event.notification.close();
-  event.waitUntil(open(event.notification.tag));
+  event.waitUntil(open(event.notification));
 });

@@ -8,7 +8,7 @@ import { Chat } from "./model/chat.js";
 import { chatPart, emojiPart, rarePart } from "./parts.js";
 import { explain } from "./protocol/codes.js";
 import { closeDialogs, drawDialogs } from "./ui/dialogs/dialog.js";
-import { arrange, fill, h } from "./ui/dom.js";
+import { NEEDS_HOME_SCREEN, arrange, fill, h } from "./ui/dom.js";
 import { drawLoading } from "./ui/loading.js";
 import { LoginView } from "./ui/login-view.js";
 import { Navigation, fragment } from "./ui/navigation.js";
@@ -17,7 +17,7 @@ import { drawLinkOrChat, hasPasswordLink } from "./ui/password-link.js";
 import { button } from "./ui/widgets.js";
 import { Upgrades } from "./upgrades.js";
 
-/** @import { Banner, Notifications, Shell } from "./chat-part.js" */
+/** @import { Banner, HomeScreen, Notifications, Shell } from "./chat-part.js" */
 
 /** A hidden tab gets no animation frames, but must update its title. */
 const HIDDEN_DRAW_MS = 250;
@@ -35,6 +35,8 @@ const login = new LoginView(chat);
 let shell;
 /** @type {Banner | undefined} */
 let banner;
+/** @type {HomeScreen | undefined} */
+let homeScreen;
 /** @type {Notifications | undefined} */
 let notifications;
 /** @type {import("./rare-part.js").UrgentBar | undefined} */
@@ -85,7 +87,9 @@ function drawLogin() {
     void login.begin();
   }
   screen = "login";
-  arrange(root, [login.element]);
+  homeScreen ??= chatPart.exports && new chatPart.exports.HomeScreen(login, scheduleDraw);
+  drawLoading(loading, chatPart);
+  arrange(root, [NEEDS_HOME_SCREEN && hasLink() ? (homeScreen?.draw() ?? loading) : login.element]);
   login.draw();
 }
 
@@ -142,6 +146,8 @@ function draw() {
   if (!isDrawDue || screen === "stopped") return;
   isDrawDue = false;
   chat.copy ??= rarePart.exports && new rarePart.exports.SavedCopy(chat);
+  chat.push ??= rarePart.exports && new rarePart.exports.Push(chat);
+  chat.push?.follow();
   urgent ??= rarePart.exports && new rarePart.exports.UrgentBar(chat, navigation);
   urgent?.draw();
   if (chat.model) drawChat(chat.model);
@@ -216,7 +222,9 @@ async function start() {
   addEventListener("focus", scheduleDraw);
   document.addEventListener("visibilitychange", scheduleDraw);
   addEventListener("hashchange", () => (screen === "login" ? login.begin() : scheduleDraw()));
-  navigator.serviceWorker?.addEventListener("message", ({ data }) => navigation.open(data));
+  navigator.serviceWorker?.addEventListener("message", ({ data }) =>
+    data.startsWith("#") ? location.assign(data) : navigation.open(data),
+  );
   scheduleDraw();
 }
 

@@ -21,3 +21,6 @@ export { awaitingMe } from "./model/urgent.js";
 export { whomItRings } from "./model/urgent-draft.js";
 export { drawAnswers } from "./ui/urgent/answers.js";
 export { UrgentBar } from "./ui/urgent/bar.js";
+export { Push } from "./model/push.js";
+export { showPush } from "./ui/push/dialog.js";
+export { pushOffer } from "./ui/push/offer.js";

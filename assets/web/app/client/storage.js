@@ -79,7 +79,7 @@ import { transact } from "./database.js";
  */
 /**
  * @typedef {{device: Device, urls: string[], areFarApart: boolean, keepsCopy: boolean,
- *   conversations: Listed[],
+ *   conversations: Listed[], wantsPush: boolean,
  *   recentEmoji: string[], bookmarks: Bookmarks}} Values
  */
 /** @typedef {{device: Device | undefined, outbox: Unsent[]}} Stored */
@@ -241,6 +241,7 @@ export const forgetUser = (device) =>
     stores.values.delete("conversations");
     stores.values.delete("bookmarks");
     stores.values.delete("recentEmoji");
+    stores.values.delete("wantsPush");
     if (device) stores.values.put(device, "device");
     else stores.values.delete("device");
   });

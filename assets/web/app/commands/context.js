@@ -21,6 +21,7 @@ import { isExact, rank } from "../text/names.js";
  * @property {(fileName: string) => void} showExport
  * @property {(message: Message) => Promise<void>} confirmDeletion Ends the command if declined.
  * @property {() => void} showMentions
+ * @property {(test: string) => void} showPush
  * @property {() => Promise<{ack: Run, calloff: Run}>} urgentCommands They load later.
  * @property {(command: string) => string | void} showHelp
  */

@@ -236,6 +236,12 @@ export const COMMANDS = [
     run: rooms.notify,
   },
   {
+    names: ["push"],
+    parameters: [optional("test", "choice")],
+    help: "turn on or test notifications while the chat is closed",
+    run: ({ screen }, test) => screen.showPush(test),
+  },
+  {
     names: ["mute"],
     parameters: [OTHER_ROOM, optional("TIME|off", "word")],
     help: "no notifications for 1h, or 30m, 2d …",

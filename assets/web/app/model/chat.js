@@ -48,6 +48,8 @@ export class Chat {
   openKey = "";
   /** Missing until its part has loaded. @type {import("./copy/saved-copy.js").SavedCopy | undefined} */
   copy;
+  /** Missing until its part has loaded. @type {import("./push.js").Push | undefined} */
+  push;
   /** @type {storage.Bookmarks | undefined} */
   bookmarks;
   /** @type {Conversation[]} */

@@ -5,6 +5,11 @@
 
 export const touch = matchMedia("(pointer: coarse)");
 export const IS_APPLE = /Mac|iP/.test(navigator.userAgent);
+/** An iPad calls itself a Mac. */
+export const IS_IOS = IS_APPLE && navigator.maxTouchPoints > 0;
+export const IS_INSTALLED =
+  Reflect.get(navigator, "standalone") || matchMedia("(display-mode: standalone)").matches;
+export const NEEDS_HOME_SCREEN = IS_IOS && !IS_INSTALLED;
 
 /** The topmost is the last. */
 export const openDialogs = () =>

@@ -4,6 +4,8 @@ import { applyMutes, followMutes } from "../model/bookmarks.js";
 import { rarePart } from "../parts.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
+import { messageFragment } from "../text/message-link.js";
+import { IS_IOS } from "./dom.js";
 import { announce } from "./notices.js";
 import { excerpt } from "./text.js";
 
@@ -13,6 +15,9 @@ import { excerpt } from "./text.js";
 
 /** Another tab or device may mark the message as read meanwhile. */
 const DELAY_MS = 500;
+/** A push of the same message within this time is a twin. The service worker has the same time. */
+const TWIN_MS = 45_000;
+const CONVERSATION_TAG = /^(room|user)-/;
 
 /**
  * Phones show only the notifications of a service worker. Chromium forgets one if it lists them
@@ -23,9 +28,30 @@ export async function inTurn(call) {
   await navigator.locks.request("notifications", () => navigator.serviceWorker.ready.then(call));
 }
 
-/** Of several tabs, one notifies. @param {Chat} chat */
-export const mayNotify = ({ client }) =>
-  "Notification" in window && Notification.permission === "granted" && client.isLeader;
+/**
+ * The page notifies beside push, which an outage of the internet stops. The first of the two rings.
+ * @param {string} title
+ * @param {import("../text/message-link.js").MessageLink} link
+ * @param {NotificationOptions} options
+ */
+export const notify = (title, link, options) =>
+  inTurn(async (registration) => {
+    const data = { fragment: messageFragment(link), pageMs: Date.now() };
+    const last = (await registration.getNotifications({ tag: options.tag })).at(-1)?.data;
+    if (last?.fragment === data.fragment && Math.abs(data.pageMs - last.pushMs) < TWIN_MS) return;
+    const all = { ...options, data, icon: "/icon.png", renotify: true };
+    await registration.showNotification(title, all);
+  });
+
+/**
+ * Of several tabs, one notifies. iOS merges no notifications, and runs only a page that is in view.
+ * @param {Chat} chat
+ */
+export const mayNotify = ({ client, push }) =>
+  "Notification" in window &&
+  Notification.permission === "granted" &&
+  client.isLeader &&
+  !(IS_IOS && push?.isWorking);
 
 export class Notifications {
   #chat;
@@ -33,6 +59,8 @@ export class Notifications {
   #due = new Map();
   /** @type {Map<Conversation, Message>} */
   #shown = new Map();
+  /** The conversations that had alerts when pushes were last withdrawn. @type {string | undefined} */
+  #alerted;
 
   /** @param {Chat} chat */
   constructor(chat) {
@@ -88,6 +116,21 @@ export class Notifications {
       if (!conversation.isAlert(seq) || model?.conversations.get(conversation.key) !== conversation)
         void this.#close(conversation);
     }
+    this.#withdrawPushes();
+  }
+
+  /** They may have come while the page was closed. */
+  #withdrawPushes() {
+    const { model, status, push } = this.#chat;
+    const before = this.#alerted;
+    const hasAlerts = (/** @type {string} */ key) => model?.conversations.get(key)?.alerts;
+    const keys = status.server && push?.isWanted ? model?.conversations.keys() : undefined;
+    this.#alerted = keys && [...keys].filter(hasAlerts).join();
+    if (!keys || this.#alerted === before) return;
+    void inTurn(async (registration) => {
+      for (const shown of await registration.getNotifications())
+        if (CONVERSATION_TAG.test(shown.tag) && !hasAlerts(shown.tag)) shown.close();
+    });
   }
 
   /**
@@ -108,13 +151,8 @@ export class Notifications {
       return;
     this.#shown.set(conversation, message);
     const title = this.#title(conversation, message);
-    const options = {
-      body: excerpt(message),
-      tag: conversation.key,
-      icon: "/icon.png",
-      renotify: true,
-    };
-    await inTurn((registration) => registration.showNotification(title, options));
+    const link = { id: message.id, conversation: conversation.id };
+    await notify(title, link, { body: excerpt(message), tag: conversation.key });
   }
 
   /** @param {Conversation} conversation */

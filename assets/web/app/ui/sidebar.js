@@ -1,10 +1,11 @@
 // The list of conversations, with the user's account below it.
 
+import { rarePart } from "../parts.js";
 import { ConversationList } from "./conversation-list.js";
 import { openRare } from "./dialogs/rare.js";
 import { showSwitcher } from "./dialogs/switcher.js";
 import { IS_APPLE, h, spoken } from "./dom.js";
-import { icon } from "./icons.js";
+import { icon, iconButton } from "./icons.js";
 import { tally } from "./list-row.js";
 import { menuButton } from "./menu.js";
 import { render } from "./render.js";
@@ -90,8 +91,12 @@ export class Sidebar {
     ]);
     const mayAsk = "Notification" in window && Notification.permission === "default";
     const ask = () => Notification.requestPermission().then(() => chat.onChange());
-    render(this.#offer, { mayAsk, ask }, ({ mayAsk, ask }) => [
-      mayAsk && button("Turn on notifications", ask, { class: "link-button" }),
+    const offer = rarePart.exports?.pushOffer(chat);
+    render(this.#offer, { mayAsk, ask, offer }, ({ mayAsk, ask, offer }) => [
+      offer
+        ? button(offer.label, offer.open, { class: "link-button" })
+        : mayAsk && button("Turn on notifications", ask, { class: "link-button" }),
+      offer?.decline && iconButton("close", "No, thanks", offer.decline),
     ]);
     const account = {
       name: model.myName,

@@ -223,6 +223,7 @@ export class Submitter {
       isInThread: this.#thread !== undefined,
       showThread: (message) => openThread(navigation, this.#here, message),
       showMentions: () => openRare((rare) => rare.showMentions(chat, navigation)),
+      showPush: (test) => openRare((rare) => rare.showPush(chat, test)),
       showPins: (room) => openRare((rare) => rare.showPins(chat, room, navigation)),
       showExport: (name) => openRare((rare) => rare.showExport(chat, this.#here, name)),
       confirmDeletion: async (message) => {

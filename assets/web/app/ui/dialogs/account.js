@@ -7,6 +7,7 @@ import { copyChoice } from "../copy-choice.js";
 import { h } from "../dom.js";
 import { ACTION_MODIFIER } from "../message-actions.js";
 import { NewPassword } from "../new-password.js";
+import { showPush } from "../push/dialog.js";
 import { toast } from "../toast.js";
 import { button, field } from "../widgets.js";
 import { showAddPhone } from "./add-phone.js";
@@ -108,6 +109,7 @@ export function showAccount(chat) {
     button("Add your phone", () => showAddPhone(chat, reloadDevices), { class: "button primary" }),
     devices,
     h("h3", {}, "This browser"),
+    button("Push notifications", () => showPush(chat)),
     copy.element,
     h("h3", {}, "Servers"),
     servers,

@@ -35,5 +35,6 @@ export const confirmLogout = (chat) =>
       return;
     const device = chat.model?.device.id;
     if (device && canRevoke) await chat.client.request({ revoke: { device } });
+    await chat.push?.onLogout();
     await chat.client.forgetUser();
   });

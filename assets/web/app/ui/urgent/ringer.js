@@ -3,10 +3,9 @@
 import { pause } from "../../client/time.js";
 import { fetchMessage } from "../../model/history.js";
 import { senderAndPlace } from "../../model/urgent.js";
-import { messageFragment } from "../../text/message-link.js";
 import { isWatched } from "../attention.js";
 import { announce } from "../notices.js";
-import { inTurn, mayNotify } from "../notifications.js";
+import { inTurn, mayNotify, notify } from "../notifications.js";
 import { excerpt } from "../text.js";
 
 /** @import { Message } from "../../model/message.js" */
@@ -70,16 +69,8 @@ export class Ringer {
     const body = this.textOf(call);
     announce(`${title}: ${body}`);
     if (isSeen || !mayNotify(chat)) return;
-    const navigate = `${location.origin}/${messageFragment({ id, conversation: conversation.id })}`;
-    const options = {
-      body,
-      tag,
-      icon: "/icon.png",
-      renotify: true,
-      requireInteraction: true,
-      data: { navigate },
-    };
-    await inTurn((registration) => registration.showNotification(title, options));
+    const link = { id, conversation: conversation.id };
+    await notify(title, link, { body, tag, requireInteraction: true });
   }
 
   async #withdraw() {

@@ -1,0 +1,13 @@
+// Finds a device link, a password link or an invitation in a pasted text.
+
+const LINK = /(https?:\/\/[^/#]+)\/?(?:join)?(#(?:device|welcome|invite)=[\w./-]*[\w-])/;
+
+/**
+ * The login itself checks whether the secret is whole.
+ * @param {string} text
+ */
+export function findLoginLink(text) {
+  // Mail programs wrap long lines.
+  const [, origin, fragment] = LINK.exec(text.replace(/\s*\n\s*/g, "")) ?? [];
+  return origin ? { origin, fragment } : undefined;
+}
