@@ -86,6 +86,7 @@ mod port_forwarding;
 mod power;
 mod presence;
 mod project;
+mod push;
 mod python;
 mod reads;
 mod recover;

@@ -104,7 +104,7 @@ fn search(raw: &mut Raw, search: &str) -> Vec<ConversationInfo> {
 
 /// The room of this name. The user's server may not have heard of a new room yet.
 #[track_caller]
-fn find(raw: &mut Raw, name: &str) -> ConversationId {
+pub fn find(raw: &mut Raw, name: &str) -> ConversationId {
     let found = wait_until(SOON, &format!("#{name} is listed"), || {
         search(raw, name).into_iter().find(|room| room.title == name)
     });

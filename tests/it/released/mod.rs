@@ -6,6 +6,7 @@ mod data;
 mod mixed;
 #[cfg(feature = "mongodb")]
 mod mongodb;
+mod push;
 mod upgrade;
 
 use crate::harness::{Cluster, wait_until};
