@@ -63,6 +63,8 @@ pub(crate) struct Layout {
     pub capacities: BTreeMap<NodeId, u32>,
     /// Copies of the history; `None` for the default.
     pub copies: Option<u32>,
+    /// Further options for every server.
+    pub options: Vec<String>,
 }
 
 impl Servers {
@@ -278,6 +280,7 @@ impl Servers {
         command.env_remove("NOTIFY_SOCKET").env("RUSTCHAT_CONFIG", "/dev/null");
         command.args(["serve", "--until-stdin-closes", "--node", &node_id.to_string(), "--nodes"]);
         command.arg(self.conf()).arg("--data").arg(self.data(node_id)).args(options);
+        command.args(&self.layout.options);
         if let Some(capacity) = self.layout.capacities.get(&node_id) {
             command.arg("--capacity").arg(capacity.to_string());
         }

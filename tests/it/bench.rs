@@ -220,6 +220,18 @@ fn the_bytes_of_presence_are_counted() {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn messages_are_timed_until_every_subscription_has_its_push() {
+    let (code, push) = example("push", &["--max-slowdown", "0.000001"]);
+    assert_eq!((code, &push["subscriptions"]), (Some(1), &8.into()), "{push}");
+    assert!(number(&push, "first_s") <= number(&push, "all_s"), "{push}");
+    let [quiet, waiting, sending] =
+        ["quiet", "waiting", "sending"].map(|phase| number(&push[phase], "p99_ms"));
+    assert!((number(&push, "slowdown") * quiet - waiting.max(sending)).abs() < 0.01, "{push}");
+    assert_eq!(push["repeats"], 0, "{push}");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn between_clusters_too() {
     let (code, links) = example("links", &["--min-rate", "1e12"]);
     assert_eq!((code, &links["job"]), (Some(1), &"links".into()), "{links}");

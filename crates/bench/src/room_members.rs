@@ -21,8 +21,8 @@ use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use tokio::time::interval;
 
-/// Time limit for a new cluster to support rooms; far more than it needs.
-const ROOMS_TIME: Duration = Duration::from_secs(30);
+/// Time limit for a new cluster to raise its format; far more than it needs.
+const FORMAT_TIME: Duration = Duration::from_secs(30);
 /// How often the servers are polled meanwhile.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -32,7 +32,7 @@ pub(crate) async fn enter(
     members: u32,
     connected: u32,
 ) -> anyhow::Result<Participants> {
-    wait_for_rooms(&plan.finding).await?;
+    wait_for_feature(&plan.finding, Feature::Rooms).await?;
     let tag = rand::random::<u32>();
     let room = format!("#bench-{tag:08x}");
     let owner = account(format!("bench-{tag:08x}-s"));
@@ -48,16 +48,16 @@ pub(crate) async fn enter(
     join(plan, &room, sender, people).await
 }
 
-/// Waits until all servers support rooms, which a new cluster does soon after its first election.
-pub(crate) async fn wait_for_rooms(finding: &Finding) -> anyhow::Result<()> {
+/// Waits until all servers support it, which a new cluster does soon after its first election.
+pub(crate) async fn wait_for_feature(finding: &Finding, feature: Feature) -> anyhow::Result<()> {
     let server = finding.servers.first().context("no server to measure")?;
     let begin = Instant::now();
     let mut look = interval(POLL_INTERVAL);
-    while begin.elapsed() < ROOMS_TIME {
+    while begin.elapsed() < FORMAT_TIME {
         look.tick().await;
         let nodes = statuses(server, finding.security).await;
         let lowest = nodes.iter().map(|node| node.format).min().flatten();
-        if lowest.is_some_and(|format| format.supports(Feature::Rooms)) {
+        if lowest.is_some_and(|format| format.supports(feature)) {
             return Ok(());
         }
     }

@@ -9,6 +9,7 @@ pub mod history;
 pub mod links;
 pub mod presence;
 mod probe;
+pub mod push;
 pub mod shards;
 
 pub use cluster_control::{ClusterControl, DiskUse};

@@ -26,6 +26,30 @@ pub enum TrialArgs {
     Shards(ShardsArgs),
     /// Store files while others chat: their speed, the delay of messages, elections and memory
     Files(FilesArgs),
+    /// Push an @all to a service on this machine while others chat: the time until all have it,
+    /// repeats, and the delay of messages
+    Push(PushArgs),
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct PushArgs {
+    /// Number of subscriptions, each of a user of its own
+    #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u32).range(1..=5000))]
+    pub subscriptions: u32,
+    #[command(flatten)]
+    pub own: OwnServersArgs,
+    /// Messages per second that others send
+    #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u32).range(1..=1_000_000))]
+    pub rate: u32,
+    /// How long to measure them without pushes, and to wait for repeats at the end, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 20, value_parser = whole_seconds::<u64>(86_400))]
+    pub seconds: u64,
+    /// Exit with 1 if the pushes raise the 99th percentile of messages by more than this factor
+    #[arg(long, value_name = "FACTOR", value_parser = bound)]
+    pub max_slowdown: Option<f64>,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
 }
 
 #[derive(Clone, Debug, Args)]

@@ -12,10 +12,12 @@ use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
 use args::{
     ConnectionsArgs, FailoverArgs, FilesArgs, HistoryArgs, LinksArgs, OwnServersArgs, PresenceArgs,
-    ShardsArgs, TrialArgs,
+    PushArgs, ShardsArgs, TrialArgs,
 };
 use rustchat_bench::Job;
-use rustchat_bench::trials::{connections, failover, files, history, links, presence, shards};
+use rustchat_bench::trials::{
+    connections, failover, files, history, links, presence, push, shards,
+};
 use rustchat_chat::ids::NodeId;
 use rustchat_client_core::Finding;
 use rustchat_net::security::Security;
@@ -34,6 +36,7 @@ pub(super) async fn run(args: &TrialArgs) -> anyhow::Result<End> {
         TrialArgs::History(args) => history(args).await,
         TrialArgs::Shards(args) => shards(args).await,
         TrialArgs::Files(args) => files(args).await,
+        TrialArgs::Push(args) => push(args).await,
     }
 }
 
@@ -130,6 +133,27 @@ async fn files(args: &FilesArgs) -> anyhow::Result<End> {
         },
     };
     show(args.json, &files::run(&plan).await?)
+}
+
+async fn push(args: &PushArgs) -> anyhow::Result<End> {
+    let roots = tempfile::NamedTempFile::new()?;
+    let service = push::Service::start(roots.path())?;
+    let options = vec![
+        "--push".to_owned(),
+        format!("--push-hosts={}", service.address),
+        format!("--https-roots={}", roots.path().display()),
+    ];
+    let (_servers, finding) =
+        start_cluster(&args.own, Layout { options, ..Layout::default() }).await?;
+    let plan = push::PushPlan {
+        subscriptions: args.subscriptions,
+        per_second: args.rate,
+        quiet: Duration::from_secs(args.seconds),
+        finding,
+        progress: progress(args.json),
+        max_slowdown: args.max_slowdown,
+    };
+    show(args.json, &push::run(&plan, &service).await?)
 }
 
 async fn connections(args: &ConnectionsArgs) -> anyhow::Result<End> {

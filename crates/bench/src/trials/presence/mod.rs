@@ -7,11 +7,12 @@ use super::cluster_control::ClusterControl;
 use crate::clients::{BenchClient, DEADLINE, account, close_all, log_in_all};
 use crate::progress::Progress;
 use crate::report::{Report, Setup};
-use crate::room_members::wait_for_rooms;
+use crate::room_members::wait_for_feature;
 use anyhow::Context;
 use futures::future::try_join_all;
 pub use report::{PresenceBounds, Traffic};
 use report::{PresenceFigures, SentBytes};
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::limits;
 use rustchat_client_core::{Client, ClientEvent, Finding, Presence, PresenceSettings};
@@ -53,7 +54,7 @@ pub async fn run(
     plan: &PresencePlan,
     control: &mut dyn ClusterControl,
 ) -> anyhow::Result<Report<PresenceFigures>> {
-    wait_for_rooms(&plan.finding).await?;
+    wait_for_feature(&plan.finding, Feature::Rooms).await?;
     let people = enter(plan).await?;
     let figures = PresenceFigures {
         clients: plan.clients,
