@@ -3,11 +3,12 @@
 
 #![deny(clippy::wildcard_enum_match_arm)]
 
-use crate::plan::{AdminOp, Fault, FileOp, IrcOp, UserOp};
+use crate::plan::{AdminOp, Fault, FileOp, IrcOp, PushOp, UserOp};
 use rustchat_chat::command::{
     AccountCommand, Attribute, Command, RoomAction, RoomSetting, UserAction,
 };
 use rustchat_chat::files::FileCommand;
+use rustchat_chat::push::PushCommand;
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::shards::ShardCommand;
 use rustchat_chat::space::SpaceCommand;
@@ -17,6 +18,7 @@ pub(crate) enum Cause {
     User(UserOp),
     File(FileOp),
     Irc(IrcOp),
+    Push(PushOp),
     Admin(AdminOp),
     Fault(Fault),
     /// Servers and clients do it by themselves.
@@ -29,6 +31,7 @@ impl fmt::Display for Cause {
             Self::User(op) => write!(f, "user:{op:?}"),
             Self::File(op) => write!(f, "file:{op:?}"),
             Self::Irc(op) => write!(f, "irc:{op:?}"),
+            Self::Push(op) => write!(f, "push:{op:?}"),
             Self::Admin(op) => write!(f, "admin:{op:?}"),
             Self::Fault(fault) => write!(f, "fault:{fault:?}"),
             Self::Routine(name) => write!(f, "routine:{name}"),
@@ -58,16 +61,8 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
             Cause::Routine("Import")
         }
         Command::ChangeRoom(change) => of_room(&change.action),
-        Command::SetAttribute(request) => Cause::User(match request.attribute {
-            Attribute::Irc(_) => return Cause::Routine("Irc"),
-            Attribute::FullName(_) | Attribute::Away(_) | Attribute::DeviceName { .. } => {
-                UserOp::Profile
-            }
-            Attribute::UnreadMark(_) | Attribute::Favourite { .. } => UserOp::Flag,
-            Attribute::Pin { .. } => UserOp::Pin,
-            _ => return Cause::Routine("Push"),
-        }),
-        Command::Push(_) => Cause::Routine("Push"),
+        Command::SetAttribute(request) => of_attribute(&request.attribute),
+        Command::Push(command) => of_push(command),
         Command::DeleteRoom { .. } => Cause::Admin(AdminOp::DeleteRoom),
         Command::ResolveDeletions(_) => Cause::User(UserOp::Delete),
         Command::Files(FileCommand::Begin(_) | FileCommand::Chunk { .. }) => {
@@ -82,6 +77,32 @@ pub(crate) const fn cause_of(command: &Command) -> Cause {
         Command::Space(SpaceCommand::Adjust(_)) => Cause::Routine("Cut"),
         Command::Shards(command) => of_shards(command),
         Command::Account(command) => of_account(command),
+    }
+}
+
+const fn of_attribute(attribute: &Attribute) -> Cause {
+    match attribute {
+        Attribute::Irc(_) => Cause::Routine("Irc"),
+        Attribute::FullName(_) | Attribute::Away(_) | Attribute::DeviceName { .. } => {
+            Cause::User(UserOp::Profile)
+        }
+        Attribute::UnreadMark(_) | Attribute::Favourite { .. } => Cause::User(UserOp::Flag),
+        Attribute::Pin { .. } => Cause::User(UserOp::Pin),
+        Attribute::Subscribe(_) => Cause::Push(PushOp::Subscribe),
+        Attribute::Unsubscribe { .. } => Cause::Push(PushOp::Unsubscribe),
+        Attribute::TestPush { .. } => Cause::Push(PushOp::Test),
+        Attribute::Acknowledge { .. } => Cause::Push(PushOp::Acknowledge),
+        Attribute::EndUrgent { .. } => Cause::Push(PushOp::CallOff),
+    }
+}
+
+const fn of_push(command: &PushCommand) -> Cause {
+    match command {
+        PushCommand::SetKey(_) => Cause::Routine("PushKey"),
+        PushCommand::Reports(_) => Cause::Routine("PushReport"),
+        PushCommand::NextRound { .. } => Cause::Push(PushOp::Urgent),
+        PushCommand::Pause { .. } => Cause::Admin(AdminOp::PausePush),
+        PushCommand::Drill(_) | PushCommand::End { .. } => Cause::Admin(AdminOp::Drill),
     }
 }
 

@@ -5,6 +5,7 @@ use crate::http;
 use crate::machines::{self, Machine};
 use crate::model::Site;
 use crate::plan::ClusterPlan;
+use crate::push_service;
 use crate::wait::until;
 use bytes::Bytes;
 use futures::FutureExt;
@@ -52,6 +53,7 @@ pub(crate) struct Cluster {
     pub keys: Option<(PathBuf, Fingerprint)>,
     pub snapshot_log_bytes: u64,
     file_rate: u64,
+    has_push: bool,
     pub preferred_leader: Option<NodeId>,
     pub settings: Cell<ShardSettings>,
     pub sync_time: Duration,
@@ -151,6 +153,7 @@ impl Cluster {
             keys,
             snapshot_log_bytes: plan.snapshot_log_bytes,
             file_rate: plan.file_rate,
+            has_push: plan.has_push,
             preferred_leader: plan.preferred_leader,
             settings: Cell::new(ShardSettings { capacity: 1, copies, repair_after, move_rate }),
             sync_time: plan.sync_time,
@@ -326,7 +329,7 @@ impl Cluster {
             log_file_bytes: 0,
             shards: server.settings.subscribe(),
             reload_failed: watch::channel(false).1,
-            push: Default::default(),
+            push: if self.has_push { push_service::config() } else { Default::default() },
         }
     }
 

@@ -5,7 +5,7 @@
 //! runner    one process for each seed
 //! story     rounds of work and faults, each followed by healing and an audit
 //! plan      what the seed chooses
-//! machines  turmoil's hosts and network; cluster: the servers on them
+//! machines  turmoil's hosts and network; cluster, push_service: the servers on them
 //! workload  users, IRC clients, webhooks, administrators
 //! faults    what goes wrong
 //! observer  the order of the log → model ← what readers get: reader
@@ -31,6 +31,7 @@ mod model;
 mod observer;
 mod orders;
 mod plan;
+mod push_service;
 mod reader;
 mod round_trips;
 mod runner;

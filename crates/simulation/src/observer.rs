@@ -1,6 +1,8 @@
 //! Tells the model each entry that a server applies: the order of the messages, and the names and
 //! limits that were in force. Who may see what, the model works out by itself.
 
+mod push;
+
 use crate::causes::cause_of;
 use crate::model::{Account, Cut, Entry, Id, Kind, Limits, Message, Opened, Person, Site, Token};
 use crate::world::World;
@@ -48,7 +50,10 @@ fn site_of(state: &State) -> Option<Site> {
 
 fn on_applied(world: &World, applied: &AppliedEntry<'_>) {
     let Some(site) = site_of(applied.state) else { return };
-    let entry = entry(applied);
+    let mut entry = entry(applied);
+    if world.push_service.is_some() {
+        entry.push = Some(push::facts(applied, &|user| person(applied.state, user)));
+    }
     let mut model = world.model.borrow_mut();
     if applied.index.0 > model.at(site).floor().index {
         if let Some(cluster) = world.clusters.get(site as usize) {
@@ -62,7 +67,7 @@ fn on_applied(world: &World, applied: &AppliedEntry<'_>) {
             }
         }
         for command in applied.commands {
-            if let Command::Shards(_) | Command::StopLink { .. } = command {
+            if let Command::Shards(_) | Command::StopLink { .. } | Command::Push(_) = command {
                 note!("applies {command:?}");
             }
             trace::record_cause(cause_of(command).to_string());

@@ -5,7 +5,7 @@ mod faults;
 mod operations;
 
 pub(crate) use faults::{Fault, Nuisance};
-pub(crate) use operations::{AdminOp, FileOp, IrcOp, UserOp};
+pub(crate) use operations::{AdminOp, FileOp, IrcOp, PushOp, UserOp};
 
 use crate::chance::Mix;
 use crate::distances::Distances;
@@ -59,6 +59,7 @@ pub(crate) struct Plan {
     pub user_ops: Mix<UserOp>,
     pub irc_ops: Mix<IrcOp>,
     pub file_ops: Mix<FileOp>,
+    pub push_ops: Mix<PushOp>,
 }
 
 #[derive(Debug)]
@@ -75,6 +76,8 @@ pub(crate) struct ClusterPlan {
     pub sync_time: Duration,
     pub people: u32,
     pub preferred_leader: Option<NodeId>,
+    /// Only for a cluster that is alone.
+    pub has_push: bool,
 }
 
 fn one_of<T: Copy>(rng: &mut impl Rng, choices: &[T]) -> T {
@@ -218,6 +221,7 @@ impl Plan {
                 .with(UserOp::Join, 6),
             irc_ops: Mix::new(rng, IrcOp::ALL, irc_share, IrcOp::weight),
             file_ops: Mix::none(),
+            push_ops: Mix::none(),
         }
     }
 }
@@ -236,6 +240,7 @@ impl ClusterPlan {
             sync_time: millis(rng, &[1, 5, 30]),
             people: rng.random_range(2..=4),
             preferred_leader: None,
+            has_push: false,
         }
     }
 }

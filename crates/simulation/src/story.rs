@@ -1,11 +1,12 @@
 //! The course of one run: rounds of work and faults. After each, the clusters must heal and pass an
 //! audit.
 
-use crate::audit::{self, health, progress, watch};
+use crate::audit::{self, health, notifications, progress, watch};
 use crate::cluster::Cluster;
 use crate::machines::{Machine, steps};
 use crate::model::Site;
 use crate::plan::{Nuisance, Plan, areas};
+use crate::push_service::PushService;
 use crate::wait::until;
 use crate::world::World;
 use crate::{faults, observer, round_trips, trace, workload};
@@ -82,7 +83,9 @@ async fn set_up(plan: Plan) -> &'static World {
         laptops.push(Machine::new(format!("laptop{number}"), [10, 0, 1, number]).await);
     }
     let devices = workload::devices(&plan, &clusters, &laptops);
-    let world = World::new(plan, clusters, laptops, devices);
+    let push_service =
+        if plan.clusters[0].has_push { Some(PushService::new().await) } else { None };
+    let world = World::new(plan, clusters, laptops, devices, push_service);
     observer::begin(world);
     for cluster in &world.clusters {
         spawn_local(cluster.supervise());
@@ -104,6 +107,7 @@ async fn set_up(plan: Plan) -> &'static World {
             spawn_local(progress::of_device(world, device));
         }
     }
+    notifications::begin(world);
     spawn_local(faults::run(world));
     spawn_local(faults::elections::run(world, world.clusters[0]));
     world

@@ -5,6 +5,7 @@ use crate::device::Device;
 use crate::machines::Machine;
 use crate::model::{Model, Site};
 use crate::plan::Plan;
+use crate::push_service::PushService;
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -17,6 +18,7 @@ pub(crate) struct World {
     /// The machines of users and of programs that post to webhooks.
     pub laptops: Vec<&'static Machine>,
     pub devices: Vec<&'static Device>,
+    pub push_service: Option<PushService>,
     /// The administrators have linked the clusters.
     pub is_linked: Cell<bool>,
     /// A round is going on: new operations and faults may begin.
@@ -40,6 +42,7 @@ impl World {
         clusters: Vec<&'static Cluster>,
         laptops: Vec<&'static Machine>,
         devices: Vec<&'static Device>,
+        push_service: Option<PushService>,
     ) -> &'static Self {
         Box::leak(Box::new(Self {
             plan,
@@ -47,6 +50,7 @@ impl World {
             clusters,
             laptops,
             devices,
+            push_service,
             is_linked: Cell::new(false),
             is_active: watch::Sender::new(false),
             busy: Cell::new(0),

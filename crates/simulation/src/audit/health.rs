@@ -81,6 +81,9 @@ async fn mend(cluster: &Cluster, may_restart: bool) -> Option<String> {
     let Some(leader) = judgement.leader.and_then(|index| rows[index].fresh()) else {
         return Some(format!("{} has no leader: {:?}", cluster.site, judgement.reasons));
     };
+    if judgement.reasons.contains(&Reason::PushPaused) {
+        cluster.command("/v1/push", json!({ "paused": false })).await;
+    }
     // A recovery from an earlier entry brings back members that were removed since.
     for id in leader.members.iter().map(|member| member.server.node_id) {
         if cluster.servers().iter().all(|server| server.id != id) {

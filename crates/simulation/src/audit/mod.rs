@@ -3,6 +3,7 @@
 
 pub(crate) mod feeds;
 pub(crate) mod health;
+pub(crate) mod notifications;
 pub(crate) mod progress;
 mod shelves;
 mod visit;
@@ -38,6 +39,7 @@ pub(crate) async fn run(world: &'static World, auditor: &'static Machine) {
         backlog(world)
     })
     .await;
+    notifications::settle(world).await;
     // Late commands of clients and other clusters arrive.
     let last_seqs = || {
         let model = world.model.borrow();

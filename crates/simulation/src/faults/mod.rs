@@ -7,6 +7,7 @@ pub(crate) mod elections;
 mod holders;
 mod lines;
 mod losses;
+mod push;
 mod servers;
 
 pub(crate) use backups::{back_up, restore_into};
@@ -178,6 +179,8 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         Fault::LastByte => disks::take_last_byte(world, cluster).await?,
         Fault::CrowdedDisks => disks::crowd(world, cluster).await?,
         Fault::Damage => disks::damage(world, cluster).await?,
+        Fault::PushOutage => push::interrupt_service(world).await?,
+        Fault::PushLines | Fault::OfflineLeader => push::cut_lines(world, cluster, fault).await?,
     }
     Some(())
 }

@@ -73,6 +73,14 @@ impl Conversation {
         self.pair.contains(&Some(person)) || self.room.as_ref().is_some_and(|it| it.has(person))
     }
 
+    /// Whether a message is a direct one of this person, or mentions them while they are a member.
+    pub(super) fn addresses(&self, seq: u64, person: Person) -> bool {
+        let Some(room) = &self.room else { return self.has_member(person) };
+        let mut stays = room.stays.iter().filter(|it| it.person == person && it.joined < seq);
+        self.mentions.contains(&(seq, person))
+            && stays.any(|stay| stay.ended.is_none_or(|(ended, _)| seq < ended))
+    }
+
     pub(crate) fn cut_upto(&self, index: u64) -> u64 {
         self.cuts.iter().rfind(|(at, _)| *at <= index).map_or(0, |(_, upto)| *upto)
     }

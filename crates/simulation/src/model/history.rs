@@ -4,6 +4,7 @@ use super::conversation::Conversation;
 use super::losses::Losses;
 use super::message::{Id, Kind, Message};
 use super::names::{Person, Site, Token, room_number};
+use super::push::{Facts, Push, Step};
 use super::room::Room;
 use super::verdict::{Sight, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,6 +34,8 @@ pub(crate) struct Entry {
     pub files_expired_ms: u64,
     /// The messages that it tries to delete in the name of their authors.
     pub withdrawn: Vec<Id>,
+    /// `None` in a run without push.
+    pub push: Option<Facts>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -95,6 +98,7 @@ pub(crate) struct History {
     pub conversations: BTreeMap<u64, Conversation>,
     pub accounts: BTreeMap<Person, Account>,
     pub losses: Losses,
+    pub push: Push,
     /// The texts that are here twice, with the ID of the first one.
     pub doubled: BTreeMap<Token, Id>,
     /// The texts that a restore or a recovery has undone.
@@ -216,6 +220,16 @@ impl History {
             entry.cuts.first().map(|_| self.conversations.values().map(Conversation::bytes).sum());
         for cut in &entry.cuts {
             self.cut(index, cut, all_bytes.unwrap_or(0), entry.sets_limit)?;
+        }
+        if let Some(facts) = &entry.push {
+            let active = self.accounts.iter().filter(|(_, account)| account.is_active);
+            self.push.append(&Step {
+                index,
+                messages: &entry.messages,
+                facts,
+                conversations: &self.conversations,
+                active: active.map(|(person, _)| *person).collect(),
+            })?;
         }
         self.entries.insert(index, entry);
         Ok(())

@@ -8,6 +8,8 @@ mod links;
 mod losses;
 mod message;
 mod names;
+mod notifications;
+mod push;
 mod room;
 mod verdict;
 
@@ -16,6 +18,8 @@ pub(crate) use history::{Account, Cut, Entry, Floor, History, Limits, Opened};
 pub(crate) use losses::Loss;
 pub(crate) use message::{File, Id, Kind, Message};
 pub(crate) use names::{Person, Site, Token, room_number};
+pub(crate) use notifications::{Arrivals, Notification, Subject};
+pub(crate) use push::{Change, Facts, Level, Marker, Record, Topic};
 pub(crate) use verdict::{Sight, Verdict};
 
 use room::Room;
@@ -46,6 +50,7 @@ struct Written {
 #[derive(Default)]
 pub(crate) struct Model {
     histories: [History; 4],
+    pub arrivals: Arrivals,
     /// By token.
     written: Vec<Written>,
     pub files: BTreeMap<Token, File>,
@@ -69,6 +74,11 @@ impl Model {
 
     pub(crate) const fn at_mut(&mut self, site: Site) -> &mut History {
         &mut self.histories[site as usize]
+    }
+
+    /// The cluster that may have push, and the requests that it has made.
+    pub(crate) const fn with_arrivals(&mut self) -> (&History, &mut Arrivals) {
+        (&self.histories[Site::West as usize], &mut self.arrivals)
     }
 
     /// A number for a new name.

@@ -27,6 +27,7 @@ pub(crate) struct Room {
     pub name: String,
     pub number: u32,
     pub is_private: bool,
+    pub is_archived: bool,
     /// Another cluster owns it.
     pub is_copy: bool,
     /// That cluster. Unknown only if the copy has ended in the entry that made it.
@@ -43,7 +44,7 @@ pub(crate) struct Room {
     invited: BTreeSet<Person>,
     /// The clusters whose users are all invited.
     invited_sites: BTreeSet<Site>,
-    banned: BTreeSet<Person>,
+    pub banned: BTreeSet<Person>,
     moderators: BTreeSet<Person>,
 }
 
@@ -171,6 +172,7 @@ impl Room {
                 }
                 self.history_from = (!self.is_private).then_some(note.seq);
             }
+            (["set", "archived", on], ..) => self.is_archived = *on == "on",
             (["set", "shared-history", on], ..) => {
                 self.history_from = (*on == "on").then_some(note.seq);
             }

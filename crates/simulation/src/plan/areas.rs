@@ -1,7 +1,9 @@
 //! Faults that need a setting of their own: more clusters, more time, or more bytes. The last two
 //! digits of a seed choose them, so that each area can be run by itself.
 
-use super::{AdminOp, ClusterPlan, Fault, FileOp, IrcOp, Nuisance, Plan, UserOp, millis, one_of};
+use super::{
+    AdminOp, ClusterPlan, Fault, FileOp, IrcOp, Nuisance, Plan, PushOp, UserOp, millis, one_of,
+};
 use crate::chance::Mix;
 use crate::distances::Distances;
 use rand::Rng;
@@ -14,6 +16,9 @@ const NO_REPAIR: Duration = Duration::from_secs(600);
 
 pub(crate) fn plan_of(seed: u64, rng: &mut impl Rng) -> Plan {
     match seed % 100 {
+        16 => push(rng, Mix::none().with(Fault::OfflineLeader, 1)),
+        17 => push_during_faults(rng),
+        18 => push_after_disasters(rng),
         42..=49 => three_clusters(rng),
         50..=52 => power_cuts(rng),
         55..=58 => slow_lines(rng),
@@ -254,4 +259,50 @@ fn round_trips(rng: &mut impl Rng) -> Plan {
         tick: Duration::from_millis(5),
         ..plan
     }
+}
+
+/// Users with subscriptions and urgent messages, while their rooms and accounts change.
+fn push(rng: &mut impl Rng, faults: Mix<Fault>) -> Plan {
+    use AdminOp::{Disable, Drill, PausePush, Retention, RevokeDevices, SetRoom};
+    use UserOp::{
+        CreateRoom, Delete, Edit, Invite, Join, Kick, Leave, Notify, Privacy, Reply, SetRole,
+    };
+    let mut plan = calm(rng, 3);
+    plan.clusters[0].has_push = true;
+    plan.clusters[0].copies = one_of(rng, &[1, 2, 9, 9]);
+    let of_users = [CreateRoom, Delete, Edit, Invite, Kick, Leave, Notify, Privacy, Reply, SetRole];
+    let of_admins = [Disable, PausePush, Retention, RevokeDevices, SetRoom];
+    Plan {
+        rounds: vec![millis(rng, &[20_000, 40_000])],
+        user_pause: millis(rng, &[500, 1000]),
+        admin_pause: Duration::from_secs(6),
+        fault_pause: Duration::from_secs(3),
+        padding: 0,
+        faults,
+        admin_ops: Mix::new(rng, &of_admins, 0.5, |_| 1).with(Drill, 8),
+        user_ops: Mix::new(rng, &of_users, 0.6, |_| 1)
+            .with(UserOp::Write, 20)
+            .with(UserOp::Mark, 6)
+            .with(Join, 8),
+        push_ops: Mix::new(rng, PushOp::ALL, 0.8, |_| 1)
+            .plus(PushOp::Subscribe, 30)
+            .plus(PushOp::Urgent, 6),
+        ..plan
+    }
+}
+
+fn push_during_faults(rng: &mut impl Rng) -> Plan {
+    use Fault::{Delay, Kill, Partition, PowerOff, PowerOffAll, Stop, Transfer, WrongClock};
+    let usual = [Delay, Kill, Partition, PowerOff, PowerOffAll, Stop, Transfer, WrongClock];
+    let faults =
+        Mix::new(rng, &usual, 0.4, |_| 1).with(Fault::PushOutage, 6).with(Fault::PushLines, 4);
+    push(rng, faults)
+}
+
+fn push_after_disasters(rng: &mut impl Rng) -> Plan {
+    let faults = Mix::none().with(one_of(rng, &[Fault::Restore, Fault::Recover]), 1);
+    let mut plan = push(rng, faults.with(Fault::Backup, 1).with(Fault::PushOutage, 1));
+    plan.clusters[0].copies = 9;
+    plan.rounds = vec![Duration::from_secs(15); 2];
+    plan
 }

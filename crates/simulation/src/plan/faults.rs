@@ -55,6 +55,11 @@ choices! {
         RestartsWithoutHolder,
         /// A holder is away, while the other servers are replaced.
         MigrationWithoutHolder,
+        PushOutage,
+        /// For a while, some servers cannot reach the push service.
+        PushLines,
+        /// The leader cannot reach the push service, until all pushes have arrived.
+        OfflineLeader,
     }
 }
 
@@ -79,7 +84,10 @@ impl Fault {
             | Self::CrowdedDisks
             | Self::Damage
             | Self::RestartsWithoutHolder
-            | Self::MigrationWithoutHolder => 0,
+            | Self::MigrationWithoutHolder
+            | Self::PushOutage
+            | Self::PushLines
+            | Self::OfflineLeader => 0,
             _ => 2,
         }
     }

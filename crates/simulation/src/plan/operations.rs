@@ -72,6 +72,22 @@ impl FileOp {
 }
 
 choices! {
+    PushOp {
+        Subscribe,
+        Unsubscribe,
+        Test,
+        Urgent,
+        /// This and the following ones refer to an urgent message.
+        Acknowledge,
+        Reply,
+        React,
+        WriteAck,
+        CallOff,
+        Delete,
+    }
+}
+
+choices! {
     IrcOp {
         Say,
         Tell,
@@ -125,6 +141,9 @@ choices! {
         AddUsers,
         JoinEverybody,
         DeleteRoom,
+        Drill,
+        /// And resume.
+        PausePush,
     }
 }
 
@@ -134,6 +153,8 @@ impl AdminOp {
             Self::SetRoom | Self::SetRole => 12,
             Self::AddHook | Self::Retention => 8,
             Self::CreateRoom | Self::Trust | Self::Verify => 3,
+            // Only the seeds of their area have these.
+            Self::Drill | Self::PausePush => 0,
             _ => 1,
         }
     }

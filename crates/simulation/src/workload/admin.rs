@@ -122,6 +122,25 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
             let limit = pick([json!(3_000), json!(50_000), json!("none")])?;
             ("/v1/quotas", json!({ "user": one_in(2).then_some(user), "max_bytes": limit }))
         }
+        AdminOp::Drill => {
+            let id: u32 = rand::random();
+            let start = json!({
+                "order": "start",
+                "id": id,
+                "room": room?,
+                "people": Vec::from_iter(one_in(3).then_some(user)),
+                "name": "drill",
+                "within_s": seconds(2.0, 60.0).as_secs(),
+            });
+            cluster.command("/v1/drills", start).await?;
+            world.last(seconds(2.0, 30.0)).await;
+            ("/v1/drills", json!({ "order": "end", "id": id }))
+        }
+        AdminOp::PausePush => {
+            cluster.command("/v1/push", json!({ "paused": true })).await;
+            world.last(seconds(1.0, 8.0)).await;
+            ("/v1/push", json!({ "paused": false }))
+        }
         AdminOp::Scrub => ("/v1/retention/scrub", json!({})),
         AdminOp::Verify => return health::verify(cluster).await.map(Value::Bool),
         AdminOp::AddHook => return hooks::add(world, cluster, room?).await,

@@ -6,6 +6,7 @@ mod device;
 mod files;
 mod hooks;
 mod irc;
+mod push;
 mod user;
 
 pub(crate) use admin::{administer, open_common_room};

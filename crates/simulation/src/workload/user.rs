@@ -40,6 +40,10 @@ pub(super) async fn operate(world: &'static World, device: &'static Device, clie
         Some(op) if one_in(if user.owes_bulk() { 2 } else { PER_FILE_OP }) => {
             (format!("{op:?}"), user.on_files(op).await)
         }
+        _ if world.push_service.is_some() && one_in(2) => {
+            let op = world.plan.push_ops.next().unwrap();
+            (format!("{op:?}"), user.on_push(op).await.map(|result| Ok(result?)))
+        }
         _ => {
             let op = world.plan.user_ops.next().unwrap();
             (format!("{op:?}"), user.perform(op).await.map(|result| Ok(result?)))
@@ -361,6 +365,6 @@ impl User {
     }
 }
 
-const fn by_id(conversation: u64) -> Recipient {
+pub(super) const fn by_id(conversation: u64) -> Recipient {
     Recipient::Known(Target::Conversation(ConversationId(conversation)))
 }
