@@ -15,7 +15,7 @@ use super::administer::space::{QuotaArgs, RetentionArgs};
 pub use super::administer::status::{Goal, StatusArgs};
 use super::administer::users::args::UserCommand;
 use super::bench::args::JobArgs;
-use super::chat::account::args::{DevicesArgs, IrcCommand, LogoutArgs, PasswdArgs};
+use super::chat::account::args::{DevicesArgs, IrcCommand, LogoutArgs, NtfyArgs, PasswdArgs};
 pub use super::chat::args::ChatArgs;
 use super::chat::download::DownloadArgs;
 use super::chat::export::ExportArgs;
@@ -64,6 +64,8 @@ pub enum Command {
     /// Connect your IRC clients: add, list and revoke their tokens
     #[command(subcommand)]
     Irc(IrcCommand),
+    /// Get pushes on your phone through the app ntfy
+    Ntfy(NtfyArgs),
     /// Revoke this device and delete its data on this machine
     Logout(LogoutArgs),
     /// Change your password; your other devices are logged out

@@ -65,6 +65,7 @@ fn execute(command: Command) -> Outcome {
         Command::Search(args) => until_done(search::run(&args)),
         Command::Export(args) => until_done(export::run(&args)),
         Command::Irc(command) => wait_for(interruptible(account::irc::run(&command))),
+        Command::Ntfy(args) => wait_for(interruptible(account::ntfy::run(&args))),
         Command::Devices(args) => wait_for(interruptible(account::devices::run(&args))),
         Command::Passwd(args) => wait_for(interruptible(account::passwd::run(&args))),
         Command::Logout(args) => wait_for(interruptible(account::logout::run(&args))),

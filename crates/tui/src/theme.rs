@@ -48,10 +48,13 @@ pub(crate) enum Role {
     Mention,
     /// How many people have reacted. No text of a user has this style.
     Count,
+    /// The badge and the banner of an urgent message.
+    Urgent,
+    Drill,
 }
 
 impl Role {
-    const ALL: [(Self, &'static str); 21] = [
+    const ALL: [(Self, &'static str); 23] = [
         (Self::Text, "text"),
         (Self::Dim, "dim"),
         (Self::Rule, "rule"),
@@ -73,6 +76,8 @@ impl Role {
         (Self::Link, "link"),
         (Self::Mention, "mention"),
         (Self::Count, "count"),
+        (Self::Urgent, "urgent"),
+        (Self::Drill, "drill"),
     ];
 }
 

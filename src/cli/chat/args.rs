@@ -38,6 +38,9 @@ pub struct ChatArgs {
     /// on other devices; prints each message once, for logs and bots
     #[arg(long, requires = "tail")]
     pub all: bool,
+    /// With --tail: do not mark what is printed as read, so that it still notifies and is pushed
+    #[arg(long, requires = "tail", conflicts_with = "send")]
+    pub leave_unread: bool,
     /// With --tail: also send each line of standard input, until it ends; with --json a line may be
     /// an object. Own messages are not printed
     #[arg(long, requires = "tail", conflicts_with = "send")]
@@ -48,6 +51,10 @@ pub struct ChatArgs {
     /// With --send: send all of standard input as one message, line breaks included
     #[arg(long, requires = "send")]
     pub whole: bool,
+    /// With --send: send all of standard input, or the file, as one message that rings until it is
+    /// answered; in a room, it calls those whom it mentions
+    #[arg(long, requires = "send", conflicts_with_all = ["edit", "delete", "react", "tail"])]
+    pub urgent: bool,
     /// With --send: send this file instead of lines; - for standard input
     #[arg(long, value_name = "PATH", requires = "send")]
     #[arg(conflicts_with_all = ["whole", "edit", "delete", "react", "tail"])]

@@ -3,6 +3,7 @@
 
 use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
 use rustchat_chat::limits;
+use rustchat_chat::push::Urgency;
 use std::collections::VecDeque;
 use std::io;
 use tokio::io::{AsyncBufReadExt, AsyncRead, BufReader};
@@ -56,6 +57,8 @@ pub(super) struct Lines<R> {
     ended: bool,
     /// Whether to treat all of the input as one text.
     whole: bool,
+    /// Whether the marker of an urgent message has yet to be put before the text.
+    needs_marker: bool,
 }
 
 /// The end of the next piece of the text.
@@ -79,7 +82,13 @@ impl<R: AsyncRead + Unpin> Lines<R> {
             within: false,
             ended: false,
             whole,
+            needs_marker: false,
         }
+    }
+
+    /// With `true`, the first piece is an urgent message. The marker counts towards its size.
+    pub(super) fn urgent(self, is_urgent: bool) -> Self {
+        Self { needs_marker: is_urgent, ..self }
     }
 
     /// Returns the lines that have arrived, at least one unless the input ends.
@@ -117,6 +126,13 @@ impl<R: AsyncRead + Unpin> Lines<R> {
             }
         }
         self.input.consume(done);
+        if self.needs_marker && !is_blank(&self.text) {
+            self.needs_marker = false;
+            let marked = Urgency::Urgent.mark(&self.text);
+            let added = marked.len().saturating_sub(self.text.len());
+            self.invalid.iter_mut().for_each(|offset| *offset += added);
+            self.text = marked;
+        }
         Ok(())
     }
 
@@ -139,7 +155,7 @@ impl<R: AsyncRead + Unpin> Lines<R> {
             while self.invalid.front().is_some_and(|offset| *offset < at) {
                 invalid = self.invalid.pop_front().is_some();
             }
-            if !text.trim_matches(|c: char| c.is_whitespace() || c == '\0').is_empty() {
+            if !is_blank(&text) {
                 pieces.push(Piece { text, line: self.lines + 1, continues, invalid });
             }
             self.within = continues;
@@ -190,6 +206,10 @@ impl<R: AsyncRead + Unpin> Lines<R> {
         let length = before.filter(|at| *at > 0).unwrap_or(most);
         Cut { length, end: 0, continues: true }
     }
+}
+
+fn is_blank(text: &str) -> bool {
+    text.chars().all(|c| c.is_whitespace() || c == '\0')
 }
 
 /// Guesses the encoding of a text without a byte order mark from the zeros that ASCII characters
@@ -295,6 +315,20 @@ mod tests {
             assert!(parts.iter().all(|piece| !piece.text.starts_with(['\u{301}', '\u{200d}'])));
             assert_eq!(parts.iter().filter(|piece| !piece.continues).count(), 1);
         }
+    }
+
+    #[tokio::test]
+    async fn an_urgent_text_has_one_marker_that_fits_and_a_blank_one_is_not_sent() {
+        let read = async |text: &str| {
+            let batch = Lines::new(text.as_bytes(), true).urgent(true).next().await.unwrap();
+            batch.pieces.into_iter().map(|piece| piece.text).collect::<Vec<_>>()
+        };
+        assert_eq!(read(" \n").await, [""; 0]);
+        assert_eq!(read("\u{feff}a\nb\n").await, ["[!urgent] a\nb"]);
+        assert_eq!(read("[!urgent] a").await, ["[!urgent] a"]);
+        let full = "x".repeat(limits::BODY_BYTES);
+        let first = &Urgency::Urgent.mark(&full)[..limits::BODY_BYTES];
+        assert_eq!(read(&full.repeat(2)).await, [first, &full]);
     }
 
     #[tokio::test]

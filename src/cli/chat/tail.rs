@@ -1,12 +1,12 @@
 //! `rustchat chat --tail [CONVERSATION]`: prints unread messages, then new ones as they arrive,
-//! until stopped. Printed messages are marked as read, so they are not printed again.
+//! until stopped. Printed messages are not printed again, and by default count as read.
 
 use super::args::ChatArgs;
 use super::pipe;
 use super::print::describe_and_print;
 use super::recipient::{full_name, join};
 use super::session::{self, ScriptClient};
-use crate::cli::console::output::{output, reader_closed};
+use crate::cli::console::output::{output, reader_closed, warn};
 use crate::cli::console::signals::Signals;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_chat::ids::{ConversationId, Seq};
@@ -16,6 +16,7 @@ use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::{Client, ClientError, ClientEvent};
 use rustchat_wire::message::ConversationInfo;
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::io::{self, Write};
 use std::pin::pin;
 use std::time::Duration;
@@ -58,7 +59,8 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
         }
     };
     let client = session.client.clone();
-    let mut printing = PendingOutput::default();
+    let mut printing =
+        PendingOutput { leaves_unread: args.leave_unread, ..PendingOutput::default() };
     let work = async {
         if args.pipe {
             return Box::pin(print_and_send(&mut session, with, args, &mut printing)).await;
@@ -73,9 +75,10 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
         }
     };
     let result = tokio::select! {
-        result = work => result,
-        () = signals.next() => Ok(End::Done),
-    };
+            result = work => result,
+    never = warn_of_lost_pushes(&client), if !args.leave_unread => match never {},
+            () = signals.next() => Ok(End::Done),
+        };
     // Mark the last printed messages as read, too.
     let marked = timeout(FLUSH_TIMEOUT, printing.end(&client)).await;
     session.close().await;
@@ -83,6 +86,14 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
         Ok(Err(failure)) => result.and(Err(failure)),
         _ => result,
     }
+}
+
+/// Scripts rely on the read markers, so the user has to choose.
+async fn warn_of_lost_pushes(client: &Client) -> Infallible {
+    if client.push_info().await.is_ok_and(|info| !info.subscriptions.is_empty()) {
+        warn("warning: what --tail prints counts as read and is not pushed: add --leave-unread");
+    }
+    std::future::pending().await
 }
 
 /// Resolves only if there is no majority when the time is up. With one, `--within` limits just the
@@ -260,6 +271,7 @@ fn limit(run: &mut Run, most: u64) -> u64 {
 struct PendingOutput {
     writes: Option<JoinHandle<io::Result<bool>>>,
     seqs: BTreeMap<ConversationId, Seq>,
+    leaves_unread: bool,
 }
 
 impl PendingOutput {
@@ -277,7 +289,7 @@ impl PendingOutput {
         });
     }
 
-    /// Waits until the output is written, then marks the messages as read. Returns `false` if the
+    /// Waits until the output is written, then records the positions. Returns `false` if the
     /// reader has closed the pipe. Cancel-safe.
     async fn end(&mut self, client: &Client) -> Result<bool, Failure> {
         if let Some(writes) = &mut self.writes {
@@ -288,7 +300,13 @@ impl PendingOutput {
                 return Ok(false);
             }
         }
-        mark_read(client, &std::mem::take(&mut self.seqs))?;
+        let printed = std::mem::take(&mut self.seqs);
+        if !printed.is_empty() {
+            client.save_positions(&printed)?;
+        }
+        for (id, seq) in printed {
+            client.mark(id, seq, if self.leaves_unread { Seq::ZERO } else { seq });
+        }
         Ok(true)
     }
 }
@@ -326,16 +344,6 @@ impl PrintedBeforeRestore {
         run.first_number += repeated;
         (!run.bodies.is_empty()).then_some(run)
     }
-}
-
-/// Marks the printed messages as read, so that they are not printed again.
-fn mark_read(client: &Client, printed: &BTreeMap<ConversationId, Seq>) -> Result<(), Failure> {
-    if printed.is_empty() {
-        return Ok(());
-    }
-    client.save_positions(printed)?;
-    printed.iter().for_each(|(id, seq)| client.mark(*id, *seq, *seq));
-    Ok(())
 }
 
 #[cfg(test)]

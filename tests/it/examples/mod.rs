@@ -3,6 +3,7 @@
 mod shell;
 
 use crate::harness::{Cluster, LEADER, signal, wait_until};
+use crate::push::PushService;
 use clap::CommandFactory;
 use rustchat::cli::args::Cli;
 use serde_json::Value;
@@ -26,7 +27,8 @@ fn json(shell: &Shell, line: &str) -> Value {
 #[test]
 #[ignore = "slow: tests/all"]
 fn every_command_has_an_example_that_works() {
-    let mut west = Cluster::setup().named("west").of(3);
+    let service = PushService::start();
+    let mut west = service.serves(Cluster::setup()).named("west").of(3);
     for node_id in 1..=3 {
         let address = |port| format!("{}:{port}", west.host(node_id));
         let [irc, hooks, web] = [6667, 7443, 8443].map(address);
@@ -37,6 +39,7 @@ fn every_command_has_an_example_that_works() {
     west.healthy();
     west.newest_format();
     people(&mut shell, &west);
+    shell.set("https://ntfy.example", service.url());
     chat(&mut shell);
     rooms_and_limits(&mut shell);
     links(&mut shell, &west);
@@ -88,6 +91,7 @@ fn chat(shell: &mut Shell) {
     shell.open("chat").wait_for(SOON, "the deploy is done");
     shell.set("4be1…-0-7", json(shell, "search trace.log")["id"].as_str().unwrap());
     shell.run("download, search, export, irc add, irc list, irc revoke, devices list");
+    shell.run("ntfy subscribe, ntfy test, ntfy show, ntfy off");
     let other = "devices --user alice --state other";
     let devices = json(shell, other)["devices"].take();
     let own = devices.as_array().unwrap().iter().find(|device| device["this"] == true).unwrap();

@@ -6,6 +6,7 @@ mod failures;
 mod real_ntfy;
 mod service;
 mod services;
+mod terminal;
 
 use crate::harness::{Cluster, Setup, watch};
 pub use device::Device;

@@ -124,6 +124,7 @@ pub(crate) enum Effect {
         link: MessageLink,
         others: Vec<ConversationId>,
     },
+    Push(PushEffect),
     /// Search or export messages.
     Search(SearchEffect),
     /// Send, save or show a file.
@@ -211,8 +212,26 @@ pub(crate) struct Notification {
     /// The conversation, or the program's name if there are several.
     pub title: String,
     pub text: String,
-    /// The notification covers several conversations.
-    pub is_summary: bool,
+    pub kind: NotificationKind,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum NotificationKind {
+    Conversation,
+    /// It covers several conversations.
+    Summary,
+    /// A round of an urgent message.
+    Urgent,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PushEffect {
+    /// Describe the user's subscriptions.
+    Show,
+    /// Send a test to each of them.
+    Test,
+    /// Warn if the servers cannot do all that an urgent message asks for.
+    Check,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

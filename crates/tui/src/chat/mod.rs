@@ -24,6 +24,7 @@ mod text;
 mod view;
 
 pub use effects::memory_file::erase_texts;
+pub use effects::push;
 pub use text::emoji;
 
 use crate::theme::Theme;

@@ -145,6 +145,8 @@ pub(crate) enum Msg {
         message: MessageId,
         result: Result<LinkTarget, ClientError>,
     },
+    /// The lines that answer `Effect::Push`.
+    Answer(Vec<String>),
     /// Drafts cannot be saved, for this reason.
     SaveFailed(String),
     /// The user's settings were read again.

@@ -32,6 +32,7 @@ mod timelines;
 mod tray;
 mod typing;
 mod unread;
+mod urgent;
 
 use super::effect::Effect;
 use super::input::update::{settle, update};

@@ -1,8 +1,10 @@
-//! Arguments of `devices`, `irc`, `logout` and `passwd`.
+//! Arguments of `devices`, `irc`, `logout`, `ntfy` and `passwd`.
 
 use crate::cli::shared_args::ConnectArgs;
 use clap::{Args, Subcommand};
+use rustchat_chat::text::units::duration;
 use std::path::PathBuf;
+use std::time::Duration;
 
 #[derive(Clone, Debug, Args)]
 #[command(mut_arg("register", |arg| arg.hide(true)))]
@@ -101,4 +103,47 @@ pub struct IrcArgs {
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
+}
+
+#[derive(Clone, Debug, Args)]
+#[command(mut_arg("register", |arg| arg.hide(true)))]
+#[command(mut_arg("invite", |arg| arg.hide(true)))]
+#[command(mut_args(|arg| arg.global(true)))]
+pub struct NtfyArgs {
+    #[command(flatten)]
+    pub connect: ConnectArgs,
+    /// Print one JSON document
+    #[arg(long)]
+    pub json: bool,
+    #[command(subcommand)]
+    pub command: Option<NtfyCommand>,
+}
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum NtfyCommand {
+    /// Have your pushes sent to a topic, in place of any earlier one
+    Subscribe(SubscribeArgs),
+    /// Send a test, and report whether ntfy accepts it
+    Test {
+        /// Exit with code 75 if ntfy has not answered within this time [default: 45s]
+        #[arg(long, value_name = "TIME", value_parser = duration)]
+        within: Option<Duration>,
+    },
+    /// Show your subscription and the fate of its last push
+    Show,
+    /// End your subscription, whichever machine has made it
+    Off,
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct SubscribeArgs {
+    /// The URL of a topic, or of a server, where you get a random topic
+    #[arg(default_value = "https://ntfy.sh")]
+    pub url: String,
+    /// File with an access token that may write to the topic
+    #[arg(long, value_name = "FILE")]
+    pub token_file: Option<PathBuf>,
+    /// Put the sender, the room and the text into pushes; the ntfy server can read them
+    #[arg(long)]
+    pub with_text: bool,
 }

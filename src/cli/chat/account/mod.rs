@@ -1,4 +1,4 @@
-//! Commands for a user's account: devices, IRC tokens, logout and password.
+//! Commands for a user's account: devices, IRC tokens, ntfy, logout and password.
 
 pub(crate) mod args;
 
@@ -7,6 +7,7 @@ pub(crate) mod irc;
 mod irc_settings;
 mod link;
 pub(crate) mod logout;
+pub(crate) mod ntfy;
 pub(crate) mod passwd;
 
 use super::connect::ask_password;

@@ -3,7 +3,7 @@
 use super::args::PasswdArgs;
 use super::log_in;
 use crate::cli::chat::connect::client_config;
-use crate::cli::console::output::print_lines;
+use crate::cli::console::output::{print_lines, warn};
 use crate::cli::console::prompt::{ask, ask_new, new_password_from};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use rustchat_chat::refusal::Refusal;
@@ -28,6 +28,9 @@ pub(crate) async fn run(args: &PasswdArgs) -> Outcome {
     let client = log_in(config, None).await?;
     let what = if new == old { "is the same as before" } else { "is changed" };
     let request = NewPassword { old, new, keep_devices: args.keep_devices };
+    let subscriptions = client.push_info().await.map(|info| info.subscriptions).unwrap_or_default();
+    let ends_push =
+        !args.keep_devices && subscriptions.iter().any(|it| it.device != client.device());
     let result = client.change_password(request).await;
     client.close().await;
     match result {
@@ -39,5 +42,10 @@ pub(crate) async fn run(args: &PasswdArgs) -> Outcome {
     }
     let others = if args.keep_devices { "stay logged in" } else { "are logged out" };
     print_lines(&format!("the password of {name} {what}; all other devices {others}"))?;
+    if ends_push {
+        warn(
+            "their push has ended: turn it on again in each browser, and see `rustchat ntfy show`",
+        );
+    }
     Ok(End::Done)
 }

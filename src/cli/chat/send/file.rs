@@ -3,13 +3,15 @@
 
 use super::ending::Ending;
 use super::receipt::Receipt;
+use super::urgent;
 use crate::cli::chat::args::ChatArgs;
 use crate::cli::chat::print::print_json;
 use crate::cli::chat::recipient::{full_name, recipient};
 use crate::cli::chat::session::{self, ScriptClient};
 use crate::cli::console::output::output;
 use crate::cli::console::signals::Signals;
-use crate::cli::outcome::{End, Failure, Outcome};
+use crate::cli::outcome::{Failure, Outcome};
+use rustchat_chat::push::Urgency;
 use rustchat_client_core::export::message_object::{FileObject, MessageObject};
 use rustchat_client_core::{
     Client, ClientEvent, FileError, LocalId, NewFile, Recipient, WrittenFile,
@@ -88,8 +90,9 @@ impl FileSender<'_> {
         self.is_stdin() || !self.path.is_file()
     }
 
-    fn caption(&self) -> &str {
-        self.args.caption.as_deref().unwrap_or_default()
+    fn caption(&self) -> String {
+        let caption = self.args.caption.clone().unwrap_or_default();
+        if self.args.urgent { Urgency::Urgent.mark(&caption) } else { caption }
     }
 
     fn file(&self) -> NewFile {
@@ -104,7 +107,7 @@ impl FileSender<'_> {
         if let Some(message) = self.args.reply_to {
             file = file.reply_to(message);
         }
-        file.caption(self.caption())
+        file.caption(&self.caption())
     }
 
     /// Stores the client in `started`, so that the caller can close it.
@@ -112,12 +115,14 @@ impl FileSender<'_> {
         let mut session = ScriptClient::start(self.args, started).await?;
         let client = session.client.clone();
         let target = session.ignoring_events(recipient(&client, &self.to)).await??;
+        let end = session.ignoring_events(urgent::check(&client, self.args.urgent)).await?;
         let written = self.write(&client, target.into()).await?;
         let is_own = |receipt: &&Receipt| client.local_id(receipt.number) == written.id;
         loop {
             let event = session.next().await?;
             if let Some(receipt) = Receipt::all_in(&event).iter().find(is_own) {
-                return self.report(&session.name, &written, receipt);
+                self.report(&session.name, &written, receipt)?;
+                return Ok(end);
             }
             if let ClientEvent::Waiting { files, .. } = event
                 && let Some(own) = files.into_iter().find(|file| file.id == written.id)
@@ -151,9 +156,9 @@ impl FileSender<'_> {
         }
     }
 
-    fn report(&self, from: &str, file: &WrittenFile, receipt: &Receipt) -> Outcome {
+    fn report(&self, from: &str, file: &WrittenFile, receipt: &Receipt) -> io::Result<()> {
         if self.args.json {
-            let text = file.info.text_with(self.caption());
+            let text = file.info.text_with(&self.caption());
             let object = MessageObject {
                 file: Some(&FileObject::of(&file.info)),
                 text: Some(&text),
@@ -162,7 +167,7 @@ impl FileSender<'_> {
             };
             print_json(&mut output(), &object)?;
         }
-        Ok(End::Done)
+        Ok(())
     }
 
     /// Takes a refused file out of the outbox. What came from a pipe is saved first.

@@ -9,6 +9,7 @@ pub(crate) mod file;
 mod progress;
 mod receipt;
 mod texts;
+mod urgent;
 
 use super::args::ChatArgs;
 use super::lines::Lines;
@@ -36,10 +37,10 @@ const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 ///
 /// Exits with 5 if a message is refused, with 64 if there is no such user or room, with 65 if lines
 /// were changed or split (after all are committed), and with 75 if a signal or `--within` stops it
-/// before everything is committed.
+/// before everything is committed. Exits with 1 if the servers are too old for `--urgent`.
 pub(crate) async fn run(args: &ChatArgs) -> Outcome {
-    // An edit or a reaction uses all of the input as one text.
-    let args = &ChatArgs { whole: args.whole || is_change(args), ..args.clone() };
+    // An edit, a reaction or an urgent message uses all of the input as one text.
+    let args = &ChatArgs { whole: args.whole || args.urgent || is_change(args), ..args.clone() };
     let to = full_name("--send", args.send.as_deref().unwrap_or_default())?;
     let mut signals = Signals::new()?;
     let mut started = None;
@@ -118,7 +119,7 @@ fn input(args: &ChatArgs) -> Box<dyn AsyncRead + Send + Unpin> {
 /// Puts the lines that have arrived into the outbox. Needs no server, and no earlier look-up of the
 /// recipient.
 async fn save_input(client: &Client, to: &str, args: &ChatArgs, progress: &mut Progress) {
-    let mut lines = Lines::new(input(args), args.whole);
+    let mut lines = Lines::new(input(args), args.whole).urgent(args.urgent);
     while let Ok(Ok(batch)) = timeout(DRAIN_TIMEOUT, lines.next()).await {
         let saved = match bodies(args, &batch.pieces) {
             Ok(bodies) if !bodies.is_empty() => {

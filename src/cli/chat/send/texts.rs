@@ -4,13 +4,14 @@ use super::bodies::{bodies, file_of, is_change, name_file};
 use super::earlier::earlier_first;
 use super::progress::Progress;
 use super::receipt::Receipt;
+use super::urgent;
 use crate::cli::chat::args::ChatArgs;
 use crate::cli::chat::lines::{Batch, Lines, Piece};
 use crate::cli::chat::print::print_json;
 use crate::cli::chat::recipient::recipient;
 use crate::cli::chat::session::ScriptClient;
 use crate::cli::console::output::{output, warn};
-use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::cli::outcome::{Failure, Kind, Outcome};
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::export::message_object::text_of;
 use rustchat_client_core::{ClientEvent, Outgoing};
@@ -70,7 +71,8 @@ impl TextSender {
             Some(message) => self.while_listening(file_of(&client, message)).await?,
             None => None,
         };
-        let mut lines = Lines::new(input, self.args.whole);
+        let end = self.while_listening(urgent::check(&client, self.args.urgent)).await?;
+        let mut lines = Lines::new(input, self.args.whole).urgent(self.args.urgent);
         self.reading = true;
         let mut is_blank = true;
         loop {
@@ -119,7 +121,7 @@ impl TextSender {
             let text = format!("line {line} was refused: {refusal}");
             return Err(Failure::text(Kind::Refused, text));
         }
-        self.changed.failure().map_or(Ok(End::Done), Err)
+        self.changed.failure().map_or(Ok(end), Err)
     }
 
     /// Waits for `work` while handling events.

@@ -11,6 +11,7 @@ mod named_files;
 pub(super) mod notifications;
 mod outgoing;
 mod programs;
+pub mod push;
 mod rooms;
 pub(super) mod runner;
 mod search;

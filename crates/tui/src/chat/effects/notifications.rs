@@ -80,6 +80,7 @@ impl NotifyMethods {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chat::effect::NotificationKind;
     use crate::chat::settings::Notifications;
 
     fn notify_methods(pairs: &[(&str, &str)]) -> NotifyMethods {
@@ -89,8 +90,11 @@ mod tests {
 
     #[test]
     fn each_terminal_gets_the_bytes_that_it_understands() {
-        let notification =
-            Notification { title: "#a;b".into(), text: "bob: hi".into(), is_summary: false };
+        let notification = Notification {
+            title: "#a;b".into(),
+            text: "bob: hi".into(),
+            kind: NotificationKind::Conversation,
+        };
         let all = Notifications::default().via;
         let nine = "\x07\x1b]9;#a;b: bob: hi\x07";
         let seven = "\x07\x1b]777;notify;#a,b;bob: hi\x07";

@@ -5,7 +5,7 @@ use super::memory_file::MemoryFile;
 use super::outgoing::{FLUSH_TIMEOUT, Outgoing};
 use super::rooms::{self, change_room, invite};
 use super::search::{export, export_loaded, search};
-use super::{downloads, message_links, programs, uploads};
+use super::{downloads, message_links, programs, push, uploads};
 use crate::chat::effect::{Effect, FileEffect, SearchEffect};
 use crate::chat::model::ChatKey;
 use crate::chat::model::list::Collection;
@@ -122,6 +122,7 @@ impl EffectRunner {
             Effect::FollowLink { link, others } => {
                 self.ask(|client| message_links::follow(client, link, others));
             }
+            Effect::Push(effect) => self.ask(|client| push::run(client, effect)),
             Effect::Search(effect) => self.search(effect),
             Effect::OpenLink(link) => {
                 self.ask(move |_| async move { Msg::EffectDone(programs::open_link(link).await) });

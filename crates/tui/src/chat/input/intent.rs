@@ -6,6 +6,7 @@ use super::sending::write;
 use crate::chat::effect::Effect;
 use crate::chat::model::conversation::message::MessageText;
 use crate::chat::model::selection::end_selection;
+use crate::chat::model::urgent::without_marker;
 use crate::chat::model::{At, Chat, ChatKey, IntentKind, Message, Model};
 use crate::chat::text::{emoji, long};
 use crate::chat::view::hints::{self, intent_summary};
@@ -66,7 +67,8 @@ pub(super) fn edit(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outc
         return Err("Only the author can edit a message".to_owned());
     }
     let id = message.id;
-    let text = chat.present_text(message).map_or("", MessageText::caption).to_owned();
+    let text = chat.present_text(message).map_or("", MessageText::caption);
+    let text = without_marker(chat.urgency_of(message), text).to_owned();
     begin(model, IntentKind::Edit, id, &text);
     Ok(())
 }
@@ -149,10 +151,13 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
     else {
         return false;
     };
+    let edited = model.chats.current().filter(|_| intent.kind == IntentKind::Edit);
+    let urgency = edited.and_then(|chat| chat.urgency_of(chat.messages.by_id(intent.message)?));
+    let text = urgency.map_or_else(|| text.to_owned(), |urgency| urgency.mark(text));
     let text = &match model.chats.current().and_then(Chat::edited_file) {
         Some(file) if text.trim().is_empty() => file.to_string(),
         Some(file) => format!("{text}\n{file}"),
-        None => text.to_owned(),
+        None => text,
     };
     let done = match intent.kind {
         IntentKind::Reply => return false,

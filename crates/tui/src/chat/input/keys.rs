@@ -3,7 +3,7 @@
 use super::sending::{self, is_bundle_offered, write};
 use super::{
     catch_up, choice, commands, completion, help, intent, list, lookups, message_keys, navigation,
-    rooms, search, selection, switcher, targets, typing, uploads, viewer,
+    rooms, search, selection, switcher, targets, typing, uploads, urgent, viewer,
 };
 use crate::chat::effect::Effect;
 use crate::chat::model::commands::{Call, call};
@@ -63,7 +63,7 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
             let width = input_width(model);
             model.editor_mut().down(width);
         }
-        Action::Complete if model.editor().is_empty() => navigation::next_unread(model),
+        Action::Complete if model.editor().is_empty() => urgent::open_next(model),
         Action::Complete if is_bundle_offered(model, body(&model.editor().as_typed())) => {
             send_folded(model, effects);
         }
@@ -78,7 +78,7 @@ fn act(model: &mut Model, action: Action, effects: &mut Vec<Effect>) {
             Some(key) => navigation::open(model, key),
             None => model.show_info("No other conversation was open"),
         },
-        Action::NextUnread => navigation::next_unread(model),
+        Action::NextUnread => urgent::open_next(model),
         Action::FirstUnread => navigation::first_unread(model),
         Action::PageUp => navigation::scroll_page_up(model),
         Action::PageDown => navigation::scroll(model, navigation::page(model)),

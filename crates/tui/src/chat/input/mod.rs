@@ -33,6 +33,7 @@ mod tray;
 pub(super) mod typing;
 pub(super) mod update;
 mod uploads;
+mod urgent;
 mod viewer;
 
 /// The result of a key or a command. An error tells the user why nothing was done.

@@ -3,10 +3,13 @@
 //! at login, share one notification.
 
 use crate::cells;
-use crate::chat::effect::{DisplayChange, Effect, Notification};
+use crate::chat::effect::{DisplayChange, Effect, Notification, NotificationKind};
+use crate::chat::model::activity::RungRound;
+use crate::chat::model::urgent::UrgentMessage;
 use crate::chat::model::{Chat, Model};
 use crate::chat::settings::{NotifyMethod, When};
 use crate::chat::text::long::one_line;
+use crate::chat::view::urgent::word;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::rows::{Notify, RoomRole};
 
@@ -22,8 +25,10 @@ const TITLE: &str = "rustchat";
 
 /// Returns the notifications and title changes that are due.
 pub(super) fn watch(model: &mut Model) -> Vec<Effect> {
-    if model.terminal.is_composing {
-        // The editor has the terminal. Notifications wait until it exits.
+    let rounds: Vec<_> = model.awaiting().iter().map(UrgentMessage::round).collect();
+    let round = model.notifier.next_round(&rounds);
+    if model.terminal.is_composing && round.is_none() {
+        // The editor has the terminal. Other notifications wait until it exits.
         return Vec::new();
     }
     let title = terminal_title(model);
@@ -32,7 +37,7 @@ pub(super) fn watch(model: &mut Model) -> Vec<Effect> {
         model.notifier.terminal_title.clone_from(&title);
         changes.push(DisplayChange::Title(title));
     }
-    changes.extend(due_notification(model).map(DisplayChange::Notify));
+    changes.extend(due_notification(model, round).map(DisplayChange::Notify));
     changes.into_iter().map(Effect::Display).collect()
 }
 
@@ -42,10 +47,14 @@ fn terminal_title(model: &Model) -> String {
         return String::new();
     }
     let alerting = model.chats.iter().filter(|chat| chat.alerts() > 0);
-    match (model.chats.unread(), alerting.map(Chat::mentions).sum::<u64>()) {
+    let counts = match (model.chats.unread(), alerting.map(Chat::mentions).sum::<u64>()) {
         (0, _) => TITLE.to_owned(),
         (unread, 0) => format!("({unread}) {TITLE}"),
         (unread, mentions) => format!("({unread} @{mentions}) {TITLE}"),
+    };
+    match model.awaiting().first() {
+        Some(urgent) => format!("{} {counts}", word(urgent.urgency())),
+        None => counts,
     }
 }
 
@@ -76,17 +85,35 @@ fn may_be_missed(model: &Model, chat: &Chat) -> bool {
         }
 }
 
-fn due_notification(model: &mut Model) -> Option<Notification> {
+fn due_notification(model: &mut Model, round: Option<RungRound>) -> Option<Notification> {
     let due: Vec<bool> = model.chats.iter().map(|chat| is_due(model, chat)).collect();
     for (chat, _) in model.chats.iter_mut().zip(&due).filter(|(_, is_due)| !**is_due) {
         chat.set_notified();
     }
-    if !model.notifier.poll(due.contains(&true), model.now_ms) {
+    if !model.notifier.poll(round.is_some() || due.contains(&true), model.now_ms) {
         return None;
+    }
+    if let Some(round) = round {
+        return ring(model, round);
     }
     let notification = summary(model);
     model.chats.iter_mut().for_each(Chat::set_notified);
     Some(notification)
+}
+
+/// A round of an urgent message rings whatever is muted, read or in view.
+fn ring(model: &mut Model, round: RungRound) -> Option<Notification> {
+    model.notifier.set_rung(round);
+    let urgent = model.awaiting().into_iter().find(|it| it.info.message == round.message)?;
+    let title = format!("{}: {}", word(urgent.urgency()), urgent.origin());
+    let text = if model.settings.notifications.preview { urgent.text() } else { None };
+    let key = urgent.chat.key;
+    model.chats.by_key_mut(key)?.set_notified();
+    Some(Notification {
+        title: cells::clip(&title, LONGEST_TITLE),
+        text: cells::clip(text.as_deref().unwrap_or("waits for your answer"), LONGEST_TEXT),
+        kind: NotificationKind::Urgent,
+    })
 }
 
 impl Chat {
@@ -131,5 +158,7 @@ fn summary(model: &Model) -> Notification {
     };
     let title = cells::clip(title, LONGEST_TITLE);
     let text = cells::clip(&text, LONGEST_TEXT);
-    Notification { title, text, is_summary: fresh.len() > 1 }
+    let kind =
+        if fresh.len() > 1 { NotificationKind::Summary } else { NotificationKind::Conversation };
+    Notification { title, text, kind }
 }

@@ -6,10 +6,11 @@ use super::events::{self, members, pages, waiting};
 use super::{
     attributes, catch_up, completion, downloads, inspect, jump, keys, list, lookups, mentions,
     message_links, mouse, navigation, notify, presence, rooms, search, targets, tray, typing,
-    uploads, viewer,
+    uploads, urgent, viewer,
 };
 use crate::chat::effect::{Effect, MemberQuery, MembersFor};
 use crate::chat::model::activity::Viewing;
+use crate::chat::model::notices::answer_lines;
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::selection::release_keys;
 use crate::chat::model::unread::{UNREAD_SHOWN, expire_mutes_and_marks};
@@ -97,7 +98,11 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         },
         Msg::Invited { outcomes } => rooms::on_invited(model, outcomes),
         Msg::FoundMembers { query, result } => on_found_members(model, &query, result.ok()),
-        Msg::Sent(run) => mentions::on_sent(model, &run, &mut effects),
+        Msg::Sent(run) => {
+            mentions::on_sent(model, &run, &mut effects);
+            effects.extend(urgent::on_sent(model, &run));
+        }
+        Msg::Answer(lines) => answer_lines(model, lines),
         Msg::Rooms { search, purpose, result } => list::on_rooms(model, &search, &purpose, result),
         Msg::Members { room, result } => list::on_members(model, room, result),
         Msg::Search(msg) => search::on_msg(model, msg),
@@ -232,6 +237,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     viewer::settle(model, &mut effects);
     effects.extend(list::request_offers(model).or_else(|| members::request(model)));
     effects.extend(pages::check_retention(model));
+    effects.extend(urgent::request_text(model));
     expire_mutes_and_marks(model);
     effects.extend(attributes::send_changes(model));
     effects.extend(settle_view(model));

@@ -26,20 +26,29 @@ pub(super) fn enter(model: &mut Model, caption: &str, effects: &mut Vec<Effect>)
         return true;
     }
     chat.draft.tray.refused = None;
-    let files = chat.draft.attached();
-    if files.is_empty() {
+    if chat.draft.attached().is_empty() {
         return false;
     }
-    let upload = Upload { files, caption: caption.trim_end().to_owned(), ..Upload::default() };
-    match tray::send(model, upload, effects) {
+    match send_attached(model, caption, effects) {
         Ok(()) => {
             model.flash = None;
             drop(model.editor_mut().take());
-            model.chats.current_mut().into_iter().for_each(|chat| chat.draft.tray.attached.clear());
         }
         Err(why) => model.show_error(why),
     }
     true
+}
+
+pub(super) fn send_attached(
+    model: &mut Model,
+    caption: &str,
+    effects: &mut Vec<Effect>,
+) -> Outcome {
+    let files = model.chats.current().map(|chat| chat.draft.attached()).unwrap_or_default();
+    let upload = Upload { files, caption: caption.trim_end().to_owned(), ..Upload::default() };
+    tray::send(model, upload, effects)?;
+    model.chats.current_mut().into_iter().for_each(|chat| chat.draft.tray.attached.clear());
+    Ok(())
 }
 
 /// The open conversation, if its input is on a screen and is no edit or command. A path that a

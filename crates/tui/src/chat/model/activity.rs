@@ -1,6 +1,7 @@
 //! Whether the user is at the screen, and what was done to get their attention.
 
 use super::conversation::ChatKey;
+use rustchat_chat::ids::MessageId;
 
 /// Messages that arrive within this time share a notification, in milliseconds.
 const GATHER_MS: u64 = 500;
@@ -41,8 +42,17 @@ pub(crate) struct Viewing {
     pub since_ms: u64,
 }
 
+/// The last round of an urgent message that has rung here; 0 before the first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct RungRound {
+    pub message: MessageId,
+    pub round: u32,
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Notifier {
+    /// The urgent messages that wait for the user, in the order of their arrival.
+    pub rung: Vec<RungRound>,
     /// The title set on the terminal; empty if its original title is shown.
     pub terminal_title: String,
     /// Since when a notification is pending.
@@ -54,6 +64,21 @@ pub(crate) struct Notifier {
 impl Notifier {
     pub(super) const fn is_pending(&self) -> bool {
         self.pending_since_ms.is_some()
+    }
+
+    /// Takes the present rounds of all messages that wait. Returns one that has yet to ring.
+    pub(crate) fn next_round(&mut self, rounds: &[RungRound]) -> Option<RungRound> {
+        self.rung.retain(|rung| rounds.iter().any(|it| it.message == rung.message));
+        for present in rounds {
+            if !self.rung.iter().any(|rung| rung.message == present.message) {
+                self.rung.push(RungRound { round: 0, ..*present });
+            }
+        }
+        rounds.iter().copied().find(|present| !self.rung.contains(present))
+    }
+
+    pub(crate) fn set_rung(&mut self, round: RungRound) {
+        self.rung.iter_mut().filter(|it| it.message == round.message).for_each(|it| *it = round);
     }
 
     /// Returns true if it is time for a notification, which then counts as given.

@@ -26,6 +26,7 @@ pub(super) mod targets;
 pub(super) mod timers;
 pub(super) mod transfers;
 pub(super) mod unread;
+pub(super) mod urgent;
 pub(super) mod viewer;
 
 pub(crate) use conversation::draft::IntentKind;
@@ -54,6 +55,7 @@ use overlay::{Layer, Overlays};
 use people::People;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{MessageId, UserId};
+use rustchat_chat::push::Urgency;
 use rustchat_client_core::Recipient;
 use rustchat_wire::message::Person;
 use search::Search;
@@ -298,6 +300,7 @@ impl Model {
             return "an earlier message".to_owned();
         };
         let author = self.author(chat, message);
+        let text = Urgency::split(text).1;
         format!("{author}: {}", text.lines().next().unwrap_or_default())
     }
 }

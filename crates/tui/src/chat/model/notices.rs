@@ -21,6 +21,14 @@ pub(crate) fn notice(chat: &mut Chat, now_ms: u64, part: &str, folds: bool) {
     chat.notices.add(Notice { after: chat.last_seq, below, at_ms: now_ms, parts, folds });
 }
 
+/// Like [`answer`], for several lines.
+pub(crate) fn answer_lines(model: &mut Model, lines: Vec<String>) {
+    if model.chats.current().is_none() && !lines.is_empty() {
+        return answer(model, lines.join(". "));
+    }
+    lines.into_iter().for_each(|line| answer(model, line));
+}
+
 /// Shows the answer to a command at the end of the open conversation.
 pub(crate) fn answer(model: &mut Model, text: String) {
     match model.chats.current_mut() {

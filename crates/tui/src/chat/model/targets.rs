@@ -18,7 +18,7 @@ pub(crate) enum Usual {
 
 impl Chat {
     /// Whether the message was there when the command was begun, possibly as an unsent one.
-    fn may_be_target(&self, seq: Seq) -> bool {
+    pub(super) fn may_be_target(&self, seq: Seq) -> bool {
         self.draft.targets_upto.is_none_or(|upto| seq <= upto) || self.own.written_ms(seq).is_some()
     }
 

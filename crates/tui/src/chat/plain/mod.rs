@@ -4,8 +4,9 @@
 mod answers;
 pub(super) mod lines;
 pub(super) mod printer;
+mod urgent;
 
-use super::effect::{DisplayChange, Notification};
+use super::effect::{DisplayChange, Notification, NotificationKind};
 use super::effects::display::{Surface, copy, notify_methods, reload_settings, show_on_desktop};
 use super::effects::memory_file::MemoryFile;
 use super::effects::notifications::NotifyMethods;
@@ -126,11 +127,11 @@ impl Surface for PlainOutput {
             DisplayChange::Notify(notification) => {
                 self.lines.push(notification_line(&notification));
                 let via = &model.settings.notifications.via;
-                let is_away = !model.watched();
-                if is_away && via.contains(&NotifyMethod::Bell) {
+                let rings = !model.watched() || notification.kind == NotificationKind::Urgent;
+                if rings && via.contains(&NotifyMethod::Bell) {
                     self.commands.push('\x07');
                 }
-                if is_away && self.notify_methods.uses_desktop(via) {
+                if rings && self.notify_methods.uses_desktop(via) {
                     runner.spawn(show_on_desktop(notification));
                 }
                 None
@@ -145,12 +146,15 @@ impl Surface for PlainOutput {
     }
 }
 
-/// A line about messages in other conversations.
+/// A line about messages in other conversations, or about an urgent one.
 fn notification_line(notification: &Notification) -> String {
-    let Notification { title, text, is_summary } = notification;
-    match (is_summary, title.starts_with('#')) {
-        (true, _) => text.clone(),
-        (false, true) => format!("New in {title}: {text}"),
-        (false, false) => format!("New from {title}: {text}"),
+    let Notification { title, text, kind } = notification;
+    match kind {
+        NotificationKind::Urgent => format!("{title}: {text}. /ack answers"),
+        NotificationKind::Summary => text.clone(),
+        NotificationKind::Conversation if title.starts_with('#') => {
+            format!("New in {title}: {text}")
+        }
+        NotificationKind::Conversation => format!("New from {title}: {text}"),
     }
 }

@@ -2,12 +2,14 @@
 
 use super::answers::{self, PrintedSearch, text_lines};
 use super::lines::Typed;
+use super::urgent::PrintedAnswers;
 use crate::cells;
 use crate::chat::model::list::members_text;
 use crate::chat::model::network::quorum;
 use crate::chat::model::overlay::{Help, Layer, Overlay};
 use crate::chat::model::timers::TICK_MS;
 use crate::chat::model::unread::UNREAD_SHOWN;
+use crate::chat::model::urgent::without_marker;
 use crate::chat::model::{
     At, Change, Chat, ChatKey, Content, IntentKind, Message, MessageState, Model, Notice, Reach,
     Scroll, commands,
@@ -17,7 +19,7 @@ use crate::chat::view::frame::Frame;
 use crate::chat::view::hints::{intent_summary, reactions};
 use crate::chat::view::layout::Layout;
 use crate::chat::view::row::Row;
-use crate::chat::view::{presence, status, tray};
+use crate::chat::view::{presence, status, tray, urgent};
 use rustchat_chat::ids::Seq;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::text::markup;
@@ -48,6 +50,7 @@ pub(crate) struct Printer {
     time: String,
     draft: String,
     tray: PrintedTray,
+    urgent: PrintedAnswers,
     connection: Debounced<String>,
     /// The last own message in the open conversation, and its state.
     state: Debounced<(Seq, Option<String>)>,
@@ -168,6 +171,7 @@ impl Printer {
         if let Some(chat) = model.chats.current() {
             self.older(model, chat, &mut out);
             self.messages(model, chat, &mut out);
+            self.urgent.print(model, chat, &self.written, &mut out);
             self.notices(chat, &mut out);
             self.selection(model, chat, &mut out);
             let state = (chat.own.last, own_state(model, chat));
@@ -363,6 +367,8 @@ impl Printer {
                 let mentions = chat.attention.mentioned().contains(&seq);
                 let mut begin =
                     format!("{stamp}{name}{}", if mentions { " mentions you" } else { "" });
+                let urgency = chat.urgency_of(message);
+                begin.extend(urgency.map(|it| format!(", {}", urgent::word(it))));
                 if message.about.is_some() {
                     begin.push_str(&format!(", answering \"{}\"", quoted()));
                 }
@@ -379,7 +385,7 @@ impl Printer {
                 for reaction in chat.reactions(message).iter() {
                     begin.push_str(&format!(", [{} {}]", reaction.label(), reaction.by.len()));
                 }
-                let text = chat.text_of(message).unwrap_or_default();
+                let text = without_marker(urgency, chat.text_of(message).unwrap_or_default());
                 let action = markup::action(text).map(|action| format!("* {name} {action}"));
                 out.extend(text_lines(&format!("{begin}: "), action.as_deref().unwrap_or(text)));
             }

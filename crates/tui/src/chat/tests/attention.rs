@@ -18,7 +18,7 @@ fn changes(b: &mut Bench) -> Vec<DisplayChange> {
 }
 
 /// The notifications since the last call, as title and text.
-fn notifications(b: &mut Bench) -> Vec<String> {
+pub(super) fn notifications(b: &mut Bench) -> Vec<String> {
     let notifications = changes(b).into_iter().filter_map(|change| match change {
         DisplayChange::Notify(Notification { title, text, .. }) => {
             Some(format!("{title} | {text}"))

@@ -2,18 +2,20 @@
 //! unread line) and the notices after it. Consecutive notes are one block. The tail is the block
 //! after the last message. Changes of messages have no block.
 
-use super::files;
 use super::frame::{Frame, TAIL};
 use super::hints::reactions;
 use super::row::{Author, Label, Row, Sign, TextRow};
+use super::{files, urgent};
 use crate::cells;
 use crate::chat::model::transfers::Progress;
+use crate::chat::model::urgent::without_marker;
 use crate::chat::model::{At, Chat, Message, MessageState, Notice, Pending, Reach};
 use crate::chat::text::emoji;
 use crate::chat::text::lines::{self, Format, LineKind, MarkedLine};
 use crate::keymap::Action;
 use crate::theme::Role;
 use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::push::Urgency;
 use rustchat_chat::rooms::note_text;
 use rustchat_chat::text::markup;
 use rustchat_client_core::{LocalId, WaitingFile};
@@ -63,6 +65,9 @@ struct MessageView<'a> {
     /// Each group stays on one row, if it fits into one.
     labels: Vec<Vec<Label>>,
     receipt: Option<String>,
+    urgency: Option<Urgency>,
+    /// Who has answered an urgent message. Each list begins a row.
+    answers: Vec<Label>,
 }
 
 impl Frame<'_> {
@@ -128,6 +133,9 @@ impl Frame<'_> {
         let state = is_last_own.then(|| Sign::State(chat.state(self.model.me, seq)));
         let reach =
             if is_last_own && chat.room.is_some() { chat.reach(self.model.me, seq) } else { None };
+        let record =
+            self.model.urgent_in(chat).into_iter().find(|it| it.info.message == message.id);
+        let is_unfolded = chat.viewport.is_unfolded(at);
         MessageView {
             at,
             byline: Byline { author: Some(self.author(chat, message)), at_ms: message.at_ms },
@@ -138,6 +146,10 @@ impl Frame<'_> {
             is_faint: is_deleted,
             labels: self.labels(chat, seq, message),
             receipt: reach.filter(|reach| reach.others > 1).and_then(Reach::words),
+            urgency: chat.urgency_of(message),
+            answers: record
+                .map(|it| urgent::answers(self.model, it.info, is_unfolded))
+                .unwrap_or_default(),
         }
     }
 
@@ -171,6 +183,8 @@ impl Frame<'_> {
             is_faint: pending.refused.is_some(),
             labels: Vec::from_iter(label),
             receipt: None,
+            urgency: if pending.is_change { None } else { Urgency::split(&pending.text).0 },
+            answers: Vec::new(),
         }
     }
 
@@ -375,9 +389,10 @@ impl Frame<'_> {
                 Some(last) if used.is_some_and(|it| it + receipt.len() + 2 <= columns.width) => {
                     last.receipt = receipt;
                 }
-                _ => texts.push(TextRow { receipt, ..blank }),
+                _ => texts.push(TextRow { receipt, ..blank.clone() }),
             }
         }
+        texts.extend(view.answers.iter().flat_map(|list| label_rows(list, &blank, columns.width)));
         rows.extend(texts.into_iter().map(Row::Text));
         rows.extend(selection.into_iter().flat_map(|_| self.details(chat)));
     }
@@ -393,18 +408,20 @@ impl Frame<'_> {
         texts.flat_map(|text| self.notice(&text)).collect()
     }
 
-    /// The quote of an answer, the text, and the line of its file.
+    /// The badge, the quote of an answer, the text, and the line of its file.
     fn text_rows(&self, chat: &Chat, view: &MessageView<'_>, blank: &TextRow) -> Vec<TextRow> {
         let width = self.columns(chat).width;
-        let mut rows = Vec::new();
+        let badge = |urgency| TextRow { labels: vec![urgent::badge(urgency)], ..blank.clone() };
+        let mut rows = Vec::from_iter(view.urgency.map(badge));
         if let Some(about) = view.about {
             let quoted = format!("> {}", self.model.quoted(chat, about));
             rows.push(TextRow { line: MarkedLine::quote(&quoted, width), ..blank.clone() });
         }
         let Some((caption, file)) = chat.attachment_at(view.at) else {
-            rows.extend(self.lines(chat, view, view.text, blank));
+            rows.extend(self.lines(chat, view, without_marker(view.urgency, view.text), blank));
             return rows;
         };
+        let caption = without_marker(view.urgency, caption);
         if !caption.is_empty() {
             rows.extend(self.lines(chat, view, caption, blank));
         }
@@ -485,12 +502,14 @@ fn push_labels(rows: &mut Vec<TextRow>, labels: Vec<Label>, blank: &TextRow, wid
         }
     }
     match labels.as_slice() {
-        [Label { text, role }] => {
-            let row = |text| TextRow { labels: vec![Label::new(text, *role)], ..blank.clone() };
-            rows.extend(cells::wrap(text, width).into_iter().map(row));
-        }
+        [label] => rows.extend(label_rows(label, blank, width)),
         _ => rows.push(TextRow { labels, ..blank.clone() }),
     }
+}
+
+fn label_rows(label: &Label, blank: &TextRow, width: usize) -> Vec<TextRow> {
+    let row = |text| TextRow { labels: vec![Label::new(text, label.role)], ..blank.clone() };
+    cells::wrap(&label.text, width).into_iter().map(row).collect()
 }
 
 fn is_selected(chat: &Chat, seq: Seq) -> bool {

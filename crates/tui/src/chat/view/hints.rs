@@ -7,6 +7,7 @@ use crate::chat::model::commands::{self, Call};
 use crate::chat::model::conversation::tray;
 use crate::chat::model::targets::{self, Openable, Usual};
 use crate::chat::model::transfers::NamedFile;
+use crate::chat::model::urgent::UrgentMessage;
 use crate::chat::model::{At, Chat, IntentKind, MessageState, Model};
 use rustchat_chat::ids::UserId;
 
@@ -125,6 +126,9 @@ pub(crate) fn message_state(model: &Model, chat: &Chat, at: At) -> String {
 pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
     let with_file =
         |verb, file: NamedFile| Some(format!("{verb} {}", short_name(&file.name, QUOTE)));
+    let with_urgent = |verb, urgent: UrgentMessage<'_>| {
+        Some(format!("{verb} {}", fitted(model, &urgent.summary(), verb)))
+    };
     let find = |number, usual| targets::find(model, number, usual);
     let (verb, at) = match commands::call(typed)? {
         Call::Reply { number, .. } => ("Answers", find(number, Usual::OfOthers)),
@@ -136,6 +140,8 @@ pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
         Call::Inspect { number } => ("Inspects", find(number, Usual::Last)),
         Call::Pin { number } => ("Pins", find(number, Usual::Last)),
         Call::Thread { number } => ("Shows the thread of", find(number, Usual::Last)),
+        Call::Ack => return with_urgent("Answers", model.to_acknowledge()?),
+        Call::CallOff => return with_urgent("Calls off", model.to_call_off()?),
         Call::Url { number } => {
             return Some(format!("Copies {}", targets::link(model, number).ok()?));
         }

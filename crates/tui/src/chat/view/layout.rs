@@ -44,6 +44,8 @@ pub(crate) struct Layout {
     pub rule: Rect,
     /// The rows of a hint or an error that is too long for `rule`.
     pub hint: Option<Rect>,
+    /// The urgent message that waits for the user. Empty without one.
+    pub banner: Rect,
     /// Connection, unread and queued messages.
     pub status: Rect,
     /// The files that are not in the outbox yet. Empty without any.
@@ -82,9 +84,11 @@ impl Layout {
         if is_too_small(model) {
             return None;
         }
-        let hint = cells::coordinate(long_hint(model).len().min(HINT)).min(h - 6);
+        let banner = u16::from(!model.awaiting().is_empty());
+        let spare = h - 5 - banner;
+        let hint = cells::coordinate(long_hint(model).len().min(HINT)).min(spare - 1);
         let rows = model.editor().rows(input_width(model)).0.len();
-        let input = cells::coordinate(rows).clamp(1, INPUT.min(h - 5 - hint.max(1)));
+        let input = cells::coordinate(rows).clamp(1, INPUT.min(spare - hint.max(1)));
         let panes = model.settings.panes;
         let sidebar = SIDEBARS.iter().find(|(from, _)| w >= *from && !panes.bare && !panes.no_list);
         let sidebar = sidebar.map_or(0, |(_, width)| *width);
@@ -94,9 +98,9 @@ impl Layout {
         });
         let fits = w - sidebar >= NARROWEST_TIMELINE + MEMBERS;
         let members = if panes.members && has_members && fits && !panes.bare { MEMBERS } else { 0 };
-        let tray = tray::rows(model, w.into(), TRAY.min(h - 5 - input - hint).into());
+        let tray = tray::rows(model, w.into(), TRAY.min(spare - input - hint).into());
         let tray = cells::coordinate(tray.len());
-        let body = h - input - tray - hint - 2;
+        let body = h - input - tray - hint - banner - 2;
         let header_rule = u16::from(h >= WITH_HEADER_RULE && body > 3);
         let pin = u16::from(
             body > WITH_PIN && model.chats.current().is_some_and(|it| !it.pins.is_empty()),
@@ -113,8 +117,9 @@ impl Layout {
             members: some(Rect::new(w - members, 0, members, body)),
             rule: Rect::new(0, body, w, 1),
             hint: some(Rect::new(0, body + 1, w, hint)),
-            status: Rect::new(0, body + hint + 1, w, 1),
-            tray: Rect::new(0, body + hint + 2, w, tray),
+            banner: Rect::new(0, body + hint + 1, w, banner),
+            status: Rect::new(0, body + hint + banner + 1, w, 1),
+            tray: Rect::new(0, body + hint + banner + 2, w, tray),
             input: Rect::new(0, h - input, w, input),
         })
     }

@@ -20,6 +20,7 @@ pub(super) mod sidebar;
 pub(super) mod status;
 pub(super) mod timeline;
 pub(super) mod tray;
+pub(super) mod urgent;
 mod viewer;
 mod welcome;
 
@@ -56,6 +57,7 @@ pub(super) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
     }
     painter.choice(buf);
     painter.rule(buf, window.as_ref());
+    painter.banner(buf);
     let cursor = painter.input_and_status(buf);
     match model.overlays.front() {
         Some(Overlay::Help(help)) => painter.help(buf, area, help),

@@ -16,7 +16,7 @@ use super::navigation::{self, open};
 use super::rooms::join;
 use super::{
     Outcome, downloads, help, list, presence, queue, search, sending, switcher, tray, uploads,
-    viewer,
+    urgent, viewer,
 };
 use crate::chat::effect::{DisplayChange, Effect};
 use crate::chat::model::commands::{Call, find, names, words};
@@ -60,7 +60,7 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outc
     match call {
         Call::Msg { name, text } => msg(model, name, text, effects)?,
         Call::Switch { name } => switch(model, name)?,
-        Call::Unread => navigation::next_unread(model),
+        Call::Unread => urgent::open_next(model),
         Call::Older => navigation::scroll_page_up(model),
         Call::MarkUnread { count } => attention::mark_unread(model, count)?,
         Call::Read { all, name } => attention::read(model, all, name, effects)?,
@@ -73,6 +73,10 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outc
         Call::Pins => catch_up::pins(model, effects)?,
         Call::MentionAll { switch } => rooms::switch(model, Switch::MentionAll, switch, effects)?,
         Call::Me { text } => intent::me(model, text, effects)?,
+        Call::Urgent { text } => urgent::send(model, text, effects)?,
+        Call::Ack => urgent::acknowledge(model, effects)?,
+        Call::CallOff => urgent::call_off(model, effects)?,
+        Call::Push { test } => urgent::push(model, test, effects)?,
         Call::People { search } => people::people(model, search),
         Call::Whois { name } => people::whois(model, name, effects)?,
         Call::Name { text } => people::name(model, text, effects)?,

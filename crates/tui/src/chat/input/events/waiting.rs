@@ -63,6 +63,9 @@ fn on_refused(model: &mut Model, key: ChatKey, refusal: Refusal, why: &str, out:
     let error = match (refusal, unresolved) {
         (Refusal::NoSuchUser, Some(user)) => format!("No user {}", user.name),
         (Refusal::NoSuchConversation, Some(room)) => no_room(&room.name),
+        (Refusal::TooManyUrgent | Refusal::UrgentRecipients | Refusal::UrgentLinked, _) => {
+            return model.show_error(format!("Not sent: {why}; /edit, /retry or /discard"));
+        }
         _ => return model.show_error(format!("A message was not sent: {why}; /retry or /discard")),
     };
     lookups::missing(model, key, &error, out);

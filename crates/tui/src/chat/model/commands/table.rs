@@ -81,6 +81,11 @@ commands! {
     Close "close" (name: NAME) => "take a conversation off the list; leave a room", asks Leaving;
     Clear "clear" => "remove the program's own lines from this conversation";
     Me "me" (text: required("TEXT", Kind::Message)) => "say what you do, such as /me restarts db1";
+    Urgent "urgent" (text: required("TEXT", Kind::Message))
+        => "ring until they answer; in a room, add @NAME or @all";
+    Ack "ack" => "answer an urgent message, so that it stops ringing";
+    CallOff "calloff" => "end your urgent message";
+    Push "push" (test: maybe(&["test"])) => "show or test which of your devices get push";
     People "people" (search: optional("SEARCH", Kind::Text)) => "list everybody, to write to them";
     Whois "whois" (name: optional("NAME", Kind::User))
         => "who somebody is, and whether they are away";

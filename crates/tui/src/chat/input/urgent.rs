@@ -1,0 +1,94 @@
+//! Sends urgent messages, answers them and calls them off.
+
+use super::{Outcome, attributes, intent, jump, navigation, rooms, sending, uploads};
+use crate::chat::effect::{Effect, PushEffect};
+use crate::chat::model::Model;
+use rustchat_chat::command::Attribute;
+use rustchat_chat::messages::{Body, BodyKind, Run};
+use rustchat_chat::push::Urgency;
+use rustchat_chat::text::mentions;
+
+/// Runs `/urgent TEXT`.
+pub(super) fn send(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> Outcome {
+    let chat = model.chats.current().ok_or("No conversation is open. /msg NAME starts one")?;
+    let key = chat.key;
+    if let Some(why) = rooms::why_closed(chat) {
+        return Err(why);
+    }
+    if chat.draft.is_changing() {
+        return Err("Only a new message can be urgent. Esc cancels this change".to_owned());
+    }
+    // The servers would refuse it, but during an outage only much later.
+    let is_reply = chat.draft.intent.is_some() || chat.viewport.thread.is_some();
+    if chat.room.is_some() && !is_reply && mentions::find(text).is_empty() {
+        return Err("In a room, say whom it calls: add @NAME or @all".to_owned());
+    }
+    let text = Urgency::Urgent.mark(text);
+    if !chat.draft.attached().is_empty() {
+        return uploads::send_attached(model, &text, effects);
+    }
+    let texts = sending::parts(model, &text)?;
+    let bodies = intent::messages(model, key, texts);
+    sending::write(model, key, bodies, effects);
+    Ok(())
+}
+
+/// The sender must learn if a message cannot insist, however long it has waited here.
+pub(super) fn on_sent(model: &Model, run: &Run) -> Option<Effect> {
+    let is_urgent = |body: &Body| {
+        body.kind == BodyKind::Text && Urgency::of(body.data()) == Some(Urgency::Urgent)
+    };
+    (model.ready() && run.bodies.iter().any(is_urgent)).then_some(Effect::Push(PushEffect::Check))
+}
+
+pub(super) fn acknowledge(model: &Model, effects: &mut Vec<Effect>) -> Outcome {
+    let urgent = model.to_acknowledge().ok_or("No urgent message waits for you")?;
+    let attribute =
+        Attribute::Acknowledge { conversation: urgent.conversation, seq: urgent.info.seq };
+    attributes::set(model, attribute, format!("You have answered {}", urgent.origin()), effects)
+}
+
+pub(super) fn call_off(model: &Model, effects: &mut Vec<Effect>) -> Outcome {
+    let urgent = model.to_call_off().ok_or("You have no open urgent message here")?;
+    let attribute =
+        Attribute::EndUrgent { conversation: urgent.conversation, seq: urgent.info.seq };
+    attributes::set(model, attribute, "Called off: it rings nobody again", effects)
+}
+
+/// Runs `/push [test]`.
+pub(super) fn push(model: &mut Model, test: &str, effects: &mut Vec<Effect>) -> Outcome {
+    model.check_ready()?;
+    if test.is_empty() {
+        effects.push(Effect::Push(PushEffect::Show));
+    } else {
+        model.show_info("Sending a test to your devices");
+        effects.push(Effect::Push(PushEffect::Test));
+    }
+    Ok(())
+}
+
+/// Goes to the message in the banner if that is elsewhere, else to the next unread conversation.
+pub(super) fn open_next(model: &mut Model) {
+    let first = model.awaiting().first().copied().filter(|it| !model.chats.is_open(it.chat.key));
+    let target = first.map(|it| (it.conversation, it.info.seq));
+    if target.is_none_or(|(id, seq)| jump::to_message(model, id, seq).is_err()) {
+        navigation::next_unread(model);
+    }
+}
+
+/// Loads a text for the banner. The servers send none that was read on another device.
+pub(super) fn request_text(model: &mut Model) -> Option<Effect> {
+    let missing = model.awaiting().into_iter().find(|it| {
+        it.info.seq <= it.chat.last_seq
+            && it.chat.messages.seq_of(it.info.message).is_none()
+            && it.chat.paging.may_quote(it.info.message, model.now_ms)
+    })?;
+    let conversation = missing.conversation;
+    let message = missing.info.message;
+    if !model.ready() {
+        return None;
+    }
+    let chat = model.chats.by_id_mut(conversation)?;
+    chat.paging.begin_quote(message, chat.last_seq);
+    Some(Effect::Quote { chat: chat.key, conversation, message })
+}

@@ -1,0 +1,114 @@
+//! The urgent messages that wait for the user's answer, and the targets of `/ack` and `/calloff`.
+
+use super::activity::RungRound;
+use super::{Chat, Content, Message, Model};
+use crate::chat::text::long::one_line;
+use rustchat_chat::ids::ConversationId;
+use rustchat_chat::push::Urgency;
+use rustchat_chat::rows::RoomRole;
+use rustchat_wire::message::{UrgentInfo, UrgentRecipient};
+
+#[derive(Clone, Copy)]
+pub(crate) struct UrgentMessage<'a> {
+    pub chat: &'a Chat,
+    pub conversation: ConversationId,
+    pub info: &'a UrgentInfo,
+    /// The user's entry among the recipients.
+    pub own: Option<&'a UrgentRecipient>,
+}
+
+impl UrgentMessage<'_> {
+    pub(crate) const fn urgency(&self) -> Urgency {
+        if self.info.is_drill { Urgency::Drill } else { Urgency::Urgent }
+    }
+
+    pub(crate) fn round(&self) -> RungRound {
+        RungRound { message: self.info.message, round: self.own.map_or(0, |own| own.round) }
+    }
+
+    pub(crate) fn awaits_user(&self) -> bool {
+        self.own.is_some_and(|own| own.is_awaited)
+    }
+
+    /// Such as `bob in #ops`.
+    pub(crate) fn origin(&self) -> String {
+        match self.chat.room {
+            Some(_) => format!("{} in {}", self.info.sender, self.chat.title),
+            None => self.info.sender.clone(),
+        }
+    }
+
+    /// In one line; `None` until it is loaded.
+    pub(crate) fn text(&self) -> Option<String> {
+        let text = self.chat.text_of(self.chat.messages.by_id(self.info.message)?)?;
+        Some(one_line(Urgency::split(text).1))
+    }
+
+    pub(crate) fn summary(&self) -> String {
+        self.origin() + &self.text().map(|text| format!(": {text}")).unwrap_or_default()
+    }
+}
+
+/// The text to show beside the badge, if its message has one.
+pub(crate) fn without_marker(badge: Option<Urgency>, text: &str) -> &str {
+    badge.and_then(|urgency| text.strip_prefix(urgency.marker())).unwrap_or(text)
+}
+
+impl Chat {
+    /// The first version decides, because an edit changes nothing about whom a message calls.
+    pub(crate) fn urgency_of(&self, message: &Message) -> Option<Urgency> {
+        let Content::Text(original) = &message.content else { return None };
+        Urgency::split(original).0.filter(|_| !self.is_deleted(message))
+    }
+}
+
+impl Model {
+    /// The open ones and the last ended ones, the oldest first.
+    pub(crate) fn urgent_in<'a>(&'a self, chat: &'a Chat) -> Vec<UrgentMessage<'a>> {
+        let Some(conversation) = chat.id.filter(|_| chat.is_joined()) else { return Vec::new() };
+        let details = self.chats.details().and_then(|all| all.get(&conversation));
+        let message = |info: &'a UrgentInfo| {
+            let own = info.recipients.iter().find(|it| Some(it.user) == self.me);
+            UrgentMessage { chat, conversation, info, own }
+        };
+        details.into_iter().flat_map(|details| &details.urgent).map(message).collect()
+    }
+
+    /// Those that wait for the user. The open conversation's come first, but one that arrives while
+    /// `/ack` is typed never takes the place of another.
+    pub(crate) fn awaiting(&self) -> Vec<UrgentMessage<'_>> {
+        let all = self.chats.iter().flat_map(|chat| self.urgent_in(chat));
+        let mut all: Vec<_> = all.filter(UrgentMessage::awaits_user).collect();
+        all.sort_by_key(|it| {
+            let is_here = self.chats.is_open(it.chat.key) && it.chat.may_be_target(it.info.seq);
+            let arrival =
+                self.notifier.rung.iter().position(|rung| rung.message == it.info.message);
+            (!is_here, arrival.unwrap_or(usize::MAX))
+        });
+        all
+    }
+
+    fn urgent_here(&self) -> Vec<UrgentMessage<'_>> {
+        self.chats.current().map(|chat| self.urgent_in(chat)).unwrap_or_default()
+    }
+
+    /// A message that has ended can still be answered.
+    pub(crate) fn to_acknowledge(&self) -> Option<UrgentMessage<'_>> {
+        let is_missed = |it: &UrgentMessage<'_>| it.own.is_some_and(|own| own.acknowledged_ms == 0);
+        self.awaiting().first().copied().or_else(|| self.urgent_here().into_iter().rfind(is_missed))
+    }
+
+    /// The user's newest one; without any, a moderator gets that of somebody else.
+    pub(crate) fn to_call_off(&self) -> Option<UrgentMessage<'_>> {
+        let is_own = |it: &UrgentMessage<'_>| {
+            let message = it.chat.messages.by_id(it.info.message);
+            message.map_or(it.info.sender == self.name, |message| Some(message.sender) == self.me)
+        };
+        let may_end = |it: &UrgentMessage<'_>| {
+            it.info.is_open
+                && it.chat.may_be_target(it.info.seq)
+                && (is_own(it) || it.chat.role() >= Some(RoomRole::Moderator))
+        };
+        self.urgent_here().into_iter().filter(may_end).max_by_key(is_own)
+    }
+}

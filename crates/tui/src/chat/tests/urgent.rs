@@ -1,0 +1,218 @@
+//! Urgent messages: sending them, being called, and seeing who has answered.
+
+use super::attention::notifications;
+use super::*;
+use crate::chat::effect::PushEffect;
+use crate::chat::plain::printer::Printer;
+use crate::chat::settings::When;
+use rustchat_chat::command::Attribute;
+use rustchat_chat::limits;
+use rustchat_chat::push::Reach;
+use rustchat_wire::message::{Details, UrgentInfo, UrgentRecipient};
+
+const OPS: u64 = 7;
+
+/// In the conversation with bob. Alice has read the `last` messages of #ops elsewhere.
+fn bench(last: u64) -> Bench {
+    let mut b = Bench::new(80, 24, 0);
+    b.tell(ClientEvent::Conversation(room(OPS, "ops", &[BOB, ALICE, 3, 4], last, last)));
+    b.keys("/switch_bob enter");
+    b.effects.clear();
+    b
+}
+
+fn urgent(from: u64, seq: u64, to: &[u64]) -> UrgentInfo {
+    let recipient = |number: &u64| UrgentRecipient {
+        user: user(*number),
+        name: name(*number).to_owned(),
+        reach: Reach::Accepted,
+        round: 1,
+        acknowledged_ms: 0,
+        is_awaited: true,
+    };
+    UrgentInfo {
+        seq: Seq(seq),
+        is_drill: false,
+        is_open: true,
+        recipients: to.iter().map(recipient).collect(),
+        message: run(OPS, from, seq, &[]).id(0),
+        sender: name(from).to_owned(),
+    }
+}
+
+fn answer(recipient: &mut UrgentRecipient) {
+    recipient.acknowledged_ms = START_MS;
+    recipient.is_awaited = false;
+}
+
+fn report(b: &mut Bench, n: u64, all: &[&UrgentInfo]) {
+    let urgent = all.iter().copied().cloned().collect();
+    let details = Details { conversation: conversation(n), urgent, ..Details::default() };
+    b.tell(ClientEvent::Details(DetailsUpdate::One(details)));
+}
+
+fn attribute(b: &mut Bench) -> Option<Attribute> {
+    b.effects.drain(..).find_map(|effect| match effect {
+        Effect::SetAttribute { attribute, .. } => Some(attribute),
+        _ => None,
+    })
+}
+
+#[track_caller]
+fn shows(b: &Bench, text: &str) {
+    assert!(b.screen().contains(text), "{text}\n{}", b.screen());
+}
+
+#[test]
+fn each_round_rings_once_whatever_is_muted_or_read() {
+    let mut b = bench(0);
+    b.keys("/mute_#ops enter");
+    b.model.settings.notifications.when = When::Never;
+    let mut info = urgent(BOB, 1, &[ALICE, 3]);
+    report(&mut b, OPS, &[&info]);
+    b.post(OPS, BOB, 1, vec![Body::text("[!urgent] @all db1 is down")]);
+    b.after(500);
+    assert_eq!(notifications(&mut b), ["URGENT: bob in #ops | @all db1 is down"]);
+    assert_eq!(b.model.notifier.terminal_title, "URGENT rustchat");
+    shows(&b, " URGENT bob in #ops: @all db1 is down");
+
+    b.mark(OPS, ALICE, 1, 1);
+    answer(&mut info.recipients[1]);
+    report(&mut b, OPS, &[&info]);
+    b.after(9_000);
+    assert_eq!(notifications(&mut b), [""; 0], "the round is the same");
+    b.model.settings.notifications.preview = false;
+    b.model.terminal.is_composing = true;
+    info.recipients[0].round = 2;
+    report(&mut b, OPS, &[&info]);
+    b.after(500);
+    assert_eq!(notifications(&mut b), ["URGENT: bob in #ops | waits for your answer"]);
+
+    answer(&mut info.recipients[0]);
+    report(&mut b, OPS, &[&info]);
+    assert!(!b.screen().contains("URGENT"), "{}", b.screen());
+}
+
+#[test]
+fn a_drill_says_so_and_rings_in_place_of_its_message() {
+    let mut b = bench(0);
+    report(&mut b, OPS, &[&UrgentInfo { is_drill: true, ..urgent(BOB, 1, &[ALICE]) }]);
+    b.post(OPS, BOB, 1, vec![Body::text("[!drill] @alice a test")]);
+    (0..3).for_each(|_| b.after(5_000));
+    assert_eq!(notifications(&mut b), ["DRILL: bob in #ops | @alice a test"]);
+    b.keys("tab");
+    assert_eq!(b.screen().matches(" DRILL").count(), 2, "{}", b.screen());
+}
+
+#[test]
+fn the_banner_loads_its_text_and_fits_the_smallest_screen() {
+    let mut b = bench(9);
+    report(&mut b, OPS, &[&urgent(BOB, 4, &[ALICE])]);
+    let asked = b.effects.iter().find(|effect| matches!(effect, Effect::Quote { .. }));
+    let Some(&Effect::Quote { chat, message, .. }) = asked else { panic!("{:?}", b.effects) };
+    b.msg(Msg::Quote { chat, message, result: Ok(vec![run(OPS, BOB, 4, &["[!urgent] db1"])]) });
+    b.msg(Msg::Resize(40, 8));
+    b.msg(Msg::Paste("line\n".repeat(9)));
+    b.model.show_error("a long error ".repeat(20));
+    shows(&b, " URGENT bob in #ops: db1");
+}
+
+#[test]
+fn ack_does_not_hit_a_message_that_arrives_while_it_is_typed() {
+    let mut b = bench(9);
+    report(&mut b, OPS, &[&urgent(BOB, 9, &[ALICE])]);
+    b.keys("/ack");
+    report(&mut b, 1, &[&urgent(BOB, 1, &[ALICE])]);
+    b.say(1, BOB, 1, &["[!urgent] another"]);
+    let ack =
+        |n, seq| Some(Attribute::Acknowledge { conversation: conversation(n), seq: Seq(seq) });
+    b.keys("enter");
+    assert_eq!(attribute(&mut b), ack(OPS, 9));
+    b.keys("/ack enter");
+    assert_eq!(attribute(&mut b), ack(1, 1));
+    b.cluster(None, 8, 1);
+    b.keys("/ack enter");
+    assert_eq!((attribute(&mut b), b.text()), (None, "/ack"), "{}", b.flash());
+}
+
+#[test]
+fn the_screen_and_plain_mode_say_who_has_answered() {
+    let mut b = bench(0);
+    b.keys("/switch_ops enter");
+    let mut info = urgent(ALICE, 1, &[BOB, 3, 4]);
+    answer(&mut info.recipients[0]);
+    info.recipients[2].reach = Reach::NoSubscription;
+    report(&mut b, OPS, &[&info]);
+    b.post(OPS, ALICE, 1, vec![Body::text("[!urgent] @all help")]);
+    shows(&b, "Answered: bob\n");
+    shows(&b, "Waiting for: carol, dave (no push)");
+    assert!(!b.screen().contains("[!urgent]"), "{}", b.screen());
+    let mut printer = Printer::default();
+    assert!(printer.lines(&mut b.model).contains(&"14:02 alice, URGENT: @all help".to_owned()));
+    assert_eq!(printer.lines(&mut b.model), [""; 0]);
+
+    info.is_open = false;
+    info.recipients.iter_mut().for_each(|it| it.is_awaited = false);
+    report(&mut b, OPS, &[&info]);
+    assert_eq!(
+        printer.lines(&mut b.model),
+        ["URGENT \"alice in #ops: @all help\". Answered: bob. No answer: carol, dave (no push)"]
+    );
+}
+
+#[test]
+fn only_a_moderator_calls_off_the_message_of_another_and_their_own_comes_first() {
+    let mut b = bench(2);
+    let other = urgent(BOB, 2, &[3]);
+    report(&mut b, OPS, &[&other]);
+    b.keys("/switch_ops enter /calloff enter");
+    assert_eq!(attribute(&mut b), None);
+    b.model.chats.current_mut().unwrap().room.as_mut().unwrap().info.role = RoomRole::Moderator;
+    let end = |seq| Some(Attribute::EndUrgent { conversation: conversation(OPS), seq: Seq(seq) });
+    b.keys("enter");
+    assert_eq!(attribute(&mut b), end(2));
+    report(&mut b, OPS, &[&urgent(ALICE, 1, &[3]), &other]);
+    b.keys("/calloff enter");
+    assert_eq!(attribute(&mut b), end(1));
+}
+
+#[test]
+fn a_text_that_cannot_be_sent_is_kept() {
+    let mut b = bench(0);
+    b.keys("/switch_ops enter /urgent_help enter");
+    assert_eq!((b.sent().len(), b.text()), (0, "/urgent help"));
+    b.keys("_@bob_now enter");
+    assert_eq!(b.sent(), ["[!urgent] help @bob now"]);
+    b.queue(OPS, 1, "[!urgent] help @bob now");
+    b.refuse(1, Refusal::TooManyUrgent);
+    assert!(b.flash().ends_with("/edit, /retry or /discard"), "{}", b.flash());
+    shows(&b, "help @bob now");
+}
+
+#[test]
+fn a_long_text_calls_once_and_the_servers_are_checked() {
+    let mut b = bench(0);
+    b.keys("/urgent_");
+    b.msg(Msg::Paste("word ".repeat(limits::BODY_BYTES / 5)));
+    b.keys("enter enter");
+    let marked: Vec<_> = b.sent().iter().map(|part| part.starts_with("[!urgent] word")).collect();
+    assert_eq!(marked, [true, false]);
+    b.msg(Msg::Sent(run(1, ALICE, 1, &["[!urgent] word", "word"])));
+    assert_eq!(b.effects, [Effect::Push(PushEffect::Check)]);
+}
+
+#[test]
+fn an_edit_neither_removes_nor_adds_the_badge() {
+    let mut b = bench(0);
+    b.say(1, ALICE, 1, &["[!urgent] db1"]);
+    b.keys("/edit enter");
+    assert_eq!(b.text(), "db1");
+    b.keys("2 enter");
+    assert_eq!(b.sent(), ["[!urgent] db12"]);
+
+    let id = |seq| run(1, ALICE, seq, &[]).id(0);
+    let bodies = vec![Body::text("a"), Body::edit("db2", id(1)), Body::edit("[!drill] b", id(2))];
+    b.tell(ClientEvent::Messages(Run { bodies, ..run(1, ALICE, 2, &[]) }));
+    shows(&b, "URGENT");
+    assert!(!b.screen().contains("DRILL"), "{}", b.screen());
+}
