@@ -2,6 +2,7 @@
 
 mod hostile;
 mod presence;
+mod push;
 pub(crate) mod socket;
 
 use crate::harness::{Cluster, LEADER, Person, ends, program, texts, wait_until};
