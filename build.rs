@@ -59,13 +59,12 @@ fn schema(descriptors: &FileDescriptorSet) -> Result<String, String> {
     let mut tables = String::new();
     for (name, message) in used {
         let properties: Vec<_> = fields(message).map(property).collect::<Result<_, _>>()?;
-        let rows: Vec<_> = fields(message).map(table_row).collect();
         types += &format!("/** @typedef {{{{{}}}}} {name} */\n", properties.join(", "));
-        tables += &format!("  {name}: [{}],\n", rows.join(","));
+        tables += &format!("  {name}: [{}],\n", table(message));
     }
     Ok(format!(
-        "{types}/** @type {{Record<string, [number, string, string, \"plain\" | \"optional\" | \
-         \"repeated\"][]>}} */\nexport const MESSAGES = {{\n{tables}}};\n"
+        "{types}/** @type {{Record<string, ([string, string, (\"optional\" | \"repeated\")?] | \
+         undefined)[]>}} */\nexport const MESSAGES = {{\n{tables}}};\n"
     ))
 }
 
@@ -108,7 +107,18 @@ fn property(field: &FieldDescriptorProto) -> Result<String, String> {
     })
 }
 
+/// The elements of a sparse array, indexed by field number. Numbers and the usual label are left
+/// out, because the login form waits for these tables.
+fn table(message: &DescriptorProto) -> String {
+    let last = fields(message).map(FieldDescriptorProto::number).max().unwrap_or(0);
+    let row = |number| fields(message).find(|field| field.number() == number).map(table_row);
+    (0..=last).map(|number| row(number).unwrap_or_default()).collect::<Vec<_>>().join(",")
+}
+
 fn table_row(field: &FieldDescriptorProto) -> String {
     let name = field.json_name();
-    format!("[{},{name:?},{:?},{:?}]", field.number(), type_name(field), label(field))
+    match label(field) {
+        "plain" => format!("[{name:?},{:?}]", type_name(field)),
+        label => format!("[{name:?},{:?},{label:?}]", type_name(field)),
+    }
 }

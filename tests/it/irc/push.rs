@@ -101,7 +101,8 @@ fn without_push_an_urgent_message_asks_for_ack_at_each_login() {
     }
     eve.ask("PRIVMSG #ops :[!urgent] anybody?", " 404 eve #ops :an urgent message calls");
     eve.ask("PRIVMSG #ops :[!urgent] @bob the disk is full\nPING sent", ":sent");
-    let reminder = " NOTICE #ops :bob: URGENT from eve (1 of 15). To acknowledge, send \"ack\" to #ops";
+    let reminder =
+        " NOTICE #ops :bob: URGENT from eve (1 of 15). To acknowledge, send \"ack\" to #ops";
     bob.expect(reminder);
     let mut phone = Irc::log_in(at, "bob", "secret", "");
     phone.expect(" PRIVMSG #ops :[!urgent] @bob the disk is full");

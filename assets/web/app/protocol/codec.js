@@ -90,16 +90,16 @@ function decodeValues(type, raw) {
 function decodeMessage(name, bytes) {
   /** @type {Record<string, unknown>} */
   const message = {};
-  for (const [, field, type, label] of MESSAGES[name]) {
+  for (const [field, type, label] of MESSAGES[name].filter((it) => it !== undefined)) {
     if (label === "repeated") message[field] = [];
-    if (label === "plain") [message[field]] = decodeValues(type, VARINTS[type] ? 0n : concat([]));
+    if (!label) [message[field]] = decodeValues(type, VARINTS[type] ? 0n : concat([]));
   }
   for (const reader = new Reader(bytes); reader.hasMore;) {
     const key = Number(reader.varint());
     const raw = reader.value(key & 7);
-    const definition = MESSAGES[name].find(([number]) => number === key >>> 3);
+    const definition = MESSAGES[name][key >>> 3];
     if (!definition) continue;
-    const [, field, type] = definition;
+    const [field, type] = definition;
     const list = message[field];
     for (const value of decodeValues(type, raw)) {
       if (Array.isArray(list)) list.push(value);
@@ -124,7 +124,9 @@ function varint(value) {
  */
 function encodeMessage(name, message) {
   const parts = [];
-  for (const [number, field, type] of MESSAGES[name]) {
+  for (const [number, definition] of MESSAGES[name].entries()) {
+    if (!definition) continue;
+    const [field, type] = definition;
     for (const value of [Reflect.get(message, field) ?? []].flat()) {
       if (VARINTS[type]) {
         parts.push(varint((number << 3) | VARINT), varint(value));
