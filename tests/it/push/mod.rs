@@ -1,6 +1,8 @@
 //! Pushes and urgent messages on real servers, with every service on loopback.
 
+mod administration;
 mod device;
+mod drills;
 mod due;
 mod failures;
 mod real_ntfy;
