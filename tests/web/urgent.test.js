@@ -14,7 +14,12 @@ const BAR = ".urgent-bar";
 const answers = (tab) => tab.texts(".message:not(:has(~ .message .answers)) .answers > *");
 
 test("an urgent message awaits its answers", async (t) => {
-  const cluster = await Cluster.start(t, { size: 1 });
+  let hooks;
+  const cluster = await Cluster.start(t, {
+    size: 1,
+    prepare: ({ host }) => (hooks = `${host(1)}:7443`),
+    settings: () => ["--hooks", hooks],
+  });
   const carol = await Tab.join(t, cluster, "carol");
   const alice = await Tab.join(t, cluster, "alice", { viewport: PHONE });
 
@@ -45,7 +50,6 @@ test("an urgent message awaits its answers", async (t) => {
     await carol.reconnect();
     await carol.press("show-urgent");
     await becomes(() => answers(carol), ["Waiting for: bob (no push), you", "Acknowledge"]);
-    await inspect(carol, "urgent");
     await carol.press("Acknowledge", BAR);
     await becomes(() => carol.text(BAR), "");
     await becomes(
@@ -87,7 +91,8 @@ test("an urgent message awaits its answers", async (t) => {
   });
 
   await t.test("a hook's alert keeps its colour, and rings until it is resolved", async () => {
-    const url = await cluster.run("hook add ops --name pager --mention alice --urgent".split(" "));
+    const add = ["hook", "add", "ops", "--name", "pager", "--mention", "alice", "--urgent"];
+    const url = await cluster.run([...add, "--base", `http://${hooks}`]);
     const post = async (body) => assert((await fetch(url.trim(), { method: "POST", body })).ok);
     await post("[FIRING] DiskFull on db1\n97% of /var");
     await becomes(() => alice.text(BAR), /pager in #ops.*DiskFull/);
@@ -95,6 +100,16 @@ test("an urgent message awaits its answers", async (t) => {
     await inspect(alice, "urgent");
     await post("[RESOLVED] DiskFull on db1");
     await becomes(() => alice.text(BAR), "");
+  });
+
+  await t.test("a drill is marked as one", async () => {
+    const drill = cluster.run(["drill", "ops", "--within", "1m"], { mayFail: true });
+    await becomes(() => alice.text(BAR), /^DRILL/);
+    await becomes(async () => (await carol.messages()).at(-1), /^DRILL This is a drill/);
+    await inspect(carol, "drill");
+    for (const tab of [alice, carol]) await tab.press("Acknowledge", BAR);
+    await cluster.send("bob", "#ops", ["ack"]);
+    assert.match(await drill, /carol.*acknowledged/i);
   });
 });
 

@@ -62,6 +62,8 @@ fn hinted(field: &Field<'_>) -> Option<String> {
     } else if Role::Event.score(field) > 0 {
         Some(field.text.clone())
     } else {
-        (Role::State.score(field) > 0).then(|| join([&field.noun, &field.text], " "))
+        // A metric may be called `Errors`.
+        let is_name = field.words.last().is_some_and(|word| word == "name");
+        (!is_name && Role::State.score(field) > 0).then(|| join([&field.noun, &field.text], " "))
     }
 }

@@ -159,12 +159,17 @@ pub(super) fn with_text(document: &Value, header: &str, text: &str) -> Option<St
     Some(join([line.text().as_str(), below], "\n"))
 }
 
-/// A hash of the fields that name what the document is about. `None` unless another field has its
+/// A hash of the fields that name what the document is about. `None` unless a field has its
 /// state: the name beside a text is often only that of the sender.
 pub(super) fn subject(document: &Value) -> Option<u64> {
     let mut chosen = Chosen::of(document);
-    let state = words::split(&state_of(&chosen.lead(false)?));
+    let mut state = chosen.lead(false).map_or_else(Vec::new, |it| words::split(&state_of(&it)));
     let Chosen { title, names, places, .. } = &chosen;
+    if let Some((tag, _)) = title.as_ref().and_then(|it| it.text.strip_prefix('[')?.split_once(']'))
+        && words::split(tag).iter().all(|word| is_state(word))
+    {
+        state.extend(words::split(tag));
+    }
     let is_named = title.is_some() || names[0].is_some();
     let fields = names.iter().chain(places).chain([title]).flatten();
     // A title may repeat the state.

@@ -106,6 +106,7 @@ fn good_news_may_name_the_trouble_that_is_over() {
         (r#"{"status":"resolved","error":"disk full","reason":"timeout"}"#, "[RESOLVED]"),
         (r#"{"status":"resolved","updates":[{"status":"investigating"}]}"#, "[RESOLVED]"),
         (r#"{"status":"passed","result":"0 failed","request":{"state":"opened"}}"#, "[PASSED]"),
+        (r#"{"state":"OK","Trigger":{"MetricName":"Errors"}}"#, "[OK]"),
         (r#"{"host":{"name":"db1","status":"online"}}"#, "[ONLINE]"),
     ] {
         let text = post(body).texts.concat();
