@@ -1,10 +1,11 @@
 //! Carries out one job, from reading the message to the report.
 
+use super::job::Job;
 use super::notice::{Content, Notice};
 use super::payload::{Payload, compose};
 use super::pusher::Pusher;
 use super::reports::Reporter;
-use super::schedule::Job;
+use super::takeover::later_servers;
 use crate::handle::ServerHandle;
 use crate::history::History;
 use rustchat_chat::limits;
@@ -16,7 +17,7 @@ use rustchat_os::{priority, simulation};
 use std::io;
 use std::time::Duration;
 use tokio::sync::OnceCell;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
 
 /// Follows a job without a result, which may start again at once.
@@ -75,6 +76,8 @@ impl<'a> Courier<'a> {
         let now_ms = node.now_ms();
         let (endpoint, payload) = state.read(|r| compose(&r.state, job, &notice, now_ms))?;
         let answer = self.post(job, endpoint, payload, now_ms).await?;
+        let later = later_servers(self.server);
+        let answer = self.pusher.schedule.lock().doubt(job, answer, later, Instant::now());
         self.pusher.on_answer(job, &answer);
         match answer {
             Answer::Final(status) => Some(job.report(notice.due.occasion, status)),

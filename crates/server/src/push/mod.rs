@@ -8,6 +8,7 @@
 
 pub(crate) mod config;
 mod courier;
+mod job;
 mod lane;
 mod notice;
 mod payload;

@@ -1,7 +1,7 @@
 //! Decides what a push is about. [`Notice::draft`] may wait for other servers, so
 //! [`Notice::confirm`] decides again just before the request, from local data alone.
 
-use super::schedule::{Job, continues};
+use super::job::{Job, continues};
 use crate::history::{History, HistoryError};
 use crate::state_reader::StateReader;
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange, UserId};

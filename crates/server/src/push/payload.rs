@@ -1,8 +1,8 @@
 //! Puts a notice into words, in the form that the device's kind of push needs.
 
+use super::job::Job;
 use super::notice::{Content, LIFETIME, Notice};
 use super::receipt;
-use super::schedule::Job;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::messages::Run;
 use rustchat_chat::push::{Endpoint, Occasion, PushKind, Status, Urgency};
@@ -161,6 +161,9 @@ impl Words {
         });
         if let Some(receipt) = receipt {
             payload["notification"]["data"]["receipt"] = json!(receipt);
+            // Otherwise Safari does not run the worker. Its versions differ on the flag's place.
+            payload["mutable"] = json!(true);
+            payload["notification"]["mutable"] = json!(true);
         }
         // Escapes may double the length of the text.
         loop {

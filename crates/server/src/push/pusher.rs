@@ -1,7 +1,8 @@
 //! The part of the sender that its tasks share with the status and the metrics.
 
 use super::config::PushConfig;
-use super::schedule::{Job, Schedule};
+use super::job::Job;
+use super::schedule::Schedule;
 use parking_lot::Mutex;
 use rustchat_chat::push::Status;
 use rustchat_net::push::{Answer, Host};

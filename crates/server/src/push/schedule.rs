@@ -5,9 +5,10 @@
 //! throttled cedes nothing, so it is not doubled.
 
 use super::config::PushConfig;
+use super::job::{Job, continues};
 use super::lane::{Lane, Priority, backoff};
 use rustchat_chat::ids::{DeviceId, UserId};
-use rustchat_chat::push::{Due, Occasion, Report, Status};
+use rustchat_chat::push::{Due, Occasion, Status};
 use rustchat_net::push::{Answer, Host};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -27,37 +28,12 @@ pub(super) struct Backlog {
     pub due: Vec<Due>,
 }
 
-/// A push to send. Its device gets no other until [`Schedule::on_done`].
-#[derive(Clone, Debug)]
-pub(super) struct Job {
-    pub device: DeviceId,
-    pub host: Host,
-    pub since_ms: u64,
-    pub due: Due,
-}
-
-impl Job {
-    pub(super) const fn report(&self, occasion: Occasion, status: Status) -> Report {
-        Report { device: self.device, since_ms: self.since_ms, occasion, status }
-    }
-}
-
-/// Whether the wait for `old` also counts for `new`. It does not once the user has read the
-/// messages that began it, so nothing is pushed to somebody who follows a busy conversation.
-pub(super) fn continues(old: &Due, new: &Due) -> bool {
-    use Occasion::{Test, Unread, Urgent};
-    match (old.occasion, new.occasion) {
-        (Urgent { conversation, seq, .. }, Urgent { conversation: id, seq: new_seq, .. }) => {
-            conversation == id && seq == new_seq
-        }
-        (Test { .. }, Test { .. }) => true,
-        (Unread { conversation, upto }, Unread { conversation: id, .. }) => {
-            conversation == id
-                && new.after < upto
-                && old.last_ms == new.last_ms
-                && old.gap_ms == new.gap_ms
-        }
-        _ => false,
+/// How much longer a server waits than the one before it.
+fn turn(config: &PushConfig, occasion: Occasion) -> Duration {
+    match occasion {
+        Occasion::Unread { .. } => 3 * config.delay,
+        // Each of seven servers gets its turn within one round.
+        _ => config.delay.min(config.urgent_interval / 8),
     }
 }
 
@@ -78,6 +54,8 @@ struct Device {
     is_in_flight: bool,
     setbacks: u32,
     has_failed: bool,
+    /// See [`Schedule::doubt`].
+    was_doubted: bool,
     retry_at: Instant,
     ceded_until: Instant,
     leased_until: Instant,
@@ -122,6 +100,7 @@ impl Schedule {
             is_in_flight: false,
             setbacks: 0,
             has_failed: false,
+            was_doubted: false,
             retry_at: now,
             ceded_until: now,
             leased_until: now,
@@ -132,6 +111,7 @@ impl Schedule {
                 device.waiting.push(old.clone());
                 continue;
             }
+            device.was_doubted = false;
             let mut ready_at = now;
             if let Occasion::Unread { .. } = due.occasion {
                 let gap_ms = due.gap_ms.saturating_sub(now_ms.saturating_sub(due.last_ms));
@@ -173,6 +153,20 @@ impl Schedule {
         jobs
     }
 
+    /// Some rejections may be due to this server's clock, contact or proxy. The first counts as a
+    /// failure, and the second attempt waits until the `later` servers have had their turns.
+    pub(super) fn doubt(&mut self, job: &Job, answer: Answer, later: u32, now: Instant) -> Answer {
+        if let Answer::Final(Status::Rejected(status @ (300..400 | 401 | 403))) = answer
+            && later > 0
+            && let Some(device) = self.devices.get_mut(&job.device).filter(|it| !it.was_doubted)
+        {
+            device.was_doubted = true;
+            device.retry_at = now + later * (turn(&self.config, job.due.occasion) + 2 * LEASE);
+            return Answer::Failed(format!("it answers {status}"));
+        }
+        answer
+    }
+
     /// Returns whether trouble with the host begins with this answer.
     pub(super) fn on_answer(&mut self, job: &Job, answer: &Answer, now: Instant) -> bool {
         let found = self.devices.get_mut(&job.device).zip(self.lanes.get_mut(&job.host));
@@ -180,7 +174,7 @@ impl Schedule {
         let was_well = lane.problem(now).is_none();
         lane.on_answer(device.user, device.setbacks > 0, answer, now);
         device.has_failed = matches!(answer, Answer::Failed(_));
-        device.retry_at = now + backoff(answer, device.setbacks);
+        device.retry_at = device.retry_at.max(now + backoff(answer, device.setbacks));
         device.setbacks = if let Answer::Final(_) = answer { 0 } else { device.setbacks + 1 };
         was_well && lane.problem(now).is_some()
     }
@@ -248,14 +242,10 @@ impl Device {
         if self.is_in_flight || !self.is_listed || now < self.retry_at.max(self.ceded_until) {
             return None;
         }
-        let waiting = self.waiting.iter().find(|waiting| {
-            let turn = match waiting.due.occasion {
-                Occasion::Unread { .. } => 3 * config.delay,
-                // Each of seven servers gets its turn within one round.
-                _ => config.delay.min(config.urgent_interval / 8),
-            };
-            waiting.ready_at + rank * turn <= now
-        })?;
+        let waiting = self
+            .waiting
+            .iter()
+            .find(|it| it.ready_at + rank * turn(config, it.due.occasion) <= now)?;
         let priority = match (waiting.due.occasion, self.setbacks) {
             (Occasion::Urgent { .. }, 0) => Priority::Urgent,
             (Occasion::Urgent { .. }, _) => Priority::UrgentRetry,

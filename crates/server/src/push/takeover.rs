@@ -31,6 +31,11 @@ pub(super) fn earlier_servers(server: &ServerHandle) -> Option<Vec<NodeId>> {
     Some([leader].into_iter().chain(lower).collect())
 }
 
+pub(super) fn later_servers(server: &ServerHandle) -> u32 {
+    let earlier = earlier_servers(server).unwrap_or_default();
+    server.node.presence_peers().len().saturating_sub(earlier.len()) as u32
+}
+
 pub(super) async fn ask(server: &ServerHandle, pusher: &Pusher) {
     loop {
         pusher.wait_for_work().await;

@@ -2,12 +2,12 @@
 
 use crate::history::History;
 use crate::hub::Hub;
+use crate::push::job::Job;
 use crate::push::notice::{Content, LIFETIME, Notice};
 use crate::push::payload::{Payload, compose};
 use crate::push::receipt;
 use crate::push::reports::is_recorded;
 use crate::push::rounds::Rounds;
-use crate::push::schedule::Job;
 use crate::replica::Replica;
 use crate::state_reader::StateReader;
 use rustchat_chat::command::{

@@ -1,8 +1,9 @@
 //! The schedules of three servers, against services with faults.
 
 use crate::push::config::PushConfig;
+use crate::push::job::Job;
 use crate::push::lane::WIDTH;
-use crate::push::schedule::{Backlog, Job, Schedule};
+use crate::push::schedule::{Backlog, Schedule};
 use crate::push::takeover::ASK_INTERVAL;
 use rand::Rng;
 use rustchat_chat::ids::{ConversationId, Seq};
@@ -107,13 +108,15 @@ impl World {
         let ended: Vec<_> =
             self.in_flight.extract_if(.., |(end_ms, ..)| *end_ms <= self.now_ms).collect();
         for (_, request, job, answer) in ended {
+            let later = 2 - request.rank as u32;
+            let answer = self.servers[request.rank].doubt(&job, answer, later, now);
             self.servers[request.rank].on_answer(&job, &answer, now);
             self.servers[request.rank].on_done(&job);
             if answer == ACCEPTED {
                 let first = self.accepted.insert(request.device, request);
                 assert!(first.is_none(), "{request:?} repeats {first:?}");
             }
-            if self.accepted.contains_key(&request.device) {
+            if matches!(answer, Answer::Final(_)) || self.accepted.contains_key(&request.device) {
                 self.set(request.device..request.device + 1, None);
             }
         }
@@ -208,6 +211,19 @@ fn the_last_server_gets_its_turn_although_the_rounds_advance() {
         world.run(1, |request| if request.rank == 0 { HANGS } else { (0, ACCEPTED) });
     }
     assert!(matches!(world.accepted[&10], Request { rank: 2, at_ms: ..11_000, .. }));
+}
+
+#[test]
+fn a_refused_token_is_final_only_after_every_server_has_tried() {
+    let ranks = |others| {
+        let mut world = World::new();
+        world.servers[1..].fill_with(|| schedule(others));
+        world.set(10..11, Some(unread(0, 1)));
+        world.run(120, |_| (0, Answer::Final(Status::Rejected(403))));
+        world.requests.iter().map(|request| request.rank).collect::<Vec<_>>()
+    };
+    assert_eq!(ranks("*.example"), [0, 1, 2]);
+    assert_eq!(ranks("other.example"), [0, 0]);
 }
 
 #[test]
