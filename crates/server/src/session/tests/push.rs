@@ -39,18 +39,26 @@ fn device(who: u8) -> DeviceId {
     DeviceId([who; 16])
 }
 
-fn by(who: u8) -> Requester {
-    Requester::User { user: user(who), by: SessionRef { device: device(who), epoch: 1 } }
+fn epoch(server: &Server, who: u8) -> u64 {
+    server.state.read(|r| r.state.device(device(who)).unwrap().row.epoch)
 }
 
-fn set(who: u8, attribute: Attribute) -> Command {
-    Command::SetAttribute(SetAttribute { by: by(who), change: ChangeId(rand::random()), attribute })
+fn requester(server: &Server, who: u8) -> Requester {
+    let by = SessionRef { device: device(who), epoch: epoch(server, who) };
+    Requester::User { user: user(who), by }
 }
 
-fn set_role(who: u8, of: u8, role: RoomRole) -> Command {
+fn set(server: &mut Server, who: u8, attribute: Attribute) {
+    let by = requester(server, who);
+    let change = ChangeId(rand::random());
+    server.append(Command::SetAttribute(SetAttribute { by, change, attribute }));
+}
+
+fn set_role(server: &mut Server, who: u8, of: u8, role: RoomRole) {
+    let by = requester(server, who);
     let action = RoomAction::SetRole { user: user(of), role };
     let change = ChangeId(rand::random());
-    Command::ChangeRoom(ChangeRoom { by: by(who), change, room: ROOM, action })
+    server.append(Command::ChangeRoom(ChangeRoom { by, change, room: ROOM, action }));
 }
 
 fn subscribe(url: &str) -> Attribute {
@@ -68,7 +76,7 @@ impl Client {
         let mut session = welcomed_after(server, Hello { features, ..hello(who) });
         let_in(server, &mut session, who);
         let mut client = Self { session, mailbox: server.hub.attach() };
-        client.mailbox.finish_login(user(who), device(who), 1);
+        client.mailbox.finish_login(user(who), device(who), epoch(server, who));
         client.ask(Request::Resume { cursor: Cursor::default(), have: Vec::new() });
         client
     }
@@ -103,9 +111,10 @@ impl Client {
 
 /// Alice's urgent message to Bob and Carol.
 fn call(server: &mut Server) -> Seq {
+    let epoch = epoch(server, ALICE);
     server.append(Command::Send(Send {
         device: device(ALICE),
-        epoch: 1,
+        epoch,
         group: 0,
         first_number: 2,
         confirmed: 0,
@@ -144,7 +153,7 @@ fn only_listed_hosts_are_subscribed_or_tested_and_only_while_push_is_on() {
     let unlisted = "https://ntfy.sh.example/topic";
     let test = Attribute::TestPush { device: device(BOB) };
     let mut server = with_a_room();
-    server.append(set(BOB, subscribe(unlisted)));
+    set(&mut server, BOB, subscribe(unlisted));
     let mut client = Client::new(&server, BOB, NEW);
     assert_eq!(client.set(subscribe(TOPIC)), Err(Refusal::PushOff));
     assert_eq!(client.set(test.clone()), Err(Refusal::PushOff));
@@ -166,7 +175,7 @@ fn only_listed_hosts_are_subscribed_or_tested_and_only_while_push_is_on() {
 #[test]
 fn users_learn_only_the_hosts_of_their_own_subscriptions() {
     let mut server = with_a_room();
-    server.append(set(BOB, subscribe(TOPIC)));
+    set(&mut server, BOB, subscribe(TOPIC));
     for (who, hosts) in [(BOB, &["ntfy.sh"][..]), (ALICE, &[])] {
         let outputs = Client::new(&server, who, NEW).ask(Request::PushInfo { request: 1 });
         let [Output::Send(Reply::PushInfo(info))] = &outputs[..] else { panic!("{outputs:?}") };
@@ -178,9 +187,9 @@ fn users_learn_only_the_hosts_of_their_own_subscriptions() {
 #[test]
 fn a_round_is_reported_at_once_and_the_progress_of_others_is_collected() {
     let mut server = with_a_room();
-    server.append(set_role(ALICE, CAROL, RoomRole::Invited));
-    server.append(set_role(CAROL, CAROL, RoomRole::Member));
-    server.append(set(CAROL, subscribe(TOPIC)));
+    set_role(&mut server, ALICE, CAROL, RoomRole::Invited);
+    set_role(&mut server, CAROL, CAROL, RoomRole::Member);
+    set(&mut server, CAROL, subscribe(TOPIC));
     let since_ms = server.state.read(|r| r.state.meta().last_at_ms);
     let mut bob = Client::new(&server, BOB, NEW);
     let seq = call(&mut server);
@@ -199,7 +208,7 @@ fn a_round_is_reported_at_once_and_the_progress_of_others_is_collected() {
 
     server.append(Command::Push(PushCommand::NextRound { conversation: ROOM, seq, round: 1 }));
     assert_eq!(bob.details()[0][0].recipients[0].round, 2);
-    server.append(set(BOB, Attribute::Acknowledge { conversation: ROOM, seq }));
+    set(&mut server, BOB, Attribute::Acknowledge { conversation: ROOM, seq });
     assert!(!bob.details()[0][0].recipients[0].is_awaited);
 }
 
@@ -210,9 +219,9 @@ fn older_clients_later_members_and_removed_ones_get_no_urgent_messages() {
     let [mut bob, mut carol] = [BOB, CAROL].map(|who| Client::new(&server, who, NEW));
     call(&mut server);
     assert_eq!(bob.details()[0].len(), 1);
-    server.append(set_role(ALICE, BOB, RoomRole::None));
+    set_role(&mut server, ALICE, BOB, RoomRole::None);
     assert_eq!(bob.details().pop(), Some(Vec::new()));
-    server.append(set_role(ALICE, CAROL, RoomRole::Invited));
-    server.append(set_role(CAROL, CAROL, RoomRole::Member));
+    set_role(&mut server, ALICE, CAROL, RoomRole::Invited);
+    set_role(&mut server, CAROL, CAROL, RoomRole::Member);
     assert!(alice.details().is_empty() && carol.details().is_empty());
 }
