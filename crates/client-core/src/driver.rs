@@ -420,7 +420,6 @@ impl<E> Driver<E> {
 
     /// Carries out the session's outputs.
     fn act(&mut self) -> Result<(), ClientError> {
-        self.shared.set_has_push(self.session.has_push());
         while let Some(output) = self.session.pop() {
             match output {
                 Output::Send(request) => {

@@ -214,10 +214,6 @@ impl Session {
         self.features.contains(ServerFeatures::EDITS)
     }
 
-    pub const fn has_push(&self) -> bool {
-        self.features.contains(ServerFeatures::PUSH)
-    }
-
     /// Sets whether messages are waiting that have no send number yet.
     pub const fn hold(&mut self, holds: bool) {
         self.holds = holds;

@@ -56,7 +56,6 @@ pub(super) struct ClientShared {
     pub reconnect: AtomicBool,
     /// The latest connection that became ready is read-only.
     pub is_read_only: AtomicBool,
-    pub has_push: AtomicBool,
     /// If set, only `Client::mark` marks received messages as delivered.
     pub marks_by_hand: AtomicBool,
     /// Cancelled when the program closes the client.
@@ -145,10 +144,6 @@ impl ClientShared {
 
     pub(super) fn set_read_only(&self, is_read_only: bool) {
         self.is_read_only.store(is_read_only, Ordering::Relaxed);
-    }
-
-    pub(super) fn set_has_push(&self, has_push: bool) {
-        self.has_push.store(has_push, Ordering::Relaxed);
     }
 
     /// Takes the markers set since the last call.

@@ -35,12 +35,6 @@ impl Client {
         }
     }
 
-    /// Whether the cluster knows urgent messages and subscriptions, according to the latest server.
-    /// False until the first login.
-    pub fn has_push(&self) -> bool {
-        self.shared.has_push.load(Ordering::Relaxed)
-    }
-
     /// Whether push is on, and the subscriptions of the user's devices.
     ///
     /// # Errors

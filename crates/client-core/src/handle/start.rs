@@ -92,7 +92,6 @@ impl Client {
             file_written: Notify::new(),
             reconnect: AtomicBool::new(false),
             is_read_only: AtomicBool::new(false),
-            has_push: AtomicBool::new(false),
             marks_by_hand: AtomicBool::new(false),
             stop: CancellationToken::new(),
             ended: CancellationToken::new(),
