@@ -25,14 +25,6 @@ fn direct_messages_and_mentions_are_pushed_by_the_level_of_the_room() {
     let endpoint = Endpoint { with_text: false, ..discreet.endpoint.clone() };
     Device::log_in(&cluster, 1, &cluster.person("named")).subscribe(&endpoint).unwrap();
 
-    let long = format!("the disk is full {}", "\"🔥\\".repeat(2000));
-    let id = cluster.person("alice").send("direct", &[&long]).remove(0).id;
-    let push = of_direct.wait_for_text("the disk is full");
-    assert!(push.title().contains("alice"), "{push:?}");
-    let (conversation, _) = alice.tell(&direct, "too soon for another push");
-    let link = format!("{PAGE}/#message={id}&in={:x}", conversation.0);
-    assert_eq!(push.json["notification"]["navigate"], link);
-
     alice.say(ops, "good morning");
     of_eager.wait_for_text("good morning");
     alice.say(ops, "@named @muted look at this");
@@ -40,6 +32,14 @@ fn direct_messages_and_mentions_are_pushed_by_the_level_of_the_room() {
     assert!(of_named.wait_for_text("look at this").title().contains("#ops"));
     let text = discreet.wait_for(1).remove(0).text;
     assert!(!["alice", "ops", "look"].iter().any(|word| text.contains(word)), "{text}");
+
+    let long = format!("the disk is full {}", "\"🔥\\".repeat(2000));
+    let id = cluster.person("alice").send("direct", &[&long]).remove(0).id;
+    let push = of_direct.wait_for_text("the disk is full");
+    assert!(push.title().contains("alice"), "{push:?}");
+    let (conversation, _) = alice.tell(&direct, "too soon for another push");
+    let link = format!("{PAGE}/#message={id}&in={:x}", conversation.0);
+    assert_eq!(push.json["notification"]["navigate"], link);
     stays_at(&[(&own, 0), (&of_other, 0), (&of_muted, 0), (&of_direct, 1), (&of_named, 1)]);
     alice.say(ops, "@all the site is down");
     of_other.wait_for_text("the site is down");

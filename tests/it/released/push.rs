@@ -34,7 +34,7 @@ fn push_begins_after_the_upgrade_and_an_old_client_acknowledges() {
     assert!(phone.wait_for_text("the site is down").title().starts_with("URGENT: "));
     assert_eq!(bob.tail().wait_for(7, SOON)[6].text, "[!urgent] the site is down");
     let refused = alice.run(&["--send", "bob"], &["[!urgent] one too many"]);
-    assert_eq!(refused.status.code(), Some(77), "{:?}", texts(&refused));
+    assert_eq!(refused.status.code(), Some(5), "{:?}", texts(&refused));
     bob.send("alice", &["ack"]);
     alice.send("bob", &["[!urgent] there is room again"]);
     phone.wait_for_text("there is room again");
