@@ -14,14 +14,13 @@ use rustchat_chat::push::{Endpoint, PushKind, Secret};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::time::rfc3339;
 use rustchat_client_core::{Client, ClientError};
+use rustchat_net::push::is_usable;
 use rustchat_tui::chat::push::{self, TestResult};
 use rustchat_wire::message::{PushInfo, PushState, SubscriptionInfo};
 use serde_json::json;
 use std::path::Path;
 use std::time::Duration;
 
-/// The longest topic that ntfy accepts.
-const TOPIC_BYTES: usize = 64;
 const NO_TOPIC: &str = "You have no topic: `rustchat ntfy subscribe` makes one";
 
 #[derive(Debug)]
@@ -41,13 +40,17 @@ impl Topic {
         if host.is_empty() {
             return Err(Failure::usage("write the URL as https://HOST or https://HOST/TOPIC"));
         }
-        let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_');
-        if name.len() > TOPIC_BYTES || !name.chars().all(is_allowed) {
-            let why = format!("a topic has at most {TOPIC_BYTES} letters, digits, - and _");
-            return Err(Failure::usage(why));
-        }
         let name = if name.is_empty() { new_code() } else { name.to_owned() };
-        Ok(Self { server: format!("https://{host}"), name })
+        let topic = Self { server: format!("https://{host}"), name };
+        if topic.name.contains('/') || !is_usable(&topic.endpoint()) {
+            return Err(Failure::usage("a topic has at most 64 letters, digits, - and _"));
+        }
+        Ok(topic)
+    }
+
+    fn endpoint(&self) -> Endpoint {
+        let url = Secret(format!("{}/{}", self.server, self.name));
+        Endpoint { kind: PushKind::Ntfy, url, ..Endpoint::default() }
     }
 }
 
@@ -73,16 +76,13 @@ async fn execute(client: &Client, args: &NtfyArgs) -> Outcome {
 }
 
 async fn subscribe(client: &Client, info: &PushInfo, args: &SubscribeArgs, json: bool) -> Outcome {
-    let Topic { server, name } = Topic::parse(&args.url)?;
-    let url = format!("{server}/{name}");
+    let topic = Topic::parse(&args.url)?;
     let token = args.token_file.as_deref().map(token_from).transpose()?;
     let endpoint = Endpoint {
-        kind: PushKind::Ntfy,
-        url: Secret(url.clone()),
-        public_key: Vec::new(),
         auth: Secret(token.unwrap_or_default().into_bytes()),
         page: client.web_urls().await?.into_iter().next().unwrap_or_default(),
         with_text: args.with_text,
+        ..topic.endpoint()
     };
     match client.set_attribute(Attribute::Subscribe(endpoint)).await {
         Err(why @ ClientError::Refused(Refusal::PushHost)) => {
@@ -91,6 +91,7 @@ async fn subscribe(client: &Client, info: &PushInfo, args: &SubscribeArgs, json:
         }
         result => result?,
     }
+    let Topic { server, name } = &topic;
     let contents = if args.with_text {
         "The ntfy server, and whoever knows the topic, can read what is pushed."
     } else {
@@ -103,7 +104,7 @@ async fn subscribe(client: &Client, info: &PushInfo, args: &SubscribeArgs, json:
          Keep the topic secret. It is shown only now.\n{contents}\n\
          `rustchat logout` on this machine ends the subscription."
     );
-    let document = json!({ "server": server, "topic": name, "url": url });
+    let document = json!({ "server": server, "topic": name, "url": topic.endpoint().url.0 });
     deliver_lines(&if json { json_text(document)? } else { text })?;
     unsubscribe(client, info.subscriptions.iter().filter(|it| it.device != client.device()))
         .await?;

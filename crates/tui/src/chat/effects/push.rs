@@ -133,7 +133,7 @@ async fn answer(client: &Client, effect: PushEffect) -> Result<Vec<String>, Clie
         return Ok(results.map(|(it, end)| named(it, format!("{}: {end}", route(it)))).collect());
     }
     let next = if all.is_empty() {
-        "No device of yours gets it. Run `rustchat ntfy subscribe`, or /push on the page"
+        "You get none yet: run `rustchat ntfy subscribe`, or /push on the page"
     } else {
         "/push test sends a test"
     };

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// Maximum width of the message's summary, in cells.
-const SUMMARY: usize = 60;
+const SUMMARY: usize = 40;
 
 #[derive(Debug, Default)]
 pub(super) struct PrintedAnswers(BTreeMap<MessageId, Vec<String>>);

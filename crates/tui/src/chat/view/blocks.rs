@@ -383,7 +383,10 @@ impl Frame<'_> {
         for group in view.labels {
             push_labels(&mut texts, group, &blank, columns.width);
         }
-        if let Some(receipt) = view.receipt {
+        // Beside a list of answers, "read by all" would look like one.
+        if let Some(receipt) = view.receipt
+            && view.answers.is_empty()
+        {
             let used = texts.last().and_then(TextRow::used);
             match texts.last_mut() {
                 Some(last) if used.is_some_and(|it| it + receipt.len() + 2 <= columns.width) => {
