@@ -124,6 +124,8 @@ export class Tab {
       // Firefox also reports failed sockets and imports, and refused HTML, even if they are caught.
       if (/ wss?:\/\/|^Loading module|^Content-Security-Policy.*injection sink/.test(error.message))
         return;
+      // Beside a picture, Firefox itself asks for this file, also if the server is dead.
+      if (error.message.includes("/favicon.ico")) return;
       tab.errors.push(error);
       t.diagnostic(`uncaught in the page: ${error.stack}`);
     });

@@ -7,6 +7,7 @@ import http from "node:http";
 import net from "node:net";
 import path from "node:path";
 import { pipeline } from "node:stream";
+import { text } from "node:stream/consumers";
 
 const PAGE = path.join(import.meta.dirname, "../../../assets/web");
 const POLICY = "content-security-policy";
@@ -74,6 +75,10 @@ export function serveTree(upstream, root = PAGE) {
   const server = http.createServer(async (request, response) => {
     const [pathname] = (request.url ?? "/").replace(/^\/join/, "/").split("?");
     try {
+      if (pathname === "/push/receipt") {
+        const receipt = { method: "POST", body: await text(request) };
+        return response.writeHead((await fetch(new URL(pathname, upstream), receipt)).status).end();
+      }
       // A browser learns of a version only from these two.
       if (pathname === "/" || pathname === "/service-worker.js") await refresh();
     } catch (error) {

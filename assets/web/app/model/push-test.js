@@ -29,7 +29,7 @@ export function progressOf(before, now) {
  * @param {(progress: Progress) => void} report
  */
 export async function testPush(chat, push, signal, report) {
-  await push.refresh();
+  await push.settle();
   const before = push.own;
   /** @type {Progress} */
   let progress = before ? "sending" : "gone";

@@ -134,6 +134,11 @@ export class Push {
     await this.refresh();
   }
 
+  /** Waits for a renewal that is under way, which may replace the subscription. */
+  async settle() {
+    await navigator.locks.request(SHARED, () => this.refresh());
+  }
+
   async refresh() {
     this.info = (await this.#chat.client.request({ askPush: {} })).pushInfo;
     this.#chat.onChange();

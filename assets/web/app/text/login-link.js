@@ -8,6 +8,6 @@ const LINK = /(https?:\/\/[^/#]+)\/?(?:join)?(#(?:device|welcome|invite)=[\w./-]
  */
 export function findLoginLink(text) {
   // Mail programs wrap long lines.
-  const [, origin, fragment] = LINK.exec(text.replace(/\s*\n\s*/g, "")) ?? [];
+  const [, origin, fragment] = LINK.exec(text.replace(/(?<=\S) *\r?\n *(?=\S)/g, "")) ?? [];
   return origin ? { origin, fragment } : undefined;
 }

@@ -25,7 +25,7 @@ export const homeScreenSteps = (copy) => [
       "li",
       {},
       `Tap Share, then “${ADD_TO_HOME_SCREEN}”.`,
-      h("small", {}, "Share may be in the ⋯ menu. From another app, open this in Safari first."),
+      h("small", {}, "In Safari, Share may be under ⋯."),
     ),
     h("li", {}, `Open rustchat there, and ${copy ? `tap “${USE_LINK}”` : "log in"}.`),
   ),
@@ -78,8 +78,7 @@ export class HomeScreen {
       },
     };
     render(this.#card, props, ({ isBrief, copy, skip }) => [
-      h("img", { src: "/icon.svg", alt: "rustchat" }),
-      h("h1", {}, "First add the chat to your Home Screen"),
+      h("h1", {}, "Install the app first"),
       ...homeScreenSteps(button("Copy the link", copy, { class: "button primary" })),
       h(
         "small",

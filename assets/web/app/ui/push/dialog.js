@@ -137,7 +137,11 @@ export function showPush(chat, first) {
   };
   const input = h("input", { type: "checkbox", role: "switch", name: "push" });
   input.addEventListener("change", () => choose(input.checked));
-  const about = h("small", {}, "Also while the chat is closed. Only this device can read them.");
+  const about = h(
+    "small",
+    {},
+    "Also while the chat is closed. The push service cannot read the text.",
+  );
   const [state, result] = [h("div", { class: "push-state" }), h("p", { role: "status" })];
   const [levels, others] = [h("p"), h("section")];
   const dialog = openDialog(
