@@ -18,7 +18,8 @@ test("an urgent message awaits its answers", async (t) => {
   const cluster = await Cluster.start(t, {
     size: 1,
     prepare: ({ host }) => (hooks = `${host(1)}:7443`),
-    settings: () => ["--hooks", hooks],
+    // A drill needs push and probes its hosts, so the only one is a port of this server.
+    settings: () => ["--hooks", hooks, "--push", "--push-hosts", hooks],
   });
   const carol = await Tab.join(t, cluster, "carol");
   const alice = await Tab.join(t, cluster, "alice", { viewport: PHONE });
@@ -95,7 +96,7 @@ test("an urgent message awaits its answers", async (t) => {
     const url = await cluster.run([...add, "--base", `http://${hooks}`]);
     const post = async (body) => assert((await fetch(url.trim(), { method: "POST", body })).ok);
     await post("[FIRING] DiskFull on db1\n97% of /var");
-    await becomes(() => alice.text(BAR), /pager in #ops.*DiskFull/);
+    await becomes(() => alice.text(BAR), /pager in #ops\[FIRING\] DiskFull/);
     await becomes(() => alice.count(".message:has(.urgency) .alert[data-state=bad]"), 1);
     await inspect(alice, "urgent");
     await post("[RESOLVED] DiskFull on db1");
@@ -135,7 +136,7 @@ test("each round notifies, and a note names who gave no answer", ONLY_CHROMIUM, 
   await becomes(() => alice.text(".note"), /bob got no answer from alice to “@alice wake up”/);
   const rung = await alice.page.evaluate(() => window.rung);
   assert(rung.length > 1 && rung.length <= ROUNDS, `${rung}`);
-  assert(rung.includes("URGENT: bob in #ops: @alice wake up"), `${rung}`);
+  assert(rung.includes("URGENT: bob in #ops: wake up"), `${rung}`);
   const shown = async () => (await (await navigator.serviceWorker.ready).getNotifications()).length;
   await becomes(() => alice.page.evaluate(shown), 0);
   await alice.press("Acknowledge", ".answers");

@@ -29,5 +29,5 @@ export async function calloff({ chat, model, here }) {
   const call = open.findLast(({ sender }) => sender === model.myName) ?? open.at(-1);
   if (!call) throw new Error("no urgent message of yours is open here");
   await callOff(chat, call);
-  return `The message of ${senderAndPlace(call)} is called off.`;
+  return "The urgent message is called off.";
 }

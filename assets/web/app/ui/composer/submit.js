@@ -159,7 +159,7 @@ export class Submitter {
     const isUrgent = text.startsWith(URGENT);
     if (isUrgent && draft.isEdit) throw new Error("an edit rings nobody: send a new message");
     const ringing = isUrgent && to === this.#here ? this.whomItRings(draft) : undefined;
-    if (ringing?.isInVain) throw new Error(ringing.advice);
+    if (ringing?.isInVain) throw new Error(`that would have rung nobody. ${ringing.advice}`);
     text = (draft.subject?.marker ?? "") + text;
     const why = draft.whyTooLong(text);
     if (why) {

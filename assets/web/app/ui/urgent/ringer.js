@@ -12,6 +12,8 @@ import { excerpt } from "../text.js";
 /** @import { Call } from "../../model/urgent.js" */
 
 const TAG = "urgent-";
+/** They would leave no room for the news. */
+const LEADING_MENTIONS = /^(?:@\S+\s+)+/;
 /** The servers that hold the text may be down, and it must ring all the same. */
 const TEXT_WAIT_MS = 2000;
 
@@ -34,7 +36,7 @@ export class Ringer {
   textOf(call) {
     const loaded = call.conversation.timeline?.messages.find(({ seq }) => seq === call.seq);
     const message = loaded ?? this.#rung.get(tagOf(call))?.message;
-    return message ? excerpt(message, false) : "";
+    return message ? excerpt(message, false).replace(LEADING_MENTIONS, "") : "";
   }
 
   /** @param {Call[]} calls All that await the user. */
