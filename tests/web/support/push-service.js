@@ -66,7 +66,6 @@ export class PushService {
       "dom.push.testing.allowInsecureServerURL": true,
       // Automation turns the connection off, and so does a machine without a network.
       "dom.push.connection.enabled": true,
-      "remote.prefs.recommended": false,
       "network.manage-offline-status": false,
       "permissions.default.desktop-notification": 1,
       "alerts.useSystemBackend": false,
