@@ -1,10 +1,9 @@
 //! Indexes and counts that are derived from the rows, so that no command has to visit all rooms or
 //! all devices of a user.
 
-use crate::ids::{ConversationId, DeviceId, Seq, UserId};
+use crate::ids::{ConversationId, DeviceId, UserId};
 use crate::links::LinkNumber;
 use crate::name::RoomName;
-use crate::rows::User;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The devices of one user.
@@ -53,27 +52,6 @@ pub(crate) struct RoomIndex {
     pub ended_rows: usize,
     /// Rows by [`crate::rows::RoomMember::added_by`].
     pub added: Counts<u32>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct PushIndex {
-    pub subscribed: BTreeSet<(UserId, DeviceId)>,
-    /// The senders of the urgent messages that are not deleted.
-    pub senders: BTreeMap<(ConversationId, Seq), UserId>,
-    pub open: BTreeSet<(ConversationId, Seq)>,
-}
-
-impl PushIndex {
-    /// Adds or removes a user's urgent messages.
-    pub(crate) fn follow(&mut self, user: &User, step: Step) {
-        for urgent in user.urgent.iter().filter(|urgent| !urgent.is_deleted) {
-            let key = (urgent.conversation, urgent.seq);
-            step.map(&mut self.senders, key, user.id);
-            if urgent.is_open() {
-                step.set(&mut self.open, key);
-            }
-        }
-    }
 }
 
 /// Has no entries for 0, so that equal counts are equal values.

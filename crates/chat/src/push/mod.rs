@@ -7,6 +7,7 @@ mod calls;
 mod command;
 mod drills;
 mod due;
+pub(crate) mod index;
 mod rounds;
 mod subscription;
 mod subscriptions;

@@ -156,7 +156,7 @@ impl Schedule {
     /// Some rejections may be due to this server's clock, contact or proxy. The first counts as a
     /// failure, and the second attempt waits until the `later` servers have had their turns.
     pub(super) fn doubt(&mut self, job: &Job, answer: Answer, later: u32, now: Instant) -> Answer {
-        if let Answer::Final(Status::Rejected(status @ (300..400 | 401 | 403))) = answer
+        if let Answer::Final(Status::Rejected(status @ (300..=399 | 401 | 403))) = answer
             && later > 0
             && let Some(device) = self.devices.get_mut(&job.device).filter(|it| !it.was_doubted)
         {

@@ -36,7 +36,7 @@ fn last_shown(chat: &Chat) -> Seq {
 pub(super) fn confirm_line(model: &mut Model, previous_ms: u64) -> Outcome {
     let typed = model.editor().as_typed();
     let acts_at_once = match commands::call(&typed) {
-        Some(Call::Open { .. } | Call::Pin { .. } | Call::CallOff) => true,
+        Some(Call::Open { .. } | Call::Pin { .. } | Call::EndUrgent) => true,
         Some(Call::Reply { text, .. } | Call::React { emoji: text, .. }) => !text.is_empty(),
         _ => false,
     };

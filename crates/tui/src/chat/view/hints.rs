@@ -141,7 +141,7 @@ pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
         Call::Pin { number } => ("Pins", find(number, Usual::Last)),
         Call::Thread { number } => ("Shows the thread of", find(number, Usual::Last)),
         Call::Ack => return with_urgent("Answers", model.to_acknowledge()?),
-        Call::CallOff => return with_urgent("Calls off", model.to_call_off()?),
+        Call::EndUrgent => return with_urgent("Calls off", model.to_call_off()?),
         Call::Url { number } => {
             return Some(format!("Copies {}", targets::link(model, number).ok()?));
         }

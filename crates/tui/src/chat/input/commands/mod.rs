@@ -75,7 +75,7 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outc
         Call::Me { text } => intent::me(model, text, effects)?,
         Call::Urgent { text } => urgent::send(model, text, effects)?,
         Call::Ack => urgent::acknowledge(model, effects)?,
-        Call::CallOff => urgent::call_off(model, effects)?,
+        Call::EndUrgent => urgent::call_off(model, effects)?,
         Call::Push { test } => urgent::push(model, test, effects)?,
         Call::People { search } => people::people(model, search),
         Call::Whois { name } => people::whois(model, name, effects)?,

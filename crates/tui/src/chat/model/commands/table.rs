@@ -84,7 +84,7 @@ commands! {
     Urgent "urgent" (text: required("TEXT", Kind::Message))
         => "ring until they answer; in a room, add @NAME or @all";
     Ack "ack" => "answer an urgent message, so that it stops ringing";
-    CallOff "calloff" => "end your urgent message";
+    EndUrgent "calloff" => "end your urgent message";
     Push "push" (test: maybe(&["test"])) => "show or test which of your devices get push";
     People "people" (search: optional("SEARCH", Kind::Text)) => "list everybody, to write to them";
     Whois "whois" (name: optional("NAME", Kind::User))
