@@ -31,6 +31,7 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[4, 80, 42], limits::STATUS_ITEMS, "number of gateways"),
     Bound::new(&[4, 80, 42, 5], limits::STATUS_ITEMS, "number of problems"),
     Bound::new(&[4, 80, 42, 6], limits::STATUS_ITEMS, "number of URLs"),
+    Bound::new(&[4, 80, 43, 3], limits::STATUS_ITEMS, "number of hosts"),
     Bound::new(&[7, 1], limits::STATUS_ITEMS, "number of groups"),
     Bound::new(&[7, 4, 3], limits::CLIENT_POSITIONS, "number of positions"),
     Bound::new(&[8, 1], limits::STATUS_ITEMS, "number of conversations"),
