@@ -75,6 +75,9 @@ impl Arrivals {
             return Ok(());
         }
         let allowed = allowance(history, new)?;
+        if history.push.subscriptions[&new.topic].is_renewed {
+            return Ok(());
+        }
         let recorded = self.to(history, new.topic).filter(|it| !it.may_repeat && !is_late);
         let recorded = Vec::from_iter(recorded.map(|it| &it.notification));
         if recorded.iter().any(|it| it.id == new.id) {
@@ -153,7 +156,8 @@ fn allowance(history: &History, new: &Notification) -> Result<usize, String> {
         return call.allowance(person, floor);
     }
     let resumed = history.push.resumed.iter().rfind(|index| **index <= floor);
-    if message.index < subscription.began.max(resumed.copied().unwrap_or(0)) {
+    let began = if subscription.is_renewed { 0 } else { subscription.began };
+    if message.index < began.max(resumed.copied().unwrap_or(0)) {
         return Err("the message is older than the subscription or the resumption".to_owned());
     }
     match notifies(history, conversation, message, person, floor) {

@@ -21,6 +21,8 @@ pub(crate) struct Subscription {
     pub began: u64,
     pub ended: Option<u64>,
     pub tests: Vec<u64>,
+    /// It had ended, and a repeated request has begun it again.
+    pub is_renewed: bool,
 }
 
 #[derive(Clone, Default)]
@@ -69,10 +71,23 @@ impl Push {
     fn change(&mut self, index: u64, change: Change) {
         match change {
             Change::Subscribe { device, person, topic, with_text } => {
+                // A client repeats its request if the connection ends before the answer.
+                let known = self.subscriptions.get(&topic);
+                if known.is_some_and(|it| it.device == device && it.ended.is_none()) {
+                    return;
+                }
+                let is_renewed = known.is_some();
+                let tests = known.map(|it| it.tests.clone()).unwrap_or_default();
                 self.change(index, Change::Unsubscribe(device));
-                let tests = Vec::new();
-                let new =
-                    Subscription { device, person, with_text, began: index, ended: None, tests };
+                let new = Subscription {
+                    device,
+                    person,
+                    with_text,
+                    began: index,
+                    ended: None,
+                    tests,
+                    is_renewed,
+                };
                 self.subscriptions.insert(topic, new);
             }
             Change::Unsubscribe(device) => self.of(device).for_each(|it| it.ended = Some(index)),
