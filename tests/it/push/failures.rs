@@ -87,6 +87,28 @@ fn a_follower_sends_if_only_the_leader_has_no_way_out() {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn an_urgent_message_does_not_repeat_without_a_majority() {
+    let service = PushService::start();
+    let mut cluster = service.serves(Cluster::setup()).option("--urgent-interval", "1s").start(3);
+    cluster.newest_format();
+    cluster.make_leader(1);
+    let [mut alice, mut bob] = ["alice", "bob"].map(|name| Device::register(&cluster, 1, name));
+    let phone = service.subscribe_on(&mut bob);
+    // The request stays in flight, so that no other begins during the kills.
+    service.answers(Answer::Hold);
+    alice.tell(&bob, "[!urgent] two sites are failing");
+    phone.wait_for(1);
+    cluster.kill(2);
+    cluster.kill(3);
+    service.answers(Answer::Accept);
+    let before = phone.pushes().len();
+    stays_at(&[(&phone, before)]);
+    cluster.up(2);
+    phone.wait_for(before + 2);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn a_push_has_no_text_while_its_holder_is_down() {
     let service = PushService::start();
     let mut cluster = Sharded::start_with(service.serves(Cluster::setup()), &[1, 0, 0], 1, &[]);
