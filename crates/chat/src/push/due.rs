@@ -6,6 +6,7 @@ use crate::limits;
 use crate::messages::{Body, BodyKind, Run};
 use crate::push::command::Occasion;
 use crate::push::subscription::Subscription;
+use crate::push::urgent::Reach;
 use crate::rooms::ListedRoom;
 use crate::rows::Notify;
 use crate::state::{Listed, State};
@@ -109,12 +110,17 @@ impl State {
         seq: Seq,
         body: &Body,
     ) -> bool {
-        let urgent = self.urgent(run.conversation, seq);
+        // An urgent message that has ended without reaching the user still counts as a plain one.
+        let is_rung = self.urgent(run.conversation, seq).is_some_and(|urgent| {
+            urgent
+                .recipient(user)
+                .is_some_and(|it| urgent.is_open() || self.reach(it) >= Reach::Accepted)
+        });
         body.kind == BodyKind::Text
             && run.sender != user
             && run.at_ms >= due.since_ms
             && seq > due.after
             && due.only.as_ref().is_none_or(|only| only.contains(&seq))
-            && urgent.is_none_or(|urgent| urgent.recipient(user).is_none())
+            && !is_rung
     }
 }

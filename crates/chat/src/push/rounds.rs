@@ -204,8 +204,6 @@ impl State {
         }
         for body in &run.bodies {
             let referred = body.refers_to.and_then(|message| self.urgent_seq(id, message));
-            let answers_all =
-                || self.room(id).is_none() || body.data().trim_ascii().eq_ignore_ascii_case(b"ack");
             let answered = match (body.kind, referred) {
                 (BodyKind::Deletion, Some(seq)) => {
                     self.end_urgent(changes, id, seq);
@@ -213,8 +211,14 @@ impl State {
                     continue;
                 }
                 (BodyKind::Text | BodyKind::Reaction, Some(seq)) => vec![seq],
-                (BodyKind::Text, None) if answers_all() => {
-                    self.open_urgent_in(id).map(|urgent| urgent.seq).collect()
+                (BodyKind::Text, None) => {
+                    let upto = match body.data().trim_ascii().eq_ignore_ascii_case(b"ack") {
+                        true => Seq::MAX,
+                        // A direct text may have waited in an outbox, so it answers only what its
+                        // author has read.
+                        false => self.mark(id, run.sender).map_or(Seq::ZERO, |mark| mark.read),
+                    };
+                    self.open_urgent_in(id).map(|it| it.seq).filter(|seq| *seq <= upto).collect()
                 }
                 _ => continue,
             };

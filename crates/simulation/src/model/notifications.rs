@@ -160,6 +160,10 @@ fn allowance(history: &History, new: &Notification) -> Result<usize, String> {
     if message.index < began.max(resumed.copied().unwrap_or(0)) {
         return Err("the message is older than the subscription or the resumption".to_owned());
     }
+    let call = history.push.calls.all.get(&place);
+    if call.is_some_and(|call| call.record.is_open && call.recipients.contains_key(&person)) {
+        return Err("it also rings as an urgent message".to_owned());
+    }
     match notifies(history, conversation, message, person, floor) {
         true => Ok(1),
         false => Err(format!("{person} has read {message:?}, or is not to be told of it")),
@@ -179,11 +183,9 @@ fn notifies(
         Level::Mentions => conversation.addresses(message.seq, person),
         Level::Nothing => false,
     };
-    let call = history.push.calls.all.get(&(message.conversation, message.seq));
     let mut markers = history.push.markers_since(person, message.conversation, floor);
     message.kind == Kind::Text
         && message.sender != Some(person)
-        && call.is_none_or(|call| !call.recipients.contains_key(&person))
         && markers.any(|marker| marker.read < message.seq && is_wanted(marker.level))
 }
 
@@ -206,7 +208,9 @@ fn due(history: &History, subscription: &Subscription) -> Vec<(Subject, u64)> {
             message.index > since && stay.is_none_or(|stay| message.seq > stay.joined)
         });
         let unread = recent.filter(|message| {
-            notifies(history, conversation, message, person, u64::MAX)
+            let call = push.calls.all.get(&(*id, message.seq));
+            call.is_none_or(|call| !call.recipients.contains_key(&person))
+                && notifies(history, conversation, message, person, u64::MAX)
                 && conversation.sight(person, message, u64::MAX) == Sight::Shown
         });
         due.extend(unread.map(|message| (Subject::Unread((*id, message.seq)), message.index)));

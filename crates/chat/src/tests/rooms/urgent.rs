@@ -139,16 +139,40 @@ fn each_of_these_stops_it_at_once() {
 }
 
 #[test]
-fn any_text_answers_in_a_direct_conversation() {
+fn any_direct_text_answers_once_the_message_is_read() {
     let mut world = subscribed();
-    for (from, to, text, rings) in
-        [(1, BOB, "[!urgent] help", 1), (1, BOB, "now", 1), (2, ALICE, "yes", 0)]
-    {
+    let tell = |world: &mut World, from, to, text: &str| {
         let Command::Send(send) = send(&world.state, from, OPS, vec![Body::text(text)]) else {
             unreachable!()
         };
         world.unchecked(Command::Send(Send { to: Target::User(user(to)), ..send }));
-        assert_eq!(world.rings(2), rings, "{text}");
+        world.rings(2)
+    };
+    assert_eq!(tell(&mut world, 1, BOB, "[!urgent] help"), 1);
+    assert_eq!(tell(&mut world, 2, ALICE, "written yesterday"), 1);
+    let urgent = world.state.open_urgent().next().unwrap().clone();
+    world.reads(BOB, urgent.conversation, urgent.seq);
+    assert_eq!(tell(&mut world, 1, BOB, "now"), 1);
+    assert_eq!(tell(&mut world, 2, ALICE, "yes"), 0);
+}
+
+#[test]
+fn it_is_pushed_as_a_mention_only_if_it_ends_without_a_push() {
+    for is_accepted in [false, true] {
+        let mut world = subscribed();
+        let events = world.apply(&send(&world.state, 1, OPS, vec![Body::text("[!urgent] @bob")]));
+        let Some(Event::Posted { runs, .. }) = events.last() else { panic!("{events:?}") };
+        let due = world.state.due(device(2)).pop().unwrap();
+        let seq = world.last();
+        let is_worth = |world: &World| {
+            world.state.is_worth_a_push(user(BOB), &due, &runs[0], seq, &runs[0].bodies[0])
+        };
+        assert!(!is_worth(&world));
+        if is_accepted {
+            world.report(2, Status::Accepted);
+        }
+        world.push(PushCommand::End { conversation: OPS, seq });
+        assert_eq!(is_worth(&world), !is_accepted);
     }
 }
 

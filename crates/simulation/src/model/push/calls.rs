@@ -155,8 +155,11 @@ impl Call {
         for (person, mut recipient) in self.recipients.clone() {
             let answers = changes.contains(&Change::Acknowledge(place, person))
                 || step.messages.iter().any(|it| self.is_answer(conversation, it, person));
+            // A direct text answers if the message was read, perhaps earlier in this entry.
+            let is_theirs = |it: &Message| it.conversation == place.0 && it.sender == Some(person);
+            let may_answer = conversation.room.is_none() && step.messages.iter().any(is_theirs);
             let is_recorded = new.acknowledged.contains(&person);
-            if is_recorded != old.acknowledged.contains(&person) && !answers {
+            if is_recorded != old.acknowledged.contains(&person) && !answers && !may_answer {
                 return Err(format!("the answer of {person} changes by itself"));
             }
             let hidden = match conversation.sight(person, &self.message, u64::MAX) {
@@ -199,7 +202,7 @@ impl Call {
         let subject = message.refers_to.and_then(|id| conversation.find(id));
         match (message.kind, subject.filter(|subject| is_urgent(subject))) {
             (Kind::Text | Kind::Reaction, Some(subject)) => subject.seq == self.message.seq,
-            (Kind::Text, None) => conversation.room.is_none() || message.text == "ack",
+            (Kind::Text, None) => message.text == "ack",
             _ => false,
         }
     }
