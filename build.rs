@@ -107,12 +107,13 @@ fn property(field: &FieldDescriptorProto) -> Result<String, String> {
     })
 }
 
-/// The elements of a sparse array, indexed by field number. Numbers and the usual label are left
-/// out, because the login form waits for these tables.
+/// The elements of an array, indexed by field number. Numbers and the usual label are left out,
+/// because the login form waits for these tables.
 fn table(message: &DescriptorProto) -> String {
     let last = fields(message).map(FieldDescriptorProto::number).max().unwrap_or(0);
     let row = |number| fields(message).find(|field| field.number() == number).map(table_row);
-    (0..=last).map(|number| row(number).unwrap_or_default()).collect::<Vec<_>>().join(",")
+    let rows = (0..=last).map(|number| row(number).unwrap_or_else(|| "undefined".to_owned()));
+    rows.collect::<Vec<_>>().join(",")
 }
 
 fn table_row(field: &FieldDescriptorProto) -> String {
