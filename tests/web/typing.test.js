@@ -36,8 +36,11 @@ const KEYS = [
   "F9",
 ];
 const AREAS = ["nav", "header, .pin", ".rows", ".actions", ".composer, .closed"];
-/** These end the walk, leave the page, or lead to fields whose purpose is to change something. */
-const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name^=rename i], [name="Edit the topic"], [name=attach], [name=file], [name=Save], .offer *`;
+/**
+ * These end the walk, leave the page, or lead to fields whose purpose is to change something. The
+ * bell makes a sentence a command, which urgent.test.js follows.
+ */
+const AVOIDED = `a, select, input, [name^="Log"], [name^=Leave], [name^=rename i], [name="Edit the topic"], [name=attach], [name=file], [name=Save], [name=urgent], .offer *`;
 
 /** Runs in the page: the middles of the uncovered things that can be clicked. */
 function pointsIn(area, avoided) {
