@@ -163,6 +163,9 @@ impl Survey {
         };
         let synced =
             |id: RaftId| self.members.get(&id).map_or(LogIndex::ZERO, |member| member.last.synced);
-        servers().filter(needs_log).map(|id| (synced(id), id)).min()
+        // In an idle cluster, a dead server may be as far as the others.
+        let active_at = |id: &RaftId| self.members.get(id).map(|member| member.active_at);
+        let keepers = servers().filter(needs_log).map(|id| (synced(id), id));
+        keepers.min_by_key(|(index, id)| (*index, active_at(id), *id))
     }
 }
