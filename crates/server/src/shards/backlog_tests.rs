@@ -212,7 +212,7 @@ fn any_disks_but_one_of_the_copies_can_be_lost_after_stops_snapshots_and_removal
 #[test]
 fn the_log_is_kept_for_a_dead_holder_that_has_missed_nothing_yet() {
     for dead in [2, 3] {
-        let mut cluster = Cluster::new(3, 2);
+        let mut cluster = Cluster::new(4, 3);
         cluster.write();
         cluster.stop(dead);
         let (_, slowest) = cluster.survey.slowest_keeper(&cluster.map, RaftId(1)).unwrap();
