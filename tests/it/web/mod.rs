@@ -135,11 +135,11 @@ fn only_the_members_pages_open_a_socket_also_while_their_server_is_down() {
     assert_eq!(Socket::open(address, "").err(), Some(403));
 
     cluster.kill_all();
-    let warnings = |cluster: &Cluster| cluster.log(1).matches("anybody who reaches").count();
-    let before = warnings(&cluster);
+    let rounds =
+        |cluster: &Cluster| cluster.log(1).matches("asked the other servers where").count();
+    let before = rounds(&cluster);
     serve_page(&mut cluster, 1, &["--web-urls", "https://a.example"]);
-    // The warning follows the first attempt to ask the other server.
-    wait_until(ROUND, "it warns again", || (warnings(&cluster) > before).then_some(()));
+    wait_until(ROUND, "it has asked the dead server", || (rounds(&cluster) > before).then_some(()));
     assert_eq!(refusal("https://b.example"), None);
 }
 

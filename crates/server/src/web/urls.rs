@@ -142,6 +142,7 @@ impl WebUrls {
                 let before = self.others.lock().clone();
                 self.ask_members().await;
                 self.save_if_other_than(&before).await;
+                tracing::debug!("asked the other servers where they serve the page");
                 sleep(PAUSE).await;
                 let warning = self.open_registration();
                 if let Some(warning) = &warning
