@@ -37,7 +37,7 @@ pub(crate) fn requested(
         return Err(AdminError::malformed(format!("mention up to {most} people, or only `all`")));
     }
     let members = chat.room(room).into_iter().flat_map(|room| room.present().iter());
-    let people = members.filter(|user| is_called(chat, room, **user));
+    let people = members.filter(|user| chat.can_be_called(**user, room));
     if calls.all && calls.urgent && people.count() > limits::URGENT_RECIPIENTS {
         return Err(AdminError::refused(format!(
             "an urgent message calls at most {} people, and the room has more: name some of them",
@@ -55,7 +55,7 @@ pub(crate) fn member(
     name: &str,
 ) -> Result<UserId, AdminError> {
     let user = person(chat, name)?;
-    if is_called(chat, room, user) {
+    if chat.can_be_called(user, room) {
         return Ok(user);
     }
     let room = room_name.trim_start_matches('#');
@@ -77,15 +77,10 @@ fn person(chat: &Chat, name: &str) -> Result<UserId, AdminError> {
     }
 }
 
-fn is_called(chat: &Chat, room: ConversationId, user: UserId) -> bool {
-    chat.user(user).is_some_and(|user| user.is_active() && !user.account.bot)
-        && chat.room(room).is_some_and(|room| room.present_member(user).is_some())
-}
-
 /// `None` if the hook calls nobody.
 pub(crate) fn described(chat: &Chat, room: ConversationId, calls: &HookCalls) -> Option<Calls> {
     let names = |are_called| {
-        let people = calls.people.iter().filter(|it| is_called(chat, room, **it) == are_called);
+        let people = calls.people.iter().filter(|it| chat.can_be_called(**it, room) == are_called);
         people.map(|user| chat.name_of(*user)).collect::<Vec<_>>()
     };
     (*calls != HookCalls::default()).then(|| Calls {

@@ -76,7 +76,7 @@ pub(crate) struct ClusterPlan {
     pub sync_time: Duration,
     pub people: u32,
     pub preferred_leader: Option<NodeId>,
-    /// Only for a cluster that is alone.
+    /// The model follows push only in runs with one cluster.
     pub has_push: bool,
 }
 

@@ -22,7 +22,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 const ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 2, 1);
-/// It also has the key.
+/// The file also holds the private key.
 const CERTIFICATE_FILE: &str = "push-service.pem";
 
 choices! {

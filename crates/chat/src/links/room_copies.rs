@@ -623,7 +623,7 @@ fn note_from(alias: &str, body: &Body, format: Format) -> Body {
         Note::Role(user, role) => Note::Role(name(user), role),
         Note::Voice(user, on) => Note::Voice(name(user), on),
         Note::Renamed(room) => Note::Renamed(name(room)),
-        // As servers store them that do not know these notes.
+        // Older servers do not know these notes and store them unchanged, so all servers must.
         Note::Pinned(_) | Note::Unpinned | Note::Unanswered(_) => return body.clone(),
         note => note,
     };

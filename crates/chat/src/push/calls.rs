@@ -43,6 +43,20 @@ impl State {
         self.call(sender, id, &self.named_in(&mentions, sender, body))
     }
 
+    /// Whether the user is an active person of this cluster, and in the conversation.
+    pub fn can_be_called(&self, user: UserId, conversation: ConversationId) -> bool {
+        self.active_user(user).is_ok_and(|user| !user.account.bot)
+            && self.visibility(user, conversation).is_ok()
+    }
+
+    /// The users whom a hook or a drill names.
+    pub(crate) fn named_by<'a>(&'a self, calls: &'a HookCalls, id: ConversationId) -> &'a [UserId] {
+        match self.room(id) {
+            Some(room) if calls.all => room.present().as_slice(),
+            _ => &calls.people,
+        }
+    }
+
     /// The record for those of these users who can be called, if the sender may open another.
     pub(crate) fn call(
         &self,
@@ -50,11 +64,8 @@ impl State {
         conversation: ConversationId,
         users: &[UserId],
     ) -> Result<Urgent, Refusal> {
-        let people = users.iter().copied().filter(|user| {
-            *user != sender
-                && self.active_user(*user).is_ok_and(|user| !user.account.bot)
-                && self.visibility(*user, conversation).is_ok()
-        });
+        let others = users.iter().copied().filter(|user| *user != sender);
+        let people = others.filter(|user| self.can_be_called(*user, conversation));
         let people: BTreeSet<_> = people.take(limits::URGENT_RECIPIENTS + 1).collect();
         if !(1..=limits::URGENT_RECIPIENTS).contains(&people.len()) {
             return Err(Refusal::UrgentRecipients);
@@ -82,11 +93,11 @@ impl State {
     pub(crate) fn open_call(&mut self, changes: &mut Changes, device: DeviceId, call: Urgent) {
         let id = call.conversation;
         let posted = self.last_seq(id).unwrap_or_default().next().since(call.seq);
-        let (Some(sender), Some(sent), 1..) =
-            (self.owner(device), self.sent(device, ONLY_GROUP), posted)
-        else {
+        if posted == 0 {
             return;
-        };
+        }
+        let Some(sender) = self.owner(device) else { return };
+        let Some(sent) = self.sent(device, ONLY_GROUP) else { return };
         let number = sent.last_number.saturating_sub(posted - 1);
         let message = MessageId { origin: self.meta.cluster, device, group: ONLY_GROUP, number };
         let Some(user) = self.users.get_mut(&sender) else { return };
@@ -118,11 +129,11 @@ impl State {
         };
         let mut bodies = post.bodies.clone();
         let mut call = None;
-        match post.alert.filter(|_| self.supports(Feature::Push)) {
+        let alert = if self.supports(Feature::Push) { post.alert } else { None };
+        match alert {
             Some(Alert::Firing(cause)) => {
                 if calls.urgent && open(cause).is_none() {
-                    let everybody = self.room(room).filter(|_| calls.all);
-                    let people = everybody.map_or(&calls.people, |room| room.present());
+                    let people = self.named_by(&calls, room);
                     // An alert is never refused: beyond the limits, it only mentions.
                     call = self.call(bot, room, people).ok().map(|call| Urgent { cause, ..call });
                 }
@@ -154,7 +165,10 @@ impl State {
 
 /// Puts a line before the text, where no code block that the sender has left open can hide it.
 fn put_first(bodies: &mut Vec<Body>, line: &str) {
-    let Some(first) = bodies.first_mut().filter(|_| !line.is_empty()) else { return };
+    if line.is_empty() {
+        return;
+    }
+    let Some(first) = bodies.first_mut() else { return };
     let joined = first.with_data([line.as_bytes(), b"\n", first.data()].concat());
     if first.kind == BodyKind::Text && fits(&joined) {
         *first = joined;

@@ -29,7 +29,7 @@ pub enum PushCommand {
     Drill(Drill),
 }
 
-/// The fate of one push.
+/// The result of one push.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Report {
     pub device: DeviceId,
@@ -47,7 +47,7 @@ pub enum Occasion {
     Unread { conversation: ConversationId, upto: Seq },
 }
 
-/// After any of these, the occasion is no longer due.
+/// Each status is final: the push is not sent again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
     /// There was nothing to show, or it was too old.
@@ -57,22 +57,23 @@ pub enum Status {
     Shown,
     /// The service has answered with this HTTP status, and would do so again.
     Rejected(u32),
-    /// The service no longer knows the subscription, which ends it.
+    /// The service does not know the subscription, which ends it.
     Gone,
 }
 
 /// An administrator's urgent message, which tests whom a real one would reach.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Drill {
-    /// Random. It becomes [`crate::push::Urgent::cause`].
+    /// A random number by which apply recognises a repeated command. It becomes
+    /// [`crate::push::Urgent::cause`].
     pub id: u64,
     /// The sender, who need not be in the room.
     pub bot: UserId,
     /// A new ID, for the case that the bot has no device without a login yet.
     pub device: DeviceId,
     pub room: ConversationId,
-    /// Empty: all people of this cluster in the room.
+    /// If it is empty, the drill calls all people of this cluster in the room.
     pub people: Vec<UserId>,
-    /// At most [`crate::limits::URGENT_ROUNDS`] count.
+    /// Apply limits it to [`crate::limits::URGENT_ROUNDS`].
     pub rounds: u32,
 }

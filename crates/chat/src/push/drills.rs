@@ -13,6 +13,12 @@ use crate::state::State;
 /// Apply writes this text, so it can change only with the format of the state.
 const TEXT: &str = "This is a drill, not an incident. Please acknowledge it, or answer `ack`.";
 
+impl Drill {
+    fn calls(&self) -> HookCalls {
+        HookCalls { people: self.people.clone(), all: self.people.is_empty(), urgent: true }
+    }
+}
+
 impl State {
     /// The drill's record, or why it has none; `None` while it can still be applied.
     pub fn drill_outcome(&self, drill: &Drill) -> Option<Result<&Urgent, Refusal>> {
@@ -35,38 +41,37 @@ impl State {
             return Err(Refusal::UrgentRecipients);
         }
         self.may_hook(drill.bot, drill.room)?;
-        let everybody = self.room(drill.room).filter(|_| drill.people.is_empty());
-        let people = everybody.map_or(&drill.people, |room| room.present());
         let rounds = drill.rounds.clamp(1, limits::URGENT_ROUNDS);
-        let call = self.call(drill.bot, drill.room, people)?;
+        let call = self.call(drill.bot, drill.room, self.named_by(&drill.calls(), drill.room))?;
         Ok(Urgent { is_drill: true, cause: drill.id, rounds, ..call })
     }
 
     pub(crate) fn begin_drill(&mut self, changes: &mut Changes, drill: &Drill) {
-        let (None, Ok(call)) = (self.drill_outcome(drill), self.call_of_drill(drill)) else {
+        if self.drill_outcome(drill).is_some() {
             return;
-        };
+        }
+        let Ok(call) = self.call_of_drill(drill) else { return };
         let device = self.eraser_of(drill.bot).unwrap_or(drill.device);
         if self.device(device).is_none() {
             let row = Device::without_login(device, drill.bot, self.meta.last_at_ms);
             self.insert_device(changes, Device { seen_at_ms: 0, ..row });
         }
-        let calls =
-            HookCalls { people: drill.people.clone(), all: drill.people.is_empty(), urgent: true };
-        let text = Urgency::Drill.mark(&format!("{TEXT} {}", self.mention_line(&calls)));
+        let text = Urgency::Drill.mark(&format!("{TEXT} {}", self.mention_line(&drill.calls())));
         self.post_as(changes, device, drill.room, &[Body::text(text)]);
         self.open_call(changes, device, call);
     }
 
     /// Receipts and acknowledgements that follow the drill's end still count.
     pub(crate) fn record_drill(&mut self, changes: &mut Changes, drill: &Urgent) {
+        // A restore may have set the log's time back, so a result from the future is an old one.
+        let later_ms = drill.at_ms.saturating_add(1)..=self.meta.last_at_ms;
         for recipient in &drill.recipients {
             let reach = self.reach(recipient);
             let result =
                 DrillResult { at_ms: drill.at_ms, reach, was_pushed: recipient.accepted_ms > 0 };
             if let Some(user) = self.users.get_mut(&recipient.user)
                 && user.is_active()
-                && user.account.drill.at_ms <= drill.at_ms
+                && !later_ms.contains(&user.account.drill.at_ms)
                 && user.account.drill != result
             {
                 user.account.drill = result;

@@ -6,13 +6,13 @@ use crate::limits;
 use crate::messages::{Body, BodyKind, Run};
 use crate::push::command::Occasion;
 use crate::push::subscription::Subscription;
-use crate::push::urgent::Reach;
+use crate::push::urgent::{Reach, Urgent};
 use crate::rooms::ListedRoom;
 use crate::rows::Notify;
 use crate::state::{Listed, State};
 use std::ops::Bound;
 
-/// It stays due until a [`crate::push::Report`] about its occasion is applied.
+/// A push that stays due until a [`crate::push::Report`] about its occasion is applied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Due {
     pub occasion: Occasion,
@@ -35,19 +35,16 @@ impl Due {
 }
 
 impl State {
-    /// In the order of their occasions.
+    /// The pushes that a device has not had, in the order of their occasions.
     pub fn due(&self, device: DeviceId) -> Vec<Due> {
-        let row = self.device(device).map(|device| &device.row);
-        let Some((user, Some(subscription))) = row.map(|row| (row.user, row.push.as_deref()))
-        else {
-            return Vec::new();
-        };
+        let Some((row, subscription)) = self.subscription(device) else { return Vec::new() };
+        let user = row.user;
         if self.meta.push.is_paused {
             return Vec::new();
         }
         let urgent = self.open_urgent().filter_map(|urgent| {
             let round = urgent.recipient(user).filter(|it| self.rings(urgent, it))?.round;
-            let (conversation, seq) = (urgent.conversation, urgent.seq);
+            let Urgent { conversation, seq, .. } = *urgent;
             let is_new = round > subscription.rung_round(conversation, seq);
             is_new.then_some(Occasion::Urgent { conversation, seq, round })
         });

@@ -141,7 +141,7 @@ impl State {
         self.edit_urgent(changes, id, seq, |urgent, now_ms| set_once(&mut urgent.ended_ms, now_ms));
     }
 
-    /// Ends a message for its sender, or for a moderator.
+    /// Ends a message for a moderator, or for its sender, who may have left the room.
     pub(crate) fn call_off(
         &mut self,
         changes: &mut Changes,
@@ -149,8 +149,11 @@ impl State {
         id: ConversationId,
         seq: Seq,
     ) -> Result<(), Refusal> {
-        let urgent = self.urgent(id, seq).filter(|urgent| self.may_see(user, urgent));
-        let is_own = self.owner(urgent.ok_or(Refusal::NoSuchMessage)?.message.device) == Some(user);
+        let urgent = self.urgent(id, seq).ok_or(Refusal::NoSuchMessage)?;
+        let is_own = self.owner(urgent.message.device) == Some(user);
+        if !is_own && !self.may_see(user, urgent) {
+            return Err(Refusal::NoSuchMessage);
+        }
         if !is_own && self.room(id).is_none_or(|room| room.role(user) < RoomRole::Moderator) {
             return Err(Refusal::NotAllowed);
         }

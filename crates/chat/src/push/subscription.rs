@@ -115,7 +115,8 @@ impl Subscription {
         }
     }
 
-    pub(crate) fn rung_round(&self, conversation: ConversationId, seq: Seq) -> u32 {
+    /// The last round of an open urgent message that was sent; 0 if none was.
+    pub fn rung_round(&self, conversation: ConversationId, seq: Seq) -> u32 {
         let entry = self.rung.iter().find(|(id, at, _)| (*id, *at) == (conversation, seq));
         entry.map_or(0, |(.., round)| *round)
     }

@@ -11,7 +11,7 @@ use crate::rows::Device;
 use crate::state::State;
 
 impl State {
-    /// In the order of their users.
+    /// All subscriptions, in the order of their users.
     pub fn subscriptions(&self) -> impl Iterator<Item = (&Device, &Subscription)> {
         self.push_index.subscribed.iter().filter_map(|(_, device)| self.subscription(*device))
     }
@@ -61,16 +61,24 @@ impl State {
         if self.subscription(device).is_some_and(|(_, old)| old.endpoint == *endpoint) {
             return Ok(());
         }
-        let others = || self.subscriptions_of(user).filter(|(row, _)| row.id != device);
-        let twin = others().find(|(_, other)| other.endpoint.url == endpoint.url);
-        match twin.map(|(row, _)| row.id) {
-            // One phone would get each push twice.
-            Some(twin) => self.set_subscription(changes, twin, None),
-            None if others().count() < limits::SUBSCRIPTIONS => {}
-            None => return Err(Refusal::TooManySubscriptions),
+        let known = self.subscriptions_of(user).find(|(_, old)| old.endpoint.url == endpoint.url);
+        let others = self.subscriptions_of(user).filter(|(row, _)| row.id != device).count();
+        let mut new = match known.map(|(row, old)| (row.id, old.clone())) {
+            // The same URL is the same phone. It keeps its progress, so that no push is lost, and
+            // belongs to one device, so that none comes twice.
+            Some((holder, old)) => {
+                self.set_subscription(changes, holder, None);
+                old
+            }
+            None if others >= limits::SUBSCRIPTIONS => return Err(Refusal::TooManySubscriptions),
+            None => Subscription { since_ms: self.meta.last_at_ms, ..Subscription::default() },
+        };
+        if new.endpoint.auth != endpoint.auth {
+            // The pushes with the old secret may have been rejected or unreadable.
+            new.rejection = 0;
+            new.rung.clear();
         }
-        let since_ms = self.meta.last_at_ms;
-        let new = Subscription { endpoint: endpoint.clone(), since_ms, ..Subscription::default() };
+        new.endpoint.clone_from(endpoint);
         self.set_subscription(changes, device, Some(new));
         Ok(())
     }
@@ -116,8 +124,12 @@ impl State {
 
     fn record_push(&mut self, changes: &mut Changes, report: Report) {
         let Report { device, since_ms, occasion, status } = report;
-        let meant = self.subscription(device).filter(|(_, it)| it.since_ms == since_ms);
-        let Some((user, mut new)) = meant.map(|(row, it)| (row.user, it.clone())) else { return };
+        let Some((row, old)) = self.subscription(device) else { return };
+        if old.since_ms != since_ms {
+            return;
+        }
+        let user = row.user;
+        let mut new = old.clone();
         let now_ms = self.meta.last_at_ms;
         match status {
             Status::Gone => return self.set_subscription(changes, device, None),

@@ -111,7 +111,7 @@ pub struct HookCalls {
     pub urgent: bool,
 }
 
-/// What a hook's post says about the alert with this ID.
+/// The state that a hook's post reports for the alert with this ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Alert {
     Firing(u64),

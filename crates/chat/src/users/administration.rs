@@ -179,6 +179,7 @@ impl State {
                 user.account.status = UserStatus::Disabled;
                 user.account.password_link = PasswordLink::default();
                 self.log_out(changes, id);
+                // Tokens outlast the logout, but their subscriptions must end.
                 let tokens: Vec<_> = self.subscriptions_of(id).map(|(row, _)| row.id).collect();
                 tokens.into_iter().for_each(|token| self.set_subscription(changes, token, None));
             }

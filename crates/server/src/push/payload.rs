@@ -51,7 +51,7 @@ pub(super) fn compose(
     let words = Words::of(state, notice, endpoint.with_text, quoted)?;
     let is_first = match occasion {
         Occasion::Urgent { conversation, seq, .. } => {
-            !subscription.rung.iter().any(|(id, at, _)| (*id, *at) == (conversation, seq))
+            subscription.rung_round(conversation, seq) == 0
         }
         Occasion::Test { .. } => false,
         Occasion::Unread { .. } => true,

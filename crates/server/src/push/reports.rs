@@ -65,9 +65,7 @@ pub(super) fn is_recorded(state: &State, report: &Report) -> bool {
         }
         (Occasion::Urgent { conversation, seq, round }, status) => {
             let Some(urgent) = state.urgent(conversation, seq) else { return true };
-            let mut rung = subscription.rung.iter();
-            let is_rung = !urgent.is_open()
-                || rung.any(|(id, at, last)| (*id, *at) == (conversation, seq) && *last >= round);
+            let is_rung = !urgent.is_open() || subscription.rung_round(conversation, seq) >= round;
             is_rung
                 && urgent.recipient(device.user).is_none_or(|recipient| match status {
                     Status::Shown => {

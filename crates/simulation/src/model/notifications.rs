@@ -22,11 +22,11 @@ pub(crate) enum Subject {
 pub(crate) struct Notification {
     pub topic: Topic,
     pub subject: Subject,
-    /// Only a repeated request has the same.
+    /// Two requests have the same ID only if one repeats the other.
     pub id: String,
     pub text: String,
     pub server: IpAddr,
-    /// What its server had applied, at least, when it decided to send this.
+    /// Its server had applied at least this entry when it decided to send it.
     pub floor: Floor,
 }
 

@@ -142,7 +142,7 @@ choices! {
         JoinEverybody,
         DeleteRoom,
         Drill,
-        /// And resume.
+        /// Pauses push, and resumes it after a few seconds.
         PausePush,
     }
 }

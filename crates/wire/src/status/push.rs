@@ -4,7 +4,7 @@
 pub struct PushStatus {
     /// The server's setting.
     pub is_on: bool,
-    /// For the whole cluster.
+    /// A pause applies to the whole cluster.
     pub is_paused: bool,
     pub failing: Vec<FailingHost>,
 }
@@ -13,6 +13,6 @@ pub struct PushStatus {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FailingHost {
     pub host: String,
-    /// For people.
+    /// The reason in words, which is only for display.
     pub why: String,
 }

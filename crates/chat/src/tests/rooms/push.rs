@@ -158,6 +158,25 @@ fn subscriptions_are_limited_and_an_endpoint_has_one() {
 }
 
 #[test]
+fn a_url_keeps_its_progress_with_other_options_and_on_another_device() {
+    let mut world = subscribed();
+    world.says("[!urgent] @bob one");
+    let round = world.occasions(2)[0];
+    world.report(2, Status::Rejected(403));
+    let mention = world.says("@bob two");
+    let Attribute::Subscribe(mut endpoint) = topic("bob") else { unreachable!() };
+    endpoint.with_text = true;
+    assert_eq!(world.ask(BOB, Attribute::Subscribe(endpoint.clone())), Ok(()));
+    assert_eq!(world.occasions(2), [mention]);
+
+    endpoint.auth = Secret(b"tk_new".to_vec());
+    assert_eq!(world.further_device(20, Attribute::Subscribe(endpoint.clone())), Ok(()));
+    assert_eq!([world.occasions(2), world.occasions(20)], [vec![], vec![round, mention]]);
+    let (_, moved) = world.state.subscription(device(20)).unwrap();
+    assert_eq!((&moved.endpoint, moved.rejection), (&endpoint, 0));
+}
+
+#[test]
 fn late_commands_undo_nothing_and_earlier_messages_stay_silent() {
     let mut world = subscribed();
     world.says("@bob one");

@@ -139,6 +139,18 @@ fn each_of_these_stops_it_at_once() {
 }
 
 #[test]
+fn only_its_sender_can_call_it_off_from_outside_the_room() {
+    let mut world = subscribed();
+    let seq = world.calls(CAROL, "@bob help").unwrap().seq;
+    world.role(CAROL, OPS, CAROL, RoomRole::None).unwrap();
+    let end = Attribute::EndUrgent { conversation: OPS, seq };
+    assert_eq!(world.ask(DAVE, end.clone()), Err(Refusal::NoSuchMessage));
+    assert_eq!(world.rings(2), 1);
+    assert_eq!(world.ask(CAROL, end), Ok(()));
+    assert_eq!(world.rings(2), 0);
+}
+
+#[test]
 fn any_direct_text_answers_once_the_message_is_read() {
     let mut world = subscribed();
     let tell = |world: &mut World, from, to, text: &str| {
@@ -227,6 +239,17 @@ fn a_hook_calls_while_its_alert_fires_and_only_mentions_beyond_the_limits() {
     assert_eq!(world.rings(2), 2);
     world.administer(bot, UserAction::Revoke(vec![device(99)]));
     assert_eq!(world.rings(2), 0);
+}
+
+#[test]
+fn a_drill_replaces_a_result_from_before_a_restore_that_set_the_time_back() {
+    let mut world = subscribed();
+    let bot = user(world.add_bot());
+    world.state.users.get_mut(&user(BOB)).unwrap().account.drill.at_ms = u64::MAX;
+    let drill = Drill { id: 5, bot, device: device(99), room: OPS, people: Vec::new(), rounds: 1 };
+    world.push(PushCommand::Drill(drill));
+    world.push(PushCommand::End { conversation: OPS, seq: world.last() });
+    assert_eq!(world.state.user(user(BOB)).unwrap().account.drill.reach, Reach::NotAccepted);
 }
 
 #[test]

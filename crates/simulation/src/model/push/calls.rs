@@ -1,4 +1,4 @@
-//! Whom each urgent message calls, and until when.
+//! Checks the recipients, the rounds and the end of each urgent message.
 
 use super::facts::{Change, Facts, Place, Record};
 use crate::model::conversation::Conversation;
@@ -46,7 +46,7 @@ pub(crate) struct Recipient {
 #[derive(Clone, Default)]
 pub(crate) struct Calls {
     pub all: BTreeMap<Place, Call>,
-    /// As of the entry before.
+    /// The people who were active after the previous entry.
     active: BTreeSet<Person>,
 }
 

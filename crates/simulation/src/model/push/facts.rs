@@ -1,4 +1,4 @@
-//! What the model is told about push and urgent messages, besides the messages themselves.
+//! The facts about push and urgent messages that the observer gives the model.
 
 use crate::model::names::Person;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,7 +11,7 @@ pub(crate) type Device = [u8; 16];
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Topic(pub u32);
 
-/// Those of one log entry.
+/// The facts of one log entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Facts {
     /// A restore changes it.
@@ -34,7 +34,7 @@ pub(crate) enum Change {
         topic: Topic,
         with_text: bool,
     },
-    /// Also a logout.
+    /// A logout has this effect, too.
     Unsubscribe(Device),
     Test(Device),
     Pause(bool),
