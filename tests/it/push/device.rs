@@ -53,12 +53,8 @@ impl Device {
         self.request(&Request::SetAttribute { request: 1, attribute })
     }
 
-    #[track_caller]
     pub fn subscribe(&mut self, endpoint: &Endpoint) -> Result<(), Refusal> {
-        wait_until(SOON, "the new cluster has made its key", || {
-            let answer = self.set(Attribute::Subscribe(endpoint.clone()));
-            (answer != Err(Refusal::PushOff)).then_some(answer)
-        })
+        self.set(Attribute::Subscribe(endpoint.clone()))
     }
 
     #[track_caller]

@@ -1,4 +1,4 @@
-//! Which messages are pushed, and to whom.
+//! Only unread messages are pushed, and only to those who want them and may see them.
 
 use super::service::PAGE;
 use super::{Answer, Device, PushService, SOON, single, stays_at};
@@ -67,7 +67,8 @@ fn nothing_is_pushed_that_was_read_or_deleted_or_whose_reader_has_lost_access() 
     let mark = MarkEntry { conversation: ops, user: None, delivered: seq, read: seq };
     reader.raw.send(&Request::Mark(vec![mark]));
     owner.raw.until("the marker", |reply| {
-        matches!(reply, Reply::Marked(all) if all.iter().any(|it| it.user == Some(reader.raw.user) && it.read == seq)).then_some(())
+        let Reply::Marked(all) = reply else { return None };
+        all.iter().any(|it| it.user == Some(reader.raw.user) && it.read == seq).then_some(())
     });
     ends(&alice.run(&["--send", "spared", "--delete", &regretted], &[]), 0);
     owner.change(ops, RoomAction::Remove { user: removed.raw.user, reason: String::new() });

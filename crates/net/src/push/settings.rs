@@ -99,7 +99,10 @@ fn pattern(entry: &str) -> Option<String> {
 }
 
 fn bare_host(text: &str) -> Option<Host> {
-    Host::of(&format!("https://{text}")).filter(|_| !text.contains(['/', '?', '#']))
+    if text.contains(['/', '?', '#']) {
+        return None;
+    }
+    Host::of(&format!("https://{text}"))
 }
 
 /// The address at which a service can reach the operator: the subject of RFC 8292.

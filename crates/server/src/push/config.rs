@@ -14,7 +14,7 @@ pub struct PushConfig {
     pub is_on: bool,
     pub hosts: Hosts,
     pub contact: Contact,
-    /// For how long a message stays unread before it is pushed.
+    /// A message is pushed once it has stayed unread for this time.
     pub delay: Duration,
     /// The length of an urgent message's round. It also counts while push is off.
     pub urgent_interval: Duration,

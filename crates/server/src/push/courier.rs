@@ -20,7 +20,7 @@ use tokio::sync::OnceCell;
 use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
 
-/// Follows a job without a result, which may start again at once.
+/// A job without a result may start again at once, and would spin without this pause.
 const PAUSE: Duration = Duration::from_millis(20);
 /// The result for an endpoint from which no request can be made.
 const UNUSABLE: Answer = Answer::Final(Status::Rejected(400));
@@ -65,7 +65,9 @@ impl<'a> Courier<'a> {
         let ServerHandle { node, state, .. } = self.server;
         let (notice, applied) = state.read(|r| (Notice::of(&r.state, job), r.applied));
         let mut notice = notice?;
-        node.wait_applied(applied, limits::READ_TIME).await.then_some(())?;
+        if !node.wait_applied(applied, limits::READ_TIME).await {
+            return None;
+        }
         notice.draft(state, self.history, node.now_ms()).await;
         // A server that is cut off might not know of a removal, a deletion or an acknowledgement.
         node.read_barrier().await.ok()?;
@@ -95,7 +97,9 @@ impl<'a> Courier<'a> {
         let config = &self.pusher.config;
         // Two subscriptions of a device can have the same time, and only this host is known to be
         // listed.
-        push::Host::of(&endpoint.url.0).filter(|host| *host == job.host)?;
+        if push::Host::of(&endpoint.url.0)? != job.host {
+            return None;
+        }
         let client = match self.client.get_or_try_init(|| config.client()).await {
             Ok(client) => client.clone(),
             Err(error) => return Some(Answer::Failed(error.to_string())),

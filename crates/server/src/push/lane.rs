@@ -4,11 +4,11 @@
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_net::push::Answer;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Ordinary pushes in flight. Urgent ones have as many further places.
+/// This many ordinary pushes may be in flight. Urgent ones have as many further places.
 pub(super) const WIDTH: usize = 16;
 const _: () = assert!(WIDTH > limits::SUBSCRIPTIONS, "one user must not fill a lane");
 const SEVERAL_USERS: usize = 3;
@@ -17,7 +17,9 @@ const LONGEST_FAILURE_PAUSE: Duration = Duration::from_secs(30);
 /// By default, ntfy allows one further request in this time.
 const THROTTLE_PAUSE: Duration = Duration::from_secs(5);
 const LONGEST_THROTTLE_PAUSE: Duration = Duration::from_secs(600);
-/// For how long trouble is remembered if no further request is made.
+/// A reopened lane gains one place in this time. It awaits no answer, since a request may hang.
+const WIDENING_STEP: Duration = Duration::from_millis(500);
+/// Trouble is forgotten after this time if no further request is made.
 const MEMORY: Duration = Duration::from_secs(900);
 
 /// Pushes start in this order.
@@ -44,9 +46,10 @@ pub(super) fn backoff(answer: &Answer, setbacks: u32) -> Duration {
 #[derive(Default)]
 pub(super) struct Lane {
     pub in_flight: usize,
-    /// The requests that may be in flight after throttling. Each success allows one more.
-    window: Option<usize>,
-    throttled_until: Option<Instant>,
+    /// Only urgent pushes start before this time.
+    reserved_until: Option<Instant>,
+    /// No push starts before this time, and afterwards the lane widens step by step.
+    closed_until: Option<Instant>,
     trouble: Option<Trouble>,
 }
 
@@ -54,28 +57,34 @@ pub(super) struct Lane {
 struct Trouble {
     last: Answer,
     at: Instant,
-    users: BTreeSet<UserId>,
+    failed: BTreeSet<UserId>,
+    /// How often failures have paused the lane.
     pauses: u32,
     paused_until: Instant,
+    /// The end of each throttled user's pause.
+    throttled: BTreeMap<UserId, Instant>,
+    /// How often throttling has closed the lane.
+    closures: u32,
 }
 
 impl Lane {
     pub(super) fn admits(&self, priority: Priority, now: Instant) -> bool {
         let is_paused = self.trouble.as_ref().is_some_and(|it| now < it.paused_until);
         let width = match priority {
-            _ if Some(now) < self.throttled_until => 0,
             Priority::Urgent => 2 * WIDTH,
+            Priority::Ordinary | Priority::Retry if Some(now) < self.reserved_until => 0,
             _ if self.is_down() => usize::from(!is_paused),
             Priority::UrgentRetry | Priority::Ordinary => WIDTH,
             Priority::Retry => WIDTH / 2,
         };
-        self.in_flight < width.min(self.window.unwrap_or(width))
+        let widening = WIDENING_STEP * self.in_flight as u32;
+        self.in_flight < width && self.closed_until.is_none_or(|end| now >= end + widening)
     }
 
     /// Whether this server cannot reach the service. One that throttles is reached.
     pub(super) fn is_down(&self) -> bool {
         self.trouble.as_ref().is_some_and(|trouble| {
-            trouble.users.len() >= SEVERAL_USERS && matches!(trouble.last, Answer::Failed(_))
+            trouble.failed.len() >= SEVERAL_USERS && matches!(trouble.last, Answer::Failed(_))
         })
     }
 
@@ -96,37 +105,56 @@ impl Lane {
     ) {
         if let Answer::Final(_) = answer {
             self.trouble = None;
-            // A request from before the throttling proves nothing.
-            if Some(now) >= self.throttled_until {
-                self.window = self.window.map(|window| window + 1).filter(|it| *it < WIDTH);
-            }
             return;
         }
         let trouble = self.trouble.get_or_insert_with(|| Trouble {
             last: answer.clone(),
             at: now,
-            users: BTreeSet::new(),
+            failed: BTreeSet::new(),
             pauses: 0,
             paused_until: now,
+            throttled: BTreeMap::new(),
+            closures: 0,
         });
         trouble.last = answer.clone();
         trouble.at = now;
-        let is_throttled = matches!(answer, Answer::Throttled(_));
-        // Otherwise a few broken endpoints would keep the lane closed.
-        if is_retry && !is_throttled {
+        if let Answer::Failed(_) = answer {
+            // If retries counted, a few broken endpoints would keep the lane paused.
+            if !is_retry {
+                trouble.on_failure(user, now);
+            }
             return;
         }
-        trouble.users.insert(user);
-        let pause = backoff(answer, trouble.pauses);
+        // Requests that were in flight when the lane closed must not lengthen their own pause.
+        let is_closed = Some(now) < self.closed_until;
+        let pause = backoff(answer, trouble.closures.saturating_sub(is_closed.into()));
+        let is_new_user = trouble.throttled.insert(user, now + pause).is_none();
+        // The answer does not say whether the limit is the endpoint's or the whole service's.
+        if is_new_user && !is_retry {
+            self.reserved_until = self.reserved_until.max(Some(now + pause.min(THROTTLE_PAUSE)));
+        }
+        let end = trouble.end_of_common_pause();
+        if Some(now) < end {
+            trouble.closures += u32::from(!is_closed);
+            self.closed_until = self.closed_until.max(end);
+        }
+    }
+}
+
+impl Trouble {
+    fn on_failure(&mut self, user: UserId, now: Instant) {
+        self.failed.insert(user);
         // Requests that were in flight together count as one setback.
-        if trouble.users.len() >= SEVERAL_USERS && now >= trouble.paused_until {
-            trouble.pauses += 1;
-            trouble.paused_until = now + pause;
+        if self.failed.len() >= SEVERAL_USERS && now >= self.paused_until {
+            self.paused_until = now + backoff(&self.last, self.pauses);
+            self.pauses += 1;
         }
-        if is_throttled {
-            let until = trouble.paused_until.max(now + pause.min(THROTTLE_PAUSE));
-            self.throttled_until = self.throttled_until.max(Some(until));
-            self.window = Some(1);
-        }
+    }
+
+    /// The time until which several users are throttled, so that no single one decides it.
+    fn end_of_common_pause(&self) -> Option<Instant> {
+        let mut ends: Vec<Instant> = self.throttled.values().copied().collect();
+        ends.sort_unstable();
+        ends.into_iter().nth_back(SEVERAL_USERS - 1)
     }
 }

@@ -4,7 +4,7 @@
 use crate::handle::ServerHandle;
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{ConversationId, Seq};
-use rustchat_chat::push::PushCommand;
+use rustchat_chat::push::{PushCommand, Urgent};
 use rustchat_chat::state::State;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -34,7 +34,8 @@ impl Rounds {
         let mut known = std::mem::take(&mut self.0);
         let mut commands = Vec::new();
         for urgent in state.open_urgent() {
-            let key @ (conversation, seq) = (urgent.conversation, urgent.seq);
+            let Urgent { conversation, seq, .. } = *urgent;
+            let key = (conversation, seq);
             let new = Round { number: urgent.round, began: now, submit_at: now };
             let mut round = known.remove(&key).filter(|it| it.number == new.number).unwrap_or(new);
             if now >= round.submit_at && (now - round.began >= interval || state.is_moot(urgent)) {

@@ -14,10 +14,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Requests to all hosts together, since a wildcard allows any number of hosts.
+/// Limits the requests to all hosts together, since a wildcard allows any number of hosts.
 const IN_FLIGHT: usize = 256;
-/// For how long a server may begin to send to a device that was ceded to it. The others keep off
-/// for twice as long.
+/// A server may start a push within this time after a device was ceded to it. The others wait
+/// twice as long.
 const LEASE: Duration = Duration::from_secs(1);
 
 /// All that is due for one subscription.
@@ -77,7 +77,7 @@ impl Schedule {
         self.devices.keys().copied()
     }
 
-    /// Takes what the state says about a device. `now_ms` is the log's time.
+    /// Replaces the pushes that are due for a device. `now_ms` is the log's time.
     pub(super) fn on_backlog(
         &mut self,
         id: DeviceId,
@@ -169,21 +169,26 @@ impl Schedule {
 
     /// Returns whether trouble with the host begins with this answer.
     pub(super) fn on_answer(&mut self, job: &Job, answer: &Answer, now: Instant) -> bool {
-        let found = self.devices.get_mut(&job.device).zip(self.lanes.get_mut(&job.host));
-        let Some((device, lane)) = found else { return false };
+        let Some(device) = self.devices.get_mut(&job.device) else { return false };
+        let Some(lane) = self.lanes.get_mut(&job.host) else { return false };
         let was_well = lane.problem(now).is_none();
         lane.on_answer(device.user, device.setbacks > 0, answer, now);
-        device.has_failed = matches!(answer, Answer::Failed(_));
+        let has_failed = matches!(answer, Answer::Failed(_));
+        // Otherwise the first 429 after an outage would get the longest pause.
+        if device.has_failed && !has_failed {
+            device.setbacks = 0;
+        }
+        device.has_failed = has_failed;
         device.retry_at = device.retry_at.max(now + backoff(answer, device.setbacks));
         device.setbacks = if let Answer::Final(_) = answer { 0 } else { device.setbacks + 1 };
         was_well && lane.problem(now).is_some()
     }
 
     /// Frees the job's place, once its report is applied, if it has one. So a crash repeats at most
-    /// one lane's width of pushes. The device's backlog must follow.
+    /// one lane's width of pushes. The caller then refreshes the device's backlog.
     pub(super) fn on_done(&mut self, job: &Job) {
-        if let Some((device, lane)) =
-            self.devices.get_mut(&job.device).zip(self.lanes.get_mut(&job.host))
+        if let Some(device) = self.devices.get_mut(&job.device)
+            && let Some(lane) = self.lanes.get_mut(&job.host)
         {
             device.is_in_flight = false;
             lane.in_flight -= 1;

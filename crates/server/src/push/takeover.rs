@@ -6,10 +6,11 @@ use crate::placement::Dismissal;
 use rustchat_chat::ids::NodeId;
 use rustchat_raft::Topic;
 use rustchat_wire::peer::pushes::PushDevices;
+use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Well below the first backoff, because a server cedes a device only between its own attempts.
+/// This is well below the first backoff, because a server cedes a device only between attempts.
 pub(super) const ASK_INTERVAL: Duration = Duration::from_millis(300);
 const ASK_TIME: Duration = Duration::from_secs(3);
 /// Keeps a request below 80 KiB.
@@ -21,13 +22,27 @@ pub(super) fn earlier_servers(server: &ServerHandle) -> Option<Vec<NodeId>> {
     let leader = {
         let status = server.node.status();
         let status = status.borrow();
-        status.leader.filter(|_| Dismissal::of(&status) != Some(Dismissal::Behind))?
+        if Dismissal::of(&status) == Some(Dismissal::Behind) {
+            return None;
+        }
+        status.leader?
     };
-    if leader == server.node_id {
+    servers_before(server.node_id, leader, &server.node.presence_peers())
+}
+
+pub(super) fn servers_before(
+    own: NodeId,
+    leader: NodeId,
+    connected: &BTreeSet<NodeId>,
+) -> Option<Vec<NodeId>> {
+    if leader == own {
         return Some(Vec::new());
     }
-    let connected = server.node.presence_peers().into_iter();
-    let lower = connected.filter(|peer| *peer < server.node_id && *peer != leader);
+    // A push would wait for a quorum read by the next leader, which sends the same push itself.
+    if !connected.contains(&leader) {
+        return None;
+    }
+    let lower = connected.range(..own).copied().filter(|peer| *peer != leader);
     Some([leader].into_iter().chain(lower).collect())
 }
 
@@ -45,7 +60,7 @@ pub(super) async fn ask(server: &ServerHandle, pusher: &Pusher) {
         let devices =
             pusher.schedule.lock().overdue(rank, Instant::now()).take(ASKED_DEVICES).collect();
         let mut asked = PushDevices { devices };
-        for peer in earlier {
+        for &peer in &earlier {
             // A server that declines or does not answer cedes them all.
             if !asked.devices.is_empty()
                 && let Ok(answer) =
@@ -55,7 +70,10 @@ pub(super) async fn ask(server: &ServerHandle, pusher: &Pusher) {
                 asked = ceded;
             }
         }
-        pusher.schedule.lock().on_ceded(&asked.devices, Instant::now());
+        // A leader that was elected meanwhile has ceded nothing.
+        if earlier_servers(server).is_some_and(|current| current.first() == earlier.first()) {
+            pusher.schedule.lock().on_ceded(&asked.devices, Instant::now());
+        }
     }
 }
 

@@ -93,7 +93,10 @@ async fn scan(server: &ServerHandle, pusher: &Pusher) {
 
 fn refresh(server: &ServerHandle, pusher: &Pusher, device: DeviceId) {
     let backlog = server.state.read(|r| {
-        let due = Some(r.state.due(device)).filter(|due| !due.is_empty())?;
+        let due = r.state.due(device);
+        if due.is_empty() {
+            return None;
+        }
         let (row, subscription) = r.state.subscription(device)?;
         let host = Host::of(&subscription.endpoint.url.0)?;
         Some(Backlog { user: row.user, host, since_ms: subscription.since_ms, due })

@@ -21,7 +21,8 @@ fn own_part(state: &State, user: UserId, id: ConversationId) -> Details {
 
 impl Session {
     pub(super) fn on_details_changed(&mut self, id: ConversationId, now: Instant) {
-        if let (Some(own), Some(feed)) = (self.phase.account(), self.feeds.urgent.get_mut(&id))
+        if let Some(own) = self.phase.account()
+            && let Some(feed) = self.feeds.urgent.get_mut(&id)
             && feed.own_part == self.context.state.read(|r| own_part(&r.state, own.user, id))
         {
             feed.due.get_or_insert(now + feed.delay);
@@ -44,9 +45,8 @@ impl Session {
     pub(super) fn send_details(&mut self, id: ConversationId) {
         self.feeds.urgent.remove(&id);
         let knows_urgent = self.knows(ClientFeatures::PUSH);
-        let (Some(own), Some(detailed)) = (self.phase.account(), &mut self.feeds.detailed) else {
-            return;
-        };
+        let Some(own) = self.phase.account() else { return };
+        let Some(detailed) = &mut self.feeds.detailed else { return };
         let details = self.context.state.read(|r| {
             let mut details = Details::of(&r.state, own.user, id);
             if knows_urgent {

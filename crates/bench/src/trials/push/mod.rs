@@ -107,6 +107,7 @@ async fn until_reached(
     let reached = async { drop(tally.wait_for(|it| it.reached.len() >= count as usize).await) };
     let waits = timeout(DEADLINE, probe.flow(reached)).await;
     let pushed = service.tally.borrow().reached.len();
-    let waits = waits.ok().filter(|_| pushed >= count as usize);
-    Ok(Latency::of(&waits.with_context(|| format!("only {pushed} pushes have arrived"))??))
+    let waits = waits.with_context(|| format!("only {pushed} pushes have arrived"))??;
+    anyhow::ensure!(pushed >= count as usize, "the push service stopped after {pushed} pushes");
+    Ok(Latency::of(&waits))
 }

@@ -1,4 +1,4 @@
-//! What Bob's device is told of Alice's messages, on a real replica and store.
+//! Composes the pushes to Bob about Alice's messages, on a real replica and store.
 
 use crate::history::History;
 use crate::hub::Hub;

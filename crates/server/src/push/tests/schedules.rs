@@ -4,9 +4,9 @@ use crate::push::config::PushConfig;
 use crate::push::job::Job;
 use crate::push::lane::WIDTH;
 use crate::push::schedule::{Backlog, Schedule};
-use crate::push::takeover::ASK_INTERVAL;
+use crate::push::takeover::{ASK_INTERVAL, servers_before};
 use rand::Rng;
-use rustchat_chat::ids::{ConversationId, Seq};
+use rustchat_chat::ids::{ConversationId, NodeId, Seq};
 use rustchat_chat::push::{Due, Occasion, Status};
 use rustchat_chat::scripts::{device, seeds, user};
 use rustchat_net::push::{Answer, Host, Hosts};
@@ -27,6 +27,10 @@ fn unread(after: u64, upto: u64) -> Due {
 
 fn urgent(round: u32) -> Due {
     Due { occasion: Occasion::Urgent { conversation: ROOM, seq: Seq(1), round }, ..unread(0, 0) }
+}
+
+fn throttled(seconds: u64) -> Answer {
+    Answer::Throttled(Some(Duration::from_secs(seconds)))
 }
 
 fn schedule(host: &str) -> Schedule {
@@ -162,7 +166,7 @@ fn a_slow_leader_is_not_doubled_and_sends_urgent_ones_at_once() {
 fn all_servers_keep_the_pause_that_a_service_asks_for() {
     let mut world = World::new();
     world.set(10..50, Some(unread(0, 1)));
-    world.run(6, |_| (100, Answer::Throttled(Some(Duration::from_secs(60)))));
+    world.run(6, |_| (100, throttled(60)));
     world.set(150..151, Some(urgent(1)));
     world.run(59, |request| panic!("{request:?}"));
     world.run(5, |_| (100, ACCEPTED));
@@ -174,8 +178,7 @@ fn all_servers_keep_the_pause_that_a_service_asks_for() {
 #[test]
 fn bad_endpoints_and_a_hanging_service_delay_nobody_else() {
     seeds(5, |rng| {
-        let throttled = (0, Answer::Throttled(Some(Duration::MAX)));
-        for fault in [HANGS, (0, FAILED), throttled] {
+        for fault in [HANGS, (0, FAILED), (0, throttled(5)), (0, throttled(u64::MAX))] {
             let service = |request: Request| match request.device {
                 100 => (0, ACCEPTED),
                 200.. => HANGS,
@@ -191,6 +194,48 @@ fn bad_endpoints_and_a_hanging_service_delay_nobody_else() {
             assert_eq!(world.accepted[&100].at_ms, due_ms, "{fault:?}");
         }
     });
+}
+
+#[test]
+fn one_throttled_user_keeps_the_pause_and_holds_back_no_urgent_push_of_others() {
+    for of_two_others in [ACCEPTED, FAILED, throttled(1)] {
+        let service = |request: Request| match request.device {
+            0 => (200, throttled(600)),
+            1..10 => HANGS,
+            10..12 if request.at_ms == 0 => (0, of_two_others.clone()),
+            _ => (0, ACCEPTED),
+        };
+        let mut world = World::new();
+        world.set(0..2, Some(urgent(1)));
+        world.set(10..12, Some(urgent(1)));
+        world.run(2, service);
+        world.set(100..101, Some(urgent(1)));
+        world.run(598, service);
+        assert_eq!(world.accepted[&100].at_ms, 2000, "{of_two_others:?}");
+        assert_eq!(world.requests.iter().filter(|request| request.device == 0).count(), 1);
+    }
+}
+
+#[test]
+fn only_throttling_lengthens_the_pause_after_throttling() {
+    let mut world = World::new();
+    world.servers[1..].fill_with(|| schedule("other.example"));
+    world.set(10..13, Some(urgent(1)));
+    world.run(120, |_| (0, FAILED));
+    world.requests.clear();
+    world.run(60, |_| (0, Answer::Throttled(None)));
+    let own = world.requests.iter().filter(|request| request.device == 10);
+    let times: Vec<_> = own.map(|request| request.at_ms).collect();
+    let pauses: Vec<_> = times.windows(2).map(|pair| (pair[1] - pair[0]) / 1000).collect();
+    assert_eq!(pauses, [5, 10, 20]);
+}
+
+#[test]
+fn a_follower_leaves_the_pushes_of_a_lost_leader_to_the_next_one() {
+    let [lower, own, higher, leader] = [1, 2, 3, 4].map(NodeId);
+    let all = [lower, higher, leader].into();
+    assert_eq!(servers_before(own, leader, &all), Some(vec![leader, lower]));
+    assert_eq!(servers_before(own, leader, &[lower, higher].into()), None);
 }
 
 #[test]
