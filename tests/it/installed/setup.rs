@@ -86,10 +86,8 @@ fn setup_asks_again_after_a_wrong_answer() {
         ("at least one server", "a.example b.example, c.example\r"),
         ("invitations", "3\r"),
         ("Page for browsers", "yes\r"),
-        ("write off, acme, own", "own\r"),
+        ("write off, acme, own", "own+push\r"),
         ("One host name", "chat.example\r"),
-        ("Push: on, off", "maybe\r"),
-        ("write on or off", "yes\r"),
     ] {
         terminal.wait_for(SOON, shown);
         terminal.keys(typed);

@@ -34,7 +34,7 @@ pub struct SetupArgs {
     #[arg(long, value_name = "HOST", value_parser = parse_name, requires = "web")]
     pub web_name: Option<String>,
     /// Let the servers notify phones through Apple, Google, Mozilla, Microsoft or ntfy [default:
-    /// ask, if it asks anything; else off]
+    /// off, unless you choose it when asked]
     #[arg(long, value_name = "on|off", num_args = 0..=1, default_missing_value = "on")]
     #[arg(value_parser = parse_on_off)]
     pub push: Option<bool>,

@@ -21,6 +21,8 @@ use std::path::{Path, PathBuf};
 
 const DEFAULT_NAME: &str = "chat";
 const DEFAULT_INVITATIONS: usize = 10;
+const ABOUT_PUSH: &str = "Push calls people whose chat is closed. For that, the servers post to \
+                          Apple,\nGoogle, Mozilla, Microsoft, Goguma or ntfy.sh.";
 
 pub(super) struct ClusterPlan {
     pub cluster: String,
@@ -64,8 +66,13 @@ impl ClusterPlan {
             return Err(Failure::usage("--ssh and --web acme need a host for each server"));
         }
         let out = args.out.clone().unwrap_or_else(|| format!("rustchat-{cluster}").into());
+        let push = match args.push {
+            Some(given) => given,
+            None if args.remote.ssh.is_some() && !web.push => push_over_ssh(args, asks, &out)?,
+            None => web.push,
+        };
         Ok(Self {
-            web: WebPlan { push: push(args, asks, &out)?, ..web },
+            web: WebPlan { push, ..web },
             out,
             data: args.data.clone(),
             discovery: args.discovery,
@@ -100,17 +107,22 @@ impl ClusterPlan {
 fn web(args: &SetupArgs, asks: bool) -> Result<WebPlan, Failure> {
     let question = "Page for browsers: off, acme (certificates by Let's Encrypt), public (with \
                     yours), own (people import one), proxy";
-    let certificate = match args.web {
-        None if asks => ask(question, "off", parse_certificate)?,
-        given => given.unwrap_or_default(),
+    let offer = "Do you want push? Then add +push to this answer, as in acme+push or off+push.";
+    let question = match (args.push, &args.remote.ssh) {
+        (None, None) => format!("{ABOUT_PUSH}\n{offer}\n{question}"),
+        _ => question.to_owned(),
     };
+    let chosen = match args.web {
+        None if asks => ask(&question, "off", page_and_push)?,
+        given => WebPlan { certificate: given.unwrap_or_default(), ..WebPlan::default() },
+    };
+    let certificate = chosen.certificate;
     let question = "One host name for all servers, such as chat.example (Enter: none)";
     let name = match args.web_name.clone() {
         None if asks && certificate != Certificate::Off => ask(question, "", parse_name)?,
         given => given.unwrap_or_default(),
     };
-    let web =
-        WebPlan { certificate, name: (!name.is_empty()).then_some(name), ..WebPlan::default() };
+    let web = WebPlan { name: (!name.is_empty()).then_some(name), ..chosen };
     if certificate != Certificate::Acme {
         return Ok(web);
     }
@@ -126,18 +138,28 @@ fn web(args: &SetupArgs, asks: bool) -> Result<WebPlan, Failure> {
     })
 }
 
-fn push(args: &SetupArgs, asks: bool, out: &Path) -> Result<bool, Failure> {
-    let remote = &args.remote;
-    let will_confirm = remote.ssh.is_some() && !remote.yes && !remote.dry_run && can_ask();
-    let question = "Push calls people whose chat is closed. For that, the servers post to Apple,\n\
-                    Google, Mozilla, Microsoft, Goguma or ntfy.sh. Push: on, off";
-    match args.push {
-        Some(given) => Ok(given),
-        // A repeated command continues with the earlier answer.
-        None if out.is_dir() => Ok(WebPlan::read(out)?.push),
-        None if asks || will_confirm => ask(question, "off", parse_on_off),
-        None => Ok(false),
+/// Scripts answer the questions of 0.3.0, and a further one would stop them. So the answer about
+/// the page can also choose push.
+fn page_and_push(answer: &str) -> Result<WebPlan, String> {
+    let before_push = answer.strip_suffix("+push").map(str::trim);
+    let certificate = match before_push.unwrap_or(answer) {
+        "" => Certificate::Off,
+        page => parse_certificate(page)?,
+    };
+    Ok(WebPlan { certificate, push: before_push.is_some(), ..WebPlan::default() })
+}
+
+/// 0.3.0 has no `--ssh`, so with it push gets a question of its own.
+fn push_over_ssh(args: &SetupArgs, asks: bool, out: &Path) -> Result<bool, Failure> {
+    // A repeated command continues with the earlier answer.
+    if out.is_dir() {
+        return Ok(WebPlan::read(out)?.push);
     }
+    let will_confirm = !args.remote.yes && !args.remote.dry_run && can_ask();
+    if asks || will_confirm {
+        return ask(&format!("{ABOUT_PUSH} Push: on, off"), "off", parse_on_off);
+    }
+    Ok(false)
 }
 
 fn node_tables(hosts: &[String]) -> String {
@@ -193,6 +215,15 @@ fn ask<T>(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_answer_about_the_page_turns_push_on_only_if_it_says_so() {
+        let read = |answer| page_and_push(answer).ok().map(|web| (web.certificate, web.push));
+        assert_eq!(read("own"), Some((Certificate::Own, false)));
+        assert_eq!(read("acme +push"), Some((Certificate::Acme, true)));
+        assert_eq!(read("+push"), Some((Certificate::Off, true)));
+        assert_eq!(read("push off"), None);
+    }
 
     #[test]
     fn hosts_are_checked_and_shared_ones_get_other_ports() {

@@ -1,5 +1,5 @@
-//! The page for browsers and push in a cluster's directory: the choices, which `setup add` repeats,
-//! and what follows from them for each server.
+//! The choices about the page and push, and each server's settings for them. The cluster's
+//! directory keeps the choices, so that `setup add` can repeat them.
 
 use super::files::{HTTPS_ROOTS, TLS_CERT, TLS_KEY};
 use super::values::{Values, is_loopback, quoted};
@@ -50,7 +50,7 @@ pub(super) struct WebPlan {
     pub acme_email: Option<String>,
     /// The certificates themselves, as PEM.
     pub https_roots: Option<String>,
-    /// It works without a page, too: for ntfy and IRC.
+    /// Push also works without a page, for ntfy and IRC.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub push: bool,
 }
