@@ -2,6 +2,7 @@
 
 use super::{Answer, Device, PushService, SOON, single};
 use crate::harness::{Cluster, Guard, ends, signal, texts, wait_until};
+use rustchat_chat::command::Attribute;
 use serde_json::{Value, json};
 use std::fs::{self, File};
 use std::io::{Read, Write};
@@ -110,6 +111,13 @@ fn a_drill_tells_how_far_it_got_with_each_person_and_ends_with_a_signal() {
     assert!(remark.contains("acknowledged without push") && !remark.contains("awake"), "{remark}");
     let trail = cluster.done(&["events", "--kind", "admin"]);
     assert!(trail.contains("`drill '#ops' --within 10m`") && !trail.contains("GET"), "{trail}");
+
+    // A drill that is called off pushes no more, so the command must not wait for a rejected push.
+    let drill = RunningDrill::start(&cluster, &["ops", "nophone,refused"]);
+    drill.shows("no subscription", "nophone");
+    let seq = refused.say(ops, "ack").previous();
+    desk.set(Attribute::EndUrgent { conversation: ops, seq }).unwrap();
+    assert_eq!(drill.ends(1)["missing"], json!(["nophone", "refused"]));
 }
 
 #[test]

@@ -10,9 +10,7 @@ use crate::cli::console::signals::Signals;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::shared_args::CallArgs;
 use clap::Args;
-use rustchat_admin_api::push::{
-    DRILL_BOT, DrillId, DrillReport, DrillRequest, DrilledPerson, NewDrill,
-};
+use rustchat_admin_api::push::{DRILL_BOT, DrillId, DrillReport, DrillRequest, NewDrill};
 use rustchat_admin_api::{DRILL_PROGRESS, DRILLS, Request};
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::text::units::duration;
@@ -20,7 +18,7 @@ use serde_json::json;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// Short enough for an operator's session to be reused.
+/// An operator would have to log in again after a long pause.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the start and the end wait for an election or a restart.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -44,8 +42,11 @@ pub struct DrillArgs {
 }
 
 fn time_limit(text: &str) -> Result<Duration, String> {
-    let time = Some(duration(text)?).filter(|time| time.as_secs() > 0);
-    time.ok_or_else(|| "write at least 1s, such as 10m".to_owned())
+    let time = duration(text)?;
+    if time.as_secs() == 0 {
+        return Err("write at least 1s, such as 10m".to_owned());
+    }
+    Ok(time)
 }
 
 pub(crate) async fn run(args: &DrillArgs) -> Outcome {
@@ -78,7 +79,7 @@ async fn hold(args: &DrillArgs) -> Result<(DrillReport, bool), Failure> {
     let is_interrupted = tokio::select! {
         followed = timeout(args.within, follow(&mut servers, id, started.fields)) => {
             match followed {
-                Ok(drill) => return Ok((drill?, false)),
+                Ok(drill) => return Ok((drill.map_err(left_running)?, false)),
                 Err(_) => false,
             }
         }
@@ -89,9 +90,12 @@ async fn hold(args: &DrillArgs) -> Result<(DrillReport, bool), Failure> {
         ended = servers.ask(&end, PATIENCE) => ended,
         () = signals.next() => Err(Failure::text(Kind::Again, "stopped by a signal")),
     };
+    Ok((ended.map_err(left_running)?.fields, is_interrupted))
+}
+
+fn left_running(why: Failure) -> Failure {
     let advice = "The drill ends by itself; `rustchat user list --absent` then shows the result";
-    let ended = ended.map_err(|why| Failure::text(why.kind, format!("{why}. {advice}")))?;
-    Ok((ended.fields, is_interrupted))
+    Failure::text(why.kind, format!("{why}. {advice}"))
 }
 
 /// Prints the changes until the drill is over.
@@ -104,16 +108,11 @@ async fn follow(
     let mut before = Vec::new();
     loop {
         report::changes(&before, &drill).iter().for_each(|line| warn(line));
-        if !drill.open && !drill.people.iter().any(has_answered_before_push) {
+        if !drill.open {
             return Ok(drill);
         }
         sleep(POLL_INTERVAL).await;
         before = drill.people;
         drill = servers.ask(&request, Duration::MAX).await?.fields;
     }
-}
-
-/// The last answer ends the drill, and may overtake the service's.
-const fn has_answered_before_push(person: &DrilledPerson) -> bool {
-    person.acknowledged_seconds.is_some() && person.outcome.missing && person.subscriptions > 0
 }
