@@ -62,11 +62,11 @@ pub struct HookEntry {
     pub calls: Option<Calls>,
 }
 
-/// Those whom a hook calls while its alert fires.
+/// The people that a hook calls while its alert fires.
 #[derive(Debug, Deserialize, Serialize)]
 pub struct Calls {
     pub mention: Vec<String>,
-    /// They were named, too, but have left the room or are disabled.
+    /// The hook also names these, but they have left the room or are disabled.
     pub absent: Vec<String>,
     pub urgent: bool,
 }

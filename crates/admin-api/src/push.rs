@@ -35,7 +35,7 @@ pub struct HostUsage {
 #[derive(Debug, Deserialize, Serialize)]
 pub struct ServerProbes {
     pub node: String,
-    /// Its setting; `None` if it has not answered.
+    /// The server's setting `push`; `None` if it has not answered.
     pub push: Option<bool>,
     pub hosts: Vec<HostProbe>,
 }
@@ -46,7 +46,7 @@ pub struct HostProbe {
     pub error: Option<String>,
 }
 
-/// Both can be repeated, at any server.
+/// Each request can safely be repeated, at any server.
 #[derive(Debug, Deserialize, Serialize)]
 #[serde(tag = "order", rename_all = "snake_case", deny_unknown_fields)]
 pub enum DrillRequest {
@@ -57,10 +57,10 @@ pub enum DrillRequest {
 #[derive(Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct NewDrill {
-    /// Random.
+    /// The caller picks it at random, so that a repeated request starts no second drill.
     pub id: u32,
     pub room: String,
-    /// Empty: all people of this cluster in the room.
+    /// If it is empty, the drill calls all people of this cluster in the room.
     #[serde(default)]
     pub people: Vec<String>,
     /// The bot that sends it.

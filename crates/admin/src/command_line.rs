@@ -278,7 +278,12 @@ fn of_hook(request: HookRequest) -> Line {
         HookRequest::Add(new) => {
             // The part of a URL before an `@` is a password.
             let base = new.base.filter(|base| !base.contains('@'));
-            Line::new("hook add").word(new.room).text("--name", &new.name).option("--base", base)
+            Line::new("hook add")
+                .word(new.room)
+                .text("--name", &new.name)
+                .option("--base", base)
+                .text("--mention", &new.mention.join(","))
+                .flag("--urgent", new.urgent)
         }
         HookRequest::Revoke { hook } => Line::new("hook revoke").id(&hook),
         HookRequest::AddBot { name, token: _ } => Line::new("bot add").word(name),
@@ -330,6 +335,14 @@ fn of_order(request: OrderRequest) -> Line {
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn the_line_of_a_hook_names_those_whom_it_calls() {
+        let hook = json!({ "order": "add", "room": "r", "name": "n", "id": "1", "token_hash": "",
+            "mention": ["bob"], "urgent": true });
+        let Line(line) = of_hook(serde_json::from_value(hook).unwrap());
+        assert_eq!(line, "hook add r --name n --mention bob --urgent");
+    }
 
     #[test]
     fn no_line_has_a_secret() {

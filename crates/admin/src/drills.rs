@@ -88,7 +88,7 @@ async fn require_push(admin: &AdminServices) -> Result<(), AdminError> {
     Ok(())
 }
 
-/// Apply leaves out those whom it cannot call, and the drill would then pass without them.
+/// Refuses people who cannot be called: apply would leave them out, and the drill could pass.
 fn audience(chat: &Chat, new: &NewDrill) -> Result<(ConversationId, Vec<UserId>), AdminError> {
     let room = named(chat, &room_name(&new.room)?)?.row.id;
     let people = new.people.iter().map(|name| member(chat, room, &new.room, name));

@@ -24,9 +24,9 @@ const fn state(push: &PushStatus) -> &'static str {
 }
 
 pub(crate) fn reason(rows: &[NodeReport], row: &NodeReport) -> Option<Reason> {
-    let push = of(row).filter(|_| is_used(rows))?;
+    let push = of(row)?;
     if !push.is_on {
-        return Some(Reason::PushMissing);
+        return is_used(rows).then_some(Reason::PushMissing);
     }
     if push.is_paused {
         // A copy for inspection is meant to stay silent.

@@ -9,22 +9,22 @@ use rustchat_chat::limits;
 use rustchat_chat::push::Alert;
 use rustchat_chat::text::alert_state::{self, AlertState, StateLabel};
 
-/// What a document's fields say.
+/// A document's fields either decide about its alert, or only help to read its text.
 pub(super) enum Reading {
     /// `None` for a monitor's other news, such as a comment.
     Decided(Option<Alert>),
-    /// Its text decides.
+    /// [`of_text`] decides.
     Hinted(Hints),
 }
 
 #[derive(Clone, Copy, Default)]
 pub(super) struct Hints {
     id: Option<u64>,
-    /// Such a text may have an introduction before its state.
+    /// A text with attachments or embeds may have an introduction before its state.
     has_cards: bool,
 }
 
-/// Needs a document of which nothing is taken yet.
+/// Call this before the document is turned into text, which consumes its fields.
 pub(super) fn of_fields(document: &Value) -> Reading {
     if let Some(monitor) = senders::Monitor::of(document) {
         return Reading::Decided(monitor.alert(document));

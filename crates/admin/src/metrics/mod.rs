@@ -203,10 +203,8 @@ fn record_gateways(admin: &AdminServices) {
 }
 
 fn record_push(admin: &AdminServices) {
-    let (is_paused, subscriptions) = admin
-        .server
-        .state
-        .read(|r| (r.state.meta().push.is_paused, r.state.subscriptions().count()));
+    let is_paused = admin.server.state.read(|r| r.state.meta().push.is_paused);
+    let subscriptions = admin.server.state.read(|r| r.state.subscriptions().count());
     let counts = admin.push.counts();
     let failing = admin.push.failing().len();
     for (name, value, text) in [

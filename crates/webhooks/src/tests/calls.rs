@@ -5,7 +5,7 @@ use crate::{AsJson, Layout, Request, read};
 use rustchat_chat::push::Alert;
 use serde_json::json;
 
-/// It is the same however the post is shown.
+/// Also checks that the alert does not depend on the post's layout.
 fn alert(body: &str) -> Option<Alert> {
     let calling = || Request { calls_people: true, ..request(body) };
     let found = read(&calling()).unwrap();
