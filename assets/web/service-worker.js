@@ -8,7 +8,7 @@ const BUILD = "{{build}}";
 const PATHS = "{{paths}}".split(" ").filter((path) => path !== "/service-worker.js");
 /** The page's notification of the same message within this time is a twin of the push. */
 const TWIN_MS = 45_000;
-/** A push waits no longer for the decision whether it is silent. */
+/** If `isSilent` takes longer than this, the push rings. */
 const LOOKUP_MS = 1000;
 const RECEIPT_ATTEMPTS = 3;
 const RECEIPT_MS = 5000;
@@ -106,7 +106,7 @@ async function sendReceipt(body) {
   }
 }
 
-/** It has no icon, for which the browser would wait on a dead server. @param {PushEvent} event */
+/** An icon would make the browser wait for a dead server. @param {PushEvent} event */
 async function onPush(event) {
   const { title, body, tag = "", navigate, requireInteraction, data } = readPush(event);
   const fragment = /#.*/.exec(navigate ?? "")?.[0] ?? "";
@@ -142,9 +142,10 @@ async function open({ data, tag }) {
   if (target) page?.postMessage(target);
   // A phone may list a page that it has discarded.
   if (await page?.focus().catch(() => undefined)) return;
-  await worker.clients.openWindow(
-    `/${data?.fragment || (conversation && `#open=${conversation}`)}`,
-  );
+  const fragment = data?.fragment || (conversation && `#open=${conversation}`);
+  const opened = await worker.clients.openWindow(`/${fragment}`);
+  // iOS may open the app at its start instead.
+  if (opened && !opened.url.endsWith(fragment)) opened.postMessage(target);
 }
 
 worker.addEventListener("install", (event) => event.waitUntil(install()));

@@ -1,5 +1,5 @@
-// What the page says where it cannot have push. push/firefox.test.js has the rest: here a browser
-// would subscribe at its maker's service.
+// The page explains why push is unavailable. Only push/firefox.test.js subscribes, because other
+// browsers would contact their makers' services.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

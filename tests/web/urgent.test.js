@@ -10,16 +10,17 @@ import { becomes } from "./support/wait.js";
 const ROUNDS = 15;
 const BAR = ".urgent-bar";
 
-/** Those below the last message that has any. */
+/** Returns the lines and buttons below the last urgent message. */
 const answers = (tab) => tab.texts(".message:not(:has(~ .message .answers)) .answers > *");
 
 test("an urgent message awaits its answers", async (t) => {
   let hooks;
+  // A drill needs push and probes its hosts, so the only one is a port of this server.
+  const settings = () => ["--hooks", hooks, "--push", "--push-hosts", hooks];
   const cluster = await Cluster.start(t, {
     size: 1,
     prepare: ({ host }) => (hooks = `${host(1)}:7443`),
-    // A drill needs push and probes its hosts, so the only one is a port of this server.
-    settings: () => ["--hooks", hooks, "--push", "--push-hosts", hooks],
+    settings,
   });
   const carol = await Tab.join(t, cluster, "carol");
   const alice = await Tab.join(t, cluster, "alice", { viewport: PHONE });
@@ -28,13 +29,15 @@ test("an urgent message awaits its answers", async (t) => {
     await alice.fill("message", "db1 is down");
     await alice.press("urgent");
     await alice.press("send");
-    await becomes(() => alice.text(".remark.refusal"), /Name with @/);
+    await becomes(() => alice.text(".remark.refusal"), /would ring nobody/);
+    assert.match(await alice.text(".hint"), /Name with @/);
     assert.equal(await alice.input(), "/urgent db1 is down");
     await alice.press("urgent");
     assert.equal(await alice.input(), "db1 is down");
     await alice.press("urgent");
     await alice.insert(" @bob @carol ");
     await becomes(() => alice.text(".hint"), "Rings bob, carol until they answer.");
+    assert.equal(await alice.count(".remark.refusal"), 0);
     await inspect(alice, "urgent-draft");
   });
 
@@ -111,6 +114,22 @@ test("an urgent message awaits its answers", async (t) => {
     for (const tab of [alice, carol]) await tab.press("Acknowledge", BAR);
     await cluster.send("bob", "#ops", ["ack"]);
     assert.match(await drill, /carol.*acknowledged/i);
+  });
+
+  await t.test("an acknowledgement and a tap on a notification outlast their server", async () => {
+    await cluster.send("bob", "#ops", ["[!urgent] @alice db3 is down"]);
+    const [{ id }] = await cluster.send("bob", "alice", ["call me"]);
+    await becomes(() => alice.text(BAR), /db3 is down/);
+    cluster.signal(1, "SIGSTOP");
+    await alice.press("Acknowledge", BAR);
+    await alice.page.evaluate((id) => location.assign(`#message=${id}`), id);
+    await becomes(() => alice.text("dialog"), /Looking for the message/);
+    await becomes(() => alice.text(BAR), /not sent yet/);
+    await cluster.kill(1);
+    cluster.up(1, ...settings());
+    await becomes(() => answers(carol), ["Answered: alice"]);
+    await becomes(() => alice.text(BAR), "");
+    await becomes(() => alice.text(".message.found .text"), "call me");
   });
 });
 

@@ -212,6 +212,10 @@ async function start() {
     hasUpgrade = true;
     scheduleDraw();
   };
+  // iOS reports a tap on a notification while the page is still starting.
+  navigator.serviceWorker?.addEventListener("message", ({ data }) =>
+    data.startsWith("#") ? location.assign(data) : navigation.open(data),
+  );
   void loadRest();
   await chat.start();
   chat.onChange = scheduleDraw;
@@ -222,9 +226,6 @@ async function start() {
   addEventListener("focus", scheduleDraw);
   document.addEventListener("visibilitychange", scheduleDraw);
   addEventListener("hashchange", () => (screen === "login" ? login.begin() : scheduleDraw()));
-  navigator.serviceWorker?.addEventListener("message", ({ data }) =>
-    data.startsWith("#") ? location.assign(data) : navigation.open(data),
-  );
   scheduleDraw();
 }
 

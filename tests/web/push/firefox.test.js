@@ -77,6 +77,32 @@ async function renew({ alice, service }) {
   await alice.press("close");
 }
 
+async function losePermission({ alice }) {
+  // This is how iOS may report a permission that it has granted.
+  await alice.page.evaluate(async () => {
+    const { pushManager } = await navigator.serviceWorker.ready;
+    Object.defineProperty(Notification, "permission", { value: "default" });
+    PushManager.prototype.permissionState = async () => "prompt";
+    window.endSubscription = async () => (await pushManager.getSubscription()).unsubscribe();
+  });
+  await command(alice, "/push test");
+  await says(alice, /Shown on this device/);
+  await alice.press("close");
+
+  await alice.page.evaluate(async () => {
+    await window.endSubscription();
+    new BroadcastChannel("rustchat push").postMessage("changed");
+  });
+  await alice.press("Push has stopped here");
+  await alice.press("Turn on again");
+  await sendTest(alice, /Shown on this device/);
+  await becomes(() => alice.text("nav .offer"), "");
+  await alice.press("close");
+  await alice.page.evaluate(() => {
+    Object.defineProperty(Notification, "permission", { value: "granted" });
+  });
+}
+
 async function pause({ alice, cluster }) {
   await cluster.run(["push", "pause"]);
   await command(alice, "/notify all");
@@ -163,6 +189,7 @@ async function unsubscribe({ alice, cluster, service }) {
 const STEPS = {
   "the offer subscribes at a listed host, and a test says how far it got": subscribe,
   "an ended subscription and one with another key are renewed": renew,
+  "an undecided permission stops push only if the subscription is gone": losePermission,
   "the dialog names a pause and the levels": pause,
   "a push replaces the open page's notification without a sound": ringOnce,
   "with the tab closed and the leader killed, a push is shown and leads to its message":

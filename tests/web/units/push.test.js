@@ -12,7 +12,7 @@ const SOURCE = fs.readFileSync(new URL("../../../assets/web/service-worker.js", 
 const PUSHED = { title: "bob", tag: "room-7", navigate: "https://chat.example/#message=1" };
 
 /** Runs the worker in a browser that records what it is asked for. Its timers do not fire. */
-function startWorker({ pages = [], fetch, setTimeout = () => {} } = {}) {
+function startWorker({ pages = [], launched, fetch, setTimeout = () => {} } = {}) {
   const [listeners, shown, opened] = [{}, [], []];
   const self = {
     addEventListener: (name, listener) => (listeners[name] = listener),
@@ -20,7 +20,13 @@ function startWorker({ pages = [], fetch, setTimeout = () => {} } = {}) {
       showNotification: async (title, options) => shown.push({ title, ...options, close() {} }),
       getNotifications: async ({ tag }) => shown.filter((one) => one.tag === tag),
     },
-    clients: { matchAll: async () => pages, openWindow: async (url) => opened.push(url) },
+    clients: {
+      matchAll: async () => pages,
+      openWindow: async (url) => {
+        opened.push(url);
+        return launched;
+      },
+    },
   };
   new Function("self", "fetch", "setTimeout", SOURCE)(self, fetch, setTimeout);
   const fire = (name, event) =>
@@ -88,6 +94,16 @@ test("a tap leads to the message, or else to its conversation, with or without a
   assert.deepEqual([await tapEach(), posted], [[], ["#message=1", "room-7"]]);
   pages[0].focus = () => Promise.reject(new TypeError("discarded"));
   assert.deepEqual(await tapEach(), addresses);
+});
+
+test("an app that opens at its start is told of the tapped message", async () => {
+  const posted = [];
+  for (const url of ["https://chat.example/", PUSHED.navigate]) {
+    const launched = { url, postMessage: (data) => posted.push([url, data]) };
+    const { push, tap } = startWorker({ launched });
+    await push(PUSHED).then(tap);
+  }
+  assert.deepEqual(posted, [["https://chat.example/", "#message=1"]]);
 });
 
 test("a closed page says that the browser has ended its subscription", async () => {

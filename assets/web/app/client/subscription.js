@@ -29,6 +29,17 @@ export const endpointOf = (subscription) => ({
 });
 
 /**
+ * iOS may report a granted permission as undecided, as after a tap on a notification. A subscription
+ * proves that it was granted.
+ * @param {PushManager} manager
+ */
+export async function isPermitted(manager) {
+  const state = await manager.permissionState({ userVisibleOnly: true });
+  if (state === "prompt") return (await manager.getSubscription()) !== null;
+  return state === "granted";
+}
+
+/**
  * Returns the present subscription, if there is one. Within a gesture, it asks for the permission.
  * @param {PushManager} manager
  * @param {Bytes} applicationServerKey

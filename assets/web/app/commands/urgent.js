@@ -1,9 +1,8 @@
 // The commands that answer and end urgent messages.
 
+import { acknowledge, callOff } from "../model/urgent-answers.js";
 import {
-  acknowledge,
   awaitingMe,
-  callOff,
   callsIn,
   mayAcknowledge,
   mayCallOff,

@@ -3,11 +3,19 @@
 
 import { PushState } from "../generated.js";
 import * as storage from "../client/storage.js";
-import { endpointOf, hasKey, hasPush, subscribe, unsubscribe } from "../client/subscription.js";
+import {
+  endpointOf,
+  hasKey,
+  hasPush,
+  isPermitted,
+  subscribe,
+  unsubscribe,
+} from "../client/subscription.js";
 import { hex } from "../protocol/bytes.js";
 import { Code, Feature, explain, hasCode } from "../protocol/codes.js";
 
 /** @import { PushInfo } from "../generated.js" */
+/** @import { Bytes } from "../protocol/bytes.js" */
 /** @import { Chat } from "./chat.js" */
 
 const RENEW_MS = 3_600_000;
@@ -25,7 +33,7 @@ export class Push {
   isLoaded = false;
   /** @type {PushInfo | undefined} */
   info;
-  /** Why the last renewal has failed. */
+  /** Explains the failure of the last renewal. */
   problem = "";
   #chat;
   /** @type {PushManager | undefined} */
@@ -51,7 +59,7 @@ export class Push {
     return id && this.info?.subscriptions.find(({ device }) => hex(device) === hex(id));
   }
 
-  /** What keeps the user from turning push on. */
+  /** Names the reason, if push cannot be turned on. */
   get obstacle() {
     const { model, status, troubleSince } = this.#chat;
     if (!hasPush()) return "unsupported";
@@ -92,14 +100,16 @@ export class Push {
 
   /** Call this within the user's gesture: Safari asks for the permission at no other time. */
   async turnOn() {
-    const [manager, key] = [this.#manager, this.info?.key];
+    const manager = this.#manager;
+    const key = this.info?.key;
     if (!manager || !key) return;
     const permitted = subscribe(manager, key);
     const register = async () => {
       await permitted;
       // A renewal that was under way may have ended the first subscription.
-      await this.#register(await subscribe(manager, key));
-      await storage.save("wantsPush", (this.isWanted = true));
+      await this.#register(manager, key);
+      this.isWanted = true;
+      await storage.save("wantsPush", true);
     };
     try {
       await Promise.all([permitted, this.#inTurn(register)]);
@@ -113,7 +123,8 @@ export class Push {
   /** Works without a server, too. */
   async turnOff() {
     await this.#inTurn(async () => {
-      await storage.save("wantsPush", (this.isWanted = false));
+      this.isWanted = false;
+      await storage.save("wantsPush", false);
       await unsubscribe();
     });
     this.#channel.postMessage("changed");
@@ -128,7 +139,7 @@ export class Push {
     for (const shown of await registration.getNotifications().catch(() => [])) shown.close();
   }
 
-  /** @param {import("../protocol/bytes.js").Bytes} device */
+  /** @param {Bytes} device */
   async remove(device) {
     await this.#chat.setAttribute({ unsubscribe: device });
     await this.refresh();
@@ -163,21 +174,27 @@ export class Push {
     if (!model?.supports(Feature.PUSH) || troubleSince !== undefined) return;
     await this.refresh();
     const { info, own } = this;
-    if (!this.isWanted || !hasPush() || Notification.permission !== "granted") {
+    const manager = this.#manager;
+    if (!this.isWanted || !hasPush() || (manager && !(await isPermitted(manager)))) {
       // Otherwise senders and drills would take this device for reachable.
       if (own) await this.remove(own.device);
       if (this.isWanted) throw new Error("this browser has withdrawn the permission to notify");
       return;
     }
-    if (!this.#manager || !info || info.state === PushState.OFF) return;
-    const present = await this.#manager.getSubscription();
+    if (!manager || !info || info.state === PushState.OFF) return;
+    const present = await manager.getSubscription();
     // The servers drop an endpoint that its service has ended, while the browser may still have it.
     if (present && !(own && hasKey(present, info.key))) await unsubscribe();
-    await this.#register(await subscribe(this.#manager, info.key));
+    await this.#register(manager, info.key);
   }
 
-  /** @param {PushSubscription} subscription */
-  async #register(subscription) {
+  /**
+   * @param {PushManager} manager
+   * @param {Bytes} key
+   */
+  async #register(manager, key) {
+    // Outside a gesture, iOS may refuse to subscribe even if it has a subscription.
+    const subscription = (await manager.getSubscription()) ?? (await subscribe(manager, key));
     try {
       await this.#chat.setAttribute({ subscribe: endpointOf(subscription) });
     } catch (cause) {

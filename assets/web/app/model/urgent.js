@@ -1,4 +1,4 @@
-// The urgent messages that the servers report, and the user's answers to them.
+// The urgent messages that the servers report, and who has answered them.
 
 import { Reach } from "../generated.js";
 import { userKey } from "../protocol/bytes.js";
@@ -25,7 +25,7 @@ export const callsIn = (model, conversation) =>
   }));
 
 /**
- * Those of the open conversation are first. The saved copy may be days old, so it calls nobody.
+ * The open conversation's calls are first. The saved copy may be days old, so it calls nobody.
  * @param {Chat} chat
  */
 export function awaitingMe({ model, open, copy }) {
@@ -47,7 +47,7 @@ export const mayCallOff = (model, { isOpen, sender, conversation }) =>
 export const senderAndPlace = ({ sender, conversation }) =>
   conversation.isRoom ? `${sender} in ${conversation.title}` : sender;
 
-/** Its recipients in groups, of which none is empty. @param {Call} call */
+/** Groups the recipients by their answer, and omits empty groups. @param {Call} call */
 export function answersTo({ recipients, own }) {
   /** @type {(label: string, fits: (one: UrgentRecipient) => boolean) => {label: string, names: string[]}} */
   const group = (label, fits) => ({
@@ -63,11 +63,3 @@ export function answersTo({ recipients, own }) {
     group("No answer", (one) => one.acknowledgedMs === 0n && !one.isAwaited),
   ].filter(({ names }) => names.length > 0);
 }
-
-/** @type {(chat: Chat, call: Call) => Promise<unknown>} */
-export const acknowledge = (chat, { conversation, seq }) =>
-  chat.setAttribute({ acknowledge: { conversation: conversation.id, seq } });
-
-/** @type {(chat: Chat, call: Call) => Promise<unknown>} */
-export const callOff = (chat, { conversation, seq }) =>
-  chat.setAttribute({ endUrgent: { conversation: conversation.id, seq } });

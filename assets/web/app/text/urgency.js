@@ -10,3 +10,7 @@ export function splitUrgency(text) {
 
 /** Matches the command or marker of a draft that will ring. */
 export const URGENT_DRAFT = /^(?:\/[Uu]rgent(?:\s+|$)|\n*\[!urgent\] )/;
+
+/** @param {{text: string, isEdit: boolean, isLiteral?: boolean}} draft */
+export const isUrgentDraft = ({ text, isEdit, isLiteral }) =>
+  !isEdit && !isLiteral && URGENT_DRAFT.test(text);

@@ -5,7 +5,7 @@ import { prepare } from "../files/transfer.js";
 import { emojiPart } from "../parts.js";
 import { emojiReplacements, trackNames } from "../text/emoji.js";
 import { fileLine, safeName } from "../text/file-line.js";
-import { URGENT_DRAFT } from "../text/urgency.js";
+import { URGENT_DRAFT, isUrgentDraft } from "../text/urgency.js";
 import { Completion } from "./composer/completion.js";
 import {
   formatSelection,
@@ -104,10 +104,12 @@ export class Composer {
       this.#completion.close();
     }
     const { current } = this.#drafts;
-    const isUrgent = !current.isEdit && !current.isLiteral && URGENT_DRAFT.test(current.text);
+    const isUrgent = isUrgentDraft(current);
     this.#urgent.hidden = current.isEdit;
     if (this.#urgent.ariaPressed !== String(isUrgent)) this.#urgent.ariaPressed = String(isUrgent);
-    this.#extras.draw(isUrgent ? this.#submitter.whomItRings(current)?.advice : undefined);
+    const ringing = this.#submitter.whomItRings(current);
+    if (!ringing?.isInVain) this.#remarks.clearUnrung();
+    this.#extras.draw(ringing?.advice);
     this.#resize();
     const label = this.#isInThread ? "Reply in thread" : `Message ${this.#conversation.title}`;
     if (input.ariaLabel === label) return;

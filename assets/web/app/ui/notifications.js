@@ -29,7 +29,7 @@ export async function inTurn(call) {
 }
 
 /**
- * The page notifies beside push, which an outage of the internet stops. The first of the two rings.
+ * The page notifies even with push on, since push needs the internet. Only the earlier one rings.
  * @param {string} title
  * @param {import("../text/message-link.js").MessageLink} link
  * @param {NotificationOptions} options
@@ -119,14 +119,18 @@ export class Notifications {
     this.#withdrawPushes();
   }
 
-  /** They may have come while the page was closed. */
+  /** Pushes may have come while the page was closed. */
   #withdrawPushes() {
-    const { model, status, push } = this.#chat;
-    const before = this.#alerted;
-    const hasAlerts = (/** @type {string} */ key) => model?.conversations.get(key)?.alerts;
-    const keys = status.server && push?.isWanted ? model?.conversations.keys() : undefined;
-    this.#alerted = keys && [...keys].filter(hasAlerts).join();
-    if (!keys || this.#alerted === before) return;
+    const { model, troubleSince, push } = this.#chat;
+    // A server that is cut off does not know of messages that the others have pushed.
+    if (!model || !push?.isWanted || troubleSince !== undefined) {
+      this.#alerted = undefined;
+      return;
+    }
+    const hasAlerts = (/** @type {string} */ key) => model.conversations.get(key)?.alerts;
+    const alerted = [...model.conversations.keys()].filter(hasAlerts).join();
+    if (alerted === this.#alerted) return;
+    this.#alerted = alerted;
     void inTurn(async (registration) => {
       for (const shown of await registration.getNotifications())
         if (CONVERSATION_TAG.test(shown.tag) && !hasAlerts(shown.tag)) shown.close();

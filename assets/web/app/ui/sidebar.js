@@ -89,7 +89,8 @@ export class Sidebar {
       MENTIONS,
       tally(count, false),
     ]);
-    const mayAsk = "Notification" in window && Notification.permission === "default";
+    const mayAsk =
+      !chat.push?.isWanted && "Notification" in window && Notification.permission === "default";
     const ask = () => Notification.requestPermission().then(() => chat.onChange());
     const offer = rarePart.exports?.pushOffer(chat);
     render(this.#offer, { mayAsk, ask, offer }, ({ mayAsk, ask, offer }) => [

@@ -51,12 +51,17 @@ export class Remarks {
     for (const row of this.element.querySelectorAll(".answer, .refusal")) row.remove();
   }
 
+  /** Removes the refusal of an urgent draft that would ring nobody. */
+  clearUnrung() {
+    this.element.querySelector(".unrung")?.remove();
+  }
+
   clear() {
     this.element.replaceChildren();
   }
 
   /**
-   * @param {"answer" | "refusal" | "untold"} kind
+   * @param {"answer" | "refusal" | "refusal unrung" | "untold"} kind
    * @param {string} text
    * @param {string[]} invitees
    */

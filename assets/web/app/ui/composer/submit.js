@@ -7,7 +7,7 @@ import { addsMention } from "../../model/untold.js";
 import { emojiPart, rarePart } from "../../parts.js";
 import { Feature, explain } from "../../protocol/codes.js";
 import { emojiReplacements, replaced } from "../../text/emoji.js";
-import { URGENT, URGENT_DRAFT } from "../../text/urgency.js";
+import { URGENT, URGENT_DRAFT, isUrgentDraft } from "../../text/urgency.js";
 import { confirm } from "../dialogs/dialog.js";
 import { showHelp } from "../dialogs/help.js";
 import { openRare } from "../dialogs/rare.js";
@@ -67,6 +67,8 @@ export class Submitter {
       return warn("Not sent: the conversation was not open yet. Your text stays in the input.");
     }
     this.#remarks.clearAnswers();
+    if (this.whomItRings(drafts.current)?.isInVain)
+      return this.#remarks.add("refusal unrung", "Not sent: that would ring nobody.");
     let draft;
     let meant;
     try {
@@ -90,10 +92,12 @@ export class Submitter {
   }
 
   /**
-   * Missing while its part, or the first message of the thread, has not loaded.
+   * Returns nothing for a plain draft, and until rare-part.js and the thread's root have loaded.
    * @param {Draft} draft
    */
-  whomItRings({ text, subject }) {
+  whomItRings(draft) {
+    if (!isUrgentDraft(draft)) return undefined;
+    const { text, subject } = draft;
     const chat = this.#chat;
     const thread = this.#thread;
     const root = thread?.messages.find(({ key }) => key === thread.rootKey);
@@ -158,8 +162,6 @@ export class Submitter {
     let text = typed.replace(/^\n+/, "").trimEnd();
     const isUrgent = text.startsWith(URGENT);
     if (isUrgent && draft.isEdit) throw new Error("an edit rings nobody: send a new message");
-    const ringing = isUrgent && to === this.#here ? this.whomItRings(draft) : undefined;
-    if (ringing?.isInVain) throw new Error(`that would have rung nobody. ${ringing.advice}`);
     text = (draft.subject?.marker ?? "") + text;
     const why = draft.whyTooLong(text);
     if (why) {

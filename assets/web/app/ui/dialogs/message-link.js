@@ -1,6 +1,7 @@
 // Goes to the message of a link, or says why that is not possible.
 
 import { locate, roomToJoin } from "../../model/locate.js";
+import { Code, hasCode } from "../../protocol/codes.js";
 import { parseMessageLink } from "../../text/message-link.js";
 import { fill, h } from "../dom.js";
 import { toast } from "../toast.js";
@@ -8,6 +9,7 @@ import { button, foreign } from "../widgets.js";
 import { openDialog } from "./dialog.js";
 
 const DAMAGED = "This link is incomplete. Ask its sender to copy all of it.";
+const OFFLINE = "The message opens as soon as a server answers.";
 const UNSAVED = "This message is not in the saved copy. It opens as soon as a server answers.";
 const UNREADABLE =
   "This message was removed, is from before you joined, or is in a private conversation that you are not in. Ask the sender of the link.";
@@ -54,18 +56,22 @@ export function openMessageLink(chat, navigation, url) {
   };
   /** @type {(room?: bigint) => Promise<void>} */
   const go = (room) =>
-    dialog.attempt(() =>
-      follow(room).catch((/** @type {unknown} */ error) => {
-        if (chat.copy?.isShown && !room) {
-          void chat.client.nextSession().then(() => (dialog.element.open ? go() : undefined));
-          return show(UNSAVED);
+    dialog.attempt(async () => {
+      const nextSession = chat.client.nextSession();
+      try {
+        await follow(room);
+      } catch (error) {
+        const retry = button("Try again", () => go());
+        // A tap on a notification often wakes a page that has yet to notice its dead connection.
+        const isOffline = chat.copy?.isShown || hasCode(error, Code.DISCONNECTED);
+        if (room || !isOffline) {
+          show("The message could not be opened.", retry);
+          throw error;
         }
-        show(
-          "The message could not be opened.",
-          button("Try again", () => go()),
-        );
-        throw error;
-      }),
-    );
+        if (chat.copy?.isShown) show(UNSAVED);
+        else show(OFFLINE, retry);
+        void nextSession.then(() => (dialog.element.open ? go() : undefined));
+      }
+    });
   void go();
 }

@@ -88,6 +88,11 @@ function drawOthers(element, push, names, attempt) {
         ),
       ),
     ),
+    h(
+      "small",
+      {},
+      "A removed browser or IRC app subscribes again when it connects. To prevent that, turn push off there, or log it out.",
+    ),
   ]);
 }
 
@@ -102,7 +107,7 @@ function showHomeScreen(chat) {
 
 /**
  * @param {Chat} chat
- * @param {string} [first] With "on" or "test", it begins with that.
+ * @param {string} [first] "on" turns push on at once, and "test" sends a test.
  */
 export function showPush(chat, first) {
   if (NEEDS_HOME_SCREEN) return showHomeScreen(chat);
@@ -142,8 +147,10 @@ export function showPush(chat, first) {
     {},
     "Also while the chat is closed. The push service cannot read the text.",
   );
-  const [state, result] = [h("div", { class: "push-state" }), h("p", { role: "status" })];
-  const [levels, others] = [h("p"), h("section")];
+  const state = h("div", { class: "push-state" });
+  const result = h("p", { role: "status" });
+  const levels = h("p");
+  const others = h("section");
   const dialog = openDialog(
     "Push notifications",
     [

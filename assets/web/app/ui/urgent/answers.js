@@ -1,13 +1,7 @@
 // Shows below an urgent message who has answered it, with the buttons that answer and end it.
 
-import {
-  acknowledge,
-  answersTo,
-  callOff,
-  callsIn,
-  mayAcknowledge,
-  mayCallOff,
-} from "../../model/urgent.js";
+import { acknowledge, callOff } from "../../model/urgent-answers.js";
+import { answersTo, callsIn, mayAcknowledge, mayCallOff } from "../../model/urgent.js";
 import { h } from "../dom.js";
 import { attempt } from "../notices.js";
 import { render } from "../render.js";

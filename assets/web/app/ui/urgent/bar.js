@@ -1,6 +1,7 @@
-// The bar above everything else while an urgent message awaits the user.
+// The bar above everything else while an urgent message awaits the user, or an answer is unsent.
 
-import { acknowledge, awaitingMe, senderAndPlace } from "../../model/urgent.js";
+import { acknowledge, lateAction } from "../../model/urgent-answers.js";
+import { awaitingMe, senderAndPlace } from "../../model/urgent.js";
 import { h } from "../dom.js";
 import { render } from "../render.js";
 import { excerptElement } from "../text.js";
@@ -9,6 +10,11 @@ import { answerBy } from "./answers.js";
 import { Ringer } from "./ringer.js";
 
 /** @import { Chat } from "../../model/chat.js" */
+
+const UNSENT = {
+  acknowledge: "Your acknowledgement is not sent yet. Keep this page open.",
+  endUrgent: "The urgent message is not called off yet. Keep this page open.",
+};
 
 export class UrgentBar {
   element = h("section", { class: "urgent-bar", "aria-label": "Urgent messages" });
@@ -31,7 +37,8 @@ export class UrgentBar {
     const calls = awaitingMe(chat);
     const call = calls.at(0);
     this.#ringer.follow(calls);
-    this.element.hidden = !call;
+    const late = lateAction();
+    this.element.hidden = !call && !late;
     const first = call && {
       word: call.word,
       title: senderAndPlace(call),
@@ -40,8 +47,9 @@ export class UrgentBar {
       show: () => this.#navigation.open(call.conversation.key, call.seq),
       answer: () => answerBy(() => acknowledge(chat, call)),
     };
-    render(this.element, { first }, ({ first }) => {
-      if (!first) return [];
+    render(this.element, { first, unsent: late && UNSENT[late] }, ({ first, unsent }) => {
+      const warning = unsent && h("p", { role: "alert" }, unsent);
+      if (!first) return [warning];
       const { word, title, text, others, show, answer } = first;
       const label = others > 0 ? `${word} 1 of ${others + 1}` : word;
       return [
@@ -58,6 +66,7 @@ export class UrgentBar {
           excerptElement(text),
         ),
         button("Acknowledge", answer, { class: "button primary" }),
+        warning,
       ];
     });
   }

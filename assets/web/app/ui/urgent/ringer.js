@@ -12,7 +12,7 @@ import { excerpt } from "../text.js";
 /** @import { Call } from "../../model/urgent.js" */
 
 const TAG = "urgent-";
-/** They would leave no room for the news. */
+/** A long list of mentions would fill the excerpt. */
 const LEADING_MENTIONS = /^(?:@\S+\s+)+/;
 /** The servers that hold the text may be down, and it must ring all the same. */
 const TEXT_WAIT_MS = 2000;
@@ -22,7 +22,7 @@ const tagOf = ({ conversation, seq }) => `${TAG}${conversation.id}-${seq}`;
 
 export class Ringer {
   #chat;
-  /** By tag. @type {Map<string, {round: number, message?: Message}>} */
+  /** The keys are tags. @type {Map<string, {round: number, message?: Message}>} */
   #rung = new Map();
   /** Pushes may have left notifications while the page was closed. */
   #hasStale = true;
@@ -32,22 +32,28 @@ export class Ringer {
     this.#chat = chat;
   }
 
-  /** Empty until the message is read. @param {Call} call */
+  /** The text is empty until the message has loaded. @param {Call} call */
   textOf(call) {
     const loaded = call.conversation.timeline?.messages.find(({ seq }) => seq === call.seq);
     const message = loaded ?? this.#rung.get(tagOf(call))?.message;
     return message ? excerpt(message, false).replace(LEADING_MENTIONS, "") : "";
   }
 
-  /** @param {Call[]} calls All that await the user. */
+  /** @param {Call[]} calls All calls that await the user. */
   follow(calls) {
-    // An outage answers no call.
-    if (this.#chat.model && !this.#chat.status.server) return;
+    const { model, status, troubleSince } = this.#chat;
+    // Without a server the list may be empty, although the calls are still open.
+    if (model && !status.server) return;
     const tags = calls.map(tagOf);
-    for (const tag of this.#rung.keys())
-      if (!tags.includes(tag)) this.#hasStale = this.#rung.delete(tag);
+    for (const tag of this.#rung.keys()) {
+      if (tags.includes(tag)) continue;
+      this.#rung.delete(tag);
+      this.#hasStale = true;
+    }
     for (const call of calls) void this.#ring(call);
-    if (this.#hasStale) this.#withdraw().catch(console.warn);
+    // A server that is cut off does not know of calls that the others have pushed.
+    const isUpToDate = !model || troubleSince === undefined;
+    if (this.#hasStale && isUpToDate) this.#withdraw().catch(console.warn);
   }
 
   /** @param {Call} call */
@@ -77,7 +83,8 @@ export class Ringer {
 
   async #withdraw() {
     this.#hasStale = false;
-    if (!("Notification" in window) || Notification.permission !== "granted") return;
+    const isAllowed = "Notification" in window && Notification.permission === "granted";
+    if (!isAllowed && !this.#chat.push?.isWanted) return;
     await inTurn(async (registration) => {
       for (const shown of await registration.getNotifications())
         if (shown.tag.startsWith(TAG) && !this.#rung.has(shown.tag)) shown.close();
