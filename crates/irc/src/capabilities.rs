@@ -36,7 +36,7 @@ pub(super) enum Cap {
 }
 
 impl Cap {
-    /// Two names for the same.
+    /// Apps request push by its draft's name or by soju's.
     const PUSH: [Self; 2] = [Self::WebPush, Self::SojuWebPush];
 }
 
@@ -81,7 +81,7 @@ impl Capabilities {
         Cap::PUSH.into_iter().any(|cap| self.has(cap))
     }
 
-    /// Removes and returns those for push.
+    /// Removes and returns the push capabilities.
     pub(super) fn take_push(&mut self) -> Self {
         let taken = self.0 & Cap::PUSH.into_iter().fold(0, |bits, cap| bits | (1 << cap as u32));
         self.0 &= !taken;

@@ -15,7 +15,7 @@ pub(super) enum Style {
 }
 
 impl Style {
-    /// What stands before and after a text of this style in a line.
+    /// The prefix and the suffix that mark this style in an IRC line.
     pub(super) const fn delimiters(self) -> (&'static str, &'static str) {
         match self {
             Self::Action => ("\x01ACTION ", "\x01"),

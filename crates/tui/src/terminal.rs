@@ -143,6 +143,14 @@ impl Screen {
         }
     }
 
+    /// Rings if another program has the terminal, where [`Self::write`] does nothing. Unlike an
+    /// escape sequence, the bell does not garble that program's screen.
+    pub(crate) fn ring_if_lent(&self) {
+        if self.lent {
+            drop(execute!(io::stdout(), Print('\x07')));
+        }
+    }
+
     /// Sets the terminal's title. An empty one restores the original title.
     pub(crate) fn set_title(&mut self, title: &str) {
         title.clone_into(&mut self.title);

@@ -75,10 +75,10 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
         }
     };
     let result = tokio::select! {
-            result = work => result,
-    never = warn_of_lost_pushes(&client), if !args.leave_unread => match never {},
-            () = signals.next() => Ok(End::Done),
-        };
+        result = work => result,
+        never = warn_of_lost_pushes(&client), if !args.leave_unread => match never {},
+        () = signals.next() => Ok(End::Done),
+    };
     // Mark the last printed messages as read, too.
     let marked = timeout(FLUSH_TIMEOUT, printing.end(&client)).await;
     session.close().await;
@@ -88,7 +88,7 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
     }
 }
 
-/// Scripts rely on the read markers, so the user has to choose.
+/// `--leave-unread` cannot be the default, because scripts rely on the read markers.
 async fn warn_of_lost_pushes(client: &Client) -> Infallible {
     if client.push_info().await.is_ok_and(|info| !info.subscriptions.is_empty()) {
         warn("warning: what --tail prints counts as read and is not pushed: add --leave-unread");

@@ -1,4 +1,4 @@
-//! The urgent messages that wait for an answer from the user, or to the user.
+//! The unanswered urgent messages that the user has sent or received.
 
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use std::collections::BTreeMap;
@@ -14,6 +14,7 @@ pub(crate) struct Call {
 
 #[derive(Default)]
 pub(crate) struct Calls {
+    /// The last known round of each call. A different one causes a reminder.
     pub rounds: BTreeMap<Call, u32>,
     /// Nothing has happened since `rounds` was compared with the state.
     pub is_current: bool,

@@ -52,7 +52,7 @@ impl Translator {
         calls
     }
 
-    /// It begins with the nick, so that clients highlight it.
+    /// A reminder begins with the nick, so that clients highlight it.
     fn reminder(&self, state: &State, call: Call, urgent: &Urgent) -> String {
         let Urgent { round, rounds, is_drill, .. } = *urgent;
         let kind = if is_drill { "DRILL" } else { "URGENT" };

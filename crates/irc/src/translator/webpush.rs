@@ -36,7 +36,7 @@ impl Translator {
         state.device(self.device).is_some_and(|device| device.row.token.is_some())
     }
 
-    /// An app with this capability stops polling, so it must not have it in vain.
+    /// An app with this capability stops polling, so it is offered only where push can work.
     pub(super) fn offers_push(&self, view: View<'_>) -> bool {
         (self.login.is_some() || self.has_token(view.state)) && (view.push_key)().is_some()
     }
@@ -52,7 +52,10 @@ impl Translator {
 
     /// The token for `RPL_ISUPPORT`.
     pub(super) fn vapid(&self, view: View<'_>) -> Option<String> {
-        let key = self.caps.has_push().then(view.push_key)??;
+        if !self.caps.has_push() {
+            return None;
+        }
+        let key = (view.push_key)()?;
         Some(format!("VAPID={}", URL_SAFE_NO_PAD.encode(key)))
     }
 

@@ -106,6 +106,13 @@ pub(crate) enum Effect {
         /// Status text shown on success.
         done: String,
     },
+    /// Answer an urgent message.
+    Acknowledge {
+        conversation: ConversationId,
+        seq: Seq,
+        /// Names the message in the outcome, such as `bob in #ops`.
+        origin: String,
+    },
     MarkUnread {
         /// Returned with the answer.
         chat: ChatKey,

@@ -19,6 +19,7 @@ pub(super) async fn finish(model: &mut Model, runner: EffectRunner, answers: mps
         match &msg {
             Msg::NotSent { bodies, .. } => bodies.iter().for_each(|body| say(&body_text(body))),
             Msg::Withdrawn { .. }
+            | Msg::NotAcknowledged(_)
             | Msg::File(FileMsg::Upload { .. } | FileMsg::Attached { .. }) => {}
             _ => continue,
         }

@@ -145,6 +145,8 @@ pub(crate) enum Msg {
         message: MessageId,
         result: Result<LinkTarget, ClientError>,
     },
+    /// `Effect::Acknowledge` has failed, as this sentence explains.
+    NotAcknowledged(String),
     /// The lines that answer `Effect::Push`.
     Answer(Vec<String>),
     /// Drafts cannot be saved, for this reason.

@@ -1,5 +1,6 @@
 //! `rustchat ntfy`: push for people without the page. A user has one topic, which any number of
-//! phones can follow. A process gets any free device of this machine, so no command relies on which.
+//! phones can follow. Each run may log in as another device of this machine, so the commands find
+//! the subscription by its kind.
 
 use super::args::{NtfyArgs, NtfyCommand, SubscribeArgs};
 use super::log_in;

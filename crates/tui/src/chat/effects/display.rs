@@ -9,7 +9,7 @@ use crate::chat::effect::{DisplayChange, Notification};
 use crate::chat::model::Model;
 use crate::chat::model::viewer::{Picture, Viewer};
 use crate::chat::msg::{FileMsg, Msg};
-use crate::chat::settings::{Graphics, Reload};
+use crate::chat::settings::{Graphics, NotifyMethod, Reload};
 use crate::chat::view;
 use crate::input::Input;
 use crate::queries::{Answer, AnswerFilter, Background, Query};
@@ -184,6 +184,9 @@ impl Surface for Display {
             DisplayChange::Notify(notification) => {
                 let via = &model.settings.notifications.via;
                 self.screen.write(&self.notify_methods.text(via, &notification));
+                if via.contains(&NotifyMethod::Bell) {
+                    self.screen.ring_if_lent();
+                }
                 if self.notify_methods.uses_desktop(via) {
                     runner.spawn(show_on_desktop(notification));
                 }

@@ -16,3 +16,4 @@ mod rooms;
 pub(super) mod runner;
 mod search;
 mod uploads;
+pub(super) mod urgent;

@@ -77,7 +77,7 @@ pub const fn describe_state(state: PushState) -> &'static str {
     }
 }
 
-/// Its kind, its service, and the fate of its last push.
+/// Names the kind of a subscription, its service, and the result of its last push.
 pub fn describe(subscription: &SubscriptionInfo) -> String {
     let text = if subscription.with_text { "with" } else { "without" };
     let last = match (subscription.rejection, subscription.accepted_ms) {

@@ -5,14 +5,14 @@ use super::memory_file::MemoryFile;
 use super::outgoing::{FLUSH_TIMEOUT, Outgoing};
 use super::rooms::{self, change_room, invite};
 use super::search::{export, export_loaded, search};
-use super::{downloads, message_links, programs, push, uploads};
+use super::{downloads, message_links, programs, push, uploads, urgent};
 use crate::chat::effect::{Effect, FileEffect, SearchEffect};
 use crate::chat::model::ChatKey;
 use crate::chat::model::list::Collection;
 use crate::chat::model::memory::Memory;
 use crate::chat::msg::Msg;
 use rustchat_chat::command::Attribute;
-use rustchat_chat::ids::{MessageId, SeqRange};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_client_core::{Client, LocalId, WaitingState, Withdrawal};
 use tokio::sync::{mpsc, watch};
@@ -110,6 +110,9 @@ impl EffectRunner {
                 let result = client.set_attribute(attribute).await;
                 Msg::EffectDone(result.map(|()| done).map_err(|why| format!("Not changed: {why}")))
             }),
+            Effect::Acknowledge { conversation, seq, origin } => {
+                self.acknowledge(conversation, seq, origin)
+            }
             Effect::MarkUnread { chat, mark } => self.ask(move |client| async move {
                 let result = client.set_attribute(Attribute::UnreadMark(mark)).await;
                 Msg::MarkedUnread { chat, result }
@@ -160,6 +163,22 @@ impl EffectRunner {
     /// Spawns a task that is cancelled when the screen closes.
     pub(crate) fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) {
         self.tasks.spawn(self.stop.clone().run_until_cancelled_owned(work));
+    }
+
+    /// Unlike other requests, this gets time to finish when the screen closes.
+    fn acknowledge(&self, conversation: ConversationId, seq: Seq, origin: String) {
+        let client = self.client.clone();
+        let answers = self.answers.clone();
+        let stop = self.stop.clone();
+        self.tasks.spawn(async move {
+            let sending = client.set_attribute(Attribute::Acknowledge { conversation, seq });
+            let deadline = async {
+                stop.cancelled().await;
+                tokio::time::sleep(FLUSH_TIMEOUT).await;
+            };
+            let outcome = urgent::outcome(&origin, sending, deadline).await;
+            drop(answers.send(outcome).await);
+        });
     }
 
     fn search(&self, effect: SearchEffect) {

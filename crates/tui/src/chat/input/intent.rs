@@ -151,9 +151,15 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
     else {
         return false;
     };
-    let edited = model.chats.current().filter(|_| intent.kind == IntentKind::Edit);
-    let urgency = edited.and_then(|chat| chat.urgency_of(chat.messages.by_id(intent.message)?));
-    let text = urgency.map_or_else(|| text.to_owned(), |urgency| urgency.mark(text));
+    let urgency = model
+        .chats
+        .current()
+        .and_then(|chat| chat.urgency_of(chat.messages.by_id(intent.message)?));
+    let text = match urgency {
+        // The input hides the marker, but older clients need it in the edited text.
+        Some(urgency) if intent.kind == IntentKind::Edit => urgency.mark(text),
+        _ => text.to_owned(),
+    };
     let text = &match model.chats.current().and_then(Chat::edited_file) {
         Some(file) if text.trim().is_empty() => file.to_string(),
         Some(file) => format!("{text}\n{file}"),

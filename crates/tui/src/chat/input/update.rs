@@ -102,6 +102,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             mentions::on_sent(model, &run, &mut effects);
             effects.extend(urgent::on_sent(model, &run));
         }
+        Msg::NotAcknowledged(text) => urgent::on_not_acknowledged(model, text),
         Msg::Answer(lines) => answer_lines(model, lines),
         Msg::Rooms { search, purpose, result } => list::on_rooms(model, &search, &purpose, result),
         Msg::Members { room, result } => list::on_members(model, room, result),

@@ -3,6 +3,7 @@
 use super::{Outcome, attributes, intent, jump, navigation, rooms, sending, uploads};
 use crate::chat::effect::{Effect, PushEffect};
 use crate::chat::model::Model;
+use crate::chat::model::notices::notice;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::push::Urgency;
@@ -33,7 +34,8 @@ pub(super) fn send(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> 
     Ok(())
 }
 
-/// The sender must learn if a message cannot insist, however long it has waited here.
+/// Checks whether the servers can repeat and push an urgent message. That happens after it is sent,
+/// because it may wait in the outbox for long.
 pub(super) fn on_sent(model: &Model, run: &Run) -> Option<Effect> {
     let is_urgent = |body: &Body| {
         body.kind == BodyKind::Text && Urgency::of(body.data()) == Some(Urgency::Urgent)
@@ -41,11 +43,28 @@ pub(super) fn on_sent(model: &Model, run: &Run) -> Option<Effect> {
     (model.ready() && run.bodies.iter().any(is_urgent)).then_some(Effect::Push(PushEffect::Check))
 }
 
-pub(super) fn acknowledge(model: &Model, effects: &mut Vec<Effect>) -> Outcome {
+pub(super) fn acknowledge(model: &mut Model, effects: &mut Vec<Effect>) -> Outcome {
     let urgent = model.to_acknowledge().ok_or("No urgent message waits for you")?;
-    let attribute =
-        Attribute::Acknowledge { conversation: urgent.conversation, seq: urgent.info.seq };
-    attributes::set(model, attribute, format!("You have answered {}", urgent.origin()), effects)
+    model.check_ready().map_err(|why| format!("Not sent. {why}"))?;
+    let origin = urgent.origin();
+    let status = format!("Sending your answer to {origin}");
+    effects.push(Effect::Acknowledge {
+        conversation: urgent.conversation,
+        seq: urgent.info.seq,
+        origin,
+    });
+    model.show_info(status);
+    Ok(())
+}
+
+/// The user may have turned away, so the screen also gets a notice, which outlasts the error.
+pub(super) fn on_not_acknowledged(model: &mut Model, text: String) {
+    if !model.terminal.is_plain
+        && let Some(chat) = model.chats.current_mut()
+    {
+        notice(chat, model.now_ms, &text, false);
+    }
+    model.show_error(text);
 }
 
 pub(super) fn call_off(model: &Model, effects: &mut Vec<Effect>) -> Outcome {
@@ -78,6 +97,9 @@ pub(super) fn open_next(model: &mut Model) {
 
 /// Loads a text for the banner. The servers send none that was read on another device.
 pub(super) fn request_text(model: &mut Model) -> Option<Effect> {
+    if !model.ready() {
+        return None;
+    }
     let missing = model.awaiting().into_iter().find(|it| {
         it.info.seq <= it.chat.last_seq
             && it.chat.messages.seq_of(it.info.message).is_none()
@@ -85,9 +107,6 @@ pub(super) fn request_text(model: &mut Model) -> Option<Effect> {
     })?;
     let conversation = missing.conversation;
     let message = missing.info.message;
-    if !model.ready() {
-        return None;
-    }
     let chat = model.chats.by_id_mut(conversation)?;
     chat.paging.begin_quote(message, chat.last_seq);
     Some(Effect::Quote { chat: chat.key, conversation, message })

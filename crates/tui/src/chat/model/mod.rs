@@ -300,7 +300,8 @@ impl Model {
             return "an earlier message".to_owned();
         };
         let author = self.author(chat, message);
-        let text = Urgency::split(text).1;
+        // The marker of a file without a caption has a line of its own.
+        let text = Urgency::split(text).1.trim_start_matches('\n');
         format!("{author}: {}", text.lines().next().unwrap_or_default())
     }
 }

@@ -30,7 +30,7 @@ impl UrgentMessage<'_> {
         self.own.is_some_and(|own| own.is_awaited)
     }
 
-    /// Such as `bob in #ops`.
+    /// The sender and the room, such as `bob in #ops`.
     pub(crate) fn origin(&self) -> String {
         match self.chat.room {
             Some(_) => format!("{} in {}", self.info.sender, self.chat.title),
@@ -38,7 +38,7 @@ impl UrgentMessage<'_> {
         }
     }
 
-    /// In one line; `None` until it is loaded.
+    /// The text in one line; `None` until it is loaded.
     pub(crate) fn text(&self) -> Option<String> {
         let text = self.chat.text_of(self.chat.messages.by_id(self.info.message)?)?;
         Some(one_line(Urgency::split(text).1))
@@ -58,14 +58,18 @@ impl Chat {
     /// The first version decides, because an edit changes nothing about whom a message calls.
     pub(crate) fn urgency_of(&self, message: &Message) -> Option<Urgency> {
         let Content::Text(original) = &message.content else { return None };
-        Urgency::split(original).0.filter(|_| !self.is_deleted(message))
+        let urgency = Urgency::of(original.as_bytes())?;
+        if self.is_deleted(message) { None } else { Some(urgency) }
     }
 }
 
 impl Model {
-    /// The open ones and the last ended ones, the oldest first.
+    /// A conversation's open and last ended urgent messages, the oldest first.
     pub(crate) fn urgent_in<'a>(&'a self, chat: &'a Chat) -> Vec<UrgentMessage<'a>> {
-        let Some(conversation) = chat.id.filter(|_| chat.is_joined()) else { return Vec::new() };
+        let Some(conversation) = chat.id else { return Vec::new() };
+        if !chat.is_joined() {
+            return Vec::new();
+        }
         let details = self.chats.details().and_then(|all| all.get(&conversation));
         let message = |info: &'a UrgentInfo| {
             let own = info.recipients.iter().find(|it| Some(it.user) == self.me);
@@ -74,8 +78,8 @@ impl Model {
         details.into_iter().flat_map(|details| &details.urgent).map(message).collect()
     }
 
-    /// Those that wait for the user. The open conversation's come first, but one that arrives while
-    /// `/ack` is typed never takes the place of another.
+    /// The messages that wait for the user. The open conversation's come first, but one that
+    /// arrives while `/ack` is typed never takes the place of another.
     pub(crate) fn awaiting(&self) -> Vec<UrgentMessage<'_>> {
         let all = self.chats.iter().flat_map(|chat| self.urgent_in(chat));
         let mut all: Vec<_> = all.filter(UrgentMessage::awaits_user).collect();
@@ -98,7 +102,7 @@ impl Model {
         self.awaiting().first().copied().or_else(|| self.urgent_here().into_iter().rfind(is_missed))
     }
 
-    /// The user's newest one; without any, a moderator gets that of somebody else.
+    /// The user's newest open message here. A moderator who has none gets somebody else's.
     pub(crate) fn to_call_off(&self) -> Option<UrgentMessage<'_>> {
         let is_own = |it: &UrgentMessage<'_>| {
             let message = it.chat.messages.by_id(it.info.message);

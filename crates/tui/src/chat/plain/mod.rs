@@ -74,6 +74,10 @@ pub(super) async fn show(
             () = pause(model.now_ms, printer.next_update_in(model)) => {}
         }
         let next = handle_batch(model, batch, &mut runner, &mut output);
+        if model.terminal.is_composing {
+            // Lines wait until the editor exits, but the bell of an urgent message cannot.
+            drop(output.write_commands());
+        }
         // The user's editor may have the terminal. A closed terminal ends the chat.
         let is_there = model.terminal.is_composing || {
             output.lines.extend(printer.lines(model));
@@ -101,12 +105,18 @@ pub(super) async fn show(
 }
 
 impl PlainOutput {
+    fn write_commands(&mut self) -> io::Result<()> {
+        let mut out = io::stdout().lock();
+        out.write_all(std::mem::take(&mut self.commands).as_bytes())?;
+        out.flush()
+    }
+
     fn write(&mut self) -> io::Result<()> {
         if self.lines.is_empty() && self.commands.is_empty() {
             return Ok(());
         }
+        self.write_commands()?;
         let mut out = io::stdout().lock();
-        out.write_all(std::mem::take(&mut self.commands).as_bytes())?;
         for line in self.lines.drain(..) {
             writeln!(out, "{}", printable(&line))?;
         }

@@ -120,7 +120,7 @@ fn the_user_chooses_what_notifies() {
 fn a_muted_conversation_is_quiet_until_its_time_is_over() {
     let mut b = with_two();
     b.keys("/mute_30m enter");
-    assert_eq!(b.flash(), "bob is muted for 30 minutes, on this machine");
+    assert_eq!(b.flash(), "bob is muted for 30 minutes, on this machine. Push is not muted");
     b.msg(Msg::Focus(false));
     b.say(1, BOB, 1, &["quiet"]);
     b.after(9_000);

@@ -3,12 +3,14 @@
 use super::attention::notifications;
 use super::*;
 use crate::chat::effect::PushEffect;
+use crate::chat::effects::urgent::outcome;
 use crate::chat::plain::printer::Printer;
 use crate::chat::settings::When;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::limits;
 use rustchat_chat::push::Reach;
 use rustchat_wire::message::{Details, UrgentInfo, UrgentRecipient};
+use std::future::{pending, ready};
 
 const OPS: u64 = 7;
 
@@ -54,6 +56,9 @@ fn report(b: &mut Bench, n: u64, all: &[&UrgentInfo]) {
 fn attribute(b: &mut Bench) -> Option<Attribute> {
     b.effects.drain(..).find_map(|effect| match effect {
         Effect::SetAttribute { attribute, .. } => Some(attribute),
+        Effect::Acknowledge { conversation, seq, .. } => {
+            Some(Attribute::Acknowledge { conversation, seq })
+        }
         _ => None,
     })
 }
@@ -133,6 +138,29 @@ fn ack_does_not_hit_a_message_that_arrives_while_it_is_typed() {
     b.cluster(None, 8, 1);
     b.keys("/ack enter");
     assert_eq!((attribute(&mut b), b.text()), (None, "/ack"), "{}", b.flash());
+    assert!(b.flash().starts_with("Not sent."), "{}", b.flash());
+}
+
+#[tokio::test]
+async fn an_ack_is_confirmed_or_stays_on_the_screen_as_not_sent() {
+    let mut b = bench(9);
+    report(&mut b, OPS, &[&urgent(BOB, 9, &[ALICE])]);
+    b.keys("/ack enter");
+    assert_eq!(b.flash(), "Sending your answer to bob in #ops");
+    b.msg(outcome("bob", pending(), ready(())).await);
+    assert!(b.flash().ends_with("Type /ack again"), "{}", b.flash());
+    b.after(60_000);
+    shows(&b, "Your answer to bob was not sent");
+    b.msg(outcome("bob", ready(Ok(())), ready(())).await);
+    assert_eq!(b.flash(), "You have answered bob");
+}
+
+#[test]
+fn an_urgent_file_without_a_caption_is_quoted_by_its_name() {
+    let mut b = bench(0);
+    b.say(1, BOB, 1, &["[!urgent] \n[file: trace, 4 B]"]);
+    let quoted = b.model.quoted(b.model.chats.current().unwrap(), run(1, BOB, 1, &[]).id(0));
+    assert_eq!(quoted, "bob: [file: trace, 4 B]");
 }
 
 #[test]

@@ -66,7 +66,7 @@ struct MessageView<'a> {
     labels: Vec<Vec<Label>>,
     receipt: Option<String>,
     urgency: Option<Urgency>,
-    /// Who has answered an urgent message. Each list begins a row.
+    /// The lists of an urgent message's recipients. Each begins a new row.
     answers: Vec<Label>,
 }
 

@@ -37,8 +37,12 @@ pub(super) fn notify_direct(model: &mut Model, rest: &str) -> Outcome {
 fn set_muted(model: &mut Model, name: &str, until_ms: u64, what: &str) -> Outcome {
     let chat = named::chat_mut(model, name)?;
     chat.attention.muted_until_ms = until_ms;
-    let what = if until_ms == 0 { "is no longer muted" } else { what };
-    let text = format!("{} {what}, on this machine", chat.title);
+    let title = &chat.title;
+    let text = if until_ms == 0 {
+        format!("{title} is no longer muted, on this machine")
+    } else {
+        format!("{title} {what}, on this machine. Push is not muted")
+    };
     model.mark_unsaved();
     model.show_info(text);
     Ok(())
