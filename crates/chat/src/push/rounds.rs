@@ -215,7 +215,7 @@ impl State {
                 }
                 (BodyKind::Text | BodyKind::Reaction, Some(seq)) => vec![seq],
                 (BodyKind::Text, None) => {
-                    let upto = match body.data().trim_ascii().eq_ignore_ascii_case(b"ack") {
+                    let upto = match says_ack(body.data()) {
                         true => Seq::MAX,
                         // A direct text may have waited in an outbox, so it answers only what its
                         // author has read.
@@ -271,4 +271,14 @@ const fn set_once(time_ms: &mut u64, now_ms: u64) {
     if *time_ms == 0 {
         *time_ms = now_ms;
     }
+}
+
+/// Whether a text is the word `ack`. IRC users put a name before it, and phones add a full stop.
+fn says_ack(text: &[u8]) -> bool {
+    let text = str::from_utf8(text).unwrap_or_default().trim().trim_end_matches(['.', '!']);
+    let word = match text.split_once(' ') {
+        Some((name, rest)) if name.starts_with('@') || name.ends_with([':', ',']) => rest,
+        _ => text,
+    };
+    word.trim().eq_ignore_ascii_case("ack")
 }

@@ -139,6 +139,20 @@ fn each_of_these_stops_it_at_once() {
 }
 
 #[test]
+fn ack_counts_after_a_name_and_before_a_full_stop_but_not_within_a_sentence() {
+    for answer in ["ACK!", "Ack. ", "carol: ack", "carol, ack", "@carol  ack"] {
+        let mut world = subscribed();
+        world.calls(CAROL, "@bob help").unwrap();
+        for other in ["ack?", "no ack", "back", "ack is missing", "carol: please ack"] {
+            world.say(BOB, OPS, other).unwrap();
+            assert_eq!(world.rings(2), 1, "{other}");
+        }
+        world.say(BOB, OPS, answer).unwrap();
+        assert_eq!(world.rings(2), 0, "{answer}");
+    }
+}
+
+#[test]
 fn only_its_sender_can_call_it_off_from_outside_the_room() {
     let mut world = subscribed();
     let seq = world.calls(CAROL, "@bob help").unwrap().seq;
