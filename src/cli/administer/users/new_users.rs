@@ -4,9 +4,8 @@
 use super::args::{AddUserArgs, ImportArgs};
 use super::handout::{Handout, LISTED, RESET, Recipient, warn_about};
 use super::leavers::{self, Plan};
-use super::requests::present_users;
-use super::user_file::Sheet;
-use super::user_file::row::{Password, Problem, UserRow};
+use super::user_file::row::{Password, Problem, SkippedRow, UserRow};
+use super::user_file::{Origin, Sheet};
 use super::{links, listed_rooms, sheet};
 use crate::cli::administer::print::print_secret;
 use crate::cli::codes::{new_code, password_link};
@@ -18,7 +17,7 @@ use crate::cli::console::weak_password::weakness;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::shared_args::AdminArgs;
 use rustchat_admin_api::users::{AddUsersRequest, Added, LinkTarget, NewUserRequest, UserEntry};
-use rustchat_admin_api::{ADD_USERS, Answer, List, Request};
+use rustchat_admin_api::{ADD_USERS, Answer, Request};
 use rustchat_chat::limits;
 use rustchat_chat::users::password::check_length;
 use serde_json::{Map, Value, json};
@@ -54,14 +53,14 @@ pub(super) async fn add(args: &AddUserArgs) -> Outcome {
 
 /// Exits with 65, and adds nobody, if any row has a problem.
 pub(super) async fn import(args: &ImportArgs) -> Outcome {
-    let mut sheet = sheet::read(&args.file, &args.sheet)?;
-    let List(present) = present_users(&args.call.admin).await?;
+    let (mut sheet, present) = sheet::read_for_import(args).await?;
     let plan = Plan::new(&sheet, &present, args.call.admin.operator.as_deref());
     if args.disable_missing || args.skip_existing {
         leavers::skip_renamed(&plan, &mut sheet.rows);
     }
-    let rows = new_rows(args, sheet, &present).await?;
+    let rows = new_rows(args, &mut sheet, &present).await?;
     let mut handout = handout(args, &rows);
+    report_skipped(&sheet.skipped, &mut handout);
     let mut target = None;
     if !rows.is_empty() {
         handout.check_file()?;
@@ -110,26 +109,29 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
 /// The rows of the file whose users do not exist yet.
 async fn new_rows(
     args: &ImportArgs,
-    sheet: Sheet,
+    sheet: &mut Sheet,
     present: &[UserEntry],
 ) -> Result<Vec<UserRow>, Failure> {
     let name = args.file.display();
-    if sheet.rows.is_empty() && sheet.problems.is_empty() && !args.disable_missing {
+    let names: BTreeSet<_> = present.iter().map(|user| user.name.as_str()).collect();
+    let may_be_empty =
+        args.disable_missing || (args.skip_existing && sheet.origin == Origin::Repeated);
+    if sheet.rows.is_empty() && sheet.problems.is_empty() && !may_be_empty {
         let text = format!("{name}: all rows are skipped; --active STATUS imports such rows");
         return Err(Failure::text(Kind::Data, text));
     }
-    let names: BTreeSet<_> = present.iter().map(|user| user.name.as_str()).collect();
     let exists = |row: &UserRow| names.contains(row.name.as_str());
-    let (existing, mut rows): (Vec<_>, Vec<_>) = sheet.rows.into_iter().partition(exists);
-    let mut problems = sheet.problems;
-    for row in existing {
+    let (existing, mut rows): (Vec<_>, Vec<_>) = sheet.rows.drain(..).partition(exists);
+    let mut problems = std::mem::take(&mut sheet.problems);
+    for row in &existing {
         if args.skip_existing {
             warn(&format!("{name}:{}: {} exists, and is left out", row.line, row.name));
         } else if !args.disable_missing {
-            problems.push((row.line, Problem::Exists(row.name)));
+            problems.push((row.line, Problem::Exists(row.name.clone())));
         }
     }
-    problems.extend(listed_rooms::check(&args.call.admin, &rows).await?);
+    let earlier = (sheet.origin != Origin::Newer).then_some(existing.as_slice());
+    problems.extend(listed_rooms::check(&args.call.admin, &mut rows, earlier).await?);
     if !problems.is_empty() {
         problems.sort_by_key(|(line, _)| *line);
         let changed = if args.disable_missing { "added or disabled" } else { "added" };
@@ -157,6 +159,15 @@ async fn new_rows(
         return Err(Failure::text(Kind::Data, text));
     }
     Ok(rows)
+}
+
+/// Skipped rows do not change the exit code, so both the warnings and the JSON list them.
+fn report_skipped(rows: &[SkippedRow], handout: &mut Handout<'_>) {
+    let remark = "warning: not imported, unless you add --active STATUS";
+    warn_about(remark, rows.iter().map(|row| row.label.as_str()));
+    let entry =
+        |row: &SkippedRow| json!({ "line": row.line, "person": row.label, "reason": row.reason });
+    handout.fields.insert("skipped".to_owned(), rows.iter().map(entry).collect());
 }
 
 /// The output, still without its secrets.

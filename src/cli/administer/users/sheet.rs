@@ -1,9 +1,13 @@
 //! Loads the list of people that a command names.
 
+use super::args::ImportArgs;
+use super::requests::present_users;
 use super::user_file::args::SheetArgs;
-use super::user_file::{self, Sheet};
+use super::user_file::{self, Sheet, Upgrade};
 use crate::cli::console::output::warn;
 use crate::cli::outcome::{Failure, Kind};
+use rustchat_admin_api::users::UserEntry;
+use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
@@ -12,10 +16,31 @@ use std::path::Path;
 const FILE_BYTES: u64 = 16 << 20;
 
 pub(super) fn read(file: &Path, args: &SheetArgs) -> Result<Sheet, Failure> {
+    report(file, user_file::read(&load(file)?, args, jiff::Zoned::now().date()))
+}
+
+/// Reads a list to import, and returns it with the cluster's users.
+pub(super) async fn read_for_import(args: &ImportArgs) -> Result<(Sheet, Vec<UserEntry>), Failure> {
+    let bytes = load(&args.file)?;
+    let current = user_file::read(&bytes, &args.sheet, jiff::Zoned::now().date());
+    let users = present_users(&args.call.admin).await.map(|list| list.0);
+    let has_newer_options = args.disable_missing
+        || args.links
+        || args.out.is_some()
+        || args.sheet.has_options_since_0_4();
+    // An unreadable file is reported even if the cluster is down.
+    let upgrade = Upgrade::new(users.as_deref().unwrap_or_default(), has_newer_options);
+    let sheet = report(&args.file, upgrade.reconcile(current, &bytes, &args.sheet))?;
+    Ok((sheet, users?))
+}
+
+fn load(file: &Path) -> Result<Vec<u8>, Failure> {
+    content(file).map_err(|why| Failure::text(Kind::Io, format!("{}: {why}", file.display())))
+}
+
+fn report(file: &Path, sheet: Result<Sheet, impl Display>) -> Result<Sheet, Failure> {
     let name = file.display();
-    let bytes = content(file).map_err(|why| Failure::text(Kind::Io, format!("{name}: {why}")))?;
-    let sheet = user_file::read(&bytes, args, jiff::Zoned::now().date())
-        .map_err(|why| Failure::text(Kind::Data, format!("{name}: {why}")))?;
+    let sheet = sheet.map_err(|why| Failure::text(Kind::Data, format!("{name}: {why}")))?;
     sheet.notes.iter().for_each(|note| warn(&format!("{name}: {note}")));
     Ok(sheet)
 }

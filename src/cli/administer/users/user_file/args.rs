@@ -30,6 +30,13 @@ pub struct SheetArgs {
     pub(super) encoding: Option<&'static Encoding>,
 }
 
+impl SheetArgs {
+    pub(crate) fn has_options_since_0_4(&self) -> bool {
+        let Self { columns, active, inactive, renames, sheet, encoding: _ } = self;
+        columns.len() + active.len() + inactive.len() + renames.len() > 0 || sheet.is_some()
+    }
+}
+
 #[derive(Clone, Debug)]
 pub(super) struct ColumnChoice {
     pub role: Role,

@@ -1,7 +1,8 @@
 //! Reads a list of users as a directory exports it, or as a person types it.
 //!
 //! `text` or `workbook` gives rows of cells, `table` finds the titles among them, `columns` decides
-//! what each column holds, and `person` reads each row.
+//! what each column holds, and `person` reads each row. `upgrade` reconciles the result with the
+//! accounts that version 0.3.0 made of the same list.
 
 pub(super) mod args;
 pub(super) mod cell;
@@ -10,6 +11,7 @@ mod names;
 mod person;
 mod placeholder;
 pub(super) mod row;
+mod sheet;
 mod status;
 mod summary;
 mod table;
@@ -18,36 +20,22 @@ mod tests;
 mod text;
 mod titles;
 mod unreadable;
+mod upgrade;
+mod v0_3;
 mod words;
 mod workbook;
+
+pub(super) use sheet::{Origin, Sheet};
+pub(super) use upgrade::Upgrade;
 
 use args::SheetArgs;
 use columns::Columns;
 use encoding_rs::{UTF_8, UTF_16BE, UTF_16LE};
 use jiff::civil::Date;
 use person::Person;
-use row::{Problem, SkippedRow, UserRow};
-use rustchat_chat::name::UserName;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use table::Table;
 use unreadable::{Unreadable, quoted};
-
-#[derive(Default)]
-pub(super) struct Sheet {
-    pub rows: Vec<UserRow>,
-    pub skipped: Vec<SkippedRow>,
-    /// With their line numbers.
-    pub problems: Vec<(u64, Problem)>,
-    /// For people: what was guessed or left out.
-    pub notes: Vec<String>,
-    /// Whether the file seems to end within a row, as after a broken download.
-    pub is_cut: bool,
-    /// Whether a text file has no line break after its last row.
-    pub is_unterminated: bool,
-    /// The index of each user in `rows`.
-    positions: BTreeMap<UserName, usize>,
-}
 
 /// `today` tells whose last day has passed.
 pub(super) fn read(bytes: &[u8], args: &SheetArgs, today: Date) -> Result<Sheet, Unreadable> {
@@ -75,33 +63,6 @@ pub(super) fn read(bytes: &[u8], args: &SheetArgs, today: Date) -> Result<Sheet,
     }
     sheet.notes.extend(summary::idle_options(&columns, args));
     Ok(sheet)
-}
-
-impl Sheet {
-    fn add(&mut self, person: &Person<'_>, today: Date) -> Result<(), Problem> {
-        if let Some(skipped) = person.skipped(today)? {
-            let SkippedRow { line, label, reason, cause, .. } = &skipped;
-            self.notes.push(format!("line {line} is skipped: {label} is {reason} ({cause})"));
-            self.skipped.push(skipped);
-            return Ok(());
-        }
-        let row = person.user()?;
-        // Numbering namesakes would swap their accounts when the next export has another order.
-        if let Some(first) = self.positions.get(&row.name).and_then(|index| self.rows.get(*index)) {
-            if !row.repeats(first) {
-                return Err(Problem::Twice(row.name, first.line));
-            }
-            self.notes.push(format!("line {} repeats {}, and is left out", row.line, row.email));
-            return Ok(());
-        }
-        if person.lacks_address() {
-            let UserRow { line, name, full_name, .. } = &row;
-            self.notes.push(format!("line {line} has no address: {full_name} becomes {name}"));
-        }
-        self.positions.insert(row.name.clone(), self.rows.len());
-        self.rows.push(row);
-        Ok(())
-    }
 }
 
 fn table_of_text(

@@ -8,13 +8,13 @@ use super::names::{
 };
 use super::placeholder::is_placeholder;
 use super::row::{Password, Problem, SkipReason, SkippedRow, UserRow};
-use super::status::{Status, truth};
+use super::status::{Status, is_about_access, truth};
 use super::table::may_exclude;
 use super::text::Record;
 use super::titles::{Rank, Role, meaning};
 use super::words::{is_same, unaccented};
 use jiff::civil::Date;
-use rustchat_chat::name::{RoomName, UserName};
+use rustchat_chat::name::{NameError, RoomName, UserName};
 use rustchat_chat::users::password::check_length;
 use rustchat_chat::users::tokens::check_label;
 use std::collections::BTreeSet;
@@ -103,19 +103,22 @@ impl<'a> Person<'a> {
         let is_outsider = is_guest && !self.columns.has(Role::User);
         let name = if is_outsider { None } else { self.name().ok() };
         let label = self.sources.first().unwrap_or(&self.full_name).clone();
-        Ok(Some(SkippedRow { line: self.record.line, name, label, reason, cause }))
+        let full_name = self.full_name.clone();
+        Ok(Some(SkippedRow { line: self.record.line, name, full_name, label, reason, cause }))
     }
 
     pub(super) fn user(&self) -> Result<UserRow, Problem> {
         let name = self.name()?;
         check_label(&self.full_name).map_err(|_| Problem::FullName)?;
+        let (rooms, invalid_rooms) = self.rooms();
         Ok(UserRow {
             line: self.record.line,
             name,
             full_name: self.full_name.clone(),
             email: self.email.clone(),
             password: self.password()?,
-            rooms: self.rooms()?,
+            rooms,
+            invalid_rooms,
         })
     }
 
@@ -213,6 +216,15 @@ impl<'a> Person<'a> {
         }
     }
 
+    /// Whether an unclear status is in a column that seems to say who may have an account.
+    pub(super) fn may_be_inactive(&self, today: Date) -> bool {
+        self.statuses().any(|(column, value)| {
+            let mut cells = std::iter::once(value).chain(self.columns.table.values(column.index));
+            self.status(column, value, today) == Status::Unknown
+                && (column.role != Role::Status || cells.any(is_about_access))
+        })
+    }
+
     fn chosen_status(&self, value: &str) -> Option<Status> {
         let is_among = |options: &[String]| options.iter().any(|typed| is_same(typed, value));
         if is_among(&self.args.inactive) {
@@ -262,7 +274,9 @@ impl<'a> Person<'a> {
         }
     }
 
-    fn rooms(&self) -> Result<BTreeSet<RoomName>, Problem> {
+    /// The valid and the invalid room names.
+    fn rooms(&self) -> (BTreeSet<RoomName>, Vec<(String, NameError)>) {
+        let mut invalid = Vec::new();
         let mut rooms = BTreeSet::new();
         let cells = self.columns.with(Role::Rooms).map(|column| self.record.cell(column.index));
         for part in cells.flat_map(|cell| cell.split([',', ';', '|', '#', '\n'])) {
@@ -270,11 +284,14 @@ impl<'a> Person<'a> {
             let joint = if part.contains(char::is_uppercase) { "-" } else { " " };
             let names = unaccented(part.trim()).replace(' ', joint);
             for name in names.split_whitespace().filter(|name| *name != "-") {
-                rooms.insert(
-                    RoomName::fold(name).map_err(|why| Problem::Room(name.to_owned(), why))?,
-                );
+                match RoomName::fold(name) {
+                    Ok(room) => {
+                        rooms.insert(room);
+                    }
+                    Err(why) => invalid.push((name.to_owned(), why)),
+                }
             }
         }
-        Ok(rooms)
+        (rooms, invalid)
     }
 }

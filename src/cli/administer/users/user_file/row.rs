@@ -13,6 +13,7 @@ pub(crate) struct UserRow {
     pub email: String,
     pub password: Password,
     pub rooms: BTreeSet<RoomName>,
+    pub invalid_rooms: Vec<(String, NameError)>,
 }
 
 impl UserRow {
@@ -23,6 +24,7 @@ impl UserRow {
             && self.full_name == other.full_name
             && self.password == other.password
             && self.rooms == other.rooms
+            && self.invalid_rooms == other.invalid_rooms
     }
 }
 
@@ -32,6 +34,7 @@ pub(crate) struct SkippedRow {
     pub line: u64,
     /// `None` if the row gives no valid name, or is an outsider's. An active row may have it, too.
     pub name: Option<UserName>,
+    pub full_name: String,
     /// The person, as the file names them.
     pub label: String,
     pub reason: SkipReason,
@@ -40,7 +43,10 @@ pub(crate) struct SkippedRow {
 }
 
 /// If several apply, the first counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, thiserror::Error,
+)]
+#[serde(rename_all = "snake_case")]
 pub(crate) enum SkipReason {
     #[error("inactive")]
     Inactive,
@@ -82,6 +88,8 @@ pub(crate) enum Problem {
     Twice(UserName, u64),
     #[error("there is a user {0} already; --skip-existing leaves such rows out")]
     Exists(UserName),
+    #[error("several rows may own the account {0}: add --rename ADDRESS={0} for its owner")]
+    Namesakes(UserName),
     #[error("these are titles of columns: make them the first row, with one for the user name")]
     Titles,
     #[error("the row has more cells than there are columns: add titles, or quote the separator")]

@@ -2,7 +2,7 @@
 
 use super::row::SkipReason;
 use super::titles::Role;
-use super::words::{is_listed, key};
+use super::words::{has_listed_word, is_listed, key};
 use jiff::civil::Date;
 use jiff::fmt::strtime::BrokenDownTime;
 
@@ -20,6 +20,7 @@ const ACTIVE: &str = "active activated enabled allowed signinallowed ok current 
     passwordreset passwordexpired lockedout employee staff fulltime parttime permanent contractor \
     intern onboarding onleave parentalleave aktiv aktiviert zugelassen mitglied vollzeit teilzeit \
     elternzeit actif membre activo activa miembro attivo ativo membro actief aktywny активен";
+const ENABLED: &str = "active activated enabled aktiv actif activo attivo ativo actief";
 const INACTIVE: &str = "inactive notactive disabled deactivated suspended archived deleted removed \
     blocked signinblocked deprovisioned terminated left leftcompany leftthecompany leaver \
     former formeremployee exemployee resigned retired departed offboarded inaktiv deaktiviert \
@@ -110,6 +111,15 @@ impl Status {
     const fn inactive_if(is_inactive: bool) -> Self {
         if is_inactive { Self::INACTIVE } else { Self::Active }
     }
+}
+
+/// Whether a cell says that an account is on or off, unlike "backup" or "Full-time".
+pub(super) fn is_about_access(cell: &str) -> bool {
+    let skips = |word| matches!(Status::of_word(word), Status::Skipped(_));
+    truth(cell).is_some()
+        || has_listed_word(ENABLED, cell)
+        || skips(cell)
+        || cell.split(|c: char| !c.is_alphabetic()).any(skips)
 }
 
 pub(super) fn truth(cell: &str) -> Option<bool> {

@@ -3,11 +3,13 @@
 mod by_hand;
 mod directories;
 mod files;
+mod upgrades;
 mod workbooks;
 
-use super::row::{Password, SkipReason};
+use super::row::{Password, Problem, SkipReason};
 use super::*;
 use clap::Parser;
+use rustchat_chat::name::UserName;
 
 const TODAY: Date = jiff::civil::date(2027, 3, 15);
 const ANN: &str = "ann.lee/Ann Lee/ann.lee@example.org";
