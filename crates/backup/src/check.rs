@@ -1,10 +1,10 @@
 //! Reads a backup from end to end, and checks that it is complete and consistent.
 
 use crate::file::{PieceKind, Reader, decode_rows};
-use crate::manifest::{Counts, FORMAT, Header, unhex};
+use crate::manifest::{Counts, Header, unhex};
 use crate::source::count;
-use crate::{BackupError, damaged};
-use rustchat_chat::ids::{ClusterId, Format};
+use crate::{BackupError, damaged, header};
+use rustchat_chat::ids::ClusterId;
 use rustchat_chat::links::LinkNumber;
 use rustchat_chat::rows::{SentIndex, Write};
 use rustchat_chat::state::State;
@@ -12,11 +12,6 @@ use rustchat_store::check::{Exports, Seqs, contradiction};
 use rustchat_store::record::{Row, Table};
 use rustchat_wire::stored;
 use std::io::Read;
-
-#[derive(serde::Deserialize)]
-struct Version {
-    format: u32,
-}
 
 /// A backup that passed the check.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,19 +31,20 @@ pub fn inspect(
 ) -> Result<Checked, BackupError> {
     let mut reader = Reader::new(from)?;
     let (PieceKind::Head, head) = reader.piece()? else { return Err(damaged("it has no header")) };
-    // The format first, because a newer header may have other fields.
-    let Version { format } = serde_json::from_slice(&head).map_err(damaged)?;
-    if !(1..=FORMAT).contains(&format) {
-        let text = format!("it has format {format}: use the program that made it");
-        return Err(BackupError::Refused(text));
-    }
-    let head: Header = serde_json::from_slice(&head).map_err(damaged)?;
+    let (mut head, real_codes) = header::decode(&head)?;
     let mut counted = Counts::default();
     loop {
         let pieces = reader.pieces;
         match reader.piece()? {
             (PieceKind::Rows, payload) => {
-                let rows = decode_rows(payload)?;
+                let mut rows = decode_rows(payload)?;
+                // The state has the last word, because 0.4.0 labelled format 7 as 6.
+                let meta = rows.iter().find(|row| row.table == Table::Meta);
+                if let Some(format) = meta.and_then(|meta| stored::format_in(meta.value.clone())) {
+                    header::check_format(format)?;
+                    head.format = format.0;
+                }
+                real_codes.unmask(&mut rows)?;
                 rows.iter().try_for_each(|row| count(&mut counted, &head, row))?;
                 take(&head, rows)?;
             }
@@ -152,14 +148,6 @@ impl Contents {
             && head.cluster_name == meta.name;
         if !same || unhex(&head.hash).is_none() {
             return Err(damaged("its header and its state belong to different clusters"));
-        }
-        if meta.format > Format::CURRENT {
-            return Err(BackupError::Refused(format!(
-                "the state has format {}, and this program knows formats up to {}: use the newer \
-                 program",
-                meta.format,
-                Format::CURRENT
-            )));
         }
         let wrong =
             self.seqs.end(&self.state, head.slots()).or_else(|| self.exports.end(&self.state));

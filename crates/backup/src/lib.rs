@@ -4,6 +4,7 @@
 //! ```text
 //! source      store, and the state at one applied index → bytes, a piece at a time
 //! file        the format of a piece, and the checksums that reveal damage
+//! header      the format that a backup states, and what older binaries make of it
 //! check       everything that can be verified without a cluster
 //! restore     pieces → an empty store
 //! merge       pieces → the gaps in the history of a recovered or restored store
@@ -12,6 +13,7 @@
 
 mod check;
 mod file;
+mod header;
 mod manifest;
 mod merge;
 mod online;

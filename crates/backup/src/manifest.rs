@@ -1,19 +1,11 @@
 //! The description of a backup: a head before the rows, and counts after them.
 
-use rustchat_chat::ids::{Format, LogIndex, NodeId, RaftId};
+use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
 use rustchat_chat::rows::Write;
 use rustchat_chat::shards::{Slot, Slots};
 use rustchat_store::record::{Checkpoint, LogId};
 use rustchat_wire::raft::Membership;
 use serde::{Deserialize, Serialize};
-
-/// The highest format of the file that this program knows.
-pub(crate) const FORMAT: u32 = 6;
-
-/// The format of a backup of a state with this format. Without rooms, version 0.1.0 can read it.
-pub(crate) fn format_for(state: Format) -> u32 {
-    state.0.clamp(1, FORMAT)
-}
 
 /// The position of a log entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,6 +33,7 @@ pub struct Header {
     pub at_ms: u64,
     pub cluster: String,
     pub cluster_name: String,
+    /// The format of the state. In the file, format 7 has a special encoding: see `header`.
     pub format: u32,
     pub generation: u64,
     /// The rolling hash of the state at that entry, in hexadecimal digits.

@@ -3,7 +3,7 @@
 
 use crate::file::{PieceKind, Writer, encode_rows};
 use crate::manifest::{self, Counts, Header};
-use crate::{BackupError, damaged};
+use crate::{BackupError, damaged, header};
 use bytes::Bytes;
 use futures::Stream;
 use rustchat_chat::files::Shelf;
@@ -103,7 +103,7 @@ impl Source {
             at_ms: now_ms(),
             cluster: meta.cluster.to_string(),
             cluster_name: meta.name,
-            format: manifest::format_for(meta.format),
+            format: meta.format.0,
             generation: meta.generation,
             hash: hex::encode(checkpoint.hash),
             incomplete_slots: about.incomplete.iter().collect(),
@@ -136,7 +136,8 @@ impl Source {
     /// The history cannot be read. The backup is useless then.
     pub async fn next(&mut self) -> Result<Option<Bytes>, BackupError> {
         if self.writer.pieces == 0 {
-            return Ok(Some(self.writer.piece(PieceKind::Head, &json(&self.head)?)));
+            let head = header::encode(&self.head, self.state.as_mut_slice())?;
+            return Ok(Some(self.writer.piece(PieceKind::Head, &head)));
         }
         match &mut self.step {
             Stage::History(history) => {

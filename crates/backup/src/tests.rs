@@ -1,5 +1,7 @@
 //! Backups of a node that keeps running, and detection of every kind of damage.
 
+mod formats;
+
 use crate::{
     BackupError, BackupRequest, Checked, NewCluster, check, inspect, of_stopped, restore, stream,
 };
