@@ -6,7 +6,7 @@
 /** @typedef {{request: number}} AskWebUrls */
 /** @typedef {{fullName?: string, away?: string, unreadMark?: UnreadMark, deviceName?: DeviceName, pin?: PinChange, openMentions?: OpenMentions, favourite?: Favourite, subscribe?: PushEndpoint, unsubscribe?: Uint8Array<ArrayBuffer>, testPush?: Uint8Array<ArrayBuffer>, acknowledge?: UrgentRef, endUrgent?: UrgentRef, irc?: IrcProfile}} Attribute */
 /** @typedef {{user?: UserId, name: string, token: Uint8Array<ArrayBuffer>}} Authenticated */
-/** @typedef {{kind: number, data: Uint8Array<ArrayBuffer>, refersTo?: MessageId}} Body */
+/** @typedef {{kind: number, data: Uint8Array<ArrayBuffer>, refersTo?: MessageId, mustPage?: boolean}} Body */
 /** @typedef {{retryAfterMs: number}} Busy */
 /** @typedef {{id: Uint8Array<ArrayBuffer>}} CancelUpload */
 /** @typedef {{request: number, old: string, new: string, keepDevices: boolean}} ChangePassword */
@@ -122,7 +122,7 @@ export const MESSAGES = {
   AskWebUrls: [undefined,["request","TYPE_UINT32"]],
   Attribute: [undefined,["fullName","TYPE_STRING","optional"],["away","TYPE_STRING","optional"],["unreadMark","UnreadMark","optional"],["deviceName","DeviceName","optional"],["pin","PinChange","optional"],["openMentions","OpenMentions","optional"],["favourite","Favourite","optional"],["subscribe","PushEndpoint","optional"],["unsubscribe","TYPE_BYTES","optional"],["testPush","TYPE_BYTES","optional"],["acknowledge","UrgentRef","optional"],["endUrgent","UrgentRef","optional"],undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,["irc","IrcProfile","optional"]],
   Authenticated: [undefined,["user","UserId","optional"],["name","TYPE_STRING"],["token","TYPE_BYTES"]],
-  Body: [undefined,["kind","TYPE_UINT32"],["data","TYPE_BYTES"],["refersTo","MessageId","optional"]],
+  Body: [undefined,["kind","TYPE_UINT32"],["data","TYPE_BYTES"],["refersTo","MessageId","optional"],["mustPage","TYPE_BOOL","optional"]],
   Busy: [undefined,["retryAfterMs","TYPE_UINT32"]],
   CancelUpload: [undefined,["id","TYPE_BYTES"]],
   ChangePassword: [undefined,["request","TYPE_UINT32"],["old","TYPE_STRING"],["new","TYPE_STRING"],["keepDevices","TYPE_BOOL"]],
@@ -235,7 +235,7 @@ export const PURPOSE_CHAT = 1;
 export const WARNING = 4294967295;
 export const ONLY_GROUP = 0;
 export const PLACEHOLDER_DEVICE = 18446744073709551615n;
-export const CLIENT_FEATURES = 766n;
+export const CLIENT_FEATURES = 1790n;
 export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n,FILE_PIECES:4096n,FAR_APART:8192n,EARLY_RESUME:16384n,FAVOURITES:32768n,PUSH:65536n};
 export const Kind = {TEXT:1,NOTE:2,EDIT:3,DELETION:4,REACTION:5,DELETED:6,FILE:1718185061};
 export const Role = {NONE:0,INVITED:1,MEMBER:2,MODERATOR:3,OWNER:4,BANNED:5};

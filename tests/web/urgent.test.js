@@ -94,6 +94,22 @@ test("an urgent message awaits its answers", async (t) => {
     await becomes(() => answers(alice), ["No answer: bob (no push)"]);
   });
 
+  await t.test("a typed marker that pages nobody is an ordinary message", async () => {
+    await alice.say("[!urgent] only a label");
+    await becomes(() => alice.text(".warnings"), /pages nobody/);
+    for (const tab of [alice, carol])
+      await becomes(async () => (await tab.messages()).at(-1), "[!urgent] only a label");
+  });
+
+  await t.test("the servers reject /urgent if it pages nobody", async () => {
+    await alice.say("/create solo");
+    await becomes(() => alice.count('textarea[aria-label="Message #solo"]'), 1);
+    await alice.say("/urgent @all help");
+    await becomes(() => alice.text(".unsent.failed"), /name them with @/);
+    await alice.press("Discard");
+    await alice.goTo("#ops");
+  });
+
   await t.test("a hook's alert keeps its colour, and rings until it is resolved", async () => {
     const add = ["hook", "add", "ops", "--name", "pager", "--mention", "alice", "--urgent"];
     const url = await cluster.run([...add, "--base", `http://${hooks}`]);

@@ -1,15 +1,29 @@
 //! Requests and answers about webhooks and bots.
 
 use super::Entry;
+use rustchat_chat::rows::HookLayout;
 use serde::{Deserialize, Serialize};
 
 #[derive(Deserialize, Serialize)]
 #[serde(tag = "order", rename_all = "snake_case", deny_unknown_fields)]
 pub enum HookRequest {
     Add(AddRequest),
-    Revoke { hook: String },
-    AddBot { name: String, token: String },
-    BotToken { name: String, token: String },
+    Revoke {
+        hook: String,
+    },
+    /// Returns the layout of a webhook, after changing it if `layout` is set.
+    Layout {
+        hook: String,
+        layout: Option<LayoutName>,
+    },
+    AddBot {
+        name: String,
+        token: String,
+    },
+    BotToken {
+        name: String,
+        token: String,
+    },
 }
 
 #[derive(Deserialize, Serialize)]
@@ -60,6 +74,47 @@ pub struct HookEntry {
     pub last_at: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calls: Option<Calls>,
+    /// Releases up to 0.4.0 send none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub layout: Option<LayoutName>,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct CurrentLayout {
+    pub layout: LayoutName,
+}
+
+/// A webhook layout, written as the version that introduced it.
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct LayoutName(pub HookLayout);
+
+impl LayoutName {
+    pub const fn as_str(self) -> &'static str {
+        match self.0 {
+            HookLayout::List => "0.3",
+            HookLayout::Headline => "0.4",
+        }
+    }
+
+    pub fn parse(name: &str) -> Result<Self, &'static str> {
+        let all = [HookLayout::List, HookLayout::Headline].map(Self);
+        all.into_iter().find(|layout| layout.as_str() == name).ok_or("the layouts are 0.3 and 0.4")
+    }
+}
+
+impl TryFrom<String> for LayoutName {
+    type Error = &'static str;
+
+    fn try_from(name: String) -> Result<Self, Self::Error> {
+        Self::parse(&name)
+    }
+}
+
+impl From<LayoutName> for String {
+    fn from(layout: LayoutName) -> Self {
+        layout.as_str().to_owned()
+    }
 }
 
 /// The people that a hook calls while its alert fires.

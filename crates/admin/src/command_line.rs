@@ -286,6 +286,13 @@ fn of_hook(request: HookRequest) -> Line {
                 .flag("--urgent", new.urgent)
         }
         HookRequest::Revoke { hook } => Line::new("hook revoke").id(&hook),
+        HookRequest::Layout { hook, layout } => {
+            let line = Line::new("hook layout").id(&hook);
+            match layout {
+                Some(layout) => line.word(layout.as_str()),
+                None => line,
+            }
+        }
         HookRequest::AddBot { name, token: _ } => Line::new("bot add").word(name),
         HookRequest::BotToken { name, token: _ } => Line::new("bot token").word(name),
     }
@@ -364,6 +371,7 @@ mod tests {
             (api::HOOKS, hook, "hook add r --name n"),
             (api::HOOKS, bot, "bot add ci"),
             (api::HOOKS, json!({ "order": "revoke", "hook": secret }), "hook revoke"),
+            (api::HOOKS, json!({ "order": "layout", "hook": secret }), "hook layout"),
             (api::USERS, reset, "user reset-password bob"),
             (api::USERS, revoke, "user revoke bob"),
             (api::USERS, json!({ "password": secret }), "POST /v1/users"),

@@ -9,7 +9,9 @@ use crate::users::changes::{add_token, change, ensure_bot, set_password};
 use axum::Json;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
-use rustchat_admin_api::hooks::{AddRequest, HookAdded, HookEntry, HookRequest, ServerBase};
+use rustchat_admin_api::hooks::{
+    AddRequest, CurrentLayout, HookAdded, HookEntry, HookRequest, LayoutName, ServerBase,
+};
 use rustchat_admin_api::{Answer, List};
 use rustchat_chat::command::{AddToken, Requester, UserAction};
 use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, UserId};
@@ -45,6 +47,7 @@ fn description(chat: &Chat, hook: &Device, room: ConversationId) -> HookEntry {
         calls: hook.token.as_ref().and_then(|it| hook_calls::described(chat, room, &it.calls)),
         id: hook.id.to_string(),
         last_at: (hook.seen_at_ms > 0).then(|| rfc3339(hook.seen_at_ms)),
+        layout: chat.hook_layout(hook.id).map(LayoutName),
         name: chat.name_of(hook.user),
         refused: chat.hook_room(hook.id, hook.token_hash).err().map(|why| why.to_string()),
         room: chat.room(room).and_then(|room| room.row.name.as_ref()).map(ToString::to_string),
@@ -61,6 +64,9 @@ pub(crate) async fn handle(
     let answer = match request {
         HookRequest::Add(request) => return Ok(add(&admin, request).await?.into_response()),
         HookRequest::Revoke { hook } => revoke(&admin.server, &hook).await?,
+        HookRequest::Layout { hook, layout: new } => {
+            return Ok(layout(&admin.server, &hook, new).await?.into_response());
+        }
         HookRequest::AddBot { name, token } => add_bot(&admin, &name, token).await?,
         HookRequest::BotToken { name, token } => renew(&admin, &name, token).await?,
     };
@@ -152,6 +158,21 @@ async fn revoke(server: &ServerHandle, hook: &str) -> Reply {
     let (user, device) = server.state.read(|r| find(&r.state, hook))?;
     change(server, user, UserAction::Revoke(vec![device])).await?;
     Ok(Answer::done(format!("the hook {hook} is revoked")))
+}
+
+async fn layout(
+    server: &ServerHandle,
+    name: &str,
+    new: Option<LayoutName>,
+) -> Reply<CurrentLayout> {
+    let (user, hook) = server.state.read(|r| find(&r.state, name))?;
+    if let Some(LayoutName(layout)) = new {
+        change(server, user, UserAction::SetHookLayout { hook, layout }).await?;
+    }
+    let layout = server.state.read(|r| r.state.hook_layout(hook)).map(LayoutName);
+    let layout = layout.ok_or_else(|| AdminError::missing("the hook's bot was just deleted"))?;
+    let text = format!("the hook {name} uses layout {}", layout.as_str());
+    Ok(Answer::done(text).with(CurrentLayout { layout }))
 }
 
 /// The only hook with this name or ID prefix.

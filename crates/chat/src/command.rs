@@ -11,7 +11,9 @@ use crate::links::{ChainHash, Export, LinkFeatures, Stop};
 use crate::messages::Body;
 use crate::push::{Alert, Endpoint, HookCalls, PushCommand};
 use crate::rooms::Switch;
-use crate::rows::{Invitation, Notify, PasswordLink, Pin, Registration, RoomRole, UnreadMark};
+use crate::rows::{
+    HookLayout, Invitation, Notify, PasswordLink, Pin, Registration, RoomRole, UnreadMark,
+};
 use crate::shards::ShardCommand;
 use crate::space::SpaceCommand;
 use crate::users::irc::{IrcProfile, ReplayGap};
@@ -497,6 +499,11 @@ pub enum UserAction {
     Revoke(Vec<DeviceId>),
     SetOperator(bool),
     SetEmergency(bool),
+    /// Changes the layout of one of the bot's webhooks. Needs [`Feature::HookLayouts`].
+    SetHookLayout {
+        hook: DeviceId,
+        layout: HookLayout,
+    },
 }
 
 /// Deletes messages of a disabled user in one conversation.

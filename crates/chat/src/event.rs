@@ -4,6 +4,7 @@
 use crate::ids::{ChangeId, ConversationId, DeviceId, Group, LoginId, Seq, UserId};
 use crate::links::LinkNumber;
 use crate::messages::Run;
+use crate::push::Unpaged;
 use crate::refusal::Refusal;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,6 +81,8 @@ pub enum Event {
     DetailsChanged { conversation: ConversationId, user: Option<UserId> },
     /// A message of this device has an `@all` that its sender may not use.
     AllIgnored { device: DeviceId },
+    /// A message of this device has the urgent marker, but is posted as an ordinary message.
+    UrgentIgnored { device: DeviceId, why: Unpaged },
     /// A room was created or changed: its members need the new settings and counts.
     RoomChanged { room: ConversationId },
     /// A user's role or notification level in a room changed. Goes to that user, and in small rooms

@@ -61,6 +61,13 @@ pub enum Feature {
     Favourites,
     /// Subscriptions, urgent messages and drills.
     Push,
+    /// Webhooks use [`crate::rows::HookLayout::Headline`] by default.
+    Headlines,
+    /// Each webhook stores its layout.
+    HookLayouts,
+    /// A message with the urgent marker that would page nobody is posted as an ordinary message,
+    /// unless [`crate::messages::Body::must_page`] is set.
+    UrgentFallback,
 }
 
 impl Feature {
@@ -75,7 +82,9 @@ impl Feature {
             Files | Attributes | StrictRooms | StrictChanges | StrictMentions | StrictNames
             | RestoredLinks | Undelivered | RoomDeletion | AddedUsers | InvitationLabels
             | PairingLinks | IrcState | SkippedSendNumbers | RecordedLosses => 6,
-            FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push => 7,
+            FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push
+            | Headlines => 7,
+            HookLayouts | UrgentFallback => 8,
         })
     }
 }
@@ -85,7 +94,7 @@ impl Format {
     /// state; the next command raises it.
     pub const FIRST: Self = Self(1);
     /// The highest format that this build can apply.
-    pub const CURRENT: Self = Self(7);
+    pub const CURRENT: Self = Self(8);
 
     pub const fn supports(self, feature: Feature) -> bool {
         self.0 >= feature.since().0

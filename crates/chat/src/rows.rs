@@ -291,6 +291,19 @@ pub struct Token {
     /// A webhook's last posts, oldest first.
     pub posts: Vec<RecentPost>,
     pub calls: HookCalls,
+    /// Read it through [`crate::state::State::hook_layout`], which also covers older formats.
+    pub layout: HookLayout,
+}
+
+/// How a webhook turns requests into messages. Bots parse those messages, so an upgrade must not
+/// change a webhook's layout.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum HookLayout {
+    /// The layout of 0.4.0: unknown JSON gets a headline, and attachments become files.
+    #[default]
+    Headline,
+    /// The layout of 0.3.0: only a list of fields, and no files.
+    List,
 }
 
 /// A hook's record of a [`crate::command::HookPost`].

@@ -367,6 +367,7 @@ impl State {
         if format > self.meta.format {
             let was_strict = self.supports(Feature::StrictRooms);
             self.begin_counting(format);
+            self.keep_hook_layouts(changes, format);
             self.meta.format = format;
             self.meta.format_since_ms = at_ms;
             if self.supports(Feature::StrictRooms) && !was_strict {

@@ -336,6 +336,7 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
             | Event::Repeated { device, .. }
             | Event::Answered { device, .. }
             | Event::AllIgnored { device }
+            | Event::UrgentIgnored { device, .. }
             | Event::Expected { device, .. } => Audience::Device(*device),
             Event::Opened { conversation }
             | Event::Posted { conversation, .. }

@@ -4,6 +4,8 @@ use rustchat_chat::push::Alert;
 use rustchat_chat::text::units::size_in_words;
 use std::fmt::Display;
 
+pub use rustchat_chat::rows::HookLayout as Layout;
+
 /// A longer body is shown as it is. Enough for a group of several thousand alerts.
 pub const PARSED_BYTES: usize = 4 * 1024 * 1024;
 
@@ -50,15 +52,6 @@ impl Request {
     pub(super) fn takes_files(&self) -> bool {
         self.largest_file > 0 && self.layout == Layout::Headline && self.as_json.is_none()
     }
-}
-
-/// How a document in no known format is shown.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Layout {
-    #[default]
-    Headline,
-    /// Only a list of its fields, and no files. Bots parse this layout of version 0.3.0.
-    List,
 }
 
 /// A file that came with a request.

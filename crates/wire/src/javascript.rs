@@ -18,7 +18,8 @@ const PAGE_FEATURES: ClientFeatures = ClientFeatures::ROOMS
     .union(ClientFeatures::WARNINGS)
     .union(ClientFeatures::READ_ONLY)
     .union(ClientFeatures::DETAILS)
-    .union(ClientFeatures::PUSH);
+    .union(ClientFeatures::PUSH)
+    .union(ClientFeatures::MUST_PAGE);
 
 // To keep the page small, these lists have only the values that it names.
 const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS

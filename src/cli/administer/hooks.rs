@@ -3,12 +3,15 @@
 
 use super::print::{minute, print_list, print_secret, print_secrets};
 use crate::cli::connection::api::{ask, execute};
+use crate::cli::console::json::print;
 use crate::cli::console::output::warn;
 use crate::cli::outcome::{End, Outcome};
 use crate::cli::shared_args::CallArgs;
 use clap::Subcommand;
 use rand::distr::{Alphanumeric, SampleString};
-use rustchat_admin_api::hooks::{AddRequest, HookAdded, HookEntry, HookRequest, ServerBase};
+use rustchat_admin_api::hooks::{
+    AddRequest, CurrentLayout, HookAdded, HookEntry, HookRequest, LayoutName, ServerBase,
+};
 use rustchat_admin_api::{Answer, Empty, HOOKS, Request};
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::name::{RoomName, UserName};
@@ -48,6 +51,16 @@ pub enum HookCommand {
     },
     /// List the webhooks
     List(CallArgs),
+    /// Show or change the layout of a webhook's messages
+    Layout {
+        /// Its name, or its ID as `list` shows it
+        hook: String,
+        /// The new layout: 0.4 has headlines and files, 0.3 only lists the fields
+        #[arg(value_parser = LayoutName::parse)]
+        layout: Option<LayoutName>,
+        #[command(flatten)]
+        call: CallArgs,
+    },
     /// Make a webhook's URL invalid; its messages stay
     Revoke {
         /// Its name, or its ID as `list` shows it
@@ -113,12 +126,20 @@ pub(crate) async fn hook(command: &HookCommand) -> Outcome {
             let if_empty = "there are no hooks; `rustchat hook add ROOM --name NAME` creates one";
             print_list(call.json, &list, table, if_empty)
         }
+        HookCommand::Layout { hook, layout, call } => {
+            let request = HookRequest::Layout { hook: without_secret(hook), layout: *layout };
+            let answer = ask::<CurrentLayout>(&call.admin, &Request::post(HOOKS, &request)).await?;
+            print(call.json, &answer, &answer.text)
+        }
         HookCommand::Revoke { hook, call } => {
-            // A whole URL must not reach the servers' logs.
-            let id = hook.split('/').find(|part| DeviceId::parse(part).is_some());
-            execute(call, HOOKS, &HookRequest::Revoke { hook: id.unwrap_or(hook).to_owned() }).await
+            execute(call, HOOKS, &HookRequest::Revoke { hook: without_secret(hook) }).await
         }
     }
+}
+
+/// Reduces a webhook's URL to its ID, so that the secret does not reach the servers' logs.
+fn without_secret(hook: &str) -> String {
+    hook.split('/').find(|part| DeviceId::parse(part).is_some()).unwrap_or(hook).to_owned()
 }
 
 fn print_urls(as_json: bool, added: &Answer<HookAdded>, path: &str) -> Outcome {

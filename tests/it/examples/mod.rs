@@ -101,7 +101,7 @@ fn chat(shell: &mut Shell) {
 
 fn rooms_and_limits(shell: &mut Shell) {
     shell.run("rooms list, rooms set, rooms members, rooms role, rooms archive, rooms unarchive");
-    shell.run("hook add, hook list, hook revoke, bot add, bot token");
+    shell.run("hook add, hook list, hook layout, hook revoke, bot add, bot token");
     shell.run("push status, push pause, push resume");
     // Nobody answers.
     shell.set("--within 10m", "--within 1s");

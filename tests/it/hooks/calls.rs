@@ -3,6 +3,8 @@
 use super::{ALERT, Hooked, deliver};
 use crate::harness::Cluster;
 use serde_json::{Value, json};
+use std::io::{Read, Write};
+use std::net::TcpStream;
 
 fn add<'a>(options: &[&'a str]) -> Vec<&'a str> {
     [&["hook", "add", "ops", "--name", "alerts"][..], options].concat()
@@ -75,4 +77,19 @@ fn somebody_whom_a_hook_cannot_call_is_refused_or_listed() {
     let calls: Vec<_> = list["hooks"].as_array().unwrap().iter().map(|it| &it["calls"]).collect();
     let expected = json!({ "mention": ["alice"], "absent": ["bob"], "urgent": true });
     assert_eq!(calls, [&Value::Null, &expected]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_urgent_marker_in_a_request_is_posted_with_a_warning() {
+    let hooked = Hooked::start(Cluster::of(1));
+    let text = "[!urgent] @alice";
+    let mut stream = TcpStream::connect(hooked.address(1)).unwrap();
+    stream.set_read_timeout(Some(super::SOON)).unwrap();
+    let headers = format!("Host: chat\r\nContent-Length: {}", text.len());
+    write!(stream, "POST {} HTTP/1.1\r\n{headers}\r\n\r\n{text}", hooked.path).unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).unwrap();
+    assert!(response.contains("\nrustchat-warning: ") && response.ends_with("\nok"), "{response}");
+    assert_eq!(hooked.texts(1), [text]);
 }

@@ -77,7 +77,7 @@ fn start_server(cluster: &mut Cluster, node_id: u32) {
 }
 
 /// Returns the status and the body of the answer.
-fn request(
+pub fn request(
     to: SocketAddr,
     line: &str,
     headers: &str,

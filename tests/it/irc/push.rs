@@ -99,7 +99,8 @@ fn without_push_an_urgent_message_asks_for_ack_at_each_login() {
     for irc in [&mut bob, &mut eve] {
         irc.ask("JOIN #ops", " 366 ");
     }
-    eve.ask("PRIVMSG #ops :[!urgent] anybody?", " 404 eve #ops :an urgent message calls");
+    eve.ask("PRIVMSG #ops :[!urgent] anybody?", "message pages nobody");
+    bob.expect(" PRIVMSG #ops :[!urgent] anybody?");
     eve.ask("PRIVMSG #ops :[!urgent] @bob the disk is full\nPING sent", ":sent");
     let reminder =
         " NOTICE #ops :bob: URGENT from eve (1 of 15). To acknowledge, send \"ack\" to #ops";

@@ -99,7 +99,10 @@ fn messages_from_a_linked_cluster_are_pushed_but_cannot_be_urgent() {
     let alice = west.person("alice");
     alice.send("bob@east", &["from afar"]);
     assert!(phone.wait_for_text("from afar").title().contains("alice@west"));
-    assert!(!alice.run(&["--send", "bob@east"], &["[!urgent] wake up"]).status.success());
+    ends(&alice.run(&["--send", "bob@east", "--urgent"], &["wake up"]), 5);
+    let warning = ends(&alice.run(&["--send", "bob@east"], &["[!urgent] a label"]), 0);
+    assert!(warning.contains("stay within one cluster"), "{warning}");
+    assert_eq!(east.person("bob").tail().wait_for(2, SOON)[1].text, "[!urgent] a label");
 
     crate::rooms::create(&west, &["ops", "--owner", "alice"]);
     west.done(&["rooms", "role", "ops", "*@east", "member"]);

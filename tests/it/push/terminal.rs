@@ -100,6 +100,31 @@ fn a_script_calls_until_the_screen_answers() {
 }
 
 #[test]
+#[ignore = "slow: tests/all"]
+fn a_message_that_pages_nobody_is_rejected_only_if_explicitly_urgent() {
+    let cluster = single(Cluster::setup());
+    crate::rooms::create(&cluster, &["solo"]);
+    let alice = cluster.person("alice");
+    let send = |options: &[&str]| {
+        alice.run(&[&["--send", "#solo"], options].concat(), &["[!urgent] a label"])
+    };
+    for options in [&[][..], &["--file", "-", "--caption", "[!urgent] a file"]] {
+        let warning = ends(&send(options), 0);
+        assert!(warning.contains("pages nobody"), "{warning}");
+        ends(&send(&[options, &["--urgent"]].concat()), 5);
+    }
+
+    let mut screen = alice.screen();
+    screen.wait_for(SOON, "connected");
+    screen.keys("/join #solo\r");
+    screen.wait_for(SOON, "[!urgent] a label");
+    screen.keys("[!urgent] typed\r");
+    screen.wait_for(SOON, "pages nobody");
+    screen.keys("/urgent @all help\r");
+    screen.wait_for(SOON, "an urgent message calls");
+}
+
+#[test]
 #[ignore = "needs released programs: tests/all"]
 fn an_older_server_takes_an_urgent_message_as_an_ordinary_one() {
     let mut cluster = Cluster::of(1);

@@ -119,11 +119,11 @@ export class Sender {
   /** @param {Outbox} stored */
   #send(stored) {
     const window = sendWindow(stored);
-    for (const { number, to, kind, text, refersTo, file } of window) {
+    for (const { number, to, kind, text, refersTo, file, mustPage } of window) {
       if (number <= this.#sentNumber) continue;
       this.#sentNumber = number;
       const data = file ? concat([file.id, toUtf8(text)]) : toUtf8(text);
-      const body = { kind: file ? Kind.FILE : kind, data, refersTo };
+      const body = { kind: file ? Kind.FILE : kind, data, refersTo, mustPage };
       const runs = [{ ...to, firstNumber: number, bodies: [body] }];
       this.#connection.send({ send: { runs, confirmed: confirmed(stored) } });
     }

@@ -30,6 +30,7 @@ import { transact } from "./database.js";
  * @property {number} kind
  * @property {string} text
  * @property {MessageId} [refersTo]
+ * @property {boolean} [mustPage] Sent with /urgent: the servers reject it if it pages nobody.
  * @property {Attachment} [file]
  * @property {bigint} [number] Stored before it is first sent.
  * @property {boolean} [isAccepted] The cluster that owns its room has not ordered it yet.

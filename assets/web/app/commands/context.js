@@ -12,7 +12,7 @@ import { isExact, rank } from "../text/names.js";
  * @property {boolean} isInThread
  * @property {(key: string) => void} open
  * @property {() => void} close
- * @property {(to: Conversation, text: string) => Promise<void>} send
+ * @property {(to: Conversation, text: string, options?: {mustPage: boolean}) => Promise<void>} send
  * @property {(typed: string) => void} showSwitcher
  * @property {(words: string) => void} showSearch
  * @property {(room: Conversation) => void} showRoom

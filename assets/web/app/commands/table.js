@@ -54,7 +54,8 @@ export const COMMANDS = [
     names: ["urgent"],
     parameters: [required("TEXT", "text")],
     help: "ring those whom it mentions until they answer",
-    run: ({ screen, here }, text) => screen.send(here, URGENT + splitUrgency(text).rest),
+    run: ({ screen, here }, text) =>
+      screen.send(here, URGENT + splitUrgency(text).rest, { mustPage: true }),
     sends: "here",
   },
   {

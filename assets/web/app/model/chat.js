@@ -117,7 +117,7 @@ export class Chat {
 
   /**
    * @param {Conversation} conversation
-   * @param {Pick<Unsent, "kind" | "text" | "refersTo" | "file">[]} bodies
+   * @param {Pick<Unsent, "kind" | "text" | "refersTo" | "file" | "mustPage">[]} bodies
    * @param {storage.DraftChange} [drafts] Removes the draft that they were.
    */
   async write(conversation, bodies, drafts) {

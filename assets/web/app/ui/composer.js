@@ -155,7 +155,7 @@ export class Composer {
    */
   compose(mode, message) {
     const { id, senderKey, senderName } = message;
-    const { marker, rest: text } = urgencyOf(message);
+    const { marker, rest: text } = urgencyOf(this.#conversation, message);
     const { current } = this.#drafts;
     if (current.isEdit) this.#drafts.change(current.withoutSubject);
     // The draft is stored, so it gets no text of others, which they may delete.

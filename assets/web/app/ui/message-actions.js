@@ -110,7 +110,7 @@ function actionsFor(context, message) {
       icon: "copy",
       label: "Copy the text",
       key: "y",
-      run: () => copyText(copyable(urgencyOf(message).rest)),
+      run: () => copyText(copyable(urgencyOf(conversation, message).rest)),
     },
     {
       icon: "link",

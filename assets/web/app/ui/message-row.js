@@ -130,7 +130,7 @@ export class MessageRow {
       this.#drawNotice(isDeleted ? "(deleted)" : "(not a text)");
       return [this.#notice];
     }
-    const { word: urgency, rest: text } = urgencyOf(this.message);
+    const { word: urgency, rest: text } = urgencyOf(this.#context.conversation, this.message);
     const file = fileLine(text);
     if (file) this.attachment ??= new Attachment(this.#context.chat, id, file);
     this.#text.draw({
@@ -145,7 +145,7 @@ export class MessageRow {
     return [
       this.#text.element,
       ...(this.attachment ? [this.attachment.element] : []),
-      ...(this.#answers.firstChild ? [this.#answers] : []),
+      ...(urgency && this.#answers.firstChild ? [this.#answers] : []),
     ];
   }
 

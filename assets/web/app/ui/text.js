@@ -89,9 +89,15 @@ export class TextView {
   }
 }
 
-/** An edit neither adds a marker nor removes it. @param {Message} message */
-export function urgencyOf({ written, text }) {
-  const original = splitUrgency(written);
+/**
+ * Splits off the marker of a message that the servers list as urgent. An ordinary message can start
+ * with a marker, too. An edit neither adds a marker nor removes it.
+ * @param {import("../model/conversation.js").Conversation} conversation
+ * @param {Message} message
+ */
+export function urgencyOf({ details }, { seq, written, text }) {
+  const isListed = (details?.urgent ?? []).some((info) => info.seq === seq);
+  const original = splitUrgency(isListed ? written : "");
   return { ...original, rest: original.marker ? splitUrgency(text).rest : text };
 }
 
@@ -99,13 +105,13 @@ export function urgencyOf({ written, text }) {
  * The beginning of a message, on one line.
  * @param {Message} message
  */
-export function excerpt(message, withUrgency = true) {
+export function excerpt(message, withMarker = true) {
   if (message.isDeleted) return "(deleted)";
-  const { word, rest } = urgencyOf(message);
+  const rest = withMarker ? message.text : splitUrgency(message.text).rest;
   const text = message.kind === Kind.NOTE ? noteInWords(rest) : rest;
   // Rules and the padding of columns can take most of the beginning.
   const flat = flatten(text.slice(0, 5 * EXCERPT_LENGTH)) || text;
-  return (word && withUrgency ? `${word}: ` : "") + printableProse(flat.slice(0, EXCERPT_LENGTH));
+  return printableProse(flat.slice(0, EXCERPT_LENGTH));
 }
 
 /**

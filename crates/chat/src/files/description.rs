@@ -57,7 +57,7 @@ impl Body {
         }
         let id = *self.data().first_chunk()?;
         let text = Self::new(BodyKind::Text, self.data().slice(id.len()..), self.refers_to);
-        Some((UploadId(id), text))
+        Some((UploadId(id), text.with_must_page(self.must_page)))
     }
 }
 

@@ -61,16 +61,29 @@ pub struct Body {
     file: Option<Arc<Attachment>>,
     /// The message that this one replies to or changes.
     pub refers_to: Option<MessageId>,
+    /// The sender explicitly asked for an urgent message, so it is rejected if it would page nobody.
+    /// Has no effect without the urgent marker. It travels with a send, and is not part of the history.
+    pub must_page: bool,
 }
 
 impl Body {
     pub fn new(kind: BodyKind, data: impl Into<Bytes>, refers_to: Option<MessageId>) -> Self {
         let data = data.into();
-        Self { kind, file: Attachment::in_data(&data).map(Arc::new), data, refers_to }
+        Self {
+            kind,
+            file: Attachment::in_data(&data).map(Arc::new),
+            data,
+            refers_to,
+            must_page: false,
+        }
     }
 
     pub fn with_data(&self, data: impl Into<Bytes>) -> Self {
-        Self::new(self.kind, data, self.refers_to)
+        Self::new(self.kind, data, self.refers_to).with_must_page(self.must_page)
+    }
+
+    pub fn with_must_page(self, must_page: bool) -> Self {
+        Self { must_page, ..self }
     }
 
     pub fn referring_to(self, refers_to: Option<MessageId>) -> Self {

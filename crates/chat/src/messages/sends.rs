@@ -11,6 +11,7 @@ use crate::limits;
 use crate::links::Link;
 use crate::messages::edits::Sender;
 use crate::messages::{Body, BodyKind, Run};
+use crate::push::Paging;
 use crate::refusal::Refusal;
 use crate::rows::{Conversation, MarkerPair, Sent, SentIndex};
 use crate::state::State;
@@ -85,17 +86,21 @@ impl State {
     ) -> bool {
         let resolved = self.target_conversation(changes, sender, send.to);
         let mut quota = self.quota_left(sender);
-        let mut call = None;
+        let mut paging = None;
         let check = |(number, body): (u64, &Body)| {
             let from = Sender { user: sender, device: send.device, number };
             let conversation = self.check_body(resolved, send.to, from, body)?;
             quota.take(body)?;
             if body.is_marked_urgent() && self.supports(Feature::Push) {
-                call = Some(self.call_of_text(sender, send.device, conversation, body)?);
+                paging = Some(self.paging_of(sender, send.device, conversation, body)?);
             }
             Ok(conversation)
         };
         let results: Vec<_> = (number..).zip(bodies).map(check).collect();
+        // The warning precedes the outcome, since a script exits as soon as it has the outcome.
+        if let Some(Paging::Ordinary(why)) = paging {
+            changes.events.push(Event::UrgentIgnored { device: send.device, why });
+        }
         let mut rest = bodies;
         for same in results.chunk_by(|a, b| a == b) {
             let (bodies, later) = rest.split_at(same.len());
@@ -117,7 +122,7 @@ impl State {
                 return false;
             }
         }
-        if let Some(call) = call {
+        if let Some(Paging::Urgent(call)) = paging {
             self.open_call(changes, send.device, call);
         }
         true

@@ -8,7 +8,7 @@ use crate::indexes::Step;
 use crate::limits;
 use crate::messages::sends::fits;
 use crate::messages::{Body, BodyKind};
-use crate::push::urgent::{Alert, HookCalls, Recipient, Urgency, Urgent};
+use crate::push::urgent::{Alert, HookCalls, Paging, Recipient, Unpaged, Urgency, Urgent};
 use crate::refusal::Refusal;
 use crate::state::State;
 use crate::text::mentions::Mentions;
@@ -21,26 +21,44 @@ impl Body {
 }
 
 impl State {
-    /// The record that a user's urgent message would get.
-    pub(crate) fn call_of_text(
+    /// Decides whether a message with the urgent marker is urgent, ordinary or rejected.
+    pub(crate) fn paging_of(
         &self,
         sender: UserId,
         device: DeviceId,
         id: ConversationId,
         body: &Body,
-    ) -> Result<Urgent, Refusal> {
+    ) -> Result<Paging, Refusal> {
+        let may_fall_back = !body.must_page && self.supports(Feature::UrgentFallback);
         if self.is_copy(id) || self.remote_member(id).is_some() {
-            return Err(Refusal::UrgentLinked);
+            let ordinary = Paging::Ordinary(Unpaged::OtherCluster);
+            return may_fall_back.then_some(ordinary).ok_or(Refusal::UrgentLinked);
         }
+        let page = |users: &[UserId]| {
+            if may_fall_back && self.pageable(sender, id, users).next().is_none() {
+                return Ok(Paging::Ordinary(Unpaged::NoRecipient));
+            }
+            self.call(sender, id, users).map(Paging::Urgent)
+        };
         let Some(room) = self.room(id) else {
             let members = self.conversation(id).map(|direct| direct.row.members.as_slice());
-            return self.call(sender, id, members.unwrap_or_default());
+            return page(members.unwrap_or_default());
         };
         let mentions = Mentions::in_body(body, self.meta.format);
         if mentions.all && (self.has_right_to_all(id, sender, device) || room.shares_markers()) {
-            return self.call(sender, id, room.present());
+            return page(room.present());
         }
-        self.call(sender, id, &self.named_in(&mentions, sender, body))
+        page(&self.named_in(&mentions, sender, body))
+    }
+
+    /// Those of `users` whom the sender can page in this conversation.
+    fn pageable(
+        &self,
+        sender: UserId,
+        id: ConversationId,
+        users: &[UserId],
+    ) -> impl Iterator<Item = UserId> {
+        users.iter().copied().filter(move |user| *user != sender && self.can_be_called(*user, id))
     }
 
     /// Whether the user is an active person of this cluster, and in the conversation.
@@ -64,8 +82,7 @@ impl State {
         conversation: ConversationId,
         users: &[UserId],
     ) -> Result<Urgent, Refusal> {
-        let others = users.iter().copied().filter(|user| *user != sender);
-        let people = others.filter(|user| self.can_be_called(*user, conversation));
+        let people = self.pageable(sender, conversation, users);
         let people: BTreeSet<_> = people.take(limits::URGENT_RECIPIENTS + 1).collect();
         if !(1..=limits::URGENT_RECIPIENTS).contains(&people.len()) {
             return Err(Refusal::UrgentRecipients);

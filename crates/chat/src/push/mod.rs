@@ -16,4 +16,5 @@ mod urgent;
 pub use command::{Drill, Occasion, PushCommand, Report, Status};
 pub use due::Due;
 pub use subscription::{ClusterPush, Endpoint, PushKind, Pushed, Secret, Subscription};
-pub use urgent::{Alert, DrillResult, HookCalls, Reach, Recipient, Urgency, Urgent};
+pub(crate) use urgent::Paging;
+pub use urgent::{Alert, DrillResult, HookCalls, Reach, Recipient, Unpaged, Urgency, Urgent};

@@ -34,6 +34,20 @@ impl Urgency {
     }
 }
 
+/// The effect of a user's message with the urgent marker.
+pub(crate) enum Paging {
+    Urgent(Urgent),
+    Ordinary(Unpaged),
+}
+
+/// Why a message with the urgent marker would page nobody.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unpaged {
+    NoRecipient,
+    /// The message is for a user or room of another cluster.
+    OtherCluster,
+}
+
 /// It is kept in its sender's row, also for a time after its end. Times are log times, and 0 means
 /// not yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -2,6 +2,7 @@
 //! history says.
 
 mod attention;
+mod hook_layouts;
 mod limits_of_users;
 mod private;
 mod push;

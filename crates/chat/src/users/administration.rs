@@ -128,6 +128,9 @@ impl State {
             }),
             UserAction::SetOperator(on) => user.account.operator == *on,
             UserAction::SetEmergency(on) => user.account.emergency == *on,
+            UserAction::SetHookLayout { hook, layout } => {
+                self.owner(*hook) == Some(user.id) && self.hook_layout(*hook) == Some(*layout)
+            }
         }
     }
 
@@ -149,6 +152,12 @@ impl State {
                 Err(Refusal::NoSuchDevice)
             }
             UserAction::SetEmergency(_) => self.require(Feature::Leavers),
+            UserAction::SetHookLayout { hook, .. }
+                if !is_own(hook) || self.hook_layout(*hook).is_none() =>
+            {
+                Err(Refusal::NoSuchDevice)
+            }
+            UserAction::SetHookLayout { .. } => self.require(Feature::HookLayouts),
             _ => Ok(()),
         }
     }
@@ -221,6 +230,9 @@ impl State {
                 user.account.was_operator = !on && self.supports(Feature::Leavers);
             }
             UserAction::SetEmergency(on) => user.account.emergency = *on,
+            UserAction::SetHookLayout { hook, layout } => {
+                self.set_hook_layout(changes, *hook, *layout);
+            }
         }
         user.account.version = request.version.saturating_add(1);
         self.put_user(changes, user);

@@ -6,6 +6,7 @@ mod attributes;
 mod device_index;
 mod devices;
 mod erasure;
+mod hook_layouts;
 mod invitations;
 pub mod irc;
 mod irc_replay;

@@ -81,11 +81,13 @@ impl State {
             // Older servers do not see this field.
             let calls =
                 if self.supports(Feature::Push) { add.calls.clone() } else { HookCalls::default() };
+            let layout = rows::HookLayout::default();
+            let token = Token { label, no_replay, hook, posts: Vec::new(), calls, layout };
             let row = rows::Device {
                 token_hash: add.token_hash,
                 seen_at_ms: 0,
                 revoked: false,
-                token: Some(Box::new(Token { label, no_replay, hook, posts: Vec::new(), calls })),
+                token: Some(Box::new(token)),
                 ..rows::Device::without_login(add.device, add.user, self.meta.last_at_ms)
             };
             self.insert_device(changes, row);

@@ -29,6 +29,7 @@ pub struct NewFile {
     source: Source,
     name: String,
     caption: String,
+    must_page: bool,
     reply_to: Option<MessageId>,
     cancel: CancellationToken,
 }
@@ -67,6 +68,7 @@ impl NewFile {
             source,
             name: name.to_owned(),
             caption: String::new(),
+            must_page: false,
             reply_to: None,
             cancel: CancellationToken::new(),
         }
@@ -81,6 +83,11 @@ impl NewFile {
     /// The message has this text before the line that names the file.
     pub fn caption(self, caption: &str) -> Self {
         Self { caption: caption.to_owned(), ..self }
+    }
+
+    /// See [`Body::must_page`].
+    pub fn must_page(self, must_page: bool) -> Self {
+        Self { must_page, ..self }
     }
 
     pub fn reply_to(self, message: MessageId) -> Self {
@@ -174,7 +181,8 @@ impl NewFile {
             return Err(FileError::CaptionTooLong);
         }
         spool.sync(&draft).map_err(not_written)?;
-        Ok(Copied { draft, info, text: Body::text(text).referring_to(self.reply_to) })
+        let text = Body::text(text).referring_to(self.reply_to).with_must_page(self.must_page);
+        Ok(Copied { draft, info, text })
     }
 }
 

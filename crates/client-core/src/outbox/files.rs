@@ -84,7 +84,8 @@ impl Outbox {
     pub(super) fn body_to_send(&self, id: LocalId) -> Option<Body> {
         let body = &self.written.get(&id)?.body;
         let Some(file) = self.file(id) else { return Some(body.clone()) };
-        Some(Body::of_upload(file.upload, &String::from_utf8_lossy(body.data()), body.refers_to))
+        let text = String::from_utf8_lossy(body.data());
+        Some(Body::of_upload(file.upload, &text, body.refers_to).with_must_page(body.must_page))
     }
 
     pub(super) fn refuse_file(&mut self, id: LocalId, why: FileRefusal) {

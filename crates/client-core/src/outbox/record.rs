@@ -13,6 +13,11 @@ use rustchat_wire::client::{decode_file_refusal, encode_file_refusal};
 /// The records of the file `unsent` of 0.2.0 have their kind plus this in the outbox.
 const UNSENT_KINDS: u8 = 16;
 
+/// Flags of a body. Unless they are 0, a message ID follows, because versions up to 0.4.0 expect one
+/// then. Without `HAS_REFERENCE` that ID is only padding.
+const HAS_REFERENCE: u8 = 1;
+const MUST_PAGE: u8 = 2;
+
 /// A change of the outbox.
 #[derive(Debug)]
 pub(super) enum Record {
@@ -210,15 +215,15 @@ fn put_target(out: &mut Vec<u8>, to: Target) {
 /// Writes a body. It must come last in a record, because its length is not stored.
 fn put_body(out: &mut Vec<u8>, body: &Body) {
     out.put_u32(body.kind.code());
-    match body.refers_to {
-        None => out.put_u8(0),
-        Some(id) => {
-            out.put_u8(1);
-            out.put_slice(&id.origin.0);
-            out.put_slice(&id.device.0);
-            out.put_u16(id.group);
-            out.put_u64(id.number);
-        }
+    let reference = if body.refers_to.is_some() { HAS_REFERENCE } else { 0 };
+    let flags = reference | if body.must_page { MUST_PAGE } else { 0 };
+    out.put_u8(flags);
+    if flags != 0 {
+        let id = body.refers_to.unwrap_or_default();
+        out.put_slice(&id.origin.0);
+        out.put_slice(&id.device.0);
+        out.put_u16(id.group);
+        out.put_u64(id.number);
     }
     out.put_slice(body.data());
 }
@@ -299,7 +304,8 @@ fn take_target(b: &mut Bytes) -> Option<Target> {
 
 fn take_body(mut b: Bytes) -> Option<Body> {
     let kind = b.try_get_u32().ok()?;
-    let refers_to = match b.try_get_u8().ok()? {
+    let flags = b.try_get_u8().ok()?;
+    let id = match flags {
         0 => None,
         _ => Some(MessageId {
             origin: ClusterId(sixteen(&mut b)?),
@@ -308,9 +314,27 @@ fn take_body(mut b: Bytes) -> Option<Body> {
             number: b.try_get_u64().ok()?,
         }),
     };
-    Some(Body::new(BodyKind::from_code(kind), b, refers_to))
+    let refers_to = id.filter(|_| flags & HAS_REFERENCE != 0);
+    Some(Body::new(BodyKind::from_code(kind), b, refers_to).with_must_page(flags & MUST_PAGE != 0))
 }
 
 fn sixteen(b: &mut Bytes) -> Option<[u8; 16]> {
     b.try_get_u128().ok().map(u128::to_be_bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stored_body_keeps_must_page_and_its_reference() {
+        for refers_to in [None, Some(MessageId { number: 7, ..MessageId::default() })] {
+            for must_page in [false, true] {
+                let body = Body::text("a").referring_to(refers_to).with_must_page(must_page);
+                let mut bytes = Vec::new();
+                put_body(&mut bytes, &body);
+                assert_eq!(take_body(bytes.into()), Some(body));
+            }
+        }
+    }
 }

@@ -44,6 +44,7 @@ impl Session {
             | ClientFeatures::WARNINGS
             | ClientFeatures::DETAILS
             | ClientFeatures::PUSH
+            | ClientFeatures::MUST_PAGE
             | self.presence.features();
         features.set(ClientFeatures::READ_ONLY, self.asks_read_only);
         Hello {

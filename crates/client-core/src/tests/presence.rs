@@ -60,6 +60,7 @@ fn the_server_is_told_only_what_it_needs_to_know() {
                     | ClientFeatures::WARNINGS
                     | ClientFeatures::DETAILS
                     | ClientFeatures::PUSH
+                    | ClientFeatures::MUST_PAGE
                     | hello,
                 Vec::from_iter(expected)
             )

@@ -240,6 +240,7 @@ impl Translator {
                 | ClientFeatures::EDITS
                 | ClientFeatures::ACCOUNTS
                 | ClientFeatures::PUSH
+                | ClientFeatures::MUST_PAGE
                 | ClientFeatures::WARNINGS,
             purpose: Purpose::Chat,
             device: Some(device),

@@ -6,13 +6,13 @@ use super::receipt;
 use super::rejection::Rejection;
 use super::shared::Hooks;
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, Method, Request, header};
+use axum::http::{HeaderMap, HeaderValue, Method, Request, header};
 use axum::response::{IntoResponse, Response};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use rustchat_chat::feature::Feature;
 use rustchat_chat::limits;
-use rustchat_chat::push::HookCalls;
+use rustchat_chat::push::{HookCalls, Urgency};
 use rustchat_webhooks::attachments::media;
 use rustchat_webhooks::secret::{self, Credential};
 use rustchat_webhooks::{AsJson, Key, Layout, hash};
@@ -22,6 +22,8 @@ use tokio::time::{Instant, timeout_at};
 
 const LONGEST_WINDOW: Duration = Duration::from_secs(86_400);
 const BODY_TIME: Duration = Duration::from_secs(60);
+const MARKER_IGNORED: &str =
+    "[!urgent] in a request has no effect: only a webhook added with --urgent pages people";
 
 /// Posts the request's message. Sets `admitted` once its URL is found valid.
 pub(super) async fn handle(
@@ -64,19 +66,25 @@ async fn execute(
     let (_, token) = secret::split(head.uri.path()).ok_or(Rejection::Unknown)?;
     let pairs = query.split('&').filter(|pair| !pair.is_empty() && !pair.starts_with("window="));
     let pairs: Vec<_> = pairs.collect();
-    let request = without_body(hooks, credential, head, &pairs, token);
+    let layout = hooks.server.state.read(|r| r.state.hook_layout(credential.device));
+    let layout = layout.ok_or(Rejection::Unknown)?;
+    let request = without_body(hooks, credential, head, &pairs, token, layout);
     let received = Box::pin(body::receive(hooks, request, &pairs, is_gzip, body));
     let Received { mut post, spool, memory: _memory } =
         timeout_at(deadline, received).await.map_err(|_| Rejection::Slow)??;
     if let Some(key) = head.headers.get("idempotency-key").filter(|key| !key.is_empty()) {
         post.key = Key::Event(hash([key]));
     }
-    let response = if receipt::is_requested(query) {
-        let text = post.texts.first().map_or("", String::as_str);
+    let text = post.texts.first().map_or("", String::as_str);
+    // 0.3.0 always responded with `ok`. The parameter `layout=0.3` changes only the messages.
+    let mut response = if layout == Layout::Headline && receipt::is_requested(query) {
         axum::Json(receipt::of(&hooks.server, credential, text)).into_response()
     } else {
         "ok".into_response()
     };
+    if Urgency::of(text.as_bytes()) == Some(Urgency::Urgent) {
+        response.headers_mut().insert("rustchat-warning", HeaderValue::from_static(MARKER_IGNORED));
+    }
     Box::pin(publish(hooks, credential, post, Attachments { spool, token }, window)).await?;
     Ok(response)
 }
@@ -146,6 +154,7 @@ fn without_body(
     head: &Parts,
     query: &[&str],
     token: &str,
+    layout: Layout,
 ) -> rustchat_webhooks::Request {
     let largest_file = largest_file(hooks);
     rustchat_webhooks::Request {
@@ -154,7 +163,7 @@ fn without_body(
         file_name: file_name(head),
         shows_all_fields: query.contains(&"fields=all"),
         as_json: query.iter().copied().find_map(AsJson::of_parameter),
-        layout: if query.contains(&"layout=0.3") { Layout::List } else { Layout::Headline },
+        layout: if query.contains(&"layout=0.3") { Layout::List } else { layout },
         calls_people: calls_people(hooks, credential),
         content_type: header_text(head, header::CONTENT_TYPE),
         event: event(&head.headers).unwrap_or_default(),

@@ -192,7 +192,11 @@ impl Session {
         }
     }
 
-    fn on_send(&mut self, runs: Vec<SendRun>, confirmed: u64, now: Instant) {
+    fn on_send(&mut self, mut runs: Vec<SendRun>, confirmed: u64, now: Instant) {
+        // A 0.4.0 client sends `--urgent` as a bare marker, and relies on the rejection.
+        if self.knows(ClientFeatures::PUSH) && !self.knows(ClientFeatures::MUST_PAGE) {
+            runs.iter_mut().flat_map(|run| &mut run.bodies).for_each(|body| body.must_page = true);
+        }
         let Phase::Live(live) = &mut self.phase else {
             return self.reject("messages may be sent once the server is ready");
         };

@@ -3,6 +3,7 @@
 use super::Session;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::limits;
+use rustchat_chat::push::Unpaged;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::UserStatus;
 use rustchat_wire::message::{Ack, ClientFeatures, Reply};
@@ -16,6 +17,22 @@ impl Session {
                  unless an owner allows it with /mentionall on",
                 limits::ROOM_SHARED_MARKERS
             );
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
+        }
+    }
+
+    pub(super) fn warn_of_ignored_urgent(&mut self, why: Unpaged) {
+        if self.knows(ClientFeatures::WARNINGS) {
+            let reason = match why {
+                Unpaged::NoRecipient => {
+                    "it is not addressed to another person in this conversation"
+                }
+                Unpaged::OtherCluster => "urgent messages stay within one cluster",
+            };
+            let text = format!(
+                "your [!urgent] message pages nobody and is sent as an ordinary message: {reason}"
+            );
+            // For a cause that an older client does not know, the text would be replaced.
             self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
         }
     }

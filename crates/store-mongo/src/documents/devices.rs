@@ -2,12 +2,12 @@
 
 use super::forms::{Date, Form, Nullable, Optional, Sparse, is_set};
 use super::layout::document;
-use super::values::{BadField, Value, value};
+use super::values::{BadField, Value, value, words};
 use crate::directory::Directory;
 use crate::fields::{flag, int};
 use mongodb::bson::Bson;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::rows::{Device, RecentPost, Sent, Token, Unplaced};
+use rustchat_chat::rows::{Device, HookLayout, RecentPost, Sent, Token, Unplaced};
 use rustchat_chat::users::irc::{IrcDevice, ReplayGap};
 
 document!(Device, names: Directory {
@@ -32,7 +32,9 @@ document!(IrcDevice { gaps, ended_epoch });
 
 document!(ReplayGap { conversation, first });
 
-document!(Token { label, no_replay, hook, posts, calls: Sparse });
+document!(Token { label, no_replay, hook, posts, calls: Sparse, layout: Sparse });
+
+words!(HookLayout { "headline": Headline, "list": List });
 
 document!(RecentPost { id, subject, key, at_ms as "at": Date, until_ms as "until": Date });
 

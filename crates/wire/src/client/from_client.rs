@@ -10,7 +10,7 @@ use crate::message::{
 };
 use crate::pb::attribute::Attribute::OpenMentions;
 use crate::pb::client_frame::Frame;
-use crate::types::mention_all_attribute;
+use crate::types::{mention_all_attribute, outgoing};
 use crate::web::Pairing;
 use crate::{WireError, pb};
 use bytes::Bytes;
@@ -145,7 +145,7 @@ conversion!(struct SendRun = pb::SendRun {
     group: narrow("group"),
     first_number,
     to: required("target"),
-    bodies: _,
+    bodies: outgoing,
 } before(check_run));
 
 fn check_run(run: &pb::SendRun) -> Result<(), WireError> {

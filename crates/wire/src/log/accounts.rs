@@ -9,7 +9,7 @@ use rustchat_chat::command::{
     UserAction,
 };
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex};
-use rustchat_chat::rows::{Account, PasswordLink, RecentPost, Token, UserStatus};
+use rustchat_chat::rows::{Account, HookLayout, PasswordLink, RecentPost, Token, UserStatus};
 use rustchat_chat::users::irc::{IrcDevice, ReplayGap};
 
 conversion!(struct AccountCommand = pb::AccountCommand (command: known("command")));
@@ -59,6 +59,7 @@ conversion!(enum UserAction = Action {
     Revoke(devices: _) = Revoke(pb::RevokeDevices),
     SetOperator(on) = Operator,
     SetEmergency(on) = Emergency,
+    SetHookLayout { hook: _, layout: _ } = HookLayout(pb::SetHookLayout),
 } to_pb {
     Self::Disable => Action::Enabled(false),
     Self::Enable => Action::Enabled(true),
@@ -128,5 +129,7 @@ conversion!(struct Token = pb::TokenRow {
     hook: _,
     posts: _,
     calls: unless_default,
+    layout: _,
 });
+conversion!(numbers HookLayout, "layout of a webhook" { Headline = 0, List = 1 });
 conversion!(struct RecentPost = pb::RecentPostRow { id, subject, key, at_ms, until_ms });

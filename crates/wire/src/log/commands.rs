@@ -6,7 +6,7 @@ use crate::convert::with::{
 };
 use crate::pb::attribute::Attribute::OpenMentions;
 use crate::pb::command::Command as Kind;
-use crate::types::mention_all_attribute;
+use crate::types::{mention_all_attribute, outgoing};
 use crate::{WireError, pb};
 use rustchat_chat::command::{
     AddDevice, Advance, Attach, ChangeRoom, Command, Register, RemoveDevice, Requester, RoomAction,
@@ -131,6 +131,6 @@ conversion!(struct Send = pb::SendMessages {
     first_number,
     confirmed,
     to: required("target"),
-    bodies: _,
+    bodies: outgoing,
 });
 conversion!(struct Advance = pb::AdvanceMark { user: _, conversation: _, delivered: _, read: _ });

@@ -20,6 +20,8 @@ bitflags::bitflags! {
         const ALL_FORMER_IDS = 256;
         /// It wants urgent messages in the details, and knows their refusals and those of push.
         const PUSH = 512;
+        /// It sets `must_page` on explicitly urgent messages.
+        const MUST_PAGE = 1024;
     }
 
     /// The features in a server's welcome.

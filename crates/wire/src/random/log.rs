@@ -187,8 +187,12 @@ fn password_link(rng: &mut StdRng) -> rows::PasswordLink {
     rows::PasswordLink { code_hash, expires_at_ms, began_ms }
 }
 
+fn hook_layout(rng: &mut StdRng) -> rows::HookLayout {
+    if rng.random() { rows::HookLayout::Headline } else { rows::HookLayout::List }
+}
+
 fn user_action(rng: &mut StdRng) -> UserAction {
-    match rng.random_range(0..8) {
+    match rng.random_range(0..9) {
         0 => UserAction::Disable,
         1 => UserAction::Enable,
         2 => UserAction::Delete,
@@ -199,6 +203,7 @@ fn user_action(rng: &mut StdRng) -> UserAction {
         4 => UserAction::ResetPassword { password_hash: text(rng), keep_devices: rng.random() },
         5 => UserAction::Revoke(list(rng, 0, device)),
         6 => UserAction::SetEmergency(rng.random()),
+        7 => UserAction::SetHookLayout { hook: device(rng), layout: hook_layout(rng) },
         _ => UserAction::SetOperator(rng.random()),
     }
 }
@@ -344,6 +349,7 @@ fn device_row(rng: &mut StdRng) -> rows::Device {
         hook: some(rng, conversation),
         posts: list(rng, 0, post),
         calls: push_log::calls(rng),
+        layout: hook_layout(rng),
     };
     rows::Device {
         id: device(rng),

@@ -8,9 +8,11 @@ use crate::log::{decode_command, encode_command};
 use crate::message::{ClientFeatures, Reply, Request, next_request_number};
 use crate::status::{LinkView, Status, Undelivered};
 use crate::stored::{rows, write_of};
+use crate::types::outgoing;
 use crate::{pb, random};
 use rustchat_chat::command::{ChangeRoom, Command, Requester, RoomAction, RoomSetting};
 use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, LogIndex};
+use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::{Switch, Switches};
 use rustchat_chat::rows::{Room, Sent, Unplaced, Write};
@@ -54,6 +56,17 @@ fn reserved_request_numbers_are_replies_of_their_own() {
         assert_eq!(decode_reply(hex::decode(bytes).unwrap().into()), Ok(reply));
     }
     assert_eq!([0, 1, u32::MAX - 1].map(next_request_number), [1, 2, 1]);
+}
+
+#[test]
+fn only_the_bodies_of_a_send_carry_must_page() {
+    let plain = Body::text("a");
+    let bodies = vec![plain.clone().with_must_page(true), plain.clone()];
+    let sent = outgoing::to_pb(&bodies);
+    let stored: pb::Body = bodies[0].to_pb();
+    assert_eq!(stored, sent[1]);
+    assert_eq!(Body::from_pb(sent[0].clone()), Ok(plain));
+    assert_eq!(outgoing::from_pb(sent), Ok(bodies));
 }
 
 #[test]

@@ -28,11 +28,35 @@ impl Convert<pb::Body> for Body {
             kind: self.kind.code(),
             data: self.data().clone(),
             refers_to: self.refers_to.to_pb(),
+            must_page: None,
         }
     }
 
-    fn from_pb(pb::Body { kind, data, refers_to }: pb::Body) -> Result<Self, WireError> {
+    fn from_pb(
+        pb::Body { kind, data, refers_to, must_page: _ }: pb::Body,
+    ) -> Result<Self, WireError> {
         Ok(Self::new(BodyKind::from_code(kind), data, Option::from_pb(refers_to)?))
+    }
+}
+
+/// The bodies of a send. Only these carry `must_page`, so the flag cannot reach a stored row, where
+/// older servers would drop it and diverge.
+pub(crate) mod outgoing {
+    use super::{Body, Convert, WireError, pb};
+
+    pub(crate) fn to_pb(bodies: &[Body]) -> Vec<pb::Body> {
+        let encode =
+            |body: &Body| pb::Body { must_page: body.must_page.then_some(true), ..body.to_pb() };
+        bodies.iter().map(encode).collect()
+    }
+
+    pub(crate) fn from_pb(bodies: Vec<pb::Body>) -> Result<Vec<Body>, WireError> {
+        let mut decoded = Vec::with_capacity(bodies.len());
+        for body in bodies {
+            let must_page = body.must_page == Some(true);
+            decoded.push(Body::from_pb(body)?.with_must_page(must_page));
+        }
+        Ok(decoded)
     }
 }
 

@@ -30,14 +30,14 @@ pub(super) fn bodies(args: &ChatArgs, pieces: &[Piece]) -> Result<Vec<Body>, Fai
     let body = |piece: &Piece| -> Result<Body, Failure> {
         let text = piece.text.clone();
         Ok(match (args.reply_to, args.edit, args.delete, args.react) {
-            (Some(id), ..) => Body::reply(text, id),
+            (Some(id), ..) => Body::reply(text, id).with_must_page(args.urgent),
             (_, Some(id), ..) => Body::edit(text, id),
             (_, _, Some(id), _) => Body::deletion(id),
             (.., Some(id)) => {
                 let unknown = |_| Failure::usage(format!("no emoji is called {:?}", text.trim()));
                 Body::reaction(emoji::reaction(text.trim()).map_err(unknown)?, id)
             }
-            _ => Body::text(text),
+            _ => Body::text(text).with_must_page(args.urgent),
         })
     };
     pieces.iter().map(body).collect()

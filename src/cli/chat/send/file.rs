@@ -107,7 +107,7 @@ impl FileSender<'_> {
         if let Some(message) = self.args.reply_to {
             file = file.reply_to(message);
         }
-        file.caption(&self.caption())
+        file.caption(&self.caption()).must_page(self.args.urgent)
     }
 
     /// Stores the client in `started`, so that the caller can close it.

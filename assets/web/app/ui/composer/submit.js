@@ -67,7 +67,8 @@ export class Submitter {
       return warn("Not sent: the conversation was not open yet. Your text stays in the input.");
     }
     this.#remarks.clearAnswers();
-    if (this.whomItRings(drafts.current)?.isInVain)
+    // The servers post a typed marker that pages nobody as an ordinary message.
+    if (text.startsWith("/") && this.whomItRings(drafts.current)?.isInVain)
       return this.#remarks.add("refusal unrung", "Not sent: that would ring nobody.");
     let draft;
     let meant;
@@ -157,7 +158,7 @@ export class Submitter {
    * @param {Conversation} to
    * @param {string} typed
    */
-  async #send(draft, to, typed) {
+  async #send(draft, to, typed, { mustPage } = { mustPage: false }) {
     const chat = this.#chat;
     let text = typed.replace(/^\n+/, "").trimEnd();
     const isUrgent = text.startsWith(URGENT);
@@ -181,6 +182,7 @@ export class Submitter {
     }
     if (draft.isReading && !(await draft.waitForFiles())) throw new Cancelled();
     const bodies = draft.bodies(text, to === this.#here ? this.#thread?.root : undefined);
+    if (mustPage) Object.assign(bodies[0], { mustPage });
     const before = draft.subject && to.timeline?.find(draft.subject.id)?.text;
     await this.#drafts.send(draft, (change) => chat.write(to, bodies, change));
     if (!draft.isEdit) {
@@ -218,7 +220,7 @@ export class Submitter {
     return {
       open: (key) => this.#open(key, draft),
       close: () => chat.open === this.#here && navigation.close(),
-      send: (to, text) => this.#send(draft, to, text),
+      send: (to, text, options) => this.#send(draft, to, text, options),
       showSwitcher: (typed) => showSwitcher(chat, navigation, typed),
       showSearch: (words) => openRare((rare) => rare.showSearch(chat, navigation, words)),
       showRoom: (room) => openRare((rare) => rare.showRoom(chat, room, navigation)),

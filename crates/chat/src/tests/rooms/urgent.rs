@@ -8,9 +8,12 @@ use crate::command::{
     AccountCommand, Attribute, Command, HookPost, RoomAction, RoomSetting, Send, Target, UserAction,
 };
 use crate::event::Event;
+use crate::ids::Format;
 use crate::limits;
 use crate::messages::Body;
-use crate::push::{Alert, Drill, HookCalls, Occasion, PushCommand, Reach, Status, Urgency, Urgent};
+use crate::push::{
+    Alert, Drill, HookCalls, Occasion, PushCommand, Reach, Status, Unpaged, Urgency, Urgent,
+};
 use crate::refusal::Refusal;
 use crate::rooms::Switch;
 use crate::rows::{Notify, RoomRole};
@@ -31,7 +34,7 @@ fn called(urgent: &Urgent) -> Vec<u64> {
 
 impl World {
     fn calls(&mut self, by: u64, text: &str) -> Result<Urgent, Refusal> {
-        self.say(by, OPS, &Urgency::Urgent.mark(text))?;
+        self.send(by, OPS, vec![Body::text(Urgency::Urgent.mark(text)).with_must_page(true)])?;
         Ok(self.state.urgent(OPS, self.last()).unwrap().clone())
     }
 
@@ -49,7 +52,7 @@ impl World {
         self.occasions(number).iter().filter(|it| matches!(it, Occasion::Urgent { .. })).count()
     }
 
-    fn add_bot(&mut self) -> u64 {
+    pub(super) fn add_bot(&mut self) -> u64 {
         let after = self.state.meta().last_user;
         self.apply(&Command::Account(AccountCommand::AddBot { name: "bot".to_owned(), after }));
         after + 1
@@ -82,6 +85,26 @@ fn it_calls_the_members_whom_it_mentions() {
     let shown = [CAROL, DAVE].map(|number| world.state.urgent_in(user(number), OPS).len());
     assert_eq!(shown, [2, 0]);
     assert_eq!(large().calls(6, "@all help"), Err(Refusal::UrgentRecipients));
+}
+
+#[test]
+fn a_bare_marker_that_pages_nobody_is_posted_unchanged_with_a_warning() {
+    let mut world = subscribed();
+    let warning = Event::UrgentIgnored { device: device(1), why: Unpaged::NoRecipient };
+    for (text, pages) in [("help", false), ("@alice", false), ("@dave", false), ("@bob", true)] {
+        let text = Urgency::Urgent.mark(text);
+        let events = world.apply(&send(&world.state, 1, OPS, vec![Body::text(&text)]));
+        assert_eq!(events.contains(&warning), !pages, "{text}");
+        assert_eq!(world.state.open_urgent().count(), usize::from(pages), "{text}");
+        assert_eq!(texts(events), [text]);
+    }
+}
+
+#[test]
+fn format_7_rejects_a_bare_marker_that_pages_nobody() {
+    let mut world = World::of_format(Format(7));
+    world.create(ALICE, "ops", false).unwrap();
+    assert_eq!(world.say(ALICE, OPS, "[!urgent] help"), Err(Refusal::UrgentRecipients));
 }
 
 #[test]

@@ -38,7 +38,7 @@ impl Copier {
     }
 
     async fn store(&self, upload: Upload) -> Result<(), String> {
-        let Upload { id, mut files, mut caption, answers, command, .. } = upload;
+        let Upload { id, mut files, mut caption, must_page, answers, command, .. } = upload;
         if files.is_empty()
             && let Some(text) = command
         {
@@ -56,13 +56,19 @@ impl Copier {
         }
         for file in files {
             let caption = std::mem::take(&mut caption);
-            self.write(file, &caption, &answers).await.map_err(|why| why.to_string())?;
+            self.write(file, &caption, must_page, &answers).await.map_err(|why| why.to_string())?;
             self.report(id, UploadStep::Stored).await;
         }
         Ok(())
     }
 
-    async fn write(&self, file: LocalFile, caption: &str, answers: &str) -> Result<(), FileError> {
+    async fn write(
+        &self,
+        file: LocalFile,
+        caption: &str,
+        must_page: bool,
+        answers: &str,
+    ) -> Result<(), FileError> {
         let file = match file {
             LocalFile::Path { path, .. } => NewFile::from_path(path),
             _ if file.size() == 0 => return Err(FileError::CopyLost),
@@ -71,7 +77,7 @@ impl Copier {
             }
         };
         let file = MessageId::parse(answers).into_iter().fold(file, NewFile::reply_to);
-        let file = file.caption(caption).cancelled_by(self.cancel.clone());
+        let file = file.caption(caption).must_page(must_page).cancelled_by(self.cancel.clone());
         let written = self.client.write_file(self.to.clone(), file).await?;
         if self.cancel.is_cancelled() && !self.stop.is_cancelled() {
             self.client.withdraw(written.id).await?;

@@ -68,7 +68,7 @@ pub(super) fn edit(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outc
     }
     let id = message.id;
     let text = chat.present_text(message).map_or("", MessageText::caption);
-    let text = without_marker(chat.urgency_of(message), text).to_owned();
+    let text = without_marker(model.urgency_of(chat, message), text).to_owned();
     begin(model, IntentKind::Edit, id, &text);
     Ok(())
 }
@@ -154,7 +154,7 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
     let urgency = model
         .chats
         .current()
-        .and_then(|chat| chat.urgency_of(chat.messages.by_id(intent.message)?));
+        .and_then(|chat| model.urgency_of(chat, chat.messages.by_id(intent.message)?));
     let text = match urgency {
         // The input hides the marker, but older clients need it in the edited text.
         Some(urgency) if intent.kind == IntentKind::Edit => urgency.mark(text),

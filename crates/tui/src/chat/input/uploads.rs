@@ -29,7 +29,7 @@ pub(super) fn enter(model: &mut Model, caption: &str, effects: &mut Vec<Effect>)
     if chat.draft.attached().is_empty() {
         return false;
     }
-    match send_attached(model, caption, effects) {
+    match send_attached(model, caption, false, effects) {
         Ok(()) => {
             model.flash = None;
             drop(model.editor_mut().take());
@@ -42,10 +42,12 @@ pub(super) fn enter(model: &mut Model, caption: &str, effects: &mut Vec<Effect>)
 pub(super) fn send_attached(
     model: &mut Model,
     caption: &str,
+    must_page: bool,
     effects: &mut Vec<Effect>,
 ) -> Outcome {
     let files = model.chats.current().map(|chat| chat.draft.attached()).unwrap_or_default();
-    let upload = Upload { files, caption: caption.trim_end().to_owned(), ..Upload::default() };
+    let upload =
+        Upload { files, caption: caption.trim_end().to_owned(), must_page, ..Upload::default() };
     tray::send(model, upload, effects)?;
     model.chats.current_mut().into_iter().for_each(|chat| chat.draft.tray.attached.clear());
     Ok(())

@@ -26,10 +26,11 @@ pub(super) fn send(model: &mut Model, text: &str, effects: &mut Vec<Effect>) -> 
     }
     let text = Urgency::Urgent.mark(text);
     if !chat.draft.attached().is_empty() {
-        return uploads::send_attached(model, &text, effects);
+        return uploads::send_attached(model, &text, true, effects);
     }
     let texts = sending::parts(model, &text)?;
     let bodies = intent::messages(model, key, texts);
+    let bodies = bodies.into_iter().map(|body| body.with_must_page(true)).collect();
     sending::write(model, key, bodies, effects);
     Ok(())
 }

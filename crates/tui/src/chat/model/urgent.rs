@@ -1,7 +1,7 @@
 //! The urgent messages that wait for the user's answer, and the targets of `/ack` and `/calloff`.
 
 use super::activity::RungRound;
-use super::{Chat, Content, Message, Model};
+use super::{Chat, Message, Model};
 use crate::chat::text::long::one_line;
 use rustchat_chat::ids::ConversationId;
 use rustchat_chat::push::Urgency;
@@ -54,16 +54,14 @@ pub(crate) fn without_marker(badge: Option<Urgency>, text: &str) -> &str {
     badge.and_then(|urgency| text.strip_prefix(urgency.marker())).unwrap_or(text)
 }
 
-impl Chat {
-    /// The first version decides, because an edit changes nothing about whom a message calls.
-    pub(crate) fn urgency_of(&self, message: &Message) -> Option<Urgency> {
-        let Content::Text(original) = &message.content else { return None };
-        let urgency = Urgency::of(original.as_bytes())?;
-        if self.is_deleted(message) { None } else { Some(urgency) }
-    }
-}
-
 impl Model {
+    /// The badge of a message. The servers' record decides, because an ordinary message can start
+    /// with a marker, too.
+    pub(crate) fn urgency_of(&self, chat: &Chat, message: &Message) -> Option<Urgency> {
+        let record = self.urgent_in(chat).into_iter().find(|it| it.info.message == message.id)?;
+        (!chat.is_deleted(message)).then_some(record.urgency())
+    }
+
     /// A conversation's open and last ended urgent messages, the oldest first.
     pub(crate) fn urgent_in<'a>(&'a self, chat: &'a Chat) -> Vec<UrgentMessage<'a>> {
         let Some(conversation) = chat.id else { return Vec::new() };

@@ -367,7 +367,7 @@ impl Printer {
                 let mentions = chat.attention.mentioned().contains(&seq);
                 let mut begin =
                     format!("{stamp}{name}{}", if mentions { " mentions you" } else { "" });
-                let urgency = chat.urgency_of(message);
+                let urgency = model.urgency_of(chat, message);
                 begin.extend(urgency.map(|it| format!(", {}", urgent::word(it))));
                 if message.about.is_some() {
                     begin.push_str(&format!(", answering \"{}\"", quoted()));

@@ -233,6 +233,11 @@ fn a_long_text_calls_once_and_the_servers_are_checked() {
 fn an_edit_neither_removes_nor_adds_the_badge() {
     let mut b = bench(0);
     b.say(1, ALICE, 1, &["[!urgent] db1"]);
+    report(
+        &mut b,
+        1,
+        &[&UrgentInfo { message: run(1, ALICE, 1, &[]).id(0), ..urgent(ALICE, 1, &[BOB]) }],
+    );
     b.keys("/edit enter");
     assert_eq!(b.text(), "db1");
     b.keys("2 enter");
@@ -243,4 +248,14 @@ fn an_edit_neither_removes_nor_adds_the_badge() {
     b.tell(ClientEvent::Messages(Run { bodies, ..run(1, ALICE, 2, &[]) }));
     shows(&b, "URGENT");
     assert!(!b.screen().contains("DRILL"), "{}", b.screen());
+}
+
+#[test]
+fn a_marker_that_paged_nobody_is_shown_as_text() {
+    let mut b = bench(0);
+    b.say(1, BOB, 1, &["[!urgent] db1"]);
+    shows(&b, "[!urgent] db1");
+    assert!(!b.screen().contains("URGENT"), "{}", b.screen());
+    let lines = Printer::default().lines(&mut b.model);
+    assert!(lines.contains(&"14:02 bob: [!urgent] db1".to_owned()), "{lines:?}");
 }

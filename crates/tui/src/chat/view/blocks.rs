@@ -146,7 +146,7 @@ impl Frame<'_> {
             is_faint: is_deleted,
             labels: self.labels(chat, seq, message),
             receipt: reach.filter(|reach| reach.others > 1).and_then(Reach::words),
-            urgency: chat.urgency_of(message),
+            urgency: self.model.urgency_of(chat, message),
             answers: record
                 .map(|it| urgent::answers(self.model, it.info, is_unfolded))
                 .unwrap_or_default(),

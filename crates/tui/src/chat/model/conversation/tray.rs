@@ -59,6 +59,9 @@ pub(crate) struct Upload {
     /// Empty until the paths in `command` are known.
     pub files: Vec<LocalFile>,
     pub caption: String,
+    /// The files were sent with `/urgent`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub must_page: bool,
     /// ID of the message that they answer; empty if there is none.
     pub answers: String,
     /// The text after `/upload`, until a file of it is stored.
