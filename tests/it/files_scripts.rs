@@ -1,7 +1,7 @@
 //! Files for scripts: `--send --file`, `download`, and what `--json` and exports say about them.
 
 use crate::harness::{Cluster, Guard, Person, ends, noise, texts, wait_until};
-use crate::released::{V0_1_0, V0_3_0, releases};
+use crate::released::{Release, V0_1_0, V0_3_0, per_release};
 use crate::rooms::create;
 use serde_json::{Value, json};
 use std::fs;
@@ -290,30 +290,27 @@ fn an_upload_outlasts_the_leader() {
     assert_room(&bob, &["[file: core, 3 MiB]"], &content);
 }
 
-#[test]
-#[ignore = "needs released programs: tests/all"]
-fn earlier_releases_show_a_file_as_text_and_lose_no_waiting_one() {
-    for release in releases() {
-        let mut cluster = Cluster::start(1);
-        let (alice, bob) = people(&cluster);
-        cluster.kill_all();
-        let file = alice.file("core", b"content");
-        ends(&alice.run(&["--send", "#ops", "--file", &file, "--within", "2s"], &[]), 75);
-        cluster.start_all();
-        cluster.leader();
-        let old = cluster.person("alice").with_program(&release.program());
-        if release < V0_3_0 {
-            ends(&old.run(&["--send", "bob"], &[]), 74);
-            alice.send("#ops", &[]);
-        } else {
-            old.send("#ops", &[]);
-        }
-        assert_room(&bob, &["[file: core, 7 B]"], b"content");
-        alice.send_file("bob", "core", b"content");
-        old.register();
-        let heard = bob.with_program(&release.program()).tail().wait_for(1, SOON);
-        assert_eq!(heard[0].text, "[file: core, 7 B]");
+per_release!(earlier_releases_show_a_file_as_text_and_lose_no_waiting_one);
+fn earlier_releases_show_a_file_as_text_and_lose_no_waiting_one(release: Release) {
+    let mut cluster = Cluster::start(1);
+    let (alice, bob) = people(&cluster);
+    cluster.kill_all();
+    let file = alice.file("core", b"content");
+    ends(&alice.run(&["--send", "#ops", "--file", &file, "--within", "2s"], &[]), 75);
+    cluster.start_all();
+    cluster.leader();
+    let old = cluster.person("alice").with_program(&release.program());
+    if release < V0_3_0 {
+        ends(&old.run(&["--send", "bob"], &[]), 74);
+        alice.send("#ops", &[]);
+    } else {
+        old.send("#ops", &[]);
     }
+    assert_room(&bob, &["[file: core, 7 B]"], b"content");
+    alice.send_file("bob", "core", b"content");
+    old.register();
+    let heard = bob.with_program(&release.program()).tail().wait_for(1, SOON);
+    assert_eq!(heard[0].text, "[file: core, 7 B]");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //! The same checks run on the releases since 0.2.0.
 
 use crate::harness::{Cluster, PROGRAM, ends, program_at, wait_until};
-use crate::released::{V0_2_0, releases_since};
+use crate::released::{Release, per_release};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -72,10 +72,7 @@ fn filters_lines_and_bundles_name_modules_below_rustchat() {
     check(Path::new(PROGRAM));
 }
 
-#[test]
-#[ignore = "needs released programs: tests/all"]
-fn earlier_releases_name_them_in_the_same_way() {
-    for release in releases_since(V0_2_0) {
-        check(&release.program());
-    }
+per_release!(earlier_releases_name_them_in_the_same_way, since V0_2_0);
+fn earlier_releases_name_them_in_the_same_way(release: Release) {
+    check(&release.program());
 }

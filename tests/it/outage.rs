@@ -7,7 +7,7 @@ use crate::harness::{
 };
 use crate::offline::{SOON, config, start, until};
 use crate::recover;
-use crate::released::{V0_3_0, releases};
+use crate::released::{Release, V0_3_0, per_release};
 use crate::rooms::create;
 use crate::support::slow_fsync;
 use rustchat_chat::ids::{DeviceId, Seq, SeqRange};
@@ -359,33 +359,32 @@ fn a_reader_follows_a_recovery_and_does_not_return_to_old_or_lost_data() {
     });
 }
 
-#[test]
-#[ignore = "needs released programs: tests/all"]
-fn earlier_releases_take_the_entry_of_an_idle_log_and_are_read_since_0_3_0() {
-    for release in releases() {
-        let clock = Clock::new();
-        let mut cluster = clock.setup().of(3);
-        cluster.node(2).runs_on(&release.program());
-        cluster.node(3).runs_on(&release.program());
-        cluster.start_all();
-        cluster.make_leader(2);
-        let (_, bob) = talk(&cluster);
-        clock.pass_idle_hours(&cluster, 1);
-        leave_only_server_1(&mut cluster);
-        assert_eq!(search(&bob, &["runbook"]).0, [RUNBOOK], "{release}");
-        cluster.kill(1);
-        cluster.up(2);
-        if release >= V0_3_0 {
-            let (found, err) = search(&bob, &["runbook"]);
-            assert!(found == [RUNBOOK] && err.contains(BEHIND), "{release}: {found:?} {err}");
-            continue;
-        }
-        block_on(async {
-            let (_client, mut events) = reader(&cluster, &bob);
-            waits(&mut events, "no majority").await;
-            waits(&mut events, "no majority").await;
-        });
+per_release!(earlier_releases_take_the_entry_of_an_idle_log_and_are_read_if_they_support_it);
+fn earlier_releases_take_the_entry_of_an_idle_log_and_are_read_if_they_support_it(
+    release: Release,
+) {
+    let clock = Clock::new();
+    let mut cluster = clock.setup().of(3);
+    cluster.node(2).runs_on(&release.program());
+    cluster.node(3).runs_on(&release.program());
+    cluster.start_all();
+    cluster.make_leader(2);
+    let (_, bob) = talk(&cluster);
+    clock.pass_idle_hours(&cluster, 1);
+    leave_only_server_1(&mut cluster);
+    assert_eq!(search(&bob, &["runbook"]).0, [RUNBOOK], "{release}");
+    cluster.kill(1);
+    cluster.up(2);
+    if release >= V0_3_0 {
+        let (found, err) = search(&bob, &["runbook"]);
+        assert!(found == [RUNBOOK] && err.contains(BEHIND), "{release}: {found:?} {err}");
+        return;
     }
+    block_on(async {
+        let (_client, mut events) = reader(&cluster, &bob);
+        waits(&mut events, "no majority").await;
+        waits(&mut events, "no majority").await;
+    });
 }
 
 #[test]

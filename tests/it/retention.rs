@@ -4,7 +4,7 @@ use crate::edits::change;
 use crate::harness::{
     Cluster, Guard, Person, Raw, Stores, Terminal, ends, over_every_store, texts, wait_until,
 };
-use crate::released::{Release, releases};
+use crate::released::{Release, per_release};
 use crate::rooms;
 use crate::support::signal::signal;
 use rustchat_chat::command::Target;
@@ -126,10 +126,9 @@ fn clients_that_were_away_go_on_after_the_cut() {
     go_on_after_the_cut(&[]);
 }
 
-#[test]
-#[ignore = "needs released programs: tests/all"]
-fn released_clients_that_were_away_go_on_after_the_cut() {
-    go_on_after_the_cut(&releases());
+per_release!(released_clients_that_were_away_go_on_after_the_cut);
+fn released_clients_that_were_away_go_on_after_the_cut(release: Release) {
+    go_on_after_the_cut(&[release]);
 }
 
 fn go_on_after_the_cut(releases: &[Release]) {
@@ -265,17 +264,14 @@ fn a_user_at_the_quota_is_refused_until_a_message_is_deleted() {
     alice.send("alice", &[&long]);
 }
 
-#[test]
-#[ignore = "needs released programs: tests/all"]
-fn released_clients_understand_a_refusal_at_the_quota() {
+per_release!(released_clients_understand_a_refusal_at_the_quota);
+fn released_clients_understand_a_refusal_at_the_quota(release: Release) {
     let cluster = Cluster::start(1);
     cluster.leader();
     admin(&cluster, &["quota", "set", "1kB"]);
     cluster.person("alice").send("alice", &[&"x".repeat(850)]);
-    for (n, release) in releases().iter().enumerate() {
-        let old = cluster.person("alice").elsewhere(&format!("old{n}"));
-        ends(&old.with_program(&release.program()).run(&["--send", "alice"], &["more"]), 5);
-    }
+    let old = cluster.person("alice").elsewhere("old");
+    ends(&old.with_program(&release.program()).run(&["--send", "alice"], &["more"]), 5);
 }
 
 /// The files below a directory that contain this text.

@@ -43,6 +43,8 @@ pub struct Raw {
     pub generation: u64,
     /// Whether the hello was answered. Until then, news of an election is skipped.
     is_answered: bool,
+    /// Whether to return replies that older clients do not know, instead of panicking.
+    pub accepts_all_replies: bool,
 }
 
 impl Raw {
@@ -101,6 +103,7 @@ impl Raw {
             stream,
             decoder,
             is_answered: false,
+            accepts_all_replies: false,
             device,
             user: UserId::default(),
             token: Bytes::new(),
@@ -242,7 +245,12 @@ impl Raw {
 
     pub fn try_receive(&mut self) -> std::io::Result<Reply> {
         loop {
-            let message = decode_basic_reply(self.next_frame()?);
+            let frame = self.next_frame()?;
+            let message = if self.accepts_all_replies {
+                decode_reply(frame).expect("a valid message")
+            } else {
+                decode_basic_reply(frame)
+            };
             self.is_answered |= !matches!(message, Reply::Cluster(_));
             if self.is_answered {
                 return Ok(message);

@@ -3,6 +3,7 @@
 //!
 //! The file of a release lists everything public in `rustchat::client`, and every type in its
 //! signatures. The macros turn the list into code that builds and matches each type exhaustively.
+//! From 0.4.0 on, a file lists only what its release added.
 
 #[macro_use]
 mod uses;
@@ -18,3 +19,4 @@ mod renamed;
 mod v0_1_0;
 mod v0_2_0;
 mod v0_3_0;
+mod v0_4_0;

@@ -1,13 +1,13 @@
 //! Every command and option in the help of a release still exists.
 
-use super::releases;
+use super::{Release, per_release};
 use crate::harness::help;
 use clap::{Arg, Command, CommandFactory};
 use rustchat::cli::args::Cli;
 use std::path::Path;
 
 /// The commands that a help lists. Since 0.3.0, the first page has them in groups.
-fn commands(text: &str) -> impl Iterator<Item = &str> {
+pub(super) fn commands(text: &str) -> impl Iterator<Item = &str> {
     let headings = ["Commands", "Start", "Chat", "Administer", "Repair"];
     let lines = headings.into_iter().flat_map(|heading| help::section(text, heading));
     let described = lines.filter_map(|line| line[2..].split("  ").next());
@@ -21,7 +21,8 @@ fn options(text: &str) -> impl Iterator<Item = &str> {
     let described =
         text.lines().filter_map(|line| line.strip_prefix("      --")?.split(' ').next());
     let shared = text.lines().filter_map(|line| line.strip_prefix("  --"));
-    described.chain(shared.flat_map(|line| line.split(" --")))
+    // In the continuation of an example, a value follows the option.
+    described.chain(shared.flat_map(|line| line.split(" --")).filter_map(|it| it.split(' ').next()))
 }
 
 /// Returns the number of options that were checked.
@@ -44,13 +45,10 @@ fn check(program: &Path, words: &str, ours: &Command) -> usize {
     count
 }
 
-#[test]
-#[ignore = "needs released programs: tests/all"]
-fn the_spellings_of_all_releases_are_accepted() {
+per_release!(the_spellings_of_a_release_are_accepted);
+fn the_spellings_of_a_release_are_accepted(release: Release) {
     let mut ours = Cli::command();
     // Passes global options on to the subcommands.
     ours.build();
-    for release in releases() {
-        assert!(check(&release.program(), "", &ours) > 200, "{release}");
-    }
+    assert!(check(&release.program(), "", &ours) > 200, "{release}");
 }

@@ -1,17 +1,20 @@
 //! The data that each release has stored: servers, keys, devices, tokens and a backup.
 //! `data/README.md` describes it.
 
-use super::{Release, SOON, V0_1_0, V0_2_0, V0_3_0};
-use crate::harness::{Cluster, Person, copy, ends, texts, wait_until};
+use super::{Release, SOON, V0_1_0, V0_2_0, V0_3_0, V0_4_0};
+use crate::harness::{Cluster, Person, Raw, Setup, copy, ends, texts, wait_until};
 use crate::irc::socket::Irc;
-use crate::support::project;
+use crate::support::{project, slow_fsync};
 use flate2::read::GzDecoder;
+use rustchat_chat::ids::{DeviceId, Format};
+use rustchat_wire::message::{ClientFeatures, Details, Reply};
 use serde_json::Value;
 use std::fs::{self, File};
+use tempfile::NamedTempFile;
 
 /// Messages in the stored conversation of alice and bob.
 const STORED: u64 = 304;
-const HOOK_PORT: u16 = 7443;
+pub(super) const HOOK_PORT: u16 = 7443;
 const IRC_PORT: u16 = 6667;
 
 #[test]
@@ -29,8 +32,81 @@ fn v0_3_0_still_opens() {
     check(V0_3_0);
 }
 
+#[test]
+fn v0_4_0_still_opens() {
+    check(V0_4_0);
+}
+
+/// Password links and urgent messages expire, so the clocks are set to just after the data was written.
+#[test]
+#[ignore = "slow: tests/all"]
+fn v0_4_0_keeps_its_favourite_urgent_message_subscription_and_password_link() {
+    let then: jiff::Timestamp = "2027-01-01T21:15:00Z".parse().unwrap();
+    let offset = NamedTempFile::new().unwrap();
+    fs::write(&offset, then.duration_since(jiff::Timestamp::now()).as_secs().to_string()).unwrap();
+    let clock = [
+        ("LD_PRELOAD", slow_fsync::clock().display().to_string()),
+        (slow_fsync::CLOCK, offset.path().display().to_string()),
+    ];
+    let setup =
+        clock.iter().fold(Cluster::setup(), |setup, (name, value)| setup.variable(name, value));
+    let cluster = start_on(V0_4_0, setup);
+    // The harness's status requests would check the servers' certificates against the real clock.
+    let run = |line: &str| {
+        let mut command = cluster.program();
+        command.args(line.split(' ')).args(["--server", &cluster.address(1).to_string()]);
+        command.envs(clock.clone()).output().unwrap()
+    };
+    let json = |line: &str| serde_json::from_slice::<Value>(&run(line).stdout).unwrap();
+    wait_until(SOON, "the format is raised", || {
+        let format = json("status --json")["nodes"][0]["format"].take();
+        (format["current"] == Format::CURRENT.0).then_some(())
+    });
+
+    let grace: Value = serde_json::from_str(&stored_text(&cluster, "grace.json")).unwrap();
+    // The link ends with the addresses of the original cluster.
+    let link = grace["link"].as_str().unwrap().split_once("/127.").unwrap().0;
+    ends(&run(&format!("chat --send erin --password-file stored/pw --link {link}")), 0);
+    let ntfy = json("ntfy show --json --user frank --password-file stored/pw");
+    assert_eq!(ntfy["subscription"]["host"], "localhost:8443");
+    check_favourite_and_paging(
+        &cluster,
+        &stored_text(&cluster, "pw"),
+        &stored_text(&cluster, "pager.url"),
+    );
+}
+
+/// Expects that erin's favourite room has an urgent message that frank has acknowledged, and that
+/// the webhook pages him there.
+pub(super) fn check_favourite_and_paging(cluster: &Cluster, password: &str, hook_url: &str) {
+    let features = ClientFeatures::ROOMS | ClientFeatures::DETAILS | ClientFeatures::PUSH;
+    let mut erin = Raw::connect_with(cluster.address(1), DeviceId([4; 16]), features);
+    erin.accepts_all_replies = true;
+    erin.login("erin", password.trim_end());
+    let favourite = |reply| match reply {
+        Reply::Details(details @ Details { is_favourite: true, .. }) => Some(details),
+        _ => None,
+    };
+    let ops = erin.resume(Vec::new()).0.into_iter().find_map(favourite).expect("a favourite");
+    let frank = &ops.urgent[0].recipients[0];
+    assert!(
+        frank.name == "frank" && frank.acknowledged_ms > 0 && !ops.urgent[0].is_open,
+        "{ops:?}"
+    );
+
+    let path = hook_url[hook_url.find("/hooks/").unwrap()..].trim();
+    crate::hooks::deliver((cluster.host(1), HOOK_PORT).into(), path, "", "db2 is down");
+    let urgent = erin.until("the webhook's urgent message", |reply| {
+        favourite(reply)?.urgent.into_iter().find(|urgent| urgent.is_open)
+    });
+    assert_eq!(urgent.recipients[0].name, "frank");
+}
+
 fn check(release: Release) {
-    let mut cluster = start_on(release);
+    let mut cluster = start_on(release, Cluster::setup());
+    cluster.leader();
+    cluster.newest_format();
+    cluster.same_state();
     check_direct_messages(&cluster);
     if release >= V0_2_0 {
         check_rooms(&cluster);
@@ -49,8 +125,8 @@ fn check(release: Release) {
     }
 }
 
-fn start_on(release: Release) -> Cluster {
-    let mut cluster = Cluster::setup().named("west").of(3);
+fn start_on(release: Release, setup: Setup) -> Cluster {
+    let mut cluster = setup.named("west").of(3);
     let archive = project().join(format!("tests/it/released/data/{release}.tar.gz"));
     let data = cluster.home().join("stored");
     tar::Archive::new(GzDecoder::new(File::open(archive).unwrap())).unpack(&data).unwrap();
@@ -62,9 +138,6 @@ fn start_on(release: Release) -> Cluster {
         let irc = format!("{host}:{IRC_PORT}");
         cluster.node(node_id).start(&["--copies", "2", "--hooks", &hooks, "--irc", &irc]);
     }
-    cluster.leader();
-    cluster.newest_format();
-    cluster.same_state();
     cluster
 }
 

@@ -1,6 +1,6 @@
 //! Servers and clusters of a release beside those of this version.
 
-use super::{SOON, V0_1_0, V0_2_0, V0_3_0, releases_since, replace};
+use super::{Release, SOON, V0_1_0, V0_2_0, V0_3_0, per_release, replace};
 use crate::harness::{Cluster, PROGRAM, Raw, noise, wait_until};
 use crate::presence::Watcher;
 use crate::rooms;
@@ -73,39 +73,36 @@ fn a_linked_cluster_of_the_first_release_gets_no_rooms() {
     });
 }
 
-#[test]
-#[ignore = "needs released programs: tests/all"]
-fn a_linked_cluster_of_a_later_release_shares_rooms_and_edits() {
-    for release in releases_since(V0_2_0) {
-        let west = Cluster::setup().named("west").start(1);
-        let mut east = Cluster::setup().named("east").of(1);
-        east.node(1).runs_on(&release.program());
-        east.start_all();
-        west.leader();
-        east.leader();
-        west.trusts(east.address(1), &east.fingerprint());
-        east.trusts(west.address(1), &west.fingerprint());
-        rooms::create(&west, &["ops"]);
-        let alice = west.person("alice");
-        let bob = east.person("bob");
-        alice.send("#ops", &[]);
-        bob.register();
-        wait_until(SOON, "the room is shared", || {
-            let shared = west.rustchat(&["rooms", "role", "ops", "*@east", "member"]);
-            shared.status.success().then_some(())
+per_release!(a_linked_cluster_of_a_later_release_shares_rooms_and_edits, since V0_2_0);
+fn a_linked_cluster_of_a_later_release_shares_rooms_and_edits(release: Release) {
+    let west = Cluster::setup().named("west").start(1);
+    let mut east = Cluster::setup().named("east").of(1);
+    east.node(1).runs_on(&release.program());
+    east.start_all();
+    west.leader();
+    east.leader();
+    west.trusts(east.address(1), &east.fingerprint());
+    east.trusts(west.address(1), &west.fingerprint());
+    rooms::create(&west, &["ops"]);
+    let alice = west.person("alice");
+    let bob = east.person("bob");
+    alice.send("#ops", &[]);
+    bob.register();
+    wait_until(SOON, "the room is shared", || {
+        let shared = west.rustchat(&["rooms", "role", "ops", "*@east", "member"]);
+        shared.status.success().then_some(())
+    });
+    wait_until(SOON, "bob can write there", || {
+        bob.run(&["--send", "#ops@west"], &["from east"]).status.success().then_some(())
+    });
+    let id = alice.send("#ops", &["from wets"]).remove(0).id;
+    assert!(alice.run(&["--send", "#ops", "--edit", &id], &["from west"]).status.success());
+    for (person, room) in [(&alice, "#ops"), (&bob, "#ops@west")] {
+        wait_until(SOON, "both clusters have the messages and the edit", || {
+            let export = person.command("export", &[room, "--format", "json"]).stdout;
+            let export = String::from_utf8_lossy(&export);
+            (export.contains("from east") && export.contains("from west")).then_some(())
         });
-        wait_until(SOON, "bob can write there", || {
-            bob.run(&["--send", "#ops@west"], &["from east"]).status.success().then_some(())
-        });
-        let id = alice.send("#ops", &["from wets"]).remove(0).id;
-        assert!(alice.run(&["--send", "#ops", "--edit", &id], &["from west"]).status.success());
-        for (person, room) in [(&alice, "#ops"), (&bob, "#ops@west")] {
-            wait_until(SOON, "both clusters have the messages and the edit", || {
-                let export = person.command("export", &[room, "--format", "json"]).stdout;
-                let export = String::from_utf8_lossy(&export);
-                (export.contains("from east") && export.contains("from west")).then_some(())
-            });
-        }
     }
 }
 
@@ -147,27 +144,24 @@ fn remove_favourite(cluster: &Cluster, round: u8) -> Result<(), Refusal> {
     })
 }
 
-#[test]
-#[ignore = "needs released programs: tests/all"]
-fn changed_rules_keep_the_state_of_a_mixed_cluster_equal() {
-    for release in releases_since(V0_2_0) {
-        let mut cluster = Cluster::of(3);
-        cluster.node(3).runs_on(&release.program());
-        cluster.start_all();
-        cluster.leader();
-        use_changed_rules(&cluster, 1);
-        if release <= V0_3_0 {
-            assert_eq!(remove_favourite(&cluster, 1), Err(Refusal::OldServers));
-        }
-        cluster.same_state();
-        cluster.done(&["verify"]);
-        replace(&mut cluster, 3, Path::new(PROGRAM));
-        cluster.newest_format();
-        use_changed_rules(&cluster, 2);
-        assert_eq!(remove_favourite(&cluster, 2), Ok(()));
-        cluster.same_state();
-        cluster.done(&["verify"]);
+per_release!(changed_rules_keep_the_state_of_a_mixed_cluster_equal, since V0_2_0);
+fn changed_rules_keep_the_state_of_a_mixed_cluster_equal(release: Release) {
+    let mut cluster = Cluster::of(3);
+    cluster.node(3).runs_on(&release.program());
+    cluster.start_all();
+    cluster.leader();
+    use_changed_rules(&cluster, 1);
+    if release <= V0_3_0 {
+        assert_eq!(remove_favourite(&cluster, 1), Err(Refusal::OldServers));
     }
+    cluster.same_state();
+    cluster.done(&["verify"]);
+    replace(&mut cluster, 3, Path::new(PROGRAM));
+    cluster.newest_format();
+    use_changed_rules(&cluster, 2);
+    assert_eq!(remove_favourite(&cluster, 2), Ok(()));
+    cluster.same_state();
+    cluster.done(&["verify"]);
 }
 
 /// Version 0.2.0 would stop at the new commands, and drop a label.
@@ -190,20 +184,17 @@ fn users_are_added_and_rooms_deleted_only_after_the_upgrade() {
     cluster.same_state();
 }
 
-#[test]
-#[ignore = "needs released programs: tests/all"]
-fn files_travel_between_old_and_new_clients_and_servers() {
-    for release in releases_since(V0_3_0) {
-        let old = release.program();
-        let mut cluster = Cluster::setup().of(1);
-        cluster.node(1).runs_on(&old);
-        cluster.up(1);
-        cluster.leader();
-        let content = noise(1_500_000);
-        let erin = cluster.person("erin");
-        assert!(erin.fetch_file(&erin.send_file("erin", "core", &content).id) == content);
-        replace(&mut cluster, 1, Path::new(PROGRAM));
-        let frank = cluster.person("frank").with_program(&old);
-        assert!(frank.fetch_file(&frank.send_file("erin", "core", &content).id) == content);
-    }
+per_release!(files_travel_between_old_and_new_clients_and_servers, since V0_3_0);
+fn files_travel_between_old_and_new_clients_and_servers(release: Release) {
+    let old = release.program();
+    let mut cluster = Cluster::setup().of(1);
+    cluster.node(1).runs_on(&old);
+    cluster.up(1);
+    cluster.leader();
+    let content = noise(1_500_000);
+    let erin = cluster.person("erin");
+    assert!(erin.fetch_file(&erin.send_file("erin", "core", &content).id) == content);
+    replace(&mut cluster, 1, Path::new(PROGRAM));
+    let frank = cluster.person("frank").with_program(&old);
+    assert!(frank.fetch_file(&frank.send_file("erin", "core", &content).id) == content);
 }

@@ -19,8 +19,23 @@ const UNSENT = ["an unsent text", "the dump\n[file: core.bin, 300 KiB]"];
 
 const mainModule = (tab) => tab.page.$eval("script[type=module]", ({ src }) => src);
 
+/** @param {import("puppeteer-core").Page} page */
+const blockConnections = (page) =>
+  page.evaluateOnNewDocument(() => {
+    window.WebSocket = class extends WebSocket {
+      constructor(url) {
+        super(url);
+        if (!window.mayConnect) this.close();
+      }
+    };
+  });
+
 for (const version of versions) {
-  test(`a profile of ${version} keeps its login, drafts, unsent text and unsent file`, async (t) => {
+  // CI selects releases by this part of a test's name.
+  const release = `v${version.replaceAll(".", "_")}`;
+  const hasOfflineCache = version !== "0.3.0";
+
+  test(`a profile of ${release} keeps its login, drafts, unsent text and unsent file`, async (t) => {
     const program = `${ROOT}/target/released/${version}/rustchat`;
     assert(fs.existsSync(program), `${program} is missing: run tests/web/run released`);
     const cluster = await Cluster.start(t, { size: 1, program });
@@ -34,6 +49,9 @@ for (const version of versions) {
       await becomes(() => alice.messages(), ["sent before"]);
       await cluster.send("bob", "alice", ["hello"]);
       await alice.page.waitForSelector("nav [name=bob]");
+      if (hasOfflineCache) {
+        await becomes(() => alice.storedOf(["sent before", "hello"]), ["sent before", "hello"]);
+      }
       await cluster.kill(1, "SIGTERM");
       await alice.say("an unsent text");
       await alice.give("drop", "core.bin", content);
@@ -52,33 +70,34 @@ for (const version of versions) {
     await cluster.ready();
     await withBrowser({ userDataDir }, async (browser) => {
       // The browser first opens its copy of the released page, which must not empty the outbox.
-      const before = (page) =>
-        page.evaluateOnNewDocument(() => {
-          window.WebSocket = class extends WebSocket {
-            constructor(url) {
-              super(url);
-              if (!window.mayConnect) this.close();
-            }
-          };
-        });
-      const alice = await Tab.open(t, browser, cluster.url(1), { before });
+      const alice = await Tab.open(t, browser, cluster.url(1), { before: blockConnections });
       assert.equal(await mainModule(alice), releasedModule);
       await alice.page.evaluate(async () => void (await navigator.serviceWorker.ready).update());
-      await Promise.all([alice.page.waitForNavigation(), alice.press("Reload")]);
+      // waitForNavigation would also end when the old page changes its URL fragment.
+      await alice.press("Reload");
+      await alice.page.waitForFunction(
+        (old) => (document.querySelector("script[type=module]")?.src ?? old) !== old,
+        {},
+        releasedModule,
+      );
       assert.notEqual(await mainModule(alice), releasedModule);
       await alice.press("bob");
       await becomes(() => alice.input(), "two\nlines");
       await alice.press("#ops");
       await becomes(() => alice.input(), "a draft");
       await becomes(() => alice.count(".unsent"), UNSENT.length);
+      if (hasOfflineCache)
+        await becomes(() => alice.messages().then(([first]) => first), "sent before");
 
       await alice.page.evaluate(() => (window.mayConnect = true));
       await becomes(() => alice.count(".unsent"), 0);
       await alice.say(" that is sent");
       await becomes(() => alice.text(".quoted bdi"), "alice: sent before");
       await becomes(() => alice.storedDrafts(), ["two\nlines"]);
-      assert.deepEqual(await alice.storedOf(["hello"]), []);
-      await alice.press("keep-copy");
+      if (!hasOfflineCache) {
+        assert.deepEqual(await alice.storedOf(["hello"]), []);
+        await alice.press("keep-copy");
+      }
       await becomes(() => alice.storedOf(["hello"]), ["hello"]);
     });
     await becomes(
@@ -89,7 +108,7 @@ for (const version of versions) {
     assert(content.equals(await cluster.download(stored[2])));
   });
 
-  test(`a logout in a page of ${version} removes the saved copy`, async (t) => {
+  test(`a logout in a page of ${release} removes the saved copy`, async (t) => {
     const program = `${ROOT}/target/released/${version}/rustchat`;
     const cluster = await Cluster.start(t, { size: 1, program });
     const [data, backup] = ["data-1", "released-data"].map(cluster.file);
@@ -112,6 +131,8 @@ for (const version of versions) {
     cluster.program = program;
     cluster.up(1);
     await cluster.ready();
+    // This data lacks the device, so connecting would log it out too early.
+    await blockConnections(alice.page);
     await alice.page.goto(cluster.url(1));
     assert.notEqual(await mainModule(alice), currentModule);
     assert.deepEqual(await alice.storedOf(["a secret"]), ["a secret"]);

@@ -1,11 +1,11 @@
 //! Programs that run against a cluster. Each uses only the names and paths of one release, and this
 //! file only those of the first.
 
-mod ordered;
 mod own_driver;
 mod v0_1_0;
 mod v0_2_0;
 mod v0_3_0;
+mod v0_4_0;
 
 use crate::harness::Cluster;
 use rustchat::chat::message::Run;

@@ -1,0 +1,67 @@
+//! A regular `user import` keeps working after an upgrade.
+
+use super::{Release, V0_3_0, per_release, replace};
+use crate::harness::{Cluster, PROGRAM, ends, program_at, texts};
+use crate::rooms;
+use serde_json::{Value, json};
+use std::path::Path;
+use std::process::Output;
+
+const ROOMS: &str = "user,Rooms\ncy,board\n";
+const TYPES: &str = "user,Type\ndee,Staff\neve,External\n";
+const LISTS: [&str; 3] = ["Name,Surname,Email\nAnn,Lee,ann.lee@example.org\n", ROOMS, TYPES];
+const REJECTED_BY_0_4: [&str; 6] = [
+    "user,Status\nfay,backup\n",
+    "Identifiant;Statut\ngus;Cadre\n",
+    "user,Channels\nhal,\"phone, sms\"\n",
+    "user,Rooms\nida,B 1/2\n",
+    "email,Type\njo@example.net,External\n",
+    "Kim,Roe\n",
+];
+
+#[track_caller]
+fn import(cluster: &Cluster, binary: &Path, list: &str, options: &[&str]) -> Output {
+    std::fs::write(cluster.home().join("list.csv"), list).unwrap();
+    let mut command = program_at(binary, cluster.home());
+    command.args(["user", "import", "list.csv", "--skip-existing", "--json"]).args(options);
+    command.env_remove("RUSTCHAT_TEST_HASHES");
+    let output = command.env("RUSTCHAT_NODES", cluster.conf()).output().unwrap();
+    ends(&output, 0);
+    output
+}
+
+per_release!(the_same_lists_add_nobody_twice, since V0_3_0);
+fn the_same_lists_add_nobody_twice(release: Release) {
+    let current = Path::new(PROGRAM);
+    let mut cluster = Cluster::setup().real_hashes().of(1);
+    cluster.node(1).runs_on(&release.program());
+    cluster.up(1);
+    crate::hooks::create_ops(&cluster);
+    import(&cluster, &release.program(), "boss\n", &[]);
+    rooms::create(&cluster, &["board", "--private", "--owner", "boss"]);
+    let lists = || LISTS.iter().chain(REJECTED_BY_0_4.iter().filter(|_| release == V0_3_0));
+    for list in lists() {
+        import(&cluster, &release.program(), list, &[]);
+    }
+
+    replace(&mut cluster, 1, current);
+    cluster.newest_format();
+    let document = |list: &str, options: &[&str]| -> Value {
+        serde_json::from_slice(&import(&cluster, current, list, options).stdout).unwrap()
+    };
+    for list in lists() {
+        assert_eq!(document(list, &[])["users"], json!([]), "{list}");
+    }
+    let skipped = json!([{ "line": 3, "person": "eve", "reason": "guest" }]);
+    assert_eq!(document(TYPES, &[])["skipped"], skipped);
+    let leavers = document(LISTS[0], &["--disable-missing", "--dry-run"])["disabled"].to_string();
+    assert!(leavers.contains("boss") && !leavers.contains("ann"), "{leavers}");
+    assert_eq!(document("user,Rooms\nida,B 1/2\nlou,B 1/3\n", &[])["result"], "done");
+
+    let is_member = |name: &str| cluster.done(&["rooms", "members", "board"]).contains(name);
+    let (_, warnings) = texts(&import(&cluster, current, &format!("{ROOMS}max,board\n"), &[]));
+    assert_eq!(is_member("max"), release > V0_3_0);
+    assert_eq!(warnings.contains("rooms join board max"), release == V0_3_0, "{warnings}");
+    import(&cluster, current, &format!("{ROOMS}noa,board\n"), &["--column", "rooms=Rooms"]);
+    assert!(is_member("noa"));
+}
