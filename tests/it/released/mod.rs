@@ -68,32 +68,35 @@ macro_rules! per_release {
         per_release!($name, since V0_1_0);
     };
     ($name:ident, since $first:ident) => {
-        per_release!($name, since $first, "needs released programs: tests/all");
+        per_release!(
+            $name, since $first,
+            #[ignore = "needs released programs: tests/all"]
+        );
     };
-    ($name:ident, since $first:ident, $why:literal) => {
+    ($name:ident, since $first:ident, #[$ignore:meta]) => {
         mod $name {
             use crate::released::per_release;
-            per_release!(@since $first, $name, $why);
+            per_release!(@since $first, $name, #[$ignore]);
         }
     };
-    (@since V0_1_0, $name:ident, $why:literal) => {
-        per_release!(@test v0_1_0, V0_1_0, $name, $why);
-        per_release!(@since V0_2_0, $name, $why);
+    (@since V0_1_0, $name:ident, #[$ignore:meta]) => {
+        per_release!(@test v0_1_0, V0_1_0, $name, #[$ignore]);
+        per_release!(@since V0_2_0, $name, #[$ignore]);
     };
-    (@since V0_2_0, $name:ident, $why:literal) => {
-        per_release!(@test v0_2_0, V0_2_0, $name, $why);
-        per_release!(@since V0_3_0, $name, $why);
+    (@since V0_2_0, $name:ident, #[$ignore:meta]) => {
+        per_release!(@test v0_2_0, V0_2_0, $name, #[$ignore]);
+        per_release!(@since V0_3_0, $name, #[$ignore]);
     };
-    (@since V0_3_0, $name:ident, $why:literal) => {
-        per_release!(@test v0_3_0, V0_3_0, $name, $why);
-        per_release!(@since V0_4_0, $name, $why);
+    (@since V0_3_0, $name:ident, #[$ignore:meta]) => {
+        per_release!(@test v0_3_0, V0_3_0, $name, #[$ignore]);
+        per_release!(@since V0_4_0, $name, #[$ignore]);
     };
-    (@since V0_4_0, $name:ident, $why:literal) => {
-        per_release!(@test v0_4_0, V0_4_0, $name, $why);
+    (@since V0_4_0, $name:ident, #[$ignore:meta]) => {
+        per_release!(@test v0_4_0, V0_4_0, $name, #[$ignore]);
     };
-    (@test $test:ident, $release:ident, $name:ident, $why:literal) => {
+    (@test $test:ident, $release:ident, $name:ident, #[$ignore:meta]) => {
         #[test]
-        #[ignore = $why]
+        #[$ignore]
         fn $test() {
             super::$name(crate::released::$release);
         }

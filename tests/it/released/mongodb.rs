@@ -48,7 +48,10 @@ fn devices(person: &Person) -> Vec<[String; 2]> {
     devices.map(|device| ["id", "name"].map(|key| device[key].as_str().unwrap().into())).collect()
 }
 
-per_release!(the_database_of_a_release_opens_whole, since V0_3_0, "needs a MongoDB server and released programs: tests/all");
+per_release!(
+    the_database_of_a_release_opens_whole, since V0_3_0,
+    #[ignore = "needs a MongoDB server and released programs: tests/all"]
+);
 fn the_database_of_a_release_opens_whole(release: Release) {
     let old = release.program();
     let mut cluster = Stores::Mongo.of(1);
@@ -79,7 +82,10 @@ fn the_database_of_a_release_opens_whole(release: Release) {
     ends(&cluster.node(1).check(&[]), 0);
 }
 
-per_release!(push_and_password_links_survive, since V0_4_0, "needs a MongoDB server and released programs: tests/all");
+per_release!(
+    push_and_password_links_survive, since V0_4_0,
+    #[ignore = "needs a MongoDB server and released programs: tests/all"]
+);
 fn push_and_password_links_survive(release: Release) {
     let service = PushService::start();
     let mut cluster = service.serves(Stores::Mongo.setup()).of(1);

@@ -127,10 +127,10 @@ impl<'a> Upgrade<'a> {
                 }));
                 continue;
             }
-            if let [Claim { line, current_name, .. }] = &claims[..] {
+            if let [Claim { line, current_name: name, .. }] = &claims[..] {
                 sheet.notes.push(format!(
                     "line {line} is matched to the account {account}, as in version 0.3.0. If that \
-                     is somebody else, run `rustchat user add {current_name}`"
+                     is somebody else, run `rustchat user add {name}`"
                 ));
                 sheet.rename(*line, account);
             } else {
