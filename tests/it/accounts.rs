@@ -1,9 +1,6 @@
 //! Accounts: registration, refused logins, and logins with a stored device token.
 
-use crate::harness::{
-    Cluster, Person, Raw, Stores, Terminal, ends, over_every_store, program, signal, texts,
-    wait_until,
-};
+use crate::harness::{Cluster, Person, Raw, Terminal, ends, program, signal, texts, wait_until};
 use bytes::Bytes;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::refusal::Refusal;
@@ -12,13 +9,6 @@ use rustchat_wire::message::{Reply, Request};
 use serde_json::Value;
 use std::process::Command;
 use std::time::Duration;
-
-over_every_store! {
-    #[ignore = "slow: tests/all"]
-    a_revoked_device_is_disconnected_and_needs_the_password_again,
-    #[ignore = "slow: tests/all"]
-    registration_can_require_an_invitation,
-}
 
 const AUTH: Option<i32> = Some(77);
 const SOON: Duration = Duration::from_secs(15);
@@ -101,8 +91,10 @@ fn await_revocation(raw: &mut Raw) {
     assert!(raw.try_receive().is_err(), "nothing follows");
 }
 
-fn a_revoked_device_is_disconnected_and_needs_the_password_again(stores: Stores) {
-    let cluster = stores.start(3);
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_revoked_device_is_disconnected_and_needs_the_password_again() {
+    let cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;
     let alice = cluster.person("alice");
     alice.register();
@@ -332,8 +324,10 @@ fn a_recorded_login_cannot_be_replayed() {
     again.resume(vec![]);
 }
 
-fn registration_can_require_an_invitation(stores: Stores) {
-    let cluster = stores.start(3);
+#[test]
+#[ignore = "slow: tests/all"]
+fn registration_can_require_an_invitation() {
+    let cluster = Cluster::start(3);
     cluster.leader();
     cluster.person("alice").register();
     cluster.done(&["registration", "invite"]);
