@@ -16,6 +16,8 @@ pub mod cli;
 #[doc(hidden)]
 pub mod config;
 #[doc(hidden)]
+pub mod stores;
+#[doc(hidden)]
 pub mod telemetry;
 
 mod demo;

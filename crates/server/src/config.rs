@@ -7,6 +7,7 @@ use rustchat_chat::limits;
 use rustchat_net::security::Security;
 use rustchat_net::tls::{PublicCertificate, TlsIdentity};
 use rustchat_raft::{Founders, StartError, StopReason};
+use rustchat_store::driver::DatabaseDriver;
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::code::GatewayKind;
 use rustchat_wire::message::ServerAddress;
@@ -23,7 +24,7 @@ pub enum StoreSpec {
     /// In the data directory.
     Embedded,
     /// In the MongoDB database at this URL.
-    Mongo(String),
+    Mongo { url: String, driver: &'static dyn DatabaseDriver },
     /// In a store that is already open. It is closed when the server stops.
     Open(Arc<dyn Store>),
 }
@@ -103,7 +104,7 @@ impl ServerConfig {
     /// one, too.
     pub(crate) fn local_dir(&self) -> Option<&Path> {
         match self.store {
-            StoreSpec::Embedded | StoreSpec::Mongo(_) => Some(&self.data),
+            StoreSpec::Embedded | StoreSpec::Mongo { .. } => Some(&self.data),
             StoreSpec::Open(_) => None,
         }
     }

@@ -14,8 +14,6 @@
 //! repair: replaces damaged history with the copies of other servers
 //! administration: hands the connections of operators to the crate `rustchat-admin`
 //! ```
-//!
-//! [`stopped_store`] works on the data of a server that does not run.
 
 pub mod administration;
 pub mod audit;
@@ -28,7 +26,6 @@ pub mod probe;
 pub mod push;
 pub mod retention;
 pub mod shards;
-pub mod stopped_store;
 pub mod succession;
 pub mod web;
 
@@ -68,12 +65,6 @@ mod watchers;
 
 #[cfg(test)]
 mod tests;
-
-#[cfg(feature = "mongodb")]
-pub use rustchat_store_mongo as mongo;
-#[cfg(not(feature = "mongodb"))]
-#[path = "without_mongo.rs"]
-pub mod mongo;
 
 pub use acme::config::AcmeConfig;
 pub use acme::files::AcmeFiles;

@@ -6,11 +6,12 @@ use super::audit;
 use super::config::{ServeError, ServerConfig, StoreSpec};
 use super::integrity::statuses_of_others;
 use super::liveness::{Liveness, alive_during};
-use crate::mongo::{self, DatabaseLocation};
 use rustchat_os::threads::spawn_blocking;
 use rustchat_report::shell;
 use rustchat_store::disk::Disk;
+use rustchat_store::driver::DatabaseDriver;
 use rustchat_store::embedded::{self, Embedded};
+use rustchat_store::location::DatabaseLocation;
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::message::Status;
 use std::io::ErrorKind;
@@ -97,8 +98,9 @@ async fn try_open(config: &ServerConfig, again: bool) -> Result<OpenedStore, Uno
             let (store, fresh) = opened.await.map_err(failed)??;
             Ok(OpenedStore { store: Arc::new(store), fresh })
         }
-        StoreSpec::Mongo(url) => {
-            let (store, fresh) = open_mongo(&database_location(config, url), rejoin, again).await?;
+        StoreSpec::Mongo { url, driver } => {
+            let (store, fresh) =
+                open_mongo(*driver, &database_location(config, url), rejoin, again).await?;
             Ok(OpenedStore { store, fresh })
         }
     }
@@ -154,7 +156,9 @@ pub(super) async fn open_replacement(config: &ServerConfig) -> Result<OpenedStor
             let moved = spawn_blocking(move || move_aside(&dir)).await;
             moved.map_err(|why| ServeError::Failed(format!("moving the data aside: {why}")))??;
         }
-        StoreSpec::Mongo(url) => move_documents_aside(&database_location(config, url)).await?,
+        StoreSpec::Mongo { url, driver } => {
+            move_documents_aside(*driver, &database_location(config, url)).await?
+        }
     }
     Ok(try_open(config, false).await?)
 }
@@ -171,29 +175,33 @@ pub(super) fn database_location(config: &ServerConfig, url: &str) -> DatabaseLoc
 /// With `rejoin`, data of another cluster than `nodes.conf` names is opened: the other servers know
 /// which of the two is right.
 async fn open_mongo(
+    driver: &dyn DatabaseDriver,
     location: &DatabaseLocation,
     rejoin: bool,
     again: bool,
 ) -> Result<(Arc<dyn Store>, bool), StoreError> {
     if again {
-        return Ok((mongo::reopen(location).await?, false));
+        return Ok((driver.reopen(location).await?, false));
     }
     if !rejoin {
-        return Ok((mongo::open(location).await?, false));
+        return Ok((driver.open(location).await?, false));
     }
-    let fresh = mongo::is_empty(location).await?;
-    match mongo::open(location).await {
+    let fresh = driver.is_empty(location).await?;
+    match driver.open(location).await {
         Err(StoreError::NotOurs(_)) if location.cluster.is_some() => {
             let any = DatabaseLocation { cluster: None, ..location.clone() };
-            Ok((mongo::open(&any).await?, false))
+            Ok((driver.open(&any).await?, false))
         }
         opened => Ok((opened?, fresh)),
     }
 }
 
-async fn move_documents_aside(location: &DatabaseLocation) -> Result<(), StoreError> {
+async fn move_documents_aside(
+    driver: &dyn DatabaseDriver,
+    location: &DatabaseLocation,
+) -> Result<(), StoreError> {
     if let Some(to) =
-        mongo::move_aside(&DatabaseLocation { cluster: None, ..location.clone() }).await?
+        driver.move_aside(&DatabaseLocation { cluster: None, ..location.clone() }).await?
     {
         tracing::warn!(to, "moved the old data aside; joining as a new member");
     }

@@ -13,7 +13,7 @@ use rustchat_store::StoreError;
 ///
 /// # Errors
 /// If the database does not answer.
-pub async fn list_aside(location: &DatabaseLocation) -> Result<Vec<String>, StoreError> {
+pub(crate) async fn list_aside(location: &DatabaseLocation) -> Result<Vec<String>, StoreError> {
     let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
     let pattern = |epoch| format!("{}.{ASIDE}{epoch}_*", db.name());
     Ok(owner::aside_epochs(&db).await?.into_iter().map(pattern).collect())
@@ -30,7 +30,7 @@ async fn prefix(db: &Db, epoch: u64) -> Result<String, StoreError> {
 ///
 /// # Errors
 /// As [`super::open`].
-pub async fn move_aside(location: &DatabaseLocation) -> Result<Option<String>, StoreError> {
+pub(crate) async fn move_aside(location: &DatabaseLocation) -> Result<Option<String>, StoreError> {
     let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
     if db.one(NODE, doc! {}, doc! {}).await?.is_none() {
         return Ok(None);
@@ -61,7 +61,7 @@ pub async fn move_aside(location: &DatabaseLocation) -> Result<Option<String>, S
 ///
 /// # Errors
 /// As [`super::open`].
-pub async fn is_empty(location: &DatabaseLocation) -> Result<bool, StoreError> {
+pub(crate) async fn is_empty(location: &DatabaseLocation) -> Result<bool, StoreError> {
     let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
     let names = db.collections().await?;
     Ok(names.iter().all(|name| name.starts_with(ASIDE) || name.starts_with("system.")))
@@ -75,7 +75,7 @@ const COPY: usize = 500;
 ///
 /// # Errors
 /// As [`super::open`]; `NotOurs` if there is no data.
-pub async fn copy_aside(location: &DatabaseLocation) -> Result<String, StoreError> {
+pub(crate) async fn copy_aside(location: &DatabaseLocation) -> Result<String, StoreError> {
     let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
     let Some(found) = db.one(NODE, doc! {}, doc! {}).await? else {
         return Err(StoreError::NotOurs(format!("database {} holds no rustchat data", db.name())));
@@ -106,7 +106,7 @@ pub async fn copy_aside(location: &DatabaseLocation) -> Result<String, StoreErro
 ///
 /// # Errors
 /// As [`super::open`].
-pub async fn remove(location: &DatabaseLocation) -> Result<(), StoreError> {
+pub(crate) async fn remove(location: &DatabaseLocation) -> Result<(), StoreError> {
     let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
     let node = db.one(NODE, doc! {}, doc! {}).await?;
     if node.is_none_or(|node| flag(&node, "released")) {

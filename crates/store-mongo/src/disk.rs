@@ -53,7 +53,9 @@ pub(super) async fn measure(db: Arc<Db>, space: watch::Sender<Space>) {
 ///
 /// # Errors
 /// The URL is invalid.
-pub async fn disk_space(location: &DatabaseLocation) -> Result<Option<DatabaseSpace>, StoreError> {
+pub(crate) async fn disk_space(
+    location: &DatabaseLocation,
+) -> Result<Option<DatabaseSpace>, StoreError> {
     let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;
     let Some(own) = stats(&db.database).await else { return Ok(None) };
     let disk = match disk_in(&own) {

@@ -39,7 +39,9 @@ struct StoppedDatabase {
 /// # Errors
 /// `NotOurs` if a process uses the database or it holds no data, `Unavailable` if it does not
 /// answer or a snapshot in it still has to be installed.
-pub fn open_stopped(location: &DatabaseLocation) -> Result<Box<dyn StoppedStore>, StoreError> {
+pub(crate) fn open_stopped(
+    location: &DatabaseLocation,
+) -> Result<Box<dyn StoppedStore>, StoreError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (db, node) = runtime.block_on(async {
         let db = Db::new(Db::parse(&location.url).await?, &database_name(location))?;

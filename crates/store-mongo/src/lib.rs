@@ -5,7 +5,7 @@
 //! No write needs a transaction: every write is idempotent, the one that makes the others valid
 //! comes last, and documents that are not valid yet are not read. `owner` decides which process may
 //! write, `fence` prevents late copies of a write from undoing newer ones, `writer` writes the log,
-//! and `flush` writes the state in the background. Start at [`open`]; `log`, `state`, `history`,
+//! and `flush` writes the state in the background. Start at [`driver`]; `log`, `state`, `history`,
 //! `snapshots` and `upkeep` implement the traits of those names.
 
 mod applied;
@@ -17,6 +17,7 @@ mod deletions;
 mod directory;
 mod disk;
 mod documents;
+pub mod driver;
 mod errors;
 mod fence;
 mod fields;
@@ -45,9 +46,6 @@ mod upkeep;
 mod validity;
 mod writer;
 
-pub use aside::{copy_aside, is_empty, list_aside, move_aside, remove};
-pub use disk::disk_space;
-pub use inspect::open_stopped;
 pub use rustchat_store::location::DatabaseLocation;
 
 use async_trait::async_trait;
@@ -81,7 +79,7 @@ use tokio_util::task::TaskTracker;
 /// `NotOurs` if another process uses it, it belongs to another cluster or node, or it refuses user
 /// or password; `Unavailable` if it does not answer; `Corrupt` if it holds less than this node
 /// acknowledged.
-pub async fn open(location: &DatabaseLocation) -> Result<Arc<dyn Store>, StoreError> {
+async fn open(location: &DatabaseLocation) -> Result<Arc<dyn Store>, StoreError> {
     let options = Db::parse(&location.url).await?;
     Ok(Arc::new(open_with(Db::new(options, &database_name(location))?, location).await?))
 }
@@ -92,7 +90,7 @@ pub async fn open(location: &DatabaseLocation) -> Result<Arc<dyn Store>, StoreEr
 ///
 /// # Errors
 /// As [`open`], but `Unavailable` in these two cases.
-pub async fn reopen(location: &DatabaseLocation) -> Result<Arc<dyn Store>, StoreError> {
+async fn reopen(location: &DatabaseLocation) -> Result<Arc<dyn Store>, StoreError> {
     let name = database_name(location);
     let db = Db::parse(&location.url).await.and_then(|options| Db::new(options, &name));
     let db = db.map_err(|error| StoreError::Unavailable(error.to_string()))?;

@@ -13,6 +13,7 @@ pub mod conformance;
 pub mod damage;
 pub mod deletions;
 pub mod disk;
+pub mod driver;
 mod edits;
 pub mod embedded;
 mod error;

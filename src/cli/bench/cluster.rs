@@ -4,13 +4,14 @@
 use super::args::ClusterArgs;
 use crate::config::StoreUrl;
 use crate::demo::servers::{CLUSTER, Layout, Servers};
+use crate::stores;
 use anyhow::Context;
 use rustchat_chat::ids::NodeId;
 use rustchat_client_core::Finding;
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
-use rustchat_server::mongo::{self, DatabaseLocation};
 use rustchat_store::NO_MONGODB;
+use rustchat_store::location::DatabaseLocation;
 use std::time::{Duration, Instant};
 
 /// Time limit for the first election; far more than it needs.
@@ -94,7 +95,7 @@ async fn remove(stores: &[StoreUrl]) -> anyhow::Result<()> {
             let url = url.clone();
             let cluster_name = CLUSTER.to_owned();
             let database = DatabaseLocation { url, cluster_name, cluster: None, node_id };
-            mongo::remove(&database).await.context("removing the servers' databases")?;
+            stores::mongo()?.remove(&database).await.context("removing the servers' databases")?;
         }
     }
     Ok(())

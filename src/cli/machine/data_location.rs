@@ -8,10 +8,11 @@ use crate::cli::shared_args::node_id_parser;
 use crate::config::founded::{self, absolute};
 use crate::config::settings::{Given, Origin, Sources};
 use crate::config::{Nodes, StoreUrl, secrets};
+use crate::stores;
 use clap::Args;
 use rustchat_chat::ids::{ClusterId, NodeId};
-use rustchat_server::mongo::{self, DatabaseLocation};
 use rustchat_store::check::DataLocation;
+use rustchat_store::location::DatabaseLocation;
 use rustchat_store::{NO_MONGODB, Store, StoreError, embedded};
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
@@ -229,7 +230,7 @@ pub(crate) fn refused(error: StoreError) -> Failure {
 
 /// The node ID in a stopped server's data, which must be undamaged.
 pub(crate) fn node_id_at(location: &DataLocation) -> Result<NodeId, Failure> {
-    let survey = rustchat_server::stopped_store::survey(location).map_err(refused)?;
+    let survey = stores::survey(location).map_err(refused)?;
     match survey.broken {
         None => Ok(survey.identity.node_id),
         Some(broken) => Err(Failure::text(Kind::Data, broken)),
@@ -249,8 +250,8 @@ pub(crate) async fn with_store<T>(
             Arc::new(opened.map_err(std::io::Error::other)?.map_err(refused)?)
         }
         DataLocation::Database(database) => {
-            let database = mongo::DatabaseLocation { node_id, ..database.clone() };
-            mongo::open(&database).await.map_err(refused)?
+            let database = DatabaseLocation { node_id, ..database.clone() };
+            stores::mongo().map_err(refused)?.open(&database).await.map_err(refused)?
         }
     };
     let result = work(Arc::clone(&store)).await;

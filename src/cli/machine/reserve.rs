@@ -3,10 +3,11 @@
 use super::installed::Machine;
 use crate::cli::outcome::{Failure, Kind};
 use crate::config::founded::absolute;
+use crate::stores;
 use rustchat_chat::text::units::size_in_words;
-use rustchat_server::mongo::{self, DatabaseLocation};
 use rustchat_store::check::DataLocation;
 use rustchat_store::disk::Disk;
+use rustchat_store::location::DatabaseLocation;
 use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -57,7 +58,8 @@ pub(crate) async fn check_database(
     needed: impl FnOnce(u64) -> u64,
 ) -> Result<(), Failure> {
     // An invalid URL is reported when the database is opened.
-    let Ok(Some(space)) = mongo::disk_space(database).await else { return Ok(()) };
+    let Ok(driver) = stores::mongo() else { return Ok(()) };
+    let Ok(Some(space)) = driver.disk_space(database).await else { return Ok(()) };
     Ok(check(space.disk, needed(space.data_bytes), "the database")?)
 }
 

@@ -5,6 +5,7 @@ use crate::cli::console::output::output;
 use crate::cli::machine::data_location::DataLocationArgs;
 use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
+use crate::stores;
 use clap::{Args, Subcommand};
 use rustchat_backup::recovery::entries::commands;
 use rustchat_chat::ids::LogIndex;
@@ -45,7 +46,7 @@ pub(crate) fn run(command: &StoreCommand) -> Outcome {
     args.store.data = dir.clone().or(args.store.data);
     let location = args.find_to_read()?.location;
     let _owner = KeepOwner::of_data(&location);
-    let store = rustchat_server::stopped_store::open(&location)?;
+    let store = stores::open_stopped(&location)?;
     let mut out = BufWriter::new(output());
     let report = if *dump {
         check::check(&*store, &mut out, &commands, true)?

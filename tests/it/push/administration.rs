@@ -2,8 +2,8 @@
 
 use super::{Answer, Device, PushService, SOON, single};
 use crate::harness::{Cluster, ends, wait_until};
+use rustchat::stores::survey;
 use rustchat_backup::recovery::rollback::latest_state;
-use rustchat_server::stopped_store::survey;
 use rustchat_store::check::DataLocation;
 use std::process::Command;
 

@@ -41,6 +41,7 @@ impl Drop for Seed {
 }
 
 /// The number of seeds for a slow simulation: `count` with `RUSTCHAT_TEST_LONG`, else a third.
+#[cfg(test)]
 pub fn up_to(count: u64) -> u64 {
     rustchat_testing::long::usual_or_long(count / 3, count)
 }

@@ -2,8 +2,9 @@
 
 use rustchat_chat::ids::NodeId;
 use rustchat_store::Store;
-use rustchat_store_mongo as mongo;
+use rustchat_store::driver::DatabaseDriver;
 use rustchat_store_mongo::DatabaseLocation;
+use rustchat_store_mongo::driver::MongoDriver;
 use rustchat_testing::mongod;
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
@@ -19,11 +20,11 @@ fn location(node_id: NodeId, dir: &Path) -> DatabaseLocation {
 pub(super) fn open(node_id: NodeId, dir: &Path) -> Arc<dyn Store> {
     let location = location(node_id, dir);
     let opened = tokio::task::block_in_place(|| {
-        tokio::runtime::Handle::current().block_on(mongo::open(&location))
+        tokio::runtime::Handle::current().block_on(MongoDriver.open(&location))
     });
     opened.unwrap()
 }
 
 pub(super) async fn remove(node_id: NodeId, dir: &Path) {
-    mongo::remove(&location(node_id, dir)).await.unwrap();
+    MongoDriver.remove(&location(node_id, dir)).await.unwrap();
 }

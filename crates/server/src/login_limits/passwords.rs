@@ -252,8 +252,9 @@ fn judge(queue: &JobQueue, hashing: &impl Hashing, claim: Claim) -> Verdict {
     Ok(None)
 }
 
-/// Simulations and scenarios would spend much of their time on hashes. Only builds for tests have
-/// the feature `simulation`, so no variable weakens a real server's hashes.
+/// Simulations and scenarios would spend much of their time on hashes. Only the builds of
+/// `cargo test` and `cargo demo` have the feature `simulation`, so no variable weakens an installed
+/// server's hashes.
 fn memory_kib() -> u32 {
     let is_cheap = cfg!(feature = "simulation")
         && (rustchat_os::simulation::is_active()

@@ -2,13 +2,14 @@
 //! deletion reaches it, so administrators must know about it.
 
 use crate::config::{ServerConfig, StoreSpec};
-use crate::mongo;
 use crate::open_store::database_location;
 use parking_lot::Mutex;
 use rustchat_os::threads::spawn_blocking;
-use rustchat_store::check::DataLocation;
+use rustchat_store::driver::DatabaseDriver;
+use rustchat_store::location::DatabaseLocation;
 use rustchat_store::{StoreError, embedded};
 use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -19,16 +20,24 @@ const DATABASE_INTERVAL: Duration = Duration::from_secs(15);
 
 pub(crate) struct OldData {
     /// `None` for a store that the server was given.
-    location: Option<DataLocation>,
+    location: Option<Location>,
     found: Mutex<Vec<String>>,
+}
+
+#[derive(Clone)]
+enum Location {
+    Directory(PathBuf),
+    Database(&'static dyn DatabaseDriver, DatabaseLocation),
 }
 
 impl OldData {
     pub(crate) fn of(config: &ServerConfig) -> Self {
         let location = match &config.store {
             StoreSpec::Open(_) => None,
-            StoreSpec::Embedded => Some(DataLocation::Directory(config.data.clone())),
-            StoreSpec::Mongo(url) => Some(DataLocation::Database(database_location(config, url))),
+            StoreSpec::Embedded => Some(Location::Directory(config.data.clone())),
+            StoreSpec::Mongo { url, driver } => {
+                Some(Location::Database(*driver, database_location(config, url)))
+            }
         };
         Self { location, found: Mutex::default() }
     }
@@ -54,11 +63,11 @@ impl OldData {
     async fn look(&self) -> Result<Vec<String>, StoreError> {
         let found = match self.location.clone() {
             None => Vec::new(),
-            Some(DataLocation::Directory(dir)) => {
+            Some(Location::Directory(dir)) => {
                 let listed = spawn_blocking(move || embedded::list_aside(&dir)).await;
                 listed.map_err(io::Error::other)??
             }
-            Some(DataLocation::Database(location)) => mongo::list_aside(&location).await?,
+            Some(Location::Database(driver, location)) => driver.list_aside(&location).await?,
         };
         self.found.lock().clone_from(&found);
         Ok(found)
@@ -68,7 +77,7 @@ impl OldData {
 /// Keeps the names current until there are none: no old data appears while a store is open.
 pub(crate) async fn watch(old_data: Arc<OldData>) {
     let interval = match old_data.location {
-        Some(DataLocation::Database(_)) => DATABASE_INTERVAL,
+        Some(Location::Database(..)) => DATABASE_INTERVAL,
         _ => DIRECTORY_INTERVAL,
     };
     while !old_data.look().await.is_ok_and(|found| found.is_empty()) {

@@ -1,6 +1,6 @@
 //! The check of a stopped server's database.
 
-use crate::open_stopped;
+use crate::inspect::open_stopped;
 use crate::testing::{Database, doc};
 use rustchat_chat::ids::NodeId;
 use rustchat_store::StoreError;

@@ -171,7 +171,7 @@ async fn late_writes_do_not_touch_a_node_that_rejoins() {
         );
         assert_eq!(store.load().await.unwrap(), sample.state.rows().collect::<Vec<_>>());
         store.close().await.unwrap();
-        assert!(mongo::move_aside(&database.location(NodeId(1))).await.unwrap().is_some());
+        assert!(crate::aside::move_aside(&database.location(NodeId(1))).await.unwrap().is_some());
     }
 }
 

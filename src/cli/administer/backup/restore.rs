@@ -13,6 +13,7 @@ use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::machine::reserve::{Reserve, check_database};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::runtime::wait_for;
+use crate::stores;
 use rustchat_backup::recovery::rollback;
 use rustchat_backup::{Checked, NewCluster};
 use rustchat_chat::links::Link;
@@ -20,7 +21,7 @@ use rustchat_chat::shards::SLOTS;
 use rustchat_chat::state::State;
 use rustchat_chat::text::time::rfc3339;
 use rustchat_net::tls::{KeysError, authority_of};
-use rustchat_server::{keep_local_files, mongo, succession};
+use rustchat_server::{keep_local_files, succession};
 use rustchat_store::check::DataLocation;
 use rustchat_store::{Store, StoreError, embedded};
 use rustchat_wire::message::host_port;
@@ -157,7 +158,7 @@ fn notes(
 /// The state in the data that the restore replaces, if it is readable and later than the backup.
 fn later_state(location: &DataLocation, backup: &Checked) -> Option<State> {
     let read = || {
-        let survey = rustchat_server::stopped_store::survey(location).ok()?;
+        let survey = stores::survey(location).ok()?;
         let is_ahead = survey.meta.cluster.to_string() == backup.head.cluster
             && survey.bounds.last.is_some_and(|last| last.index > backup.head.applied.index);
         let state = rollback::latest_state(survey);
@@ -206,9 +207,10 @@ fn target(args: &RestoreArgs) -> Result<RestoreTarget, Failure> {
 async fn make_empty(location: &DataLocation, move_aside: bool) -> Result<Option<String>, Failure> {
     let (name, is_empty) = match location {
         DataLocation::Directory(dir) => (dir.display().to_string(), is_empty(dir)?),
-        DataLocation::Database(database) => {
-            ("the database".to_owned(), mongo::is_empty(database).await.map_err(refused)?)
-        }
+        DataLocation::Database(database) => (
+            "the database".to_owned(),
+            stores::mongo().map_err(refused)?.is_empty(database).await.map_err(refused)?,
+        ),
     };
     if is_empty {
         return Ok(None);
@@ -226,7 +228,8 @@ async fn make_empty(location: &DataLocation, move_aside: bool) -> Result<Option<
             Ok(Some(old.display().to_string()))
         }
         DataLocation::Database(database) => {
-            let moved = mongo::move_aside(database).await.map_err(refused)?;
+            let moved =
+                stores::mongo().map_err(refused)?.move_aside(database).await.map_err(refused)?;
             let foreign = "the database holds data that is not a rustchat server's";
             moved.map(Some).ok_or_else(|| Failure::text(Kind::Refused, foreign))
         }

@@ -3,6 +3,7 @@
 use crate::cli::machine::data_location::{ServerData, refused};
 use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::outcome::{Failure, Kind};
+use crate::stores;
 use rustchat_backup::recovery::error::PlanError;
 use rustchat_backup::recovery::plan::{MergedPlans, Plan, SCHEMA};
 use rustchat_chat::text::printable_json;
@@ -19,7 +20,7 @@ pub(super) fn make_plan(
     ServerData { location, options }: &ServerData,
 ) -> Result<(Plan, Survey), Failure> {
     let _owner = KeepOwner::of_data(location);
-    let survey = rustchat_server::stopped_store::survey(location).map_err(refused)?;
+    let survey = stores::survey(location).map_err(refused)?;
     let plan = Plan::of(location, &survey, rfc3339(now_ms()))?;
     Ok((Plan { options: options.clone(), ..plan }, survey))
 }

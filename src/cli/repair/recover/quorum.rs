@@ -10,12 +10,12 @@ use crate::cli::machine::data_owner::KeepOwner;
 use crate::cli::machine::reserve::{Reserve, check_database};
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::runtime::wait_for;
+use crate::stores;
 use rustchat_backup::recovery::choice::{choose, chosen, warnings};
 use rustchat_backup::recovery::quorum::{check, recover};
 use rustchat_backup::recovery::{plan, rollback};
 use rustchat_chat::text::time::rfc3339;
 use rustchat_raft::recovery;
-use rustchat_server::mongo;
 use rustchat_store::check::DataLocation;
 use rustchat_store::{StoreError, embedded};
 use serde_json::json;
@@ -89,7 +89,7 @@ async fn copy_aside(location: &DataLocation) -> Result<String, Failure> {
         }
         DataLocation::Database(database) => {
             check_database(database, |documents| documents).await?;
-            mongo::copy_aside(database).await.map_err(refused)
+            stores::mongo().map_err(refused)?.copy_aside(database).await.map_err(refused)
         }
     }
 }

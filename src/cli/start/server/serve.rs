@@ -134,7 +134,7 @@ async fn serve(args: &ServeArgs, has_joined: &mut bool) -> Outcome {
     let shards = watch::Sender::new(running.shards());
     let reload_failed = watch::Sender::new(false);
     let config =
-        server_config(args, &running, &data, shards.subscribe(), reload_failed.subscribe());
+        server_config(args, &running, &data, shards.subscribe(), reload_failed.subscribe())?;
     let config = ServerConfig { keys, first_commands, web: web.map(Arc::new), ..config };
     let (ready, listening) = oneshot::channel();
     let (pulse, pulses) = watch::channel(Liveness::default());
@@ -333,8 +333,8 @@ fn server_config(
     data: &Data,
     shards: watch::Receiver<ShardSettings>,
     reload_failed: watch::Receiver<bool>,
-) -> ServerConfig {
-    ServerConfig {
+) -> Result<ServerConfig, ServeError> {
+    Ok(ServerConfig {
         cluster_name: running.nodes.cluster.clone(),
         cluster: data.cluster,
         founders: data.founders,
@@ -359,7 +359,9 @@ fn server_config(
         data: running.data.value.clone(),
         store: match &running.store.value {
             StoreUrl::Embedded => StoreSpec::Embedded,
-            StoreUrl::Mongo(url) => StoreSpec::Mongo(url.clone()),
+            StoreUrl::Mongo(url) => {
+                StoreSpec::Mongo { url: url.clone(), driver: crate::stores::mongo()? }
+            }
         },
         rejoin: args.rejoin,
         snapshot_log_bytes: running.settings.snapshot_log_bytes.value,
@@ -369,7 +371,7 @@ fn server_config(
         shards,
         reload_failed,
         push: running.push(),
-    }
+    })
 }
 
 /// Cancels `stop` when standard input closes, which happens however the parent process ends.
