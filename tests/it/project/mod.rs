@@ -7,6 +7,7 @@ mod planted;
 mod printed;
 mod quick;
 mod reference;
+mod shares;
 
 use crate::support::project;
 
