@@ -86,7 +86,8 @@ const fn of_attribute(attribute: &Attribute) -> Cause {
         Attribute::FullName(_) | Attribute::Away(_) | Attribute::DeviceName { .. } => {
             Cause::User(UserOp::Profile)
         }
-        Attribute::UnreadMark(_) | Attribute::Favourite { .. } => Cause::User(UserOp::Flag),
+        Attribute::UnreadMark(_) => Cause::User(UserOp::MarkUnread),
+        Attribute::Favourite { .. } => Cause::User(UserOp::Favourite),
         Attribute::Pin { .. } => Cause::User(UserOp::Pin),
         Attribute::Subscribe(_) => Cause::Push(PushOp::Subscribe),
         Attribute::Unsubscribe { .. } => Cause::Push(PushOp::Unsubscribe),
@@ -149,7 +150,7 @@ const fn of_account(command: &AccountCommand) -> Cause {
             Cause::Admin(AdminOp::AddHook)
         }
         AccountCommand::AddUsers(_) => Cause::Admin(AdminOp::AddUsers),
-        AccountCommand::ChoosePassword(_) => Cause::Routine("Login"),
+        AccountCommand::ChoosePassword(_) => Cause::Admin(AdminOp::PasswordLink),
         AccountCommand::Erase(_) => Cause::Admin(AdminOp::Erase),
         AccountCommand::RevokeInvitation(_) => Cause::Admin(AdminOp::RevokeInvitation),
         AccountCommand::AddToken(_)
@@ -161,9 +162,8 @@ const fn of_account(command: &AccountCommand) -> Cause {
             UserAction::Disable | UserAction::Enable => AdminOp::Disable,
             UserAction::Delete => AdminOp::DeleteUser,
             UserAction::Rename(_) => AdminOp::RenameUser,
-            UserAction::ResetPassword { .. } | UserAction::ResetWithLink { .. } => {
-                AdminOp::ResetPassword
-            }
+            UserAction::ResetWithLink { .. } => AdminOp::PasswordLink,
+            UserAction::ResetPassword { .. } => AdminOp::ResetPassword,
             UserAction::Revoke(_) => AdminOp::RevokeDevices,
             UserAction::SetOperator(_) | UserAction::SetEmergency(_) => AdminOp::Operator,
         }),

@@ -1,7 +1,15 @@
-//! Random choices. `rand` is seeded for the whole process.
+//! Random choices during a run. Each task, operation and fault draws from its own named stream.
+//! Only the code under test uses the generator of the process.
 
-use rand::Rng;
-use rand::seq::{IndexedRandom, IteratorRandom};
+use crate::stream::{Mix, Stream};
+use rand::distr::uniform::{SampleRange, SampleUniform};
+use rand::distr::{Distribution, StandardUniform};
+use rand::rngs::{SmallRng, StdRng};
+use rand::seq::IteratorRandom;
+use rand::{Rng, SeedableRng};
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::fmt::Debug;
 use std::time::Duration;
 
 /// Declares an enum together with the list of its variants.
@@ -19,60 +27,70 @@ macro_rules! choices {
     };
 }
 
+thread_local! {
+    static ROOT: Cell<Option<Stream>> = Cell::default();
+    /// How many streams each name has had.
+    static COUNTS: RefCell<BTreeMap<String, u64>> = RefCell::default();
+}
+
+tokio::task_local! {
+    static CURRENT: RefCell<StdRng>;
+}
+
+pub(crate) fn begin(seed: u64) {
+    ROOT.set(Some(Stream::of_seed(seed).named("run")));
+    COUNTS.take();
+}
+
+/// Returns the next stream with this name.
+pub(crate) fn stream(name: &str) -> Stream {
+    COUNTS.with_borrow_mut(|counts| {
+        let count = counts.entry(name.to_owned()).or_default();
+        *count += 1;
+        ROOT.get().unwrap().named(name).named(count)
+    })
+}
+
+/// Gives `work` the next stream with this name. The functions below draw from that stream.
+pub(crate) fn scoped<F: Future>(name: &str, work: F) -> impl Future<Output = F::Output> + use<F> {
+    CURRENT.scope(RefCell::new(stream(name).rng()), Box::pin(work))
+}
+
+fn draw<T>(from: impl FnOnce(&mut StdRng) -> T) -> T {
+    let value = CURRENT.try_with(|rng| from(&mut rng.borrow_mut()));
+    value.unwrap_or_else(|_| fail!("a task has no random stream: wrap it in `chance::scoped`"))
+}
+
+pub(crate) fn random<T>() -> T
+where
+    StandardUniform: Distribution<T>,
+{
+    draw(StdRng::random)
+}
+
+pub(crate) fn in_range<T: SampleUniform>(range: impl SampleRange<T>) -> T {
+    draw(|rng| rng.random_range(range))
+}
+
+pub(crate) fn weighted<T: Copy + Debug + PartialEq>(mix: &Mix<T>) -> Option<T> {
+    mix.pick(Stream(random()))
+}
+
+/// Advances the stream by the same amount for any number of items.
 pub(crate) fn pick<T>(items: impl IntoIterator<Item = T>) -> Option<T> {
-    items.into_iter().choose(&mut rand::rng())
+    items.into_iter().choose(&mut SmallRng::seed_from_u64(random()))
 }
 
 pub(crate) fn one_in(count: u32) -> bool {
-    rand::random_ratio(1, count)
+    draw(|rng| rng.random_ratio(1, count))
 }
 
 /// A time between these seconds. Each order of magnitude is equally likely.
 pub(crate) fn seconds(least: f64, most: f64) -> Duration {
-    Duration::from_secs_f64(rand::random_range(least.ln()..most.ln()).exp())
+    Duration::from_secs_f64(in_range(least.ln()..most.ln()).exp())
 }
 
 /// The time until the next of some events that are `mean` apart.
 pub(crate) fn around(mean: Duration) -> Duration {
-    mean.mul_f64(-rand::random_range(0.01..1.0_f64).ln())
-}
-
-/// Some of the choices, each with a weight. Leaving many out makes the rest meet more often.
-#[derive(Debug)]
-pub(crate) struct Mix<T>(Vec<(T, u32)>);
-
-impl<T: Copy + PartialEq> Mix<T> {
-    /// Keeps each choice with this probability, at 1 to 8 times its usual weight.
-    pub(crate) fn new(rng: &mut impl Rng, all: &[T], share: f64, usual: fn(T) -> u32) -> Self {
-        let mut weights = Vec::new();
-        for choice in all {
-            if usual(*choice) > 0 && rng.random_bool(share) {
-                weights.push((*choice, usual(*choice) << rng.random_range(0..4)));
-            }
-        }
-        Self(weights)
-    }
-
-    pub(crate) const fn none() -> Self {
-        Self(Vec::new())
-    }
-
-    pub(crate) fn with(self, choice: T, weight: u32) -> Self {
-        if self.has(choice) { self } else { self.plus(choice, weight) }
-    }
-
-    /// Adds to the weight of a choice.
-    pub(crate) fn plus(mut self, choice: T, weight: u32) -> Self {
-        self.0.push((choice, weight));
-        self
-    }
-
-    pub(crate) fn has(&self, choice: T) -> bool {
-        self.0.iter().any(|(other, _)| *other == choice)
-    }
-
-    pub(crate) fn next(&self) -> Option<T> {
-        let chosen = self.0.choose_weighted(&mut rand::rng(), |(_, weight)| *weight);
-        chosen.ok().map(|(choice, _)| *choice)
-    }
+    mean.mul_f64(-in_range(0.01..1.0_f64).ln())
 }

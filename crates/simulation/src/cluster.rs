@@ -1,6 +1,6 @@
 //! A cluster's servers: their disks and processes, and the commands of an administrator.
 
-use crate::chance::{around, pick};
+use crate::chance::{around, pick, scoped, stream};
 use crate::http;
 use crate::machines::{self, Machine};
 use crate::model::Site;
@@ -10,6 +10,7 @@ use crate::wait::until;
 use bytes::Bytes;
 use futures::FutureExt;
 use futures::future::join3;
+use rand::Rng;
 use rustchat_chat::files::Shelf;
 use rustchat_chat::ids::{ClusterId, ConversationId, NodeId, Seq, SeqRange};
 use rustchat_chat::rows::Write;
@@ -129,7 +130,8 @@ impl Cluster {
             let key = tls::make_keys(&directory, &site.to_string(), system_time()).unwrap();
             (directory.clone(), key)
         });
-        let id = tls::origin_of(&directory).map_or_else(rand::random, |origin| origin.cluster);
+        let id = tls::origin_of(&directory)
+            .map_or_else(|| stream("cluster ID").rng().random(), |origin| origin.cluster);
         let cluster = Self::without_servers(site, ClusterId(id), keys, plan);
         for capacity in &plan.capacities {
             cluster.add_server(*capacity).await.standing.set(Standing::Member);
@@ -264,7 +266,7 @@ impl Cluster {
         server.configured.replace(config.nodes.clone());
         let stop = CancellationToken::new();
         server.process.replace(Some(stop.clone()));
-        server.machine.spawn(async move {
+        server.machine.spawn(scoped(&format!("{} syncs", server.machine.name), async move {
             note!("starts{}", if config.rejoin { " with --rejoin" } else { "" });
             let (ready, _) = oneshot::channel();
             let admin = Arc::new(rustchat_admin::Admin);
@@ -284,7 +286,7 @@ impl Cluster {
                 Err(error) => fail!("the server has failed: {error}"),
             }
             server.process.take();
-        });
+        }));
     }
 
     fn config(&self, server: &Server, disk: &Arc<Memory>) -> ServerConfig {
@@ -469,7 +471,8 @@ impl Server {
     }
 
     fn lose_unsynced(&self) {
-        let disk = self.disk.borrow().crash(&mut rand::rng());
+        let mut rng = stream(&format!("{} crash", self.machine.name)).rng();
+        let disk = self.disk.borrow().crash(&mut rng);
         let settled = self.settled.get();
         self.replace_disk(disk);
         self.settled.set(settled);

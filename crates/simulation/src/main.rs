@@ -4,7 +4,8 @@
 //! ```text
 //! runner    one process for each seed
 //! story     rounds of work and faults, each followed by healing and an audit
-//! plan      what the seed chooses
+//! plan      what the seed chooses; selection, fixed_seeds: its area and features
+//! stream    named random streams; chance: those of tasks and operations
 //! machines  turmoil's hosts and network; cluster, push_service: the servers on them
 //! workload  users, IRC clients, webhooks, administrators
 //! faults    what goes wrong
@@ -25,6 +26,7 @@ mod cluster;
 mod device;
 mod distances;
 mod faults;
+mod fixed_seeds;
 mod http;
 mod machines;
 mod model;
@@ -35,8 +37,11 @@ mod push_service;
 mod reader;
 mod round_trips;
 mod runner;
+mod selection;
 mod story;
+mod stream;
 mod summary;
+mod tests;
 mod wait;
 mod workload;
 mod world;

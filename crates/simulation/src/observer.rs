@@ -1,6 +1,7 @@
 //! Tells the model each entry that a server applies: the order of the messages, and the names and
 //! limits that were in force. Who may see what, the model works out by itself.
 
+mod password_links;
 mod push;
 
 use crate::causes::cause_of;
@@ -29,7 +30,7 @@ pub(crate) fn begin(world: &'static World) {
             let site = site_of(state).unwrap();
             let person = person(state, user).unwrap();
             note!("lets {person} read without a majority, at entry {index}");
-            trace::record_cause("ReadOnlyLogin".to_owned());
+            trace::record_event("ReadOnlyLogin");
             let mut servers = world.clusters.iter().flat_map(|cluster| cluster.servers());
             let server = servers.find(|server| server.machine.name == machines::current_name());
             let settled = server.map_or(0, |server| server.settled.get());
@@ -58,6 +59,12 @@ fn on_applied(world: &World, applied: &AppliedEntry<'_>) {
     if applied.index.0 > model.at(site).floor().index {
         if let Some(cluster) = world.clusters.get(site as usize) {
             cluster.shards.replace(applied.state.shards().clone());
+            if entry.messages.iter().filter_map(|it| it.sender).any(|it| it.site() != site) {
+                trace::record_event("federation:Imported");
+            }
+            if applied.state.shards().is_sharded() {
+                trace::record_event("history:Sharded");
+            }
         }
         entry.messages.iter().for_each(|message| note!("applies {message:?}"));
         for Cut { conversation, upto, .. } in &entry.cuts {
@@ -70,7 +77,7 @@ fn on_applied(world: &World, applied: &AppliedEntry<'_>) {
             if let Command::Shards(_) | Command::StopLink { .. } | Command::Push(_) = command {
                 note!("applies {command:?}");
             }
-            trace::record_cause(cause_of(command).to_string());
+            trace::record_event(cause_of(command));
         }
     }
     if let Err(why) = model.applied(site, applied.index.0, entry) {
@@ -89,6 +96,7 @@ fn entry(applied: &AppliedEntry<'_>) -> Entry {
             age_s => state.meta().last_at_ms.saturating_sub(age_s.saturating_mul(1000)),
         },
         withdrawn: commands.iter().flat_map(|it| withdrawn(state, it)).map(model_id).collect(),
+        password_links: password_links::facts(applied, &|user| person(state, user)),
         ..Entry::default()
     };
     let changes_account = |it: &Command| {
@@ -151,6 +159,7 @@ fn accounts(state: &State) -> BTreeMap<Person, Account> {
             name: user.name.to_string(),
             is_active: user.is_active(),
             is_deleted: false,
+            has_password: !user.password_hash.is_empty(),
             profile: [user.profile.full_name.clone(), user.profile.away.clone()],
             unread_marks: marks.map(|mark| (mark.conversation.0, mark.first.0)).collect(),
             favourites: user.profile.favourites.iter().map(|id| id.0).collect(),

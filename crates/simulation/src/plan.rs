@@ -2,29 +2,18 @@
 
 pub(crate) mod areas;
 mod faults;
+pub(crate) mod features;
 mod operations;
 
 pub(crate) use faults::{Fault, Nuisance};
 pub(crate) use operations::{AdminOp, FileOp, IrcOp, PushOp, UserOp};
 
-use crate::chance::Mix;
 use crate::distances::Distances;
-use rand::Rng;
-use rand::seq::{IndexedRandom, SliceRandom};
+use crate::stream::{Mix, Stream};
 use rustchat_chat::ids::NodeId;
 use std::time::Duration;
 
 pub(crate) const CAPACITIES: [u32; 6] = [0, 0, 1, 1, 1, 4];
-
-/// Some faults need many settings to meet. So some seeds choose only among those of one area.
-#[derive(Clone, Copy, Debug)]
-enum Focus {
-    Everything,
-    /// A sharded history and short logs, while servers are away, restart or are replaced.
-    Storage,
-    /// Two small clusters, which are restored while their users and IRC clients write.
-    Links,
-}
 
 #[derive(Debug)]
 pub(crate) struct Plan {
@@ -60,6 +49,10 @@ pub(crate) struct Plan {
     pub irc_ops: Mix<IrcOp>,
     pub file_ops: Mix<FileOp>,
     pub push_ops: Mix<PushOp>,
+    /// These go ahead of the other faults until each has been injected.
+    pub required_faults: Vec<Fault>,
+    /// The last round repeats until the trace has recorded all of these events.
+    pub required_events: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -76,169 +69,68 @@ pub(crate) struct ClusterPlan {
     pub sync_time: Duration,
     pub people: u32,
     pub preferred_leader: Option<NodeId>,
-    /// The model follows push only in runs with one cluster.
     pub has_push: bool,
 }
 
-fn one_of<T: Copy>(rng: &mut impl Rng, choices: &[T]) -> T {
-    *choices.choose(rng).unwrap()
-}
-
-fn millis(rng: &mut impl Rng, choices: &[u64]) -> Duration {
-    Duration::from_millis(one_of(rng, choices))
-}
-
 impl Plan {
-    /// The plan of a seed that belongs to none of the [`areas`].
-    fn new(rng: &mut impl Rng) -> Self {
-        use Focus::{Everything, Links, Storage};
-        let plan = Self::any(rng);
-        match one_of(rng, &[Everything, Everything, Everything, Everything, Storage, Links]) {
-            Everything if rng.random_ratio(1, 16) => plan.for_elections(rng),
-            Everything => plan.maybe_with_files(rng),
-            Storage => plan.for_storage(rng).maybe_with_files(rng),
-            Links => plan.for_links(rng).maybe_with_files(rng),
-        }
-    }
-
-    fn maybe_with_files(mut self, rng: &mut impl Rng) -> Self {
-        if rng.random() {
-            self.file_ops = Mix::new(rng, FileOp::ALL, 0.8, FileOp::weight).with(FileOp::Upload, 8);
-            for cluster in &mut self.clusters {
-                // Faults meet more uploads if these are slow.
-                cluster.file_rate = one_of(rng, &[128 << 10, cluster.file_rate]);
-            }
-        }
-        self
-    }
-
-    fn for_storage(self, rng: &mut impl Rng) -> Self {
-        use Fault::{
-            Absence, Capacity, Delay, LoseDisk, Migration, RollingRestart, SlowDisk, Transfer,
-        };
-        let cluster = ClusterPlan {
-            copies: one_of(rng, &[1, 2, 3]),
-            snapshot_log_bytes: 16 << 10,
-            repair_after: millis(rng, &[6000, 600_000, 600_000]),
-            move_rate: one_of(rng, &[64 << 10, 8 << 20]),
-            people: 2,
-            ..ClusterPlan::new(rng, &[3, 4, 5, 5])
-        };
-        let faults = Mix::new(rng, &[Capacity, Delay, LoseDisk, SlowDisk, Transfer], 0.3, |_| 1);
+    /// One cluster with a random subset of the usual operations and faults.
+    fn any(seed: Stream) -> Self {
+        let fault_share = seed.one_of("fault_share", &[0.1, 0.2, 0.2, 0.4, 0.4, 0.7]);
+        let admin_share = seed.one_of("admin_share", &[0.2, 0.5, 0.9]);
+        let user_share = seed.one_of("user_share", &[0.5, 0.7, 1.0]);
+        let irc_share = seed.one_of("irc_share", &[0.0, 0.7]);
+        let rounds = seed.one_of("rounds", &[1, 1, 2, 2, 3]);
         Self {
-            clusters: vec![cluster],
-            has_keys: false,
-            rounds: vec![Duration::from_secs(40)],
-            user_pause: Duration::from_millis(500),
-            fault_pause: Duration::from_secs(1),
-            padding: 8000,
-            faults: faults
-                .with(Absence, 8)
-                .with(one_of(rng, &[Migration, RollingRestart, Delay]), 8),
-            ..self
-        }
-    }
-
-    /// Users write without a pause, while the leader must keep its place.
-    fn for_elections(self, rng: &mut impl Rng) -> Self {
-        let cluster = ClusterPlan {
-            capacities: vec![1; one_of(rng, &[3, 3, 5])],
-            copies: 9,
-            snapshot_log_bytes: 64 << 20,
-            sync_time: millis(rng, &[1, 5]),
-            ..ClusterPlan::new(rng, &[1])
-        };
-        let mut nuisances = Nuisance::ALL.to_vec();
-        nuisances.retain(|nuisance| *nuisance != Nuisance::BadNetwork);
-        // Again for another follower, while the first one has no lease.
-        nuisances.push(Nuisance::ClosedPort);
-        nuisances.shuffle(rng);
-        let (nuisances, seconds, user_pause) = match rng.random_range(0..30) {
-            0 => (vec![Nuisance::BadNetwork], 600, 20),
-            1..10 => (vec![Nuisance::BadNetwork], 20, 20),
-            _ => (nuisances, 30, one_of(rng, &[100, 2000])),
-        };
-        Self {
-            clusters: vec![cluster],
-            tick: millis(rng, &[5, 10]),
-            rounds: vec![Duration::from_secs(seconds)],
-            user_pause: Duration::from_millis(user_pause),
-            padding: 200,
-            faults: Mix::none(),
-            nuisances,
-            admin_ops: Mix::none(),
-            user_ops: Mix::none().with(UserOp::Write, 1),
-            irc_ops: Mix::none(),
-            ..self
-        }
-    }
-
-    fn for_links(self, rng: &mut impl Rng) -> Self {
-        Self {
-            clusters: (0..2).map(|_| ClusterPlan::new(rng, &[1, 1, 2, 3])).collect(),
-            has_keys: true,
-            links_late: rng.random_ratio(1, 3),
-            rounds: (0..2).map(|_| millis(rng, &[12_000, 20_000])).collect(),
-            fault_pause: Duration::from_secs(4),
-            faults: Mix::new(rng, Fault::ALL, 0.1, Fault::weight).with(Fault::Restore, 8),
-            irc_ops: self.irc_ops.with(IrcOp::Tell, 16),
-            ..self
-        }
-    }
-
-    fn any(rng: &mut impl Rng) -> Self {
-        let is_linked = rng.random_ratio(1, 3);
-        let mut clusters = vec![ClusterPlan::new(rng, &[1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7])];
-        if is_linked {
-            clusters.push(ClusterPlan::new(rng, &[1, 1, 3]));
-        }
-        let fault_share = one_of(rng, &[0.1, 0.2, 0.2, 0.4, 0.4, 0.7]);
-        let admin_share = one_of(rng, &[0.2, 0.5, 0.9]);
-        let user_share = one_of(rng, &[0.5, 0.7, 1.0]);
-        let irc_share = one_of(rng, &[0.0, 0.7]);
-        let rounds = one_of(rng, &[1, 1, 2, 2, 3]);
-        Self {
-            clusters,
-            has_keys: is_linked || rng.random_ratio(1, 5),
-            links_late: rounds > 1 && rng.random_ratio(1, 3),
+            clusters: vec![ClusterPlan::new(seed, 0, &[1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7])],
+            has_keys: seed.one_in("has_keys", 5),
+            links_late: rounds > 1 && seed.one_in("links_late", 3),
             has_common_room: false,
-            tick: millis(rng, &[2, 5, 10, 10, 10, 10, 20, 20]),
+            tick: seed.millis("tick", &[2, 5, 10, 10, 10, 10, 20, 20]),
             distances: None,
             counts_round_trips: false,
-            rounds: (0..rounds).map(|_| millis(rng, &[6_000, 12_000, 20_000, 40_000])).collect(),
-            user_pause: millis(rng, &[250, 500, 500, 1200]),
-            admin_pause: millis(rng, &[400, 1500]),
-            fault_pause: millis(rng, &[700, 2000, 4000]),
-            padding: one_of(rng, &[0, 0, 200, 3000]),
+            rounds: (0..rounds)
+                .map(|round| seed.named(round).millis("round", &[6_000, 12_000, 20_000, 40_000]))
+                .collect(),
+            user_pause: seed.millis("user_pause", &[250, 500, 500, 1200]),
+            admin_pause: seed.millis("admin_pause", &[400, 1500]),
+            fault_pause: seed.millis("fault_pause", &[700, 2000, 4000]),
+            padding: seed.one_of("padding", &[0, 0, 200, 3000]),
             bulk_bytes: 0,
-            is_reckless: rng.random_ratio(1, 8),
-            faults: Mix::new(rng, Fault::ALL, fault_share, Fault::weight),
+            is_reckless: seed.one_in("is_reckless", 8),
+            faults: seed.mix("faults", Fault::ALL, fault_share, Fault::weight),
             nuisances: Vec::new(),
-            admin_ops: Mix::new(rng, AdminOp::ALL, admin_share, AdminOp::weight),
-            user_ops: Mix::new(rng, UserOp::ALL, user_share, UserOp::weight)
+            admin_ops: seed.mix("admin_ops", AdminOp::ALL, admin_share, AdminOp::weight),
+            user_ops: seed
+                .mix("user_ops", UserOp::ALL, user_share, UserOp::weight)
                 .with(UserOp::Write, 30)
                 .with(UserOp::CreateRoom, 2)
                 .with(UserOp::Join, 6),
-            irc_ops: Mix::new(rng, IrcOp::ALL, irc_share, IrcOp::weight),
+            irc_ops: seed.mix("irc_ops", IrcOp::ALL, irc_share, IrcOp::weight),
             file_ops: Mix::none(),
             push_ops: Mix::none(),
+            required_faults: Vec::new(),
+            required_events: Vec::new(),
         }
     }
 }
 
 impl ClusterPlan {
-    fn new(rng: &mut impl Rng, sizes: &[usize]) -> Self {
-        let servers = one_of(rng, sizes);
+    fn new(seed: Stream, position: usize, sizes: &[usize]) -> Self {
+        let seed = seed.named("cluster").named(position);
+        let servers = seed.one_of("servers", sizes);
         Self {
-            capacities: (0..servers).map(|_| one_of(rng, &CAPACITIES)).collect(),
+            capacities: (0..servers)
+                .map(|it| seed.named(it).one_of("capacity", &CAPACITIES))
+                .collect(),
             disk_bytes: Vec::new(),
-            copies: one_of(rng, &[1, 1, 2, 2, 2, 3, 3, 9]),
-            snapshot_log_bytes: one_of(rng, &[16 << 10, 64 << 10, 256 << 10, 64 << 20]),
-            repair_after: millis(rng, &[1000, 6000, 600_000]),
-            move_rate: one_of(rng, &[4 << 10, 64 << 10, 8 << 20]),
+            copies: seed.one_of("copies", &[1, 1, 2, 2, 2, 3, 3, 9]),
+            snapshot_log_bytes: seed
+                .one_of("snapshot_log_bytes", &[16 << 10, 64 << 10, 256 << 10, 64 << 20]),
+            repair_after: seed.millis("repair_after", &[1000, 6000, 600_000]),
+            move_rate: seed.one_of("move_rate", &[4 << 10, 64 << 10, 8 << 20]),
             file_rate: 8 << 20,
-            sync_time: millis(rng, &[1, 5, 30]),
-            people: rng.random_range(2..=4),
+            sync_time: seed.millis("sync_time", &[1, 5, 30]),
+            people: seed.one_of("people", &[2, 3, 4]),
             preferred_leader: None,
             has_push: false,
         }

@@ -126,7 +126,7 @@ impl Reader {
                 let is_described = info.name == sent.name && info.size == sent.size as u64;
                 ensure!(is_described, "{path} is {info:?}, not {sent:?}");
                 ensure!(!with_bytes || bytes == sent.bytes(), "{path} has other bytes");
-                trace::record_cause("Download".to_owned());
+                trace::record_event("file:Download");
             }
             (Ok(None), Sight::Shown) if self.is_owed(message.conversation, message.seq) => {
                 let history = model.at(self.site);

@@ -2,16 +2,16 @@
 //! audit.
 
 use crate::audit::{self, health, notifications, progress, watch};
+use crate::chance::{self, scoped};
 use crate::cluster::Cluster;
 use crate::machines::{Machine, steps};
 use crate::model::Site;
-use crate::plan::{Nuisance, Plan, areas};
+use crate::plan::{Nuisance, Plan};
 use crate::push_service::PushService;
+use crate::selection::Selection;
 use crate::wait::until;
 use crate::world::World;
 use crate::{faults, observer, round_trips, trace, workload};
-use rand::SeedableRng;
-use rand::rngs::StdRng;
 use std::time::Duration;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
@@ -20,17 +20,21 @@ use tokio::time::sleep;
 const STEP_LIMIT: Duration = Duration::from_secs(120);
 /// Longer than the time limit of any operation.
 const ENDING: Duration = Duration::from_secs(300);
+/// The most rounds that are added to reach the required events of a fixed seed.
+const EXTRA_ROUNDS: usize = 12;
 
-pub(crate) fn run(seed: u64) -> ! {
+pub(crate) fn run(selection: Selection) -> ! {
+    let seed = selection.seed;
     // From here on, the process's `getrandom` is seeded: `rand`, hash maps, and tokio's `select!`.
     // The clocks of std always read zero in this program, since it links mad-turmoil.
     mad_turmoil::rand::set_rng(rand_core::SeedableRng::seed_from_u64(seed));
     // A new thread has drawn nothing yet. Unoptimised futures need a large stack.
     let thread = std::thread::Builder::new().stack_size(64 << 20).spawn(move || {
-        trace::begin(seed);
-        let plan = areas::plan_of(seed, &mut StdRng::seed_from_u64(seed));
+        trace::begin(selection.name());
+        chance::begin(seed);
+        let plan = selection.plan();
         note!("{plan:?}");
-        steps::run(seed, plan.tick, plan.distances, tell(plan))
+        steps::run(seed, plan.tick, plan.distances, scoped("story", tell(plan)))
     });
     thread.unwrap();
     loop {
@@ -47,11 +51,16 @@ pub(crate) fn run(seed: u64) -> ! {
 async fn tell(plan: Plan) {
     let world = set_up(plan).await;
     if world.plan.counts_round_trips {
-        world.laptops[0].run(round_trips::count(world)).await.unwrap();
+        world.laptops[0].run(scoped("round trips", round_trips::count(world))).await.unwrap();
         trace::finish(None);
     }
     let auditor = Machine::new("auditor".to_owned(), [10, 0, 0, 2]).await;
-    for (round, length) in world.plan.rounds.iter().enumerate() {
+    let missing =
+        || Vec::from_iter(world.plan.required_events.iter().filter(|it| !trace::has_event(it)));
+    let extra_rounds = std::iter::repeat_n(world.plan.rounds.last().unwrap(), EXTRA_ROUNDS)
+        .take_while(|_| !missing().is_empty())
+        .inspect(|_| note!("== still required: {:?}", missing()));
+    for (round, length) in world.plan.rounds.iter().chain(extra_rounds).enumerate() {
         if world.clusters.len() > 1 && round == usize::from(world.plan.links_late) {
             world.is_linked.set(true);
             health::link(world).await;
@@ -67,9 +76,10 @@ async fn tell(plan: Plan) {
         until(ENDING, async || (!world.is_idle()).then(|| "an operation hangs".to_owned())).await;
         health::heal(world).await;
         note!("== audit");
-        audit::run(world, auditor).await;
+        scoped("audit", audit::run(world, auditor)).await;
     }
-    audit::of_backup(world, auditor).await;
+    ensure!(missing().is_empty(), "the seed no longer covers {:?}", missing());
+    scoped("backup audit", audit::of_backup(world, auditor)).await;
     trace::finish(None)
 }
 
@@ -94,12 +104,12 @@ async fn set_up(plan: Plan) -> &'static World {
     health::heal(world).await;
     for cluster in &world.clusters {
         cluster.is_founded.set(true);
-        spawn_local(workload::administer(world, cluster));
-        spawn_local(watch::troubles(world, cluster));
+        spawn_local(scoped("administrator", workload::administer(world, cluster)));
+        spawn_local(scoped("status checks", watch::troubles(world, cluster)));
         spawn_local(watch::lagging_holders(world, cluster));
         spawn_local(watch::lagging_servers(world, cluster));
         spawn_local(watch::reserves(cluster));
-        spawn_local(watch::copies(world, cluster));
+        spawn_local(scoped("copy checks", watch::copies(world, cluster)));
     }
     // A lossy network leaves no server healthy.
     if !world.plan.nuisances.contains(&Nuisance::BadNetwork) {
@@ -108,7 +118,7 @@ async fn set_up(plan: Plan) -> &'static World {
         }
     }
     notifications::begin(world);
-    spawn_local(faults::run(world));
-    spawn_local(faults::elections::run(world, world.clusters[0]));
+    spawn_local(scoped("faults", faults::run(world)));
+    spawn_local(scoped("nuisances", faults::elections::run(world, world.clusters[0])));
     world
 }

@@ -9,15 +9,15 @@ pub(crate) struct Summary {
     pub hash: String,
     pub simulated: Duration,
     pub processor: Duration,
-    /// The operations whose commands were applied.
-    pub causes: BTreeSet<String>,
+    /// The operations, faults and checks that the run has covered.
+    pub events: BTreeSet<String>,
 }
 
 impl Summary {
     pub(crate) fn print(&self) {
-        let causes = Vec::from_iter(self.causes.iter().map(String::as_str)).join(" ");
+        let events = Vec::from_iter(self.events.iter().map(String::as_str)).join(" ");
         let simulated = self.simulated.as_millis();
-        println!("{} {simulated} {} {causes}", self.hash, self.processor.as_millis());
+        println!("{} {simulated} {} {events}", self.hash, self.processor.as_millis());
     }
 
     pub(crate) fn parse(line: &str) -> Option<Self> {
@@ -25,6 +25,6 @@ impl Summary {
         let hash = words.next()?.to_owned();
         let simulated = Duration::from_millis(words.next()?.parse().ok()?);
         let processor = Duration::from_millis(words.next()?.parse().ok()?);
-        Some(Self { hash, simulated, processor, causes: words.map(str::to_owned).collect() })
+        Some(Self { hash, simulated, processor, events: words.map(str::to_owned).collect() })
     }
 }

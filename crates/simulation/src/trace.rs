@@ -39,10 +39,10 @@ macro_rules! ensure {
 
 #[derive(Default)]
 struct Trace {
-    seed: u64,
+    name: String,
     lines: Vec<String>,
     hash: blake3::Hasher,
-    causes: BTreeSet<String>,
+    events: BTreeSet<String>,
 }
 
 thread_local! {
@@ -51,8 +51,8 @@ thread_local! {
 
 /// Collects the logs, and makes every panic a failure. `RUSTCHAT_LOG` adds lines, which are not
 /// part of the hash.
-pub(crate) fn begin(seed: u64) {
-    TRACE.with_borrow_mut(|trace| trace.seed = seed);
+pub(crate) fn begin(name: String) {
+    TRACE.with_borrow_mut(|trace| trace.name = name);
     let extra = std::env::var("RUSTCHAT_LOG").unwrap_or_else(|_| "error".to_owned());
     let mut targets: Targets = extra.parse().unwrap();
     if !targets.would_enable("rustchat", &Level::INFO) {
@@ -74,8 +74,18 @@ pub(crate) fn record(text: fmt::Arguments<'_>, is_hashed: bool) {
     });
 }
 
-pub(crate) fn record_cause(cause: String) {
-    TRACE.with_borrow_mut(|trace| trace.causes.insert(cause));
+/// Records that the run has covered an operation, a fault or a check.
+pub(crate) fn record_event(event: impl fmt::Display) {
+    TRACE.with_borrow_mut(|trace| trace.events.insert(event.to_string()));
+}
+
+pub(crate) fn has_event(event: &str) -> bool {
+    TRACE.with_borrow(|trace| trace.events.contains(event))
+}
+
+/// The event of a fault that has run to its end.
+pub(crate) fn injected(fault: impl fmt::Debug) -> String {
+    format!("injected:{fault:?}")
 }
 
 /// Prints the result and ends the process.
@@ -85,12 +95,12 @@ pub(crate) fn finish(failure: Option<String>) -> ! {
     let mut trace = TRACE.take();
     if failure.is_some() || std::env::var_os("RUSTCHAT_LOG").is_some() {
         let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("simulation");
-        let file = directory.join(format!("{}.log", trace.seed));
+        let file = directory.join(format!("{}.log", trace.name));
         std::fs::create_dir_all(&directory).unwrap();
         trace.lines.extend(failure.as_ref().map(|why| format!("FAILED: {why}")));
         std::fs::write(&file, trace.lines.join("\n") + "\n").unwrap();
         let first = trace.lines.len().saturating_sub(PRINTED_LINES).max(1);
-        eprintln!("Seed {}: {}\n…", trace.seed, trace.lines[0].trim());
+        eprintln!("Seed {}: {}\n…", trace.name, trace.lines[0].trim());
         for line in &trace.lines[first..trace.lines.len() - 1] {
             eprintln!("{}", line.chars().take(LINE_CHARACTERS).collect::<String>());
         }
@@ -100,7 +110,7 @@ pub(crate) fn finish(failure: Option<String>) -> ! {
         hash: trace.hash.finalize().to_hex()[..16].to_owned(),
         simulated: machines::now(),
         processor: Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap(),
-        causes: trace.causes,
+        events: trace.events,
     }
     .print();
     std::process::exit(i32::from(failure.is_some()))

@@ -9,12 +9,13 @@ mod shelves;
 mod visit;
 pub(crate) mod watch;
 
-use crate::chance::pick;
+use crate::chance::{pick, scoped};
 use crate::cluster::{Cluster, Standing};
 use crate::faults::{back_up, restore_into};
 use crate::machines::{self, Machine};
 use crate::model::{Person, Site, Token};
 use crate::wait::until;
+use crate::workload::password_links;
 use crate::world::World;
 use futures::future::join_all;
 use health::HEALING;
@@ -31,6 +32,9 @@ const DISK_SAMPLES: usize = 8;
 const USERS_PATIENCE: Duration = Duration::from_secs(90);
 
 pub(crate) async fn run(world: &'static World, auditor: &'static Machine) {
+    for cluster in &world.clusters {
+        password_links::settle(world, cluster, auditor).await;
+    }
     let begin = machines::now();
     until(HEALING, async || {
         if machines::now() > begin + USERS_PATIENCE {
@@ -107,6 +111,7 @@ pub(crate) async fn of_backup(world: &'static World, auditor: &'static Machine) 
     let has_leader = async || health::status(copy).await.1.leader.is_some();
     until(HEALING, async || (!has_leader().await).then(|| "the copy has no leader".to_owned()))
         .await;
+    password_links::settle(world, copy, auditor).await;
     read_everything(world, copy, auditor).await;
     check_disks(world, copy).await;
 }
@@ -133,7 +138,7 @@ async fn read_everything(
         let thorough = pick(&people).copied();
         let visits = people.iter().map(|person| {
             let is_thorough = Some(*person) == thorough;
-            auditor.run(Visit::run(world, cluster, server, *person, is_thorough))
+            auditor.run(scoped("visit", Visit::run(world, cluster, server, *person, is_thorough)))
         });
         for (place, is_shown) in join_all(visits).await.into_iter().flatten().flatten() {
             let (first, was_shown) = *first_seen.entry(place).or_insert((server.id, is_shown));

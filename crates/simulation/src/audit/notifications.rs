@@ -4,9 +4,10 @@
 use super::health::HEALING;
 use crate::cluster::{Cluster, Server};
 use crate::machines;
-use crate::model::{Floor, History, Notification, Site, Subject, Topic};
+use crate::model::{Floor, History, Notification, Subject, Topic};
 use crate::observer::model_id;
 use crate::push_service::{Outage, PushService};
+use crate::trace;
 use crate::wait::until;
 use crate::world::World;
 use rustchat_chat::text::message_link::MessageLink;
@@ -53,40 +54,45 @@ struct Sender {
 
 pub(crate) fn begin(world: &'static World) {
     let Some(service) = &world.push_service else { return };
-    let watch = Rc::new(Watch {
-        world,
-        cluster: world.clusters[0],
-        service,
-        senders: RefCell::default(),
-        term: Cell::default(),
-        troubled_at: Cell::default(),
-    });
-    spawn_local(Rc::clone(&watch).follow_servers());
-    spawn_local(Rc::clone(&watch).limit_waits());
+    let watches = Vec::from_iter(world.clusters.iter().map(|cluster| {
+        Rc::new(Watch {
+            world,
+            cluster,
+            service,
+            senders: RefCell::default(),
+            term: Cell::default(),
+            troubled_at: Cell::default(),
+        })
+    }));
+    for watch in &watches {
+        spawn_local(Rc::clone(watch).follow_servers());
+        spawn_local(Rc::clone(watch).limit_waits());
+    }
     service.machine.spawn(service.run(move |server| {
+        let watch = watches.iter().find(|it| it.cluster.all_addresses().contains(&server));
+        let watch = Rc::clone(watch.unwrap_or_else(|| fail!("a restored copy sends a push")));
         let floor = watch.floor_of(server);
-        let watch = Rc::clone(&watch);
         move |request: &Value| watch.on_request(server, floor, request)
     }));
 }
 
 /// Waits until all urgent messages have ended, and all pushes have arrived.
 pub(crate) async fn settle(world: &World) {
-    until(HEALING, async || {
-        let model = world.model.borrow();
-        let history = model.at(Site::West);
+    let backlog = |cluster: &&Cluster| {
+        let mut model = world.model.borrow_mut();
+        let (history, arrivals) = model.with_arrivals(cluster.site);
         if let Some(call) = history.push.calls.all.values().find(|call| call.record.is_open) {
             return Some(format!("{:?} does not end: {:?}", call.message, call.record));
         }
-        model.arrivals.missing(history).first().map(|owed| format!("no push comes: {owed:?}"))
-    })
-    .await;
+        arrivals.missing(history).first().map(|owed| format!("no push comes: {owed:?}"))
+    };
+    until(HEALING, async || world.clusters.iter().find_map(backlog)).await;
 }
 
 impl Watch {
     fn floor_of(&self, server: IpAddr) -> Floor {
-        let senders = self.senders.borrow();
-        let sender = senders.get(&server).unwrap_or_else(|| fail!("a restored copy sends a push"));
+        let mut senders = self.senders.borrow_mut();
+        let sender = senders.entry(server).or_default();
         sender.floors.iter().min().copied().unwrap_or_default()
     }
 
@@ -97,7 +103,7 @@ impl Watch {
         let now = machines::now();
         let is_late = self.senders.borrow()[&server].cut_at.is_some_and(|at| now < at + IN_FLIGHT);
         let mut model = self.world.model.borrow_mut();
-        let (history, arrivals) = model.with_arrivals();
+        let (history, arrivals) = model.with_arrivals(self.cluster.site);
         let field = |name: &str| request[name].as_str().unwrap();
         let subject = subject_of(history, field("sequence_id"), field("click"));
         let notification = Notification {
@@ -112,6 +118,7 @@ impl Watch {
             fail!("notification: {why}: {notification:?}");
         }
         if !matches!(outage, Some(Outage::Unavailable | Outage::Throttling)) {
+            trace::record_event("push:Delivered");
             arrivals.add(history, notification, now);
         }
         if is_late || outage == Some(Outage::Silent) || now < self.troubled_at.get() + IN_FLIGHT {
@@ -140,7 +147,9 @@ impl Watch {
             }
             if is_cut || is_troubled {
                 let since = now.saturating_sub(IN_FLIGHT);
-                self.world.model.borrow_mut().arrivals.excuse(machine.ip, since);
+                let mut model = self.world.model.borrow_mut();
+                let (_, arrivals) = model.with_arrivals(self.cluster.site);
+                arrivals.excuse(machine.ip, since);
             }
         }
     }
@@ -177,14 +186,19 @@ impl Watch {
             let failed_at = self.senders.borrow().values().map(|it| it.cut_at).min().flatten();
             let ready_at = failed_at.max(outage_at).map_or(Duration::ZERO, |at| at + BACKOFF);
             let ready_at = ready_at.max(self.troubled_at.get());
-            let model = self.world.model.borrow();
-            let missing = model.arrivals.missing(model.at(self.cluster.site));
+            let mut model = self.world.model.borrow_mut();
+            let (history, arrivals) = model.with_arrivals(self.cluster.site);
+            let missing = arrivals.missing(history);
             waits.retain(|owed, _| missing.contains(owed));
             for owed in missing {
                 let since = ready_at.max(*waits.entry(owed).or_insert(now));
                 let bound =
                     if let Subject::Urgent(_) = owed.subject { URGENT_BOUND } else { BOUND };
-                ensure!(now < since + bound, "no push has come for {bound:?}: {owed:?}");
+                ensure!(
+                    now < since + bound,
+                    "no push has come from {} for {bound:?}: {owed:?}",
+                    self.cluster.site
+                );
             }
         }
     }

@@ -2,10 +2,10 @@
 
 use super::claim::Claim;
 use crate::audit::progress::BOUND;
-use crate::chance::{one_in, pick, seconds};
-use crate::cluster::{Cluster, Margin, Trouble};
+use crate::chance::{one_in, pick, seconds, stream};
+use crate::cluster::{Cluster, Margin, Server, Trouble};
 use crate::device::Device;
-use crate::model::Message;
+use crate::model::{Message, Room};
 use crate::observer::message_id;
 use crate::wait::until;
 use crate::world::World;
@@ -20,6 +20,8 @@ use tokio::time::{sleep, timeout};
 const NOTICE_S: u64 = 3;
 /// The time to free the space of a deleted file. The log is purged for it once a minute.
 const FREEING: Duration = Duration::from_secs(90);
+/// The smallest bulk file. New log entries can outweigh the deletion of fewer bytes.
+const MEASURABLE_BYTES: u64 = 512 << 10;
 
 /// The server must survive it, and continue afterwards.
 pub(super) async fn take_last_byte(world: &World, cluster: &'static Cluster) -> Option<()> {
@@ -43,14 +45,22 @@ pub(super) async fn crowd(world: &'static World, cluster: &'static Cluster) -> O
     let claims = Vec::from_iter((0..count).filter_map(|_| Claim::any(cluster)));
     let left = claims.first()?.0.space().reserve() / pick([2, 8, 8])?;
     claims.iter().for_each(|claim| claim.0.leave_free(left));
+    let held = Vec::from_iter(claims.iter().map(|claim| held_by(world, claim.0, &files)));
     let what = format!("has {left} bytes left");
     let troubles =
         Vec::from_iter(claims.iter().map(|claim| claim.trouble(cluster, &what, NOTICE_S)));
     sleep(Duration::from_secs(NOTICE_S * 2)).await;
     device.laptop.run(log_in_and_read(world, device, message)).await;
     drop(troubles);
-    let deleted = delete(world, cluster, &files).await;
-    for Claim(server) in &claims {
+    delete(world, &files).await;
+    let mut is_measured = false;
+    for (Claim(server), held) in claims.iter().zip(held) {
+        let deleted = held.into_iter().filter(|(message, _)| is_deleted(world, cluster, message));
+        let deleted: u64 = deleted.map(|(_, bytes)| bytes).sum();
+        if deleted < MEASURABLE_BYTES {
+            continue;
+        }
+        is_measured = true;
         let problem = || {
             format!(
                 "full disk: deleting {deleted} bytes leaves {} at {:?}",
@@ -61,30 +71,60 @@ pub(super) async fn crowd(world: &'static World, cluster: &'static Cluster) -> O
         until(FREEING, async || (server.space().free < left + deleted / 2).then(problem)).await;
     }
     claims.iter().for_each(|claim| claim.0.leave_free(u64::MAX));
-    Some(())
+    is_measured.then_some(())
 }
 
-/// The messages that have a file, each with a device of its sender.
+/// The messages that have a file, each with a device that may delete it.
 fn stored_files(world: &World, cluster: &Cluster) -> Vec<(&'static Device, Message)> {
     let model = world.model.borrow();
-    let history = model.at(cluster.site);
-    let messages = model.files.keys().filter_map(|token| history.find(*token));
-    let kept =
-        messages.filter(|it| history.conversations[&it.conversation].deletion_of(it.seq).is_none());
+    let messages = model.files.keys().filter_map(|token| model.at(cluster.site).find(*token));
     let with_device = |message: &Message| {
-        let device = world.devices.iter().find(|it| Some(it.person) == message.sender)?;
+        let mut devices = world.devices.iter().filter(|it| it.cluster.site == cluster.site);
+        let device = devices.find(|it| controls(world, it, message))?;
         Some((*device, message.clone()))
     };
-    kept.filter_map(with_device).collect()
+    messages.filter_map(with_device).collect()
+}
+
+/// Whether a message is still there, and nothing but a full disk could keep this device from
+/// reading and deleting it.
+fn controls(world: &World, device: &Device, message: &Message) -> bool {
+    let model = world.model.borrow();
+    let conversation = &model.at(device.cluster.site).conversations[&message.conversation];
+    let is_open =
+        |room: &Room| !room.is_copy && !room.is_archived && !room.was_left_by(device.person);
+    message.sender == Some(device.person)
+        && !model.disturbed.contains(&device.person)
+        && conversation.room.iter().all(is_open)
+        && conversation.deletion_of(message.seq).is_none()
+        && !conversation.is_cut(message.seq, u64::MAX)
+}
+
+fn is_deleted(world: &World, cluster: &Cluster, message: &Message) -> bool {
+    let model = world.model.borrow();
+    model.at(cluster.site).conversations[&message.conversation].deletion_of(message.seq).is_some()
+}
+
+/// Those of the files whose chunks are on this server, with their sizes.
+fn held_by(world: &World, server: &Server, files: &[(&Device, Message)]) -> Vec<(Message, u64)> {
+    let held = server.shelves().into_iter().filter(|it| server.stores(it.id, it.last_seq));
+    let sized = held.filter_map(|shelf| {
+        let place = shelf.file.map(|file| (file.conversation.0, file.seq.0))?;
+        let (_, message) = files.iter().find(|(_, it)| (it.conversation, it.seq) == place)?;
+        Some((message.clone(), world.model.borrow().file_of(message)?.size as u64))
+    });
+    sized.collect()
 }
 
 async fn log_in_and_read(world: &'static World, device: &'static Device, message: Message) {
     let Some(client) = device.client() else { return };
     client.reconnect().await;
+    drop(client);
     let Message { conversation, seq, .. } = message;
     let read = async {
-        loop {
+        while controls(world, device, &message) {
             sleep(Duration::from_millis(500)).await;
+            let Some(client) = device.client() else { continue };
             if device.reader(world).history(&client, conversation, seq, seq, false).await.is_ok() {
                 return;
             }
@@ -94,24 +134,25 @@ async fn log_in_and_read(world: &'static World, device: &'static Device, message
     ensure!(has_read, "full disk: {} cannot log in and read", device.label());
 }
 
-/// Returns the bytes of these files, once the cluster has deleted them.
-async fn delete(world: &World, cluster: &Cluster, files: &[(&'static Device, Message)]) -> u64 {
-    let mut bytes = 0;
+/// Deletes these files, and waits until the cluster has applied the deletions.
+async fn delete(world: &World, files: &[(&'static Device, Message)]) {
+    let mut requested = Vec::new();
     for (device, message) in files {
+        // Its user may be restarting it.
+        let Some(client) = device.client() else { continue };
         note!("{} deletes {message:?}", device.label());
-        let client = device.client().unwrap();
         let to = Target::Conversation(ConversationId(message.conversation));
         let deletion = Body::deletion(message_id(message.id));
-        device.laptop.run(async move { client.write(to, deletion).await.unwrap() }).await;
-        bytes += world.model.borrow().file_of(message).unwrap().size as u64;
+        let result =
+            device.laptop.run(async move { client.write(to, deletion).await.map(drop) }).await;
+        requested.push((device, message, result));
     }
     until(BOUND, async || {
-        let stored = stored_files(world, cluster);
-        let (_, kept) = files.iter().find(|(_, it)| stored.iter().any(|(_, other)| it == other))?;
-        Some(format!("full disk: {kept:?} cannot be deleted"))
+        let (_, kept, result) =
+            requested.iter().find(|(device, it, _)| controls(world, device, it))?;
+        Some(format!("full disk: {kept:?} cannot be deleted: {result:?}"))
     })
     .await;
-    bytes
 }
 
 /// Damages a chunk, a page of history or an export, of which another server has a sound copy.
@@ -153,12 +194,13 @@ pub(super) async fn damage(world: &World, cluster: &Cluster) -> Option<()> {
 
 fn damage_a_row(disk: &Memory) -> Option<String> {
     if one_in(2)
-        && let Some((link, position)) = disk.damage_an_export(&mut rand::rng())
+        && let Some((link, position)) = disk.damage_an_export(&mut stream("damaged export").rng())
     {
         return Some(format!("export, {position} of link {link}"));
     }
     let of_file = one_in(2);
-    let (id, seq) = disk.damage_a_row(&mut rand::rng(), |id| id.is_shelf() == of_file)?;
+    let (id, seq) =
+        disk.damage_a_row(&mut stream("damaged row").rng(), |id| id.is_shelf() == of_file)?;
     let kind = if of_file { "chunk" } else { "page" };
     Some(format!("{kind}, c{}#{seq}", id.0))
 }

@@ -2,10 +2,11 @@
 //! the lease.
 
 use super::claim::Claim;
-use crate::chance::{around, pick, seconds};
+use crate::chance::{around, pick, scoped, seconds};
 use crate::cluster::{Cluster, PEER_PORT, Server};
 use crate::machines::{self, routes};
 use crate::plan::Nuisance;
+use crate::trace;
 use crate::wait::until;
 use crate::world::World;
 use rustchat_chat::ids::RaftId;
@@ -25,7 +26,9 @@ pub(crate) async fn run(world: &'static World, cluster: &'static Cluster) {
         let (term, leader) = elected(cluster).unwrap();
         let follower = pick(cluster.servers().into_iter().filter(|it| it.id != leader.id)).unwrap();
         note!("fault: {nuisance:?} of {} and {}", leader.machine.name, follower.machine.name);
-        inject(world, cluster, *nuisance, leader, follower).await;
+        let injection = inject(world, cluster, *nuisance, leader, follower);
+        scoped(&format!("fault:{nuisance:?}"), injection).await;
+        trace::record_event(trace::injected(nuisance));
         sleep(AFTERMATH).await;
         if *nuisance != Nuisance::KillLeader {
             let terms = Vec::from_iter(cluster.servers().into_iter().map(Server::term));

@@ -4,7 +4,7 @@
 use super::claim::Claim;
 use super::servers;
 use crate::chance::{pick, seconds};
-use crate::cluster::{Cluster, Server};
+use crate::cluster::{Cluster, Server, Standing};
 use crate::orders::order;
 use crate::world::World;
 use std::time::Duration;
@@ -25,7 +25,12 @@ pub(super) async fn restart_others(world: &World, cluster: &'static Cluster) -> 
 
 /// The other servers are replaced by new ones, which lack their logs.
 pub(super) async fn replace_others(world: &World, cluster: &'static Cluster) -> Option<()> {
-    without_holder(world, cluster, servers::migrate(world, cluster)).await
+    let migration = async {
+        // It need not finish: the cluster must reject the removal of the last copy.
+        servers::migrate(world, cluster).await;
+        cluster.servers().iter().any(|it| it.standing.get() == Standing::Leaving).then_some(())
+    };
+    without_holder(world, cluster, migration).await
 }
 
 async fn without_holder(

@@ -12,11 +12,12 @@ mod servers;
 
 pub(crate) use backups::{back_up, restore_into};
 
-use crate::chance::{around, one_in, pick, seconds};
+use crate::chance::{around, one_in, pick, scoped, seconds, weighted};
 use crate::cluster::{Cluster, Server, Trouble};
 use crate::machines;
 use crate::orders::order;
 use crate::plan::Fault;
+use crate::trace;
 use crate::workload;
 use crate::world::World;
 use claim::Claim;
@@ -29,18 +30,27 @@ pub(crate) async fn run(world: &'static World) {
     let mut begun: Vec<(Fault, JoinHandle<()>)> = Vec::new();
     loop {
         let busy = world.turn(around(world.plan.fault_pause)).await;
-        let Some(fault) = world.plan.faults.next() else { return };
+        let Some(drawn) = weighted(&world.plan.faults) else { return };
         begun.retain(|(_, task)| !task.is_finished());
-        let is_running = begun.iter().any(|(other, _)| *other == fault);
+        let is_running = |fault| begun.iter().any(|(other, _)| *other == fault);
+        let is_due = |it: &Fault| !is_running(*it) && !trace::has_event(&trace::injected(it));
+        let required = pick(world.plan.required_faults.iter().copied().filter(is_due));
+        let fault = required.unwrap_or(drawn);
         let is_of_area = fault.weight() == 0;
-        if is_running && (is_of_area || (fault.is_long() && !one_in(30))) {
+        let may_overlap = one_in(30) || !fault.is_long();
+        if is_running(fault) && (is_of_area || !may_overlap) {
             continue;
         }
-        let cluster = if one_in(3) { pick(&world.clusters).unwrap() } else { &world.clusters[0] };
-        let task = spawn_local(async move {
-            inject(world, cluster, fault).await;
+        let task = spawn_local(scoped(&format!("fault:{fault:?}"), async move {
+            // An area prepares only the first cluster for its faults.
+            let is_anywhere = !is_of_area && one_in(3);
+            let cluster =
+                if is_anywhere { pick(&world.clusters).unwrap() } else { world.clusters[0] };
+            if inject(world, cluster, fault).await.is_some() {
+                trace::record_event(trace::injected(fault));
+            }
             drop(busy);
-        });
+        }));
         begun.push((fault, task));
     }
 }

@@ -3,7 +3,7 @@
 
 use super::claim::Claim;
 use super::losses;
-use crate::chance::{one_in, pick, seconds};
+use crate::chance::{in_range, one_in, pick, seconds};
 use crate::cluster::{Cluster, Margin, SETTLING, Server, Standing};
 use crate::orders::{removal, request};
 use crate::plan::{CAPACITIES, Fault};
@@ -49,7 +49,7 @@ pub(super) async fn restart_in_turn(
 /// One server outlives the others, so its log is idle when it loses power. It returns first.
 pub(super) async fn black_out(world: &World, cluster: &Cluster) -> Option<()> {
     let mut others = Claim::all(cluster).await?;
-    let last = others.swap_remove(rand::random_range(0..others.len()));
+    let last = others.swap_remove(in_range(0..others.len()));
     note!("fault: all of {} loses power, {} last", cluster.site, last.0.machine.name);
     join_all(others.iter().map(|claim| claim.0.power_off())).await;
     world.last(SETTLING * 2).await;

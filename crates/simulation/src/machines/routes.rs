@@ -2,6 +2,9 @@
 //! that arrives after the retransmission timeout. Later ones of its connection wait for it.
 
 use super::{DELAYS, DISTANCES, apply_cuts, between_steps, is_cut};
+use crate::chance::stream;
+use rand::Rng;
+use rand::rngs::StdRng;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -20,6 +23,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 type SegmentId = ((SocketAddr, SocketAddr), u64);
 
 thread_local! {
+    static RNG: RefCell<StdRng> = RefCell::new(stream("packets").rng());
     static ROUGH: RefCell<Vec<IpAddr>> = RefCell::default();
     static ARRIVALS: RefCell<BTreeMap<SegmentId, Duration>> = RefCell::default();
 }
@@ -65,8 +69,8 @@ impl Route {
     }
 
     fn delay(&self, mut timeout: Duration) -> Duration {
-        let mut delay = self.jitter.mul_f64(rand::random());
-        while rand::random_bool(self.loss) {
+        let mut delay = self.jitter.mul_f64(RNG.with_borrow_mut(StdRng::random));
+        while RNG.with_borrow_mut(|rng| rng.random_bool(self.loss)) {
             delay += timeout;
             timeout *= 2;
         }

@@ -4,6 +4,7 @@ use super::conversation::Conversation;
 use super::losses::Losses;
 use super::message::{Id, Kind, Message};
 use super::names::{Person, Site, Token, room_number};
+use super::password_links::{LinkFacts, PasswordLinks};
 use super::push::{Facts, Push, Step};
 use super::room::Room;
 use super::verdict::{Sight, Verdict};
@@ -36,6 +37,7 @@ pub(crate) struct Entry {
     pub withdrawn: Vec<Id>,
     /// `None` in a run without push.
     pub push: Option<Facts>,
+    pub password_links: LinkFacts,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,6 +59,7 @@ pub(crate) struct Account {
     pub name: String,
     pub is_active: bool,
     pub is_deleted: bool,
+    pub has_password: bool,
     /// The full name, and why the person is away.
     pub profile: [String; 2],
     /// By conversation, the first message that is marked as unread.
@@ -99,6 +102,7 @@ pub(crate) struct History {
     pub accounts: BTreeMap<Person, Account>,
     pub losses: Losses,
     pub push: Push,
+    pub password_links: PasswordLinks,
     /// The texts that are here twice, with the ID of the first one.
     pub doubled: BTreeMap<Token, Id>,
     /// The texts that a restore or a recovery has undone.
@@ -213,6 +217,15 @@ impl History {
             self.accounts.values_mut().for_each(|account| account.is_deleted = true);
             self.accounts.extend(accounts.clone());
         }
+        self.password_links.append(&entry.password_links)?;
+        for (person, account) in &self.accounts {
+            if !account.is_active || account.is_deleted || renamed.contains_key(person) {
+                self.password_links.revoke(*person);
+            }
+            if account.has_password && self.password_links.is_pending(*person) {
+                return Err(format!("{person} has both a password and an unused password link"));
+            }
+        }
         for message in &entry.messages {
             self.add(message, &entry, &renamed).map_err(|why| format!("{why}: {message:?}"))?;
         }
@@ -222,7 +235,7 @@ impl History {
             self.cut(index, cut, all_bytes.unwrap_or(0), entry.sets_limit)?;
         }
         if let Some(facts) = &entry.push {
-            let active = self.accounts.iter().filter(|(_, account)| account.is_active);
+            let active = self.accounts.iter().filter(|(_, it)| it.is_active && !it.is_deleted);
             self.push.append(&Step {
                 index,
                 messages: &entry.messages,

@@ -9,6 +9,7 @@ mod losses;
 mod message;
 mod names;
 mod notifications;
+pub(crate) mod password_links;
 mod push;
 mod room;
 mod verdict;
@@ -20,9 +21,9 @@ pub(crate) use message::{File, Id, Kind, Message};
 pub(crate) use names::{Person, Site, Token, room_number};
 pub(crate) use notifications::{Arrivals, Notification, Subject};
 pub(crate) use push::{Change, Facts, Level, Marker, Record, Topic};
+pub(crate) use room::Room;
 pub(crate) use verdict::{Sight, Verdict};
 
-use room::Room;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The intended recipient of a text.
@@ -50,7 +51,7 @@ struct Written {
 #[derive(Default)]
 pub(crate) struct Model {
     histories: [History; 4],
-    pub arrivals: Arrivals,
+    arrivals: [Arrivals; 3],
     /// By token.
     written: Vec<Written>,
     pub files: BTreeMap<Token, File>,
@@ -76,9 +77,9 @@ impl Model {
         &mut self.histories[site as usize]
     }
 
-    /// The cluster that may have push, and the requests that it has made.
-    pub(crate) const fn with_arrivals(&mut self) -> (&History, &mut Arrivals) {
-        (&self.histories[Site::West as usize], &mut self.arrivals)
+    /// A cluster, and the push requests that it has made.
+    pub(crate) const fn with_arrivals(&mut self, site: Site) -> (&History, &mut Arrivals) {
+        (&self.histories[site as usize], &mut self.arrivals[site as usize])
     }
 
     /// A number for a new name.

@@ -200,7 +200,9 @@ fn due(history: &History, subscription: &Subscription) -> Vec<(Subject, u64)> {
         let recipient = call.recipients.get(&person).filter(|it| it.silence.is_none());
         due.extend(recipient.map(|it| (Subject::Urgent(*place), it.rung_at)));
     }
-    for (id, conversation) in &history.conversations {
+    // An imported message keeps the time at which it was written, which may be before `since`.
+    let since_ms = history.entry(since).and_then(|it| it.push.as_ref()).map_or(0, |it| it.at_ms);
+    for (id, conversation) in history.conversations.iter().filter(|(_, it)| it.has_member(person)) {
         let since = since.max(push.level_changed(person, *id));
         let stay =
             conversation.room.iter().flat_map(|it| it.members()).find(|it| it.person == person);
@@ -210,6 +212,8 @@ fn due(history: &History, subscription: &Subscription) -> Vec<(Subject, u64)> {
         let unread = recent.filter(|message| {
             let call = push.calls.all.get(&(*id, message.seq));
             call.is_none_or(|call| !call.recipients.contains_key(&person))
+                && message.at_ms >= since_ms
+                && !history.losses.affect(message)
                 && notifies(history, conversation, message, person, u64::MAX)
                 && conversation.sight(person, message, u64::MAX) == Sight::Shown
         });

@@ -13,8 +13,12 @@ type People<'a> = &'a dyn Fn(UserId) -> Option<Person>;
 
 pub(super) fn facts(applied: &AppliedEntry<'_>, person: People<'_>) -> Facts {
     let meta = applied.state.meta();
-    let mut facts =
-        Facts { cluster: meta.cluster.0, generation: meta.generation, ..Facts::default() };
+    let mut facts = Facts {
+        cluster: meta.cluster.0,
+        generation: meta.generation,
+        at_ms: meta.last_at_ms,
+        ..Facts::default()
+    };
     for command in applied.commands {
         match command {
             Command::SetAttribute(request) => {

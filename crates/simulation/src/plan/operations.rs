@@ -11,8 +11,8 @@ choices! {
         Withdraw,
         Retry,
         Mark,
-        /// Marks a conversation as unread, or as a favourite.
-        Flag,
+        MarkUnread,
+        Favourite,
         Pin,
         OpenMentions,
         Profile,
@@ -130,6 +130,8 @@ choices! {
         Disable,
         RenameUser,
         ResetPassword,
+        /// Issues a password link, which new devices then try to use.
+        PasswordLink,
         RevokeDevices,
         Operator,
         ExportUser,
@@ -153,8 +155,8 @@ impl AdminOp {
             Self::SetRoom | Self::SetRole => 12,
             Self::AddHook | Self::Retention => 8,
             Self::CreateRoom | Self::Trust | Self::Verify => 3,
-            // Only the seeds of their area have these.
-            Self::Drill | Self::PausePush => 0,
+            // Only the seeds with their feature have these.
+            Self::Drill | Self::PausePush | Self::PasswordLink => 0,
             _ => 1,
         }
     }

@@ -2,9 +2,9 @@
 
 use super::arguments::{PASSWORD, anybody, choose_privacy, name_at, new_room_name, other_name};
 use super::device::INVITATION;
-use super::hooks;
+use super::{hooks, password_links};
 use crate::audit::health;
-use crate::chance::{around, one_in, pick, seconds};
+use crate::chance::{around, in_range, one_in, pick, random, scoped, seconds, weighted};
 use crate::cluster::Cluster;
 use crate::model::{Person, Site, Token};
 use crate::plan::{AdminOp, FileOp};
@@ -20,9 +20,9 @@ const ABSENT: std::ops::Range<u32> = 6..10;
 pub(crate) async fn administer(world: &'static World, cluster: &'static Cluster) {
     loop {
         let busy = world.turn(around(world.plan.admin_pause)).await;
-        let Some(op) = world.plan.admin_ops.next() else { return };
+        let Some(op) = weighted(&world.plan.admin_ops) else { return };
         spawn_local(async move {
-            perform(world, cluster, op).await;
+            scoped(&format!("{} admin:{op:?}", cluster.site), perform(world, cluster, op)).await;
             drop(busy);
         });
     }
@@ -65,7 +65,7 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
         }
         AdminOp::SetRoom => {
             let room = room?;
-            let (key, value) = match rand::random_range(0..8) {
+            let (key, value) = match in_range(0..8) {
                 0 | 1 => ("private", json!(choose_privacy(world, &room))),
                 2 | 3 => ("default", json!(!one_in(4))),
                 4 => ("shared_history", json!(one_in(2))),
@@ -92,16 +92,16 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
         AdminOp::AddUsers => {
             let new = |_| {
                 Some(NewUserRequest {
-                    name: Person::new(site, rand::random_range(ABSENT)).to_string(),
+                    name: Person::new(site, in_range(ABSENT)).to_string(),
                     password_hash: rustchat_server::hash_password(PASSWORD)?,
                     ..NewUserRequest::default()
                 })
             };
-            let users: Option<Vec<_>> = (0..rand::random_range(1..3)).map(new).collect();
+            let users: Option<Vec<_>> = (0..in_range(1..3)).map(new).collect();
             ("/v1/users/add", json!({ "users": users? }))
         }
         AdminOp::Retention if world.plan.file_ops.has(FileOp::Upload) && one_in(2) => {
-            let (key, limit) = match rand::random_range(0..3) {
+            let (key, limit) = match in_range(0..3) {
                 0 => ("file_bytes", pick([1_000, 100_000])?),
                 1 => ("files_max_bytes", pick([10_000, 500_000])?),
                 _ => ("files_max_age_s", seconds(3.0, 100.0).as_secs()),
@@ -123,7 +123,7 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
             ("/v1/quotas", json!({ "user": one_in(2).then_some(user), "max_bytes": limit }))
         }
         AdminOp::Drill => {
-            let id: u32 = rand::random();
+            let id: u32 = random();
             let start = json!({
                 "order": "start",
                 "id": id,
@@ -161,6 +161,10 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
         }
         AdminOp::Operator => {
             ("/v1/users", json!({ "user": user, "order": "operator", "on": one_in(2) }))
+        }
+        AdminOp::PasswordLink => {
+            password_links::exercise(world, cluster, person).await;
+            return None;
         }
         AdminOp::ExportUser => return export_user(world, cluster, person).await,
         AdminOp::Disable

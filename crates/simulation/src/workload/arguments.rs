@@ -1,6 +1,6 @@
 //! The names, texts and settings that operations use.
 
-use crate::chance::{one_in, pick};
+use crate::chance::{in_range, one_in, pick};
 use crate::model::{Person, Site, Token, room_number};
 use crate::world::World;
 
@@ -40,7 +40,7 @@ pub(super) fn text(world: &World, site: Site, token: Token) -> String {
         let name = name_at(world, site, anybody(world, site));
         text += &format!(" @{}", if one_in(5) { "all" } else { &name });
     }
-    let padding = rand::random_range(0..=world.plan.padding);
+    let padding = in_range(0..=world.plan.padding);
     if padding > 0 {
         text += &format!(" {}", "x".repeat(padding));
     }

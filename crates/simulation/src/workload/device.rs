@@ -3,7 +3,7 @@
 use super::arguments::{PASSWORD, name_at};
 use super::user;
 use crate::audit::feeds;
-use crate::chance::{around, one_in, seconds};
+use crate::chance::{around, one_in, scoped, seconds};
 use crate::cluster::{Cluster, Server};
 use crate::device::{Awaited, Device, Process};
 use crate::model::Token;
@@ -71,7 +71,9 @@ impl Device {
             let account =
                 world.model.borrow().at(self.cluster.site).accounts.get(&self.person).cloned();
             let pause = match account {
-                Some(account) if account.is_active && !account.is_deleted => {
+                Some(account)
+                    if account.is_active && !account.is_deleted && account.has_password =>
+                {
                     self.use_client(world, false).await
                 }
                 None if self.position == 0 => self.use_client(world, true).await,
@@ -145,6 +147,7 @@ impl Device {
                     while operations.try_join_next().is_some() {}
                     if operations.len() < OPERATIONS {
                         let operation = user::operate(world, self, client.clone());
+                        let operation = scoped(&format!("{} turn", self.label()), operation);
                         operations.spawn_local(async move {
                             operation.await;
                             drop(busy);

@@ -2,7 +2,7 @@
 
 use super::arguments::text;
 use super::user::User;
-use crate::chance::{around, one_in, pick};
+use crate::chance::{around, in_range, one_in, pick};
 use crate::model::{File, Kind, Message};
 use crate::plan::{FileOp, UserOp};
 use rustchat_client_core::{FileError, LocalId, NewFile};
@@ -18,11 +18,11 @@ impl User {
         let has_file = |message: &Message| self.world.model.borrow().file_of(message).is_some();
         match op {
             FileOp::Upload if self.owes_bulk() => {
-                Some(self.upload(rand::random_range(8 * CHUNK..16 * CHUNK)).await.map(drop))
+                Some(self.upload(in_range(8 * CHUNK..16 * CHUNK)).await.map(drop))
             }
             FileOp::Upload => Some(self.upload(size()).await.map(drop)),
             FileOp::Cancel => {
-                let id = self.upload(rand::random_range(1..6 * CHUNK)).await.ok()?;
+                let id = self.upload(in_range(1..6 * CHUNK)).await.ok()?;
                 sleep(around(Duration::from_millis(200))).await;
                 self.withdraw(self.client.waiting().into_iter().find(|it| it.id == id)?).await;
                 None
@@ -61,8 +61,8 @@ impl User {
 /// Mostly small, since bytes take processor time. Large ones end at or near the end of a chunk.
 fn size() -> usize {
     if one_in(4) {
-        pick([1, 1, 2, 4, 5]).unwrap() * CHUNK + rand::random_range(0..3) - 1
+        pick([1, 1, 2, 4, 5]).unwrap() * CHUNK + in_range(0..3) - 1
     } else {
-        rand::random_range(1..3000)
+        in_range(1..3000)
     }
 }

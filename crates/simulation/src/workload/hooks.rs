@@ -1,9 +1,10 @@
 //! Programs that post to webhooks, to any number of servers at once.
 
-use crate::chance::{around, one_in, pick};
+use crate::chance::{around, in_range, one_in, pick, random, scoped};
 use crate::cluster::{Cluster, HOOK_PORT};
 use crate::http;
 use crate::model::{Destination, Floor, Message, room_number};
+use crate::trace;
 use crate::world::World;
 use futures::future::join_all;
 use rustchat_chat::ids::DeviceId;
@@ -49,17 +50,17 @@ pub(super) async fn add(
     cluster: &'static Cluster,
     room: String,
 ) -> Option<Value> {
-    let (credential, path) = Credential::new(DeviceId(rand::random()), rand::random());
+    let (credential, path) = Credential::new(DeviceId(random()), random());
     let request = json!({
         "order": "add",
         "room": room,
-        "name": format!("bot{}", rand::random_range(0..3)),
+        "name": format!("bot{}", in_range(0..3)),
         "id": credential.device.to_string(),
         "token_hash": blake3::Hash::from_bytes(credential.token_hash).to_string(),
     });
     let answer = cluster.command("/v1/hooks", request).await?;
     let hook = Hook { world, cluster, device: credential.device, path, room: room_number(&room)? };
-    pick(&world.laptops)?.spawn(hook.run());
+    pick(&world.laptops)?.spawn(scoped("webhook", hook.run()));
     Some(answer)
 }
 
@@ -92,6 +93,7 @@ impl Hook {
             note!("hook: {shape:?} {:?} gets {statuses:?}", post.mark);
             if statuses.contains(&200) && self.floor().era == floor.era {
                 self.check(&post, before);
+                trace::record_event("webhook:Posted");
             }
             if statuses.contains(&404) {
                 return;

@@ -2,12 +2,13 @@
 
 use super::arguments::{PASSWORD, anybody, choose_privacy, name_at, text};
 use crate::audit::progress::BOUND;
-use crate::chance::{around, one_in, pick, seconds};
+use crate::chance::{around, in_range, one_in, pick, random, scoped, seconds, weighted};
 use crate::cluster::{IRC_PORT, Server};
 use crate::device::Device;
 use crate::model::{Destination, Token, room_number};
 use crate::plan::{Fault, IrcOp};
 use crate::reader::Reader;
+use crate::trace;
 use crate::world::World;
 use rustchat_irc::token::DeviceToken;
 use rustchat_wire::message::NewToken;
@@ -51,9 +52,9 @@ pub(super) async fn run(world: &'static World, device: &'static Device) {
 
 async fn new_token(device: &Device) -> Option<String> {
     let client = device.client()?;
-    let token = DeviceToken::new(rand::random(), rand::random());
+    let token = DeviceToken::new(random(), random());
     let token_hash = *blake3::hash(&token.secret).as_bytes();
-    let label = format!("irc{}", rand::random::<u16>());
+    let label = format!("irc{}", random::<u16>());
     let new = NewToken { device: token.device, token_hash, label, no_replay: one_in(4) };
     client.add_token(new).await.ok().map(|()| token.text())
 }
@@ -65,12 +66,17 @@ async fn converse(reader: Reader, server: &Server, password: &str) -> io::Result
     let mut turn = pin!(next_turn());
     loop {
         tokio::select! {
-            line = connection.receive() => drop(line?),
+            line = connection.receive() => {
+                if Token::of(&line?).is_some() {
+                    trace::record_event("irc:Received");
+                }
+            }
             _ = &mut turn => {
                 turn.set(next_turn());
                 ensure_is_not_kept(reader, server);
-                let op = world.plan.irc_ops.next().unwrap();
-                if let Some(line) = command(connection.reader, op) {
+                let op = weighted(&world.plan.irc_ops).unwrap();
+                let name = format!("{} irc:{op:?}", reader.person);
+                if let Some(line) = scoped(&name, async { command(connection.reader, op) }).await {
                     connection.send(&line).await?;
                 }
             }
@@ -122,7 +128,7 @@ fn command(reader: Reader, op: IrcOp) -> Option<String> {
             let text: String = text(world, site, token).chars().take(TEXT_BYTES).collect();
             format!("PRIVMSG {target} :{text}")
         };
-        let pasted = if one_in(4) { rand::random_range(2..6) } else { 1 };
+        let pasted = if one_in(4) { in_range(2..6) } else { 1 };
         Some(Vec::from_iter((0..pasted).map(line)).join("\r\n"))
     };
     let room = || {
@@ -147,7 +153,7 @@ fn command(reader: Reader, op: IrcOp) -> Option<String> {
         }
         IrcOp::Invite => format!("INVITE {nick} #{}", room()?),
         IrcOp::Kick => format!("KICK #{} {nick} :bye", room()?),
-        IrcOp::Topic => format!("TOPIC #{} :topic {}", room()?, rand::random::<u8>()),
+        IrcOp::Topic => format!("TOPIC #{} :topic {}", room()?, random::<u8>()),
         IrcOp::History if one_in(3) => format!("CHATHISTORY LATEST {nick} * 50"),
         IrcOp::History => format!("CHATHISTORY LATEST #{} * 50", room()?),
         IrcOp::MarkRead => format!("MARKREAD #{} timestamp=2030-03-17T17:47:00.000Z", room()?),

@@ -4,7 +4,7 @@
 use super::arguments::{
     PASSWORD, WORDS, anybody, choose_privacy, name_at, new_room_name, other_name, text,
 };
-use crate::chance::{one_in, pick};
+use crate::chance::{in_range, one_in, pick, random, scoped, weighted};
 use crate::device::Device;
 use crate::model::{Conversation, Destination, Kind, Message, Token};
 use crate::observer::{self, message_id};
@@ -21,6 +21,7 @@ use rustchat_client_core::{
     Client, ClientError, FileError, NewPassword, Recipient, WaitingMessage, WaitingState,
     Withdrawal,
 };
+use std::fmt::Debug;
 
 /// More rooms would leave too few messages in each.
 const ROOMS: usize = 5;
@@ -36,17 +37,20 @@ pub(super) struct User {
 
 pub(super) async fn operate(world: &'static World, device: &'static Device, client: Client) {
     let user = User { world, device, client, reader: device.reader(world) };
-    let (op, result) = match world.plan.file_ops.next() {
+    let name = |kind, op: &dyn Debug| format!("{} {kind}:{op:?}", device.label());
+    let (op, result) = match weighted(&world.plan.file_ops) {
         Some(op) if one_in(if user.owes_bulk() { 2 } else { PER_FILE_OP }) => {
-            (format!("{op:?}"), user.on_files(op).await)
+            (format!("{op:?}"), scoped(&name("file", &op), user.on_files(op)).await)
         }
         _ if world.push_service.is_some() && one_in(2) => {
-            let op = world.plan.push_ops.next().unwrap();
-            (format!("{op:?}"), user.on_push(op).await.map(|result| Ok(result?)))
+            let op = weighted(&world.plan.push_ops).unwrap();
+            let result = scoped(&name("push", &op), user.on_push(op)).await;
+            (format!("{op:?}"), result.map(|result| Ok(result?)))
         }
         _ => {
-            let op = world.plan.user_ops.next().unwrap();
-            (format!("{op:?}"), user.perform(op).await.map(|result| Ok(result?)))
+            let op = weighted(&world.plan.user_ops).unwrap();
+            let result = scoped(&name("user", &op), user.perform(op)).await;
+            (format!("{op:?}"), result.map(|result| Ok(result?)))
         }
     };
     if let Some(Err(error)) = result {
@@ -62,7 +66,7 @@ impl User {
         let Self { world, device, client, reader } = self;
         match op {
             UserOp::Write => return Some(self.write(1).await),
-            UserOp::WriteMany => return Some(self.write(rand::random_range(2..30)).await),
+            UserOp::WriteMany => return Some(self.write(in_range(2..30)).await),
             UserOp::Reply | UserOp::Edit | UserOp::Delete | UserOp::React => {
                 return self.refer(op, |message| message.kind == Kind::Text).await;
             }
@@ -87,7 +91,7 @@ impl User {
                 client.mark(ConversationId(message.conversation), seq, seq);
             }
             UserOp::OpenMentions => return self.switch_mention_all().await,
-            UserOp::Flag | UserOp::Pin | UserOp::Profile => {
+            UserOp::MarkUnread | UserOp::Favourite | UserOp::Pin | UserOp::Profile => {
                 let attribute = self.attribute(op)?;
                 note!("{} sets {attribute:?}", device.label());
                 return Some(client.set_attribute(attribute).await);
@@ -95,7 +99,7 @@ impl User {
             UserOp::CatchUp => {
                 let message = self.message(|message| message.kind == Kind::Text)?;
                 let id = ConversationId(message.conversation);
-                let runs = match rand::random_range(0..3) {
+                let runs = match in_range(0..3) {
                     0 => client.mentions(20).await,
                     1 => client.pins(id).await,
                     _ => client.thread(id, message_id(message.id)).await,
@@ -105,7 +109,7 @@ impl User {
             UserOp::Typing => client.writing(ConversationId(self.conversation(|_| true)?)),
             UserOp::History => {
                 let Message { conversation, seq, .. } = self.message(|_| true)?;
-                let from = seq.saturating_sub(rand::random_range(0..40)).max(1);
+                let from = seq.saturating_sub(in_range(0..40)).max(1);
                 return Some(
                     reader.history(client, conversation, from, seq, one_in(2)).await.map(drop),
                 );
@@ -188,7 +192,7 @@ impl User {
 
     fn attribute(&self, op: UserOp) -> Option<Attribute> {
         if op == UserOp::Profile {
-            let text = if one_in(3) { String::new() } else { rand::random::<u16>().to_string() };
+            let text = if one_in(3) { String::new() } else { random::<u16>().to_string() };
             let name = Attribute::DeviceName { device: self.client.device(), name: text.clone() };
             return pick([Attribute::FullName(text.clone()), Attribute::Away(text), name]);
         }
@@ -200,7 +204,7 @@ impl User {
             UserOp::Pin => {
                 Attribute::Pin { room, pin: Pin { message: message_id(message.id), seq }, on }
             }
-            _ if one_in(3) => Attribute::Favourite { conversation: room, on },
+            UserOp::Favourite => Attribute::Favourite { conversation: room, on },
             _ => Attribute::UnreadMark(UnreadMark {
                 conversation: room,
                 first: seq,
@@ -257,7 +261,7 @@ impl User {
             }
             UserOp::RenameRoom => RoomSetting::Name(other_name(self.world, room)),
             UserOp::SetRoom => pick([
-                RoomSetting::Topic(format!("topic {}", rand::random::<u8>())),
+                RoomSetting::Topic(format!("topic {}", random::<u8>())),
                 RoomSetting::Switch(Switch::Moderated, one_in(3)),
                 RoomSetting::Switch(Switch::OpenTopic, one_in(2)),
             ])?,

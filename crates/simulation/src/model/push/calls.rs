@@ -84,13 +84,22 @@ impl Calls {
 
     fn open(&mut self, step: &Step<'_>, message: &Message) -> Verdict {
         let place = (message.conversation, message.seq);
-        let record = step.facts.records.get(&place).ok_or(format!("{message:?} calls nobody"))?;
         let conversation = &step.conversations[&message.conversation];
         let is_meant = |person: &Person| {
             message.sender != Some(*person) && conversation.addresses(message.seq, *person)
         };
         // An entry does not tell whether an account changed before or after the message.
-        let mut certain = self.active.intersection(&step.active).filter(|it| is_meant(it));
+        let mut certain = self.active.intersection(&step.active).filter(|it| {
+            is_meant(it) && !conversation.unsure_mentions.contains(&(message.seq, **it))
+        });
+        // Nobody is paged across a federation link.
+        let is_linked = conversation.is_copy() || message.id.origin != step.facts.cluster;
+        let record = match step.facts.records.get(&place) {
+            Some(_) if is_linked => return Err(format!("{message:?} pages another cluster")),
+            Some(record) => record,
+            None if is_linked || certain.next().is_none() => return Ok(()),
+            None => return Err(format!("{message:?} calls nobody")),
+        };
         let is_possible =
             |it| is_meant(it) && (self.active.contains(it) || step.active.contains(it));
         if !certain.all(|it| record.rings.contains_key(it)) || !record.rings.keys().all(is_possible)

@@ -18,6 +18,7 @@ pub(crate) struct Facts {
     pub cluster: [u8; 16],
     /// A recovery raises it.
     pub generation: u64,
+    pub at_ms: u64,
     /// The granted requests of users, each with the ID by which a repeated one is recognised.
     pub requests: Vec<([u8; 16], Change)>,
     pub changes: Vec<Change>,
