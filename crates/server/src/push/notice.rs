@@ -94,6 +94,9 @@ impl Notice {
         for seqs in candidates(&self.due, upto) {
             for run in self.visible(state, history, id, seqs).await?.iter().rev() {
                 if run.at_ms < oldest_ms.max(self.due.since_ms) {
+                    if state.read(|r| may_be_delayed(&r.state, run)) {
+                        continue;
+                    }
                     return Ok(Content::Nothing);
                 }
                 if let Some(message) = state.read(|r| self.newest_in(&r.state, &self.due, run)) {
@@ -128,6 +131,15 @@ impl Notice {
         }
         Ok(runs)
     }
+}
+
+/// Whether newer messages may precede this run. A message that reaches a room's owner over a
+/// federation link keeps the time at which it was written.
+fn may_be_delayed(state: &State, run: &Run) -> bool {
+    state.room(run.conversation).is_some_and(|room| match &room.row.original {
+        None => !state.is_local(run.sender),
+        Some(owner) => state.link_of(run.sender).is_none_or(|link| link.number != owner.link),
+    })
 }
 
 /// The seqs to read, newest first.

@@ -11,15 +11,18 @@ use crate::push::rounds::Rounds;
 use crate::replica::Replica;
 use crate::state_reader::StateReader;
 use rustchat_chat::command::{
-    Attribute, ChangeRoom, Command, Register, Requester, RoomAction, Send, SessionRef,
+    Attribute, ChangeRoom, Command, Import, Register, Requester, RoomAction, Send, SessionRef,
     SetAttribute, Target,
 };
-use rustchat_chat::ids::{ChangeId, ConversationId, Format, LogIndex, LoginId, MessageId, NodeId};
+use rustchat_chat::ids::{
+    ChangeId, ConversationId, Format, LogIndex, LoginId, MessageId, NodeId, Seq, UserId,
+};
 use rustchat_chat::limits;
-use rustchat_chat::messages::Body;
+use rustchat_chat::links::{Export, LinkFeatures, RoomExport, RoomUpdate};
+use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::push::{Endpoint, Occasion, PushCommand, PushKind, Secret, Status};
 use rustchat_chat::rows::RoomRole;
-use rustchat_chat::scripts::{CLUSTER, device, user};
+use rustchat_chat::scripts::{CLUSTER, device, links, user};
 use rustchat_net::push::{Host, PAYLOAD_BYTES};
 use rustchat_raft::{Committed, Machine};
 use rustchat_store::memory::Memory;
@@ -169,6 +172,49 @@ async fn reactions_hide_no_text_and_old_or_deleted_ones_are_skipped() {
     assert_eq!(chat.draft(2000 * LIFETIME.as_secs()).await.1.content, Content::Nothing);
     chat.post(Target::User(user(2)), Body::deletion(id)).await;
     assert_eq!(chat.draft(0).await.1.content, Content::Nothing);
+}
+
+#[tokio::test]
+async fn an_old_message_from_another_cluster_does_not_hide_a_new_mention() {
+    let mut chat = Chat::new(browser()).await;
+    for command in links::message_to_remote_user(3) {
+        chat.commit(command).await;
+    }
+    let link = chat.state.read(|r| r.state.links().next().unwrap().clone());
+    chat.commit(Command::SetLinkFeatures { cluster: link.cluster, features: LinkFeatures::ROOMS })
+        .await;
+    let sender = UserId { cluster: link.cluster, number: 1 };
+    chat.change(RoomAction::SetRole { user: sender, role: RoomRole::Invited }).await;
+    chat.post(IN_OPS, Body::text("@bob new")).await;
+    let name = "bob".to_owned();
+    let before_the_subscription = Run {
+        conversation: OPS,
+        first_seq: Seq::FIRST,
+        at_ms: 1,
+        sender,
+        sender_name: name.clone(),
+        origin: link.cluster,
+        device: device(4),
+        group: 0,
+        first_number: 1,
+        bodies: vec![Body::text("@bob@west old")],
+    };
+    let join = RoomUpdate::Moved { user: sender, name, joins: true, change: ChangeId([99; 16]) };
+    let updates = [join, RoomUpdate::Written(before_the_subscription)];
+    let items = updates.map(|update| Export::Room(RoomExport { began_ms: 0, room: OPS, update }));
+    let import = Import {
+        cluster: link.cluster,
+        generation: link.imported.generation,
+        first: 1,
+        before: link.imported.hash,
+        items: items.to_vec(),
+    };
+    chat.commit(Command::Import(import)).await;
+
+    let (job, notice) = chat.draft(0).await;
+    assert_eq!(job.due.only.as_ref().map(Vec::len), Some(2), "both messages mention Bob");
+    assert_ne!(notice.content, Content::Nothing);
+    assert_eq!(chat.shown((job, notice)).await["body"], "@bob new");
 }
 
 #[tokio::test]
