@@ -53,25 +53,27 @@ pub(crate) const FIXED_SEEDS: &[FixedSeed] =
         seed("core_isolation", "lasting-faults", 10)
             .features(&[PasswordLinks])
             .faults(&[Isolation]),
-        seed("membership_changes", "general", 150).faults(&[
+        seed("core_membership_changes", "general", 150).faults(&[
             AddServer,
             RemoveServer,
             ReplaceServer,
             Drain,
             Transfer,
         ]),
-        seed("migration", "storage", 10).features(&[Files]).faults(&[Migration]),
+        seed("migration", "general", 923).features(&[Files]).faults(&[Migration]),
         seed("lost_disk", "general", 102).features(&[Push]).faults(&[LoseDisk]),
-        seed("recovery", "general", 31).features(&[PasswordLinks]).faults(&[Recover, Outage]),
+        seed("core_recovery", "general", 923).features(&[PasswordLinks]).faults(&[Recover, Outage]),
+        seed("elections_of_five", "elections", 10),
         seed("lossy_network", "lossy-network", 23),
         seed("lossy_uploads", "lossy-uploads", 10).features(&[Files]),
         seed("offline_leader", "offline-leader", 10).features(&[Push]).faults(&[OfflineLeader]),
         seed("push_restores", "push-restores", 11).features(&[Push]).faults(&[Restore]),
-        seed("power_cuts", "power-cuts", 1).faults(&[Blackout]).events(&["ReadOnlyLogin"]),
-        seed("slow_follower", "slow-follower", 1).features(&[Irc, Push]).faults(&[SlowLine]),
+        seed("core_power_cuts", "power-cuts", 1).faults(&[Blackout]).events(&["ReadOnlyLogin"]),
+        seed("core_slow_follower", "slow-follower", 1).features(&[Irc, Push]).faults(&[SlowLine]),
         seed("slow_leader", "slow-leader", 1).faults(&[SlowLeader]),
         seed("slow_replica", "slow-replica", 1).features(&[Sharding]).faults(&[SlowLine]),
-        seed("interrupted_snapshots", "interrupted-snapshots", 12).faults(&[InterruptedSnapshot]),
+        seed("core_interrupted_snapshots", "interrupted-snapshots", 12)
+            .faults(&[InterruptedSnapshot]),
         seed("migration_without_replica", "migration-without-replica", 10)
             .faults(&[MigrationWithoutHolder]),
         seed("restarts_without_replica", "restarts-without-replica", 1)
@@ -80,6 +82,9 @@ pub(crate) const FIXED_SEEDS: &[FixedSeed] =
         seed("sharded_regions", "sharded-regions", 17).features(&[Sharding]).faults(&[Absence]),
         seed("preferred_leader", "preferred-leader", 1).faults(&[PowerOff, Transfer]),
         seed("small_disk", "small-disk", 1).features(&[Files]).faults(&[Absence]),
+        seed("crowded_disks_for_longer", "crowded-disks", 3)
+            .features(&[Federation])
+            .faults(&[CrowdedDisks]),
         seed("last_byte", "last-byte", 1).features(&[Push, PasswordLinks]).faults(&[LastByte]),
         seed("linked_damage", "linked-damage", 11).features(&[Federation]).faults(&[Damage]),
         seed("round_trips_at_160_ms", "round-trips", 11),

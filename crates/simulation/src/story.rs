@@ -69,6 +69,7 @@ async fn tell(plan: Plan) {
             workload::open_common_room(world).await;
         }
         note!("== round {}", round + 1);
+        world.is_extra_round.set(round >= world.plan.rounds.len());
         world.set_active(true);
         sleep(*length).await;
         note!("== the faults end");

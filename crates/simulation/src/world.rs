@@ -21,6 +21,8 @@ pub(crate) struct World {
     pub push_service: Option<PushService>,
     /// The administrators have linked the clusters.
     pub is_linked: Cell<bool>,
+    /// This round was added because a required event is missing.
+    pub is_extra_round: Cell<bool>,
     /// A round is going on: new operations and faults may begin.
     is_active: watch::Sender<bool>,
     /// Operations and faults that have not ended.
@@ -52,6 +54,7 @@ impl World {
             devices,
             push_service,
             is_linked: Cell::new(false),
+            is_extra_round: Cell::new(false),
             is_active: watch::Sender::new(false),
             busy: Cell::new(0),
         }))

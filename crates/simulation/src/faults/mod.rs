@@ -37,6 +37,10 @@ pub(crate) async fn run(world: &'static World) {
         let required = pick(world.plan.required_faults.iter().copied().filter(is_due));
         let fault = required.unwrap_or(drawn);
         let is_of_area = fault.weight() == 0;
+        // Other faults could keep a required event from ever occurring.
+        if world.is_extra_round.get() && required.is_none() && !is_of_area {
+            continue;
+        }
         let may_overlap = one_in(30) || !fault.is_long();
         if is_running(fault) && (is_of_area || !may_overlap) {
             continue;

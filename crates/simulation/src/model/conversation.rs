@@ -77,8 +77,12 @@ impl Conversation {
     pub(super) fn addresses(&self, seq: u64, person: Person) -> bool {
         let Some(room) = &self.room else { return self.has_member(person) };
         let mut stays = room.stays.iter().filter(|it| it.person == person && it.joined < seq);
-        self.mentions.contains(&(seq, person))
+        self.is_mentioned(seq, person)
             && stays.any(|stay| stay.ended.is_none_or(|(ended, _)| seq < ended))
+    }
+
+    pub(super) fn is_mentioned(&self, seq: u64, person: Person) -> bool {
+        self.mentions.contains(&(seq, person))
     }
 
     pub(crate) fn cut_upto(&self, index: u64) -> u64 {

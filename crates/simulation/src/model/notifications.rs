@@ -4,7 +4,7 @@ use super::conversation::Conversation;
 use super::history::{Floor, History};
 use super::message::{Kind, Message};
 use super::names::{Person, Token};
-use super::push::{Level, Place, Subscription, Topic};
+use super::push::{Level, Marker, Place, Subscription, Topic};
 use super::verdict::{Sight, Verdict};
 use std::net::IpAddr;
 use std::time::Duration;
@@ -178,15 +178,17 @@ fn notifies(
     person: Person,
     floor: u64,
 ) -> bool {
-    let is_wanted = |level| match level {
+    let is_wanted = |marker: Marker| match marker.level {
+        _ if conversation.is_copy() && !marker.is_member => false,
         Level::All => true,
+        Level::Mentions if conversation.is_copy() => conversation.is_mentioned(message.seq, person),
         Level::Mentions => conversation.addresses(message.seq, person),
         Level::Nothing => false,
     };
     let mut markers = history.push.markers_since(person, message.conversation, floor);
     message.kind == Kind::Text
         && message.sender != Some(person)
-        && markers.any(|marker| marker.read < message.seq && is_wanted(marker.level))
+        && markers.any(|marker| marker.read < message.seq && is_wanted(marker))
 }
 
 /// The pushes that a subscription must have had, each with the entry that made it due.

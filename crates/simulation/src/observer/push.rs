@@ -39,11 +39,15 @@ pub(super) fn facts(applied: &AppliedEntry<'_>, person: People<'_>) -> Facts {
         match write {
             Write::Device(row) if row.revoked => facts.changes.push(Change::Unsubscribe(row.id.0)),
             Write::Mark(row) => {
-                let marker = Marker { read: row.read.0, level: Level::All };
+                let marker = Marker { read: row.read.0, level: Level::All, is_member: true };
                 facts.markers.extend(person(row.user).map(|it| (it, row.conversation.0, marker)));
             }
             Write::RoomMember(row) => {
-                let marker = Marker { read: row.read.0, level: level(row.notify) };
+                let marker = Marker {
+                    read: row.read.0,
+                    level: level(row.notify),
+                    is_member: row.role.is_present(),
+                };
                 facts.markers.extend(person(row.user).map(|it| (it, row.room.0, marker)));
             }
             Write::User(row) => {

@@ -48,6 +48,8 @@ pub(crate) enum Change {
 pub(crate) struct Marker {
     pub read: u64,
     pub level: Level,
+    /// Used only in copies of rooms, where users join and leave before the owner announces it.
+    pub is_member: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
