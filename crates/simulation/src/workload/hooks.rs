@@ -59,6 +59,12 @@ pub(super) async fn add(
         "token_hash": blake3::Hash::from_bytes(credential.token_hash).to_string(),
     });
     let answer = cluster.command("/v1/hooks", request).await?;
+    if one_in(3) {
+        let id = credential.device.to_string();
+        cluster
+            .command("/v1/hooks", json!({ "order": "layout", "hook": id, "layout": "0.3" }))
+            .await;
+    }
     let hook = Hook { world, cluster, device: credential.device, path, room: room_number(&room)? };
     pick(&world.laptops)?.spawn(scoped("webhook", hook.run()));
     Some(answer)

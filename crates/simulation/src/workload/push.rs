@@ -79,7 +79,7 @@ impl User {
         let name = if one_in(2) { "all" } else { &name };
         let text = Urgency::Urgent.mark(&format!("@{name} {}", text(self.world, site, token)));
         note!("{} writes the urgent {token} to {to:?}", self.device.label());
-        self.client.write(to, Body::text(text)).await?;
+        self.client.write(to, Body::text(text).with_must_page(one_in(2))).await?;
         self.device.unsent.borrow_mut().insert(token);
         Ok(())
     }
