@@ -90,6 +90,11 @@ pub(crate) enum Problem {
     Exists(UserName),
     #[error("several rows may own the account {0}: add --rename ADDRESS={0} for its owner")]
     Namesakes(UserName),
+    #[error(
+        "the account {account} has another full name: add --rename {row}={account} if they are one \
+         person, or --rename {row}={row} if not"
+    )]
+    OtherFullName { row: UserName, account: UserName },
     #[error("these are titles of columns: make them the first row, with one for the user name")]
     Titles,
     #[error("the row has more cells than there are columns: add titles, or quote the separator")]

@@ -56,6 +56,7 @@ impl<'a> Upgrade<'a> {
         }
         if !args.columns.iter().any(|choice| choice.role == Role::User) {
             self.keep_names(&mut sheet, &old.isolated, args);
+            self.warn_of_duplicates(&mut sheet, &old.isolated);
         }
         Ok(sheet)
     }
@@ -127,7 +128,20 @@ impl<'a> Upgrade<'a> {
                 }));
                 continue;
             }
-            if let [Claim { line, current_name: name, .. }] = &claims[..] {
+            if let [Claim { line, current_name, has_same_full_name: false }] = &claims[..] {
+                // A newcomer may have replaced a leaver. 0.3.0 took them for one person, but that
+                // guess must not decide who is disabled or who gets a password link.
+                let row = current_name.clone();
+                let problem = Problem::OtherFullName { row, account: account.clone() };
+                if self.has_newer_options {
+                    sheet.problems.push((*line, problem));
+                } else {
+                    let note =
+                        format!("warning: line {line} is read as {account}, although {problem}");
+                    sheet.notes.push(note);
+                    sheet.rename(*line, account);
+                }
+            } else if let [Claim { line, current_name: name, .. }] = &claims[..] {
                 sheet.notes.push(format!(
                     "line {line} is matched to the account {account}, as in version 0.3.0. If that \
                      is somebody else, run `rustchat user add {name}`"
@@ -136,6 +150,29 @@ impl<'a> Upgrade<'a> {
             } else {
                 let problem = |claim: &Claim| (claim.line, Problem::Namesakes(account.clone()));
                 sheet.problems.extend(claims.iter().map(problem));
+            }
+        }
+    }
+
+    /// Warns if a new user has the full name of an account that the list does not name. 0.3.0 did not
+    /// record renames, so nothing else connects the two.
+    fn warn_of_duplicates(&self, sheet: &mut Sheet, old_rows: &Rows) {
+        let listed = sheet.rows.iter().filter_map(|row| self.accounts.get(row.name.as_str()));
+        let listed: BTreeSet<_> = listed.map(|user| &user.name).collect();
+        let unlisted: BTreeMap<_, _> = self
+            .accounts
+            .values()
+            .filter(|user| !user.bot && !user.full_name.is_empty() && !listed.contains(&user.name))
+            .map(|user| (&user.full_name, &user.name))
+            .collect();
+        for row in sheet.rows.iter().filter(|row| !self.exists(&row.name)) {
+            let mut readings = std::iter::once(row).chain(old_rows.get(&row.line));
+            if let Some(account) = readings.find_map(|it| unlisted.get(&it.full_name)) {
+                let (line, name) = (row.line, &row.name);
+                sheet.notes.push(format!(
+                    "warning: line {line} is the new user {name}, but the account {account} has the \
+                     same full name. If they are one person, use --rename {name}={account}"
+                ));
             }
         }
     }

@@ -64,6 +64,24 @@ fn a_new_namesake_never_takes_over_an_account() {
 }
 
 #[test]
+fn an_account_with_another_full_name_needs_a_decision_unless_the_script_is_old() {
+    let accounts = "ann/Smith, bob/Ng";
+    let notes = import(STAFF, accounts, &[]).unwrap().notes.concat();
+    assert!(notes.contains("warning: line 2 is read as ann, although"), "{notes}");
+    assert_eq!(names(STAFF, accounts, &["--inactive=cy"]), None);
+    assert_eq!(names(STAFF, accounts, &["--rename=ann.lee=ann"]).unwrap(), "ann bob");
+    assert_eq!(names(STAFF, accounts, &["--rename=ann.lee=ann.lee"]).unwrap(), "ann.lee bob");
+}
+
+#[test]
+fn a_new_user_with_the_full_name_of_an_unlisted_account_gets_a_warning() {
+    for (accounts, warns) in [("annie/Lee", true), ("annie/Ann Lee", true), ("bob.ng/Lee", false)] {
+        let notes = import(STAFF, accounts, &[]).unwrap().notes.concat();
+        assert_eq!(notes.contains("has the same full name"), warns, "{accounts}: {notes}");
+    }
+}
+
+#[test]
 fn unrelated_statuses_and_untitled_names_are_accepted_with_a_warning() {
     for list in ["user,Status\nann,backup", "Identifiant;Statut\nann;Cadre", "Ann,Lee"] {
         assert_eq!(names(list, "", &[]).unwrap(), "ann");
