@@ -144,7 +144,8 @@ fn operators_create_change_and_archive_rooms() {
     cluster.done(&["rooms", "set", "ops", "--name", "team", "--moderated", "on", "--topic", ""]);
     let room = listed(&cluster, "#team");
     assert_eq!((&room["moderated"], &room["topic"]), (&json!(true), &json!("")));
-    let printed = ends(&bob.run(&["--send", "#team"], &["may I?"]), 5);
+    let printed = ends(&bob.run(&["--send", "#team"], &["may I?", "please"]), 5);
+    assert!(printed.contains("line 2 was refused"), "{printed}");
     assert!(printed.contains("line 1 was refused") && printed.contains("moderators"), "{printed}");
     assert_eq!(
         cluster.done(&["rooms", "role", "team", "bob", "moderator"]),

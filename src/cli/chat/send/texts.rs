@@ -91,7 +91,7 @@ impl TextSender {
                         looked_up = Instant::now();
                     }
                     Err(refusal) => {
-                        self.refused = self.refused.or(Some((piece.line, refusal)));
+                        self.record_rejection(piece.line, refusal);
                         break;
                     }
                 }
@@ -145,8 +145,9 @@ impl TextSender {
             }
             ClientEvent::Refused { number, refusal } => {
                 self.waiting.remove(&number);
-                let line = self.progress.line_of(number);
-                self.refused = self.refused.or(line.map(|line| (line, refusal)));
+                if let Some(line) = self.progress.line_of(number) {
+                    self.record_rejection(line, refusal);
+                }
                 self.settle(number);
             }
             event => {
@@ -154,6 +155,14 @@ impl TextSender {
             }
         }
         Ok(())
+    }
+
+    /// The first rejected line becomes the command's error. The others are reported immediately.
+    fn record_rejection(&mut self, line: u64, refusal: Refusal) {
+        let (first, _) = *self.refused.get_or_insert((line, refusal));
+        if line != first {
+            warn(&format!("line {line} was refused: {refusal}"));
+        }
     }
 
     fn confirm(&mut self, receipt: &Receipt) -> io::Result<()> {
