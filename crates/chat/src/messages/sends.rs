@@ -11,7 +11,7 @@ use crate::limits;
 use crate::links::Link;
 use crate::messages::edits::Sender;
 use crate::messages::{Body, BodyKind, Run};
-use crate::push::Paging;
+use crate::push::{Paging, Unpaged};
 use crate::refusal::Refusal;
 use crate::rows::{Conversation, MarkerPair, Sent, SentIndex};
 use crate::state::State;
@@ -93,6 +93,9 @@ impl State {
             quota.take(body)?;
             if body.is_marked_urgent() && self.supports(Feature::Push) {
                 paging = Some(self.paging_of(sender, send.device, conversation, body)?);
+            } else if body.is_marked_urgent() && !body.must_page {
+                // A client that sets `must_page` checks the servers' version itself.
+                paging = Some(Paging::Ordinary(Unpaged::OldServers));
             }
             Ok(conversation)
         };

@@ -46,6 +46,8 @@ pub enum Unpaged {
     NoRecipient,
     /// The message is for a user or room of another cluster.
     OtherCluster,
+    /// Not all servers support urgent messages yet.
+    OldServers,
 }
 
 /// It is kept in its sender's row, also for a time after its end. Times are log times, and 0 means

@@ -28,6 +28,7 @@ impl Session {
                     "it is not addressed to another person in this conversation"
                 }
                 Unpaged::OtherCluster => "urgent messages stay within one cluster",
+                Unpaged::OldServers => "not all servers have been upgraded yet",
             };
             let text = format!(
                 "your [!urgent] message pages nobody and is sent as an ordinary message: {reason}"

@@ -101,6 +101,15 @@ fn a_bare_marker_that_pages_nobody_is_posted_unchanged_with_a_warning() {
 }
 
 #[test]
+fn format_6_warns_that_a_bare_marker_pages_nobody() {
+    let mut world = World::of_format(Format(6));
+    world.create(ALICE, "ops", false).unwrap();
+    let events = world.apply(&send(&world.state, 1, OPS, vec![Body::text("[!urgent] @all")]));
+    assert!(events.contains(&Event::UrgentIgnored { device: device(1), why: Unpaged::OldServers }));
+    assert_eq!(texts(events), ["[!urgent] @all"]);
+}
+
+#[test]
 fn format_7_rejects_a_bare_marker_that_pages_nobody() {
     let mut world = World::of_format(Format(7));
     world.create(ALICE, "ops", false).unwrap();
