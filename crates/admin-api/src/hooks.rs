@@ -92,14 +92,17 @@ pub struct LayoutName(pub HookLayout);
 impl LayoutName {
     pub const fn as_str(self) -> &'static str {
         match self.0 {
+            HookLayout::Json => "0.2",
             HookLayout::List => "0.3",
             HookLayout::Headline => "0.4",
         }
     }
 
     pub fn parse(name: &str) -> Result<Self, &'static str> {
-        let all = [HookLayout::List, HookLayout::Headline].map(Self);
-        all.into_iter().find(|layout| layout.as_str() == name).ok_or("the layouts are 0.3 and 0.4")
+        let all = [HookLayout::Json, HookLayout::List, HookLayout::Headline].map(Self);
+        all.into_iter()
+            .find(|layout| layout.as_str() == name)
+            .ok_or("the layouts are 0.2, 0.3 and 0.4")
     }
 }
 

@@ -49,6 +49,8 @@ pub enum Feature {
     SkippedSendNumbers,
     /// The state records messages that no holder has.
     RecordedLosses,
+    /// Webhooks use [`crate::rows::HookLayout::List`] by default.
+    FieldLists,
     /// Deletions reach guests' messages in third clusters, the copies of a deleted room and the
     /// reasons of deletions, and remove a file without another cluster's consent.
     FullDeletions,
@@ -81,7 +83,7 @@ impl Feature {
             Shards => 5,
             Files | Attributes | StrictRooms | StrictChanges | StrictMentions | StrictNames
             | RestoredLinks | Undelivered | RoomDeletion | AddedUsers | InvitationLabels
-            | PairingLinks | IrcState | SkippedSendNumbers | RecordedLosses => 6,
+            | PairingLinks | IrcState | SkippedSendNumbers | RecordedLosses | FieldLists => 6,
             FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push
             | Headlines => 7,
             HookLayouts | UrgentFallback => 8,

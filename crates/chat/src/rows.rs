@@ -304,6 +304,8 @@ pub enum HookLayout {
     Headline,
     /// The layout of 0.3.0: only a list of fields, and no files.
     List,
+    /// The layout of 0.2.0: unknown JSON and forms are posted as they are.
+    Json,
 }
 
 /// A hook's record of a [`crate::command::HookPost`].

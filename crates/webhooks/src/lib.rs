@@ -22,6 +22,7 @@ mod styles;
 mod teams;
 mod texts;
 mod titled;
+mod v0_2;
 mod value;
 mod words;
 
@@ -73,7 +74,10 @@ fn read_separated(request: &Request) -> Result<Post, Unreadable> {
     let (content, key) = parse(request)?;
     let document = if let Content::Document(document) = &content { Some(document) } else { None };
     let (attachments, notes) = attachments::take(request, document);
+    let is_like_0_2 = request.layout == Layout::Json && request.as_json.is_none();
     let text = match content {
+        Content::Document(document) if is_like_0_2 => v0_2::read(&document, request),
+        Content::Text(charset) if is_like_0_2 => charset::decode(&request.body, charset),
         Content::Document(document) => read_document(document, request),
         Content::Text(charset) => {
             join([&request.event, &charset::decode(&request.body, charset)], "\n")
@@ -167,7 +171,7 @@ fn read_document(mut document: Value, request: &Request) -> String {
     let (short, long) = if text.len() > limits::BODY_BYTES { ("", &*text) } else { (&*text, "") };
     let headed = match layout {
         Layout::Headline => headline::with_text(&document, &request.topic, short),
-        Layout::List => None,
+        Layout::List | Layout::Json => None,
     };
     let rest = list::rest(&document, layout);
     match &headed {
@@ -179,7 +183,7 @@ fn read_document(mut document: Value, request: &Request) -> String {
 /// The text in the formats of other chats and of push services.
 fn read_chat(document: &Value, layout: Layout) -> Option<String> {
     let has_text = document.fields().iter().any(|(name, _)| name == "text");
-    let may_be_slack = layout == Layout::List || has_text || slack::has_parts(document);
+    let may_be_slack = layout != Layout::Headline || has_text || slack::has_parts(document);
     let text = if may_be_slack { slack::read(document) } else { None };
     text.or_else(|| discord::read(document)).or_else(|| titled::read(document))
 }

@@ -99,7 +99,7 @@ impl<'a> Selection<'a> {
             return;
         }
         let cost = match self.layout {
-            Layout::List => cost + cost_of_field(name, value.peek()),
+            Layout::List | Layout::Json => cost + cost_of_field(name, value.peek()),
             Layout::Headline if self.visited > RATED => return,
             Layout::Headline => match cost_below_headline(name, value.peek(), cost) {
                 Some(cost) => cost,

@@ -55,7 +55,7 @@ pub enum HookCommand {
     Layout {
         /// Its name, or its ID as `list` shows it
         hook: String,
-        /// The new layout: 0.4 has headlines and files, 0.3 only lists the fields
+        /// The new layout: 0.4 has headlines and files, 0.3 only lists the fields, 0.2 posts JSON
         #[arg(value_parser = LayoutName::parse)]
         layout: Option<LayoutName>,
         #[command(flatten)]

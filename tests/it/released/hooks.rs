@@ -1,6 +1,6 @@
 //! A webhook posts the same messages and gives the same responses after an upgrade.
 
-use super::{Release, SOON, V0_3_0, V0_4_0, replace};
+use super::{Release, SOON, V0_2_0, V0_3_0, V0_4_0, replace};
 use crate::harness::{Cluster, PROGRAM, Stores, ends, over_every_store, wait_until};
 use crate::hooks::{create_ops, request};
 use serde_json::Value;
@@ -15,12 +15,17 @@ const PORT: u16 = 7443;
 const FORM_TYPE: &str = "Content-Type: multipart/form-data; boundary=B\r\n";
 const FORM: &str = "--B\r\nContent-Disposition: form-data; name=\"file\"; filename=\"df.txt\"\r\n\r\n\
                     97% full\r\n--B--\r\n";
-/// Headers and bodies that the two layouts show differently. Each gives one message.
-const REQUESTS: [(&str, &str); 4] = [
+/// Headers and bodies that the layouts show differently. Each gives one message.
+const REQUESTS: [(&str, &str); 9] = [
     ("", r#"{"host":"db1","state":"down"}"#),
     ("", r#"{"message":"!restart db","status":"ok"}"#),
     ("", "{\"host\":\"a\"}\n{\"host\":\"b\"}"),
     (FORM_TYPE, FORM),
+    ("", "a=1&b=2"),
+    ("", r#"[{"b":1,"a":2}]"#),
+    ("", "payload=%7B%22text%22%3A%22deployed%22%7D"),
+    ("", r#"{"version":"1.0","title":"Disk","message":"full","type":"failure","attachments":[]}"#),
+    ("X-GitHub-Event: ping\r\n", r#"{"zen":"Be brief.","hook_id":7,"sender":{"login":"ci"}}"#),
 ];
 
 #[derive(Debug, PartialEq)]
@@ -114,6 +119,15 @@ fn a_hook_of_0_3_keeps_its_layout_until_an_admin_changes_it(stores: Stores) {
     start(&mut restored, Path::new(PROGRAM));
     restored.newest_format();
     assert_eq!(post_all(&restored, &path), before, "after a restore");
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn a_hook_of_0_2_keeps_its_layout() {
+    let mut cluster = Cluster::of(2);
+    let path = start_with_hook(&mut cluster, V0_2_0);
+    let before = post_all(&cluster, &path);
+    upgrade(&mut cluster, &path, &before, "0.2");
 }
 
 #[test]

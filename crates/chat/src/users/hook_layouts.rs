@@ -10,8 +10,18 @@ impl State {
     /// The layout of a webhook; `None` if the device is not a webhook.
     pub fn hook_layout(&self, hook: DeviceId) -> Option<HookLayout> {
         let token = self.device(hook)?.row.token.as_ref().filter(|token| token.hook.is_some())?;
-        // While 0.3.0 can still be a member, every server must post what 0.3.0 posts.
-        Some(if self.supports(Feature::Headlines) { token.layout } else { HookLayout::List })
+        Some(self.layout_of_old_format().unwrap_or(token.layout))
+    }
+
+    /// While 0.2.0 or 0.3.0 can still be a member, every server must use the layout of that release.
+    fn layout_of_old_format(&self) -> Option<HookLayout> {
+        if self.supports(Feature::Headlines) {
+            None
+        } else if self.supports(Feature::FieldLists) {
+            Some(HookLayout::List)
+        } else {
+            Some(HookLayout::Json)
+        }
     }
 
     pub(crate) fn set_hook_layout(
@@ -31,12 +41,13 @@ impl State {
     /// Stores the layout of the existing webhooks before the format rises to `next`. A cluster that
     /// stops at format 7 runs 0.4.0, which switches all webhooks to headlines.
     pub(crate) fn keep_hook_layouts(&mut self, changes: &mut Changes, next: Format) {
-        if self.supports(Feature::Headlines) || !next.supports(Feature::HookLayouts) {
+        let Some(layout) = self.layout_of_old_format() else { return };
+        if !next.supports(Feature::HookLayouts) {
             return;
         }
         let hooks: Vec<_> = self.room_hooks.iter().map(|(_, hook)| *hook).collect();
         for hook in hooks {
-            self.set_hook_layout(changes, hook, HookLayout::List);
+            self.set_hook_layout(changes, hook, layout);
         }
     }
 }

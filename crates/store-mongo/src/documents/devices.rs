@@ -34,7 +34,7 @@ document!(ReplayGap { conversation, first });
 
 document!(Token { label, no_replay, hook, posts, calls: Sparse, layout: Sparse });
 
-words!(HookLayout { "headline": Headline, "list": List });
+words!(HookLayout { "headline": Headline, "list": List, "json": Json });
 
 document!(RecentPost { id, subject, key, at_ms as "at": Date, until_ms as "until": Date });
 

@@ -131,5 +131,5 @@ conversion!(struct Token = pb::TokenRow {
     calls: unless_default,
     layout: _,
 });
-conversion!(numbers HookLayout, "layout of a webhook" { Headline = 0, List = 1 });
+conversion!(numbers HookLayout, "layout of a webhook" { Headline = 0, List = 1, Json = 2 });
 conversion!(struct RecentPost = pb::RecentPostRow { id, subject, key, at_ms, until_ms });

@@ -188,7 +188,8 @@ fn password_link(rng: &mut StdRng) -> rows::PasswordLink {
 }
 
 fn hook_layout(rng: &mut StdRng) -> rows::HookLayout {
-    if rng.random() { rows::HookLayout::Headline } else { rows::HookLayout::List }
+    use rows::HookLayout::{Headline, Json, List};
+    [Headline, List, Json][rng.random_range(0..3)]
 }
 
 fn user_action(rng: &mut StdRng) -> UserAction {

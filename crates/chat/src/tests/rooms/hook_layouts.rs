@@ -6,7 +6,7 @@ use crate::command::{AccountCommand, ChangeUser, Command, UserAction};
 use crate::ids::Format;
 use crate::push::HookCalls;
 use crate::refusal::Refusal;
-use crate::rows::HookLayout::{self, Headline, List};
+use crate::rows::HookLayout::{self, Headline, Json, List};
 use crate::rows::Write;
 use crate::scripts::{device, user};
 
@@ -32,13 +32,13 @@ fn set_layout(world: &mut World, owner: u64, hook: u8, layout: HookLayout) -> Re
 #[test]
 fn only_an_upgrade_that_skips_format_7_stores_the_old_layout() {
     for (from, before, to, after) in
-        [(5, List, 8, List), (6, List, 8, List), (6, List, 7, Headline), (7, Headline, 8, Headline)]
+        [(5, Json, 8, Json), (6, List, 8, List), (6, List, 7, Headline), (7, Headline, 8, Headline)]
     {
         let (mut world, bot) = with_hook(from);
         assert_eq!(world.state.hook_layout(device(HOOK)), Some(before));
         let writes = world.state.apply(0, &[Command::SetFormat(Format(to))]).writes;
         let is_stored = writes.iter().any(|write| matches!(write, Write::Device(_)));
-        assert_eq!(is_stored, after == List, "{from} to {to}");
+        assert_eq!(is_stored, after != Headline, "{from} to {to}");
         assert_eq!(world.state.hook_layout(device(HOOK)), Some(after), "{from} to {to}");
         world.add_token(bot, 98, Some(OPS), HookCalls::default());
         assert_eq!(world.state.hook_layout(device(98)), Some(Headline));
@@ -53,7 +53,7 @@ fn the_layout_of_a_hook_can_be_changed_from_format_8_on() {
     for other in [1, HOOK] {
         assert_eq!(set_layout(&mut world, ALICE, other, List), Err(Refusal::NoSuchDevice));
     }
-    for layout in [List, Headline] {
+    for layout in [Json, List, Headline] {
         assert_eq!(set_layout(&mut world, bot, HOOK, layout), Ok(()));
         assert_eq!(world.state.hook_layout(device(HOOK)), Some(layout));
     }
