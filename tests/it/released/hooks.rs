@@ -1,15 +1,10 @@
 //! A webhook posts the same messages and gives the same responses after an upgrade.
 
 use super::{Release, SOON, V0_2_0, V0_3_0, V0_4_0, replace};
-use crate::harness::{Cluster, PROGRAM, Stores, ends, over_every_store, wait_until};
+use crate::harness::{Cluster, PROGRAM, Stores, ends, wait_until};
 use crate::hooks::{create_ops, request};
 use serde_json::Value;
 use std::path::Path;
-
-over_every_store! {
-    #[ignore = "needs released programs: tests/all"]
-    a_hook_of_0_3_keeps_its_layout_until_an_admin_changes_it,
-}
 
 const PORT: u16 = 7443;
 const FORM_TYPE: &str = "Content-Type: multipart/form-data; boundary=B\r\n";
@@ -119,6 +114,19 @@ fn a_hook_of_0_3_keeps_its_layout_until_an_admin_changes_it(stores: Stores) {
     start(&mut restored, Path::new(PROGRAM));
     restored.newest_format();
     assert_eq!(post_all(&restored, &path), before, "after a restore");
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn a_hook_of_0_3_on_the_embedded_store() {
+    a_hook_of_0_3_keeps_its_layout_until_an_admin_changes_it(Stores::Embedded);
+}
+
+#[test]
+#[cfg(feature = "mongodb")]
+#[ignore = "needs a MongoDB server and released programs: tests/all"]
+fn a_hook_of_0_3_on_mongodb() {
+    a_hook_of_0_3_keeps_its_layout_until_an_admin_changes_it(Stores::Mongo);
 }
 
 #[test]
