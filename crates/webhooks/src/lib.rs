@@ -76,7 +76,7 @@ fn read_separated(request: &Request) -> Result<Post, Unreadable> {
     let (attachments, notes) = attachments::take(request, document);
     let is_like_0_2 = request.layout == Layout::Json && request.as_json.is_none();
     let text = match content {
-        Content::Document(document) if is_like_0_2 => v0_2::read(&document, request),
+        Content::Document(document) if is_like_0_2 => v0_2::read(document, request),
         Content::Text(charset) if is_like_0_2 => charset::decode(&request.body, charset),
         Content::Document(document) => read_document(document, request),
         Content::Text(charset) => {

@@ -1,5 +1,5 @@
 //! The message layout of 0.2.0. It formats alert groups, Slack messages and titled messages, and
-//! posts any other object as JSON.
+//! posts any other object as JSON with sorted keys.
 
 use super::request::Request;
 use super::styles::without_mention_of_all;
@@ -7,7 +7,7 @@ use super::texts::join;
 use super::value::{Parser, Value};
 use super::{alerts, slack, teams, titled};
 
-pub(super) fn read(document: &Value, request: &Request) -> String {
+pub(super) fn read(mut document: Value, request: &Request) -> String {
     let (body, ..) = encoding_rs::UTF_8.decode(&request.body);
     if !has_json_object(&body) {
         return body.into_owned();
@@ -15,9 +15,10 @@ pub(super) fn read(document: &Value, request: &Request) -> String {
     if !document.has_rest() {
         return String::new();
     }
-    alerts::read(document)
-        .or_else(|| read_slack(document))
-        .or_else(|| read_titled(document))
+    document.sort_fields();
+    alerts::read(&document)
+        .or_else(|| read_slack(&document))
+        .or_else(|| read_titled(&document))
         // Events such as GitHub's contain text written by strangers.
         .unwrap_or_else(|| without_mention_of_all(&document.json()))
 }

@@ -166,6 +166,18 @@ impl Value {
         self.is_text() && secret::is_credential(name, self.peek())
     }
 
+    /// Sorts the fields of every object by name.
+    pub(super) fn sort_fields(&mut self) {
+        match &mut self.kind {
+            Kind::List(items) => items.iter_mut().for_each(Self::sort_fields),
+            Kind::Object(fields) => {
+                fields.sort_by(|a, b| a.0.cmp(&b.0));
+                fields.iter_mut().for_each(|(_, value)| value.sort_fields());
+            }
+            Kind::Null | Kind::Literal(_) | Kind::Text(_) => {}
+        }
+    }
+
     /// All values, also those that were taken, as one line of JSON with masked secrets.
     pub(super) fn json(&self) -> String {
         let field = |(name, value): &Field| {
