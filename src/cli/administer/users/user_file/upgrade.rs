@@ -168,7 +168,8 @@ impl<'a> Upgrade<'a> {
         for row in sheet.rows.iter().filter(|row| !self.exists(&row.name)) {
             let mut readings = std::iter::once(row).chain(old_rows.get(&row.line));
             if let Some(account) = readings.find_map(|it| unlisted.get(&it.full_name)) {
-                let (line, name) = (row.line, &row.name);
+                let line = row.line;
+                let name = &row.name;
                 sheet.notes.push(format!(
                     "warning: line {line} is the new user {name}, but the account {account} has the \
                      same full name. If they are one person, use --rename {name}={account}"
