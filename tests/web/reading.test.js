@@ -84,6 +84,27 @@ test("neither a burst nor a jump marks texts as read that were never in view", a
   assert((await unread(alice, "bob")) > 0, "an answer reads no direct messages that it passes");
 });
 
+test("a reply leaves skipped messages unread if the newest ones load before the next frame", async (t) => {
+  const { cluster, alice } = await begin(t);
+  await cluster.send("bob", "alice", numbered("question", 99));
+  await becomes(() => unread(alice, "bob"), 99);
+  await alice.goTo("bob");
+  await sees(alice, "question 1");
+  await becomes(async () => (await unread(alice, "bob")) < 99, true);
+  const before = await unread(alice, "bob");
+  // Browsers report scrolling once a frame, so a slow frame reports it after the server's response.
+  await alice.page.$eval(".scroller", (scroller) => {
+    window.requestAnimationFrame = (draw) =>
+      setTimeout(() => {
+        scroller.dispatchEvent(new Event("scroll"));
+        draw();
+      }, 100);
+  });
+  await alice.say("one moment");
+  await sees(alice, "one moment");
+  assert.equal(await unread(alice, "bob"), before);
+});
+
 test("notes are folded, also more of them than the page keeps", async (t) => {
   const { cluster, alice } = await begin(t);
   assert.equal(await alice.count(".note"), 1);

@@ -43,6 +43,8 @@ export class ReadingPosition {
   /** The rows begin at this seq, while the timeline may have loaded older messages already. */
   #rowsFrom = 1n;
   #hasJumped = false;
+  /** The view still shows the rows from before a move, so they say nothing about what was skipped. */
+  #isMovePending = false;
   /** Only a mark from before this visit ends, once all its messages were seen. */
   #hasUnreadMark = false;
 
@@ -151,6 +153,7 @@ export class ReadingPosition {
     this.scroller.restore();
     // Messages that the saved copy lacks count as arriving with the next session.
     if (this.#drawn && this.#chat.copy?.isShown) this.#drawn.lastSeq = this.#timeline.to;
+    this.#isMovePending &&= this.#timeline.isMoving;
     const target = this.#target;
     if (target && !this.#timeline.isMoving) {
       if ("seq" in target) this.#reach(target);
@@ -172,6 +175,7 @@ export class ReadingPosition {
   /** @param {Spot | {unreadFrom: bigint} | undefined} target */
   #aim(target) {
     this.#target = target;
+    this.#isMovePending = true;
     this.scroller.rows.querySelector(".found")?.classList.remove("found");
     this.#hasJumped = target !== undefined && "seq" in target;
     this.isPastUnread = this.#hasJumped && this.#unreadFrom !== undefined;
@@ -225,7 +229,7 @@ export class ReadingPosition {
     if (this.#conversation.timeline !== timeline || !isShown) return;
     const rows = this.#visibleRows;
     if (!document.hidden) for (const row of rows) row.attachment?.onInView();
-    if (timeline.isLoaded && !timeline.isMoving && !this.#target) {
+    if (timeline.isLoaded && !timeline.isMoving && !this.#isMovePending && !this.#target) {
       if (timeline.hasNewer && scroller.isAtEnd && !scroller.hasLimit) scroller.stay();
       this.#markSeen(rows);
       // The viewer closes with the row of its file, so new messages must not displace that.
