@@ -249,17 +249,20 @@ test("a sentence changes nothing in any dialog, and a selection acts only on req
 
   await t.test("it is kept after the items of menus", async () => {
     await cluster.send("bob", "alice", ["hello"]);
-    for (const [sent, ...names] of [
-      [0, "account", "Add your phone"],
-      [0, "menu"],
-      [0, "menu", "Export…"],
-      [1, "menu", "Mark as unread"],
-      [0, "bob", "menu", "Take off the list"],
-    ]) {
+    const writeAfter = async (sent, ...names) => {
       for (const name of names) await alice.press(name);
       assert.equal((await write("y z")).length, sent, String(names));
       await alice.keys("Escape");
-    }
+    };
+    await writeAfter(0, "account", "Add your phone");
+    await writeAfter(0, "menu");
+    await writeAfter(0, "menu", "Export…");
+    await writeAfter(1, "menu", "Mark as unread");
+    await alice.press("bob");
+    // The menu has this item only once the message has loaded and was read.
+    await becomes(() => alice.messages(), ["hello"]);
+    await becomes(() => alice.count('nav [name="bob"].unread'), 0);
+    await writeAfter(0, "menu", "Take off the list");
     await alice.press("#ops");
     await alice.press("menu");
     await alice.keys("End", "Enter");
