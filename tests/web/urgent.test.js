@@ -99,6 +99,11 @@ test("an urgent message awaits its answers", async (t) => {
     await becomes(() => alice.text(".warnings"), /pages nobody/);
     for (const tab of [alice, carol])
       await becomes(async () => (await tab.messages()).at(-1), "[!urgent] only a label");
+    await alice.act("only a label", "e");
+    await becomes(() => alice.input(), "[!urgent] only a label");
+    await alice.fill("message", "[!urgent] still a label");
+    await alice.keys("Enter");
+    await becomes(async () => (await carol.messages()).at(-1), /^\[!urgent\] still a label/);
   });
 
   await t.test("the servers reject /urgent if it pages nobody", async () => {

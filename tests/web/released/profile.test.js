@@ -108,7 +108,7 @@ for (const version of versions) {
     assert(content.equals(await cluster.download(stored[2])));
   });
 
-  test(`a logout in a page of ${release} removes the saved copy`, async (t) => {
+  test(`a logout in the web UI of ${release} removes the offline cache`, async (t) => {
     const program = `${ROOT}/target/released/${version}/rustchat`;
     const cluster = await Cluster.start(t, { size: 1, program });
     const [data, backup] = ["data-1", "released-data"].map(cluster.file);

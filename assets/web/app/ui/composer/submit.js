@@ -162,7 +162,11 @@ export class Submitter {
     const chat = this.#chat;
     let text = typed.replace(/^\n+/, "").trimEnd();
     const isUrgent = text.startsWith(URGENT);
-    if (isUrgent && draft.isEdit) throw new Error("an edit rings nobody: send a new message");
+    const before = draft.subject && to.timeline?.find(draft.subject.id)?.text;
+    // A message without a badge shows its marker in the input.
+    const keepsMarker = !draft.subject?.marker && before?.startsWith(URGENT);
+    if (isUrgent && draft.isEdit && !keepsMarker)
+      throw new Error("an edit rings nobody: send a new message");
     text = (draft.subject?.marker ?? "") + text;
     const why = draft.whyTooLong(text);
     if (why) {
@@ -183,7 +187,6 @@ export class Submitter {
     if (draft.isReading && !(await draft.waitForFiles())) throw new Cancelled();
     const bodies = draft.bodies(text, to === this.#here ? this.#thread?.root : undefined);
     if (mustPage) Object.assign(bodies[0], { mustPage });
-    const before = draft.subject && to.timeline?.find(draft.subject.id)?.text;
     await this.#drafts.send(draft, (change) => chat.write(to, bodies, change));
     if (!draft.isEdit) {
       if (chat.open === this.#here) this.onSent();
