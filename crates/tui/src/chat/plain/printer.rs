@@ -21,6 +21,7 @@ use crate::chat::view::layout::Layout;
 use crate::chat::view::row::Row;
 use crate::chat::view::{presence, status, tray, urgent};
 use rustchat_chat::ids::Seq;
+use rustchat_chat::push::Urgency;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::text::markup;
 use std::ops::Range;
@@ -367,7 +368,13 @@ impl Printer {
                 let mentions = chat.attention.mentioned().contains(&seq);
                 let mut begin =
                     format!("{stamp}{name}{}", if mentions { " mentions you" } else { "" });
-                let urgency = model.urgency_of(chat, message);
+                // The servers' record arrives after the message, and a printed line cannot change.
+                let urgency = match &message.content {
+                    Content::Text(text) if !chat.is_deleted(message) => {
+                        Urgency::of(text.as_bytes())
+                    }
+                    _ => None,
+                };
                 begin.extend(urgency.map(|it| format!(", {}", urgent::word(it))));
                 if message.about.is_some() {
                     begin.push_str(&format!(", answering \"{}\"", quoted()));

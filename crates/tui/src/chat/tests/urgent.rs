@@ -256,6 +256,12 @@ fn a_marker_that_paged_nobody_is_shown_as_text() {
     b.say(1, BOB, 1, &["[!urgent] db1"]);
     shows(&b, "[!urgent] db1");
     assert!(!b.screen().contains("URGENT"), "{}", b.screen());
+}
+
+#[test]
+fn line_mode_labels_an_urgent_message_before_its_record_arrives() {
+    let mut b = bench(0);
+    b.say(1, BOB, 1, &["[!urgent] db1"]);
     let lines = Printer::default().lines(&mut b.model);
-    assert!(lines.contains(&"14:02 bob: [!urgent] db1".to_owned()), "{lines:?}");
+    assert!(lines.contains(&"14:02 bob, URGENT: db1".to_owned()), "{lines:?}");
 }
