@@ -80,8 +80,8 @@ fn wait_for_voters(cluster: &Cluster, count: u64) {
     });
 }
 
-/// Sends texts through one server until it can acknowledge no more. Returns the number of the last
-/// one acknowledged.
+/// Sends texts through one server until it can acknowledge no more, then kills it too. Returns the
+/// number of the last one acknowledged.
 fn say_until_lost(cluster: &mut Cluster, raw: &mut Raw, to: Target) -> u64 {
     let texts: Vec<_> = (1..=600).map(|number| format!("m{number}")).collect();
     let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
@@ -92,6 +92,11 @@ fn say_until_lost(cluster: &mut Cluster, raw: &mut Raw, to: Target) -> u64 {
     }
     cluster.kill(1);
     cluster.kill(2);
+    wait_until(SOON, "server 3 has no leader", || {
+        cluster.status_of(3).filter(|status| status.leader.is_none())
+    });
+    // This closes the connection, so the loop does not wait for a read timeout.
+    cluster.kill(3);
     while let Ok(message) = raw.try_receive() {
         if let Reply::Ack(ack) = message {
             acked = ack.upto.max(acked);
@@ -143,8 +148,6 @@ fn one_of_three_goes_on_with_everything_that_it_acknowledged(stores: Stores) {
     alice.resume(Vec::new());
     let to = Target::User(alice.lookup("bob"));
     let acked = say_until_lost(&mut cluster, &mut alice, to);
-    drop(alice);
-    cluster.kill(3);
 
     // The disks of servers 1 and 2 are gone, except for old copies.
     for node_id in [1, 2] {
