@@ -314,7 +314,7 @@ fn take_body(mut b: Bytes) -> Option<Body> {
             number: b.try_get_u64().ok()?,
         }),
     };
-    let refers_to = id.filter(|_| flags & HAS_REFERENCE != 0);
+    let refers_to = if flags & HAS_REFERENCE == 0 { None } else { id };
     Some(Body::new(BodyKind::from_code(kind), b, refers_to).with_must_page(flags & MUST_PAGE != 0))
 }
 
