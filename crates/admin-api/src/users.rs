@@ -111,9 +111,19 @@ pub struct NewUserRequest {
 #[derive(Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 pub struct Added {
-    pub no_default_room: bool,
+    /// A 0.3.0 server does not send this.
+    pub no_default_room: Option<bool>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub upgraded_from_0_3: bool,
     /// Empty unless the users get links.
     pub target: LinkTarget,
+}
+
+impl Added {
+    /// Whether the cluster runs 0.3.0, or was upgraded directly from it.
+    pub const fn is_from_0_3(&self) -> bool {
+        self.upgraded_from_0_3 || self.no_default_room.is_none()
+    }
 }
 
 /// The addresses that go into a password link.

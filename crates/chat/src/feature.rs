@@ -70,6 +70,8 @@ pub enum Feature {
     /// A message with the urgent marker that would page nobody is posted as an ordinary message,
     /// unless [`crate::messages::Body::must_page`] is set.
     UrgentFallback,
+    /// The state records a direct upgrade from 0.3.0.
+    UpgradeOrigin,
 }
 
 impl Feature {
@@ -86,7 +88,7 @@ impl Feature {
             | PairingLinks | IrcState | SkippedSendNumbers | RecordedLosses | FieldLists => 6,
             FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push
             | Headlines => 7,
-            HookLayouts | UrgentFallback => 8,
+            HookLayouts | UrgentFallback | UpgradeOrigin => 8,
         })
     }
 }

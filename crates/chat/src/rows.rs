@@ -66,6 +66,8 @@ pub struct Meta {
     pub format: Format,
     /// Log time at which this format began, in milliseconds of UNIX time; 0 for the first one.
     pub format_since_ms: u64,
+    /// Read it through [`crate::state::State::is_from_0_3`], which also covers older formats.
+    pub upgraded_from_0_3: bool,
     /// Number of the last registered user.
     pub last_user: u64,
     /// Counter of the last conversation created.

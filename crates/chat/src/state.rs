@@ -243,6 +243,12 @@ impl State {
         self.meta.format.supports(feature)
     }
 
+    /// Whether the cluster ran 0.3.0 and never 0.4.0. Its scripts then expect the behaviour of 0.3.0
+    /// where the two releases disagree.
+    pub const fn is_from_0_3(&self) -> bool {
+        self.meta.upgraded_from_0_3 || self.meta.format.0 == Feature::AddedUsers.since().0
+    }
+
     /// Fails until all servers support the feature.
     pub const fn require(&self, feature: Feature) -> Result<(), Refusal> {
         match feature {
@@ -368,6 +374,8 @@ impl State {
             let was_strict = self.supports(Feature::StrictRooms);
             self.begin_counting(format);
             self.keep_hook_layouts(changes, format);
+            self.meta.upgraded_from_0_3 =
+                self.is_from_0_3() && format.supports(Feature::UpgradeOrigin);
             self.meta.format = format;
             self.meta.format_since_ms = at_ms;
             if self.supports(Feature::StrictRooms) && !was_strict {

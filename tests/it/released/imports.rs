@@ -30,6 +30,10 @@ fn import(cluster: &Cluster, binary: &Path, list: &str, options: &[&str]) -> Out
     output
 }
 
+fn is_member(cluster: &Cluster, name: &str) -> bool {
+    cluster.done(&["rooms", "members", "board"]).contains(name)
+}
+
 per_release!(the_same_lists_add_nobody_twice, since V0_3_0);
 fn the_same_lists_add_nobody_twice(release: Release) {
     let current = Path::new(PROGRAM);
@@ -39,10 +43,20 @@ fn the_same_lists_add_nobody_twice(release: Release) {
     crate::hooks::create_ops(&cluster);
     import(&cluster, &release.program(), "boss\n", &[]);
     rooms::create(&cluster, &["board", "--private", "--owner", "boss"]);
-    let lists = || LISTS.iter().chain(REJECTED_BY_0_4.iter().filter(|_| release == V0_3_0));
+    let more: &[&str] = if release == V0_3_0 { &REJECTED_BY_0_4 } else { &[] };
+    let lists = || LISTS.iter().chain(more);
     for list in lists() {
         import(&cluster, &release.program(), list, &[]);
     }
+
+    // Neither the members of the room nor the other rows of the list affect the result.
+    let joins_as_released = |cluster: &Cluster, rows: &str, name: &str| {
+        let (_, warnings) = texts(&import(cluster, current, &format!("{rows}{name},board\n"), &[]));
+        assert_eq!(is_member(cluster, name), release > V0_3_0, "{name}");
+        let advice = format!("rooms join board {name}");
+        assert_eq!(warnings.contains(&advice), release == V0_3_0, "{warnings}");
+    };
+    joins_as_released(&cluster, ROOMS, "uma");
 
     replace(&mut cluster, 1, current);
     cluster.newest_format();
@@ -58,10 +72,10 @@ fn the_same_lists_add_nobody_twice(release: Release) {
     assert!(leavers.contains("boss") && !leavers.contains("ann"), "{leavers}");
     assert_eq!(document("user,Rooms\nida,B 1/2\nlou,B 1/3\n", &[])["result"], "done");
 
-    let is_member = |name: &str| cluster.done(&["rooms", "members", "board"]).contains(name);
-    let (_, warnings) = texts(&import(&cluster, current, &format!("{ROOMS}max,board\n"), &[]));
-    assert_eq!(is_member("max"), release > V0_3_0);
-    assert_eq!(warnings.contains("rooms join board max"), release == V0_3_0, "{warnings}");
+    joins_as_released(&cluster, ROOMS, "max");
+    joins_as_released(&cluster, "user,Rooms\n", "pia");
+    joins_as_released(&cluster, "user,Rooms\ndee,board\n", "rex");
+    joins_as_released(&cluster, "user,Rooms\nboss,board\n", "sam");
     import(&cluster, current, &format!("{ROOMS}noa,board\n"), &["--column", "rooms=Rooms"]);
-    assert!(is_member("noa"));
+    assert!(is_member(&cluster, "noa"));
 }

@@ -30,7 +30,8 @@ pub(crate) async fn add(
     let server = &admin.server;
     let links = request.links_valid_s.map(|valid_s| Validity::new(server, valid_s)).transpose()?;
     let added = Added {
-        no_default_room: !server.state.read(|r| r.state.has_default_room()),
+        no_default_room: Some(!server.state.read(|r| r.state.has_default_room())),
+        upgraded_from_0_3: server.state.read(|r| r.state.is_from_0_3()),
         target: if links.is_some() { target(&admin).await } else { LinkTarget::default() },
     };
     let users = server.state.read(|r| {

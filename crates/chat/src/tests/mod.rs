@@ -9,6 +9,7 @@ mod links;
 mod logins;
 mod matrix;
 mod rooms;
+mod upgrades;
 mod users;
 
 use crate::command::{Command, Register, Send, Target};

@@ -23,6 +23,7 @@ document!(Meta {
     invitations: Optional,
     space: Sparse,
     push: Sparse,
+    upgraded_from_0_3: Sparse,
 });
 
 document!(Invitation {

@@ -15,6 +15,7 @@ conversion!(struct Meta = pb::MetaRow {
     generation,
     format: _,
     format_since_ms,
+    upgraded_from_0_3,
     last_user,
     last_conversation,
     last_at_ms,

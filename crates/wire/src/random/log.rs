@@ -300,6 +300,7 @@ fn meta(rng: &mut StdRng) -> Meta {
         generation: rng.random(),
         format: Format(rng.random()),
         format_since_ms: rng.random(),
+        upgraded_from_0_3: rng.random(),
         last_user: rng.random(),
         last_conversation: rng.random(),
         last_at_ms: rng.random(),

@@ -5,17 +5,27 @@ use crate::cli::connection::api::{ask, pages};
 use crate::cli::console::output::warn;
 use crate::cli::outcome::Failure;
 use crate::cli::shared_args::AdminArgs;
-use rustchat_admin_api::rooms::{JoinRequest, MemberEntry, RoomEntry, RoomQuery, RoomRequest};
+use rustchat_admin_api::rooms::{JoinRequest, RoomEntry, RoomQuery, RoomRequest};
 use rustchat_admin_api::{Empty, List, ROOMS, Request};
 use rustchat_chat::limits;
 use rustchat_chat::name::{RoomName, UserName};
 use rustchat_chat::rooms::Switch;
-use rustchat_chat::rooms::note::role_word;
-use rustchat_chat::rows::RoomRole;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// So many names fit into a request, with their quotes and commas and the other fields.
 const JOINED_AT_ONCE: usize = limits::ADMIN_BODY / (UserName::MAX + 4);
+
+/// The release for which an import was written. 0.3.0 ignored columns such as "Rooms" and "Channels",
+/// so in its lists they may mean offices or ways to reach a person.
+#[derive(Clone, Copy)]
+pub(super) enum Script {
+    /// 0.3.0 rejected the list or the command line.
+    Current,
+    /// 0.3.0 accepted both. The column is ignored if it names no existing room.
+    MaybeOld,
+    /// 0.3.0 accepted both, and the cluster never ran 0.4.0. Private and unusable rooms are ignored.
+    Old,
+}
 
 fn by_room(rows: &[UserRow]) -> BTreeMap<&RoomName, Vec<&UserRow>> {
     let mut rooms: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -28,28 +38,21 @@ fn by_room(rows: &[UserRow]) -> BTreeMap<&RoomName, Vec<&UserRow>> {
 }
 
 /// Says how many are to join each room. Returns a problem for each room that they cannot join, with
-/// the first line that names it.
-///
-/// `earlier` is set if the job may date from version 0.3.0, which ignored columns such as "Rooms" and
-/// "Channels". It holds the rows that have accounts: their memberships show whether the column means
-/// chat rooms. If it does not seem to, private and unusable rooms are removed from `rows`.
+/// the first line that names it. Removes the rooms that are ignored from `rows`. `existing` holds the
+/// rows of the list that already have accounts.
 pub(super) async fn check(
     admin: &AdminArgs,
     rows: &mut [UserRow],
-    earlier: Option<&[UserRow]>,
+    existing: &[UserRow],
+    script: Script,
 ) -> Result<Vec<(u64, Problem)>, Failure> {
-    if rows.iter().all(|row| row.rooms.is_empty() && row.invalid_rooms.is_empty()) {
-        return Ok(Vec::new());
-    }
     let page = |after| Request::get(ROOMS, &RoomQuery { members: None, after });
     let List::<RoomEntry>(rooms) = pages(admin, page).await?;
-    let (means_rooms, precedents) = match earlier {
-        None => (true, BTreeMap::new()),
-        Some([]) => (by_room(rows).keys().any(|it| find(&rooms, it).is_some()), BTreeMap::new()),
-        Some(earlier) => {
-            let precedents = precedents(admin, &rooms, earlier).await?;
-            (is_usual(precedents.values().copied()), precedents)
-        }
+    let mut listed = rows.iter().chain(existing).flat_map(|row| &row.rooms);
+    let means_rooms = match script {
+        Script::Current => true,
+        Script::MaybeOld => listed.any(|name| find(&rooms, name).is_some()),
+        Script::Old => false,
     };
     let mut problems = Vec::new();
     for row in rows.iter_mut() {
@@ -67,7 +70,7 @@ pub(super) async fn check(
         let is_private = room.switches.is_on(Switch::Private);
         if is_full || room.switches.is_on(Switch::Archived) || !name.is_local() {
             problems.push((line, Problem::ClosedRoom(name.clone())));
-        } else if is_private && !precedents.get(name).copied().unwrap_or(means_rooms) {
+        } else if is_private && !means_rooms {
             warn_about_private_room(name, &rows);
         } else {
             let kind = if is_private { " (private)" } else { "" };
@@ -90,41 +93,13 @@ fn find<'a>(rooms: &'a [RoomEntry], name: &RoomName) -> Option<&'a RoomEntry> {
     rooms.iter().find(|room| room.room == Some(name.to_string()))
 }
 
-/// For each room that these rows name: whether their users are usually its members.
-async fn precedents<'a>(
-    admin: &AdminArgs,
-    rooms: &[RoomEntry],
-    rows: &'a [UserRow],
-) -> Result<BTreeMap<&'a RoomName, bool>, Failure> {
-    let mut precedents = BTreeMap::new();
-    for (name, rows) in by_room(rows) {
-        let mut members = BTreeSet::new();
-        if name.is_local() && find(rooms, name).is_some() {
-            let query = |after| RoomQuery { members: Some(name.as_str().to_owned()), after };
-            let List::<MemberEntry>(entries) =
-                pages(admin, |after| Request::get(ROOMS, &query(after))).await?;
-            let present = entries.into_iter().filter(|it| it.role != role_word(RoomRole::Banned));
-            members.extend(present.map(|entry| entry.user));
-        }
-        precedents
-            .insert(name, is_usual(rows.iter().map(|row| members.contains(row.name.as_str()))));
-    }
-    Ok(precedents)
-}
-
-/// Whether there are cases, and at least half of them are true.
-fn is_usual(cases: impl ExactSizeIterator<Item = bool>) -> bool {
-    let total = cases.len();
-    total > 0 && 2 * cases.filter(|case| *case).count() >= total
-}
-
 fn warn_about_private_room(name: &RoomName, rows: &[&UserRow]) {
     let room = name.as_str();
     let user = rows.iter().map(|row| row.name.as_str()).collect::<Vec<_>>().join(" ");
     warn(&format!(
-        "warning: nobody joins the private room {name}, because the list does not match its current \
-         members. If they should join, run `rustchat rooms join {room} {user}`, and add --column \
-         rooms=TITLE to later imports"
+        "warning: nobody joins the private room {name}, because this cluster was upgraded from \
+         0.3.0, which ignored that column. If they should join, run `rustchat rooms join {room} \
+         {user}`, and add --column rooms=TITLE to later imports"
     ));
 }
 

@@ -4,6 +4,7 @@
 use super::args::{AddUserArgs, ImportArgs};
 use super::handout::{Handout, LISTED, RESET, Recipient, warn_about};
 use super::leavers::{self, Plan};
+use super::listed_rooms::Script;
 use super::user_file::row::{Password, Problem, SkippedRow, UserRow};
 use super::user_file::{Origin, Sheet};
 use super::{links, listed_rooms, sheet};
@@ -130,8 +131,14 @@ async fn new_rows(
             problems.push((row.line, Problem::Exists(row.name.clone())));
         }
     }
-    let earlier = (sheet.origin != Origin::Newer).then_some(existing.as_slice());
-    problems.extend(listed_rooms::check(&args.call.admin, &mut rows, earlier).await?);
+    if rows.iter().any(|row| !row.rooms.is_empty() || !row.invalid_rooms.is_empty()) {
+        let script = match sheet.origin {
+            Origin::Newer => Script::Current,
+            _ if problems.is_empty() && validate(args, &rows).await?.is_from_0_3() => Script::Old,
+            _ => Script::MaybeOld,
+        };
+        problems.extend(listed_rooms::check(&args.call.admin, &mut rows, &existing, script).await?);
+    }
     if !problems.is_empty() {
         problems.sort_by_key(|(line, _)| *line);
         let changed = if args.disable_missing { "added or disabled" } else { "added" };
@@ -190,18 +197,21 @@ fn handout<'a>(args: &'a ImportArgs, rows: &[UserRow]) -> Handout<'a> {
     }
 }
 
-/// Has a server check the first request, and says what the import will do. The other rows have
-/// passed the same checks here.
-async fn check(args: &ImportArgs, rows: &[UserRow]) -> Result<LinkTarget, Failure> {
+/// Has a server check the first request. The other rows have passed the same checks here.
+async fn validate(args: &ImportArgs, rows: &[UserRow]) -> Result<Added, Failure> {
     let unhashed = |row: &UserRow| NewUserRequest {
         name: row.name.to_string(),
         full_name: row.full_name.clone(),
         ..NewUserRequest::default()
     };
     let users: Vec<_> = rows.iter().take(limits::ADDED_USERS).map(unhashed).collect();
-    let Added { no_default_room, target } =
-        send(&args.call.admin, &users, args.links.then_some(args.valid), true).await?.fields;
-    if no_default_room && rows.iter().any(|row| row.rooms.is_empty()) {
+    Ok(send(&args.call.admin, &users, args.links.then_some(args.valid), true).await?.fields)
+}
+
+/// Validates the rows, and says what the import will do.
+async fn check(args: &ImportArgs, rows: &[UserRow]) -> Result<LinkTarget, Failure> {
+    let Added { no_default_room, target, .. } = validate(args, rows).await?;
+    if no_default_room == Some(true) && rows.iter().any(|row| row.rooms.is_empty()) {
         warn(
             "there is no default room for new users. `rustchat rooms add general --default` makes \
              one, and `rustchat rooms join general --everybody` brings in those who were added before",

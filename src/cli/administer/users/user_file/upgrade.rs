@@ -44,7 +44,7 @@ impl<'a> Upgrade<'a> {
         args: &SheetArgs,
     ) -> Result<Sheet, Unreadable> {
         let old = v0_3::read(bytes, args.encoding);
-        let accepted = old.accepted.filter(|_| !self.has_newer_options);
+        let accepted = if self.has_newer_options { None } else { old.accepted };
         let mut sheet = match current {
             Ok(sheet) => sheet,
             Err(why) => return accepted.and_then(|rows| self.accept_file(&why, rows)).ok_or(why),

@@ -1,0 +1,30 @@
+//! The state records whether a cluster was upgraded directly from 0.3.0.
+
+use super::{founded, loaded};
+use crate::command::Command;
+use crate::ids::Format;
+use crate::state::State;
+
+#[test]
+fn a_cluster_is_from_0_3_if_it_had_format_6_and_never_7() {
+    let cases: [(&[u32], bool); 8] = [
+        (&[8], false),
+        (&[5, 8], false),
+        (&[6], true),
+        (&[6, 7], false),
+        (&[6, 7, 8], false),
+        (&[5, 6, 8], true),
+        (&[6, 8, 8], true),
+        (&[6, 8, 9], true),
+    ];
+    for (formats, expected) in cases {
+        let mut state = State::default();
+        state.apply(0, &founded().1);
+        for &format in formats {
+            state.apply(0, &[Command::SetFormat(Format(format))]);
+            // Older servers do not know the field, so their rows would differ.
+            assert!(format >= 8 || !state.meta().upgraded_from_0_3, "{formats:?}");
+        }
+        assert_eq!(loaded(state.rows()).is_from_0_3(), expected, "{formats:?}");
+    }
+}
