@@ -76,6 +76,9 @@ fn the_same_lists_add_nobody_twice(release: Release) {
     joins_as_released(&cluster, "user,Rooms\n", "pia");
     joins_as_released(&cluster, "user,Rooms\ndee,board\n", "rex");
     joins_as_released(&cluster, "user,Rooms\nboss,board\n", "sam");
+    joins_as_released(&cluster, "Status,user,Rooms\nsuspended,bad name!,board\nactive,", "tom");
+    import(&cluster, current, "user,Rooms,Type\nvic,board,External\n", &["--active", "External"]);
+    assert_eq!(is_member(&cluster, "vic"), release > V0_3_0);
     import(&cluster, current, &format!("{ROOMS}noa,board\n"), &["--column", "rooms=Rooms"]);
     assert!(is_member(&cluster, "noa"));
 }

@@ -23,7 +23,8 @@ pub(super) enum Script {
     Current,
     /// 0.3.0 accepted both. The column is ignored if it names no existing room.
     MaybeOld,
-    /// 0.3.0 accepted both, and the cluster never ran 0.4.0. Private and unusable rooms are ignored.
+    /// The cluster was upgraded directly from 0.3.0, and no `--column` names the rooms. Private and
+    /// unusable rooms are ignored.
     Old,
 }
 
@@ -77,10 +78,11 @@ pub(super) async fn check(
             joined.insert(name.clone(), format!("{} for {name}{kind}", rows.len()));
         }
     }
-    if !means_rooms {
+    if !means_rooms && !problems.is_empty() {
         for (line, problem) in problems.drain(..) {
-            warn(&format!("warning: a room in line {line} is ignored: {problem}"));
+            warn(&format!("warning: a room in line {line} is ignored in all rows: {problem}"));
         }
+        warn("to add these users to such a room later, run `rustchat rooms join ROOM USER`");
     }
     rows.iter_mut().for_each(|row| row.rooms.retain(|name| joined.contains_key(name)));
     if problems.is_empty() && !joined.is_empty() {

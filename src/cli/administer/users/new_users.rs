@@ -59,13 +59,18 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
     if args.disable_missing || args.skip_existing {
         leavers::skip_renamed(&plan, &mut sheet.rows);
     }
-    let rows = new_rows(args, &mut sheet, &present).await?;
+    let (rows, validated) = new_rows(args, &mut sheet, &present).await?;
     let mut handout = handout(args, &rows);
     report_skipped(&sheet.skipped, &mut handout);
     let mut target = None;
     if !rows.is_empty() {
         handout.check_file()?;
-        target = Some(check(args, &rows).await?);
+        let added = match validated {
+            Some(added) => added,
+            None => validate(args, &rows).await?,
+        };
+        report_plan(args, &rows, &added);
+        target = Some(added.target);
     }
     let leavers = leavers::disable(args, plan).await?;
     if let Value::Object(fields) = json!(leavers) {
@@ -107,12 +112,13 @@ pub(super) async fn import(args: &ImportArgs) -> Outcome {
     delivered.and_then(|end| joined.map(|()| end))
 }
 
-/// The rows of the file whose users do not exist yet.
+/// The rows of the file whose users do not exist yet, and the result of [`validate`] if their rooms
+/// needed it.
 async fn new_rows(
     args: &ImportArgs,
     sheet: &mut Sheet,
     present: &[UserEntry],
-) -> Result<Vec<UserRow>, Failure> {
+) -> Result<(Vec<UserRow>, Option<Added>), Failure> {
     let name = args.file.display();
     let names: BTreeSet<_> = present.iter().map(|user| user.name.as_str()).collect();
     let may_be_empty =
@@ -131,11 +137,18 @@ async fn new_rows(
             problems.push((row.line, Problem::Exists(row.name.clone())));
         }
     }
+    let mut validated = None;
     if rows.iter().any(|row| !row.rooms.is_empty() || !row.invalid_rooms.is_empty()) {
+        validated = match validate(args, &rows).await {
+            // The import fails either way, and the problems say more.
+            Err(_) if !problems.is_empty() => None,
+            result => Some(result?),
+        };
+        let is_from_0_3 = validated.as_ref().is_some_and(Added::is_from_0_3);
         let script = match sheet.origin {
+            _ if is_from_0_3 && !args.sheet.chooses_rooms() => Script::Old,
             Origin::Newer => Script::Current,
-            _ if problems.is_empty() && validate(args, &rows).await?.is_from_0_3() => Script::Old,
-            _ => Script::MaybeOld,
+            Origin::MaybeOld | Origin::Repeated => Script::MaybeOld,
         };
         problems.extend(listed_rooms::check(&args.call.admin, &mut rows, &existing, script).await?);
     }
@@ -165,7 +178,7 @@ async fn new_rows(
         );
         return Err(Failure::text(Kind::Data, text));
     }
-    Ok(rows)
+    Ok((rows, validated))
 }
 
 /// Skipped rows do not change the exit code, so both the warnings and the JSON list them.
@@ -208,10 +221,9 @@ async fn validate(args: &ImportArgs, rows: &[UserRow]) -> Result<Added, Failure>
     Ok(send(&args.call.admin, &users, args.links.then_some(args.valid), true).await?.fields)
 }
 
-/// Validates the rows, and says what the import will do.
-async fn check(args: &ImportArgs, rows: &[UserRow]) -> Result<LinkTarget, Failure> {
-    let Added { no_default_room, target, .. } = validate(args, rows).await?;
-    if no_default_room == Some(true) && rows.iter().any(|row| row.rooms.is_empty()) {
+/// Says what the import will do.
+fn report_plan(args: &ImportArgs, rows: &[UserRow], added: &Added) {
+    if added.no_default_room == Some(true) && rows.iter().any(|row| row.rooms.is_empty()) {
         warn(
             "there is no default room for new users. `rustchat rooms add general --default` makes \
              one, and `rustchat rooms join general --everybody` brings in those who were added before",
@@ -220,7 +232,6 @@ async fn check(args: &ImportArgs, rows: &[UserRow]) -> Result<LinkTarget, Failur
     if !args.links {
         report_passwords(rows);
     }
-    Ok(target)
 }
 
 /// Says where the passwords come from, and shows none of them.
