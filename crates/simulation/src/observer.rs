@@ -99,10 +99,7 @@ fn entry(applied: &AppliedEntry<'_>) -> Entry {
         password_links: password_links::facts(applied, &|user| person(state, user)),
         ..Entry::default()
     };
-    let changes_account = |it: &Command| {
-        matches!(it, Command::Register(_) | Command::Account(_) | Command::SetAttribute(_))
-    };
-    if commands.iter().any(changes_account) {
+    if applied.writes.iter().any(|write| matches!(write, Write::User(_))) {
         entry.accounts = Some(accounts(state));
     }
     for write in applied.writes {
