@@ -236,7 +236,9 @@ impl History {
         }
         if let Some(facts) = &entry.push {
             let active = self.accounts.iter().filter(|(_, it)| it.is_active && !it.is_deleted);
+            let deleted = self.accounts.iter().filter(|(_, it)| it.is_deleted);
             self.push.append(&Step {
+                deleted: deleted.map(|(person, _)| *person).collect(),
                 index,
                 messages: &entry.messages,
                 facts,

@@ -22,6 +22,7 @@ pub(crate) struct Step<'a> {
     pub facts: &'a Facts,
     pub conversations: &'a BTreeMap<u64, Conversation>,
     pub active: BTreeSet<Person>,
+    pub deleted: BTreeSet<Person>,
 }
 
 #[derive(Clone)]
@@ -158,7 +159,10 @@ impl Call {
         let place = (self.message.conversation, self.message.seq);
         let conversation = &step.conversations[&place.0];
         let old = self.record.clone();
-        let new = step.facts.records.get(&place).unwrap_or(&old);
+        // The record is part of its sender's account, so it ends when that is deleted.
+        let is_removed = self.message.sender.is_some_and(|sender| step.deleted.contains(&sender));
+        let unwritten = Record { is_open: old.is_open && !is_removed, ..old.clone() };
+        let new = step.facts.records.get(&place).unwrap_or(&unwritten);
         self.is_called_off |= changes.contains(&Change::CallOff(place));
         let mut passed_over = Vec::new();
         for (person, mut recipient) in self.recipients.clone() {
