@@ -150,8 +150,15 @@ impl Inbox {
 
     /// Removes a room that the user has left.
     pub(super) fn forget(&mut self, id: ConversationId) {
-        if let Some(stream) = self.streams.remove(&id) {
+        self.pause(id);
+        self.streams.remove(&id);
+    }
+
+    /// Stops fetching a room's missing messages, but keeps its position.
+    pub(super) fn pause(&mut self, id: ConversationId) {
+        if let Some(stream) = self.streams.get_mut(&id) {
             self.early_bytes -= stream.early.values().map(memory_of).sum::<usize>();
+            stream.early.clear();
         }
         self.fetching.remove(&id);
         self.gaps.remove(&id);

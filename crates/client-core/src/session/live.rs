@@ -6,7 +6,7 @@ use crate::requests::Routed;
 use crate::sends::Settled;
 use crate::{ClientError, ClientEvent, Connection};
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::{Group, MessageId, ONLY_GROUP, Seq};
+use rustchat_chat::ids::{ConversationId, Group, MessageId, ONLY_GROUP, Seq};
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::MarkerPair;
@@ -153,7 +153,7 @@ impl Session {
         let last = info.last_seq;
         self.event(ClientEvent::Conversation(info));
         if !room.role.is_present() {
-            self.inbox.forget(id);
+            self.on_not_member(id);
             self.marks.forget(id);
             return;
         }
@@ -163,6 +163,16 @@ impl Session {
         let unread = if self.inbox.is_for_screen() { room.pushed_from } else { read.next() };
         let begin = StartSeqs { unread, new: room.since, visible: room.visible_from };
         self.inbox.add_conversation(now, id, begin, last);
+    }
+
+    /// A read-only server may be too far behind to know that the user has joined. Scripts keep their
+    /// position, so that they get no message twice. An interactive client loads the room again.
+    fn on_not_member(&mut self, id: ConversationId) {
+        if self.is_read_only && !self.inbox.is_for_screen() {
+            self.inbox.pause(id);
+        } else {
+            self.inbox.forget(id);
+        }
     }
 
     fn on_marked(&mut self, mark: MarkEntry) {
@@ -287,7 +297,7 @@ impl Session {
                 self.on_runs(now, runs);
                 self.inbox.fetched(now, id, self.inbox.next(id) != before);
             }
-            Some(Routed::Left(id)) => self.inbox.forget(id),
+            Some(Routed::Left(id)) => self.on_not_member(id),
             Some(Routed::Certificate(certificate)) => {
                 self.out.push_back(Output::SaveCertificate(certificate))
             }

@@ -12,7 +12,8 @@ use rustchat_chat::ids::Seq;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
-use rustchat_wire::message::{Ack, Ready, Reply, Request};
+use rustchat_chat::rows::{Kind, RoomRole};
+use rustchat_wire::message::{Ack, ConversationInfo, Ready, Reply, Request, RoomInfo};
 
 const WINDOW: u32 = 3;
 
@@ -105,6 +106,33 @@ fn pushes_are_put_in_order_without_repeats() {
     assert_eq!(events(&mut session), ["there 1-2", "there 3-3", "there 4-5"]);
     session.on_tick(5_000);
     assert!(!sent(&mut session).iter().any(|message| matches!(message, Request::Fetch(_))));
+}
+
+#[test]
+fn a_read_only_server_that_missed_a_join_causes_no_repeats() {
+    let room = |role, last_seq| {
+        Reply::Conversations(vec![ConversationInfo {
+            id: DIRECT,
+            kind: Kind::Room,
+            members: Vec::new(),
+            last_seq: Seq(last_seq),
+            title: "ops".into(),
+            last_at_ms: 1,
+            room: Some(RoomInfo { role, ..RoomInfo::default() }),
+        }])
+    };
+    for (is_read_only, expected) in [(true, "there 3-3"), (false, "there 1-3")] {
+        let mut session = live(0, None);
+        session.on_reply(5, room(RoomRole::Member, 2));
+        session.on_reply(5, push(of_bob(1..=2, 0)));
+        assert_eq!(events(&mut session), ["there 1-2"]);
+        session.is_read_only = is_read_only;
+        session.on_reply(6, room(RoomRole::Invited, 0));
+        session.is_read_only = false;
+        session.on_reply(7, room(RoomRole::Member, 3));
+        session.on_reply(7, push(of_bob(1..=3, 0)));
+        assert_eq!(events(&mut session), [expected]);
+    }
 }
 
 #[test]
