@@ -102,7 +102,7 @@ test("an urgent message awaits its answers", async (t) => {
     await alice.act("only a label", "e");
     await becomes(() => alice.input(), "[!urgent] only a label");
     await alice.fill("message", "[!urgent] still a label");
-    await alice.keys("Enter");
+    await alice.keys("Control-Enter");
     await becomes(async () => (await carol.messages()).at(-1), /^\[!urgent\] still a label/);
   });
 
