@@ -47,44 +47,46 @@ pub struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Run a server; without a nodes.conf it is a cluster of one
+    /// Run a server. Without a nodes.conf, it runs as a single-server cluster
     #[command(after_help = AFTER_HELP)]
     Serve(Box<ServeArgs>),
-    /// Chat in the terminal, or from scripts with --send and --tail
+    /// Open the terminal client, or send and receive messages from scripts with --send and --tail
     Chat(Box<ChatArgs>),
-    /// Search the messages that you may read, newest first
+    /// Search the messages that you have access to, newest first
     Search(SearchArgs),
-    /// Write a conversation to a file, with the cluster's events between its messages
+    /// Export a conversation as a timeline, with cluster events interleaved between the messages
     Export(ExportArgs),
-    /// Save the file of a message
+    /// Download the file attached to a message
     Download(DownloadArgs),
-    /// List your devices, or rename or revoke one
+    /// List, add, rename and revoke your devices
     #[command(alias = "device")]
     Devices(DevicesArgs),
-    /// Connect your IRC clients: add, list and revoke their tokens
+    /// Create, list and revoke the tokens that your IRC clients log in with
     #[command(subcommand)]
     Irc(IrcCommand),
-    /// Get pushes on your phone through the app ntfy
+    /// Get push notifications on your phone through the ntfy app
     Ntfy(NtfyArgs),
-    /// Revoke this device and delete its data on this machine
+    /// Log out: revoke this device and delete its local data
     Logout(LogoutArgs),
-    /// Change your password; your other devices are logged out
+    /// Change your password and log out your other devices
     Passwd(PasswdArgs),
-    /// Show the servers and their elections live, updated every half second
+    /// Show a live dashboard of the servers and their elections, updated twice a second
     Dash(DashArgs),
     /// Print the status of every server
     Status(StatusArgs),
-    /// Check the health of this machine's server or of the first one named, one line per check
+    /// Run health checks on the local server, or on the first server you specify, and print one
+    /// line per check
     Health(HealthArgs),
-    /// List the members of the cluster; add, promote and remove servers
+    /// Manage cluster membership: list, add, promote and remove servers
     #[command(subcommand, alias = "members")]
     Member(MemberCommand),
     /// Show the leader, or transfer leadership to another server
     #[command(subcommand)]
     Leader(LeaderCommand),
-    /// Move a server's clients and its leadership to other servers before you stop it
+    /// Drain a server before you stop it: move its clients and leadership to other servers
     Drain {
-        /// Even if it has the last live copy of some history, which nobody can read once it stops
+        /// Drain the server even if it holds the last live replica of a shard. That shard is
+        /// unreadable while the server is stopped
         #[arg(long, alias = "force")]
         yes: bool,
         #[command(flatten)]
@@ -92,76 +94,81 @@ pub enum Command {
     },
     /// Return a drained server to service
     Undrain(DrainArgs),
-    /// Show or set who may register: anybody, users with an invitation, or nobody
+    /// Show or set the registration policy: open, by invitation only, or closed
     Registration(RegistrationArgs),
-    /// Add, list and revoke invitation codes, each of which lets one new user register
+    /// Create, list and revoke invitation codes. Each code lets one new user register
     #[command(alias = "invites")]
     Invite(InviteArgs),
-    /// Add, import, list, disable and delete users; reset passwords; name operators
+    /// Add, import, list, disable and delete users, reset passwords, and grant the operator role
     #[command(subcommand, alias = "users")]
     User(UserCommand),
     /// Add, list, change, archive and delete rooms, and manage their members
     #[command(subcommand, alias = "room")]
     Rooms(RoomsCommand),
-    /// Show or set how long messages are kept, in the cluster or in a room
+    /// Show or set message retention limits for the cluster or for a room
     Retention(RetentionArgs),
-    /// Show or set how much space the messages of a user may take
+    /// Show or set per-user storage quotas
     Quota(QuotaArgs),
-    /// Add, list and revoke webhooks, by which monitoring and other programs post into a room
+    /// Create, list and revoke incoming webhooks, which let monitoring systems and other tools post
+    /// to a room
     #[command(subcommand, alias = "hooks")]
     Hook(HookCommand),
-    /// Add a user for a program, with a token instead of a password
+    /// Manage bot accounts, which log in with a token instead of a password
     #[command(subcommand, alias = "bots")]
     Bot(BotCommand),
     /// Check, pause and resume push notifications
     #[command(subcommand)]
     Push(PushCommand),
-    /// Call the people in a room for practice, and report whom it reaches; exits with 1 if not all
+    /// Run a paging drill: send an urgent test message to a room and report who acknowledges it.
+    /// Exits with code 1 unless everyone gets a push notification and acknowledges
     Drill(DrillArgs),
-    /// List other clusters, and choose which ones to trust
+    /// Manage federation: list other clusters and choose which ones to trust
     #[command(subcommand, alias = "links")]
     Link(LinkCommand),
-    /// Print the history of elections, members, disks and links, and the audit trail
+    /// Show cluster events (elections, membership, disks, federation links) and the audit log
     Events(EventsArgs),
-    /// Check that all servers have the same data
+    /// Check that the data on all servers is consistent
     Verify(CallArgs),
-    /// Try it out: three servers on this machine and a chat; removed on exit unless --keep
+    /// Take a guided tour of a three-server cluster on this machine. Its data is deleted on exit
+    /// unless you pass --keep
     Demo(DemoArgs),
-    /// Run benchmarks, on temporary servers or on a running cluster
+    /// Run benchmarks against temporary servers or a running cluster
     #[command(subcommand)]
     Bench(JobArgs),
-    /// Set up a new cluster: install its servers over SSH, or make an archive for each
+    /// Set up a new cluster: install the servers over SSH, or create an installation archive for
+    /// each server
     Setup(SetupArgs),
-    /// Measure whether this machine's disk or network is good enough for a server
+    /// Test whether this machine's disk or network meets a server's requirements
     #[command(subcommand)]
     Selftest(SelftestCommand),
     /// Collect status, events, settings, metrics and logs for a bug report, without secrets
     SupportBundle(SupportBundleArgs),
-    /// Create the keys of a cluster and its servers; show which clusters this machine trusts
+    /// Manage the cluster's TLS keys and certificates, and show which clusters this machine trusts
     #[command(subcommand, alias = "key")]
     Keys(KeysCommand),
-    /// Print the protocol's descriptors (a protobuf FileDescriptorSet) for other languages
+    /// Print the protocol definition (a protobuf FileDescriptorSet), for generating clients in
+    /// other languages
     Proto {
-        /// Print them as the module that the page for browsers imports
+        /// Print the descriptors as the JavaScript module that the web UI imports
         #[arg(long, hide = true)]
         javascript: bool,
-        /// Print the page's module of emoji instead
+        /// Print the web UI's emoji module instead
         #[arg(long, hide = true, conflicts_with = "javascript")]
         emoji: bool,
     },
     /// Inspect a server's data while the server is stopped
     Store(StoreArgs),
-    /// Check a server's configuration, or show the settings in effect
+    /// Validate a server's configuration, or show its effective settings
     #[command(subcommand)]
     Config(ConfigCommand),
     /// Print a shell completion script
     Completions(CompletionsArgs),
-    /// Print the manual, or write one page per command into a directory
+    /// Print the main man page, or write a man page for each command to a directory
     Man(ManArgs),
-    /// Back up a cluster to a file, inspect a backup, or start a new cluster from one
+    /// Create, inspect, verify and restore backups
     #[command(subcommand)]
     Backup(BackupCommand),
-    /// Continue with one server after a majority is permanently lost
+    /// Disaster recovery: restart the cluster from one server after quorum is permanently lost
     #[command(subcommand)]
     Recover(RecoverCommand),
 }
@@ -175,7 +182,7 @@ pub struct CompletionsArgs {
 
 #[derive(Clone, Debug, Args)]
 pub struct ManArgs {
-    /// Directory for the pages, one per command; without it, the main page is printed
+    /// Output directory for the man pages. If omitted, the main man page is printed
     #[arg(value_name = "DIR")]
     pub dir: Option<PathBuf>,
 }

@@ -14,17 +14,17 @@ pub(super) const CONNECTION: &str = "Connection";
 /// How a client finds its cluster, and which user it logs in as.
 #[derive(Clone, Debug, Args)]
 pub struct ConnectArgs {
-    /// Your user name, and the cluster where you are registered; at any other cluster you are a
-    /// guest [default: the last one on this machine]
+    /// Your user name, optionally with your home cluster. On any other cluster, you log in as a
+    /// guest [default: the last user on this machine]
     #[arg(long, value_name = "NAME[@CLUSTER]")]
     pub user: Option<String>,
-    /// Server to connect to, instead of searching the local network (may be repeated)
+    /// Server to connect to, instead of using discovery on the local network (may be repeated)
     #[arg(long, value_name = "HOST:PORT", help_heading = CONNECTION)]
     pub server: Vec<String>,
     /// Name or ID of the cluster
     #[arg(long, value_name = "NAME", help_heading = CONNECTION)]
     pub cluster: Option<String>,
-    /// File with the password in its first line [default: ask]
+    /// Read the password from the first line of this file [default: prompt]
     #[arg(long, value_name = "FILE", env = "RUSTCHAT_PASSWORD_FILE", help_heading = CONNECTION)]
     pub password_file: Option<PathBuf>,
     /// Register the user first if the name is not taken
@@ -33,22 +33,23 @@ pub struct ConnectArgs {
     /// Invitation code for registering, if the cluster requires one
     #[arg(long, value_name = "CODE", env = "RUSTCHAT_INVITE", hide_env_values = true)]
     pub invite: Option<String>,
-    /// For `chat`: choose your password with this link or code from your administrator, and log in
+    /// For `chat`: use this login link or code from your administrator to choose a password and log
+    /// in
     #[arg(long, value_name = "LINK", value_parser = PastedLink::parse, help_heading = CONNECTION)]
     pub(crate) link: Option<PastedLink>,
     /// Directory for device data and unsent messages [default: the user's state directory]
     #[arg(long, value_name = "DIR", env = "RUSTCHAT_STATE", help_heading = CONNECTION)]
     pub state: Option<PathBuf>,
-    /// UDP port for finding the cluster on the local network
+    /// UDP port for cluster discovery on the local network
     #[arg(long, value_name = "PORT", env = "RUSTCHAT_DISCOVERY", default_value_t = 7100)]
     #[arg(help_heading = CONNECTION)]
     pub discovery: u16,
-    /// Trust a cluster on another machine at first contact, without comparing its key
+    /// Trust a remote cluster on first use, without verifying its key fingerprint
     #[arg(long, conflicts_with = "fingerprint", help_heading = CONNECTION)]
     pub trust_new: bool,
     #[command(flatten)]
     pub trust: TrustArgs,
-    /// Your settings [default: ~/.config/rustchat/chat.toml if it exists]
+    /// Client configuration file [default: ~/.config/rustchat/chat.toml if it exists]
     #[arg(long, value_name = "FILE", env = "RUSTCHAT_CHAT_CONFIG", help_heading = CONNECTION)]
     pub config: Option<PathBuf>,
 }
@@ -56,10 +57,10 @@ pub struct ConnectArgs {
 /// Which cluster key to trust.
 #[derive(Clone, Debug, Default, Args)]
 pub struct TrustArgs {
-    /// Key that the cluster must have, as printed by `rustchat keys show`
+    /// Expected key fingerprint of the cluster, as printed by `rustchat keys show`
     #[arg(long, value_name = "SHA256:…", help_heading = CONNECTION)]
     pub fingerprint: Option<Fingerprint>,
-    /// Do not use TLS; the servers must run with the same option
+    /// Disable TLS. The servers must run with the same option
     #[arg(long, env = "RUSTCHAT_INSECURE_PLAIN", value_parser = FalseyValueParser::new())]
     #[arg(help_heading = CONNECTION)]
     pub insecure_plain: bool,
@@ -69,28 +70,28 @@ pub struct TrustArgs {
 /// `super::targets`, because other options override them.
 #[derive(Clone, Debug, Default, Args)]
 pub struct AdminArgs {
-    /// Client port of a server (may be repeated); for changes, with --operator [env:
-    /// RUSTCHAT_OPERATOR_SERVER] [default: from nodes.conf]
+    /// Host and client port of a server (may be repeated). Commands that make changes also need
+    /// --operator [env: RUSTCHAT_OPERATOR_SERVER] [default: from nodes.conf]
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', help_heading = CONNECTION)]
     pub server: Vec<String>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
-    /// else that of the installed server]
+    /// File that lists the cluster's servers [env: RUSTCHAT_NODES] [default: ./nodes.conf,
+    /// otherwise the installed server's nodes.conf]
     #[arg(long, value_name = "FILE", help_heading = CONNECTION)]
     pub nodes: Option<PathBuf>,
     #[command(flatten)]
     pub trust: TrustArgs,
-    /// Key that this cluster must have
+    /// Expected key fingerprint of your own cluster
     #[arg(long, value_name = "SHA256:…", hide = true)]
     pub server_fingerprint: Option<Fingerprint>,
-    /// Log in at a client port with this account, which has the operator role
+    /// Log in on the client port as this user, who must have the operator role
     #[arg(long, value_name = "NAME", env = "RUSTCHAT_OPERATOR", help_heading = CONNECTION)]
     pub operator: Option<String>,
-    /// File with the operator's password in its first line [default: ask]
+    /// Read the operator's password from the first line of this file [default: prompt]
     #[arg(long, value_name = "FILE", env = "RUSTCHAT_OPERATOR_PASSWORD_FILE")]
     #[arg(help_heading = CONNECTION)]
     pub operator_password_file: Option<PathBuf>,
-    /// Admin port of a server on this machine, which needs no login (may be repeated) [env:
-    /// RUSTCHAT_ADMIN_ADDRESS] [default: from nodes.conf]
+    /// Admin port of a server on this machine (may be repeated). No login is required
+    /// [env: RUSTCHAT_ADMIN_ADDRESS] [default: from nodes.conf]
     #[arg(long, value_name = "HOST:PORT", help_heading = CONNECTION)]
     pub admin: Vec<String>,
 }
@@ -108,10 +109,10 @@ pub struct TargetArgs {
 /// How to find a cluster if no server is named.
 #[derive(Clone, Debug, Args)]
 pub struct SeekArgs {
-    /// Name of the cluster, if several answer on the network
+    /// Name of the cluster, if discovery finds more than one
     #[arg(long, value_name = "NAME", help_heading = CONNECTION)]
     pub cluster: Option<String>,
-    /// UDP port for finding the cluster if no server is named
+    /// UDP port for cluster discovery, used if you do not specify a server
     #[arg(long, value_name = "PORT", env = "RUSTCHAT_DISCOVERY", default_value_t = 7100)]
     #[arg(help_heading = CONNECTION)]
     pub discovery: u16,

@@ -29,25 +29,25 @@ pub struct DashArgs {
     pub target: TargetArgs,
     #[command(flatten)]
     pub seek: SeekArgs,
-    /// Print one plain frame and exit with the same codes as `status`
+    /// Print the dashboard once as plain text, and exit with the same codes as `status`
     #[arg(long)]
     pub once: bool,
-    /// Record all answers in this new file, one JSON object per line
+    /// Record all server responses in this new file, one JSON object per line
     #[arg(long, value_name = "FILE", conflicts_with_all = ["once", "replay"])]
     pub record: Option<PathBuf>,
-    /// Replay a recorded file instead of asking servers; with --once, print its last frame
+    /// Replay a recording instead of querying the servers. With --once, print its last frame
     #[arg(long, value_name = "FILE", conflicts_with_all = ["node", "nodes", "server"])]
     pub replay: Option<PathBuf>,
-    /// Colour theme: auto, dark, light, mono or plain [default: what suits the terminal]
+    /// Colour theme: auto, dark, light, mono or plain [default: detected from the terminal]
     #[arg(long, value_name = "THEME", env = "RUSTCHAT_THEME")]
     pub theme: Option<String>,
 }
 
 /// Here `--admin` is also a switch. Without an address, its value is empty.
 fn allows_changes(admin: Arg) -> Arg {
-    let help = "Allow changes: T transfer, D drain, M promote, X remove; each asks for \
-                confirmation. Without --operator, they go to this admin port [default: from \
-                nodes.conf]";
+    let help = "Enable the admin keys: T (transfer leadership), D (drain), M (promote) and X \
+                (remove). Each asks for confirmation. Without --operator, the commands are sent \
+                to this admin port [default: from nodes.conf]";
     let admin = admin.help(help).help_heading(None::<&str>).conflicts_with_all(["once", "replay"]);
     admin.num_args(0..=1).default_missing_value("")
 }

@@ -48,13 +48,13 @@ pub struct EventsArgs {
     /// Keep printing new events until interrupted
     #[arg(long)]
     pub follow: bool,
-    /// Only events of this last period: 1h, 15m, 90s
+    /// Show only events newer than this, such as 1h, 15m or 90s
     #[arg(long, value_name = "TIME", value_parser = duration)]
     pub since: Option<Duration>,
-    /// Only events of these kinds [default: all]
+    /// Show only events of these kinds [default: all]
     #[arg(long, value_name = "KIND", value_enum, value_delimiter = ',')]
     pub kind: Vec<KindName>,
-    /// Time limit for the answer of a server
+    /// Timeout for each server's response
     #[arg(long, alias = "timeout", value_name = "TIME", default_value = "2s")]
     #[arg(value_parser = duration)]
     pub within: Duration,
@@ -62,21 +62,22 @@ pub struct EventsArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum KindName {
-    /// Elections, leaders, and why leadership changed
+    /// Elections, leadership changes and their causes
     Election,
-    /// Members added or removed, servers started, stopped or drained
+    /// Servers that were added, removed, started, stopped or drained
     Member,
-    /// Disks and databases
+    /// Disk and database events
     Disk,
-    /// Links to other clusters
+    /// Federation links to other clusters
     Link,
-    /// The audit trail, for administrators: admin, login and refused; without --since, of one day
+    /// The audit log (administrators only): the kinds admin, login and refused. Covers the last day
+    /// unless you pass --since
     Audit,
     /// Admin commands
     Admin,
     /// Logins and registrations
     Login,
-    /// Logins and admin commands that were not allowed
+    /// Rejected logins and admin commands
     Refused,
 }
 

@@ -25,25 +25,25 @@ const TOKEN_LENGTH: usize = 40;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum HookCommand {
-    /// Add a webhook that posts into a room, and print its URL
+    /// Create an incoming webhook that posts to a room, and print its URL
     #[command(alias = "create")]
     Add {
         /// Name of the room
         #[arg(value_parser = RoomName::fold)]
         room: RoomName,
-        /// The bot in whose name it posts; created if there is none
+        /// Bot account that the webhook posts as (created if it does not exist)
         #[arg(long, value_parser = UserName::fold)]
         name: UserName,
-        /// Where senders reach the servers, such as https://chat.example.org [default: the name
-        /// that they share, or the address of one]
+        /// Base URL of the webhook, such as https://chat.example.org [default: the servers' shared
+        /// host name, or one server's address]
         #[expect(rustdoc::bare_urls, reason = "the text is the help")]
         #[arg(long, value_name = "URL", value_parser = base)]
         base: Option<String>,
-        /// Mention these members of the room, or `all`, unless a post says that its alert is
-        /// resolved; separated by commas
+        /// Comma-separated room members to mention in each post, or `all`. Posts about resolved
+        /// alerts do not mention them
         #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = mentioned)]
         mention: Vec<String>,
-        /// Repeat the call until they acknowledge it, or the alert is resolved
+        /// Page the mentioned members repeatedly until they acknowledge or the alert is resolved
         #[arg(long, requires = "mention")]
         urgent: bool,
         #[command(flatten)]
@@ -53,17 +53,17 @@ pub enum HookCommand {
     List(CallArgs),
     /// Show or change the layout of a webhook's messages
     Layout {
-        /// Its name, or its ID as `list` shows it
+        /// Name or ID of the webhook, as shown by `hook list`
         hook: String,
-        /// The new layout: 0.4 has headlines and files, 0.3 only lists the fields, 0.2 posts JSON
+        /// New layout: 0.4 (headlines and file attachments), 0.3 (a list of fields) or 0.2 (JSON)
         #[arg(value_parser = LayoutName::parse)]
         layout: Option<LayoutName>,
         #[command(flatten)]
         call: CallArgs,
     },
-    /// Make a webhook's URL invalid; its messages stay
+    /// Revoke a webhook's URL. The messages it has posted are kept
     Revoke {
-        /// Its name, or its ID as `list` shows it
+        /// Name or ID of the webhook, as shown by `hook list`
         hook: String,
         #[command(flatten)]
         call: CallArgs,
@@ -72,7 +72,7 @@ pub enum HookCommand {
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum BotCommand {
-    /// Add a bot, and print the token that it uses in place of a password
+    /// Create a bot account and print its token, which the bot uses instead of a password
     #[command(alias = "create")]
     Add {
         /// User name of the bot
@@ -81,7 +81,7 @@ pub enum BotCommand {
         #[command(flatten)]
         call: CallArgs,
     },
-    /// Print a new token for a bot; the old one becomes invalid, and the bot is logged out
+    /// Rotate a bot's token: print a new token, revoke the old one and log the bot out
     Token {
         /// User name of the bot
         #[arg(value_parser = UserName::fold)]

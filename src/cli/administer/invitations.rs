@@ -31,14 +31,14 @@ pub struct InviteArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 enum InviteCommand {
-    /// Print new invitation codes, one per line, and their links for browsers
+    /// Create invitation codes and print them, one per line, with their web UI links
     #[command(alias = "create")]
     Add(AddInvitationArgs),
     /// List the invitations that can still be used
     List(CallArgs),
-    /// Make an invitation invalid
+    /// Revoke an invitation
     Revoke {
-        /// Its code, or its ID as in `invite list`
+        /// Invitation code, or its ID as shown by `invite list`
         #[arg(value_name = "CODE|ID")]
         which: String,
         #[command(flatten)]
@@ -48,10 +48,11 @@ enum InviteCommand {
 
 #[derive(Clone, Debug, Args)]
 struct AddInvitationArgs {
-    /// For whom it is; shown by `invite list`, and by `user show` once it is used
+    /// Label that says who the invitation is for. Shown by `invite list`, and by `user show` after
+    /// the invitation is used
     #[arg(long, value_name = "TEXT")]
     label: Option<String>,
-    /// Number of codes, each for one user
+    /// Number of codes to create. Each code registers one user
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = value_parser!(u32).range(1..=MAX_COUNT))]
     count: u32,

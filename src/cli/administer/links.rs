@@ -21,30 +21,34 @@ use std::time::Duration;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum LinkCommand {
-    /// List the other clusters on the network, which are trusted, and the state of their links
+    /// List the other clusters on the network, whether each is trusted, and the state of its
+    /// federation link
     List(SurveyArgs),
-    /// Trust another cluster; once it trusts this one too, their users can write to each other
+    /// Trust another cluster. Once both clusters trust each other, their users can exchange
+    /// messages
     #[command(mut_arg("fingerprint", key_of_the_other))]
     #[command(mut_arg("server_fingerprint", |arg| arg.hide(false).help_heading(CONNECTION)))]
     Trust {
         /// Name, ID or key fingerprint of the cluster, or HOST:PORT of one of its servers
         who: String,
-        /// Name of the cluster here, used after the @ [default: the name it gives itself]
+        /// Local name for the other cluster, used after the @ in user names [default: the cluster's
+        /// own name]
         #[arg(long = "as", value_name = "NAME")]
         name: Option<String>,
         #[command(flatten)]
         call: CallArgs,
     },
-    /// Stop trusting a cluster: no more messages in either direction
+    /// Stop trusting a cluster. This stops messages in both directions
     Distrust {
-        /// Name, ID, key fingerprint or address of the cluster, as in `link list`
+        /// Name, ID, key fingerprint or address of the cluster, as shown by `link list`
         who: String,
         #[command(flatten)]
         call: CallArgs,
     },
-    /// Resume a link that stopped because the other cluster's history changed; find out why first
+    /// Resume a federation link that stopped because the other cluster's history changed. Find out
+    /// why it changed before you resume
     Resume {
-        /// Name, ID, key fingerprint or address of the cluster, as in `link list`
+        /// Name, ID, key fingerprint or address of the cluster, as shown by `link list`
         who: String,
         #[command(flatten)]
         call: CallArgs,
@@ -53,7 +57,7 @@ pub enum LinkCommand {
 
 /// `link trust` involves two keys, and `--fingerprint` is the one that people compare.
 fn key_of_the_other(fingerprint: Arg) -> Arg {
-    let help = "Key that the other cluster must have, as its `rustchat keys show` prints it";
+    let help = "Expected key fingerprint of the other cluster, from its `rustchat keys show`";
     fingerprint.help(help).help_heading(None::<&str>)
 }
 

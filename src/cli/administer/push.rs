@@ -11,11 +11,12 @@ use rustchat_report::columns::{Column, lay_out};
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum PushCommand {
-    /// Count the subscriptions, and check that each server reaches their services
+    /// Count the push subscriptions, and check that each server can reach the push services
     Status(CallArgs),
-    /// Stop all pushes, also urgent ones; subscriptions stay
+    /// Pause all push notifications, including urgent ones. Subscriptions are kept
     Pause(CallArgs),
-    /// Push again after a pause or a restore; ordinary messages from before are not pushed
+    /// Resume push notifications after a pause or a restore. Earlier non-urgent messages are not
+    /// pushed
     Resume(CallArgs),
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 
 #[derive(Clone, Debug, Args)]
 pub struct RegistrationArgs {
-    /// Who may register from now on [default: print the current setting]
+    /// New registration policy [default: print the current policy]
     #[arg(value_enum)]
     pub policy: Option<PolicyName>,
     #[command(flatten)]
@@ -20,11 +20,11 @@ pub struct RegistrationArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum PolicyName {
-    /// Anybody
+    /// Anyone can register
     Open,
-    /// Users with an invitation
+    /// Registration requires an invitation
     Invite,
-    /// Nobody
+    /// No one can register
     Closed,
 }
 

@@ -40,36 +40,40 @@ struct RoomsListArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 enum RetentionCommand {
-    /// List the limits, and the largest rooms with their sizes
+    /// List the retention limits, and the largest rooms with their sizes
     List(RoomsListArgs),
-    /// Set how long messages and files are kept, and how many; a limit that is left out stays
+    /// Set age and size limits for messages and files. Limits that you omit are unchanged
     #[command(group = ArgGroup::new("limit").required(true).multiple(true))]
     Set {
-        /// The room to set it for [default: the cluster]
+        /// Room that the limits apply to [default: the whole cluster]
         #[arg(long, value_parser = RoomName::fold)]
         room: Option<RoomName>,
-        /// Remove older messages: 1y, 12w, 90d, 12h, forever, or default for the cluster's age
+        /// Delete messages older than this: 1y, 12w, 90d, 12h, `forever`, or `default` to use the
+        /// cluster's limit
         #[arg(long, group = "limit", value_parser = parse_age)]
         age: Option<Limit>,
-        /// Remove the oldest messages beyond this size: 1TB, 2GiB, 500MB, or none
+        /// Delete the oldest messages when the total exceeds this size: 1TB, 2GiB, 500MB or `none`
         #[arg(long, group = "limit", value_parser = parse_size)]
         size: Option<Limit>,
-        /// Refuse a larger file: up to 1GiB, or default for 25MiB
+        /// Maximum size of an uploaded file: up to 1GiB, or `default` for 25MiB
         #[arg(long, group = "limit", value_name = "SIZE", value_parser = parse_size)]
         file_size: Option<Limit>,
-        /// Refuse files once all together have this size: 50GiB, none, or default for 5GiB
+        /// Reject uploads once the total size of all files reaches this limit: 50GiB, `none`, or
+        /// `default` for 5GiB
         #[arg(long, group = "limit", value_name = "SIZE", value_parser = parse_size)]
         files_size: Option<Limit>,
-        /// Remove older files, and keep their messages: 30d, or forever
+        /// Delete files older than this, but keep their messages: 30d or `forever`
         #[arg(long, group = "limit", value_name = "AGE", value_parser = parse_age)]
         files_age: Option<Limit>,
-        /// Confirm that messages or files beyond the limit are removed, and an age below a day
+        /// Confirm the deletion of messages or files that exceed the new limit. Also confirms an
+        /// age limit of less than a day
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
         call: CallArgs,
     },
-    /// Rewrite one server's files without deleted and removed text now, instead of within a day
+    /// Erase deleted and expired messages from one server's data files now, instead of waiting for
+    /// the daily scrub
     Scrub(CallArgs),
 }
 
@@ -93,14 +97,14 @@ struct UsersListArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 enum QuotaCommand {
-    /// List the quotas, and the users whose messages take the most space
+    /// List the storage quotas, and the users whose messages use the most space
     List(UsersListArgs),
-    /// Set how much space a user's messages and files may take
+    /// Set the storage quota for a user's messages and files
     Set {
-        /// 100MiB, 1GB, none, or default for the quota of all users
+        /// New quota: 100MiB, 1GB, `none`, or `default` to use the cluster-wide quota
         #[arg(value_parser = parse_size)]
         size: Limit,
-        /// The user or bot to set it for [default: all who have none of their own]
+        /// User or bot that the quota applies to [default: everyone without an individual quota]
         #[arg(long, value_parser = user)]
         user: Option<UserName>,
         #[command(flatten)]

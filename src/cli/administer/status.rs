@@ -42,18 +42,18 @@ pub struct StatusArgs {
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
-    /// How long to wait for the answer of a server [default: 2s]
+    /// Timeout for each server's response [default: 2s]
     #[arg(long, value_name = "TIME", value_parser = duration, hide = true)]
     pub timeout: Option<Duration>,
-    /// Print again every second until interrupted; with --json, one document per line
+    /// Print the status every second until interrupted. With --json, print one document per line
     #[arg(long, conflicts_with = "wait")]
     pub watch: bool,
-    /// Wait for this condition, then print once: healthy, leader, settled (the history has all its
-    /// copies and does not move), or applied=N (by every voter)
+    /// Wait for a condition, then print the status once: healthy, leader, settled (all shards are
+    /// fully replicated and none is moving), or applied=N (every voter has applied log entry N)
     #[arg(long, value_name = "WHAT", value_parser = goal)]
     pub wait: Option<Goal>,
-    /// Time limit for the servers' answers [default: 2s], or for --wait, which then exits with 75
-    /// [default: 1m]
+    /// Timeout for the servers' responses [default: 2s]. With --wait, how long to wait before
+    /// exiting with code 75 [default: 1m]
     #[arg(long, value_name = "TIME", value_parser = duration)]
     pub within: Option<Duration>,
 }

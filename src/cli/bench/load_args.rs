@@ -19,11 +19,10 @@ pub struct LoadArgs {
 /// Pass criteria and output format.
 #[derive(Clone, Debug, Args)]
 pub struct BoundArgs {
-    /// Exit with 1 if fewer messages per second are received
+    /// Exit with code 1 if fewer than this many messages per second are received
     #[arg(long, value_name = "N", value_parser = bound)]
     pub min_rate: Option<f64>,
-    /// Exit with 1 if the 99th percentile of the time from sending to receiving exceeds this many
-    /// milliseconds
+    /// Exit with code 1 if the p99 latency from sender to receiver exceeds this many milliseconds
     #[arg(long, value_name = "MS", value_parser = milliseconds)]
     pub max_p99: Option<f64>,
     /// Print one JSON object
@@ -33,8 +32,8 @@ pub struct BoundArgs {
 
 #[derive(Clone, Debug, Args)]
 pub struct WindowArgs {
-    /// Maximum number of unacknowledged messages per sender; with many pairs, at most their share
-    /// of 16384
+    /// Maximum number of unacknowledged messages per sender. With many pairs, each sender is also
+    /// limited to its share of 16384
     #[arg(long, value_name = "W", default_value_t = 4096, value_parser = value_parser!(u64).range(1..))]
     pub window: u64,
 }

@@ -16,69 +16,71 @@ use std::time::Duration;
 pub struct ChatArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
-    /// Write one line for each event, and read lines, instead of drawing a screen: for screen
-    /// readers and simple terminals
+    /// Use line-based input and output instead of the full-screen interface, for screen readers and
+    /// simple terminals
     #[arg(long)]
     pub plain: bool,
-    /// Colour theme: auto, dark, light, mono or plain [default: what suits the terminal]
+    /// Colour theme: auto, dark, light, mono or plain [default: detected from the terminal]
     #[arg(long, value_name = "THEME", env = "RUSTCHAT_THEME")]
     pub theme: Option<String>,
-    /// Send standard input to this user or '#room', one message per line; succeeds once all are
-    /// committed
+    /// Send standard input to this user or '#room', one message per line. Succeeds once all
+    /// messages are committed
     #[arg(long, value_name = "TO", conflicts_with = "tail")]
     pub send: Option<String>,
-    /// Print messages as they arrive, unread ones first; with a name, only those of the chat with
-    /// that user or in that '#room'
+    /// Print unread messages, then new messages as they arrive. Pass a user or '#room' to follow
+    /// only that conversation
     #[arg(long, value_name = "CONVERSATION", num_args = 0..=1)]
     pub tail: Option<Option<String>>,
-    /// With --send or --tail: print one JSON object per message, and for each change of a room
+    /// With --send or --tail: print one JSON object per message or room change
     #[arg(long)]
     pub json: bool,
-    /// With --tail: continue where the same command last stopped on this machine, whatever was read
-    /// on other devices; prints each message once, for logs and bots
+    /// With --tail: resume where the same command last stopped on this machine, regardless of what
+    /// you have read on other devices. Prints each message once, which suits logs and bots
     #[arg(long, requires = "tail")]
     pub all: bool,
-    /// With --tail: do not mark what is printed as read, so that it still notifies and is pushed
+    /// With --tail: do not mark printed messages as read, so that they still trigger notifications,
+    /// including push
     #[arg(long, requires = "tail", conflicts_with = "send")]
     pub leave_unread: bool,
-    /// With --tail: also send each line of standard input, until it ends; with --json a line may be
-    /// an object. Own messages are not printed
+    /// With --tail: also send each line of standard input, until end of file. With --json, a line
+    /// may be a JSON object. Your own messages are not printed
     #[arg(long, requires = "tail", conflicts_with = "send")]
     pub pipe: bool,
-    /// With --tail: stop after N messages; later ones stay unread
+    /// With --tail: exit after N messages. Later messages stay unread
     #[arg(long, value_name = "N", requires = "tail", value_parser = clap::value_parser!(u64).range(1..))]
     pub count: Option<u64>,
     /// With --send: send all of standard input as one message, line breaks included
     #[arg(long, requires = "send")]
     pub whole: bool,
-    /// With --send: send all of standard input, or the file, as one message that rings until it is
-    /// answered; in a room, it calls those whom it mentions
+    /// With --send: send all of standard input, or the file, as one urgent message, which pages its
+    /// recipients until they acknowledge it. In a room, it pages the users it mentions
     #[arg(long, requires = "send", conflicts_with_all = ["edit", "delete", "react", "tail"])]
     pub urgent: bool,
-    /// With --send: send this file instead of lines; - for standard input
+    /// With --send: upload this file instead of sending lines of text (- for standard input)
     #[arg(long, value_name = "PATH", requires = "send")]
     #[arg(conflicts_with_all = ["whole", "edit", "delete", "react", "tail"])]
     pub file: Option<PathBuf>,
-    /// With --file: the name that others see [default: the file's own, or stdin]
+    /// With --file: the file name that recipients see [default: the original name, or stdin]
     #[arg(long, value_name = "NAME", requires = "file")]
     pub name: Option<String>,
-    /// With --file: a text to go with it
+    /// With --file: a message to send with the file
     #[arg(long, value_name = "TEXT", requires = "file")]
     pub caption: Option<String>,
-    /// With --send: reply to the message with this ID, as --json prints it, or with this link
+    /// With --send: reply to the message with this ID (as printed by --json) or permalink
     #[arg(long, value_name = "ID", value_parser = message_id, requires = "send")]
     pub reply_to: Option<MessageId>,
-    /// With --send: replace your message with this ID by standard input
+    /// With --send: edit your message with this ID, replacing its text with standard input
     #[arg(long, value_name = "ID", value_parser = message_id, requires = "send")]
     pub edit: Option<MessageId>,
-    /// With --send: delete the message with this ID; reads no standard input
+    /// With --send: delete the message with this ID. Standard input is not read
     #[arg(long, value_name = "ID", value_parser = message_id, requires = "send")]
     pub delete: Option<MessageId>,
-    /// With --send: react to the message with this ID with a short text or an emoji
+    /// With --send: react to the message with this ID. The reaction, an emoji or short string, is
+    /// read from standard input
     #[arg(long, value_name = "ID", value_parser = message_id, requires = "send")]
     pub react: Option<MessageId>,
-    /// Exit with code 75 if --send has not finished, or --tail has not connected, within this time;
-    /// without a majority, also if --count is not reached
+    /// Timeout: exit with code 75 if --send has not finished, or --tail has not connected, within
+    /// this time. If the cluster has no quorum, the timeout also applies to reaching --count
     #[arg(long, alias = "timeout", value_name = "TIME")]
     #[arg(value_parser = duration, requires = "scripted")]
     pub within: Option<Duration>,

@@ -22,16 +22,17 @@ use std::time::Duration;
 pub struct DownloadArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
-    /// The ID of the message, as --json prints it, or a link to it
+    /// Message ID (as printed by --json) or permalink
     #[arg(value_name = "MESSAGE-ID", value_parser = message_id)]
     pub message: MessageId,
-    /// A new file, a directory in which the file gets its own name, or - for standard output
+    /// Where to save the file: a new file, a directory (keeps the original file name), or - for
+    /// standard output
     #[arg(long, value_name = "PATH", default_value = ".")]
     pub output: PathBuf,
-    /// Describe the saved file as a JSON object, instead of printing its path
+    /// Print a JSON object that describes the saved file, instead of its path
     #[arg(long)]
     pub json: bool,
-    /// Exit with code 75 if the file is not complete within this time
+    /// Exit with code 75 if the download has not finished within this time
     #[arg(long, alias = "timeout", value_name = "TIME", value_parser = duration)]
     pub within: Option<Duration>,
 }

@@ -24,17 +24,16 @@ use std::path::PathBuf;
 pub struct ExportArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
-    /// The '#room', or the name of the user whom you talk with
+    /// Conversation to export: a '#room', or a user name for your direct messages with that user
     #[arg(value_name = "CONVERSATION")]
     pub conversation: String,
-    /// Begin at this time: 2h (ago), 14:30, 2026-12-01 or 2026-12-01T14:30 [default: the first
-    /// message]
+    /// Start time: 2h (ago), 14:30, 2026-12-01 or 2026-12-01T14:30 [default: the first message]
     #[arg(long, value_name = "TIME")]
     pub since: Option<String>,
-    /// End before this time [default: now]
+    /// End time, exclusive [default: now]
     #[arg(long, value_name = "TIME")]
     pub until: Option<String>,
-    /// How to write the timeline
+    /// Output format
     #[arg(long, value_enum, default_value_t = FormatName::Markdown)]
     pub format: FormatName,
     /// The same as --format json
@@ -43,18 +42,18 @@ pub struct ExportArgs {
     /// Write to this new file [default: standard output]
     #[arg(long, alias = "out", value_name = "FILE")]
     pub output: Option<PathBuf>,
-    /// Also save the files of the messages in this new directory, and link to them
+    /// Also save file attachments in this new directory, and link to them from the export
     #[arg(long, value_name = "DIR", requires = "output")]
     pub files: Option<PathBuf>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum FormatName {
-    /// A list with a title
+    /// A Markdown list with a title
     Markdown,
     /// One JSON object per line
     Json,
-    /// One line per entry
+    /// Plain text, one line per entry
     Text,
 }
 

@@ -26,8 +26,8 @@ const MORE: &str = "older messages may match, too: set --limit, or add before:TI
 pub struct SearchArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
-    /// Words or parts of words that a message contains, and conditions: from:bob in:#ops after:2h
-    /// before:2026-12-01. A phrase has quotes of its own: '"no space left"'
+    /// Words or substrings to search for, and filters: from:bob in:#ops after:2h before:2026-12-01.
+    /// To search for a phrase, put double quotes inside the shell's quotes: '"no space left"'
     #[arg(required = true, value_name = "WORDS")]
     pub query: Vec<String>,
     /// Print one JSON object per message

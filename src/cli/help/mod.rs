@@ -73,9 +73,9 @@ fn connection_topic() -> Command {
     };
     let new = || Command::new("connection");
     let text = format!(
-        "Options of the commands of users:\n{}\nOptions of the commands of administrators:\n{}\n\
-         RUSTCHAT_OPERATOR_FINGERPRINT is the variable for an administrator's --fingerprint. On a\n\
-         server's machine, root needs none of these options.\n",
+        "Connection options for user commands:\n{}\nConnection options for admin commands:\n{}\n\
+         For admin commands, the environment variable RUSTCHAT_OPERATOR_FINGERPRINT sets\n\
+         --fingerprint. If you run them as root on a server, you need none of these options.\n",
         options(ConnectArgs::augment_args(new())),
         options(SeekArgs::augment_args(AdminArgs::augment_args(new()))),
     );

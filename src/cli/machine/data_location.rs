@@ -23,11 +23,11 @@ use tokio::task::spawn_blocking;
 pub struct DataLocationArgs {
     #[command(flatten)]
     pub store: StoreLocationArgs,
-    /// Node ID of the server in nodes.conf [default: found by this machine's addresses]
+    /// Node ID of the server in nodes.conf [default: detected from this machine's addresses]
     #[arg(long, value_name = "ID", value_parser = node_id_parser())]
     pub node: Option<NodeId>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: that of the
-    /// installed server, else ./nodes.conf]
+    /// File that lists the cluster's servers [env: RUSTCHAT_NODES] [default: the installed server's
+    /// nodes.conf, otherwise ./nodes.conf]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<PathBuf>,
 }
@@ -35,16 +35,17 @@ pub struct DataLocationArgs {
 /// The options of `serve` that choose a store.
 #[derive(Clone, Debug, Default, Args)]
 pub struct StoreLocationArgs {
-    /// Data directory of the stopped server [default: where `serve` keeps it]
+    /// Data directory of the stopped server [default: the same as for `serve`]
     #[arg(long, value_name = "DIR")]
     pub data: Option<PathBuf>,
-    /// `embedded`, or the URL of its database [default: from its settings]
+    /// Storage backend: `embedded`, or a database URL [default: from the server's settings]
     #[arg(long, value_name = "STORE")]
     pub store: Option<String>,
-    /// File with that URL in its first line, to keep the URL secret
+    /// Read the database URL from the first line of this file, to keep the URL secret
     #[arg(long, value_name = "FILE", conflicts_with = "store")]
     pub store_file: Option<PathBuf>,
-    /// Its configuration file [env: RUSTCHAT_CONFIG] [default: /etc/rustchat/rustchat.toml]
+    /// The server's configuration file [env: RUSTCHAT_CONFIG]
+    /// [default: /etc/rustchat/rustchat.toml]
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
 }

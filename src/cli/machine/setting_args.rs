@@ -10,10 +10,10 @@ use std::path::{Path, PathBuf};
 
 /// Printed after the help of every command that takes settings.
 pub(crate) const AFTER_HELP: &str = "\
-Every setting is also a key of the configuration file and a variable, such as RUSTCHAT_DATA or \
-RUSTCHAT_LOG__LEVEL. Flags win over the environment, that over the file, that over nodes.conf and \
-the defaults. `rustchat config show --origin` prints the settings in force \
-and where each comes from.";
+Every setting is also available as a configuration file key and as an environment variable, such \
+as RUSTCHAT_DATA or RUSTCHAT_LOG__LEVEL. The order of precedence, highest first, is: flags, \
+environment variables, the configuration file, nodes.conf, defaults. Run \
+`rustchat config show --origin` to see the effective settings and where each comes from.";
 
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "Settings")]
@@ -22,127 +22,131 @@ pub struct SettingArgs {
     /// exists]
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// Node ID of this server in nodes.conf [default: found by this machine's addresses]
+    /// Node ID of this server in nodes.conf [default: detected from this machine's addresses]
     #[arg(long, value_name = "ID", value_parser = checked("node"))]
     pub node: Option<String>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf if
-    /// it exists]
+    /// File that lists the cluster's servers [env: RUSTCHAT_NODES] [default: ./nodes.conf if it
+    /// exists]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<String>,
     /// Directory for this server's data [default: the user's data directory]
     #[arg(long, value_name = "DIR")]
     pub data: Option<String>,
-    /// `embedded`, or the URL of a database: mongodb://… [default: from nodes.conf]
+    /// Storage backend: `embedded`, or a database URL (mongodb://…) [default: from nodes.conf]
     #[arg(long, value_name = "STORE")]
     pub store: Option<String>,
-    /// File with the database URL in its first line, to keep the URL secret
+    /// Read the database URL from the first line of this file, to keep the URL secret
     #[arg(long, value_name = "FILE", conflicts_with = "store")]
     pub store_file: Option<String>,
-    /// Directory with this server's key [default: `keys` beside nodes.conf, or beside the data if
-    /// there is no nodes.conf]
+    /// Directory containing this server's key [default: `keys` next to nodes.conf, or next to the
+    /// data if there is no nodes.conf]
     #[arg(long, value_name = "DIR")]
     pub keys: Option<String>,
-    /// Use no TLS: anybody on the network can read and change everything
+    /// Disable TLS. Anyone on the network can then read and modify all traffic
     #[arg(long)]
     pub insecure_plain: bool,
-    /// Address for probes and metrics, or `off` [default: the port in nodes.conf, on this machine
-    /// only]
+    /// Listen address of the admin port (health probes and metrics), or `off` [default: the port in
+    /// nodes.conf, on loopback only]
     #[arg(long, value_name = "ADDRESS", value_parser = checked("admin"))]
     pub admin: Option<String>,
-    /// Address for IRC clients, such as 0.0.0.0:6697 [default: off]
+    /// Listen address for IRC clients, such as 0.0.0.0:6697 [default: off]
     #[arg(long, value_name = "ADDRESS", value_parser = checked("irc"))]
     pub irc: Option<String>,
     /// The server's name in IRC replies [default: CLUSTER.rustchat]
     #[arg(long, value_name = "HOST", value_parser = checked("irc_name"))]
     pub irc_name: Option<String>,
-    /// Address for webhooks, such as 0.0.0.0:7443, or off [default: that of --web]
+    /// Listen address for webhooks, such as 0.0.0.0:7443, or `off` [default: the same as --web]
     #[arg(long, value_name = "ADDRESS", value_parser = checked("hooks"))]
     pub hooks: Option<String>,
-    /// Address for browsers, such as 0.0.0.0:443 [default: off]
+    /// Listen address for the web UI, such as 0.0.0.0:443 [default: off]
     #[arg(long, value_name = "ADDRESS", value_parser = checked("web"))]
     pub web: Option<String>,
-    /// Addresses at which browsers reach this server, separated by commas; invitations name the
-    /// first [default: its host and port]
+    /// Comma-separated public URLs of this server's web UI. Invitation links use the first URL
+    /// [default: the server's host and port]
     #[arg(long, value_name = "URL,…", value_parser = checked("web_urls"))]
     pub web_urls: Option<String>,
-    /// Proxies in front of --web whose X-Forwarded-For is believed, separated by commas
+    /// Comma-separated addresses or networks of reverse proxies in front of --web whose
+    /// X-Forwarded-For header is trusted
     #[arg(long, value_name = "NETWORK,…", value_parser = checked("web_proxies"))]
     pub web_proxies: Option<String>,
-    /// Certificate chain for IRC, webhooks and browsers, read again when it is renewed [default:
-    /// the server's own certificate; no TLS on loopback]
+    /// TLS certificate chain for IRC, webhooks and the web UI. Reloaded automatically after renewal
+    /// [default: the server's own certificate; no TLS on loopback]
     #[arg(long, value_name = "FILE")]
     pub tls_cert: Option<String>,
-    /// Private key of --tls-cert
+    /// Private key for --tls-cert
     #[arg(long, value_name = "FILE")]
     pub tls_key: Option<String>,
-    /// Order that certificate from this authority, and accept its terms: letsencrypt,
-    /// letsencrypt-staging, or the URL of a directory [default: off]
+    /// Obtain the TLS certificate from this ACME certificate authority (CA), and accept its terms
+    /// of service: letsencrypt, letsencrypt-staging, or an ACME directory URL [default: off]
     #[arg(long, value_name = "AUTHORITY", value_parser = checked("acme"))]
     pub acme: Option<String>,
-    /// Mail address for the authority's notices
+    /// Email address for notices from the ACME CA
     #[arg(long, value_name = "ADDRESS", value_parser = checked("acme_email"))]
     pub acme_email: Option<String>,
-    /// Further root certificates for connections to the authority and to push services
+    /// Additional root certificates to trust when connecting to the ACME CA and push services
     #[arg(long, value_name = "FILE")]
     pub https_roots: Option<String>,
-    /// HTTP proxy for these connections [default: off]
+    /// HTTP proxy for connections to the ACME CA and push services [default: off]
     #[arg(long, value_name = "URL")]
     pub https_proxy: Option<String>,
-    /// Send push notifications; set it on all servers
+    /// Enable push notifications. Set this on all servers
     #[arg(long)]
     pub push: bool,
-    /// Push services to which the server may post, separated by commas; `default` stands for those
-    /// of Apple, Google, Mozilla, Microsoft, Goguma and ntfy.sh [default: default]
+    /// Comma-separated allowlist of push service hosts. `default` covers Apple, Google, Mozilla,
+    /// Microsoft, Goguma and ntfy.sh [default: default]
     #[arg(long, value_name = "HOST,…", value_parser = checked("push_hosts"))]
     pub push_hosts: Option<String>,
-    /// A mailto: or https: address at which push services can reach you
+    /// A mailto: or https: URL where push service operators can contact you
     #[arg(long, value_name = "URL", value_parser = checked("push_contact"))]
     pub push_contact: Option<String>,
-    /// Time for which a message stays unread before it is pushed [default: 5s]
+    /// How long a message must stay unread before a push notification is sent [default: 5s]
     #[arg(long, value_name = "TIME", value_parser = checked("push_delay"))]
     pub push_delay: Option<String>,
-    /// Time between the repeats of an urgent message [default: 2m]
+    /// Interval between repeated notifications for an urgent message [default: 2m]
     #[arg(long, value_name = "TIME", value_parser = checked("urgent_interval"))]
     pub urgent_interval: Option<String>,
-    /// Number of days to keep the audit trail [default: 30]
+    /// Number of days to keep the audit log [default: 30]
     #[arg(long, value_name = "DAYS", value_parser = checked("audit_days"))]
     pub audit_days: Option<String>,
-    /// Servers of other clusters to connect to if the network does not announce them, separated by
-    /// commas
+    /// Comma-separated servers of other clusters to federate with, if broadcast discovery does not
+    /// find them
     #[arg(long, value_name = "HOST:PORT,…", value_parser = checked("links"))]
     pub links: Option<String>,
-    /// Trust other clusters at first contact; only for networks without strangers
+    /// Trust other clusters automatically on first contact. Use this only on a trusted network
     #[arg(long)]
     pub trust_new_links: bool,
-    /// Let this server lead whenever it is healthy
+    /// Make this server the leader whenever it is healthy
     #[arg(long)]
     pub preferred_leader: bool,
-    /// Time limit for an orderly shutdown [default: 30s]
+    /// Timeout for a graceful shutdown [default: 30s]
     #[arg(long, value_name = "TIME", value_parser = checked("shutdown_grace"))]
     pub shutdown_grace: Option<String>,
-    /// Take a snapshot after this much log [default: 64MiB]
+    /// Take a snapshot after the Raft log has grown by this size [default: 64MiB]
     #[arg(long, value_name = "SIZE", value_parser = checked("snapshot_log_bytes"))]
     pub snapshot_log_bytes: Option<String>,
-    /// This server's share of the history, relative to the others'; 0: none [default: 1]
+    /// This server's share of the message history, as a weight relative to the other servers. With
+    /// 0, it holds no shards [default: 1]
     #[arg(long, value_name = "N", value_parser = checked("capacity"))]
     pub capacity: Option<String>,
-    /// Number of servers that hold each message; set the same on all [default: 3]
+    /// Replication factor: the number of servers that store each message. Use the same value on all
+    /// servers [default: 3]
     #[arg(long, value_name = "N", value_parser = checked("copies"))]
     pub copies: Option<String>,
-    /// Time for which a server is down before others take over its history [default: 10m]
+    /// How long a server can be down before its shards are re-replicated to other servers
+    /// [default: 10m]
     #[arg(long, value_name = "TIME", value_parser = checked("repair_after"))]
     pub repair_after: Option<String>,
-    /// Rate at which this server copies history from others [default: 8MiB/s]
+    /// Rate limit for copying shards from other servers [default: 8MiB/s]
     #[arg(long, value_name = "RATE", value_parser = checked("move_rate"))]
     pub move_rate: Option<String>,
-    /// Rate at which this server accepts files, from all its clients together [default: 4MiB/s]
+    /// Rate limit for file uploads to this server, across all its clients [default: 4MiB/s]
     #[arg(long, value_name = "RATE", value_parser = checked("file_rate"))]
     pub file_rate: Option<String>,
     /// Log level: off, error, warn, info, debug, trace, or filters like warn,rustchat::raft=debug
     /// [env: RUSTCHAT_LOG] [default: info]
     #[arg(long, value_name = "LEVEL", value_parser = checked("log.level"))]
     pub log_level: Option<String>,
-    /// Log format: text, json, or auto (text on a terminal, else JSON) [default: auto]
+    /// Log format: text, json, or auto (text on a terminal, otherwise JSON) [default: auto]
     #[arg(long, value_name = "FORMAT", value_parser = checked("log.format"))]
     pub log_format: Option<String>,
     /// Also log to files in this directory, one per day

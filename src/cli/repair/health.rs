@@ -18,7 +18,7 @@ pub struct HealthArgs {
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
-    /// Time limit for the answer
+    /// Timeout for the server's response
     #[arg(long, alias = "timeout", value_name = "TIME", default_value = "2s")]
     #[arg(value_parser = duration)]
     pub within: Duration,

@@ -23,7 +23,7 @@ pub struct StoreArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum StoreCommand {
-    /// Check the data for damage; changes nothing
+    /// Check a stopped server's data for corruption, without modifying it
     Check {
         /// Also print the contents, one line per user, conversation, file and message
         #[arg(long)]

@@ -22,7 +22,8 @@ use std::time::SystemTime;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum ConfigCommand {
-    /// Print all errors in the configuration; the exit code is 0 or 78
+    /// Validate the configuration and print all errors. Exits with code 0 if it is valid, or 78 if
+    /// not
     #[command(after_help = AFTER_HELP)]
     Check {
         /// Print one JSON document
@@ -31,7 +32,8 @@ pub enum ConfigCommand {
         #[command(flatten)]
         settings: Box<SettingArgs>,
     },
-    /// Print the settings that `serve` with the same options would use, without secrets
+    /// Print the effective settings that `serve` would use with the same options. Secrets are
+    /// redacted
     #[command(after_help = AFTER_HELP)]
     Show {
         /// Also print where each value comes from: flag, env, file:line, credential or default

@@ -8,28 +8,29 @@ use std::path::PathBuf;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum BackupCommand {
-    /// Back up users, conversations and all messages of a running cluster, or of a stopped server
+    /// Back up all users, conversations and messages from a running cluster or a stopped server
     Create(Box<CreateArgs>),
-    /// Print where and when a backup was made, and how much it contains
+    /// Show where and when a backup was created, and how much data it contains
     Inspect {
         /// Backup file
         file: PathBuf,
         #[command(flatten)]
         read: ReadArgs,
     },
-    /// Read a whole backup and check it for damage
+    /// Read an entire backup and check it for corruption
     Verify {
         /// Backup file
         file: PathBuf,
         #[command(flatten)]
         read: ReadArgs,
     },
-    /// Start a new cluster from a backup, with one server; others join with `serve --rejoin`
+    /// Restore a backup as a new single-server cluster. Other servers then join with
+    /// `serve --rejoin`
     Restore(RestoreArgs),
-    /// Add the messages of backups to a stopped server that lacks them after `recover quorum` or
-    /// `backup restore`, before other servers join it
+    /// Merge missing messages from backups into a stopped server. Run this after `recover quorum`
+    /// or `backup restore`, before other servers join
     Merge {
-        /// Backups of the same cluster, partial or whole
+        /// Full or partial backups of the same cluster
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
         #[command(flatten)]
@@ -42,7 +43,7 @@ pub enum BackupCommand {
 /// Options of all commands that read backups.
 #[derive(Clone, Debug, Args)]
 pub struct ReadArgs {
-    /// File with the private key for an encrypted backup, from `age-keygen` (may be repeated)
+    /// Private key file from `age-keygen`, for decrypting the backup (may be repeated)
     #[arg(long, value_name = "FILE")]
     pub identity: Vec<PathBuf>,
     /// Print one JSON document
@@ -54,17 +55,18 @@ pub struct ReadArgs {
 pub struct RestoreArgs {
     /// Backup file
     pub file: PathBuf,
-    /// Replace the old cluster: its clients switch to the new one by themselves. Without this
-    /// option the new cluster is a copy for inspection, which clients do not use
+    /// Replace the old cluster, so that its clients switch to the new cluster automatically.
+    /// Without this option, the new cluster is a copy for inspection that clients do not use
     #[arg(long)]
     pub successor: bool,
-    /// Move existing data aside first
+    /// Move any existing data aside before restoring
     #[arg(long)]
     pub move_aside: bool,
-    /// Restore a backup that has only a part of the history; `backup merge` adds other parts
+    /// Allow a backup that contains only part of the message history. Add the other parts with
+    /// `backup merge`
     #[arg(long)]
     pub partial_ok: bool,
-    /// Skip this many user and conversation numbers, since the old cluster may have assigned them
+    /// Number of user and conversation IDs to skip, because the old cluster may have assigned them
     /// after the backup
     #[arg(long, value_name = "N", default_value_t = 1_000_000,
         value_parser = clap::value_parser!(u64).range(..=1 << 40))]
@@ -77,33 +79,34 @@ pub struct RestoreArgs {
 
 #[derive(Clone, Debug, Args)]
 pub struct CreateArgs {
-    /// File to write, which must not exist
+    /// Output file, which must not already exist
     #[arg(long, value_name = "FILE", required_unless_present = "dir")]
     pub out: Option<PathBuf>,
-    /// Directory for a file that is named by cluster and time
+    /// Output directory. The file is named after the cluster and the current time
     #[arg(long, value_name = "DIR", conflicts_with = "out")]
     pub dir: Option<PathBuf>,
-    /// After a verified backup, delete all but this many of the cluster's backups in --dir
+    /// Rotate backups: once the new backup is verified, keep only this many of the cluster's
+    /// backups in --dir
     #[arg(long, value_name = "N", conflicts_with = "out")]
     pub keep: Option<std::num::NonZeroUsize>,
     /// Encrypt the backup to this public key from `age-keygen` (may be repeated) [env:
     /// RUSTCHAT_BACKUP_RECIPIENTS]
     #[arg(long, value_name = "age1…")]
     pub recipient: Vec<String>,
-    /// Back up what the server has even if no majority can confirm that it is up to date, if all
-    /// holders of some history are down, or if a stopped server cannot apply the rest of its log
+    /// Allow a stale or incomplete backup. Use this if there is no quorum, if all replicas of a
+    /// shard are down, or if a stopped server cannot apply the rest of its Raft log
     #[arg(long)]
     pub stale_ok: bool,
-    /// Leave out the files that were sent; their messages stay
+    /// Exclude file attachments. The messages they are attached to are still backed up
     #[arg(long)]
     pub without_files: bool,
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,
-    /// Back up this machine's stopped server; implied by --data, --store and --store-file
+    /// Back up the stopped server on this machine (implied by --data, --store and --store-file)
     #[arg(long)]
     pub stopped: bool,
-    /// Node ID of the stopped server [default: found by this machine's addresses]
+    /// Node ID of the stopped server [default: detected from this machine's addresses]
     // For a running server, the earlier spelling of `--admin`.
     #[arg(long, value_name = "ID")]
     pub node: Vec<String>,

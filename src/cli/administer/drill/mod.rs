@@ -25,16 +25,16 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Debug, Args)]
 pub struct DrillArgs {
-    /// The room in which the drill is posted
+    /// Room to post the drill in
     #[arg(value_parser = RoomName::fold)]
     pub room: RoomName,
-    /// Call only these members [default: all people of this cluster in the room]
+    /// Page only these members [default: all people in the room who belong to this cluster]
     #[arg(value_name = "USER", value_parser = values::user, value_delimiter = ',')]
     pub people: Vec<UserName>,
-    /// Time that people have to acknowledge it
+    /// How long people have to acknowledge the drill
     #[arg(long, value_name = "TIME", default_value = "10m", value_parser = time_limit)]
     pub within: Duration,
-    /// The bot in whose name it is posted; created if there is none
+    /// Bot account that posts the drill (created if it does not exist)
     #[arg(long, default_value = DRILL_BOT, value_parser = UserName::fold)]
     pub name: UserName,
     #[command(flatten)]

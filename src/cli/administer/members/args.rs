@@ -9,48 +9,48 @@ use std::time::Duration;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum MemberCommand {
-    /// List the members of the cluster; works without a leader
+    /// List the servers in the cluster. Works even when there is no leader
     List(SurveyArgs),
-    /// Add a server as a learner: it has no vote, and changes no majority, until it is promoted
+    /// Add a server as a learner. It does not vote or count towards the quorum until you promote it
     #[command(alias = "create")]
     Add {
-        /// Node ID of the new server: from 1 to 999, and not in use
+        /// Unused node ID for the new server, from 1 to 999
         #[arg(value_name = "ID", value_parser = node_id_parser())]
         node_id: NodeId,
-        /// Address or host name at which clients and the other servers reach it
+        /// IP address or host name that clients and the other servers use to reach the new server
         host: String,
-        /// Its TCP port for clients
+        /// TCP port for client connections
         #[arg(long, value_name = "PORT", default_value_t = 7101)]
         client: u16,
-        /// Its TCP port for the other servers
+        /// TCP port for connections from the other servers
         #[arg(long, value_name = "PORT", default_value_t = 7201)]
         peer: u16,
-        /// Accept a host name that cannot be looked up on this machine
+        /// Accept a host name that does not resolve on this machine
         #[arg(long)]
         unresolved: bool,
         #[command(flatten)]
         order: OrderArgs,
     },
-    /// Tell all servers and clients the new address of a member
+    /// Change a server's address, and announce it to all servers and clients
     Address {
-        /// Node ID of the member
+        /// Node ID of the server
         #[arg(value_name = "ID", value_parser = node_id_parser())]
         node_id: NodeId,
-        /// Its new address or host name
+        /// New IP address or host name
         host: String,
-        /// Its TCP port for clients [default: unchanged]
+        /// TCP port for client connections [default: unchanged]
         #[arg(long, value_name = "PORT")]
         client: Option<u16>,
-        /// Its TCP port for the other servers [default: unchanged]
+        /// TCP port for connections from the other servers [default: unchanged]
         #[arg(long, value_name = "PORT")]
         peer: Option<u16>,
-        /// Accept a host name that cannot be looked up on this machine
+        /// Accept a host name that does not resolve on this machine
         #[arg(long)]
         unresolved: bool,
         #[command(flatten)]
         order: OrderArgs,
     },
-    /// Give a learner that has caught up a vote
+    /// Promote a learner that has caught up to a voter
     Promote {
         /// Node ID of the learner
         #[arg(value_name = "ID", value_parser = node_id_parser())]
@@ -58,8 +58,8 @@ pub enum MemberCommand {
         #[command(flatten)]
         order: OrderArgs,
     },
-    /// Remove a server from the cluster, once it has handed its history over; refused if the
-    /// others would have no majority
+    /// Remove a server from the cluster after moving its shards to other servers. Rejected if the
+    /// remaining servers would have no quorum
     Remove {
         /// Node ID of the server
         #[arg(value_name = "ID", value_parser = node_id_parser())]
@@ -67,7 +67,8 @@ pub enum MemberCommand {
         /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
-        /// Even if it is down and has the last copy of some history: these messages are lost
+        /// Remove the server even if it is down and holds the last replica of a shard. The messages
+        /// in that shard are lost
         #[arg(long)]
         accept_loss: bool,
         #[command(flatten)]
@@ -80,16 +81,16 @@ pub enum MemberCommand {
 pub struct OrderArgs {
     #[command(flatten)]
     pub call: CallArgs,
-    /// Only print what would happen
+    /// Show what would happen without changing anything
     #[arg(long)]
     pub dry_run: bool,
 }
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum LeaderCommand {
-    /// Show which server leads, and in which term
+    /// Show the current leader and its term
     Show(SurveyArgs),
-    /// Transfer leadership; waits until the new leader is elected
+    /// Transfer leadership, and wait until the new leader is elected
     Transfer {
         /// Node ID of the new leader [default: the server with the most complete log]
         #[arg(value_name = "ID", value_parser = node_id_parser())]
@@ -107,10 +108,10 @@ pub struct DrainArgs {
     /// Node ID of the server
     #[arg(value_name = "ID", value_parser = node_id_parser())]
     pub node_id: NodeId,
-    /// Wait until it has no clients and does not lead
+    /// Wait until the server has no clients and is not the leader
     #[arg(long)]
     pub wait: bool,
-    /// Time limit for --wait
+    /// Timeout for --wait
     #[arg(long, alias = "timeout", value_name = "TIME", default_value = "30s")]
     #[arg(value_parser = duration)]
     pub within: Duration,

@@ -10,18 +10,18 @@ use rustchat_chat::rows::RoomRole;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum RoomsCommand {
-    /// List all rooms, also private ones
+    /// List all rooms, including private rooms
     List(CallArgs),
-    /// Add a new room
+    /// Create a room
     Add(AddRoomArgs),
     /// The same as `rooms add`
     #[command(hide = true)]
     Create(AddRoomArgs),
     /// Change the settings of a room
     Set(SetArgs),
-    /// List who is in a room, invited to it or banned from it
+    /// List a room's members, invited users and banned users
     Members(NamedRoomArgs),
-    /// Make users, or everybody, members of a room
+    /// Add specific users, or all users, to a room
     Join {
         /// Name of the room
         #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
@@ -29,18 +29,18 @@ pub enum RoomsCommand {
         /// Names of the users
         #[arg(value_name = "USER", value_parser = user, required_unless_present = "everybody")]
         users: Vec<UserName>,
-        /// All users but bots, and those who are disabled or banned from the room
+        /// Add all users except bots, disabled users and users who are banned from the room
         #[arg(long, alias = "all")]
         everybody: bool,
         #[command(flatten)]
         call: CallArgs,
     },
-    /// Add a user to a room, remove them, or change what they may do there
+    /// Set a user's role in a room. Use this to add, promote, remove or ban a user
     Role {
         /// Name of the room
         #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
         room: RoomName,
-        /// Name of the user; *@CLUSTER means everybody in a linked cluster
+        /// Name of the user, or *@CLUSTER for all users of a federated cluster
         #[arg(value_parser = guest)]
         user: String,
         /// The user's new role
@@ -49,11 +49,11 @@ pub enum RoomsCommand {
         #[command(flatten)]
         call: CallArgs,
     },
-    /// Archive a room: it can be read, but nobody can write or join
+    /// Archive a room. It stays readable, but no one can post in it or join it
     Archive(NamedRoomArgs),
-    /// Return an archived room to use
+    /// Unarchive a room, so that members can post again
     Unarchive(NamedRoomArgs),
-    /// Delete a room with its messages and webhooks; cannot be undone
+    /// Delete a room, including its messages and webhooks. This cannot be undone
     Delete {
         /// Name of the room
         #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
@@ -61,7 +61,7 @@ pub enum RoomsCommand {
         /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
-        /// Only print what would happen
+        /// Show what would happen without changing anything
         #[arg(long)]
         dry_run: bool,
         #[command(flatten)]
@@ -74,16 +74,17 @@ pub struct AddRoomArgs {
     /// Name of the room: a–z, 0–9, '.', '_' or '-', with or without the #
     #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
     pub room: RoomName,
-    /// What the room is about, in one line
+    /// One-line topic of the room
     #[arg(long, value_name = "TEXT")]
     pub topic: Option<String>,
-    /// Only invited users can join or find the room, and they cannot read earlier messages
+    /// Make the room private: only invited users can find or join it, and new members cannot read
+    /// earlier messages
     #[arg(long)]
     pub private: bool,
-    /// New users are members at once; not for private rooms
+    /// Add new users to this room automatically (public rooms only)
     #[arg(long)]
     pub default: bool,
-    /// User who owns the room [default: the first who joins]
+    /// Owner of the room [default: the first user to join]
     #[arg(long, value_name = "USER", value_parser = user)]
     pub owner: Option<UserName>,
     #[command(flatten)]
@@ -97,7 +98,7 @@ pub struct SetArgs {
     /// Name of the room
     #[arg(value_name = "ROOM", value_parser = RoomName::fold)]
     pub room: RoomName,
-    /// What the room is about, in one line; '' removes the topic
+    /// One-line topic of the room. Pass '' to remove the topic
     #[arg(long, value_name = "TEXT")]
     pub topic: Option<String>,
     /// New name of the room
@@ -111,15 +112,15 @@ pub struct SetArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum RoleName {
-    /// May do everything in the room
+    /// Has all permissions in the room
     Owner,
-    /// Invites and removes members, and sets the topic
+    /// Can invite and remove members, and set the topic
     Moderator,
-    /// Reads and writes
+    /// Can read and post messages
     Member,
-    /// Not in the room
+    /// Removed from the room
     None,
-    /// Not in the room, and cannot join again
+    /// Removed from the room, and cannot rejoin
     Banned,
 }
 

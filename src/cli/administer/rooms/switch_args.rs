@@ -19,12 +19,12 @@ fn switches() -> impl Iterator<Item = Switch> {
 fn help(switch: Switch) -> String {
     let text = match switch {
         Switch::Private => {
-            "Only invited users can join or find the room, and they cannot read earlier messages"
+            "Only invited users can find or join the room. New members cannot read earlier messages"
         }
-        Switch::Moderated => "Only moderators and owners can write",
-        Switch::SharedHistory => "New members can read earlier messages, from this change on",
-        Switch::Default => "New users are members at once; not for private rooms",
-        Switch::MentionAll => "Every member may use @all, also in a room of more than 20",
+        Switch::Moderated => "Only moderators and owners can post",
+        Switch::SharedHistory => "New members can read messages sent since this was turned on",
+        Switch::Default => "Add new users to this room automatically (public rooms only)",
+        Switch::MentionAll => "Let every member use @all, even in a room with more than 20 members",
         _ => return format!("With on, as if an owner {}", switch.sentence(true)),
     };
     text.to_owned()

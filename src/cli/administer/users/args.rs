@@ -24,16 +24,18 @@ pub struct NamedArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum UserCommand {
-    /// Add a user and print their password, whoever may register
+    /// Create a user and print their password. Works under any registration policy
     #[command(alias = "create")]
     Add(AddUserArgs),
-    /// Add all users of a list, or none, and print their passwords or links as CSV
+    /// Import users from a file (all or none), and print their passwords or login links as CSV
     Import(ImportArgs),
-    /// Print new links for all who have not chosen a password yet, and end their earlier ones
+    /// Print new login links for all users who have not chosen a password yet, and revoke their
+    /// previous links
     Links(LinksArgs),
-    /// List all users and bots, and note who has not logged in for 30 days
+    /// List all users and bots, and flag users who have not logged in for 30 days
     List {
-        /// Only people who have never logged in, or not for this long; also those whom push misses
+        /// List only people who have never logged in, or have not logged in for this long. Also
+        /// report people whom push notifications do not reach
         #[arg(long, value_name = "TIME", num_args = 0..=1, default_missing_value = "30d")]
         #[arg(value_parser = duration)]
         absent: Option<Duration>,
@@ -42,61 +44,64 @@ pub enum UserCommand {
     },
     /// Show a user's account and rooms
     Show(NamedArgs),
-    /// Log a user out everywhere and refuse their logins; rooms and messages stay
+    /// Disable a user (offboarding): log out all their devices and reject new logins. Their rooms
+    /// and messages are kept
     Disable(NamedArgs),
-    /// Let a disabled user log in again
+    /// Allow a disabled user to log in again
     Enable(NamedArgs),
-    /// Delete a user's name, password, devices, tokens and memberships; cannot be undone
+    /// Delete a user's name, password, devices, tokens and room memberships. This cannot be undone
     Delete {
         #[command(flatten)]
         who: NamedArgs,
-        /// Delete all that the user has written, too
+        /// Also delete all of the user's messages
         #[arg(long)]
         messages: bool,
         /// Do not ask for confirmation
         #[arg(long)]
         yes: bool,
     },
-    /// Give a user another name, with which they log in again; rooms and messages stay
+    /// Rename a user, who must then log in again with the new name. Their rooms and messages are
+    /// kept
     Rename {
         #[command(flatten)]
         who: NamedArgs,
-        /// The new name
+        /// New user name
         #[arg(value_name = "NEW", value_parser = UserName::fold)]
         new: UserName,
     },
-    /// Give a user a new password, print it, and log their devices out
+    /// Reset a user's password, print the new password, and log out their devices
     ResetPassword {
         #[command(flatten)]
         who: NamedArgs,
-        /// File with the new password in its first line [default: a random one]
+        /// Read the new password from the first line of this file [default: a random password]
         #[arg(long, value_name = "FILE")]
         new_password_file: Option<PathBuf>,
         /// Keep the user's devices logged in
         #[arg(long)]
         keep_devices: bool,
-        /// Print a link instead, which works once, and with which the user chooses the password
+        /// Instead of a password, print a one-time login link that lets the user choose their own
         #[arg(long, conflicts_with = "new_password_file")]
         link: bool,
-        /// How long the link is valid: 90m (minutes), 12h, 7d, 2w
+        /// How long the login link is valid: 90m (minutes), 12h, 7d, 2w
         #[arg(long, value_name = "TIME", default_value = VALID, value_parser = duration)]
         #[arg(requires = "link")]
         valid: Duration,
     },
-    /// List a user's devices, tokens and hooks
+    /// List a user's devices, tokens and webhooks
     Devices(NamedArgs),
-    /// Log a device of a user out, or revoke a token or hook
+    /// Log out one of a user's devices, or revoke a token or webhook
     Revoke {
         #[command(flatten)]
         who: NamedArgs,
-        /// Label of the device, or at least 4 digits of its ID, as in `user devices`
+        /// Label of the device, or at least the first 4 digits of its ID, as shown by
+        /// `user devices`
         #[arg(value_name = "DEVICE", required_unless_present = "all")]
         which: Option<String>,
-        /// Revoke all of them
+        /// Revoke all of the user's devices, tokens and webhooks
         #[arg(long, conflicts_with = "which")]
         all: bool,
     },
-    /// Grant or withdraw the operator role, which allows admin commands from any machine
+    /// Grant or revoke the operator role, which lets a user run admin commands from any machine
     Operator {
         #[command(flatten)]
         who: NamedArgs,
@@ -104,19 +109,20 @@ pub enum UserCommand {
         #[arg(value_enum, value_name = "on|off")]
         role: OnOff,
     },
-    /// Mark an account as one for emergencies, which `user import --disable-missing` spares
+    /// Mark a user as an emergency (break-glass) account, which `user import --disable-missing`
+    /// never disables
     Emergency {
         #[command(flatten)]
         who: NamedArgs,
-        /// Whether it is an emergency account
+        /// Whether the user is an emergency account
         #[arg(value_enum, value_name = "on|off")]
         mark: OnOff,
     },
-    /// Print a user's account, devices, conversations and messages, one JSON object per line
+    /// Export a user's account, devices, conversations and messages, one JSON object per line
     Export {
         #[command(flatten)]
         who: NamedArgs,
-        /// Also write the files of these messages, each as DIR/MESSAGE-ID/NAME
+        /// Also save the messages' file attachments, each as DIR/MESSAGE-ID/NAME
         #[arg(long, value_name = "DIR")]
         files: Option<PathBuf>,
     },
@@ -126,16 +132,16 @@ pub enum UserCommand {
 pub struct AddUserArgs {
     #[command(flatten)]
     pub who: NamedArgs,
-    /// The name that others see beside the user name
+    /// Display name, shown next to the user name
     #[arg(long, value_name = "TEXT")]
     pub full_name: Option<String>,
-    /// File with the password in its first line [default: a random one]
+    /// Read the password from the first line of this file [default: a random password]
     #[arg(long, value_name = "FILE")]
     pub new_password_file: Option<PathBuf>,
-    /// Print a link instead, which works once, and with which the user chooses the password
+    /// Instead of a password, print a one-time login link that lets the user choose their own
     #[arg(long, conflicts_with = "new_password_file")]
     pub link: bool,
-    /// How long the link is valid: 90m (minutes), 12h, 7d, 2w
+    /// How long the login link is valid: 90m (minutes), 12h, 7d, 2w
     #[arg(long, value_name = "TIME", default_value = VALID, value_parser = duration)]
     #[arg(requires = "link")]
     pub valid: Duration,
@@ -143,30 +149,31 @@ pub struct AddUserArgs {
 
 #[derive(Clone, Debug, Args)]
 pub struct ImportArgs {
-    /// A directory's export or your own list, as CSV, .xlsx, .xls or .ods; - for standard input.
-    /// Inactive people, guests and bots are skipped
+    /// Export from a user directory, or your own list, as CSV, .xlsx, .xls or .ods (- for standard
+    /// input). Inactive people, guests and bots are skipped
     pub file: PathBuf,
-    /// Only print what would happen
+    /// Show what would happen without changing anything
     #[arg(long)]
     pub dry_run: bool,
-    /// Leave out the rows of users who exist, instead of refusing the file
+    /// Skip users who already exist, instead of rejecting the file
     #[arg(long)]
     pub skip_existing: bool,
-    /// Also disable the people whom the file lacks or lists as inactive, except bots and emergency
-    /// accounts. Users who exist are no error
+    /// Also disable users who are missing from the file or listed as inactive (offboarding). Bots
+    /// and emergency accounts are exempt. Existing users in the file do not cause an error
     #[arg(long)]
     pub disable_missing: bool,
-    /// Disable them even if they are more than a tenth of all, or the file looks incomplete
+    /// With --disable-missing: proceed even if more than 10% of users would be disabled, or the
+    /// file looks incomplete
     #[arg(long, requires = "disable_missing")]
     pub yes: bool,
-    /// Instead of a password, give each user a link that works once, where they choose their own
+    /// Instead of a password, give each user a one-time login link that lets them choose their own
     #[arg(long, alias = "link")]
     pub links: bool,
-    /// How long the links are valid: 90m (minutes), 12h, 7d, 2w
+    /// How long the login links are valid: 90m (minutes), 12h, 7d, 2w
     #[arg(long, value_name = "TIME", default_value = VALID, value_parser = duration)]
     #[arg(requires = "links")]
     pub valid: Duration,
-    /// Write the list to this new file, which only you can read
+    /// Write the passwords or login links to this new file, readable only by you
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
     #[command(flatten)]
@@ -177,18 +184,18 @@ pub struct ImportArgs {
 
 #[derive(Clone, Debug, Args)]
 pub struct LinksArgs {
-    /// The file that was imported, for the mail addresses, which servers do not have
+    /// The file that you imported. It supplies the email addresses, which the servers do not store
     pub file: Option<PathBuf>,
-    /// Only for those whose link has ended; the valid links stay
+    /// Replace only expired login links, and keep the valid ones
     #[arg(long)]
     pub expired: bool,
-    /// Only print who would get a link
+    /// Show who would get a login link without changing anything
     #[arg(long)]
     pub dry_run: bool,
-    /// How long the links are valid: 90m (minutes), 12h, 7d, 2w
+    /// How long the login links are valid: 90m (minutes), 12h, 7d, 2w
     #[arg(long, value_name = "TIME", default_value = VALID, value_parser = duration)]
     pub valid: Duration,
-    /// Write the list to this new file, which only you can read
+    /// Write the login links to this new file, readable only by you
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
     #[command(flatten)]

@@ -8,43 +8,47 @@ use rustchat_chat::text::units;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum TrialArgs {
-    /// Many idle clients: their memory, and how fast they reconnect when one server is killed, and
-    /// then another; needs 1.5 times as many open files as clients (`ulimit -n`)
+    /// Measure memory use with many idle clients, and how fast they reconnect when two servers are
+    /// killed in turn. The open file limit (`ulimit -n`) must be at least 1.5 times the number of
+    /// clients
     Connections(ConnectionsArgs),
-    /// Presence traffic (who is online, who is writing): bytes per second to clients and between
-    /// servers
+    /// Measure presence traffic (online status and typing indicators) to clients and between
+    /// servers, in bytes per second
     Presence(PresenceArgs),
-    /// Several linked clusters: one sender, and one receiver in each other cluster
+    /// Measure delivery over federation links, from one sender to a receiver in each other cluster
     Links(LinksArgs),
-    /// Kill the leader repeatedly while a client sends at a fixed rate
+    /// Measure failover time by repeatedly killing the leader while a client sends at a fixed rate
     Failover(FailoverArgs),
-    /// Store many messages, and measure what that costs: sending speed, reading old messages,
-    /// restart time, memory and disk
+    /// Measure how a large message history affects throughput, history reads, restart time, memory
+    /// and disk usage
     History(HistoryArgs),
-    /// Five servers with capacities 4, 4, 2, 1, 1: disk and speed with three copies of the history
-    /// and with five, pages from other servers, and the cost of adding a sixth
+    /// Measure sharding on five servers with capacities 4, 4, 2, 1, 1: disk usage and throughput
+    /// with three and five replicas, history reads from remote shards, and the cost of adding a
+    /// sixth server
     Shards(ShardsArgs),
-    /// Store files while others chat: their speed, the delay of messages, elections and memory
+    /// Upload files while other clients chat, and measure upload speed, message latency, elections
+    /// and memory use
     Files(FilesArgs),
-    /// Push an @all to a service on this machine while others chat: the time until all have it,
-    /// repeats, and the delay of messages
+    /// Push an @all mention to a local push service while other clients chat, and measure delivery
+    /// time, duplicates and message latency
     Push(PushArgs),
 }
 
 #[derive(Clone, Debug, Args)]
 pub struct PushArgs {
-    /// Number of subscriptions, each of a user of its own
+    /// Number of push subscriptions, one per user
     #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u32).range(1..=5000))]
     pub subscriptions: u32,
     #[command(flatten)]
     pub own: OwnServersArgs,
-    /// Messages per second that others send
+    /// Messages per second that other clients send
     #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u32).range(1..=1_000_000))]
     pub rate: u32,
-    /// How long to measure them without pushes, and to wait for repeats at the end, in seconds
+    /// How long to measure baseline latency without push notifications, and how long to wait for
+    /// duplicates at the end, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 20, value_parser = whole_seconds::<u64>(86_400))]
     pub seconds: u64,
-    /// Exit with 1 if the pushes raise the 99th percentile of messages by more than this factor
+    /// Exit with code 1 if push notifications increase p99 message latency by more than this factor
     #[arg(long, value_name = "FACTOR", value_parser = bound)]
     pub max_slowdown: Option<f64>,
     /// Print one JSON object
@@ -62,10 +66,12 @@ pub struct ConnectionsArgs {
     pub idle: u64,
     #[command(flatten)]
     pub own: OwnServersArgs,
-    /// Exit with 1 if the servers together use more than this many bytes of memory per idle client
+    /// Exit with code 1 if the servers together use more than this many bytes of memory per idle
+    /// client
     #[arg(long, value_name = "BYTES", value_parser = value_parser!(u64).range(1..))]
     pub max_client_bytes: Option<u64>,
-    /// Exit with 1 if clients of a killed server take more than this many seconds to reconnect
+    /// Exit with code 1 if the clients of a killed server take more than this many seconds to
+    /// reconnect
     #[arg(long, value_name = "SECONDS", value_parser = seconds)]
     pub max_resume: Option<f64>,
     /// Print one JSON object
@@ -75,16 +81,16 @@ pub struct ConnectionsArgs {
 
 #[derive(Clone, Debug, Args)]
 pub struct PresenceArgs {
-    /// Number of clients, each of a user of its own
+    /// Number of clients, one per user
     #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u32).range(2..=10_000))]
     pub clients: u32,
-    /// How long to measure without changes, and then again with changes, in seconds
+    /// Duration of each phase (without presence changes, then with them), in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = whole_seconds::<u64>(86_400))]
     pub seconds: u64,
     #[command(flatten)]
     pub own: OwnServersArgs,
-    /// Exit with 1 if a client is sent more than this many bytes a second while others come, go and
-    /// write
+    /// Exit with code 1 if a client receives more than this many bytes per second while other
+    /// clients connect, disconnect and type
     #[arg(long, value_name = "BYTES", value_parser = bound)]
     pub max_client_rate: Option<f64>,
     /// Print one JSON object
@@ -110,10 +116,10 @@ pub struct LinksArgs {
 pub struct FailoverArgs {
     #[command(flatten)]
     pub own: OwnServersArgs,
-    /// How often to kill the leader, as `kill -9` does
+    /// Number of times to kill the leader, as with `kill -9`
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u32).range(..=10_000))]
     pub rounds: u32,
-    /// How often to transfer leadership
+    /// Number of planned leadership transfers
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u32).range(..=10_000))]
     pub planned: u32,
     /// Messages per second
@@ -122,15 +128,14 @@ pub struct FailoverArgs {
     /// Message size in bytes
     #[arg(long, value_name = "B", default_value_t = 100, value_parser = value_parser!(u32).range(17..=16_384))]
     pub size: u32,
-    /// Exit with 1 if the median time without acknowledgements after a kill exceeds this many
-    /// seconds
+    /// Exit with code 1 if the median failover time (the gap in acknowledgements after a kill)
+    /// exceeds this many seconds
     #[arg(long, value_name = "SECONDS", value_parser = seconds)]
     pub max_median: Option<f64>,
-    /// Exit with 1 if the longest time without acknowledgements after a kill exceeds this many
-    /// seconds
+    /// Exit with code 1 if the longest failover time exceeds this many seconds
     #[arg(long, value_name = "SECONDS", value_parser = seconds)]
     pub max_longest: Option<f64>,
-    /// Exit with 1 if acknowledgements pause for more than this many milliseconds during a
+    /// Exit with code 1 if acknowledgements stall for more than this many milliseconds during a
     /// leadership transfer
     #[arg(long, value_name = "MS", value_parser = milliseconds)]
     pub max_pause: Option<f64>,
@@ -143,16 +148,16 @@ pub struct FailoverArgs {
 pub struct HistoryArgs {
     #[command(flatten)]
     pub own: OwnServersArgs,
-    /// Number of messages to store; a tenth of them go to one conversation
+    /// Number of messages to store. A tenth of them go to a single conversation
     #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = value_parser!(u64).range(100..))]
     pub stored: u64,
-    /// Number of users; half of them write, each to ten others
+    /// Number of users. Half of them send messages, each to ten other users
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = value_parser!(u32).range(2..=1000))]
     pub users: u32,
-    /// Number of messages to send for measuring the speed, before and after storing
+    /// Number of messages per throughput measurement, taken before and after storing the history
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = value_parser!(u64).range(1..))]
     pub messages: u64,
-    /// Number of pages to read, of 50 old messages each
+    /// Number of history pages to read, with 50 messages per page
     #[arg(long, value_name = "N", default_value_t = 2000, value_parser = value_parser!(u32).range(1..=1_000_000))]
     pub pages: u32,
     /// Message size in bytes
@@ -160,16 +165,17 @@ pub struct HistoryArgs {
     pub size: u32,
     #[command(flatten)]
     pub window: WindowArgs,
-    /// Exit with 1 if the 99th percentile of the time to read a page exceeds this many milliseconds
+    /// Exit with code 1 if the p99 latency of reading a history page exceeds this many milliseconds
     #[arg(long, value_name = "MS", value_parser = milliseconds)]
     pub max_page_p99: Option<f64>,
-    /// Exit with 1 if a killed follower takes more than this many seconds to be back
+    /// Exit with code 1 if a killed follower takes more than this many seconds to recover
     #[arg(long, value_name = "SECONDS", value_parser = seconds)]
     pub max_restart: Option<f64>,
-    /// Exit with 1 if a server uses more than this many MiB of memory
+    /// Exit with code 1 if a server uses more than this many MiB of memory
     #[arg(long, value_name = "MIB", value_parser = bound)]
     pub max_resident: Option<f64>,
-    /// Exit with 1 if the speed after storing is less than this fraction of the speed before
+    /// Exit with code 1 if throughput with the stored history is below this fraction of the initial
+    /// throughput
     #[arg(long, value_name = "PART", value_parser = bound)]
     pub min_ratio: Option<f64>,
     /// Print one JSON object
@@ -179,19 +185,20 @@ pub struct HistoryArgs {
 
 #[derive(Clone, Debug, Args)]
 pub struct ShardsArgs {
-    /// Number of messages to store in each cluster; a million take 1 GB of disk in all
+    /// Number of messages to store in each cluster. A million messages use 1 GB of disk in total
     #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = value_parser!(u64).range(1000..))]
     pub stored: u64,
-    /// Number of users; half of them write, each to ten others
+    /// Number of users. Half of them send messages, each to ten other users
     #[arg(long, value_name = "N", default_value_t = 24, value_parser = value_parser!(u32).range(16..=1000))]
     pub users: u32,
-    /// Number of messages to send for measuring the speed, before and after storing
+    /// Number of messages per throughput measurement, taken before and after storing the history
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = value_parser!(u64).range(1..))]
     pub messages: u64,
-    /// How often to measure each speed; the median counts
+    /// Number of times to repeat each throughput measurement. The median is reported
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = value_parser!(u32).range(1..=100))]
     pub rounds: u32,
-    /// Number of local pages to read, of 50 old messages each, and of remote ones
+    /// Number of history pages to read from local shards, and again from remote shards, with 50
+    /// messages per page
     #[arg(long, value_name = "N", default_value_t = 2000, value_parser = value_parser!(u32).range(1..=1_000_000))]
     pub pages: u32,
     /// Messages per second before and while a server is added
@@ -205,18 +212,18 @@ pub struct ShardsArgs {
     pub size: u32,
     #[command(flatten)]
     pub window: WindowArgs,
-    /// Use no TLS
+    /// Disable TLS
     #[arg(long)]
     pub insecure_plain: bool,
-    /// Exit with 1 if a server's history differs from its share by more than this percentage
+    /// Exit with code 1 if the amount of history on a server deviates from its target share by more
+    /// than this percentage
     #[arg(long, value_name = "PERCENT", value_parser = bound)]
     pub max_deviation: Option<f64>,
-    /// Exit with 1 if the 99th percentile of remote pages exceeds that of local ones by more than
-    /// this many milliseconds
+    /// Exit with code 1 if the p99 latency of remote history reads exceeds that of local reads by
+    /// more than this many milliseconds
     #[arg(long, value_name = "MS", value_parser = milliseconds)]
     pub max_remote: Option<f64>,
-    /// Exit with 1 if adding a server raises the 99th percentile of messages by more than this
-    /// factor
+    /// Exit with code 1 if adding a server increases p99 message latency by more than this factor
     #[arg(long, value_name = "FACTOR", value_parser = bound)]
     pub max_slowdown: Option<f64>,
     /// Print one JSON object
@@ -228,35 +235,36 @@ pub struct ShardsArgs {
 pub struct FilesArgs {
     #[command(flatten)]
     pub own: OwnServersArgs,
-    /// Size of each file that is stored while others chat
+    /// Size of each file uploaded while other clients chat
     #[arg(long, value_name = "SIZE", default_value = "25MiB", value_parser = units::size)]
     pub size: u64,
-    /// Number of files to store one after another
+    /// Number of files to upload sequentially
     #[arg(long, value_name = "N", default_value_t = 6, value_parser = value_parser!(u32).range(1..=1000))]
     pub files: u32,
-    /// Number of files to store at once, each by another user
+    /// Number of files to upload concurrently, each by a different user
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = value_parser!(u32).range(1..=100))]
     pub at_once: u32,
-    /// Size of the first file for which memory is measured
+    /// Size of the small file in the memory measurement
     #[arg(long, value_name = "SIZE", default_value = "10MiB", value_parser = units::size)]
     pub small: u64,
-    /// Size of the second one
+    /// Size of the large file in the memory measurement
     #[arg(long, value_name = "SIZE", default_value = "100MiB", value_parser = units::size)]
     pub large: u64,
-    /// Messages per second that others send
+    /// Messages per second that other clients send
     #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u32).range(1..=1_000_000))]
     pub rate: u32,
-    /// How long to measure them without files, in seconds
+    /// How long to measure baseline latency without uploads, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 20, value_parser = whole_seconds::<u64>(86_400))]
     pub seconds: u64,
-    /// Exit with 1 if one file after another is stored at less than this fraction of `file_rate`.
-    /// With any bound, an election fails the job, too
+    /// Exit with code 1 if sequential uploads run at less than this fraction of `file_rate`. If any
+    /// threshold is set, an election also fails the benchmark
     #[arg(long, value_name = "PART", value_parser = bound)]
     pub min_pace: Option<f64>,
-    /// Exit with 1 if those files raise the 99th percentile of messages by more than this factor
+    /// Exit with code 1 if sequential uploads increase p99 message latency by more than this factor
     #[arg(long, value_name = "FACTOR", value_parser = bound)]
     pub max_slowdown: Option<f64>,
-    /// Exit with 1 if a process needs this many MiB more for the large file than for the small one
+    /// Exit with code 1 if a process's memory use grows by more than this many MiB from the small
+    /// file to the large file
     #[arg(long, value_name = "MIB", value_parser = bound)]
     pub max_growth: Option<f64>,
     /// Print one JSON object
@@ -270,7 +278,7 @@ pub struct OwnServersArgs {
     /// Number of servers to start
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = value_parser!(u32).range(3..=9))]
     pub servers: u32,
-    /// Use no TLS
+    /// Disable TLS
     #[arg(long)]
     pub insecure_plain: bool,
 }

@@ -27,19 +27,19 @@ pub struct DevicesArgs {
 pub enum DevicesCommand {
     /// List your devices
     List,
-    /// Print a link and a QR code that log a browser in, such as that of your phone
+    /// Print a login link and a QR code for logging in to the web UI, for example on your phone
     #[command(alias = "create")]
     Add,
-    /// Give a device another name than that of its machine
+    /// Rename a device. By default, a device is named after its machine
     Rename {
-        /// ID of the device; its beginning is enough
+        /// Device ID, or a prefix of it
         id: String,
-        /// The new name
+        /// New device name
         name: String,
     },
-    /// Log a device out
+    /// Log out a device
     Revoke {
-        /// ID of the device; its beginning is enough
+        /// Device ID, or a prefix of it
         id: String,
     },
 }
@@ -51,7 +51,7 @@ pub enum DevicesCommand {
 pub struct LogoutArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
-    /// Log out even if messages are unsent; they are lost, as are drafts
+    /// Log out even if there are unsent messages. Unsent messages and drafts are lost
     #[arg(long, alias = "force")]
     pub accept_loss: bool,
 }
@@ -62,7 +62,7 @@ pub struct LogoutArgs {
 pub struct PasswdArgs {
     #[command(flatten)]
     pub connect: ConnectArgs,
-    /// File with the new password in its first line [default: ask, twice]
+    /// Read the new password from the first line of this file [default: prompt twice]
     #[arg(long, value_name = "FILE")]
     pub new_password_file: Option<PathBuf>,
     /// Keep your other devices logged in
@@ -77,17 +77,17 @@ pub enum IrcCommand {
     Add {
         /// A name for the client, such as `phone`
         name: String,
-        /// Do not send this client what it has missed; for relays and scripts
+        /// Do not replay missed messages to this client. Useful for relays and scripts
         #[arg(long)]
         no_replay: bool,
         #[command(flatten)]
         args: IrcArgs,
     },
-    /// List your tokens
+    /// List your IRC tokens
     List(IrcArgs),
     /// Revoke a token, and disconnect its client
     Revoke {
-        /// The name from `rustchat irc add`
+        /// Name that you gave the client in `rustchat irc add`
         name: String,
         #[command(flatten)]
         args: IrcArgs,
@@ -121,29 +121,29 @@ pub struct NtfyArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum NtfyCommand {
-    /// Have your pushes sent to a topic, in place of any earlier one
+    /// Send your push notifications to an ntfy topic. Replaces any previous topic
     Subscribe(SubscribeArgs),
-    /// Send a test, and report whether ntfy accepts it
+    /// Send a test notification, and report whether ntfy accepts it
     Test {
-        /// Exit with code 75 if ntfy has not answered within this time [default: 45s]
+        /// Exit with code 75 if ntfy has not responded within this time [default: 45s]
         #[arg(long, value_name = "TIME", value_parser = duration)]
         within: Option<Duration>,
     },
-    /// Show your subscription and the fate of its last push
+    /// Show your subscription and the result of the last push notification
     Show,
-    /// End your subscription, whichever machine has made it
+    /// Unsubscribe, even if you subscribed from another machine
     Off,
 }
 
 #[derive(Clone, Debug, Args)]
 pub struct SubscribeArgs {
-    /// The URL of a topic, or of a server, where you get a random topic
+    /// URL of an ntfy topic, or URL of an ntfy server to use a random topic there
     #[arg(default_value = "https://ntfy.sh")]
     pub url: String,
-    /// File with an access token that may write to the topic
+    /// File containing an access token with write permission for the topic
     #[arg(long, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
-    /// Put the sender, the room and the text into pushes; the ntfy server can read them
+    /// Include the sender, room and message text in notifications. The ntfy server can read them
     #[arg(long)]
     pub with_text: bool,
 }

@@ -6,14 +6,15 @@ use std::path::PathBuf;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum RecoverCommand {
-    /// Print what a stopped server has; with --merge, which of several servers has the newest data
+    /// Create a recovery plan that describes a stopped server's data. With --merge, find which
+    /// server has the newest data
     Plan {
         #[command(flatten)]
         location: DataLocationArgs,
-        /// Write the plan to this file, which must not exist
+        /// Write the plan to this file, which must not already exist
         #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,
-        /// Plans of all remaining servers: choose the one to continue with
+        /// Compare the plans of all surviving servers, and choose the server to recover from
         #[arg(
             long,
             value_name = "PLAN",
@@ -25,18 +26,20 @@ pub enum RecoverCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Make a stopped server the only voter of its cluster; data that it does not have is lost
+    /// Make a stopped server the only voter in its cluster. Any data that this server does not have
+    /// is lost
     Quorum {
         #[command(flatten)]
         location: DataLocationArgs,
-        /// The plan that chooses this server: a merged one, or its own if no other server is left
+        /// Recovery plan that selects this server: a merged plan, or the server's own plan if it is
+        /// the only survivor
         #[arg(long, value_name = "PLAN")]
         plan: PathBuf,
-        /// ID of the cluster, as in the plan: confirms that messages only the lost servers had are
-        /// gone
+        /// Confirm the loss of messages that only the lost servers had, by giving the cluster ID
+        /// from the plan
         #[arg(long, alias = "accept-data-loss", value_name = "CLUSTER-ID")]
         accept_loss: String,
-        /// Skip this many user and conversation numbers, since the lost servers may have assigned
+        /// Number of user and conversation IDs to skip, because the lost servers may have assigned
         /// them
         #[arg(long, value_name = "N", default_value_t = 1_000_000,
             value_parser = clap::value_parser!(u64).range(..=1 << 40))]

@@ -39,16 +39,17 @@ const SYSTEM: [&str; 7] = [
 pub struct SupportBundleArgs {
     #[command(flatten)]
     pub target: TargetArgs,
-    /// File to write, which must not exist [default: ./rustchat-support-TIME.tar.gz]
+    /// Output file, which must not already exist [default: ./rustchat-support-TIME.tar.gz]
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
-    /// Events and log lines of this last period
+    /// Include events and log lines newer than this
     #[arg(long, value_name = "TIME", default_value = "24h", value_parser = duration)]
     pub since: Duration,
-    /// Log file of a server (may be repeated) [default: the files in log.dir, and the journal]
+    /// Server log file to include (may be repeated) [default: the files in log.dir, and the systemd
+    /// journal]
     #[arg(long, value_name = "FILE")]
     pub log: Vec<PathBuf>,
-    /// How long to wait for the answer of a server
+    /// Timeout for each server's response
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = duration)]
     #[arg(alias = "timeout")]
     pub within: Duration,

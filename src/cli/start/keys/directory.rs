@@ -12,11 +12,11 @@ use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug, Args)]
 pub struct KeyDirArgs {
-    /// Directory of the keys [default: `keys` beside nodes.conf]
+    /// Key directory [default: `keys` next to nodes.conf]
     #[arg(long, value_name = "DIR")]
     pub keys: Option<PathBuf>,
-    /// File that lists the servers of the cluster [env: RUSTCHAT_NODES] [default: ./nodes.conf,
-    /// else that of the installed server]
+    /// File that lists the cluster's servers [env: RUSTCHAT_NODES] [default: ./nodes.conf,
+    /// otherwise the installed server's nodes.conf]
     #[arg(long, value_name = "FILE")]
     pub nodes: Option<PathBuf>,
 }

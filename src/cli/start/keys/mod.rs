@@ -33,7 +33,8 @@ pub struct ServerKeyArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum KeysCommand {
-    /// Create the cluster's certificate authority, once, and a key for every server in nodes.conf
+    /// Create the cluster's certificate authority (CA) and a key for every server in nodes.conf.
+    /// Run this once per cluster
     Init {
         #[command(flatten)]
         key_dir: KeyDirArgs,
@@ -41,7 +42,7 @@ pub enum KeysCommand {
         #[arg(long, value_name = "NAME")]
         cluster: Option<String>,
     },
-    /// Add the key of one more server
+    /// Create a key for an additional server
     #[command(aliases = ["node", "create"])]
     Add {
         /// The same as `keys renew`
@@ -50,12 +51,13 @@ pub enum KeysCommand {
         #[command(flatten)]
         key: ServerKeyArgs,
     },
-    /// Replace the key of a server; a running server loads the new one by itself
+    /// Rotate a server's key. A running server loads the new key automatically
     Renew(ServerKeyArgs),
-    /// Make or renew a certificate for browsers, from an authority that people import once
+    /// Create or renew the web UI's TLS certificate, signed by a private certificate authority (CA)
+    /// that users import once
     Web(web_keys::WebKeysArgs),
-    /// Print the cluster's fingerprint, when its servers' keys expire, and the clusters that
-    /// clients on this machine trust
+    /// Show the cluster's key fingerprint, the expiry dates of the server keys, and the clusters
+    /// that clients on this machine trust
     #[command(alias = "list")]
     Show {
         /// Print one JSON document
@@ -63,15 +65,15 @@ pub enum KeysCommand {
         json: bool,
         #[command(flatten)]
         key_dir: KeyDirArgs,
-        /// Directory with the clients' data [default: the user's state directory]
+        /// Client state directory [default: the user's state directory]
         #[arg(long, value_name = "DIR", env = "RUSTCHAT_STATE")]
         state: Option<PathBuf>,
     },
-    /// Forget the key of a cluster; clients on this machine then treat it as new
+    /// Forget a cluster's trusted key. Clients on this machine then treat the cluster as unknown
     Forget {
-        /// Name, ID or key of the cluster
+        /// Name, ID or key fingerprint of the cluster
         which: String,
-        /// Directory with the clients' data [default: the user's state directory]
+        /// Client state directory [default: the user's state directory]
         #[arg(long, value_name = "DIR", env = "RUSTCHAT_STATE")]
         state: Option<PathBuf>,
     },

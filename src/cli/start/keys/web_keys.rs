@@ -16,10 +16,10 @@ use std::time::SystemTime;
 
 #[derive(Clone, Debug, Args)]
 pub struct WebKeysArgs {
-    /// Further host names or IP addresses, besides those in nodes.conf, separated by commas
+    /// Comma-separated host names or IP addresses to include in addition to those in nodes.conf
     #[arg(long, value_name = "HOST,…", value_delimiter = ',', value_parser = host)]
     hosts: Vec<Host>,
-    /// Make a new authority, which everybody must import again
+    /// Create a new CA. All users must then import the new CA certificate
     #[arg(long)]
     replace: bool,
     /// Print one JSON document

@@ -41,15 +41,15 @@ const JOIN_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Debug, Args)]
 pub struct ServeArgs {
-    /// Move this server's data aside, once, and join again as a new member: for data that is
-    /// damaged or that the other servers refuse
+    /// Move this server's data aside (only once) and rejoin the cluster as a new member. Use this
+    /// if the data is corrupt or the other servers reject it
     #[arg(long)]
     pub rejoin: bool,
-    /// Exit once the server has joined, so that its service can be started
+    /// Exit once the server has joined, so that you can start it as a service
     #[arg(long, requires = "rejoin")]
     pub until_joined: bool,
-    /// Start a new, empty cluster although this server already belongs to one; use it on all
-    /// servers
+    /// Start a new, empty cluster even though this server already belongs to a cluster. Use this
+    /// option on all servers
     #[arg(long, conflicts_with = "rejoin")]
     pub new: bool,
     /// Stop when standard input closes, so that the server does not outlive its parent process
@@ -58,7 +58,7 @@ pub struct ServeArgs {
     /// Size of one log file in bytes, for tests
     #[arg(long, hide = true, value_name = "BYTES")]
     pub log_file_bytes: Option<usize>,
-    /// Serve the page as that of this release, for tests of upgrades
+    /// Serve the web UI with this release number, for upgrade tests
     #[arg(long, hide = true, value_name = "NUMBER")]
     pub page_release: Option<u64>,
     #[command(flatten)]

@@ -18,49 +18,51 @@ use std::path::{Path, PathBuf};
 pub struct SetupArgs {
     #[command(subcommand)]
     pub command: Option<SetupCommand>,
-    /// Name of the cluster [default: ask]
+    /// Name of the cluster [default: prompt]
     #[arg(long, value_name = "NAME")]
     pub cluster: Option<String>,
-    /// Addresses or host names of the servers, separated by commas [default: ask]
+    /// Comma-separated IP addresses or host names of the servers [default: prompt]
     #[arg(long, value_name = "HOST,…", value_delimiter = ',')]
     pub hosts: Vec<String>,
-    /// Number of invitation codes; with 0, anybody may register [default: 10]
+    /// Number of invitation codes to create. With 0, anyone can register [default: 10]
     #[arg(long, value_name = "N", value_parser = parse_count)]
     pub invitations: Option<usize>,
-    /// The page for browsers, and its certificate [default: off]
+    /// Enable the web UI, and choose where its TLS certificate comes from [default: off]
     #[arg(long, value_name = "CERTIFICATE")]
     pub web: Option<Certificate>,
-    /// One host name for the page, which you point at all servers [default: each server's own]
+    /// Shared host name for the web UI, which you point at all servers in DNS [default: each
+    /// server's own name]
     #[arg(long, value_name = "HOST", value_parser = parse_name, requires = "web")]
     pub web_name: Option<String>,
-    /// Let the servers notify phones through Apple, Google, Mozilla, Microsoft or ntfy [default:
-    /// off, unless you choose it when asked]
+    /// Enable push notifications through Apple, Google, Mozilla, Microsoft or ntfy [default: off,
+    /// unless you enable them at the prompt]
     #[arg(long, value_name = "on|off", num_args = 0..=1, default_missing_value = "on")]
     #[arg(value_parser = parse_on_off)]
     pub push: Option<bool>,
-    /// For --web acme: letsencrypt, letsencrypt-staging, or the URL of another authority
+    /// For --web acme: letsencrypt, letsencrypt-staging, or the ACME directory URL of another
+    /// certificate authority (CA)
     #[arg(long, value_name = "AUTHORITY", env = "RUSTCHAT_ACME", default_value = "letsencrypt")]
     #[arg(value_parser = checked("acme"))]
     pub acme: String,
-    /// For --web acme: your mail address for the authority
+    /// For --web acme: your email address, for notices from the CA
     #[arg(long, value_name = "ADDRESS", value_parser = checked("acme_email"))]
     pub acme_email: Option<String>,
-    /// For --web acme: root certificates for connecting to a private authority
+    /// For --web acme: root certificates to trust when connecting to a private CA
     #[arg(long, value_name = "FILE", env = "RUSTCHAT_HTTPS_ROOTS")]
     pub https_roots: Option<PathBuf>,
-    /// For --web public with --ssh: your certificate, valid for all names
+    /// For --web public with --ssh: your TLS certificate, which must cover all host names
     #[arg(long, value_name = "FILE", requires = "tls_key")]
     pub tls_cert: Option<PathBuf>,
-    /// Its private key
+    /// Private key for --tls-cert
     #[arg(long, value_name = "FILE", requires = "tls_cert")]
     pub tls_key: Option<PathBuf>,
-    /// Directory to create [default: ./rustchat-NAME]
+    /// Output directory to create [default: ./rustchat-NAME]
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
-    /// Directory on the servers under which they keep their data
+    /// Base data directory on the servers
     #[arg(long, value_name = "DIR", default_value = STATE_DIR)]
     pub data: PathBuf,
-    /// UDP port on which clients find the cluster; 0 turns that off
+    /// UDP port for cluster discovery, or 0 to disable discovery
     #[arg(long, value_name = "PORT", default_value_t = DISCOVERY_PORT)]
     pub discovery: u16,
     /// Print one JSON document
@@ -72,25 +74,25 @@ pub struct SetupArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum SetupCommand {
-    /// Add a server to a cluster: make its archive, or with --ssh do all steps
+    /// Add a server to a cluster: create its installation archive, or perform all steps with --ssh
     #[command(alias = "create")]
     Add(AddServerArgs),
-    /// Install a server's archive on this machine; overwrites nothing
+    /// Install a server's archive on this machine. Existing files are never overwritten
     Install {
-        /// Archive that `rustchat setup` made for this server, or - for standard input
+        /// Archive that `rustchat setup` created for this server, or - for standard input
         archive: PathBuf,
-        /// Directory for the configuration
+        /// Configuration directory
         #[arg(long, value_name = "DIR", default_value = CONFIG_DIR)]
         into: PathBuf,
     },
-    /// Over SSH, put a server with the settings of the others in place of a lost one
+    /// Replace a lost server over SSH. The new server gets the same settings as the other servers
     Replace(ReplaceArgs),
-    /// Over SSH, install this version on one server after the other
+    /// Perform a rolling upgrade over SSH: install this version on one server at a time
     Upgrade(UpgradeArgs),
-    /// Carry out the requests of `setup` on another machine
+    /// Execute requests from a `setup` command that runs on another machine
     #[command(hide = true)]
     Agent {
-        /// Package that this program is from
+        /// Package that this binary came from
         #[arg(long)]
         package: Option<PathBuf>,
     },
@@ -102,16 +104,17 @@ pub enum SetupCommand {
 #[derive(Clone, Debug, Args)]
 #[command(group = only_with_ssh(["set", "store_file"]))]
 pub struct AddServerArgs {
-    /// Address or host name of the server
+    /// IP address or host name of the new server
     #[arg(long, value_name = "HOST")]
     pub host: String,
-    /// Its node ID [default: the next one]
+    /// Node ID of the new server [default: the next ID]
     #[arg(long, value_name = "ID", value_parser = node_id_parser())]
     pub node: Option<NodeId>,
-    /// Directory with the cluster's nodes.conf and keys [default: this one, or ./rustchat-NAME]
+    /// Directory containing the cluster's nodes.conf and keys [default: the current directory, or
+    /// ./rustchat-NAME]
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
-    /// Directory on the server under which it keeps its data
+    /// Base data directory on the new server
     #[arg(long, value_name = "DIR", default_value = STATE_DIR, conflicts_with = "ssh")]
     pub data: PathBuf,
     /// Print one JSON document
@@ -126,10 +129,11 @@ pub struct ReplaceArgs {
     /// Node ID of the lost server
     #[arg(value_name = "ID", value_parser = node_id_parser())]
     pub node_id: NodeId,
-    /// Address or host name of the new machine [default: that of the old one]
+    /// IP address or host name of the new machine [default: the same as the lost server]
     #[arg(long, value_name = "HOST")]
     pub host: Option<String>,
-    /// Directory with the cluster's nodes.conf and keys [default: this one, or ./rustchat-NAME]
+    /// Directory containing the cluster's nodes.conf and keys [default: the current directory, or
+    /// ./rustchat-NAME]
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
     #[command(flatten)]
@@ -138,13 +142,14 @@ pub struct ReplaceArgs {
 
 #[derive(Clone, Debug, Args)]
 pub struct UpgradeArgs {
-    /// Node IDs of the servers [default: all]
+    /// Node IDs of the servers to upgrade [default: all]
     #[arg(value_name = "ID", value_parser = node_id_parser())]
     pub node_ids: Vec<NodeId>,
-    /// Do not make a backup first
+    /// Skip the backup before the upgrade
     #[arg(long)]
     pub no_backup: bool,
-    /// Directory with the cluster's nodes.conf and keys [default: this one, or ./rustchat-NAME]
+    /// Directory containing the cluster's nodes.conf and keys [default: the current directory, or
+    /// ./rustchat-NAME]
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
     #[command(flatten)]
@@ -158,10 +163,11 @@ const OVER_SSH: &str = "Over SSH";
 pub struct JoinArgs {
     #[command(flatten)]
     pub remote: RemoteArgs,
-    /// A setting in which this server differs from the others (may be repeated)
+    /// Override a setting for this server (may be repeated)
     #[arg(long, value_name = "KEY=VALUE", value_parser = parse_setting)]
     pub set: Vec<(String, toml::Value)>,
-    /// File with the URL of this server's database, if the others do not share one URL
+    /// File containing this server's database URL. Needed if the other servers do not all use the
+    /// same URL
     #[arg(long, value_name = "FILE")]
     pub store_file: Option<PathBuf>,
 }
@@ -169,20 +175,21 @@ pub struct JoinArgs {
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = OVER_SSH)]
 pub struct RemoteArgs {
-    /// Install with ssh, as root or a user with sudo [default USER: the last one, else ssh's own]
+    /// Install over SSH as this user, who must be root or have sudo access [default USER: the one
+    /// used last time, otherwise ssh's default]
     #[arg(long, value_name = "USER", value_parser = parse_user)]
     pub ssh: Option<Option<String>>,
-    /// Program, package or archive of this version; one for each kind of processor [default: the
-    /// running program]
+    /// Binary, package or release archive of this version to install. Pass one per CPU architecture
+    /// [default: the running binary]
     #[arg(long, value_name = "FILE")]
     pub program: Vec<PathBuf>,
-    /// Only check the hosts, and print the steps
+    /// Check the hosts and print the steps without performing them
     #[arg(long)]
     pub dry_run: bool,
     /// Do not ask for confirmation
     #[arg(long)]
     pub yes: bool,
-    /// Go on although ports, names, clocks or settings seem wrong
+    /// Continue even if the checks of ports, host names, clocks or settings fail
     #[arg(long)]
     pub skip_checks: bool,
 }

@@ -28,16 +28,17 @@ const PROXIED_PORT: u16 = 8080;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum, Deserialize, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Certificate {
-    /// No page
+    /// Disable the web UI
     #[default]
     Off,
-    /// With certificates that the servers order and renew; needs public names and port 443
+    /// The servers obtain and renew certificates automatically. Requires public DNS names and port
+    /// 443
     Acme,
-    /// With a certificate that is made here; people import its authority once
+    /// Generate a certificate signed by a private CA, which users import once
     Own,
-    /// With your certificate of a public authority
+    /// Use your own certificate from a public CA
     Public,
-    /// Behind your own nginx or Caddy on each server, which has the certificate
+    /// Your reverse proxy (nginx or Caddy) terminates TLS on each server
     Proxy,
 }
 

@@ -8,21 +8,21 @@ use rustchat_chat::name::UserName;
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct SheetArgs {
-    /// Say what a column holds, by its title or number; may be repeated. Roles: user, email,
+    /// Map a column, given by its title or number, to a role (may be repeated). Roles: user, email,
     /// full-name, first-name, last-name, password, rooms, status, inactive, last-day, guest, bot,
     /// type, ignore
     #[arg(long = "column", value_name = "ROLE=TITLE", value_parser = column)]
     pub(super) columns: Vec<ColumnChoice>,
-    /// Import the rows with this status, address or name; may be repeated
+    /// Import the rows with this status, email address or name (may be repeated)
     #[arg(long, value_name = "TEXT")]
     pub(super) active: Vec<String>,
-    /// Skip the rows with this status, address or name; may be repeated
+    /// Skip the rows with this status, email address or name (may be repeated)
     #[arg(long, value_name = "TEXT")]
     pub(super) inactive: Vec<String>,
-    /// Choose the user name for the row with this address or name; may be repeated
+    /// Set the user name for the row with this email address or name (may be repeated)
     #[arg(long = "rename", value_name = "ADDRESS=NAME", value_parser = rename)]
     pub(super) renames: Vec<Rename>,
-    /// Sheet of a workbook [default: the only visible one that lists people]
+    /// Worksheet to read [default: the only visible sheet that lists people]
     #[arg(long, value_name = "NAME")]
     pub(super) sheet: Option<String>,
     /// Encoding of the file, such as windows-1252 or macintosh [default: detected]
