@@ -33,9 +33,10 @@ use effects::memory_file::MemoryFile;
 use jiff::tz::TimeZone;
 use model::Model;
 use model::memory::presence_settings;
-use rustchat_client_core::{Client, ClientConfig, ClientError, StartOptions};
+use rustchat_client_core::{Client, ClientConfig, ClientError, ClientEvent, StartOptions};
 use rustchat_os::clock::now_ms;
 use settings::{Reload, Settings};
+use tokio::sync::mpsc::Receiver;
 
 #[derive(Clone, Default)]
 pub struct ChatOptions {
@@ -64,41 +65,85 @@ pub enum Ended {
 /// # Errors
 /// The terminal cannot be used, or the theme is not known.
 pub async fn run(config: ClientConfig, options: ChatOptions) -> anyhow::Result<Ended> {
-    let ChatOptions { settings, reload, plain } = options;
-    let theme = Theme::choose(settings.theme.as_deref(), display::variable)?;
-    let name = config.account.name.clone();
-    let dir = config.state_dir.as_ref().map(|state| state.join(&name));
-    let (file, memory) = dir.map(|dir| MemoryFile::open(&dir)).unzip();
-    let mut memory = memory.unwrap_or_default();
-    settings.presence.apply(&mut memory);
-    // Local data is shown before any server answers.
-    let start =
-        StartOptions::new().recent(true).read_in_outage(true).presence(presence_settings(&memory));
-    let start =
-        start.report_details(true).report_waiting(true).device_name(rustchat_net::dns::host_name());
-    let (client, events) = match Client::start_with(config, &start) {
-        Ok(started) => started,
-        Err(error) => return Ok(Ended::Failed(error)),
-    };
-    client.watch_people();
-    let mut model = Model::new(name, TimeZone::system(), (80, 24), now_ms());
-    model.restore(memory);
-    model.use_settings(settings);
-    let failed = match plain {
-        true => plain::show(&client, events, &mut model, file, reload).await,
-        false => screen::show(&client, events, theme, &mut model, file, reload).await,
-    };
-    let unsent = client.waiting_for();
-    client.close().await;
-    Ok(match failed? {
-        Some(error) => Ended::Failed(error),
-        None => {
-            let named = unsent.into_iter().map(|(to, count)| {
-                let key = model.chat_for(&to);
-                let title = model.chats.by_key_mut(key).map(|chat| chat.title.clone());
-                (count, title.unwrap_or_default())
-            });
-            Ended::Quit { unsent: named.collect() }
-        }
-    })
+    match Chat::start(config, options)? {
+        Ok(chat) => chat.run().await,
+        Err(error) => Ok(Ended::Failed(error)),
+    }
+}
+
+/// A chat whose client has started, but which has not taken over the terminal yet.
+pub struct Chat {
+    client: Client,
+    events: Receiver<ClientEvent>,
+    model: Model,
+    theme: Theme,
+    file: Option<MemoryFile>,
+    reload: Option<Reload>,
+    plain: bool,
+}
+
+impl Chat {
+    /// Starts the client. The inner error is the client's, as in [`Ended::Failed`].
+    ///
+    /// # Errors
+    /// The theme is not known.
+    pub fn start(
+        config: ClientConfig,
+        options: ChatOptions,
+    ) -> anyhow::Result<Result<Self, ClientError>> {
+        let ChatOptions { settings, reload, plain } = options;
+        let theme = Theme::choose(settings.theme.as_deref(), display::variable)?;
+        let name = config.account.name.clone();
+        let dir = config.state_dir.as_ref().map(|state| state.join(&name));
+        let (file, memory) = dir.map(|dir| MemoryFile::open(&dir)).unzip();
+        let mut memory = memory.unwrap_or_default();
+        settings.presence.apply(&mut memory);
+        // Local data is shown before any server answers.
+        let start = StartOptions::new()
+            .recent(true)
+            .read_in_outage(true)
+            .presence(presence_settings(&memory));
+        let start = start
+            .report_details(true)
+            .report_waiting(true)
+            .device_name(rustchat_net::dns::host_name());
+        let (client, events) = match Client::start_with(config, &start) {
+            Ok(started) => started,
+            Err(error) => return Ok(Err(error)),
+        };
+        client.watch_people();
+        let mut model = Model::new(name, TimeZone::system(), (80, 24), now_ms());
+        model.restore(memory);
+        model.use_settings(settings);
+        Ok(Ok(Self { client, events, model, theme, file, reload, plain }))
+    }
+
+    pub const fn client(&self) -> &Client {
+        &self.client
+    }
+
+    /// Runs the screen as [`run`] does, and closes the client.
+    ///
+    /// # Errors
+    /// The terminal cannot be used.
+    pub async fn run(self) -> anyhow::Result<Ended> {
+        let Self { client, events, mut model, theme, file, reload, plain } = self;
+        let failed = match plain {
+            true => plain::show(&client, events, &mut model, file, reload).await,
+            false => screen::show(&client, events, theme, &mut model, file, reload).await,
+        };
+        let unsent = client.waiting_for();
+        client.close().await;
+        Ok(match failed? {
+            Some(error) => Ended::Failed(error),
+            None => {
+                let named = unsent.into_iter().map(|(to, count)| {
+                    let key = model.chat_for(&to);
+                    let title = model.chats.by_key_mut(key).map(|chat| chat.title.clone());
+                    (count, title.unwrap_or_default())
+                });
+                Ended::Quit { unsent: named.collect() }
+            }
+        })
+    }
 }
