@@ -1,78 +1,108 @@
-//! The demo: three servers on this machine and a chat to try. Everything is stopped and
-//! removed at the end, unless the data is to be kept.
+//! The demo: three servers on this machine, a sample incident, and a bot that guides a tour of
+//! server failures. Everything is stopped and removed at the end, unless the data is to be kept.
 
+mod accounts;
+mod bot;
+mod cluster_view;
 mod files;
-mod guide;
+mod incident;
+mod outage;
+mod participant;
 mod restart;
 pub(crate) mod servers;
+mod tour;
 
+use crate::config::StoreUrl;
+use accounts::{Names, client_config, login_link, password_file};
 use anyhow::{Context, bail};
+use bot::Bot;
 use files::{quoted, write_private};
-use guide::Welcome;
+use outage::Recovery;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::text::printable;
-use rustchat_client_core::{Account, ClientConfig, Finding};
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
-use rustchat_tui::chat::{ChatOptions, Ended};
-use servers::Servers;
+use rustchat_tui::chat::{Chat, ChatOptions, Ended};
+use servers::{Layout, Servers, address_of};
 use std::collections::BTreeSet;
 use std::io::{IsTerminal, Write};
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
+use tokio::sync::{Mutex, watch};
+use tokio::time::timeout;
 
 /// With three servers, the cluster survives the loss of one.
-pub(crate) const SERVERS: u32 = 3;
-/// The welcome message, with placeholders for names and commands.
-const WELCOME: &str = include_str!("../../assets/demo.txt");
-/// The guide's text in the room, with a placeholder for the user's name.
-const WELCOME_IN_ROOM: &str = "@{user}, this room is yours: /who lists its members, and /topic \
-    changes what it is about. An @ before a name makes it stand out.\n\
-    Press Tab for my direct message. It says how to add a second user, and how to kill a server.";
+const SERVERS: usize = 3;
+/// Time limit for creating the sample incident; far more than it needs.
+const INCIDENT_TIMEOUT: Duration = Duration::from_secs(60);
 /// Time limit for the first election; far more than it needs.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 /// Poll interval for a leader, and for requests to restart servers.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Opens the chat of `user` once the servers have a leader. Without a terminal, prints how to join.
+/// Starts the servers in a new directory, which is kept at the end if `keep` is set.
+pub(crate) fn start_servers(keep: bool) -> anyhow::Result<Servers> {
+    let cluster = servers::CLUSTER.to_owned();
+    // The tour needs the admin API to add its bot and its webhook.
+    let layout = Layout { cluster, web: true, admin: has_terminal(), ..Layout::default() };
+    Servers::start_as(&layout, &vec![StoreUrl::Embedded; SERVERS], keep)
+}
+
+fn has_terminal() -> bool {
+    std::io::stdin().is_terminal() && std::io::stdout().is_terminal()
+}
+
+/// Runs the tour once the servers have a leader. Without a terminal, prints how to join instead.
 pub(crate) async fn show(servers: &mut Servers, user: &str) -> anyhow::Result<()> {
     print_line(&format!("starting {} servers in {}", SERVERS, servers.dir().display()));
     let leader = wait_for_leader(servers).await?;
-    let guest = if user == "bob" { "carol" } else { "bob" };
-    let guide = if user == "guide" { "host" } else { "guide" };
-    let second = command_for(servers, guest)?;
+    let names = Names::new(user);
+    let second = command_for(servers, names.second_user)?;
     let dash = dash_command(servers)?;
     let restart = restart::script(servers)?;
-    let page = format!("http://{}", servers.web.first().context("the demo has no page")?);
-    print_line(&format!("to join in a browser, open {page}"));
-    if !(std::io::stdin().is_terminal() && std::io::stdout().is_terminal()) {
-        print(&format!("{}\n{second}\n{dash}\n", command_for(servers, user)?))?;
-        print_line(&format!("the servers' process IDs: {}", servers.processes(Some(leader))));
-        print_line(&format!("to start those that you have killed: {restart}"));
-        print_line("the servers are running; press Ctrl-C to stop them");
-        return watch(servers).await;
+    if has_terminal() {
+        let shell_help = format!(
+            "To run the dashboard or a second terminal client:\n{}\n{}",
+            script(servers, "dash", &dash)?,
+            script(servers, names.second_user, &second)?,
+        );
+        return run_tour(servers, leader, names, shell_help).await;
     }
-    let config = client_config(servers, user)?;
-    let direct = WELCOME
-        .replace("{user}", user)
-        .replace("{room}", guide::ROOM)
-        .replace("{second}", &script(servers, guest, &second)?)
-        .replace("{page}", &page)
-        .replace("{dash}", &script(servers, "dash", &dash)?)
-        .replace("{restart}", &restart)
-        .replace("{servers}", &servers.processes(Some(leader)));
-    let text = Welcome { direct, room: WELCOME_IN_ROOM.replace("{user}", user) };
-    guide::welcome(&config, guide, &text).await.context("writing the welcome")?;
-    print_line("to join as another user, run this in a second terminal:");
-    print_line(&second);
-    let mut chat = Box::pin(rustchat_tui::chat::run(config, ChatOptions::default()));
-    let mut poll = tokio::time::interval(POLL_INTERVAL);
-    let ended = loop {
-        tokio::select! {
-            ended = &mut chat => break ended?,
-            _ = poll.tick() => restart::answer_request(servers),
-        }
+    let web = servers.web.first().context("the demo has no web UI")?;
+    print_line(&format!("to join in a browser, open http://{web}"));
+    print(&format!("{}\n{second}\n{dash}\n", command_for(servers, user)?))?;
+    print_line(&format!("the servers' process IDs: {}", servers.processes(Some(leader))));
+    print_line(&format!("to start those that you have killed: {restart}"));
+    print_line("the servers are running; press Ctrl-C to stop them");
+    watch(servers).await
+}
+
+/// Creates the sample incident, and runs the terminal client and the bot until the user quits.
+async fn run_tour(
+    servers: &mut Servers,
+    leader: NodeId,
+    names: Names<'_>,
+    shell_help: String,
+) -> anyhow::Result<()> {
+    let admin = address_of(&servers.admin, leader).context("the demo has no admin port")?;
+    let web = &address_of(&servers.web, leader).cloned().context("the demo has no web UI")?;
+    print_line("creating the sample incident");
+    let incident = timeout(INCIDENT_TIMEOUT, incident::create(servers, names, admin, web)).await;
+    servers.check_errors()?;
+    let incident = incident.context("the servers did not create the sample incident in time")??;
+    let link = login_link(&incident.second_user, web).await?;
+    print_line(&format!("to join in a browser, open {link}"));
+
+    let config = client_config(servers, names.user)?;
+    let servers = Mutex::new(servers);
+    let bot = Bot::start(&servers, names, incident, shell_help).await?;
+    let chat = Chat::start(config, ChatOptions::default())??;
+    let client = chat.client().clone();
+    let (report_recovery, recoveries) = watch::channel(Recovery::default());
+    let ended = tokio::select! {
+        ended = Box::pin(chat.run()) => ended?,
+        Err(why) = Box::pin(bot.run(&client, recoveries)) => bail!("the demo bot stopped: {why:#}"),
+        Err(why) = outage::supervise(&servers, &client, report_recovery) => return Err(why),
     };
     match ended {
         Ended::Quit { .. } => Ok(()),
@@ -119,29 +149,6 @@ async fn watch(servers: &mut Servers) -> anyhow::Result<()> {
         restart::answer_request(servers);
     }
     bail!("all servers have stopped")
-}
-
-fn client_config(servers: &Servers, user: &str) -> anyhow::Result<ClientConfig> {
-    let password = std::fs::read_to_string(password_file(servers, user)?)?;
-    Ok(ClientConfig {
-        finding: Finding {
-            servers: servers.addresses.clone(),
-            cluster: None,
-            home: None,
-            discovery_port: servers.discovery,
-            ask: vec![SocketAddr::from(([127, 255, 255, 255], servers.discovery))],
-            security: Security::of(servers.key),
-            from: None,
-        },
-        account: Account {
-            name: user.into(),
-            password: Some(password),
-            register: true,
-            invite: None,
-        },
-        state_dir: Some(servers.dir().join("state")),
-        device: None,
-    })
 }
 
 /// The command with which another user joins from a second terminal. Its files stay in the demo's
@@ -197,15 +204,6 @@ pub(crate) fn keep(servers: &Servers, user: &str) -> anyhow::Result<()> {
 
 fn program() -> anyhow::Result<PathBuf> {
     std::env::current_exe().context("finding this program")
-}
-
-/// The file with the user's password, created if missing. Only this user can read it.
-fn password_file(servers: &Servers, user: &str) -> anyhow::Result<PathBuf> {
-    let file = servers.dir().join(format!("{user}.password"));
-    if !file.exists() {
-        write_private(&file, &format!("{:032x}", rand::random::<u128>()))?;
-    }
-    Ok(file)
 }
 
 /// Prints progress on standard error.

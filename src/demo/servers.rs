@@ -12,7 +12,7 @@ use std::fmt::Write as _;
 use std::fs::{self, OpenOptions};
 use std::net::{TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant, SystemTime};
 
 /// Name of the demo's cluster.
@@ -35,6 +35,8 @@ pub(crate) struct Servers {
     pub irc: Vec<String>,
     /// Addresses for browsers, likewise.
     pub web: Vec<String>,
+    /// Addresses of the admin API, likewise.
+    pub admin: Vec<String>,
     /// UDP port for discovery.
     pub discovery: u16,
     /// Key of the cluster; `None` without TLS.
@@ -68,12 +70,6 @@ pub(crate) struct Layout {
 }
 
 impl Servers {
-    /// Starts `count` servers in a new directory, which is kept at the end if `keep` is set.
-    pub(crate) fn start(count: u32, keep: bool) -> anyhow::Result<Self> {
-        let layout = Layout { cluster: CLUSTER.to_owned(), web: true, ..Layout::default() };
-        Self::start_as(&layout, &vec![StoreUrl::Embedded; count as usize], keep)
-    }
-
     /// Starts one server for each store in a new directory, which is kept at the end if `keep` is
     /// set. Creates keys unless the layout turns off TLS.
     pub(crate) fn start_as(
@@ -91,6 +87,7 @@ impl Servers {
             addresses: Vec::new(),
             irc: Vec::new(),
             web: Vec::new(),
+            admin: Vec::new(),
             discovery: 0,
             key: None,
             layout: layout.clone(),
@@ -125,6 +122,10 @@ impl Servers {
         let child = self.spawn(node_id, &store.unwrap_or_default(), &[])?;
         *self.child(node_id)? = child;
         Ok(())
+    }
+
+    pub(super) fn restart_stopped(&mut self) -> anyhow::Result<()> {
+        self.stopped().into_iter().try_for_each(|node_id| self.restart(node_id))
     }
 
     /// Gives another server ports and a key. Once it is a member, [`Self::join`] starts it.
@@ -168,8 +169,17 @@ impl Servers {
 
     /// Fails if a server has stopped, with the last lines of its log.
     pub(crate) fn check(&mut self) -> anyhow::Result<()> {
+        self.check_exits(|_| true)
+    }
+
+    /// Like [`Self::check`], but ignores servers that were killed or have stopped cleanly.
+    pub(super) fn check_errors(&mut self) -> anyhow::Result<()> {
+        self.check_exits(|status| status.code().is_some_and(|code| code != 0))
+    }
+
+    fn check_exits(&mut self, is_failure: fn(&ExitStatus) -> bool) -> anyhow::Result<()> {
         for (node_id, child) in &mut self.children {
-            if let Some(status) = child.try_wait()? {
+            if let Some(status) = child.try_wait()?.filter(is_failure) {
                 let log = fs::read_to_string(log(&self.dir, *node_id)).unwrap_or_default();
                 let lines: Vec<_> = log.lines().rev().take(5).collect();
                 let last: Vec<_> = lines.into_iter().rev().collect();
@@ -204,6 +214,10 @@ impl Servers {
     /// Number of servers that are running.
     pub(crate) fn running(&mut self) -> usize {
         self.children.len() - self.stopped().len()
+    }
+
+    pub(super) fn has_majority(&mut self) -> bool {
+        self.running() > self.children.len() / 2
     }
 
     /// Finds free ports and writes `nodes.conf`. All ports stay bound until then, so that none is
@@ -251,6 +265,7 @@ impl Servers {
         if self.layout.admin {
             let admin = TcpListener::bind("127.0.0.1:0")?;
             writeln!(text, "admin = {}", admin.local_addr()?.port())?;
+            self.admin.push(admin.local_addr()?.to_string());
             listeners.push(admin);
         }
         let host = "127.0.0.1".to_owned();
@@ -343,7 +358,7 @@ impl Drop for Servers {
 }
 
 /// A server's entry in a list that is in the order of node IDs.
-fn address_of(addresses: &[String], node_id: NodeId) -> Option<&String> {
+pub(super) fn address_of(addresses: &[String], node_id: NodeId) -> Option<&String> {
     addresses.get(usize::try_from(node_id.0).ok()?.checked_sub(1)?)
 }
 
@@ -381,6 +396,7 @@ mod tests {
             addresses: Vec::new(),
             irc: Vec::new(),
             web: Vec::new(),
+            admin: Vec::new(),
             discovery: 0,
             key: None,
             layout: Layout::default(),

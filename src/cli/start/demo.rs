@@ -3,7 +3,6 @@
 use crate::cli::console::signals::Signals;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::demo;
-use crate::demo::servers::Servers;
 use clap::Args;
 use rustchat_chat::name::UserName;
 
@@ -21,8 +20,7 @@ pub(crate) async fn run(args: &DemoArgs) -> Outcome {
     let user = UserName::fold(&args.user)
         .map_err(|why| Failure::usage(format!("--user {:?}: {why}", args.user)))?;
     let mut signals = Signals::new()?;
-    let mut servers =
-        Servers::start(demo::SERVERS, args.keep).map_err(|why| Failure::new(Kind::Io, why))?;
+    let mut servers = demo::start_servers(args.keep).map_err(|why| Failure::new(Kind::Io, why))?;
     let ended = tokio::select! {
         ended = Box::pin(demo::show(&mut servers, user.as_str())) => ended,
         () = signals.next() => Ok(()),

@@ -245,7 +245,7 @@ fn a_server_makes_a_device_link_for_the_page() {
     }
 }
 
-fn assert_link_works_once(address: SocketAddr, printed: &str) {
+pub fn assert_link_works_once(address: SocketAddr, printed: &str) {
     let start = format!("http://{address}/#device=");
     let code = printed.lines().find_map(|line| line.strip_prefix(&start)).expect(printed);
     let bytes = BASE64_URL_SAFE_NO_PAD.decode(code).unwrap();

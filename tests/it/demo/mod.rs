@@ -1,5 +1,7 @@
 //! The demo leaves nothing behind: no process, no directory.
 
+mod tour;
+
 use crate::harness::{Guard, Terminal, program, signal, texts, wait_until};
 use crate::web::browser::get;
 use std::fs::File;
@@ -169,21 +171,11 @@ fn in_a_terminal_it_opens_the_chat_and_cleans_up_on_every_way_out() {
     for way_out in ["keys", "TERM", "HUP"] {
         let home = TempDir::with_prefix("rustchat-it-").unwrap();
         let mut terminal = Terminal::run(home.path(), ["demo"]);
-        terminal.wait_for(START, "@alice, this room is yours");
-        // In an open conversation, later lines would push the first one off the screen.
-        let count = include_str!("../../assets/demo.txt").lines().count().to_string();
-        wait_until(START, "the whole welcome is unread", || {
-            let screen = terminal.text();
-            let mut sidebar = screen.lines().filter_map(|line| line.split('│').next());
-            sidebar.any(|row| row.contains("guide") && row.contains(&count)).then_some(())
-        });
-        terminal.keys("\t");
-        terminal.wait_for(START, "Welcome, alice.");
-        terminal.wait_for(START, "http://127.0.0.1:");
+        terminal.wait_for(START, "Next: type a message");
+        terminal.keys("!help\r");
         let dir = dirs(home.path()).pop().expect("a directory");
-        // The welcome names the command for a second user, short enough to be copied.
-        let second = format!("sh {}", dir.join("bob").display());
-        assert!(dir.join("bob").is_file() && second.len() < 80);
+        terminal.wait_for(START, "a second terminal client");
+        assert!(dir.join("bob").is_file() && dir.join("dash").is_file());
         match way_out {
             "keys" => terminal.keys("/quit\r"),
             name => signal(terminal.pid(), name),
