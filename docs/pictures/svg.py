@@ -157,10 +157,14 @@ def draw_run(cells: list[Cell], y: int, palette: Palette) -> Iterator[str]:
     )
 
 
-def draw(screen: str, columns: int, palette: Palette) -> str:
-    rows = list(parse(screen))
+def draw_row(row: list[Cell], y: int, palette: Palette) -> str:
+    runs = groupby(row, lambda cell: (cell.style, cell.symbol.isascii() or cell.symbol))
+    return "".join(element for _, run in runs for element in draw_run(list(run), y, palette))
+
+
+def document(elements: list[str], columns: int, rows: int, palette: Palette) -> str:
     width = columns * CELL_WIDTH + 2 * MARGIN
-    height = len(rows) * CELL_HEIGHT + 2 * MARGIN
+    height = rows * CELL_HEIGHT + 2 * MARGIN
     lines = [
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
         f'viewBox="0 0 {width} {height}" xml:space="preserve">',
@@ -170,8 +174,9 @@ def draw(screen: str, columns: int, palette: Palette) -> str:
         f'<rect width="{width}" height="{height}" rx="8" fill="{palette.background}"/>',
         f'<g transform="translate({MARGIN} {MARGIN})">',
     ]
-    for number, row in enumerate(rows):
-        runs = groupby(row, lambda cell: (cell.style, cell.symbol.isascii() or cell.symbol))
-        parts = (draw_run(list(run), number * CELL_HEIGHT, palette) for _, run in runs)
-        lines.append("".join(element for part in parts for element in part))
-    return "\n".join([*lines, "</g></svg>", ""])
+    return "\n".join([*lines, *elements, "</g></svg>", ""])
+
+
+def draw(screen: str, columns: int, palette: Palette) -> str:
+    rows = [draw_row(row, at * CELL_HEIGHT, palette) for at, row in enumerate(parse(screen))]
+    return document(rows, columns, len(rows), palette)

@@ -55,6 +55,9 @@ class Terminal:
     def wait_for(self, part: str) -> None:
         wait_until(lambda: part in self.text(), lambda: f"no {part!r} in:\n{self.text()}")
 
+    def screen(self) -> str:
+        """The text with its colour codes."""
+        return self.tmux("capture-pane", "-p", "-e", "-N")
+
     def save(self, file: Path) -> None:
-        screen = self.tmux("capture-pane", "-p", "-e", "-N")
-        file.write_text(svg.draw(screen, self.columns, self.palette), encoding="utf-8")
+        file.write_text(svg.draw(self.screen(), self.columns, self.palette), encoding="utf-8")
