@@ -126,3 +126,25 @@ fn a_cluster_of_one_renews_its_certificate_by_itself() {
         cluster.kill(1);
     }
 }
+
+/// Otherwise an administrator would believe that a stolen CA has been replaced.
+#[test]
+#[ignore = "slow: tests/all"]
+fn status_reports_a_key_file_that_the_running_server_rejects() {
+    let cluster = Cluster::start(1);
+    cluster.healthy();
+    let file = tls::node_file(&cluster.home().join("keys"), NodeId(1));
+    let original = fs::read(&file).unwrap();
+    let new_keys = cluster.home().join("new-keys");
+    let now = SystemTime::now();
+    tls::make_keys(&new_keys, "west", now).unwrap();
+    fs::rename(tls::make_node(&new_keys, NodeId(1), false, now).unwrap(), &file).unwrap();
+    let is_reported = || {
+        let (status, _) = texts(&cluster.rustchat(&["status"]));
+        status.contains("tls_renewal_failed") && status.contains("rejected its key file")
+    };
+    wait_until(SOON, "status reports the file", || is_reported().then_some(()));
+    fs::write(&file, original).unwrap();
+    wait_until(SOON, "the report ends", || (!is_reported()).then_some(()));
+    cluster.healthy();
+}

@@ -73,7 +73,7 @@ pub enum Reason {
     CertExpiring,
     /// The same for a certificate of its gateways.
     TlsCertExpiring,
-    /// The node cannot load the files of that certificate, and shows the earlier one.
+    /// The node cannot load the files of either certificate, and still uses the old one.
     TlsRenewalFailed,
     /// The node's last order of such a certificate has failed, and the earlier one is still valid.
     OrderFailed,

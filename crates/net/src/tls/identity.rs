@@ -15,6 +15,7 @@ use rustls::sign::CertifiedKey;
 use rustls::{RootCertStore, SignatureScheme};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
@@ -168,6 +169,7 @@ pub struct TlsIdentity {
     file: PathBuf,
     node_id: NodeId,
     current: RwLock<Arc<NodeKeys>>,
+    reload_failed: AtomicBool,
 }
 
 impl TlsIdentity {
@@ -181,6 +183,7 @@ impl TlsIdentity {
             file: file.to_path_buf(),
             node_id,
             current: RwLock::new(Arc::new(keys)),
+            reload_failed: AtomicBool::new(false),
         }))
     }
 
@@ -217,6 +220,17 @@ impl TlsIdentity {
     /// The file is unusable. The keys then stay as they are. A certificate that is not valid
     /// now never replaces another one.
     pub fn reload(&self) -> Result<bool, KeysError> {
+        let result = self.replace_keys();
+        self.reload_failed.store(result.is_err(), Ordering::Relaxed);
+        result
+    }
+
+    /// Whether the last [`TlsIdentity::reload`] rejected the key file.
+    pub fn has_reload_failed(&self) -> bool {
+        self.reload_failed.load(Ordering::Relaxed)
+    }
+
+    fn replace_keys(&self) -> Result<bool, KeysError> {
         let keys = read(&self.file, self.node_id)?;
         let current = self.keys();
         if keys.certified.cert == current.certified.cert {

@@ -90,6 +90,7 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
         Readiness::of(&node, reporter.server.node.stop_reason().as_ref(), disk, syncs)
             .with(public_certificate(reporter))
             .with(reporter.gateways.finding())
+            .with(rejected_key_file(reporter))
             .with(failed_reload(reporter))
             .with(not_created(reporter, &node))
             .with(super::repair::finding(&reporter.server))
@@ -184,6 +185,12 @@ fn public_certificate(reporter: &StatusReporter) -> Option<(Reason, String)> {
     let mut all = reporter.public_certificates.iter();
     let warning = all.find_map(|certificate| certificate.expiry_warning(now_ms() / 1000))?;
     Some((Reason::TlsCertExpiring, warning))
+}
+
+fn rejected_key_file(reporter: &StatusReporter) -> Option<(Reason, String)> {
+    let text = "it rejected its key file and still uses the old certificate: see its log";
+    let identity = reporter.server.keys.as_ref()?;
+    identity.has_reload_failed().then(|| (Reason::TlsRenewalFailed, text.to_owned()))
 }
 
 fn push(reporter: &StatusReporter) -> PushStatus {
