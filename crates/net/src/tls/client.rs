@@ -27,7 +27,11 @@ pub struct KeyChanged {
 impl KeyChanged {
     /// Extracts this cause from an error of [`connect`].
     pub fn of(error: &io::Error) -> Option<Self> {
-        match error.get_ref()?.downcast_ref::<rustls::Error>()? {
+        error.get_ref()?.downcast_ref().copied()
+    }
+
+    fn within(error: &rustls::Error) -> Option<Self> {
+        match error {
             rustls::Error::InvalidCertificate(CertificateError::Other(OtherError(error))) => {
                 error.downcast_ref::<Self>().copied()
             }
@@ -94,6 +98,10 @@ async fn handshake<S: AsyncRead + AsyncWrite + Unpin>(
 fn explained(error: io::Error, new: bool) -> io::Error {
     let kind = error.kind();
     let cause = error.get_ref().and_then(|e| e.downcast_ref::<rustls::Error>());
+    // rustls would display this cause with `Debug`.
+    if let Some(changed) = cause.and_then(KeyChanged::within) {
+        return io::Error::new(kind, changed);
+    }
     if let Some(text) = cause.and_then(super::validity_advice) {
         return io::Error::new(kind, text);
     }

@@ -53,7 +53,9 @@ async fn a_client_learns_the_authority_and_pins_it() {
     let (near, far) = pair().await;
     let (client, _) = tokio::join!(connect(near, Some(east.fingerprint())), server.accept(far));
     let changed = KeyChanged { expected: east.fingerprint(), found: west.fingerprint() };
-    assert_eq!(KeyChanged::of(&client.unwrap_err()), Some(changed));
+    let error = client.unwrap_err();
+    assert_eq!(KeyChanged::of(&error), Some(changed));
+    assert_eq!(error.to_string(), changed.to_string());
 }
 
 /// The server asks more often than tokio lets a task read before it must yield.
