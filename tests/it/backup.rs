@@ -156,7 +156,8 @@ fn a_running_cluster_is_backed_up(stores: Stores) {
     cluster.kill(1);
     cluster.kill(2);
     ends(&create(&cluster, &[], &lost), 69);
-    ends(&create(&cluster, &["--stale-ok"], &lost), 0);
+    let output = ends(&create(&cluster, &["--stale-ok"], &lost), 0);
+    assert!(output.contains("may lack recent messages"), "{output}");
     let head = inspect(&cluster, &lost);
     assert_eq!((&head["stale"], &head["seat"]), (&true.into(), &"3".into()));
     ends(&rustchat(&cluster, &["backup", "verify"], &lost), 0);

@@ -88,6 +88,7 @@ pub(super) fn run(args: &CreateArgs) -> Outcome {
             warn("this backup may lack messages that earlier ones have, so none is deleted");
         }
         Some(keep) => deleted.extend(rotation::prune(&dir, &prefix, &file, keep.get())?),
+        None if args.stale_ok => warn("with --stale-ok, this backup may lack recent messages"),
         None => {}
     }
     let deleted = deleted.iter().map(|old| old.display().to_string());
