@@ -2,7 +2,7 @@
 
 use super::files::write_private;
 use super::servers::Servers;
-use rustchat_chat::ids::DeviceId;
+use rustchat_chat::ids::{ConversationId, DeviceId};
 use rustchat_client_core::{Account, Client, ClientConfig, Finding};
 use rustchat_net::security::Security;
 use rustchat_server::device_link::NewLink;
@@ -68,9 +68,17 @@ pub(super) fn password_file(servers: &Servers, user: &str) -> anyhow::Result<Pat
     Ok(file)
 }
 
-/// Creates a one-time link that logs a browser in as the client's user.
-pub(super) async fn login_link(client: &Client, web_address: &str) -> anyhow::Result<String> {
-    let link = NewLink { device: DeviceId(rand::random()), secret: rand::random() };
-    client.add_token(link.token()).await?;
-    Ok(link.url(&format!("http://{web_address}")))
+/// Creates one-time links that log a browser in as the client's user, and open a room.
+pub(super) struct LoginLinks {
+    pub client: Client,
+    pub web_url: String,
+    pub room: ConversationId,
+}
+
+impl LoginLinks {
+    pub(super) async fn create(&self) -> anyhow::Result<String> {
+        let link = NewLink { device: DeviceId(rand::random()), secret: rand::random() };
+        self.client.add_token(link.token()).await?;
+        Ok(format!("{}&open=room-{}", link.url(&self.web_url), self.room.0))
+    }
 }

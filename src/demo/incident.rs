@@ -1,18 +1,19 @@
 //! Creates the sample incident, through the same interfaces that real users and tools use.
 
-use super::accounts::{Names, client_config, password};
+use super::accounts::{LoginLinks, Names, client_config, password};
 use super::participant::Participant;
-use super::servers::Servers;
+use super::servers::{Servers, address_of};
+use super::tour::Tour;
 use anyhow::{Context, bail};
 use hyper::StatusCode;
 use rustchat_admin_api::HOOKS;
 use rustchat_admin_api::hooks::{AddRequest, HookRequest};
 use rustchat_chat::command::{Attribute, RoomAction, Target};
-use rustchat_chat::ids::{ConversationId, DeviceId};
+use rustchat_chat::ids::{ConversationId, DeviceId, NodeId, UserId};
 use rustchat_chat::messages::{Body, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::{Pin, RoomRole};
-use rustchat_client_core::{Client, ClientError, NewFile};
+use rustchat_client_core::{Client, ClientError, ClientEvent, NewFile};
 use rustchat_net::admin::{Connection, read_body};
 use rustchat_webhooks::secret::Credential;
 use serde::Serialize;
@@ -31,35 +32,60 @@ const RETRY_DELAY: Duration = Duration::from_millis(50);
 pub(super) struct Incident {
     pub room: ConversationId,
     pub bot: Participant,
-    /// Creates the login links for the web UI.
-    pub second_user: Client,
+    /// The user of the demo's own terminal.
+    pub user: UserId,
+    /// For the second user.
+    pub login_links: LoginLinks,
 }
 
-/// Creates the accounts and the room, and posts the sample messages. `admin` and `web` are
-/// addresses of the same server, so that it knows the webhook by the time it is called.
+/// Creates the accounts and the room, and posts the sample messages and the bot's first hint.
 pub(super) async fn create(
     servers: &Servers,
+    leader: NodeId,
     names: Names<'_>,
-    admin: &str,
-    web: &str,
+    web_url: String,
 ) -> anyhow::Result<Incident> {
-    let register = async |name| Participant::log_in(client_config(servers, name)?).await;
-    let (user, mut second_user, mut colleague) =
-        try_join!(register(names.user), register(names.second_user), register(names.colleague))
-            .context("registering the users")?;
+    // Both on one server, so that it knows the webhook by the time the alert arrives.
+    let admin = address_of(&servers.admin, leader).context("the demo has no admin port")?;
+    let web = address_of(&servers.web, leader).context("the demo has no web UI")?;
+    let register = async |name| {
+        let registered = Participant::log_in(client_config(servers, name)?).await;
+        registered.with_context(|| format!("registering {name}"))
+    };
+    let (mut user, mut second_user, mut colleague) =
+        try_join!(register(names.user), register(names.second_user), register(names.colleague))?;
     retry(async || colleague.client.create_room(ROOM, TOPIC, false).await).await?;
-    let bot = add_bot(servers, names.bot, admin).await.context("adding the bot")?;
+    let mut bot = add_bot(servers, names.bot, admin).await.context("adding the bot")?;
     let join = async |client: &Client| retry(async || client.join_room(ROOM).await).await;
     let (room, ..) = try_join!(join(&user.client), join(&second_user.client), join(&bot.client))?;
     // As an owner, the user can try every command.
     let promotion = RoomAction::SetRole { user: user.user, role: RoomRole::Owner };
     colleague.client.change_room(room, promotion).await?;
-    user.client.close().await;
 
     post_alert(names.webhook, admin, web).await.context("posting the alert")?;
     discuss(room, &mut second_user, &mut colleague).await.context("posting the messages")?;
     colleague.client.close().await;
-    Ok(Incident { room, bot, second_user: second_user.client })
+    let hint = Body::text(Tour::new().hint(true));
+    let hint = bot.post(Target::Conversation(room), hint, |_| {}).await?;
+    // A room opens at its first unread message, which would hide the hint in a small terminal.
+    mark_as_read(&mut user, &hint).await?;
+    user.client.close().await;
+    let login_links = LoginLinks { client: second_user.client, web_url, room };
+    Ok(Incident { room, bot, user: user.user, login_links })
+}
+
+async fn mark_as_read(reader: &mut Participant, up_to: &Run) -> anyhow::Result<()> {
+    let seq = up_to.last_seq();
+    reader.wait_for(|run| run.last_seq() >= seq).await?;
+    reader.client.mark(up_to.conversation, seq, seq);
+    loop {
+        if let ClientEvent::Marked(marker) = reader.next_event().await?
+            && marker.user == Some(reader.user)
+            && marker.read >= seq
+        {
+            return Ok(());
+        }
+    }
 }
 
 async fn add_bot(servers: &Servers, name: &str, admin: &str) -> anyhow::Result<Participant> {

@@ -5,15 +5,17 @@ mod accounts;
 mod bot;
 mod cluster_view;
 mod files;
+mod inbox;
 mod incident;
 mod outage;
 mod participant;
 mod restart;
 pub(crate) mod servers;
 mod tour;
+mod web_proxy;
 
 use crate::config::StoreUrl;
-use accounts::{Names, client_config, login_link, password_file};
+use accounts::{Names, client_config, password_file};
 use anyhow::{Context, bail};
 use bot::Bot;
 use files::{quoted, write_private};
@@ -23,13 +25,14 @@ use rustchat_chat::text::printable;
 use rustchat_net::security::Security;
 use rustchat_net::status::status;
 use rustchat_tui::chat::{Chat, ChatOptions, Ended};
-use servers::{Layout, Servers, address_of};
+use servers::{Layout, Servers};
 use std::collections::BTreeSet;
 use std::io::{IsTerminal, Write};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use tokio::sync::{Mutex, watch};
 use tokio::time::timeout;
+use web_proxy::WebProxy;
 
 /// With three servers, the cluster survives the loss of one.
 const SERVERS: usize = 3;
@@ -84,18 +87,18 @@ async fn run_tour(
     names: Names<'_>,
     shell_help: String,
 ) -> anyhow::Result<()> {
-    let admin = address_of(&servers.admin, leader).context("the demo has no admin port")?;
-    let web = &address_of(&servers.web, leader).cloned().context("the demo has no web UI")?;
+    let web_proxy = WebProxy::bind(servers).await?;
     print_line("creating the sample incident");
-    let incident = timeout(INCIDENT_TIMEOUT, incident::create(servers, names, admin, web)).await;
+    let incident = incident::create(servers, leader, names, web_proxy.url()?);
+    let incident = timeout(INCIDENT_TIMEOUT, incident).await;
     servers.check_errors()?;
     let incident = incident.context("the servers did not create the sample incident in time")??;
-    let link = login_link(&incident.second_user, web).await?;
+    let link = incident.login_links.create().await?;
     print_line(&format!("to join in a browser, open {link}"));
 
     let config = client_config(servers, names.user)?;
     let servers = Mutex::new(servers);
-    let bot = Bot::start(&servers, names, incident, shell_help).await?;
+    let mut bot = Bot::new(&servers, names, incident, shell_help);
     let chat = Chat::start(config, ChatOptions::default())??;
     let client = chat.client().clone();
     let (report_recovery, recoveries) = watch::channel(Recovery::default());
@@ -103,7 +106,13 @@ async fn run_tour(
         ended = Box::pin(chat.run()) => ended?,
         Err(why) = Box::pin(bot.run(&client, recoveries)) => bail!("the demo bot stopped: {why:#}"),
         Err(why) = outage::supervise(&servers, &client, report_recovery) => return Err(why),
+        () = web_proxy.run() => bail!("the web UI's proxy stopped"),
     };
+    if servers.lock().await.keep {
+        bot.say_goodbye().await;
+    } else {
+        print_line("stopping the servers and deleting their data");
+    }
     match ended {
         Ended::Quit { .. } => Ok(()),
         Ended::Failed(why) => bail!(why),
@@ -185,12 +194,13 @@ pub(crate) fn keep(servers: &Servers, user: &str) -> anyhow::Result<()> {
     let mut text = String::from("trap 'kill $servers' EXIT\nservers=\n");
     let program = quoted(&program()?);
     let conf = quoted(&servers.conf());
+    let state = quoted(servers.dir());
     for (node_id, web) in (1..).map(NodeId).zip(&servers.web) {
         let data = quoted(&servers.data(node_id));
         let log = quoted(&servers.log(node_id));
         text.push_str(&format!(
-            "{program} serve --node {node_id} --nodes {conf} --data {data} --web {web} \
-             >>{log} 2>&1 &\nservers=\"$servers $!\"\n"
+            "XDG_STATE_HOME={state} {program} serve --node {node_id} --nodes {conf} \
+             --data {data} --web {web} >>{log} 2>&1 &\nservers=\"$servers $!\"\n"
         ));
     }
     text.push_str(&command_for(servers, user)?);

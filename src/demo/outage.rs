@@ -12,16 +12,14 @@ use std::time::Duration;
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, sleep};
 
-/// The servers restart without a command after this time. That rescues a user in the web UI, whose
-/// queue the demo cannot see.
+/// The servers restart without a command after this time.
 pub(super) const MAX_OUTAGE: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The end of an outage.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Recovery {
-    pub duration: Duration,
-    /// The number of messages in the terminal client's queue.
+    /// The number of messages in the terminal client's queue, apart from `!restart`.
     pub queued: usize,
 }
 
@@ -32,6 +30,7 @@ pub(super) async fn supervise(
     terminal_client: &Client,
     recoveries: watch::Sender<Recovery>,
 ) -> anyhow::Result<Infallible> {
+    let is_restart = |it: &WaitingMessage| Input::parse(&it.body) == Some(Input::Restart);
     let mut outage_start = None;
     loop {
         sleep(POLL_INTERVAL).await;
@@ -40,17 +39,28 @@ pub(super) async fn supervise(
         if !servers.has_majority() {
             servers.check_errors()?;
             let is_overdue = outage_start.get_or_insert_with(Instant::now).elapsed() >= MAX_OUTAGE;
-            let is_restart = |it: WaitingMessage| Input::parse(&it.body) == Some(Input::Restart);
-            if !is_overdue && !queued(terminal_client).any(is_restart) {
+            if !is_overdue && !queued(terminal_client).any(|it| is_restart(&it)) {
                 continue;
             }
             servers.restart_stopped()?;
         }
-        if let Some(start) = outage_start.take() {
-            let queued = queued(terminal_client).count();
-            recoveries.send_replace(Recovery { duration: start.elapsed(), queued });
+        if outage_start.take().is_some() {
+            let queued = queued(terminal_client).filter(|it| !is_restart(it)).count();
+            recoveries.send_replace(Recovery { queued });
         }
     }
+}
+
+/// Restarts the servers after `delay`, unless the outage ends sooner.
+pub(super) async fn end_after(
+    delay: Duration,
+    servers: &Mutex<&mut Servers>,
+) -> anyhow::Result<()> {
+    let deadline = Instant::now() + delay;
+    while Instant::now() < deadline && !servers.lock().await.has_majority() {
+        sleep(POLL_INTERVAL).await;
+    }
+    servers.lock().await.restart_stopped()
 }
 
 /// The messages that the client has yet to deliver.

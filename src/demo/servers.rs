@@ -28,7 +28,7 @@ pub(crate) struct Servers {
     /// The store of each server, in the order of node IDs.
     stores: Vec<StoreUrl>,
     dir: PathBuf,
-    keep: bool,
+    pub keep: bool,
     /// Client addresses as `host:port`, in the order of node IDs.
     pub addresses: Vec<String>,
     /// Addresses for IRC clients, in the same order; empty unless the layout enables IRC.
@@ -293,6 +293,8 @@ impl Servers {
             command.env_remove(name);
         }
         command.env_remove("NOTIFY_SOCKET").env("RUSTCHAT_CONFIG", "/dev/null");
+        // A server records its cluster in the user's state directory, where nothing would remove it.
+        command.env("XDG_STATE_HOME", std::path::absolute(&self.dir)?);
         command.args(["serve", "--until-stdin-closes", "--node", &node_id.to_string(), "--nodes"]);
         command.arg(self.conf()).arg("--data").arg(self.data(node_id)).args(options);
         command.args(&self.layout.options);

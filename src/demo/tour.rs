@@ -19,8 +19,8 @@ pub(super) enum Input {
     Status,
     Page,
     Web,
-    /// Also stands for an unknown command.
     Help,
+    UnknownCommand,
 }
 
 impl Input {
@@ -33,14 +33,14 @@ impl Input {
         let text = String::from_utf8_lossy(body.data()).to_lowercase().replace('`', "");
         let words: Vec<_> = text.split_whitespace().filter(|word| !word.starts_with('@')).collect();
         let text = words.join(" ");
-        Some(match text.strip_prefix('!').unwrap_or(&text) {
+        Some(match text.strip_prefix('!').unwrap_or(&text).trim_start() {
             "kill" => Self::Kill,
             "restart" => Self::Restart,
             "status" => Self::Status,
             "page" => Self::Page,
             "web" => Self::Web,
             "help" => Self::Help,
-            _ if text.starts_with('!') => Self::Help,
+            _ if text.starts_with('!') => Self::UnknownCommand,
             _ => Self::Chat,
         })
     }
@@ -95,7 +95,7 @@ impl Tour {
                  Next: type a message and press Enter."
             }
             Some(Step::KillLeader) if are_all_running => {
-                "A message gets its ✓ once 2 servers have it on disk.\n\
+                "Raft replicates every message across the servers.\n\
                  Next: type `!kill` to kill the Raft leader."
             }
             Some(Step::KillLeader) => "Next: type `!restart` to bring all servers back.",
@@ -108,7 +108,10 @@ impl Tour {
                  Next: type `!kill` to kill a second server."
             }
             Some(Step::Acknowledge) => "Next: type `!page` to get an urgent message.",
-            None => "The tour is over. Type `!help` for more, or `/quit`.",
+            None => {
+                "The tour is over. `!help` lists all commands.\n\
+                     To end the demo, type `/quit` in its terminal."
+            }
         }
     }
 }
@@ -125,8 +128,8 @@ mod tests {
             ("@guide restart", Input::Restart),
             ("do not !kill it", Input::Chat),
             ("kill the deploy", Input::Chat),
-            ("!kill 2", Input::Help),
-            ("!kil", Input::Help),
+            ("!kill 2", Input::UnknownCommand),
+            ("!kil", Input::UnknownCommand),
         ] {
             assert_eq!(Input::parse(&Body::text(text)), Some(expected), "{text}");
         }

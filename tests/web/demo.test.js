@@ -26,7 +26,10 @@ async function startDemo(t) {
   let output = "";
   demo.stdout.on("data", (bytes) => (output += bytes));
   await eventually(() => assert.match(output, /Next:/));
-  return { link: /open (http:\S+)/.exec(output)[1], say: (line) => demo.stdin.write(`${line}\r`) };
+  return {
+    link: /open (http:\S+)/.exec(output)[1],
+    say: (line) => demo.stdin.write(`${line}\r`),
+  };
 }
 
 test("the demo's link opens the sample incident as a second user", ONLY_EMBEDDED, async (t) => {
@@ -40,4 +43,20 @@ test("the demo's link opens the sample incident as a second user", ONLY_EMBEDDED
   await becomes(room, /alice.*hello from the terminal/s);
   await bob.say("!page");
   await becomes(room, /until you respond\. @bob/);
+});
+
+test("in a narrow window, the tour's outage ends by itself", ONLY_EMBEDDED, async (t) => {
+  const context = await profile(t);
+  const { link } = await startDemo(t);
+  const bob = await Tab.open(t, context, link, { viewport: { width: 500, height: 1400 } });
+  await bob.press("submit");
+  const room = () => bob.text("main");
+  await becomes(room, /Next: type a message/);
+  await bob.say("!kill");
+  await becomes(room, /Failover took \d+ ms/);
+  await bob.say("!kill");
+  await becomes(room, /I restart the servers in 15 s/);
+  await becomes(() => bob.text(".root"), /1 of 3/);
+  assert.equal((await fetch(link)).status, 200, "the link's address outlives two servers");
+  await becomes(room, /I restarted the servers.*!page/s);
 });

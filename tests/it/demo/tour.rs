@@ -1,8 +1,9 @@
 //! The guided tour, in a terminal of 80 columns and 24 rows.
 
 use super::{END, START, dirs, gone, servers};
-use crate::harness::Terminal;
+use crate::harness::{Terminal, wait_until};
 use crate::web::assert_link_works_once;
+use std::fmt;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
@@ -10,7 +11,7 @@ use tempfile::TempDir;
 struct Tour {
     terminal: Terminal,
     dir: PathBuf,
-    _home: TempDir,
+    home: TempDir,
 }
 
 impl Tour {
@@ -18,7 +19,7 @@ impl Tour {
         let home = TempDir::with_prefix("rustchat-it-").unwrap();
         let terminal = Terminal::run(home.path(), ["demo", "--user", user]);
         terminal.wait_for(START, "Next: type a message and press Enter.");
-        Self { terminal, dir: dirs(home.path()).pop().unwrap(), _home: home }
+        Self { terminal, dir: dirs(home.path()).pop().unwrap(), home }
     }
 
     #[track_caller]
@@ -38,44 +39,55 @@ impl Tour {
         self.say("!kill", "No majority (1 of 3");
     }
 
+    /// Waits until `parse` accepts the screen, which can be half drawn at any one moment.
+    #[track_caller]
+    fn read<T>(&self, parse: impl Fn(&str) -> Option<T>) -> T {
+        let what = fmt::from_fn(|out| write!(out, "a match in:\n{}", self.terminal.text()));
+        wait_until(START, &what, || parse(&self.terminal.text()))
+    }
+
     /// The number that follows this text on the screen.
     fn number_after(&self, text: &str) -> u64 {
-        let screen = self.terminal.text();
-        let (_, rest) = screen.rsplit_once(text).expect(&screen);
-        rest.split([' ', ',']).next().unwrap().parse().expect(&screen)
+        self.read(|screen| screen.rsplit_once(text)?.1.split([' ', ',']).next()?.parse().ok())
     }
 
     /// The roles in the last table, and the term on which its running servers agree.
     fn roles_and_term(&self) -> (Vec<String>, u64) {
-        let screen = self.terminal.text();
-        let (_, table) = screen.rsplit_once("TERM  LOG INDEX").expect(&screen);
-        let mut roles = Vec::new();
-        let mut terms = Vec::new();
-        for line in table.lines().skip(1).take(3) {
-            let cells: Vec<_> = line.split_once('▎').expect(&screen).1.split_whitespace().collect();
-            roles.push(cells[1].to_owned());
-            if cells[1] != "stopped" {
-                terms.push(cells[2].parse().expect(&screen));
-                assert!(cells[3].parse::<u64>().unwrap() > 10, "the incident is in the log");
+        self.read(|screen| {
+            let mut rows = screen.rsplit_once("TERM  LOG INDEX")?.1.lines().skip(1);
+            let mut roles = Vec::new();
+            let mut terms = Vec::new();
+            for node_id in 1..=3 {
+                let mut cells =
+                    rows.next()?.split_once(&format!("▎{node_id}"))?.1.split_whitespace();
+                let role = cells.next()?;
+                if role != "stopped" {
+                    terms.push(cells.next()?.parse().ok()?);
+                    // The sample incident alone has more log entries.
+                    cells.next()?.parse().ok().filter(|index: &u64| *index > 10)?;
+                }
+                roles.push(role.to_owned());
             }
-        }
-        terms.dedup();
-        assert_eq!(terms.len(), 1, "{screen}");
-        (roles, terms[0])
+            terms.dedup();
+            (terms.len() == 1).then(|| (roles, terms[0]))
+        })
     }
 
     /// Logs in with the link on the screen, which wraps over two rows.
     fn use_login_link(&self) {
-        let screen = self.terminal.text();
-        let rows = screen.lines().filter_map(|line| Some(line.split_once('│')?.1.trim()));
-        let link: String = rows.skip_while(|row| !row.starts_with("http://")).take(2).collect();
-        assert_link_works_once(link.split('/').nth(2).expect(&screen).parse().unwrap(), &link);
+        let link = self.read(|screen| {
+            let rows = screen.lines().filter_map(|line| Some(line.split_once('│')?.1.trim()));
+            let link: String = rows.skip_while(|row| !row.starts_with("http://")).take(2).collect();
+            Some(link.split_once("&open=")?.0.to_owned())
+        });
+        assert_link_works_once(link.split('/').nth(2).unwrap().parse().unwrap(), &link);
     }
 
     fn quit(mut self) {
         self.terminal.keys("/quit\r");
         assert_eq!(self.terminal.ended(END), 0);
-        assert!(!self.dir.exists());
+        let left: Vec<_> = std::fs::read_dir(self.home.path()).unwrap().collect();
+        assert!(left.is_empty(), "{left:?}");
         gone(&self.dir);
     }
 }
@@ -118,7 +130,7 @@ fn a_newcomer_follows_the_whole_tour_in_one_terminal() {
     tour.sees(". anyone there?");
 
     tour.say("!restart", "Next: type `!page`");
-    tour.sees("2 queued messages were sent.");
+    tour.sees("1 queued message was sent.");
     assert_eq!(servers(&tour.dir), 3);
     let (mut roles, _) = tour.roles_and_term();
     roles.sort();
@@ -135,12 +147,15 @@ fn a_newcomer_follows_the_whole_tour_in_one_terminal() {
 #[ignore = "slow: tests/all"]
 fn commands_work_out_of_order_and_for_a_user_with_the_name_of_the_bot() {
     let mut tour = Tour::start("guide");
-    tour.say("!restart", "All servers are already running.");
+    tour.say("!restart", "No server is stopped.");
     tour.say("!kill", "Next: send another message.");
     tour.say("!web", "#device=");
-    tour.say("!restart", "I restarted the stopped server.");
     tour.use_login_link();
+    tour.say("!restart", "I restarted the stopped server.");
     assert_eq!(servers(&tour.dir), 3);
+    tour.say("/kick host", "of 3 online");
+    tour.say("/invite host", "2 of 4 online");
+    tour.say("!kil", "Unknown command.");
     tour.say("/msg host !page", "URGENT host");
     tour.quit();
 }
@@ -152,7 +167,7 @@ fn a_kill_that_was_queued_in_the_outage_is_not_run_after_it() {
     tour.lose_majority();
     tour.say("!kill", "1 queued");
     tour.say("!restart", "I ignored the `!kill`");
-    tour.say("!restart", "All servers are already running.");
+    tour.say("!restart", "No server is stopped.");
     tour.quit();
 }
 
