@@ -9,6 +9,7 @@ mod inbox;
 mod incident;
 mod outage;
 mod participant;
+mod ports;
 mod restart;
 pub(crate) mod servers;
 mod tour;

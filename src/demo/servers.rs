@@ -2,6 +2,7 @@
 //! with a temporary directory. They stop when their standard input closes, so they never outlive
 //! this process.
 
+use super::ports::Ports;
 use crate::config::StoreUrl;
 use anyhow::{Context, bail};
 use rustchat_chat::ids::NodeId;
@@ -10,7 +11,7 @@ use rustchat_wire::message::ServerAddress;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs::{self, OpenOptions};
-use std::net::{TcpListener, UdpSocket};
+use std::net::UdpSocket;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant, SystemTime};
@@ -42,6 +43,7 @@ pub(crate) struct Servers {
     /// Key of the cluster; `None` without TLS.
     pub key: Option<Fingerprint>,
     layout: Layout,
+    ports: Ports,
 }
 
 /// Options of a cluster.
@@ -90,6 +92,7 @@ impl Servers {
             admin: Vec::new(),
             discovery: 0,
             key: None,
+            ports: Ports::default(),
             layout: layout.clone(),
         };
         let count = u32::try_from(stores.len())?;
@@ -137,7 +140,8 @@ impl Servers {
             tls::make_node(&self.dir.join("keys"), node_id, false, SystemTime::now())?;
         }
         let mut text = fs::read_to_string(self.conf())?;
-        let address = self.configure_node(node_id, &mut text, &mut Vec::new())?;
+        let address = self.configure_node(node_id, &mut text)?;
+        self.ports.hand_over();
         fs::write(self.conf(), text)?;
         Ok(address)
     }
@@ -220,53 +224,45 @@ impl Servers {
         self.running() > self.children.len() / 2
     }
 
-    /// Finds free ports and writes `nodes.conf`. All ports stay bound until then, so that none is
-    /// chosen twice.
+    /// Finds free ports and writes `nodes.conf`.
     fn configure(&mut self, count: u32) -> anyhow::Result<()> {
         let udp = UdpSocket::bind("127.0.0.1:0")?;
         self.discovery = self.layout.discovery.unwrap_or(udp.local_addr()?.port());
         let name = &self.layout.cluster;
         let mut text = format!("cluster = \"{name}\"\ndiscovery = {}\n", self.discovery);
-        let mut listeners = Vec::new();
         for node_id in (1..=count).map(NodeId) {
-            self.configure_node(node_id, &mut text, &mut listeners)?;
+            self.configure_node(node_id, &mut text)?;
         }
+        self.ports.hand_over();
         fs::write(self.conf(), text)?;
         Ok(())
     }
 
-    /// Appends a server to the text of `nodes.conf`. Its ports stay bound in `listeners`.
+    /// Appends a server to the text of `nodes.conf`.
     fn configure_node(
         &mut self,
         node_id: NodeId,
         text: &mut String,
-        listeners: &mut Vec<TcpListener>,
     ) -> anyhow::Result<ServerAddress> {
-        let client = TcpListener::bind("127.0.0.1:0")?;
-        let peer = TcpListener::bind("127.0.0.1:0")?;
-        let client_port = client.local_addr()?.port();
-        let peer_port = peer.local_addr()?.port();
+        let client_port = self.ports.reserve()?.port();
+        let peer_port = self.ports.reserve()?.port();
         write!(
             text,
             "[[node]]\nid = {node_id}\nhost = \"127.0.0.1\"\n\
              client = {client_port}\npeer = {peer_port}\n"
         )?;
         self.addresses.push(format!("127.0.0.1:{client_port}"));
-        listeners.extend([client, peer]);
         for (is_on, addresses) in
             [(self.layout.irc, &mut self.irc), (self.layout.web, &mut self.web)]
         {
             if is_on {
-                let gateway = TcpListener::bind("127.0.0.1:0")?;
-                addresses.push(gateway.local_addr()?.to_string());
-                listeners.push(gateway);
+                addresses.push(self.ports.reserve()?.to_string());
             }
         }
         if self.layout.admin {
-            let admin = TcpListener::bind("127.0.0.1:0")?;
-            writeln!(text, "admin = {}", admin.local_addr()?.port())?;
-            self.admin.push(admin.local_addr()?.to_string());
-            listeners.push(admin);
+            let admin = self.ports.reserve()?;
+            writeln!(text, "admin = {}", admin.port())?;
+            self.admin.push(admin.to_string());
         }
         let host = "127.0.0.1".to_owned();
         Ok(ServerAddress { node_id, host, client: client_port, peer: peer_port })
@@ -401,6 +397,7 @@ mod tests {
             admin: Vec::new(),
             discovery: 0,
             key: None,
+            ports: Ports::default(),
             layout: Layout::default(),
         }
     }
