@@ -195,6 +195,23 @@ fn logout_leaves_nothing_behind() {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn revoking_a_device_warns_while_others_are_still_logged_in() {
+    let cluster = Cluster::start(1);
+    cluster.healthy();
+    let alice = cluster.person("alice");
+    alice.register();
+    for byte in [0xab, 0xcd] {
+        let mut laptop = Raw::connect(cluster.address(1), DeviceId([byte; 16]));
+        laptop.login("alice", "the password of alice");
+    }
+    for (id, warns) in [("abababab", true), ("cdcdcdcd", false)] {
+        let printed = account(&cluster, &alice, 0, &["devices", "revoke", id]);
+        assert_eq!(printed.contains("still logged in"), warns, "{printed}");
+    }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn another_password_logs_the_other_devices_out() {
     let cluster = Cluster::start(3);
     let leader = cluster.leader().node_id;

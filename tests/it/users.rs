@@ -79,7 +79,8 @@ fn an_account_is_disabled_reset_and_renamed(stores: Stores) {
     let valid = devices["devices"].as_array().unwrap().iter().find(|one| one["revoked"] == false);
     let id = &valid.unwrap()["id"].as_str().unwrap()[..12];
     cluster.fails(USAGE, &["user", "revoke", "carol", id]);
-    cluster.done(&["user", "revoke", "alice", id]);
+    let printed = ends(&cluster.rustchat(&["user", "revoke", "alice", id]), 0);
+    assert!(printed.contains("other devices stay logged in"), "{printed}");
     session.fails(SOON);
 
     let session = online(&cluster, &alice);

@@ -216,6 +216,7 @@ test("an invitation's link registers once, and a device's link logs in once", as
   await becomes(() => alice.messages(), ["from the phone", "renamed"]);
   await alice.press("account");
   await alice.press("revoke my phone");
+  await becomes(() => alice.text("body"), /a computer can have several/);
   await alice.press("Log it out");
   await becomes(() => phone.text(".problem"), "This device was logged out. Log in again.");
   assert.doesNotMatch(await phone.text("body"), /from the phone/);

@@ -77,12 +77,21 @@ pub(crate) async fn user(command: &UserCommand) -> Outcome {
         UserCommand::Rename { who, new } => (who, Order::Rename { name: new.to_string() }),
         UserCommand::Revoke { who, all: true, .. } => (who, Order::RevokeAll {}),
         UserCommand::Revoke { who, which, .. } => {
-            (who, Order::Revoke { device: which.clone().unwrap_or_default() })
+            return revoke_one(who, which.clone().unwrap_or_default()).await;
         }
         UserCommand::Emergency { who, mark } => (who, Order::Emergency { on: *mark == OnOff::On }),
         UserCommand::Operator { who, role } => (who, Order::Operator { on: *role == OnOff::On }),
     };
     let answer: Answer = send(who, order).await?;
+    print(who.call.json, &answer, &answer.text)
+}
+
+async fn revoke_one(who: &NamedArgs, device: String) -> Outcome {
+    let answer: Answer = send(who, Order::Revoke { device }).await?;
+    warn(
+        "any other devices stay logged in, and one machine can have several; if it is lost, \
+         use --all",
+    );
     print(who.call.json, &answer, &answer.text)
 }
 

@@ -4,7 +4,7 @@ use super::args::{DevicesArgs, DevicesCommand};
 use super::log_in;
 use crate::cli::chat::connect::client_config;
 use crate::cli::console::json::print_done;
-use crate::cli::console::output::print_lines;
+use crate::cli::console::output::{print_lines, warn};
 use crate::cli::outcome::{End, Failure, Outcome};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::DeviceId;
@@ -43,7 +43,16 @@ async fn execute(client: &Client, args: &DevicesArgs) -> Outcome {
             format!("{} is renamed", short(device))
         }
         (Some(DevicesCommand::Revoke { id }), None) | (None, Some(id)) => {
-            revoke(client, choose(&all, id)?).await?
+            let device = choose(&all, id)?;
+            let text = revoke(client, device).await?;
+            // The cluster does not know which devices share a machine, and names can be changed.
+            if all.iter().any(|other| other.id != device.id && !other.own && !other.revoked) {
+                warn(
+                    "other devices are still logged in, and one machine can have several; if it \
+                     is lost, run `rustchat passwd`",
+                );
+            }
+            text
         }
         (Some(_), Some(_)) => return Err(Failure::usage("write `rustchat devices revoke ID`")),
     };

@@ -28,10 +28,10 @@ export async function listDevices(chat, list, attempt) {
   const item = ({ id, own, seenAtMs }) => {
     const name = names.get(hex(id)) ?? hex(id).slice(0, SHORT_ID_DIGITS);
     const revoke = async () => {
-      if (
-        !(await confirm(`Log out ${name}?`, "It needs your password to come back.", "Log it out"))
-      )
-        return;
+      const effect =
+        "This logs out one device, but a computer can have several. " +
+        "If the computer is lost, change your password to log out all of them.";
+      if (!(await confirm(`Log out ${name}?`, effect, "Log it out"))) return;
       await client.request({ revoke: { device: id } });
       await reload();
     };
