@@ -333,6 +333,11 @@ impl Node {
         self.inner.commits.summary()
     }
 
+    /// How long commands currently wait on this server until they are committed and applied.
+    pub fn commit_wait(&self) -> Duration {
+        self.commits().pending.unwrap_or_default()
+    }
+
     /// A number that rises about every `limits::LIVENESS_INTERVAL`, with or without a leader, for
     /// as long as the consensus loop responds.
     pub fn beats(&self) -> watch::Receiver<u64> {
