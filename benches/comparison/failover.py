@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 
-from .model import BASELINE, Measurement, Plan, Result, deadline_s
+from .model import Measurement, Plan, Result, deadline_s
 from .network import FAR, LOOPBACK, Network
 from .processes import Scope
 from .relay import Line
@@ -16,9 +16,8 @@ from .rustchat import bench
 from .systems import BODY, ETCD, NATS, Cluster, System, ours
 
 KILLED = "leader killed"
-# Over all rounds. Only rustchat's own longest time needs many kills.
+# Over all rounds. The baseline gets as many, so that the two are comparable.
 KILLS = 50
-BASELINE_KILLS = 12
 # In each round. NATS needs several times as long for a fault as the others.
 FAULTS = 2
 NATS_FAULTS = 1
@@ -27,9 +26,8 @@ STEADY_S = 0.5
 
 
 def kill_job(plan: Plan) -> Iterator[Measurement]:
+    kills = plan.scaled(math.ceil(KILLS / plan.rounds))
     for system, program in plan.programs.items():
-        total = BASELINE_KILLS if system == BASELINE else KILLS
-        kills = plan.scaled(math.ceil(total / plan.rounds))
         yield Measurement(system, partial(kill, program, kills), deadline_s=60 + 10 * kills)
     for peer in ETCD, NATS:
         yield Measurement(peer.name, partial(kill_peer, peer, fault_count(plan, peer)), peer.peer)
