@@ -15,6 +15,7 @@ from . import (
     elections,
     failover,
     floor,
+    gray,
     messages,
     mongodb,
     peers,
@@ -39,6 +40,7 @@ JOBS: dict[str, Callable[[Plan], Iterable[Measurement]]] = {
     "failover": failover.kill_job,
     "freeze": failover.freeze_job,
     "cable": failover.cable_job,
+    **gray.JOBS,
     "sites": sites.job,
     "phone": phone.job,
     "background": background.job,
@@ -51,7 +53,7 @@ DEFAULT_JOBS = [job for job in JOBS if job != "elections"]
 
 
 def main() -> int:
-    options = parse(JOBS)
+    options = parse(JOBS, gray.JOBS)
     for stop in STOP_SIGNALS:
         if signal.getsignal(stop) != signal.SIG_IGN:
             signal.signal(stop, signal.default_int_handler)
@@ -89,12 +91,13 @@ def read(path: Path | None, create: bool = False) -> list[Record]:
 
 def run(options: argparse.Namespace) -> Iterator[Record]:
     plan = programs.plan(options)
+    selected = options.peers if options.peers_only else [None, *options.peers]
     yield {"run": programs.description(plan)}
     for number in range(1, plan.rounds + 1):
         for job in DEFAULT_JOBS if options.jobs is None else options.jobs:
             for measurement in JOBS[job](plan):
                 due = number == 1 or options.jobs or not measurement.once
-                if due and measurement.peer in (None, *options.peers):
+                if due and measurement.peer in selected:
                     yield from measure(number, job, measurement)
 
 

@@ -34,6 +34,11 @@ class Plan:
     # The line and the duration of the job `elections`.
     bad_line: Line
     minutes: int
+    # The durations of the gray failures.
+    disk_fault_s: int
+    uplink_fault_s: int
+    # The delay that a slow disk adds to each sync.
+    sync_ms: int
 
     def scaled(self, full: int, least: int = 1) -> int:
         """A size or duration, which is smaller in a trial run."""

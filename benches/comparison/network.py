@@ -22,6 +22,8 @@ FAR = 2
 DESK_ROUND_TRIP_MS = 2
 # The phone's line drops a packet that would wait longer for its turn.
 PHONE_BUFFER = "1s"
+# The same for a server's throttled uplink.
+UPLINK_BUFFER = "200ms"
 
 
 class Loopback:
@@ -115,11 +117,31 @@ class Network:
         self.ip(self.router, *(f"rule {verb} {way} blackhole" for way in ways))
 
     def limit_phone(self, kbit: int) -> None:
-        """Sets the rate of each direction. All connections share it, and a burst is one packet."""
-        need("tc", "install iproute2")
+        """Sets the rate of each direction."""
         for pid, device in (self.router, f"to{PHONE}"), (self.machines[PHONE], "cable"):
-            bucket = f"tbf rate {kbit}kbit burst 1600 latency {PHONE_BUFFER}"
-            self.scope.run(*inside(pid), *f"tc qdisc replace dev {device} root {bucket}".split())
+            self.limit(pid, device, kbit, PHONE_BUFFER)
+
+    def limit_uplink(self, machine: int, kbit: int) -> None:
+        self.limit(self.machines[machine], "cable", kbit, UPLINK_BUFFER)
+
+    def limit(self, pid: int, device: str, kbit: int, buffer: str) -> None:
+        """Limits what a device sends. All connections share the rate, and a burst is one packet."""
+        bucket = f"tbf rate {kbit}kbit burst 1600 latency {buffer}"
+        self.tc(pid, f"qdisc replace dev {device} root {bucket}")
+
+    def throttled_bytes(self, machine: int) -> int:
+        """What the machine has sent since `limit_uplink`."""
+        queues = json.loads(self.tc(self.machines[machine], "-json -stats qdisc show dev cable"))
+        return int(queues[0]["bytes"])
+
+    def sent_bytes(self, machine: int) -> int:
+        command = "ip", "-json", "-stats", "link", "show", "cable"
+        devices = self.scope.start(*inside(self.machines[machine]), *command).report()
+        return int(devices[0]["stats64"]["tx"]["bytes"])
+
+    def tc(self, pid: int, command: str) -> str:
+        need("tc", "install iproute2")
+        return self.scope.run(*inside(pid), "tc", *command.split())
 
 
 Machines = Loopback | Network

@@ -11,6 +11,7 @@ from typing import NoReturn
 from .relay import Line
 
 USAGE = 64
+GRAY = "gray"
 PEERS = ["nats", "etcd"]
 LINE = Line(round_trip_ms=80)
 BAD_LINE = Line(round_trip_ms=250, jitter_ms=50, loss_percent=2)
@@ -42,7 +43,12 @@ def names(known: Collection[str], text: str) -> list[str]:
     return chosen
 
 
-def parse(jobs: Collection[str]) -> argparse.Namespace:
+def job_names(jobs: Collection[str], gray_jobs: Collection[str], text: str) -> list[str]:
+    chosen = names([*jobs, GRAY], text)
+    return [job for name in chosen for job in (gray_jobs if name == GRAY else [name])]
+
+
+def parse(jobs: Collection[str], gray_jobs: Collection[str]) -> argparse.Namespace:
     parser = Parser(
         prog="compare",
         description="Builds rustchat, runs each job on it and on the other systems in turn, and "
@@ -74,8 +80,8 @@ def parse(jobs: Collection[str]) -> argparse.Namespace:
     add(
         "--jobs",
         metavar="JOB,…",
-        type=partial(names, jobs),
-        help=f"of {', '.join(jobs)}; "
+        type=partial(job_names, jobs, gray_jobs),
+        help=f"of {', '.join(jobs)}, or {GRAY} for all gray failures; "
         "by default all except elections, but reconnect, and the baseline's background work and "
         "room at 20 messages a second, only in the first round",
     )
@@ -86,6 +92,7 @@ def parse(jobs: Collection[str]) -> argparse.Namespace:
         default=PEERS,
         help=f"of {', '.join(PEERS)}, or none; default: all",
     )
+    add("--peers-only", action="store_true", help="do not measure rustchat or the baseline")
     add(
         "--results",
         metavar="FILE",
@@ -94,6 +101,7 @@ def parse(jobs: Collection[str]) -> argparse.Namespace:
     )
     add("--tables", metavar="FILE", type=Path, help="only print the tables of such a file")
     add_network(parser)
+    add_gray_failures(parser, gray_jobs)
     return parser.parse_intermixed_args()
 
 
@@ -118,6 +126,18 @@ def add_network(parser: Parser) -> None:
         ("--phone-kbit", 1600, "the phone's kbit/s in each direction"),
         ("--pictures-kbit", 400, "the same while pictures load"),
         ("--minutes", 10, "the duration of elections"),
+    ):
+        add(
+            flag, metavar="N", type=positive, default=default, help=f"{meaning}; default: {default}"
+        )
+
+
+def add_gray_failures(parser: Parser, jobs: Collection[str]) -> None:
+    add = parser.add_argument_group(f"gray failures: the jobs {', '.join(jobs)}").add_argument
+    for flag, default, meaning in (
+        ("--disk-seconds", 10, "how long the client writes during a disk fault"),
+        ("--uplink-seconds", 30, "how long the client writes in slow-uplink"),
+        ("--sync-ms", 500, "the delay that a slow disk adds to each sync"),
     ):
         add(
             flag, metavar="N", type=positive, default=default, help=f"{meaning}; default: {default}"

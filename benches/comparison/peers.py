@@ -37,7 +37,7 @@ def build(peer: str) -> str | None:
 
 
 class Cluster(ABC):
-    """Three servers of another system. Its clients use the near one."""
+    """Three servers of another system. Its clients start at the near one."""
 
     peer: str
 
@@ -64,11 +64,17 @@ class Cluster(ABC):
     def lead(self, node: int) -> None:
         self.client("-job", "lead", "-leader", node).output()
 
+    def current_leader(self) -> int:
+        return int(self.client("-job", "leader").output())
+
     def chat_sender(self) -> Child:
         return self.client("-job", "send")
 
     def failover_sender(self) -> Child:
         return self.client("-job", "write")
+
+    def roaming_sender(self) -> Child:
+        return self.client("-job", "roam")
 
     def bulk_sender(self) -> Child:
         return self.client("-job", "bulk")

@@ -2,6 +2,7 @@
 
 import json
 import os
+import select
 import shutil
 import signal
 import socket
@@ -94,6 +95,13 @@ class Child:
         """Writes a line to the process, and waits for one in reply."""
         self.tell(line)
         return self.reply()
+
+    def answers_within(self, line: str, timeout_s: float) -> bool:
+        """Like `ask`, with a timeout. All earlier replies must have been read."""
+        assert self.process.stdout
+        self.tell(line)
+        readable = select.select([self.process.stdout], [], [], timeout_s)[0]
+        return bool(readable and self.reply())
 
     def tell(self, line: str) -> None:
         assert self.process.stdin

@@ -36,6 +36,9 @@ def plan(options: argparse.Namespace) -> Plan:
         phone=Phone(options.phone_rtt, options.phone_kbit, options.pictures_kbit),
         bad_line=chosen_line(options, BAD_LINE),
         minutes=options.minutes,
+        disk_fault_s=options.disk_seconds,
+        uplink_fault_s=options.uplink_seconds,
+        sync_ms=options.sync_ms,
     )
 
 

@@ -9,6 +9,7 @@ from .network import DESK, LOOPBACK, NEAR, SERVERS, Machines
 from .processes import Child, Scope, Word, free_ports, wait_until
 
 USER = "writer"
+ROAMING_USER = "roamer"
 PASSWORD = "only for this benchmark"
 
 
@@ -45,6 +46,9 @@ class Cluster:
         self.servers = {node: self.serve(node) for node in SERVERS}
         self.leader()
 
+    def address(self, node: int) -> str:
+        return f"{self.network.host(node)}:{self.ports[node][0]}"
+
     def admin(self, node: int) -> str:
         return f"127.0.0.1:{self.ports[node][2]}"
 
@@ -64,8 +68,7 @@ class Cluster:
         return self.command("serve", "--node", node, "--data", data, *options, machine=node)
 
     def client(self, *words: Word, node: int = NEAR, machine: int = DESK) -> Child:
-        server = f"{self.network.host(node)}:{self.ports[node][0]}"
-        words += ("--server", server, "--fingerprint", self.fingerprint)
+        words += ("--server", self.address(node), "--fingerprint", self.fingerprint)
         return self.command(*words, machine=machine)
 
     def user(self, *words: Word, node: int = NEAR, machine: int = DESK) -> Child:
@@ -87,6 +90,12 @@ class Cluster:
     def failover_sender(self) -> Child:
         return self.chat_sender()
 
+    def roaming_sender(self) -> Child:
+        servers = [f"--server={self.address(node)}" for node in SERVERS]
+        login = "--user", ROAMING_USER, "--password-file", self.password, "--register"
+        options = "--send", ROAMING_USER, "--json", "--fingerprint", self.fingerprint
+        return self.command("chat", *servers, *login, *options)
+
     def bulk_sender(self) -> Child:
         return self.sender()
 
@@ -101,6 +110,9 @@ class Cluster:
     def leader(self) -> int:
         """Waits until the cluster is healthy."""
         return int(self.status("--wait", "healthy")["leader"]["id"])
+
+    def current_leader(self) -> int:
+        return int(self.status("--wait", "leader")["leader"]["id"])
 
     def lead(self, node: int) -> None:
         while (leader := self.leader()) != node:

@@ -23,11 +23,17 @@ class Cluster(Protocol):
     def lead(self, node: int) -> None:
         """Returns once this server leads, and all have caught up."""
 
+    def current_leader(self) -> int:
+        """Waits until there is a leader, even if the cluster is not healthy."""
+
     def chat_sender(self) -> Child:
         """Sends each line at once, and prints it as `text` in JSON when it is acknowledged."""
 
     def failover_sender(self) -> Child:
         """The same for one line at a time, even if the leader fails."""
+
+    def roaming_sender(self) -> Child:
+        """Like `failover_sender`, but is given all servers. It is a separate user."""
 
     def bulk_sender(self) -> Child:
         """Sends all lines as fast as it can, and ends when they are acknowledged."""

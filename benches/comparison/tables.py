@@ -9,6 +9,16 @@ from .model import BASELINE, OURS
 
 # A line of the results: has "run" (what was measured where), "left_out" or "figures".
 Record = dict[str, Any]
+LOWER_BOUND_SUFFIX = "_is_lower_bound"
+
+
+class Figure(NamedTuple):
+    number: float
+    # The measurement ended first, so the true value is higher.
+    is_lower_bound: bool = False
+
+    def fields(self, key: str) -> Record:
+        return {key: self.number, key + LOWER_BOUND_SUFFIX: self.is_lower_bound}
 
 
 class Column(NamedTuple):
@@ -64,6 +74,19 @@ TABLES = {
         "The longest time without an acknowledged write. rustchat is killed by `bench failover`, "
         "at 5,000 messages a second. In the other rows a client of a follower writes one message "
         "at a time. NATS and etcd have their default settings, and get a retry every 50 ms.",
+    ),
+    "gray": Table(
+        "Gray failures",
+        [
+            Column("runs", "writes", summary=len),
+            Column("write outage", "outage_s", "s", ratio=True),
+            Column("worst run", "outage_s", "s", summary=max),
+            Column("p50 before", "healthy_p50_ms", "ms"),
+            Column("p50 late", "late_p50_ms", "ms"),
+        ],
+        "The write outage is the longest wait of a client that knows all servers and writes one "
+        "message at a time. *Late* is the last third of the fault. A figure with > is a lower "
+        "bound: a write was still unacknowledged when the run ended.",
     ),
     "sites": Table(
         "Three sites: until a message is acknowledged",
@@ -167,7 +190,7 @@ def lines(columns: list[Column], records: list[Record]) -> Iterator[str]:
             cells = [shown(value(column, runs), column.unit) for column in columns]
             for column in ratios:
                 ours, theirs = value(column, systems[OURS]), value(column, runs)
-                cells.append(f"{ours / theirs:.2f}" if ours and theirs and system != OURS else "")
+                cells.append(ratio(ours, theirs) if ours and theirs and system != OURS else "")
             yield line([row, system, *cells])
 
 
@@ -175,17 +198,35 @@ def line(cells: list[str]) -> str:
     return f"| {' | '.join(cells)} |"
 
 
-def value(column: Column, runs: list[Record]) -> float | None:
-    values: list[float] = []
+def value(column: Column, runs: list[Record]) -> Figure | None:
+    values: list[Figure] = []
     for figures in runs:
         found = figures.get(column.key, [])
-        values += found if isinstance(found, list) else [found]
-    return column.summary(values) if values else None
+        numbers = found if isinstance(found, list) else [found]
+        is_lower_bound = figures.get(column.key + LOWER_BOUND_SUFFIX, False)
+        values += [Figure(number, is_lower_bound) for number in numbers]
+    return summarise(column.summary, values) if values else None
 
 
-def shown(number: float | None, unit: str) -> str:
-    """Whole numbers as they are, others with three significant digits."""
-    if number is None:
+def summarise(summary: Callable[[list[float]], float], figures: list[Figure]) -> Figure:
+    """Applies `summary`. The result is a lower bound if the true values could raise it."""
+    lowest = summary([figure.number for figure in figures])
+    highest = summary([math.inf if figure.is_lower_bound else figure.number for figure in figures])
+    return Figure(lowest, is_lower_bound=highest > lowest)
+
+
+def ratio(ours: Figure, theirs: Figure) -> str:
+    if not ours.number or not theirs.number or (ours.is_lower_bound and theirs.is_lower_bound):
         return ""
+    sign = "> " if ours.is_lower_bound else "< " if theirs.is_lower_bound else ""
+    return f"{sign}{ours.number / theirs.number:.2f}"
+
+
+def shown(figure: Figure | None, unit: str) -> str:
+    """Whole numbers as they are, others with three significant digits."""
+    if figure is None:
+        return ""
+    number = figure.number
+    sign = "> " if figure.is_lower_bound else ""
     decimals = 0 if number == int(number) else max(0, 2 - math.floor(math.log10(number)))
-    return f"{number:,.{decimals}f} {unit}".rstrip()
+    return f"{sign}{number:,.{decimals}f} {unit}".rstrip()

@@ -23,7 +23,7 @@ const putsPerTransaction = 128
 
 var (
 	servers = flag.String("servers", "", "comma-separated server URLs: the first takes the messages")
-	job     = flag.String("job", "send", "send | write | bulk | lead")
+	job     = flag.String("job", "send", "send | write | roam | bulk | lead | leader")
 	leader  = flag.Int("leader", 1, "the number of the server that is to lead, for -job lead")
 	keys    atomic.Int64
 )
@@ -36,10 +36,14 @@ func main() {
 		driver.Send(storeIn(connect(urls[0])))
 	case "write":
 		driver.Write(storeIn(connect(urls[0])))
+	case "roam":
+		driver.Roam(urls, func(url string) driver.Store { return storeIn(connect(url)) })
 	case "bulk":
 		bulk(connect(urls[0]))
 	case "lead":
 		lead(urls, *leader-1)
+	case "leader":
+		fmt.Println(currentLeader(urls) + 1)
 	default:
 		log.Fatalf("there is no job %q: see -help", *job)
 	}
@@ -98,6 +102,20 @@ func lead(urls []string, target int) {
 			}
 			cancel()
 		}
+	}
+}
+
+// currentLeader waits until a server leads, and returns its index.
+func currentLeader(urls []string) int {
+	client := connect(urls[0])
+	for {
+		for index, url := range urls {
+			status := driver.Must(client.Status(context.Background(), url))
+			if status.Leader == status.Header.MemberId {
+				return index
+			}
+		}
+		time.Sleep(100 * time.Millisecond)
 	}
 }
 
