@@ -33,6 +33,7 @@ pub const LINKS: &str = "/v1/links";
 pub const METRICS: &str = "/metrics";
 pub const ORDERS: &str = "/v1/orders";
 pub const PASSWORD_LINKS: &str = "/v1/users/links";
+pub const PREFLIGHT: &str = "/v1/preflight";
 pub const PUSH: &str = "/v1/push";
 pub const QUOTAS: &str = "/v1/quotas";
 pub const REGISTRATION: &str = "/v1/registration";

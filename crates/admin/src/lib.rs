@@ -18,6 +18,7 @@ mod links;
 mod metrics;
 mod orders;
 mod peers;
+mod preflight;
 mod propose;
 mod push;
 mod reply;

@@ -39,7 +39,9 @@ impl AdminError {
     }
 
     pub(crate) fn no_majority() -> Self {
-        Self::unavailable("no majority answered in time")
+        Self::unavailable(
+            "no majority answered in time; if `rustchat status` shows a leader, use that server",
+        )
     }
 }
 

@@ -3,8 +3,8 @@
 use crate::caller::Caller;
 use crate::users::{self, invitations, registration};
 use crate::{
-    access, audit, backup, backup_notes, drills, hooks, links, metrics, orders, peers, push,
-    retention, rooms, verify,
+    access, audit, backup, backup_notes, drills, hooks, links, metrics, orders, peers, preflight,
+    push, retention, rooms, verify,
 };
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
@@ -31,6 +31,10 @@ pub(crate) fn routes(state: AdminState, caller: Caller) -> Router {
         .route("/v1/status", get(status))
         .route("/v1/events", get(events))
         .route(api::AUDIT, get(audit::page).route_layer(unrecorded.clone()))
+        .route(
+            api::PREFLIGHT,
+            get(preflight::read).post(preflight::write).route_layer(unrecorded.clone()),
+        )
         .route(api::DRILL_PROGRESS, get(drills::progress).route_layer(unrecorded))
         .merge(commands().route_layer(from_fn_with_state(state.clone(), access::command)))
         .layer(Extension(caller))

@@ -1,8 +1,9 @@
-//! Sends an admin command to the first server that can be reached, and interprets its reply.
+//! Sends an admin command to a server that can run it, and interprets its reply.
 
 use super::error::Error;
 use super::http::{self, Endpoint};
 use super::login;
+use super::selection::{Need, select};
 use super::tunnel::Tunnel;
 use crate::cli::console::json::print_done;
 use crate::cli::machine::installed::Machine;
@@ -80,14 +81,15 @@ pub(crate) async fn send_order(
     }
 }
 
-/// The document of the first server that can be reached, for [`read`] or [`done`].
+/// Sends the request to one server, and returns its document for [`read`] or [`done`].
 pub(crate) async fn fetch(
     admin: &AdminArgs,
     request: &Request,
     limit: Duration,
 ) -> Result<Value, Failure> {
-    let mut why = Vec::new();
-    for endpoint in endpoints(admin).await? {
+    let selection = select(endpoints(admin).await?, Need::of(request)).await?;
+    let mut why = selection.unreachable;
+    for endpoint in selection.endpoints {
         match http::ask(&endpoint, request, limit).await {
             // Nothing was sent, so it is safe to try the next server.
             Err(Error::Connect(error)) => why.push(format!("{endpoint}: {error}")),

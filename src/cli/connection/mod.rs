@@ -5,6 +5,7 @@ pub(super) mod error;
 pub(super) mod failover;
 pub(super) mod http;
 mod login;
+pub(super) mod selection;
 mod session;
 pub(super) mod ssh;
 pub(super) mod targets;

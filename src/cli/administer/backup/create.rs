@@ -9,6 +9,7 @@ use super::{fetch, rotation};
 use crate::cli::connection::api::{endpoints, read};
 use crate::cli::connection::error::Error;
 use crate::cli::connection::http::{self, Endpoint};
+use crate::cli::connection::selection::{Need, select};
 use crate::cli::console::json::print_json_line;
 use crate::cli::console::output::{print_line, warn};
 use crate::cli::machine::archive::failed;
@@ -180,7 +181,7 @@ async fn from_running(
     }
     let addresses = endpoints(&admin).await?;
     let mut unavailable = None;
-    for address in &addresses {
+    for address in &select(addresses.clone(), Need::Read).await?.endpoints {
         match fetch::fetch(address, args.request(), target).await {
             Ok(true) => return Ok(Some(address.clone())),
             Ok(false) => {}
