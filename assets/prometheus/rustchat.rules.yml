@@ -58,6 +58,15 @@ groups:
           summary: "{{ $labels.job }} changed its leader 4 times or more in 15 minutes"
           action: "rustchat events --kind election; check disks and network"
 
+      # The gauge is zero between messages, so the rule bridges short pauses. One spike does not fire it.
+      - alert: RustchatSlowCommits
+        expr: max_over_time(rustchat_raft_commit_wait_seconds[1m]) >= 2
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }}: messages wait 2 s or more for a commit"
+          action: "rustchat status; check the disks and the leader's network"
+
       - alert: RustchatSlowDisk
         expr: >
           histogram_quantile(0.99, sum by (job, instance, le)

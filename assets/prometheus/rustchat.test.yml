@@ -118,6 +118,27 @@ tests:
         action: move the leadership away with rustchat leader transfer; check its disk
 - interval: 30s
   input_series:
+  - series: rustchat_raft_commit_wait_seconds{job="rustchat",instance="n1"}
+    values: 0 0 3 0 4 0 9 0 5 0x6
+  - series: rustchat_raft_commit_wait_seconds{job="rustchat",instance="n2"}
+    values: 0 0 9 1x12
+  alert_rule_test:
+  - eval_time: 2m
+    alertname: RustchatSlowCommits
+  - eval_time: 4m
+    alertname: RustchatSlowCommits
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        instance: n1
+        severity: critical
+      exp_annotations:
+        summary: 'n1: messages wait 2 s or more for a commit'
+        action: rustchat status; check the disks and the leader's network
+  - eval_time: 7m
+    alertname: RustchatSlowCommits
+- interval: 30s
+  input_series:
   - series: rustchat_storage_fsync_pending_seconds{job="rustchat",instance="n1"}
     values: 0x4 2x6
   alert_rule_test:

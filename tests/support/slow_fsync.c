@@ -2,23 +2,31 @@
    each sync call, or not at all if the variable is unset. The variable has no RUSTCHAT_ prefix,
    because `rustchat bench` removes such variables for its servers. The embedded store calls fsync
    and fdatasync; the other calls are covered in case that changes. A program that is linked
-   statically, or makes raw system calls, is not slowed. */
+   statically, or makes raw system calls, is not slowed.
+
+   Syncs also hang while the directory SLOW_FSYNC_HANG_DIR has a file named after the process ID. */
 
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/types.h>
 #include <time.h>
+#include <unistd.h>
 
 static struct timespec delay;
+static char hang_file[4096];
 
 __attribute__((constructor)) static void read_delay(void) {
     const char *text = getenv("SLOW_FSYNC_US");
     long long us = text ? atoll(text) : 0;
     delay.tv_sec = us / 1000000;
     delay.tv_nsec = us % 1000000 * 1000;
+    const char *dir = getenv("SLOW_FSYNC_HANG_DIR");
+    if (dir)
+        snprintf(hang_file, sizeof hang_file, "%s/%d", dir, (int)getpid());
 }
 
 /* Preserves errno. */
@@ -27,6 +35,8 @@ static void wait_for_disk(void) {
     struct timespec left = delay;
     while (nanosleep(&left, &left) == -1 && errno == EINTR) {
     }
+    while (hang_file[0] && access(hang_file, F_OK) == 0)
+        usleep(20000);
     errno = before;
 }
 

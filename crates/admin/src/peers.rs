@@ -5,7 +5,7 @@ use rustchat_admin_api::{Answer, Request};
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_net::admin::{Greeted, read_body};
-use rustchat_net::survey::ask_all;
+use rustchat_net::survey::ask_and_confirm;
 use rustchat_report::NodeReport;
 use rustchat_server::ServerHandle;
 use rustchat_server::administration::AdminState;
@@ -23,7 +23,7 @@ pub(crate) async fn survey(state: &AdminState) -> Vec<NodeReport> {
     });
     // The handshakes of TCP and TLS take a round trip each.
     let limit = limits::ADMIN_STATUS_TIMEOUT + 2 * farthest.unwrap_or_default();
-    ask_all(vec![state.client().to_owned()], limit, None, state.security()).await
+    ask_and_confirm(vec![state.client().to_owned()], limit, None, state.security()).await
 }
 
 /// Sends a request to a route for servers.

@@ -5,13 +5,17 @@ use super::status::timed_status;
 use futures::future::join_all;
 use rustchat_chat::ids::NodeId;
 use rustchat_report::timeline::Timeline;
-use rustchat_report::{Failure, NodeReport};
+use rustchat_report::{Failure, FailureCause, NodeReport, indirect};
 use rustchat_wire::status::Status;
 use std::collections::BTreeSet;
 use std::time::{Duration, UNIX_EPOCH};
+use tokio::time::{Instant, sleep};
 
 /// Clock difference between servers, in milliseconds, within which no event is missed.
 const SKEW_MS: u64 = 60_000;
+/// Within this time, a server either hears from a peer again or closes the connection.
+const CONFIRM_TIME: Duration = Duration::from_secs(2);
+const CONFIRM_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Asks one server. The row contains its status, or the error.
 pub async fn ask(
@@ -103,5 +107,46 @@ pub async fn ask_all(
     rows.sort_by(|a, b| {
         (a.node_id.is_none(), a.node_id, &a.addr).cmp(&(b.node_id.is_none(), b.node_id, &b.addr))
     });
+    rows
+}
+
+/// Like [`ask_all`], for a verdict on the cluster. If a silent server is still connected to others,
+/// asks those again until they show whether it is down or only unreachable from here.
+pub async fn ask_and_confirm(
+    targets: Vec<String>,
+    timeout: Duration,
+    events_after: Option<u64>,
+    security: Security,
+) -> Vec<NodeReport> {
+    let mut rows = ask_all(targets, timeout, events_after, security).await;
+    let deadline = Instant::now() + CONFIRM_TIME;
+    while indirect::is_undecided(&rows) && Instant::now() < deadline {
+        let round_began = Instant::now();
+        sleep(CONFIRM_INTERVAL).await;
+        let asked = rows.into_iter().map(|before| async move {
+            // A server that refused the connection may have started since. Other failures could
+            // take the whole timeout again.
+            let cause = before.error.as_ref().map(|error| error.cause);
+            if cause.is_some_and(|cause| cause != FailureCause::Refused) {
+                return (before, round_began);
+            }
+            let row = ask(before.addr.clone(), timeout, events_after, security).await;
+            if cause.is_some() && row.error.is_some() {
+                return (before, round_began);
+            }
+            (NodeReport { node_id: row.node_id.or(before.node_id), ..row }, Instant::now())
+        });
+        let answers = join_all(asked).await;
+        // Silence is counted only up to the first answer, because all answers get the age zero.
+        let first = answers.iter().filter(|(row, _)| row.error.is_none()).map(|(_, at)| *at).min();
+        let until = first.unwrap_or(round_began);
+        let count_silence = |(mut row, since): (NodeReport, Instant)| {
+            if row.error.is_some() {
+                row.silent_for += until.saturating_duration_since(since);
+            }
+            row
+        };
+        rows = answers.into_iter().map(count_silence).collect();
+    }
     rows
 }

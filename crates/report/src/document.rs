@@ -30,7 +30,6 @@ pub fn document(
     let named =
         statuses().find(|s| s.cluster != ClusterId::default()).or_else(|| statuses().next());
     let nodes: Vec<_> = (0..rows.len()).map(|index| node(rows, index, judgement)).collect();
-    let leader = judgement.leader.and_then(|index| rows.get(index));
     // The node that has seen the most leader changes, and then the one with the longest uptime, has
     // the most complete history.
     let history = statuses().max_by_key(|s| (s.elections.changes, s.uptime_ms));
@@ -57,11 +56,7 @@ pub fn document(
             "lost_at": time(last.lost_at_ms),
             "term": last.term,
         })),
-        "leader": leader.and_then(|row| Some(json!({
-            "addr": row.addr,
-            "id": node_id(row.node_id?),
-            "term": row.fresh()?.term,
-        }))),
+        "leader": leader(rows, judgement),
         "links": links(rows),
         "nodes": nodes,
         "quorum": {
@@ -77,6 +72,13 @@ pub fn document(
         "space": newest.and_then(|s| s.space.as_ref()).map(space::document),
         "verdict": judgement.verdict.word(),
     })
+}
+
+/// The leader's address, ID and term.
+pub fn leader(rows: &[NodeReport], judgement: &Judgement) -> Option<Value> {
+    let leader = judgement.known_leader?;
+    let addr = &rows.get(leader.index)?.addr;
+    Some(json!({ "addr": addr, "id": node_id(leader.node_id), "term": leader.term }))
 }
 
 /// The links to other clusters, one object for each.

@@ -3,8 +3,8 @@
 
 use super::links::{LinkCondition, LinkState};
 use super::reason::Reason;
-use super::{NodeReport, gateways, push, shards};
-use rustchat_chat::ids::ClusterId;
+use super::{FailureCause, NodeReport, gateways, indirect, push, shards};
+use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_wire::code::Role;
 use rustchat_wire::status::Status;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// Reasons that a node may report about itself. Codes from newer versions are ignored; their
 /// meaning is in the node's `why` text.
-const SELF_REPORTED: [Reason; 21] = [
+const SELF_REPORTED: [Reason; 23] = [
     Reason::Diverged,
     Reason::PoisonEntry,
     Reason::ApplyBacklog,
@@ -30,6 +30,8 @@ const SELF_REPORTED: [Reason; 21] = [
     Reason::NotCreated,
     Reason::ReloadFailed,
     Reason::SlowDisk,
+    Reason::SlowCommits,
+    Reason::CommitsStalled,
     Reason::StorageUnavailable,
     Reason::TlsCertExpiring,
     Reason::TlsRenewalFailed,
@@ -60,6 +62,8 @@ pub enum Verdict {
     Healthy,
     /// Messages are accepted, but there is at least one problem.
     Degraded,
+    /// There is a leader with a majority, but messages wait and none is committed.
+    Stalled,
     /// A majority is up and has been without a leader only for a moment.
     Electing,
     /// A majority is up but has no leader for longer than an election should take.
@@ -76,6 +80,7 @@ impl Verdict {
         match self {
             Self::Healthy => "healthy",
             Self::Degraded => "degraded",
+            Self::Stalled => "stalled",
             Self::Electing => "electing",
             Self::NoLeader => "no_leader",
             Self::NoQuorum => "no_quorum",
@@ -89,6 +94,7 @@ impl Verdict {
         match self {
             Self::Healthy => "OK",
             Self::Degraded => "DEGRADED",
+            Self::Stalled => "STALLED",
             Self::Electing => "ELECTING",
             Self::NoLeader => "NO LEADER",
             Self::NoQuorum => "NO QUORUM",
@@ -96,6 +102,15 @@ impl Verdict {
             Self::Unreachable => "NO DATA",
         }
     }
+}
+
+/// The leader of a cluster, whether or not it answers the caller.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct KnownLeader {
+    /// Its index in the rows.
+    pub index: usize,
+    pub node_id: NodeId,
+    pub term: u64,
 }
 
 /// The result of [`judge`].
@@ -106,12 +121,18 @@ pub struct Judgement {
     pub reasons: BTreeSet<Reason>,
     /// The reasons that concern one node, by its index in the rows.
     pub of_node: BTreeMap<usize, BTreeSet<Reason>>,
-    /// The leader's index in the rows.
+    /// The leader's index in the rows, if the leader answered.
     pub leader: Option<usize>,
+    /// The leader, by its own answer or by that of a follower.
+    pub known_leader: Option<KnownLeader>,
+    /// The voters that are alive but do not answer the caller, each with its index in the rows.
+    pub unreachable: BTreeMap<NodeId, usize>,
     /// Number of voters in the cluster; `None` if no node answered.
     pub voters: Option<u32>,
-    /// Number of voters that answered.
+    /// Number of voters that are known to be up.
     pub live: u32,
+    /// Those of them that answered.
+    pub answered: u32,
     /// Those of them that are behind.
     pub lagging: u32,
 }
@@ -136,9 +157,32 @@ impl Judgement {
         self.voters.map(|voters| voters / 2 + 1)
     }
 
-    /// Number of voters that can still fail before messages wait.
+    /// Number of voters that can still fail before messages wait. Only those that answered count,
+    /// because the others may be lagging.
     pub fn can_lose(&self) -> Option<u32> {
-        self.needed().map(|needed| self.live.saturating_sub(needed + self.lagging))
+        self.needed().map(|needed| self.answered.saturating_sub(needed + self.lagging))
+    }
+
+    /// For example "server 2 is unreachable from here"; `None` if there is no such server.
+    pub fn unreachable_text(&self) -> Option<String> {
+        let ids: Vec<_> = self.unreachable.keys().map(NodeId::to_string).collect();
+        match ids.as_slice() {
+            [] => None,
+            [id] => Some(format!("server {id} is unreachable from here")),
+            _ => Some(format!("servers {} are unreachable from here", ids.join(", "))),
+        }
+    }
+
+    /// Whether the cluster may be working although the caller sees no leader: a server still
+    /// follows one, or the silent servers could form a majority behind a network partition.
+    pub fn may_work_elsewhere(&self, rows: &[NodeReport]) -> bool {
+        let is_stopped = |row: &NodeReport| {
+            row.error.as_ref().is_some_and(|error| error.cause == FailureCause::Refused)
+        };
+        let silent = rows.iter().filter(|row| row.fresh().is_none() && !is_stopped(row)).count();
+        let is_led = rows.iter().filter_map(NodeReport::fresh).any(|s| s.leader.is_some());
+        matches!(self.verdict, Verdict::NoQuorum | Verdict::NoLeader)
+            && (is_led || self.needed().is_some_and(|needed| silent >= needed as usize))
     }
 
     /// Number of entries that the node at `index` is behind the leader.
@@ -153,15 +197,7 @@ impl Judgement {
 pub fn judge(rows: &[NodeReport]) -> Judgement {
     let statuses: Vec<&Status> = rows.iter().filter_map(NodeReport::fresh).collect();
     let newest = newest(&statuses);
-    let mut judgement = Judgement {
-        verdict: Verdict::Unreachable,
-        reasons: BTreeSet::new(),
-        of_node: BTreeMap::new(),
-        leader: leader(rows),
-        voters: newest.map(|s| s.voters.max(1)),
-        live: live(&statuses, newest),
-        lagging: 0,
-    };
+    let mut judgement = leader_and_quorum(rows, &statuses, newest);
     for (index, row) in rows.iter().enumerate() {
         let reasons = of_node(rows, index, &judgement, newest);
         if reasons.contains(&Reason::Lagging) {
@@ -175,7 +211,7 @@ pub fn judge(rows: &[NodeReport]) -> Judgement {
     if !enough {
         judgement.reasons.insert(Reason::NoQuorum);
     }
-    if judgement.leader.is_none() {
+    if judgement.known_leader.is_none() {
         judgement.reasons.insert(Reason::NoLeader);
     }
     if statuses.iter().any(|s| s.elections.changes_15m >= FLAPPING) {
@@ -185,7 +221,9 @@ pub fn judge(rows: &[NodeReport]) -> Judgement {
     if links.iter().any(|link| link.state == LinkCondition::Stopped) {
         judgement.reasons.insert(Reason::LinkStopped);
     }
-    if links.iter().any(LinkState::is_down) {
+    // Only the leader connects to other clusters, so only its answer shows that a link is up.
+    let is_leader_silent = judgement.known_leader.is_some() && judgement.leader.is_none();
+    if !is_leader_silent && links.iter().any(LinkState::is_down) {
         judgement.reasons.insert(Reason::LinkDown);
     }
     if links.iter().any(|link| link.is_open() && link.has_undelivered) {
@@ -195,15 +233,65 @@ pub fn judge(rows: &[NodeReport]) -> Judgement {
     if is_split(&statuses) {
         judgement.reasons.insert(Reason::SplitView);
     }
-    judgement.verdict = match (judgement.leader, enough) {
+    judgement.verdict = match (judgement.known_leader, enough) {
         _ if judgement.reasons.contains(&Reason::SplitView) => Verdict::SplitView,
         (_, false) => Verdict::NoQuorum,
         (None, true) if leaderless(&statuses) <= ELECTING => Verdict::Electing,
         (None, true) => Verdict::NoLeader,
+        (Some(_), true) if is_stalled(rows, &judgement) => Verdict::Stalled,
         (Some(_), true) if judgement.reasons.is_empty() => Verdict::Healthy,
         (Some(_), true) => Verdict::Degraded,
     };
     judgement
+}
+
+/// Finds the leader and counts the voters. The result has no verdict or reasons yet.
+fn leader_and_quorum(
+    rows: &[NodeReport],
+    statuses: &[&Status],
+    newest: Option<&Status>,
+) -> Judgement {
+    let unreachable = newest.map(|s| indirect::unreachable_voters(rows, s)).unwrap_or_default();
+    let answering = leader(rows);
+    let followers =
+        statuses.iter().filter(|s| newest.is_some_and(|n| indirect::is_same_cluster(s, n)));
+    let followed = followers.filter_map(|s| {
+        let node_id = s.leader?;
+        Some(KnownLeader { index: *unreachable.get(&node_id)?, node_id, term: s.term })
+    });
+    let known_leader = followed.chain(answering).max_by_key(|leader| leader.term);
+    let answered = live(statuses, newest);
+    let mut judgement = Judgement {
+        verdict: Verdict::Unreachable,
+        reasons: BTreeSet::new(),
+        of_node: BTreeMap::new(),
+        leader: answering.filter(|_| answering == known_leader).map(|leader| leader.index),
+        known_leader,
+        voters: newest.map(|s| s.voters.max(1)),
+        live: answered + u32::try_from(unreachable.len()).unwrap_or(0),
+        answered,
+        unreachable,
+        lagging: 0,
+    };
+    // A leader stops its heartbeats when it loses its majority. So a leader that is still followed
+    // has one, even if the follower is not connected to all of it.
+    if known_leader != answering {
+        judgement.live = judgement.live.max(judgement.needed().unwrap_or(0));
+    }
+    judgement
+}
+
+/// Whether nothing is committed anywhere, as opposed to on one slow server.
+fn is_stalled(rows: &[NodeReport], judgement: &Judgement) -> bool {
+    let statuses = || rows.iter().filter_map(NodeReport::fresh);
+    let stalls = |status: &Status| Reason::CommitsStalled.is_reported_by(status);
+    // A server that waits although it lacks nothing shows that the others apply nothing either.
+    let furthest = statuses().map(|s| s.applied).max();
+    let is_current = |s: &Status| Some(s.applied) == furthest && !Reason::Lagging.is_reported_by(s);
+    // If the leader has nothing to do, only that server's commands are not getting through.
+    let leader = judgement.leader.and_then(|index| rows.get(index)?.fresh());
+    let is_leader_idle = leader.is_some_and(|s| s.last_index <= s.applied && !stalls(s));
+    !is_leader_idle && statuses().any(|s| stalls(s) && is_current(s))
 }
 
 /// The node whose view of the membership counts: the one that has applied most.
@@ -235,13 +323,17 @@ fn is_split(statuses: &[&Status]) -> bool {
 }
 
 /// The node that claims to lead in the highest term, if a majority still confirms it.
-fn leader(rows: &[NodeReport]) -> Option<usize> {
+fn leader(rows: &[NodeReport]) -> Option<KnownLeader> {
     let claim = |(index, row): (usize, &NodeReport)| {
         let status = row.fresh().filter(|s| s.role == Role::Leader)?;
-        Some((status.term, index, status.quorum_ack_age_ms))
+        Some((status.term, index, status.node_id, status.quorum_ack_age_ms))
     };
-    let (_, index, age) = rows.iter().enumerate().filter_map(claim).max()?;
-    age.is_none_or(|age| Duration::from_millis(age) <= QUORUM_AGE).then_some(index)
+    let (term, index, node_id, age) = rows.iter().enumerate().filter_map(claim).max()?;
+    age.is_none_or(|age| Duration::from_millis(age) <= QUORUM_AGE).then_some(KnownLeader {
+        index,
+        node_id,
+        term,
+    })
 }
 
 fn of_node(
@@ -253,6 +345,9 @@ fn of_node(
     let mut reasons = BTreeSet::new();
     let Some(row) = rows.get(index) else { return reasons };
     let members = newest.map(|s| s.members.as_slice()).unwrap_or_default();
+    if row.node_id.is_some_and(|node_id| judgement.unreachable.contains_key(&node_id)) {
+        return BTreeSet::from([Reason::UnreachableFromHere]);
+    }
     let Some(status) = row.fresh() else {
         let own: Vec<_> =
             members.iter().filter(|m| row.node_id == Some(m.server.node_id)).collect();
@@ -303,7 +398,7 @@ fn of_node(
     if status.commit.since(status.applied) > LAG {
         reasons.insert(Reason::ApplyBacklog);
     }
-    if is_partly_cut(rows, status) {
+    if is_partly_cut(rows, status, judgement) {
         reasons.insert(Reason::PartialPartition);
     }
     reasons
@@ -348,13 +443,14 @@ fn is_skewed(rows: &[NodeReport], row: &NodeReport) -> bool {
     row.skew_ms.is_some_and(|skew| (skew - middle).abs() > SKEW_MS)
 }
 
-/// Whether the node has no connection to another node that answers.
-fn is_partly_cut(rows: &[NodeReport], status: &Status) -> bool {
+/// Whether the node has no connection to another node that is up.
+fn is_partly_cut(rows: &[NodeReport], status: &Status, judgement: &Judgement) -> bool {
     let up = rows
         .iter()
         .filter_map(NodeReport::fresh)
         .filter(|s| s.role != Role::Down)
-        .map(|s| s.node_id);
+        .map(|s| s.node_id)
+        .chain(judgement.unreachable.keys().copied());
     let mut missing =
         up.filter(|node_id| *node_id != status.node_id && !status.links.contains(node_id));
     missing.next().is_some()

@@ -14,6 +14,7 @@ pub mod format;
 pub mod gateways;
 pub mod health;
 pub mod hook_urls;
+pub mod indirect;
 pub mod judge;
 pub mod links;
 mod node_report;

@@ -24,6 +24,8 @@ pub struct NodeReport {
     pub skew_ms: Option<i64>,
     /// Why the last request failed.
     pub error: Option<Failure>,
+    /// How long the node has been failing to answer. Zero if it answers, or if that is not tracked.
+    pub silent_for: Duration,
 }
 
 impl NodeReport {

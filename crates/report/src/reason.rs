@@ -14,15 +14,17 @@ pub enum Reason {
     PoisonEntry,
     /// The node waits for the other servers of a new cluster.
     NotCreated,
-    /// Fewer voters answer than a majority.
+    /// Fewer voters are up than a majority.
     NoQuorum,
+    /// Commands wait on the node, and it has applied nothing for several seconds.
+    CommitsStalled,
     /// There is no leader.
     NoLeader,
     /// All holders of a part of the history are down.
     HistoryUnreachable,
     /// The running holders of a part of the history have not caught up.
     HistoryBehind,
-    /// A voter does not answer.
+    /// A voter does not answer, and no other node hears from it.
     VoterDown,
     /// The node is down, and has not joined the cluster since that was restored.
     NotJoined,
@@ -46,12 +48,16 @@ pub enum Reason {
     DiskLow,
     /// The node's data disk takes long to sync.
     SlowDisk,
+    /// Commands wait long on the node until they are committed and applied.
+    SlowCommits,
     /// The node is connected to some of the other nodes, but not to all.
     PartialPartition,
     /// The node lacks entries that the leader has committed.
     Lagging,
     /// The node has committed entries that it has not applied.
     ApplyBacklog,
+    /// A voter does not answer the caller, but another node hears from it.
+    UnreachableFromHere,
     /// Clients cannot use the node's page, webhooks or IRC.
     GatewayUnusable,
     /// The node is ordering the first certificate for them.
@@ -97,12 +103,13 @@ pub enum Reason {
 
 impl Reason {
     #[cfg(test)]
-    pub const ALL: [Self; 43] = [
+    pub const ALL: [Self; 46] = [
         Self::SplitView,
         Self::Diverged,
         Self::PoisonEntry,
         Self::NotCreated,
         Self::NoQuorum,
+        Self::CommitsStalled,
         Self::NoLeader,
         Self::HistoryUnreachable,
         Self::HistoryBehind,
@@ -118,9 +125,11 @@ impl Reason {
         Self::CopiesMissing,
         Self::DiskLow,
         Self::SlowDisk,
+        Self::SlowCommits,
         Self::PartialPartition,
         Self::Lagging,
         Self::ApplyBacklog,
+        Self::UnreachableFromHere,
         Self::GatewayUnusable,
         Self::CertificatePending,
         Self::LinkStopped,
@@ -155,6 +164,7 @@ impl Reason {
             Self::PoisonEntry => "poison_entry",
             Self::NotCreated => "not_created",
             Self::NoQuorum => "no_quorum",
+            Self::CommitsStalled => "commits_stalled",
             Self::NoLeader => "no_leader",
             Self::HistoryUnreachable => "history_unreachable",
             Self::HistoryBehind => "history_behind",
@@ -170,9 +180,11 @@ impl Reason {
             Self::CopiesMissing => "copies_missing",
             Self::DiskLow => "disk_low",
             Self::SlowDisk => "slow_disk",
+            Self::SlowCommits => "slow_commits",
             Self::PartialPartition => "partial_partition",
             Self::Lagging => "lagging",
             Self::ApplyBacklog => "apply_backlog",
+            Self::UnreachableFromHere => "unreachable_from_here",
             Self::GatewayUnusable => "gateway_unusable",
             Self::CertificatePending => "certificate_pending",
             Self::LinkStopped => "link_stopped",
@@ -206,6 +218,7 @@ impl Reason {
             }
             Self::NotCreated => "start the other servers of the new cluster",
             Self::NoQuorum => "new messages wait: start the missing servers or their databases",
+            Self::CommitsStalled => "its messages are not committed: check the disks and network",
             Self::NoLeader => "new messages wait until a leader is elected",
             Self::HistoryUnreachable => {
                 "some history cannot be read: start or reconnect its holders"
@@ -228,11 +241,11 @@ impl Reason {
             Self::CopiesMissing => "stop no further server until the history has all its copies",
             Self::DiskLow => "its data disk is nearly full: free space, or delete files",
             Self::SlowDisk => "its data disk syncs slowly: move leadership off it",
-            Self::PartialPartition => {
-                "it cannot reach a server that you can reach: check the network"
-            }
+            Self::SlowCommits => "messages are delayed: check the disks and the leader's network",
+            Self::PartialPartition => "it cannot reach a server that is running: check the network",
             Self::Lagging => "it is catching up, or too slow",
             Self::ApplyBacklog => "it applies entries more slowly than they are committed",
+            Self::UnreachableFromHere => "it is running: check the network from this machine to it",
             Self::GatewayUnusable => "correct its certificate: see `rustchat config check` there",
             Self::CertificatePending => "it is ordering its certificate: wait a minute",
             Self::LinkStopped => "`link list` says why; then `link trust` or `link resume`",

@@ -15,7 +15,7 @@ pub enum Standstill {
 
 impl Standstill {
     pub fn of(rows: &[NodeReport], judgement: &Judgement) -> Option<Self> {
-        if judgement.leader.is_some() {
+        if judgement.known_leader.is_some() {
             return None;
         }
         let running = || rows.iter().filter_map(NodeReport::fresh);

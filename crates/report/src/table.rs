@@ -24,6 +24,10 @@ pub fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
     for line in super::gateways::lines(nodes).into_iter().chain(super::push::lines(nodes)) {
         text += &format!("\n{}", line.text);
     }
+    if judgement.may_work_elsewhere(nodes) {
+        text += "\nthe servers that do not answer may still be working: run `rustchat status` at \
+                 their sites";
+    }
     // Problems that no node's row explains.
     let whole = [
         Reason::NotJoined,
@@ -68,24 +72,34 @@ fn headline(nodes: &[NodeReport], judgement: &Judgement) -> String {
     if let Some(standstill) = Standstill::of(nodes, judgement) {
         return text + &standstill.text(judgement);
     }
-    text.push_str(match judgement.verdict {
-        Verdict::Healthy => "all is well",
-        Verdict::Degraded => "degraded",
-        Verdict::Electing => "no leader yet",
-        Verdict::NoLeader => "no leader, though a majority is up",
-        Verdict::NoQuorum => "no majority",
-        Verdict::SplitView => "two servers lead in one term; please report this bug",
-        Verdict::Unreachable => "no server answers",
-    });
-    if judgement.verdict == Verdict::Degraded {
-        let reasons: Vec<_> = judgement.reasons.iter().map(|reason| reason.code()).collect();
-        text += &format!(" ({})", reasons.join(", "));
-    }
+    text += &condition(judgement);
     if let (Some(voters), Some(needed)) = (judgement.voters, judgement.needed()) {
         let live = judgement.live;
         text += &format!("; {live} of {voters} servers are up, {needed} are needed");
     }
     text
+}
+
+/// The verdict in words, with the servers that only the caller cannot reach.
+fn condition(judgement: &Judgement) -> String {
+    let problems = judgement.reasons.iter().filter(|it| **it != Reason::UnreachableFromHere);
+    let problems = problems.map(|reason| reason.code()).collect::<Vec<_>>().join(", ");
+    let verdict = match judgement.verdict {
+        Verdict::Healthy => "all is well",
+        Verdict::Degraded => &format!("degraded ({problems})"),
+        Verdict::Stalled => &format!("messages are not being committed ({problems})"),
+        Verdict::Electing => "no leader yet",
+        Verdict::NoLeader => "no leader, though a majority is up",
+        Verdict::NoQuorum => "no majority",
+        Verdict::SplitView => "two servers lead in one term; please report this bug",
+        Verdict::Unreachable => "no server answers",
+    };
+    let Some(unreachable) = judgement.unreachable_text() else { return verdict.to_owned() };
+    match judgement.verdict {
+        Verdict::Degraded if problems.is_empty() => format!("working; {unreachable}"),
+        Verdict::Degraded => format!("working; {unreachable}; {verdict}"),
+        _ => format!("{verdict}; {unreachable}"),
+    }
 }
 
 fn row(nodes: &[NodeReport], index: usize, judgement: &Judgement) -> Option<[String; 9]> {
@@ -102,7 +116,13 @@ fn row(nodes: &[NodeReport], index: usize, judgement: &Judgement) -> Option<[Str
             {
                 why += "; not a member, so it does not count";
             }
-            [id, addr, "down".to_owned(), dash(), dash(), dash(), dash(), dash(), why]
+            let mut role = "down";
+            if node.node_id.is_some_and(|node_id| judgement.unreachable.contains_key(&node_id)) {
+                let leads = judgement.known_leader.is_some_and(|leader| leader.index == index);
+                role = if leads { "leader" } else { "up" };
+                why = format!("{} ({why})", Reason::UnreachableFromHere.code());
+            }
+            [id, addr, role.to_owned(), dash(), dash(), dash(), dash(), dash(), why]
         }
         Some(s) => {
             let reasons = judgement.of_node.get(&index);

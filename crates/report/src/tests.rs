@@ -1,6 +1,7 @@
 //! Tests of the verdict, its reasons, and the formats of the report.
 
 use super::document::document;
+use super::indirect::is_undecided;
 use super::judge::{Judgement, Verdict, judge};
 use super::links::{LinkCondition, links};
 use super::reason::Reason;
@@ -10,8 +11,8 @@ use bytes::Bytes;
 use rustchat_chat::ids::{ClusterId, Format, LogIndex, NodeId, RaftId};
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::status::{
-    FailingHost, GatewayProblem, GatewayStatus, LinkView, MemberView, PushStatus, ShardStatus,
-    Status, Undelivered,
+    FailingHost, GatewayProblem, GatewayStatus, LinkView, MemberView, PeerView, PushStatus,
+    ShardStatus, Status, Undelivered,
 };
 use std::time::Duration;
 
@@ -433,6 +434,7 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         Reason::NoQuorum => vec![up(2, f), down(1), down(3)],
         Reason::NoLeader => third(&|s| s.leader = None),
         Reason::VoterDown => vec![up(1, f), up(2, l), down(3)],
+        Reason::UnreachableFromHere => vec![witness(1, f, 3, &[2, 3]), silent(2), silent(3)],
         Reason::NotJoined => restored(&["not_joined"]),
         Reason::ClusterMismatch => third(&|s| s.cluster = ClusterId([8; 16])),
         Reason::GenerationMismatch => third(&|s| s.generation = 2),
@@ -495,6 +497,8 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
         Reason::DiskFull
         | Reason::DiskLow
         | Reason::SlowDisk
+        | Reason::SlowCommits
+        | Reason::CommitsStalled
         | Reason::ApplyBacklog
         | Reason::Learner
         | Reason::LogAhead
@@ -654,4 +658,103 @@ fn entries_that_pass_while_a_distant_leader_is_asked_are_no_lag() {
     assert!(is_lagging(1001, 1));
     assert!(!is_lagging(4000, 300));
     assert!(is_lagging(4001, 300));
+}
+
+/// One of `voters` servers, which has just heard from the `connected` ones.
+fn witness(node_id: u32, role: &str, voters: u32, connected: &[u32]) -> NodeReport {
+    let member = |id: u32| MemberView {
+        raft_id: RaftId(id.into()),
+        server: ServerAddress { node_id: NodeId(id), ..ServerAddress::default() },
+        voter: true,
+        held: false,
+    };
+    let peer = |&node_id: &NodeId| PeerView {
+        node_id,
+        live: true,
+        heard_ms: Some(200),
+        ..PeerView::default()
+    };
+    change(up(node_id, role), |s| {
+        s.raft_id = RaftId(node_id.into());
+        s.voters = voters;
+        s.members = (1..=voters).map(member).collect();
+        s.links = connected.iter().copied().map(NodeId).collect();
+        s.peers = s.links.iter().map(peer).collect();
+    })
+}
+
+/// A server whose request timed out a second ago.
+fn silent(node_id: u32) -> NodeReport {
+    let error = Some(Failure { cause: FailureCause::Timeout, text: "timed out".into() });
+    NodeReport { error, silent_for: Duration::from_secs(1), ..down(node_id) }
+}
+
+#[test]
+fn one_follower_shows_that_the_cluster_works_but_allows_no_restart() {
+    let rows = provoked(Reason::UnreachableFromHere);
+    let text = shown(&rows);
+    assert!(text.starts_with("west: working; servers 2, 3 are unreachable from here; 3 of 3"));
+    assert!(!text.contains("down"), "{text}");
+    let json = document(&rows, &judge(&rows), 0, None);
+    assert_eq!([&json["verdict"], &json["leader"]["id"]], ["degraded", "2"]);
+    assert_eq!([&json["quorum"]["live"], &json["quorum"]["can_lose"]], [3, 0]);
+    assert!(!judge(&rows).allows_restart() && !is_undecided(&rows));
+
+    let only_leader = [witness(1, "follower", 5, &[2]), silent(2), silent(3), silent(4), silent(5)];
+    assert!(shown(&only_leader).starts_with("west: working; server 2 is unreachable from here"));
+}
+
+#[test]
+fn a_server_that_was_last_heard_before_it_fell_silent_is_down() {
+    let killed = |node_id| NodeReport { silent_for: Duration::from_millis(200), ..down(node_id) };
+    let follower = witness(1, "follower", 3, &[2, 3]);
+    let old_answer = NodeReport { age: Duration::from_secs(1), ..follower.clone() };
+    for rows in [[follower, killed(2), killed(3)], [old_answer, silent(2), silent(3)]] {
+        assert_eq!(reasons(&judge(&rows)), ["no_leader", "no_quorum", "voter_down"]);
+        assert!(is_undecided(&rows));
+    }
+}
+
+#[test]
+fn an_unreachable_leader_of_a_later_term_replaces_the_one_that_answers() {
+    let deposed = change(witness(1, "leader", 3, &[]), |s| s.term = 3);
+    let judgement = judge(&[deposed, silent(2), witness(3, "follower", 3, &[2])]);
+    assert_eq!(judgement.known_leader.map(|leader| leader.node_id), Some(NodeId(2)));
+    assert_eq!(judgement.leader, None);
+}
+
+#[test]
+fn an_unreachable_server_counts_once_and_only_as_a_voter() {
+    let leader = witness(2, "leader", 3, &[3]);
+    assert_eq!(judge(&[leader.clone(), silent(3), silent(3)]).live, 2);
+    assert_eq!(judge(&[leader.clone(), silent(3), witness(3, "follower", 3, &[2])]).live, 2);
+    let rejoining = change(leader, |s| {
+        s.members.push(MemberView { raft_id: RaftId(1003), voter: false, ..s.members[2].clone() });
+    });
+    assert_eq!(judge(&[rejoining, silent(3)]).live, 1);
+}
+
+#[test]
+fn an_isolated_server_cannot_show_that_the_others_have_stopped() {
+    let alone = || change(witness(1, "follower", 3, &[]), |s| s.leader = None);
+    assert!(shown(&[alone(), silent(2), silent(3)]).contains("may still be working"));
+    assert!(!shown(&[alone(), down(2), silent(3)]).contains("may still be working"));
+}
+
+#[test]
+fn stalled_commits_are_an_outage_only_if_no_server_makes_progress() {
+    for (index, codes, uncommitted, verdict) in [
+        (1, &["slow_commits"][..], 5, Verdict::Degraded),
+        (1, &["commits_stalled"], 0, Verdict::Stalled),
+        (1, &["commits_stalled", "lagging"], 5, Verdict::Degraded),
+        (0, &["commits_stalled"], 5, Verdict::Stalled),
+        (0, &["commits_stalled"], 0, Verdict::Degraded),
+        (0, &["commits_stalled", "lagging"], 5, Verdict::Degraded),
+    ] {
+        let leader = change(up(2, "leader"), |s| s.last_index = LogIndex(90 + uncommitted));
+        let mut rows = [up(1, "follower"), leader, up(3, "follower")];
+        let reasons = codes.iter().copied().map(String::from).collect();
+        rows[index].status.as_mut().unwrap().reasons = reasons;
+        assert_eq!(judge(&rows).verdict, verdict, "{index} {codes:?} {uncommitted}");
+    }
 }

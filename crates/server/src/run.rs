@@ -39,6 +39,7 @@ use super::{
 };
 use crate::administration::AdminServices;
 use crate::federation::handle::Federation;
+use crate::status::commits::CommitProgress;
 use crate::status::last_backup::LastBackup;
 use crate::status::old_data::{self, OldData};
 use parking_lot::Mutex;
@@ -487,6 +488,7 @@ impl Supervisor {
             shards: Arc::clone(&shards),
             link_statuses: federation.link_statuses.clone(),
             counts: Arc::clone(&counts),
+            commit_progress: CommitProgress::default(),
             last_backup: LastBackup::load(config.local_dir(), config.node_id),
             old_data: Arc::clone(&old_data),
             public_certificates: config.public_certificates(),

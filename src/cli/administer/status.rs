@@ -12,7 +12,7 @@ use rustchat_chat::ids::LogIndex;
 use rustchat_chat::text::printable_json;
 use rustchat_chat::text::units::{duration, show_duration};
 use rustchat_net::security::Security;
-use rustchat_net::survey::ask_all;
+use rustchat_net::survey::ask_and_confirm;
 use rustchat_os::clock::now_ms;
 use rustchat_report::NodeReport;
 use rustchat_report::document::document;
@@ -99,7 +99,7 @@ pub(crate) async fn run(args: &StatusArgs) -> Outcome {
     if args.watch {
         return watch(args, targets, security).await;
     }
-    let rows = ask_all(targets, args.answer_time(), None, security).await;
+    let rows = ask_and_confirm(targets, args.answer_time(), None, security).await;
     let judgement = judge(&rows);
     print(args, &rows, &judgement)?;
     Ok(end(judgement.verdict))
@@ -116,7 +116,7 @@ async fn watch(args: &StatusArgs, targets: Vec<String>, security: Security) -> O
     loop {
         let look = async {
             every.tick().await;
-            ask_all(targets.clone(), args.answer_time(), None, security).await
+            ask_and_confirm(targets.clone(), args.answer_time(), None, security).await
         };
         let rows = tokio::select! {
             rows = look => rows,
@@ -141,7 +141,7 @@ async fn wait(args: &StatusArgs, targets: Vec<String>, security: Security, goal:
     loop {
         let remaining = until.saturating_duration_since(Instant::now());
         let time_limit = args.answer_time().min(remaining.max(POLL_INTERVAL));
-        let rows = ask_all(targets.clone(), time_limit, None, security).await;
+        let rows = ask_and_confirm(targets.clone(), time_limit, None, security).await;
         let judgement = judge(&rows);
         if is_reached(goal, &rows, &judgement) {
             print(args, &rows, &judgement)?;
@@ -159,6 +159,7 @@ async fn wait(args: &StatusArgs, targets: Vec<String>, security: Security, goal:
 fn missed(goal: Goal, within: Duration, judgement: &Judgement) -> String {
     let goal = match goal {
         Goal::Healthy => "not healthy".to_owned(),
+        Goal::Leader if judgement.verdict == Verdict::Stalled => "no working leader".to_owned(),
         Goal::Leader => "no leader".to_owned(),
         Goal::Settled => "the history is not settled".to_owned(),
         Goal::Applied(index) => format!("entry {index} is not applied everywhere"),
@@ -174,14 +175,18 @@ fn is_reached(goal: Goal, rows: &[NodeReport], judgement: &Judgement) -> bool {
     let serves = matches!(judgement.verdict, Verdict::Healthy | Verdict::Degraded);
     match goal {
         Goal::Healthy => judgement.allows_restart(),
-        Goal::Leader => serves && judgement.leader.is_some(),
-        Goal::Settled => serves && is_settled(rows),
+        Goal::Leader => serves,
+        Goal::Settled => {
+            // The next step may be to stop a server, so second-hand reports are not enough.
+            let majority_answers = judgement.needed().is_some_and(|n| judgement.answered >= n);
+            serves && judgement.leader.is_some() && majority_answers && is_settled(rows)
+        }
         Goal::Applied(index) => {
             // All voters must answer.
             let mut voters = rows
                 .iter()
                 .filter(|row| row.fresh().is_none_or(|status| status.role != Role::Learner));
-            judgement.voters.is_some_and(|voters| judgement.live == voters)
+            judgement.voters.is_some_and(|voters| judgement.answered == voters)
                 && voters.all(|row| row.fresh().is_some_and(|status| status.applied >= index))
         }
     }
@@ -210,9 +215,11 @@ pub(super) const fn end(verdict: Verdict) -> End {
     match verdict {
         Verdict::Healthy => End::Done,
         Verdict::Degraded => End::Degraded,
-        Verdict::Electing | Verdict::NoLeader | Verdict::NoQuorum | Verdict::SplitView => {
-            End::NotServing
-        }
+        Verdict::Stalled
+        | Verdict::Electing
+        | Verdict::NoLeader
+        | Verdict::NoQuorum
+        | Verdict::SplitView => End::NotServing,
         Verdict::Unreachable => End::NoAnswer,
     }
 }

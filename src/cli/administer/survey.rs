@@ -5,7 +5,7 @@ use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::shared_args::TargetArgs;
 use clap::Args;
 use rustchat_chat::text::printable;
-use rustchat_net::survey::ask_all;
+use rustchat_net::survey::ask_and_confirm;
 use rustchat_report::NodeReport;
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ pub(super) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The answers of all servers.
 pub(super) async fn survey(args: &TargetArgs) -> Result<Vec<NodeReport>, Failure> {
     let target = args.target()?;
-    Ok(ask_all(target.addresses()?, ANSWER_TIMEOUT, None, target.security()?).await)
+    Ok(ask_and_confirm(target.addresses()?, ANSWER_TIMEOUT, None, target.security()?).await)
 }
 
 pub(super) fn no_answer(rows: &[NodeReport]) -> Outcome {

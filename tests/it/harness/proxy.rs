@@ -20,7 +20,8 @@ pub const UNWATCHED_PORT: u16 = 7102;
 /// All proxies of a cluster.
 pub struct Proxies {
     state: Arc<Mutex<ProxyState>>,
-    _proxies: Vec<TcpProxy>,
+    _peer_ports: Vec<TcpProxy>,
+    client_ports: BTreeMap<u32, TcpProxy>,
 }
 
 #[derive(Default)]
@@ -62,15 +63,21 @@ impl Proxies {
     pub fn start(subnet: &Subnet, n: u32, peer: u16, client: u16) -> Self {
         let state = Arc::new(Mutex::new(ProxyState::default()));
         let mut proxies = Vec::new();
+        let mut client_ports = BTreeMap::new();
         for node_id in 1..=n {
             let front = |port| Port::at((subnet.front(node_id), port).into());
             let target = |port| (subnet.host(node_id), port).into();
             let state = Arc::clone(&state);
             let new_tap = move || PeerTap::new(Arc::clone(&state), node_id);
             proxies.push(TcpProxy::tapped(front(peer), target(peer), new_tap));
-            proxies.push(TcpProxy::on(front(client), target(client)));
+            client_ports.insert(node_id, TcpProxy::on(front(client), target(client)));
         }
-        Self { state, _proxies: proxies }
+        Self { state, _peer_ports: proxies, client_ports }
+    }
+
+    /// Changes the path from clients to a server.
+    pub fn clients_of(&self, node_id: u32, flow: Flow) {
+        self.client_ports[&node_id].set(flow);
     }
 
     /// Changes the path between two servers, in both directions.

@@ -1,6 +1,7 @@
 //! Running a cluster: probes and metrics, members that are added and removed, leadership transfers,
 //! drained servers, and a rolling restart under load.
 
+mod gray_failures;
 mod history;
 mod leaders;
 mod members;

@@ -69,6 +69,8 @@ pub(crate) fn text(state: &AdminState) -> Option<String> {
         record_elections(&node);
         gauge!("rustchat_raft_lag_seconds").set(node.lag.time.as_secs_f64());
         gauge!("rustchat_raft_lag_bytes").set(float(node.lag.bytes));
+        gauge!("rustchat_raft_commit_wait_seconds")
+            .set(admin.server.node.commit_wait().as_secs_f64());
         record_presence(&admin);
         if let Some(files) = admin.server.state.read(|r| file_limits::usage(&r.state)) {
             gauge!("rustchat_files").set(float(files.count as u64));
@@ -368,6 +370,7 @@ fn describe_gauges() {
         ("rustchat_link_up", "On the leader: whether that cluster's messages are pulled"),
         ("rustchat_link_stopped", "Whether the link waits for `rustchat link resume`"),
         ("rustchat_link_queue_depth", "Messages and marks that it has not copied yet"),
+        ("rustchat_raft_commit_wait_seconds", "How long commands currently wait for a commit"),
         ("rustchat_storage_up", "Whether its store answers"),
         ("rustchat_storage_fsync_pending_seconds", "How long the current sync has taken"),
         ("rustchat_storage_disk_free_bytes", "Free space on the data disk"),

@@ -1,5 +1,6 @@
 //! Builds this server's status, and the answer that names the leader.
 
+pub(crate) mod commits;
 pub(crate) mod last_backup;
 pub(crate) mod old_data;
 mod process;
@@ -15,6 +16,7 @@ use crate::shards::Shards;
 use crate::succession::is_copy;
 use crate::web::urls::WebUrls;
 use bytes::Bytes;
+use commits::CommitProgress;
 use last_backup::LastBackup;
 use old_data::OldData;
 use readiness::Readiness;
@@ -25,7 +27,7 @@ use rustchat_net::tls::PublicCertificate;
 use rustchat_os::clock::now_ms;
 use rustchat_raft::{Founders, NodeStatus, TimingSummary};
 use rustchat_report::reason::Reason;
-use rustchat_store::disk::Disk;
+use rustchat_store::disk::{Disk, DiskSpace};
 use rustchat_wire::code::Role;
 use rustchat_wire::message::{Reply, Where};
 use rustchat_wire::status::{FailingHost, Load, PushStatus, Status};
@@ -45,6 +47,7 @@ pub(crate) struct StatusReporter {
     pub shards: Arc<Shards>,
     pub link_statuses: LinkStatuses,
     pub counts: Arc<MessageCounts>,
+    pub commit_progress: CommitProgress,
     pub last_backup: LastBackup,
     pub old_data: Arc<OldData>,
     pub public_certificates: Vec<Arc<PublicCertificate>>,
@@ -86,19 +89,7 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
     let node = reporter.server.node_status();
     let disk = reporter.server.store.disk();
     let syncs = reporter.server.node.syncs();
-    let mut readiness =
-        Readiness::of(&node, reporter.server.node.stop_reason().as_ref(), disk, syncs)
-            .with(public_certificate(reporter))
-            .with(reporter.gateways.finding())
-            .with(rejected_key_file(reporter))
-            .with(failed_reload(reporter))
-            .with(not_created(reporter, &node))
-            .with(super::repair::finding(&reporter.server))
-            .with(reporter.server.state.integrity.reason());
-    // Without a text: it is about other servers, and `status` shows it for those that it misses.
-    readiness
-        .reasons
-        .extend(lacks_servers_since_restore(reporter, &node).then_some(Reason::NotJoined));
+    let readiness = readiness(reporter, &node, disk, syncs);
     let checkpoint = reporter.server.store.checkpoint();
     let (cluster, generation) = reporter.server.state.identity().unwrap_or_default();
     let (format, format_since_ms) = reporter.server.state.read(|r| {
@@ -170,6 +161,32 @@ pub(super) fn current(reporter: &StatusReporter) -> Status {
         gateways: reporter.gateways.statuses(),
         push: Some(push(reporter)),
     }
+}
+
+fn readiness(
+    reporter: &StatusReporter,
+    node: &NodeStatus,
+    disk: Option<(Disk, DiskSpace)>,
+    syncs: TimingSummary,
+) -> Readiness {
+    let wait = reporter.server.node.commit_wait();
+    let [slow, stalled] = reporter.commit_progress.findings(wait, node.applied, Instant::now());
+    let mut readiness =
+        Readiness::of(node, reporter.server.node.stop_reason().as_ref(), disk, syncs)
+            .with(slow)
+            .with(stalled)
+            .with(public_certificate(reporter))
+            .with(reporter.gateways.finding())
+            .with(rejected_key_file(reporter))
+            .with(failed_reload(reporter))
+            .with(not_created(reporter, node))
+            .with(super::repair::finding(&reporter.server))
+            .with(reporter.server.state.integrity.reason());
+    // Without a text: it is about other servers, and `status` shows it for those that it misses.
+    readiness
+        .reasons
+        .extend(lacks_servers_since_restore(reporter, node).then_some(Reason::NotJoined));
+    readiness
 }
 
 /// The status with the events after this ID, as many as fit into one answer.

@@ -77,7 +77,7 @@ pub(crate) fn consequence(state: &ClusterView, action: ClusterAction) -> Vec<(St
     };
     let row = state.rows.iter().find(|row| row.node_id == Some(action.node_id()));
     let lives = row.and_then(NodeReport::fresh).is_some();
-    let live = judgement.live;
+    let live = judgement.answered;
     let (then_voters, then_live) = match action {
         ClusterAction::Promote(_) => (voters + 1, live + u32::from(lives)),
         ClusterAction::Remove(_) if votes(state, action.node_id()) => {

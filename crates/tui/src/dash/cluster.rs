@@ -29,6 +29,8 @@ pub(crate) struct Node {
     pub answered_ms: u64,
     /// When the last request was sent; 0 if never. Unix time in milliseconds.
     pub asked_ms: u64,
+    /// Since when its requests have been failing. Unix time in milliseconds.
+    silent_since_ms: Option<u64>,
     /// Whether a request is in progress.
     pub asking: bool,
     /// Whether the address came from another node, not from the user.
@@ -190,6 +192,8 @@ impl ClusterView {
         let Some(node) = self.nodes.iter_mut().find(|n| n.row.addr == row.addr) else { return };
         node.asking = false;
         if row.error.is_some() {
+            let silent_ms = u64::try_from(row.silent_for.as_millis()).unwrap_or(0);
+            node.silent_since_ms.get_or_insert_with(|| now_ms.saturating_sub(silent_ms));
             node.row.error = row.error;
             self.refresh(now_ms);
             return;
@@ -202,6 +206,7 @@ impl ClusterView {
         let first = node.answered_ms == 0;
         node.row = row;
         node.answered_ms = now_ms;
+        node.silent_since_ms = None;
         if !first {
             node.queue_transient_roles(&new, now_ms);
         }
@@ -258,11 +263,13 @@ impl ClusterView {
         for node in &mut self.nodes {
             let age = now_ms.saturating_sub(node.answered_ms);
             node.row.age = std::time::Duration::from_millis(age);
+            let silent_ms = node.silent_since_ms.map_or(0, |since| now_ms.saturating_sub(since));
+            node.row.silent_for = std::time::Duration::from_millis(silent_ms);
             node.transient_roles.retain(|(_, until)| *until > now_ms);
         }
         self.rows = self.nodes.iter().map(|node| node.row.clone()).collect();
         self.judgement = judge(&self.rows);
-        if let Some(leader) = self.leader() {
+        if let Some(leader) = self.judgement.known_leader {
             self.last_leader =
                 Some(SeenLeader { node_id: leader.node_id, term: leader.term, at_ms: now_ms });
         }
@@ -300,7 +307,7 @@ impl ClusterView {
     /// How long there has been no leader, in milliseconds; `None` if there is one, or if nothing is
     /// known.
     pub(crate) fn leaderless_ms(&self) -> Option<u64> {
-        if self.judgement.leader.is_some() {
+        if self.judgement.known_leader.is_some() {
             return None;
         }
         // A node that has just started knows only a part of that time, and so does this dashboard.

@@ -102,7 +102,7 @@ fn verdict(state: &ClusterView) -> StyledLine {
 /// The current or last leader, and how often it changed.
 fn leader(state: &ClusterView) -> StyledLine {
     let mut line = StyledLine::new();
-    if let Some(leader) = state.leader() {
+    if let Some(leader) = state.judgement.known_leader {
         let since = since(state, leader.node_id, leader.term);
         let led = since.map_or_else(String::new, |at| {
             format!(" for {}", age(state.now_ms.saturating_sub(at)))
@@ -161,7 +161,15 @@ fn problem(state: &ClusterView) -> String {
     }
     match judgement.verdict {
         Verdict::Healthy => String::new(),
-        Verdict::Degraded => degraded(state),
+        Verdict::Degraded => match judgement.unreachable_text() {
+            Some(unreachable) => format!("Working; {unreachable}. {}", degraded(state)),
+            None => degraded(state),
+        },
+        Verdict::Stalled => format!("Messages are not being committed: {}", degraded(state)),
+        Verdict::NoQuorum | Verdict::NoLeader if judgement.may_work_elsewhere(&state.rows) => {
+            let advice = "They may still be working: run rustchat status at their sites";
+            format!("No answer from {}. {advice}.", missing(state))
+        }
         Verdict::Electing => {
             let gone = missing(state);
             let gone = if gone.is_empty() { gone } else { format!(" Missing: {gone}.") };
@@ -169,7 +177,7 @@ fn problem(state: &ClusterView) -> String {
         }
         Verdict::NoLeader => format!("Enough voters answer, but none is elected: {}.", why(state)),
         Verdict::NoQuorum => {
-            let live = judgement.live;
+            let live = judgement.answered;
             let voters = judgement.voters.unwrap_or(0);
             let needed = judgement.needed().unwrap_or(0);
             let answer = if live == 1 { "answers" } else { "answer" };
@@ -234,7 +242,9 @@ fn degraded(state: &ClusterView) -> String {
     for link in links.filter(|link| link.is_down() || link.state == LinkCondition::Stopped) {
         parts.push(format!("link {} {}", link.name(), link.state.word()));
     }
-    let advice = judgement.reasons.first().map(|worst| worst.advice()).unwrap_or_default();
+    // The cluster has a leader, so a node without one is not waiting for an election.
+    let worst = judgement.reasons.iter().min_by_key(|it| (**it == Reason::NoLeader, **it));
+    let advice = worst.map(|worst| worst.advice()).unwrap_or_default();
     if parts.is_empty() { advice.to_owned() } else { format!("{} ({advice})", parts.join("; ")) }
 }
 

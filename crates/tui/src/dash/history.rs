@@ -62,7 +62,7 @@ impl History {
         let at = now_ms / 1000;
         let fresh = || rows.iter().filter_map(NodeReport::fresh);
         let leader = judgement.leader.and_then(|index| rows.get(index)?.fresh());
-        let led = leader.map(|s| LeaderSpan::By(s.node_id, s.term));
+        let led = judgement.known_leader.map(|it| LeaderSpan::By(it.node_id, it.term));
         let led = led.or_else(|| fresh().next().map(|_| LeaderSpan::Nobody));
         if let Some(last) = self.seconds.back_mut().filter(|last| last.at >= at) {
             // A moment without a leader must stay visible.

@@ -36,7 +36,7 @@ use update::{DashMsg, update};
 /// Asks every node once, including those learned from the answers, and shows them in a single
 /// frame. `time_limit` is the timeout for each node.
 pub async fn ask(addresses: Vec<String>, time_limit: Duration, security: Security) -> Dashboard {
-    let rows = survey::ask_all(addresses, time_limit, Some(0), security).await;
+    let rows = survey::ask_and_confirm(addresses, time_limit, Some(0), security).await;
     let now_ms = rustchat_os::clock::now_ms();
     let mut model = Dashboard::new(rows.iter().map(|row| row.addr.clone()).collect(), now_ms);
     for row in rows {

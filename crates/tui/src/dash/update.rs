@@ -56,7 +56,7 @@ fn questions(state: &mut ClusterView, only_new: bool) -> Vec<DashEffect> {
     let is_changing = state.nodes.iter().any(|node| !node.transient_roles.is_empty());
     // A node that others have just lost may be dead, which its old answer does not show.
     let unsure = state.judgement.reasons.contains(&Reason::PartialPartition);
-    let quick = state.judgement.leader.is_none() || is_changing || unsure;
+    let quick = state.judgement.known_leader.is_none() || is_changing || unsure;
     let pause = if quick { FAST_MS } else { POLL_MS };
     let now_ms = state.now_ms;
     let mut asks = Vec::new();

@@ -6,9 +6,9 @@ use crate::cli::console::output::{print_lines, print_text};
 use crate::cli::outcome::{End, Outcome};
 use crate::cli::shared_args::TargetArgs;
 use rustchat_chat::text::printable;
-use rustchat_report::NodeReport;
 use rustchat_report::columns::{Column, lay_out};
 use rustchat_report::judge::judge;
+use rustchat_report::{NodeReport, document};
 use rustchat_wire::status::Status;
 use serde_json::json;
 
@@ -61,12 +61,8 @@ pub(crate) async fn member_list(target: &TargetArgs, as_json: bool) -> Outcome {
 pub(crate) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
     let rows = survey(target).await?;
     let judgement = judge(&rows);
-    let leader = judgement.leader.and_then(|position| rows.get(position));
     if as_json {
-        let shown = leader.and_then(|row| {
-            let status = row.fresh()?;
-            Some(json!({ "addr": row.addr, "id": status.node_id.to_string(), "term": status.term }))
-        });
+        let shown = document::leader(&rows, &judgement);
         print_json(json!({ "leader": shown, "live": judgement.live, "voters": judgement.voters }))?;
         return Ok(match (shown, furthest(&rows)) {
             (Some(_), _) => End::Done,
@@ -74,11 +70,13 @@ pub(crate) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
             (None, None) => End::NoAnswer,
         });
     }
-    if let Some((row, status)) = leader.and_then(|row| Some((row, row.fresh()?))) {
+    if let Some(leader) = judgement.known_leader
+        && let Some(row) = rows.get(leader.index)
+    {
         print_lines(&format!(
             "{} leads in term {} ({})",
             row.name(),
-            status.term,
+            leader.term,
             printable(&row.addr)
         ))?;
         return Ok(End::Done);
@@ -95,7 +93,7 @@ pub(crate) async fn leader_show(target: &TargetArgs, as_json: bool) -> Outcome {
     });
     print_lines(&format!(
         "no leader: {} of {} voters answer{last}",
-        judgement.live, newest.voters
+        judgement.answered, newest.voters
     ))?;
     Ok(End::NotServing)
 }

@@ -7,19 +7,26 @@ use crate::cli::console::json::print_json_line;
 use crate::cli::console::output::print_line;
 use crate::cli::machine::data_location::{DataLocationArgs, refused, with_store};
 use crate::cli::machine::data_owner::KeepOwner;
+use crate::cli::machine::installed::Machine;
 use crate::cli::machine::reserve::{Reserve, check_database};
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::runtime::wait_for;
+use crate::cli::shared_args::TrustArgs;
 use crate::stores;
 use rustchat_backup::recovery::choice::{choose, chosen, warnings};
 use rustchat_backup::recovery::quorum::{check, recover};
 use rustchat_backup::recovery::{plan, rollback};
 use rustchat_chat::text::time::rfc3339;
+use rustchat_net::survey::ask_and_confirm;
 use rustchat_raft::recovery;
+use rustchat_report::judge::{Verdict, judge};
 use rustchat_store::check::DataLocation;
 use rustchat_store::{StoreError, embedded};
 use serde_json::json;
 use std::path::Path;
+use std::time::Duration;
+
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(super) fn run(
     location: &DataLocationArgs,
@@ -38,6 +45,7 @@ pub(super) fn run(
     let found = location.find()?;
     let (now, survey) = make_plan(&found)?;
     check(&now, &plans, best)?;
+    wait_for(check_majority_is_lost(location.nodes.as_deref(), &now))?;
     let warnings = warnings(&plans, best, &choice);
     if !as_json {
         for text in &warnings {
@@ -78,6 +86,28 @@ pub(super) fn run(
         print_line(&step)?;
     }
     print_line("next: start it; then, on every other server: rustchat serve --rejoin")
+}
+
+/// Rejects the recovery if the other servers are seen to work, because it would split the cluster.
+/// A recovery needs only the data, so the check is skipped without `nodes.conf` or readable keys.
+async fn check_majority_is_lost(nodes: Option<&Path>, plan: &plan::Plan) -> Result<(), Failure> {
+    let Ok(listed) = Machine::find(nodes).and_then(|machine| machine.nodes()) else {
+        return Ok(());
+    };
+    let Ok(security) = TrustArgs::default().of_operator(nodes) else { return Ok(()) };
+    let targets = listed.nodes.iter().map(|node| node.address().for_clients()).collect();
+    let mut rows = ask_and_confirm(targets, ANSWER_TIMEOUT, None, security).await;
+    rows.retain(|row| {
+        row.fresh().is_none_or(|s| {
+            s.cluster.to_string() == plan.cluster && s.generation == plan.generation
+        })
+    });
+    if matches!(judge(&rows).verdict, Verdict::Healthy | Verdict::Degraded) {
+        let text = "the cluster still has a leader and a majority, so it needs no recovery: start \
+                    this server again, and run `rustchat status`";
+        return Err(Failure::text(Kind::Refused, text));
+    }
+    Ok(())
 }
 
 /// Returns the name of the copy.

@@ -14,7 +14,7 @@ use clap::Args;
 use rustchat_admin_api::METRICS;
 use rustchat_chat::text::printable_json;
 use rustchat_chat::text::units::duration;
-use rustchat_net::survey::{ask_all, read_back};
+use rustchat_net::survey::{ask_and_confirm, read_back};
 use rustchat_os::clock::now_ms;
 use rustchat_report::timeline::Timeline;
 use rustchat_report::{document, judge, table};
@@ -102,7 +102,7 @@ async fn cluster(
 ) -> Result<(), Failure> {
     let target = args.target.target()?;
     let security = target.security()?;
-    let rows = ask_all(target.addresses()?, args.within, Some(0), security).await;
+    let rows = ask_and_confirm(target.addresses()?, args.within, Some(0), security).await;
     let judgement = judge::judge(&rows);
     bundle.add("status.txt", table::table(&rows, &judgement));
     let status = document::document(&rows, &judgement, now_ms(), None);

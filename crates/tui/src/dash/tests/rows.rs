@@ -345,3 +345,28 @@ fn the_strip_does_not_cut_the_name_of_a_brief_leader() {
     }
     assert!(screen(&model, 80, 24).contains("==|2|n3=="), "{}", screen(&model, 80, 24));
 }
+
+#[test]
+fn a_cluster_that_is_seen_through_one_follower_works_and_needs_no_recovery() {
+    let mut model = healthy();
+    for (second, expected) in [(1, "may still be working"), (2, "Working; servers 1, 2 are unre")] {
+        update(&mut model, DashMsg::Now(NOW + second * 1000));
+        fail(&mut model, 1, FailureCause::Timeout);
+        fail(&mut model, 2, FailureCause::Refused);
+        tell(&mut model, at(60 + second, 3, "follower", 41));
+        let text = screen(&model, 120, 40);
+        assert!(text.contains(expected) && !text.contains("recover"), "{text}");
+    }
+    assert_eq!(verdict(&model), Verdict::Degraded);
+    assert_eq!(state(&model).leaderless_ms(), None);
+}
+
+#[test]
+fn slow_and_stalled_commits_are_shown() {
+    for (code, label) in [("slow_commits", "DEGRADED"), ("commits_stalled", "STALLED")] {
+        let mut model = healthy();
+        tell(&mut model, Status { reasons: vec![code.into()], ..at(60, 1, "leader", 41) });
+        let text = screen(&model, 120, 40);
+        assert!(text.contains(code) && text.contains(label), "{text}");
+    }
+}

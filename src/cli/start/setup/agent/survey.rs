@@ -5,7 +5,7 @@ use crate::cli::machine::installed::Machine;
 use crate::cli::outcome::Failure;
 use crate::cli::shared_args::TrustArgs;
 use crate::cli::start::setup::protocol::{ClusterView, Gateways, Member, ServerView};
-use rustchat_net::survey::ask_all;
+use rustchat_net::survey::ask_and_confirm;
 use rustchat_report::judge::judge;
 use rustchat_report::shards::is_settled;
 use rustchat_report::table::table;
@@ -25,7 +25,7 @@ pub(super) async fn run() -> Result<ClusterView, Failure> {
     let own_address = machine.own_address()?;
     targets.push(own_address.clone());
     let security = TrustArgs::default().of_operator(None)?;
-    let mut rows = ask_all(targets, ANSWER_TIMEOUT, None, security).await;
+    let mut rows = ask_and_confirm(targets, ANSWER_TIMEOUT, None, security).await;
     for row in rows.iter_mut().filter(|row| row.addr == own_address) {
         row.addr = own.address().for_clients();
     }
@@ -37,7 +37,8 @@ pub(super) async fn run() -> Result<ClusterView, Failure> {
         members: leader.iter().flat_map(|leader| &leader.members).map(member).collect(),
         servers: rows.iter().filter_map(NodeReport::fresh).map(server).collect(),
         // It cannot settle while a further server is lost.
-        is_settled: is_settled(&rows) || judgement.voters.is_some_and(|all| judgement.live < all),
+        is_settled: is_settled(&rows)
+            || judgement.voters.is_some_and(|all| judgement.answered < all),
         is_upgrading: leader.is_some_and(|leader| leader.format < leader.known_format),
     })
 }
