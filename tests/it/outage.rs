@@ -2,8 +2,8 @@
 
 use crate::edits::change;
 use crate::harness::{
-    Cluster, Flow, Person, PrintedMessage, Raw, Setup, Stores, block_on, over_every_store, texts,
-    wait_until,
+    Cluster, Flow, Person, PrintedMessage, Raw, Setup, Stores, Terminal, block_on,
+    over_every_store, texts, wait_until,
 };
 use crate::offline::{SOON, config, start, until};
 use crate::recover;
@@ -214,6 +214,37 @@ fn a_failover_leads_to_no_read_only_session() {
         assert_ne!(ready(&mut events).await, own);
         assert!(!client.is_read_only());
     });
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_new_device_is_told_that_it_cannot_log_in_and_loses_no_message() {
+    let mut cluster = Cluster::start(3);
+    let (_, bob) = talk(&cluster);
+    leave_only_server_1(&mut cluster);
+    let server = cluster.address(1).to_string();
+    let on = |machine| cluster.person("alice").known().elsewhere(machine);
+    let script = on("script").run(&["--server", &server, "--send", "bob", "--within", "5s"], &[]);
+    assert_eq!(script.status.code(), Some(75));
+    assert_eq!(texts(&script).1.matches("cannot log in without a majority").count(), 1);
+    let write = |person: Person, options: &[&str], text: &str| {
+        let chat = person.chat(&[&["--server", &server], options].concat());
+        let mut screen = Terminal::run(person.home(), chat.get_args());
+        screen.wait_for(SOON, "No majority (1 of 3 servers up): cannot log in");
+        screen.keys(&format!("/msg bob {text}\r"));
+        screen.wait_for(SOON, if options.is_empty() { "1 queued" } else { "waits here" });
+        screen
+    };
+    let _laptop = write(on("laptop"), &[], "early one");
+    let _plain = write(on("plain"), &["--plain"], "early two");
+    let mut prompted = write(on("prompted").without_password(), &[], "early three");
+    let mistaken = write(on("mistaken").with_password("not her password"), &[], "stranded");
+
+    cluster.up(2);
+    mistaken.wait_for(SOON, "unsent messages are saved here");
+    prompted.wait_for(SOON, "Password for alice");
+    prompted.keys("the password of alice\r");
+    wait_until(SOON, "bob has them all", || (search(&bob, &["early"]).0.len() == 3).then_some(()));
 }
 
 #[test]

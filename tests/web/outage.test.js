@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
-import { ONLY_CHROMIUM, Tab, withBrowser } from "./support/browser.js";
+import { ONLY_CHROMIUM, Tab, profile, withBrowser } from "./support/browser.js";
 import { Cluster, passwordOf } from "./support/cluster.js";
 import { becomes, numbered } from "./support/wait.js";
 
@@ -49,6 +49,31 @@ test("a message whose acknowledgement is lost is not sent twice", async (t) => {
   await alice.say("and then");
   await becomes(() => alice.texts(":is(.message, .unsent) .text"), ["once", "and then"]);
   await becomes(() => cluster.storedTexts("alice"), ["once", "and then"]);
+});
+
+test("a new device says that it cannot log in, and logs in when the majority is back", async (t) => {
+  const cluster = await Cluster.start(t);
+  await Tab.join(t, cluster, "alice");
+  const { link } = JSON.parse(await cluster.as("alice", ["devices", "add", "--json"]));
+  const byPassword = await Tab.open(t, await profile(t), cluster.url(1));
+  const byLink = await Tab.open(
+    t,
+    await profile(t),
+    new URL(new URL(link).hash, cluster.url(1)).href,
+  );
+  await Promise.all([cluster.kill(2), cluster.kill(3)]);
+  await byPassword.logIn("alice", "a mistyped password");
+  await byLink.press("submit");
+  const isTold = (tab) =>
+    becomes(() => tab.text(".problem"), /No majority \(1 of 3.*cannot log in/);
+  await isTold(byPassword);
+  await byPassword.logIn("alice");
+  for (const tab of [byPassword, byLink]) await isTold(tab);
+  // The outage outlasts the usual time limit of a login.
+  const since = performance.now();
+  await becomes(() => performance.now() - since > 9000, true);
+  cluster.up(2);
+  for (const tab of [byPassword, byLink]) await tab.page.waitForSelector(".message");
 });
 
 test("the page leaves a frozen server, reads without a majority, and writes without any server", async (t) => {

@@ -202,6 +202,11 @@ impl Client {
         self.shared.is_read_only.load(Ordering::Relaxed)
     }
 
+    /// Whether the device has no login token yet. Without a majority, it cannot even log in to read.
+    pub fn is_new_device(&self) -> bool {
+        self.shared.device().token.is_none()
+    }
+
     /// The server of the latest connection; `None` for a guest of another cluster.
     pub(super) fn served_by(&self) -> Option<OwnServer> {
         self.shared.server.lock().clone()

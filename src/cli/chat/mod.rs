@@ -7,6 +7,7 @@ pub(super) mod download;
 pub(super) mod export;
 mod first_login;
 mod lines;
+mod login_notice;
 mod options;
 mod pipe;
 mod print;

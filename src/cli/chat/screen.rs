@@ -10,6 +10,7 @@ use crate::cli::outcome::{End, Failure, Kind, Outcome};
 use crate::cli::shared_args::ConnectArgs;
 use crate::telemetry;
 use rustchat_chat::refusal::Refusal;
+use rustchat_client_core::device::Device;
 use rustchat_client_core::{ClientConfig, ClientError};
 use rustchat_tui::chat::{self, ChatOptions, Ended};
 use std::io::{self, IsTerminal};
@@ -34,7 +35,16 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
     ask_which(&mut config).await?;
     // Kept until the end, since dropping it flushes the log file.
     let _log = telemetry::to_file(&state_dir(&connect)?, "chat");
-    show(&connect, config, options).await
+    let name = config.account.name.clone();
+    show(&connect, config, options).await.inspect_err(|_| print_stranded(&connect, &name))
+}
+
+/// Reports the messages that stay in the outbox after a failure, such as a rejected login.
+fn print_stranded(args: &ConnectArgs, name: &str) {
+    let devices = state_dir(args).ok().and_then(|state| Device::list(&state, name).ok());
+    if devices.iter().flatten().any(|device| device.unsent > 0) {
+        warn(&format!("unsent messages are saved here, and are sent when {name} logs in"));
+    }
 }
 
 /// Runs the chat. Asks for a password if the device turns out to need one.

@@ -3,6 +3,7 @@
 use super::args::ChatArgs;
 use super::connect::{ask_password, ask_which, client_config};
 use super::first_login;
+use super::login_notice::LoginNotice;
 use crate::cli::console::output::{file, warn};
 use crate::cli::console::signals::Signals;
 use crate::cli::outcome::{Failure, Kind, Outcome};
@@ -151,7 +152,9 @@ impl ScriptClient {
         };
         let mut failures = 0;
         let mut has_majority = false;
+        let mut notice = LoginNotice::default();
         while let Some(event) = session.events.recv().await {
+            notice.on_event(&session.client, &event);
             match &event {
                 ClientEvent::Connection(Connection::Failed(why)) => return Err(why.clone()),
                 ClientEvent::Connection(connection) => session.on_connection(connection),

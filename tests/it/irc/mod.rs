@@ -452,6 +452,10 @@ fn without_a_majority_a_message_waits_and_is_not_echoed() {
         let refusal = bob.ask(change, "Try again later");
         assert!(refusal.contains("No majority (1 of 3 servers up)"), "{refusal}");
     }
+    let mut newcomer = Irc::connect(address(&cluster, own));
+    newcomer.send("PASS unchecked\nNICK alice\nUSER alice 0 * :Alice");
+    newcomer.expect("NOTICE alice :No majority (1 of 3 servers up). You cannot log in");
+    newcomer.ends("no message was sent");
 
     up(&mut cluster, own % 3 + 1);
     let both = [bob.until(" PRIVMSG "), bob.until(" PRIVMSG ")].concat().concat();

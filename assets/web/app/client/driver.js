@@ -56,6 +56,8 @@ export class Driver {
   #loginEndsAt = this.#lostAt + LOGIN_MS;
   /** @type {Status["problem"]} */
   #problem;
+  /** @type {Status["loginDelay"]} */
+  #loginDelay;
 
   /**
    * @param {(event: ClientEvent) => void} emit
@@ -115,17 +117,35 @@ export class Driver {
       seat: session.welcome.seat,
       cluster: session.cluster,
     };
-    this.#emit({ type: "status", status: { phase, problem: this.#problem, server } });
+    const loginDelay = phase === "logging-in" ? this.#loginDelay : undefined;
+    this.#emit({ type: "status", status: { phase, problem: this.#problem, loginDelay, server } });
   }
 
   /**
-   * Gives up if a login takes too long.
+   * Restarts the time limit of a login while the cluster has no majority, and tells the user.
+   * @param {Cluster | undefined} state
+   */
+  #delayLogin(state) {
+    if (!this.#credentials || !state?.voters) return;
+    const before = this.#loginDelay;
+    if (hasMajority(state)) this.#loginDelay = undefined;
+    else {
+      this.#loginDelay = `No majority (${state.live} of ${state.voters} servers up).`;
+      this.#lostAt = performance.now();
+      this.#loginEndsAt = this.#lostAt + LOGIN_MS;
+    }
+    if (this.#loginDelay !== before) this.#report("logging-in");
+  }
+
+  /**
+   * Gives up if a login takes too long, unless it waits for a majority.
    * @param {Device} device
    */
   async #find(device) {
     for (; !this.#stop.signal.aborted; await pause(TICK_MS, this.#stop.signal)) {
       const found = await this.#servers.dial(device, this.#stop.signal);
       const state = found?.welcome.state;
+      this.#delayLogin(state);
       const waitedMs = performance.now() - this.#lostAt;
       const mayRead = !this.#credentials && (!hasMajority(state) || waitedMs > ELECTION_MS);
       if (found && (hasLeader(state) || mayRead)) return found;
@@ -138,13 +158,12 @@ export class Driver {
         if (!this.#credentials) this.#report("connecting");
       }
       if (this.#credentials && performance.now() > this.#loginEndsAt) {
-        const why = state
-          ? `No majority (${state.live} of ${state.voters} servers up).`
-          : "No server answers.";
+        const why = state ? "The servers are electing a leader." : "No server answers.";
         this.#problem ??= { text: `${why} Try again in a moment.` };
         this.#credentials = undefined;
         return undefined;
       }
+      if (this.#credentials && this.#loginDelay) await pause(LOOK_AROUND_MS, this.#stop.signal);
     }
     return undefined;
   }
@@ -282,6 +301,7 @@ export class Driver {
       if (!mayReturn) this.#servers.rest(session.connection.url, retryAfterMs);
       if (!session.isReady && !hasCode(error, Code.DISCONNECTED))
         this.#problem = { text: explain(error) };
+      this.#delayLogin(session.cluster);
       const retryAt = performance.now() + retryAfterMs;
       const isShortWait = retryAfterMs > 0 && retryAfterMs < LOGIN_MS;
       if (isShortWait && retryAt < this.#lostAt + BUSY_LOGIN_MS)

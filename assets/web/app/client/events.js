@@ -5,6 +5,7 @@
  * @typedef {object} Status
  * @property {"logged-out" | "logging-in" | "connecting" | "live" | "read-only"} phase
  * @property {{code?: number, text: string}} [problem]
+ * @property {string} [loginDelay] Why a login waits, while it is retried without a time limit.
  * @property {{url: string, seat: number, cluster: Cluster | undefined}} [server]
  */
 /**

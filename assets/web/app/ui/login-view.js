@@ -132,9 +132,8 @@ export class LoginView {
   }
 
   draw() {
-    const { status } = this.#chat;
     const mode = this.#mode;
-    const isBusy = status.phase !== "logged-out";
+    const isBusy = this.#isBusy();
     const needsCode = !fragment().get("invite");
     // Another tab has taken the connection, which has ended the login.
     if (this.#isAsking && !isBusy) closeDialogs();
@@ -191,14 +190,22 @@ export class LoginView {
     ]);
   }
 
+  /** A login that waits for a majority can be replaced, for example to correct the password. */
+  #isBusy() {
+    const { phase, loginDelay } = this.#chat.status;
+    return phase !== "logged-out" && !loginDelay;
+  }
+
   #isLinkCut() {
     return this.#mode === "link" ? !deviceLink() : this.#mode === "welcome" && !passwordLink();
   }
 
   #problemText() {
-    const { problem } = this.#chat.status;
+    const { problem, loginDelay } = this.#chat.status;
     if (this.#mistake) return this.#mistake;
     if (this.#isLinkCut()) return "This link is incomplete. Scan or copy all of it.";
+    if (loginDelay)
+      return `${loginDelay} This device cannot log in yet. Keep this page open: it logs in when enough servers are back.`;
     if (!problem || (this.#tried ?? "password") !== this.#mode) return "";
     if (problem.code === Code.INVITATION_NEEDED)
       return "New users need an invitation. Ask an administrator for a link.";
@@ -227,7 +234,7 @@ export class LoginView {
       invite: this.#invite.value.trim(),
     };
     const credentials = kind === "link" ? deviceLink() : { kind, ...typed };
-    if (!credentials || this.#chat.status.phase !== "logged-out") return;
+    if (!credentials || this.#isBusy()) return;
     this.#tried = this.#mode;
     this.#chat.client.logIn({
       ...credentials,

@@ -207,7 +207,9 @@ impl Translator {
     pub fn on_message(&mut self, message: Reply) {
         match message {
             Reply::GoAway { text, .. } => match self.sends.outage() {
-                Some(outage) if self.login.is_some() => self.close(&format!("{text}. {outage}")),
+                Some(outage) if self.login.is_some() => self.close(&format!(
+                    "{text}. {outage} You cannot log in, and no message was sent: reconnect later."
+                )),
                 _ => self.close(&text),
             },
             Reply::Redirect(_) => self.close("this server is drained: use another one"),

@@ -75,6 +75,11 @@ impl Translator {
         match message {
             Reply::Welcome(welcome) => {
                 self.sends.cluster = welcome.state;
+                if let Some(outage) = self.sends.outage() {
+                    self.notice(&format!(
+                        "{outage} You cannot log in until more servers are back."
+                    ));
+                }
                 self.send_credentials();
             }
             Reply::Authenticated { user, name, .. } => self.on_authenticated(view, user, &name),

@@ -113,6 +113,7 @@ impl Chat {
         };
         client.watch_people();
         let mut model = Model::new(name, TimeZone::system(), (80, 24), now_ms());
+        model.network.is_new_device = client.is_new_device();
         model.restore(memory);
         model.use_settings(settings);
         Ok(Ok(Self { client, events, model, theme, file, reload, plain }))

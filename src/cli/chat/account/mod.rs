@@ -11,6 +11,7 @@ pub(crate) mod ntfy;
 pub(crate) mod passwd;
 
 use super::connect::ask_password;
+use super::login_notice::LoginNotice;
 use crate::cli::outcome::{Failure, Kind};
 use crate::cli::shared_args::ConnectArgs;
 use rustchat_client_core::{
@@ -48,7 +49,9 @@ pub(super) async fn try_log_in(config: ClientConfig) -> Result<Client, ClientErr
     let options = StartOptions::new().device_name(rustchat_net::dns::host_name());
     let (client, mut events) = Client::start_with(config, &options)?;
     client.mark_by_hand();
+    let mut notice = LoginNotice::default();
     while let Some(event) = events.recv().await {
+        notice.on_event(&client, &event);
         match event {
             // Nobody reads the events from here on, so messages that arrive are not stored.
             ClientEvent::Connection(Connection::Ready { .. }) => return Ok(client),

@@ -29,6 +29,8 @@ pub(crate) struct Network {
     pub last_failure: String,
     /// The current or last server; `None` before the first login.
     pub node_id: Option<NodeId>,
+    /// The device has never logged in, and needs a majority to do so.
+    pub is_new_device: bool,
     pub cluster_name: String,
     /// For a guest: the server of another cluster that relays the connection.
     pub via: Option<Via>,
@@ -50,6 +52,7 @@ impl Network {
             cluster_reported_ms: 0,
             last_failure: String::new(),
             node_id: None,
+            is_new_device: false,
             cluster_name: String::new(),
             via: None,
             cluster: None,

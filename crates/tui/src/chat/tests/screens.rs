@@ -112,6 +112,22 @@ fn too_small_says_so() {
 }
 
 #[test]
+fn a_new_device_is_not_welcomed_without_a_majority() {
+    let mut b = Bench::cold(80, 14);
+    b.model.network.is_new_device = true;
+    assert!(b.screen().contains("Logging in as alice"), "{}", b.screen());
+    b.cluster(None, 9, 1);
+    b.after(200);
+    let screen = b.screen();
+    assert!(screen.contains("A new device cannot log in without a majority"), "{screen}");
+    assert!(screen.contains("No majority (1 of 3 servers up): cannot log in"), "{screen}");
+    assert!(!screen.contains("Welcome"), "{screen}");
+    b.cluster(Some(2), 10, 2);
+    b.ready(2);
+    assert!(b.screen().contains("Welcome, alice"), "{}", b.screen());
+}
+
+#[test]
 fn the_first_screen_shows_hints() {
     let mut b = Bench::cold(80, 12);
     let has = |b: &Bench, text: &str| assert!(b.screen().contains(text), "{text}: {}", b.screen());

@@ -29,6 +29,9 @@ pub(crate) fn connection(model: &Model) -> (String, Role) {
         (_, Some(Outage::Looking)) => {
             ("Connection lost. Looking for another server".to_owned(), Role::Warning)
         }
+        (_, Some(Outage::NoMajority { live, voters })) if model.network.is_new_device => {
+            (format!("{}: cannot log in yet, still trying", no_majority(live, voters)), Role::Error)
+        }
         (_, Some(Outage::NoMajority { live, voters })) => {
             (format!("{}. New messages wait here", no_majority(live, voters)), Role::Error)
         }

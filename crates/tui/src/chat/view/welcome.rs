@@ -11,6 +11,12 @@ use ratatui::layout::Rect;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::rows::RoomRole;
 
+const CANNOT_LOG_IN: [&str; 3] = [
+    "A new device cannot log in without a majority.",
+    "The login continues when enough servers are back.",
+    "Messages that you write are sent after the login.",
+];
+
 impl Painter<'_> {
     /// The text above the first message.
     pub(super) fn start(&self, chat: &Chat) -> String {
@@ -74,8 +80,12 @@ impl Painter<'_> {
             "F1 or /help      keys and commands",
             "/quit            quit",
         ];
-        let mut lines =
-            vec![(self.unread_summary(), if unread > 0 { Role::Unread } else { Role::Text })];
+        let mut lines = match model.network.outage {
+            Some(Outage::NoMajority { .. }) if model.network.is_new_device => {
+                CANNOT_LOG_IN.map(|line| (line.to_owned(), Role::Warning)).to_vec()
+            }
+            _ => vec![(self.unread_summary(), if unread > 0 { Role::Unread } else { Role::Text })],
+        };
         lines.push((second.to_owned(), Role::Warning));
         let available = usize::from(area.height).saturating_sub(lines.len() + hints.len() + 1);
         lines.extend(self.offers(available).into_iter().map(|text| (text, Role::Text)));
@@ -92,6 +102,7 @@ impl Painter<'_> {
         let with = model.chats.iter().filter(|c| c.alerts() > 0).count();
         let others: u64 = model.chats.iter().filter(|c| !c.is_muted()).map(Chat::unread).sum();
         match (model.chats.unread(), with, model.chats.len()) {
+            (0, _, 0) if model.network.is_new_device => format!("Logging in as {} …", model.name),
             (0, _, 0) if model.network.node_id.is_none() => format!("Welcome, {}.", model.name),
             (0, _, 0) => format!("Welcome, {}. No messages yet.", model.name),
             (0, _, _) if others > 0 => format!("{others} unread in rooms: press Tab to read them"),

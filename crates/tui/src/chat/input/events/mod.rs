@@ -73,6 +73,7 @@ fn on_connection(model: &mut Model, connection: Connection) {
             cluster.clone_into(&mut model.network.cluster_name);
             model.network.via.clone_from(via);
             model.network.node_id = Some(*node_id);
+            model.network.is_new_device = false;
             model.identify(*user);
             if model.network.cluster.is_some_and(|state| state.leader.is_none()) {
                 let text = format!("reading from server {node_id}, which may be behind");
