@@ -2,6 +2,7 @@
 //! the test. The client has an empty home directory and knows no address, so it has to find the
 //! servers by broadcast.
 
+mod paths;
 mod rogue;
 
 use crate::harness::{inside, wait_until};
@@ -113,9 +114,13 @@ struct Servers {
 
 impl Servers {
     fn start(net: &Network) -> Self {
+        Self::start_with(net, &nodes_conf())
+    }
+
+    fn start_with(net: &Network, nodes: &str) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let conf = dir.path().join("nodes.conf");
-        std::fs::write(&conf, nodes_conf()).unwrap();
+        std::fs::write(&conf, nodes).unwrap();
         let mut init = Network::inside("s1", dir.path());
         let made = init.args(["keys", "init", "--nodes"]).arg(&conf).output().unwrap();
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));

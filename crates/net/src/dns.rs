@@ -276,6 +276,9 @@ impl Cache {
         let is_changed = entry.sorted_addresses() != before;
         drop(hosts);
         if is_changed {
+            if self.logs_problems && !before.is_empty() {
+                tracing::info!(host, ?before, now = ?found, "the address of {host} has changed");
+            }
             self.save();
         }
         if found.is_empty() { Err(NoAddress::Unknown) } else { Ok(found) }

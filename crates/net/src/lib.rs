@@ -11,6 +11,8 @@ pub mod discovery;
 pub mod dns;
 pub mod https;
 pub mod keygen;
+pub mod listener;
+pub mod path_mtu;
 pub mod push;
 pub mod security;
 pub mod socket;

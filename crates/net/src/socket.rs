@@ -30,14 +30,24 @@ const BACKLOG: u32 = 4096;
 /// # Errors
 /// Those of the system.
 pub async fn connect(from: Option<IpAddr>, to: SocketAddr) -> io::Result<TcpStream> {
+    connect_with(to, |socket| match from {
+        Some(from) => socket.bind(&SocketAddr::new(from, 0).into()),
+        None => Ok(()),
+    })
+    .await
+}
+
+/// Connects to `to`, after `prepare` has set the options that affect the TCP handshake.
+pub(crate) async fn connect_with(
+    to: SocketAddr,
+    prepare: impl FnOnce(SockRef<'_>) -> io::Result<()>,
+) -> io::Result<TcpStream> {
     #[cfg(feature = "simulation")]
     if rustchat_os::simulation::is_active() {
         return turmoil::net::TcpStream::connect(to).await.map(TcpStream::Simulated);
     }
     let socket = socket_for(to)?;
-    if let Some(from) = from {
-        socket.bind(SocketAddr::new(from, 0))?;
-    }
+    prepare(SockRef::from(&socket))?;
     let stream = socket.connect(to).await?;
     #[cfg(feature = "simulation")]
     let stream = TcpStream::Real(stream);
@@ -60,6 +70,13 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     #[cfg(feature = "simulation")]
     let listener = TcpListener::Real(listener);
     Ok(listener)
+}
+
+/// Whether this machine is known not to have the address.
+pub(crate) fn is_missing(ip: IpAddr) -> bool {
+    let address = SocketAddr::new(ip, 0);
+    let bound = socket_for(address).and_then(|socket| socket.bind(address));
+    bound.is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable)
 }
 
 /// Undoes `into_split`; `None` if the halves are not of the same socket.

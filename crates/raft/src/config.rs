@@ -14,7 +14,7 @@ pub struct RaftConfig {
     /// All servers, this one included.
     pub nodes: Vec<ServerAddress>,
     /// Address to listen on for the other servers.
-    pub listen: std::net::SocketAddr,
+    pub listen: rustchat_net::listener::ListenAddress,
     /// Mutual TLS between the servers; `None`: plain TCP.
     pub peers: Option<rustchat_net::tls::Peers>,
     /// Identifies the data directory: 16 random bytes, made with it.

@@ -76,7 +76,7 @@ pub(super) fn connect(
     let config = MeshConfig {
         node_id: ctx.config().node_id,
         nodes: ctx.config().nodes.clone(),
-        listen: ctx.config().listen,
+        listen: ctx.config().listen.clone(),
         resolver,
         peers: ctx.config().peers.clone(),
     };

@@ -3,9 +3,8 @@
 use super::config::ServeError;
 use super::liveness::Liveness;
 use rustchat_chat::limits;
-use rustchat_net::socket::TcpListener;
+use rustchat_net::listener::{ListenAddress, Listener};
 use std::io::ErrorKind::{AddrInUse, AddrNotAvailable};
-use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -16,20 +15,22 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 /// The same warning is logged again after this time.
 const WARNING_INTERVAL: Duration = Duration::from_secs(600);
 
-/// Listens on `address` as soon as that is possible; `None` if the server is stopped first. `what`
+/// Listens on `listen` as soon as that is possible; `None` if the server is stopped first. `what`
 /// names the purpose of the address in messages.
 ///
 /// # Errors
 /// An error that waiting does not resolve.
 pub(super) async fn bind(
     what: &'static str,
-    address: SocketAddr,
+    listen: &ListenAddress,
     stop: &CancellationToken,
     liveness: &watch::Sender<Liveness>,
-) -> Result<Option<TcpListener>, ServeError> {
+) -> Result<Option<Listener>, ServeError> {
     let mut warned_at: Option<Instant> = None;
     loop {
-        let error = match rustchat_net::socket::listen(address) {
+        let bound = Listener::bind(listen);
+        let address = listen.current();
+        let error = match bound {
             Ok(listener) => {
                 if warned_at.is_some() {
                     tracing::info!(%address, "now listening for {what}");

@@ -4,6 +4,7 @@ use crate::push::config::PushConfig;
 use crate::web::config::WebConfig;
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_chat::limits;
+use rustchat_net::listener::ListenAddress;
 use rustchat_net::security::Security;
 use rustchat_net::tls::{PublicCertificate, TlsIdentity};
 use rustchat_raft::{Founders, StartError, StopReason};
@@ -43,10 +44,10 @@ pub struct ServerConfig {
     pub node_id: NodeId,
     /// All servers, including this one.
     pub nodes: Vec<ServerAddress>,
-    pub client_listen: SocketAddr,
-    pub peer_listen: SocketAddr,
+    pub client_listen: ListenAddress,
+    pub peer_listen: ListenAddress,
     /// HTTP address for probes, metrics and admin commands; `None`: disabled.
-    pub admin_listen: Option<SocketAddr>,
+    pub admin_listen: Option<ListenAddress>,
     pub irc_listen: Option<SocketAddr>,
     /// The server's name in IRC replies.
     pub irc_name: String,

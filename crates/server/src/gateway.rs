@@ -93,7 +93,7 @@ impl Gateways<ClientListener> {
         ] {
             let Some(address) = address else { continue };
             let tls = endpoint(config, address)?;
-            let Some(socket) = bind(what, address.listen, stop, liveness).await? else {
+            let Some(socket) = bind(what, &address.listen.into(), stop, liveness).await? else {
                 return Ok(None);
             };
             *listener = Some(ClientListener::new(socket).with_tls(tls));

@@ -4,7 +4,8 @@ use super::login_limits::queue::LoginQueue;
 use super::login_limits::{LoginPermit, PendingLogins};
 use rustchat_chat::limits;
 use rustchat_net::connection::{ConnError, FrameReader, FrameWriter, frames};
-use rustchat_net::socket::{TcpListener, TcpStream};
+use rustchat_net::listener::Listener;
+use rustchat_net::socket::TcpStream;
 use rustchat_net::tls::{self, ReadHalf, Stream, WriteHalf};
 use std::io;
 use std::net::SocketAddr;
@@ -29,13 +30,13 @@ const NEEDS_TLS: &str = "HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\
 /// The socket for clients. Stays open while the server waits for its database.
 #[derive(Clone)]
 pub(crate) struct ClientListener {
-    listener: Arc<TcpListener>,
+    listener: Arc<Listener>,
     tls: Option<tls::Server>,
     is_for_http: bool,
 }
 
 impl ClientListener {
-    pub(crate) fn new(listener: TcpListener) -> Self {
+    pub(crate) fn new(listener: Listener) -> Self {
         Self { listener: Arc::new(listener), tls: None, is_for_http: false }
     }
 
@@ -63,7 +64,7 @@ impl ClientListener {
         if !self.is_for_http || !begins_with_method(&mut stream).await? {
             return tls.accept(stream).await;
         }
-        if self.listener.local_addr()?.ip().is_loopback() {
+        if self.listener.address().ip().is_loopback() {
             return Ok(stream.into());
         }
         close_with(stream.into(), NEEDS_TLS).await?;

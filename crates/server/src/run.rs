@@ -45,7 +45,7 @@ use crate::status::old_data::{self, OldData};
 use parking_lot::Mutex;
 use rustchat_chat::ids::{Format, LogIndex, NodeId};
 use rustchat_chat::limits;
-use rustchat_net::socket::TcpListener;
+use rustchat_net::listener::Listener;
 use rustchat_net::tls::{self, TlsIdentity};
 use rustchat_os::task_thread::TaskThread;
 use rustchat_raft::{Node, NodeStatus, RaftConfig, StopReason};
@@ -136,8 +136,8 @@ pub async fn run(
 }
 
 struct Sockets {
-    clients: TcpListener,
-    admin: Option<TcpListener>,
+    clients: Listener,
+    admin: Option<Listener>,
     gateways: Gateways<ClientListener>,
 }
 
@@ -149,10 +149,10 @@ async fn listeners(
 ) -> Result<Option<Sockets>, ServeError> {
     // The node opens its own socket on the peer address: this one only checks it and is closed at
     // once. The client socket comes last, because clients wait for an answer once connected.
-    if bind("the other servers", config.peer_listen, stop, liveness).await?.is_none() {
+    if bind("the other servers", &config.peer_listen, stop, liveness).await?.is_none() {
         return Ok(None);
     }
-    let admin = match config.admin_listen {
+    let admin = match &config.admin_listen {
         None => None,
         Some(address) => match bind("probes and admin commands", address, stop, liveness).await? {
             None => return Ok(None),
@@ -160,7 +160,7 @@ async fn listeners(
         },
     };
     let Some(gateways) = Gateways::open(config, stop, liveness).await? else { return Ok(None) };
-    let clients = bind("clients", config.client_listen, stop, liveness).await?;
+    let clients = bind("clients", &config.client_listen, stop, liveness).await?;
     Ok(clients.map(|clients| Sockets { clients, admin, gateways }))
 }
 
@@ -169,7 +169,7 @@ async fn listeners(
 fn open_admin(
     config: &ServerConfig,
     administration: Option<Arc<dyn Administration>>,
-    listener: Option<TcpListener>,
+    listener: Option<Listener>,
     phase: watch::Receiver<ServerPhase>,
     liveness: watch::Receiver<Liveness>,
     stop: CancellationToken,
@@ -179,7 +179,7 @@ fn open_admin(
         let own = config.nodes.iter().find(|server| server.node_id == config.node_id);
         let client = own.map(|own| own.for_clients()).unwrap_or_default();
         let state = AdminState::new(phase, liveness, client, config.security());
-        let loopback = config.admin_listen.and_then(http::bind_loopback);
+        let loopback = http::bind_loopback(listener.address());
         for listener in loopback.into_iter().chain([listener]).map(ClientListener::new) {
             tasks.spawn(http::serve(
                 Arc::clone(&administration),
@@ -343,7 +343,8 @@ impl Supervisor {
         let own = CancellationToken::new();
         let start = || Node::start(config, Arc::clone(&store), Box::new(replica), own);
         let node = self.consensus.enter(start);
-        let node = node.map_err(|error| ServeError::of_start(error, self.config.peer_listen))?;
+        let node =
+            node.map_err(|error| ServeError::of_start(error, self.config.peer_listen.current()))?;
         // Keep the whole log until the progress of the history's holders is known.
         node.keep_log_after(Some(LogIndex::ZERO));
         let server = ServerHandle {
@@ -427,7 +428,7 @@ impl Supervisor {
             cluster: config.cluster,
             node_id: config.node_id,
             nodes: config.nodes.clone(),
-            listen: config.peer_listen,
+            listen: config.peer_listen.clone(),
             peers: None,
             incarnation: identity.incarnation,
             raft_id: identity.raft_id,

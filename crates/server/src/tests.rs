@@ -54,8 +54,8 @@ fn config(own: u8, node_id: u8, n: u8, store: Arc<dyn Store>) -> ServerConfig {
         first_commands: Vec::new(),
         node_id: NodeId(node_id.into()),
         nodes: nodes.collect(),
-        client_listen: address(24_101),
-        peer_listen: address(24_201),
+        client_listen: address(24_101).into(),
+        peer_listen: address(24_201).into(),
         admin_listen: None,
         irc_listen: None,
         irc_name: String::new(),
@@ -82,7 +82,7 @@ fn config(own: u8, node_id: u8, n: u8, store: Arc<dyn Store>) -> ServerConfig {
 }
 
 async fn launch(config: ServerConfig) -> Running {
-    let address = config.client_listen;
+    let address = config.client_listen.current();
     let stop = CancellationToken::new();
     let (ready, is_ready) = oneshot::channel();
     let (beat, liveness) = watch::channel(Liveness::default());

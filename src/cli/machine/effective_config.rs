@@ -9,6 +9,7 @@ use crate::config::settings::{Given, Origin, PushSettings, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
 use crate::page;
 use rustchat_chat::text::units;
+use rustchat_net::listener::loopback_for;
 use rustchat_net::push::Hosts;
 use rustchat_net::tls;
 use rustchat_server::push::PushConfig;
@@ -16,7 +17,7 @@ use rustchat_server::web::WebConfig;
 use rustchat_server::{AcmeConfig, AcmeFiles, ShardSettings};
 use rustchat_wire::code::GatewayKind;
 use serde_json::{Map, Value, json};
-use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
+use std::net::{SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -377,7 +378,7 @@ fn or_record<T>(errors: &mut Vec<ConfigError>, read: Result<T, ConfigError>) -> 
 /// The default admin address is reachable from this machine only: the server's own address if it is
 /// a loopback one, so that several servers on one machine do not collide, else 127.0.0.1.
 fn admin(file: Option<&Path>, own: &Node, listens: SocketAddr) -> Given<Option<SocketAddr>> {
-    let ip = if listens.ip().is_loopback() { listens.ip() } else { IpAddr::from([127, 0, 0, 1]) };
+    let ip = loopback_for(listens.ip());
     Given {
         value: own.admin.map(|port| SocketAddr::new(ip, port)),
         origin: config::nodes_origin(file, Some(own.node_id), "admin"),

@@ -32,7 +32,8 @@ fn the_network_test_names_a_closed_port_and_a_wrong_key() {
     let printed = site.run(1, 1, test);
     assert!(printed.contains("[-]client_port") && printed.contains("[+]round_trip"), "{printed}");
     site.start(&[1]);
-    assert!(site.run(1, 0, test).contains("[+]clock"));
+    let printed = site.run(1, 0, test);
+    assert!(printed.contains("[+]clock") && printed.contains("[+]mtu"), "{printed}");
     let printed = site.run(1, 1, &format!("{test} --fingerprint SHA256:{}", "A".repeat(43)));
     assert!(printed.contains("[-]answer"), "{printed}");
     site.edit("etc-1/nodes.conf", "7201", "7299");

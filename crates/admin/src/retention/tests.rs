@@ -37,9 +37,9 @@ fn config(store: Arc<Memory>, data: &Path) -> ServerConfig {
         first_commands: Vec::new(),
         node_id: NodeId(1),
         nodes: vec![ServerAddress { node_id: NodeId(1), host, peer: 24_201, client: 24_101 }],
-        client_listen: address(24_101),
-        peer_listen: address(24_201),
-        admin_listen: Some(address(24_301)),
+        client_listen: address(24_101).into(),
+        peer_listen: address(24_201).into(),
+        admin_listen: Some(address(24_301).into()),
         irc_listen: None,
         irc_name: String::new(),
         hooks_listen: None,
@@ -74,8 +74,8 @@ async fn a_scrub_ends_the_server_only_if_the_disk_has_failed() {
     let store = Arc::new(Memory::new(NodeId(1)));
     let data = tempfile::tempdir().unwrap();
     let config = config(Arc::clone(&store), data.path());
-    let admin = config.admin_listen.unwrap();
-    let servers = vec![config.client_listen.to_string()];
+    let admin = config.admin_listen.as_ref().unwrap().current();
+    let servers = vec![config.client_listen.current().to_string()];
     let (ready, is_ready) = oneshot::channel();
     let stop = CancellationToken::new();
     let run =

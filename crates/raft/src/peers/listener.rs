@@ -8,7 +8,8 @@ use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::{
     PEER_BACKOFF_MIN, PEER_HELLO, UNKNOWN_PEERS, UNKNOWN_PEERS_PER_ADDRESS,
 };
-use rustchat_net::socket::{TcpListener, TcpStream};
+use rustchat_net::listener::Listener;
+use rustchat_net::socket::TcpStream;
 use rustchat_net::tls::Stream;
 use rustchat_wire::peer::{HelloRefusal, PeerHello};
 use std::collections::BTreeMap;
@@ -18,7 +19,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Accepts connections, forever.
-pub(super) async fn run(context: MeshContext, listener: TcpListener) {
+pub(super) async fn run(context: MeshContext, listener: Listener) {
     let all_permits = Arc::new(Semaphore::new(UNKNOWN_PEERS));
     let mut permits_by_address: BTreeMap<IpAddr, Arc<Semaphore>> = BTreeMap::new();
     loop {

@@ -10,11 +10,11 @@ use bytes::Bytes;
 use parking_lot::{Mutex, RwLock};
 use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_net::dns::Resolver;
+use rustchat_net::listener::{ListenAddress, Listener};
 use rustchat_net::tls::Peers;
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::peer::{MessageKind, PeerHello};
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
@@ -33,7 +33,7 @@ pub(crate) struct MeshConfig {
     /// Looks up the servers' host names.
     pub resolver: Resolver,
     /// Address to listen on for the servers with lower node IDs.
-    pub listen: SocketAddr,
+    pub listen: ListenAddress,
     /// Mutual TLS; `None`: plain TCP, which proves no identity.
     pub peers: Option<Peers>,
 }
@@ -59,7 +59,7 @@ impl Mesh {
         handler: Arc<dyn Handler>,
         shutdown: CancellationToken,
     ) -> Result<Self, std::io::Error> {
-        let listener = rustchat_net::socket::listen(config.listen)?;
+        let listener = Listener::bind_when_available(&config.listen)?;
         let others = config.nodes.into_iter().filter(|node| node.node_id != config.node_id);
         let shared = Arc::new(MeshState {
             node_id: config.node_id,

@@ -3,7 +3,7 @@
 use super::{AdminLogin, AdminState, Administration};
 use crate::listener::ClientListener;
 use rustchat_chat::limits;
-use rustchat_net::socket::TcpListener;
+use rustchat_net::listener::Listener;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -12,12 +12,12 @@ use tokio_util::task::TaskTracker;
 
 /// Listens on loopback too if the server listens on some other single address: admin commands and
 /// backups on this machine use loopback.
-pub(crate) fn bind_loopback(address: SocketAddr) -> Option<TcpListener> {
+pub(crate) fn bind_loopback(address: SocketAddr) -> Option<Listener> {
     if address.ip().is_loopback() || address.ip().is_unspecified() {
         return None;
     }
     let local = SocketAddr::from((Ipv4Addr::LOCALHOST, address.port()));
-    match rustchat_net::socket::listen(local) {
+    match Listener::bind(&local.into()) {
         Ok(listener) => Some(listener),
         Err(error) => {
             tracing::warn!(%error, "admin commands on this machine need --admin {address}: {local} is taken");
@@ -60,7 +60,7 @@ mod tests {
     #[tokio::test]
     async fn a_server_that_listens_on_another_address_does_so_on_loopback_too() {
         let beside = super::bind_loopback("192.0.2.1:0".parse().unwrap()).unwrap();
-        assert!(beside.local_addr().unwrap().ip().is_loopback());
+        assert!(beside.address().ip().is_loopback());
         for address in ["127.0.0.9:7301", "0.0.0.0:7301", "[::]:7301", "[::1]:7301"] {
             assert!(super::bind_loopback(address.parse().unwrap()).is_none(), "{address}");
         }

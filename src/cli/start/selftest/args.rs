@@ -19,7 +19,7 @@ pub enum SelftestCommand {
         #[command(flatten)]
         options: TestOptions,
     },
-    /// Check every server's DNS name, ports, round-trip time, key and clock from this machine.
+    /// Check every server's DNS name, ports, round-trip time, MTU, key and clock from this machine.
     /// Exits with code 1 if a check fails
     Network {
         #[command(flatten)]

@@ -7,6 +7,7 @@ use crate::cli::outcome::Failure;
 use crate::cli::shared_args::TrustArgs;
 use crate::config::Node;
 use futures::future::join_all;
+use rustchat_net::path_mtu::{self, Direction, FullPackets};
 use rustchat_net::security::Security;
 use rustchat_net::survey::ask;
 use rustchat_report::judge::SKEW_MS;
@@ -30,26 +31,40 @@ pub(super) async fn test(
 ) -> Result<Vec<Subject>, Failure> {
     let nodes = Machine::find(options.nodes.as_deref())?.nodes()?;
     let security = trust.of_operator(options.nodes.as_deref())?;
-    let each = nodes.nodes.iter().map(|node| async move {
-        let name = format!("server {} ({})", node.node_id, node.host);
-        Subject { name, checks: server(node, options, security).await }
+    let tested = join_all(nodes.nodes.iter().map(|node| server(node, options, security))).await;
+    // The large transfers come last, so that they cannot delay the round trips to any server.
+    let each = nodes.nodes.iter().zip(tested).map(|(node, (mut checks, open))| async move {
+        if let Some(address) = open {
+            let (to, from) = tokio::join!(
+                path_mtu::test(address, Direction::ToServer, security),
+                path_mtu::test(address, Direction::FromServer, security),
+            );
+            checks.push(mtu(&to, &from));
+        }
+        Subject { name: format!("server {} ({})", node.node_id, node.host), checks }
     });
     Ok(join_all(each).await)
 }
 
-async fn server(node: &Node, options: &TestOptions, security: Security) -> Vec<CheckResult> {
-    let addresses: Vec<SocketAddr> = match within(lookup_host((node.host.as_str(), node.client)))
-        .await
-    {
-        Ok(addresses) => addresses.collect(),
-        Err(why) => {
-            return vec![CheckResult::new("name", false, format!("cannot be looked up: {why}"))];
-        }
-    };
+/// Runs the checks that need only small packets. Also returns the client address, if it is open.
+async fn server(
+    node: &Node,
+    options: &TestOptions,
+    security: Security,
+) -> (Vec<CheckResult>, Option<SocketAddr>) {
+    let addresses: Vec<SocketAddr> =
+        match within(lookup_host((node.host.as_str(), node.client))).await {
+            Ok(addresses) => addresses.collect(),
+            Err(why) => {
+                let text = format!("cannot be looked up: {why}");
+                return (vec![CheckResult::new("name", false, text)], None);
+            }
+        };
     let peers: Vec<_> = addresses.iter().map(|at| SocketAddr::new(at.ip(), node.peer)).collect();
     let (client, peer) = tokio::join!(connect(&addresses), connect(&peers));
     let mut checks =
         vec![port("client_port", node.client, &client), port("peer_port", node.peer, &peer)];
+    let open = client.as_ref().ok().copied();
     let answering = match client {
         Ok(address) => {
             checks.extend(identity(node, address, security).await);
@@ -61,7 +76,31 @@ async fn server(node: &Node, options: &TestOptions, security: Security) -> Vec<C
     if let Some(address) = answering {
         checks.push(round_trips(address, options).await);
     }
-    checks
+    (checks, open)
+}
+
+/// Describes what happens to full-size packets on their way to a server and from it.
+fn mtu(to: &FullPackets, from: &FullPackets) -> CheckResult {
+    use FullPackets::{Delivered, Dropped, Unknown};
+    let (direction, bytes) = match (to, from) {
+        (Dropped { working_bytes: to }, Dropped { working_bytes: from }) => {
+            ("to and from", to.min(from))
+        }
+        (Dropped { working_bytes }, _) => ("to", working_bytes),
+        (_, Dropped { working_bytes }) => ("from", working_bytes),
+        (Unknown(why), _) | (_, Unknown(why)) => {
+            return CheckResult::new("mtu", false, format!("could not be tested: {why}"));
+        }
+        (Delivered, Delivered) => {
+            return CheckResult::new("mtu", true, "full-size packets pass both ways".to_owned());
+        }
+    };
+    let text = format!(
+        "full-size packets {direction} this server are dropped, but packets of {bytes} bytes pass: \
+         lower the MTU to {bytes} on both machines, clamp the TCP MSS on the tunnel or router, or \
+         allow ICMP \"fragmentation needed\" and \"packet too big\" in the firewalls"
+    );
+    CheckResult { name: "mtu", ok: false, text, measured: json!({ "working_bytes": bytes }) }
 }
 
 async fn within<T>(work: impl Future<Output = io::Result<T>>) -> io::Result<T> {

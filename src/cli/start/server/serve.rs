@@ -17,6 +17,7 @@ use crate::telemetry::{self, Log};
 use clap::Args;
 use rustchat_chat::ids::ClusterId;
 use rustchat_chat::limits;
+use rustchat_net::listener::{HostName, ListenAddress};
 use rustchat_net::security::Security;
 use rustchat_net::survey;
 use rustchat_net::tls::TlsIdentity;
@@ -334,6 +335,10 @@ fn server_config(
     shards: watch::Receiver<ShardSettings>,
     reload_failed: watch::Receiver<bool>,
 ) -> Result<ServerConfig, ServeError> {
+    let name = HostName::new(&running.own.listen);
+    // Only the default admin address is derived from the host name.
+    let admin_name =
+        name.clone().filter(|_| running.settings.admin.is_none()).map(HostName::local_only);
     Ok(ServerConfig {
         cluster_name: running.nodes.cluster.clone(),
         cluster: data.cluster,
@@ -342,9 +347,9 @@ fn server_config(
         first_commands: Vec::new(),
         node_id: running.own.node_id,
         nodes: running.nodes.nodes.iter().map(Node::address).collect(),
-        client_listen: running.client_listen,
-        peer_listen: running.peer_listen,
-        admin_listen: running.admin.value,
+        client_listen: ListenAddress::new(running.client_listen, name.clone()),
+        peer_listen: ListenAddress::new(running.peer_listen, name),
+        admin_listen: running.admin.value.map(|address| ListenAddress::new(address, admin_name)),
         irc_listen: running.settings.irc.value,
         irc_name: running.irc_name().value,
         hooks_listen: running.settings.hooks.value,

@@ -137,7 +137,7 @@ fn start_with_hello(
     let config = MeshConfig {
         node_id,
         nodes: nodes.to_vec(),
-        listen,
+        listen: listen.into(),
         peers: None,
         resolver: Resolver::new(None),
     };
