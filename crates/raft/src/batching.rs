@@ -12,11 +12,15 @@ use super::type_config::{LogData, ProposalResponder};
 use rustchat_chat::limits::ENTRY_BYTES;
 use rustchat_wire::raft::Batch;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// The least that an entry takes of the window, which limits the number of small ones.
 const SMALLEST_SHARE: usize = WINDOW_BYTES / 256;
+/// The longest time for which a small entry waits for others, besides the slack for slow disks. The
+/// followers may have committed those long ago, if only the leader's disk is slow.
+const LONGEST_TURN: Duration = Duration::from_millis(100);
 
 /// The entries that are proposed and not applied yet.
 struct InFlight {
@@ -27,11 +31,12 @@ struct InFlight {
 impl InFlight {
     /// Waits until a small entry may be written. If the majority is near, all others must be
     /// applied first, as in Nagle's algorithm (RFC 896).
-    async fn turn(&self) {
+    async fn turn(&self, consensus: &Consensus) {
         tokio::select! {
             biased;
             _ = self.free_bytes.acquire_many(WINDOW_BYTES as u32) => {}
             () = self.pace.next_step() => {}
+            () = tokio::time::sleep(LONGEST_TURN + consensus.disk_slack()) => {}
         }
     }
 
@@ -68,9 +73,18 @@ pub(super) async fn run(
         }
         match consensus.leader() {
             Leader::ThisNode => {
-                let batch = queue.fill(first, in_flight.turn()).await;
+                let batch = queue.fill(first, in_flight.turn(&consensus)).await;
                 let round_trip = consensus.majority_round_trip();
-                let Some(permit) = in_flight.admit(&batch, round_trip).await else { return };
+                let permit = tokio::select! {
+                    biased;
+                    permit = in_flight.admit(&batch, round_trip) => permit,
+                    // Behind a hung disk, these commands could otherwise take effect hours later.
+                    () = stops_leading(&consensus) => None,
+                };
+                let Some(permit) = permit else {
+                    report_drop(&consensus);
+                    continue;
+                };
                 at_ms = next_time(&consensus, &conditions, at_ms);
                 let items = batch.into_iter().map(|p| p.item).collect();
                 let data = LogData(Batch { at_ms, items }.encode());
@@ -92,9 +106,23 @@ pub(super) async fn run(
                 queue.put_back(first);
                 forwarding::run(&mut queue, &consensus, &stop, node_id).await;
             }
-            // Dropped: the submitters retry.
-            Leader::None => drop(queue.gather(first)),
+            Leader::None => {
+                drop(queue.gather(first));
+                report_drop(&consensus);
+            }
         }
+    }
+}
+
+/// Tells the submitters on all servers to retry.
+fn report_drop(consensus: &Consensus) {
+    consensus.applied.submissions.on_loss();
+    consensus.speed.dropped_batches.fetch_add(1, Ordering::Relaxed);
+}
+
+async fn stops_leading(consensus: &Consensus) {
+    while consensus.leader() == Leader::ThisNode {
+        tokio::time::sleep(LONGEST_TURN).await;
     }
 }
 

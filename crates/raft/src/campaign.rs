@@ -40,7 +40,8 @@ pub(super) async fn run(consensus: Arc<Consensus>, events: Arc<Events>) {
             drop_lease(&consensus, raft).await;
         }
         let unanswered = unanswered_for(raft, &mut elected_at);
-        let unanswered = unanswered.map(|time| time.saturating_sub(consensus.slack()));
+        let unanswered =
+            unanswered.map(|time| time.saturating_sub(consensus.slack() + consensus.disk_slack()));
         let is_silent = unanswered.is_some_and(|time| withholds_heartbeats(time, view.majority()));
         consensus.elections.withholds_heartbeats.store(is_silent, Ordering::Relaxed);
         for step in elections.on_view(&view, Instant::now(), rand::random()) {
@@ -67,6 +68,7 @@ pub(super) async fn run(consensus: Arc<Consensus>, events: Arc<Events>) {
                 peers.mark_unchanged();
             }
             () = consensus.elections.candidate_behind.notified() => refused_candidate = true,
+            () = consensus.elections.term_ended.notified() => {}
             () = tokio::time::sleep_until(due) => {}
         }
     }
@@ -130,8 +132,12 @@ fn unanswered_for(raft: &Raft, elected_at: &mut Option<(u64, Instant)>) -> Optio
     Some(metrics.last_quorum_acked.map_or_else(|| since.elapsed(), |at| at.elapsed()))
 }
 
-/// A drained node lets the others lead, unless nobody has led for `DRAINED_ELECTION_WAIT`.
+/// A drained node lets the others lead, unless nobody has led for `DRAINED_ELECTION_WAIT`. So does a
+/// leader that is being replaced for slow commits.
 fn defers_elections(consensus: &Consensus) -> bool {
+    if consensus.elections.ended_term().is_some_and(|ended| ended.was_own && ended.is_in_force()) {
+        return true;
+    }
     consensus.elections.draining()
         && consensus.elections.leader_silence().is_some_and(|age| age < DRAINED_ELECTION_WAIT)
 }

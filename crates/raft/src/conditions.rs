@@ -6,6 +6,7 @@ use super::consensus::Consensus;
 use super::intake::{Intake, Shortage};
 use super::lag::{Lag, LagMeter, REPORT_AGE};
 use super::log_size::LogSize;
+use super::speed::SLOW_WRITE;
 use parking_lot::Mutex;
 use rustchat_chat::ids::{NodeId, RaftId};
 use rustchat_os::clock::{now_ms, steady};
@@ -128,6 +129,9 @@ impl Conditions {
     /// This server's report to another one.
     pub(super) fn report(&self, to: NodeId, log_size: &LogSize) -> PeerReport {
         let standing = self.lag().standing;
+        let speed = &self.consensus.speed;
+        let figures = speed.figures();
+        let ended = self.consensus.elections.ended_term();
         let position = PeerPosition {
             applied: self.consensus.applied.index(),
             bytes_ahead: self
@@ -136,9 +140,17 @@ impl Conditions {
             standing,
             serves: standing == Standing::Current
                 && self.has_leader.load(Ordering::Relaxed)
+                && !figures.is_slow
                 && !self.consensus.elections.draining(),
             preferred: self.consensus.config.preferred_leader
+                && !speed.is_unproven.load(Ordering::Relaxed)
                 && self.reaches_majority.load(Ordering::Relaxed),
+            write_time: speed.writes.current(),
+            entry_wait: figures.entry_wait,
+            waiting_bytes: figures.waiting_bytes,
+            leader_delay: figures.leader_delay,
+            ends_term: ended.filter(|it| it.is_announced && it.is_in_force()).map(|it| it.term),
+            dropped_batches: speed.dropped_batches.load(Ordering::Relaxed),
         };
         PeerReport {
             now_ms: now_ms().max(1),
@@ -163,7 +175,11 @@ impl Conditions {
     }
 
     pub(super) fn lag(&self) -> Lag {
-        self.lag.lock().lag(self.consensus.applied.index(), Instant::now())
+        self.lag.lock().lag(
+            self.consensus.applied.index(),
+            self.consensus.disk_slack(),
+            Instant::now(),
+        )
     }
 
     /// The recent report of another server.
@@ -174,6 +190,12 @@ impl Conditions {
     /// Whether another server says that it is not up to date.
     pub(super) fn lags(&self, node_id: NodeId) -> bool {
         self.position_of(node_id).is_some_and(|other| other.standing != Standing::Current)
+    }
+
+    /// Whether another server writes much more slowly than a majority.
+    pub(super) fn has_slow_disk(&self, node_id: NodeId) -> bool {
+        let limit = SLOW_WRITE + self.consensus.disk_slack();
+        self.position_of(node_id).is_some_and(|other| other.write_time >= limit)
     }
 
     /// Stores the report of another server. `round_trip` is set if it answers a ping.

@@ -3,9 +3,10 @@
 
 use super::addresses;
 use super::config::RaftConfig;
-use super::election::{LEASE, OPENRAFT_LEASE_MS};
-use super::election_state::ElectionState;
+use super::election::{LEASE, election_time};
+use super::election_state::{ElectionState, EndedTerm};
 use super::peers::Mesh;
+use super::speed::Speed;
 use super::state_machine::{Applied, StateMachine};
 use super::type_config::{RaftStoredMembership, TypeConfig};
 use openraft::async_runtime::watch::WatchReceiver as _;
@@ -19,6 +20,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 pub(super) type Raft = openraft::Raft<TypeConfig, StateMachine>;
 
@@ -40,6 +42,7 @@ pub(super) struct Consensus {
     pub config: RaftConfig,
     pub applied: Arc<Applied>,
     pub elections: ElectionState,
+    pub speed: Speed,
     raft_id: AtomicU64,
     admitted: AtomicBool,
     mesh: Mutex<Option<Mesh>>,
@@ -52,6 +55,7 @@ impl Consensus {
         Self {
             applied,
             elections: ElectionState::new(config.draining),
+            speed: Speed::new(),
             raft_id: AtomicU64::new(config.raft_id.0),
             admitted: AtomicBool::new(false),
             mesh: Mutex::new(None),
@@ -119,7 +123,10 @@ impl Consensus {
         let metrics = raft.metrics();
         let metrics = metrics.borrow_watched();
         if metrics.state == ServerState::Leader {
-            // Without a majority openraft accepts nothing, and nobody should wait for this node.
+            if self.elections.has_ended(metrics.current_term) {
+                return Leader::None;
+            }
+            // Without a majority nothing is committed, and nobody should wait for this node.
             let alone = metrics.membership_config.voter_ids().count() <= 1;
             if !alone && metrics.last_quorum_acked.is_some_and(|at| !self.has_quorum(at.elapsed()))
             {
@@ -146,6 +153,7 @@ impl Consensus {
             Some(term) => {
                 !self.elections.withholds_heartbeats.load(Ordering::Relaxed)
                     && self.elections.transferred_term() != Some(term)
+                    && !self.elections.has_ended(term)
             }
             None => {
                 let leader =
@@ -155,9 +163,45 @@ impl Consensus {
         }
     }
 
-    /// Whether this node lets its own pre-vote fail, since it hears the leader or a rival goes first.
+    /// Whether this node was elected, but lets the others elect a successor.
+    pub(super) fn has_given_up(&self) -> bool {
+        self.led_term().is_some() && !self.keeps_leader()
+    }
+
+    /// Whether this node lets its own pre-vote fail: it hears the leader, a rival goes first, or
+    /// slow disks are still storing the votes of the last election.
     pub(super) fn withdraws(&self) -> bool {
-        self.keeps_leader() || self.elections.gives_way(self.longest_round_trip())
+        self.keeps_leader()
+            || self.elections.gives_way(self.longest_round_trip())
+            || self.elections.has_voted_within(self.disk_slack())
+    }
+
+    /// The time that a candidate needs until it is heard as the leader.
+    pub(super) fn election_time(&self) -> Duration {
+        election_time(self.longest_round_trip()) + self.disk_slack()
+    }
+
+    /// See [`super::speed::Figures::disk_slack`].
+    pub(super) fn disk_slack(&self) -> Duration {
+        self.speed.figures().disk_slack
+    }
+
+    /// Ignores the leader of the current `term` for long enough to elect another.
+    pub(super) fn end_term(&self, term: u64, is_announced: bool) {
+        if self.elections.has_ended(term) {
+            return;
+        }
+        let since = Instant::now();
+        let until = since + LEASE + self.election_time();
+        let was_own = self.led_term() == Some(term);
+        self.elections.record_ended_term(EndedTerm { term, since, until, is_announced, was_own });
+    }
+
+    /// Whether a term was ended for slow commits since a leader was last heard.
+    fn has_dropped_slow_leader(&self) -> bool {
+        self.elections
+            .ended_term()
+            .is_some_and(|ended| Some(ended.since) >= self.elections.leader_heard())
     }
 
     /// The current term, if this node was elected in it.
@@ -184,13 +228,17 @@ impl Consensus {
             return false;
         };
         let silence = heard.elapsed();
-        let is_recent = silence < LEASE || silence < LEASE + self.slack_of(node_id);
-        is_recent && mesh.silent_at(node_id) <= Some(heard) && !self.leader_has_ended(node_id)
+        let is_recent =
+            silence < LEASE || silence < LEASE + self.slack_of(node_id) + self.disk_slack();
+        is_recent
+            && mesh.silent_at(node_id) <= Some(heard)
+            && !self.leader_has_ended(node_id)
+            && !self.has_dropped_slow_leader()
     }
 
     /// Whether a leader still counts when a majority has last answered a request of this age.
     pub(super) fn has_quorum(&self, age: Duration) -> bool {
-        age < LEASE || age < (LEASE + self.slack()).min(Duration::from_millis(OPENRAFT_LEASE_MS))
+        age < LEASE || age < LEASE + self.slack().min(LEASE) + self.disk_slack()
     }
 
     /// The time to add to a wait for this server, by the recent round trips.
@@ -219,6 +267,12 @@ impl Consensus {
     pub(super) fn why_no_leader(&self) -> Cause {
         match self.elections.last_leader() {
             None => Cause::NoLeader,
+            Some(_)
+                if self.has_dropped_slow_leader()
+                    && self.elections.ended_term().is_some_and(EndedTerm::is_in_force) =>
+            {
+                Cause::SlowLeader
+            }
             Some(node_id) if node_id == self.config.node_id => Cause::QuorumAckLost,
             Some(node_id) if self.live().iter().any(|id| id.node_id() == node_id) => Cause::Timeout,
             Some(_) => Cause::ConnectionLost,

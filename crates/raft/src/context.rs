@@ -13,6 +13,16 @@ use super::stop::StopSignal;
 use super::voter_logs::VoterLogs;
 use rustchat_store::Store;
 use std::sync::{Arc, OnceLock};
+use tokio::sync::{Notify, watch};
+use tokio::time::Instant;
+
+/// Requests for the disk writes of trial commits.
+#[derive(Default)]
+pub(super) struct TrialWrites {
+    pub wanted: Notify,
+    /// When the last completed write began.
+    pub last_begin: watch::Sender<Option<Instant>>,
+}
 
 pub(super) struct NodeContext {
     pub consensus: Arc<Consensus>,
@@ -23,6 +33,7 @@ pub(super) struct NodeContext {
     pub peer_checks: Arc<PeerChecks>,
     pub log_size: Arc<LogSize>,
     pub voter_logs: VoterLogs,
+    pub trial_writes: TrialWrites,
     pub snapshot_source: OnceLock<Box<dyn SnapshotSource>>,
 }
 
@@ -42,6 +53,7 @@ impl NodeContext {
             peer_checks: Arc::new(PeerChecks::new(Arc::clone(&consensus))),
             log_size: Arc::new(log_size),
             voter_logs: VoterLogs::default(),
+            trial_writes: TrialWrites::default(),
             snapshot_source: OnceLock::new(),
             consensus,
             store,

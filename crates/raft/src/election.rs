@@ -11,9 +11,12 @@ pub(super) const HEARTBEAT_MS: u64 = 500;
 /// the line's slack. It only protects a leader from needless elections. No read or write relies on
 /// it, so it may end early.
 pub(super) const LEASE: Duration = Duration::from_millis(1500);
-/// openraft's own lease, which is fixed and so must suit the longest line. `campaign` ends it on a
-/// follower. A leader accepts no entries once no majority has answered for this long.
-pub(super) const OPENRAFT_LEASE_MS: u64 = 3000;
+/// openraft's deadline for a vote. It must suit the slowest disks, since a granted vote should count
+/// for as long as its term lasts.
+pub(super) const OPENRAFT_VOTE_MS: u64 = 15_000;
+/// openraft's own lease, which is fixed and longer than that deadline. `campaign` ends it on a
+/// follower, and `inbound` overrides it on a leader.
+pub(super) const OPENRAFT_LEASE_MS: u64 = 20_000;
 /// Delay between the first campaigns of two connected voters, so that the first one is heard before
 /// the second one campaigns.
 const STAGGER: Duration = Duration::from_millis(15);
@@ -75,7 +78,7 @@ pub(super) struct ElectionView {
     pub live: BTreeSet<RaftId>,
     /// A leader was heard within the lease, or this node leads.
     pub led: bool,
-    /// This node is drained and lets the others campaign.
+    /// This node is drained, or was too slow as the leader, and lets the others campaign.
     pub drained: bool,
     /// The candidate (maybe this node) that got this node's vote, as long as
     /// that candidate does not lead. It may be about to.

@@ -1,12 +1,31 @@
 //! This node's recent part in elections, beyond what openraft tells.
 
-use super::election::{election_time, give_way_time};
+use super::election::give_way_time;
 use parking_lot::Mutex;
 use rustchat_chat::ids::{NodeId, RaftId};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
+
+/// A term whose leader committed too slowly; see `slow_leader`.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct EndedTerm {
+    pub term: u64,
+    pub since: Instant,
+    /// The leader is accepted again from then on, in case no other could be elected.
+    pub until: Instant,
+    /// This node made the decision, and tells the others.
+    pub is_announced: bool,
+    /// This node was that leader.
+    pub was_own: bool,
+}
+
+impl EndedTerm {
+    pub(super) fn is_in_force(self) -> bool {
+        Instant::now() < self.until
+    }
+}
 
 #[derive(Debug, Default)]
 pub(super) struct ElectionState {
@@ -19,6 +38,7 @@ pub(super) struct ElectionState {
     /// Requests for a pre-vote that wait for their answer.
     pre_votes: AtomicUsize,
     draining: AtomicBool,
+    ended_term: Mutex<Option<EndedTerm>>,
     /// This node leads without a majority, and lets its followers' leases end.
     pub withholds_heartbeats: AtomicBool,
     /// 0: none.
@@ -27,6 +47,8 @@ pub(super) struct ElectionState {
     unleased_term: AtomicU64,
     /// Signals that a candidate was refused because its log is behind this node's.
     pub candidate_behind: Notify,
+    /// Signals that a slow leader's term was ended.
+    pub term_ended: Notify,
     /// Signals each request of the leader.
     pub leader_spoke: Notify,
     /// Signals changes of the status that neither openraft nor the mesh reports.
@@ -70,9 +92,34 @@ impl ElectionState {
     }
 
     /// Whether another candidate has just got this node's vote, and may be about to lead.
-    pub(super) fn expects_another(&self, raft_id: RaftId, round_trip: Duration) -> bool {
+    pub(super) fn expects_another(&self, raft_id: RaftId, election_time: Duration) -> bool {
         let voted = *self.voted_for.lock();
-        voted.is_some_and(|(id, at)| id != raft_id && at.elapsed() < election_time(round_trip))
+        voted.is_some_and(|(id, at)| id != raft_id && at.elapsed() < election_time)
+    }
+
+    pub(super) fn has_voted_within(&self, time: Duration) -> bool {
+        self.voted_for.lock().is_some_and(|(_, at)| at.elapsed() < time)
+    }
+
+    pub(super) fn record_ended_term(&self, ended: EndedTerm) {
+        *self.ended_term.lock() = Some(ended);
+        self.term_ended.notify_one();
+        self.status_changed.notify_one();
+    }
+
+    /// The last term that was ended for slow commits.
+    pub(super) fn ended_term(&self) -> Option<EndedTerm> {
+        *self.ended_term.lock()
+    }
+
+    /// Whether the leader of this term is ignored now.
+    pub(super) fn has_ended(&self, term: u64) -> bool {
+        self.ended_term().is_some_and(|ended| ended.term == term && ended.is_in_force())
+    }
+
+    /// Whether this node's own term was ended that recently.
+    pub(super) fn was_replaced_within(&self, time: Duration) -> bool {
+        self.ended_term().is_some_and(|ended| ended.was_own && ended.since.elapsed() < time)
     }
 
     /// Records that a candidate with a longer log or a lower Raft ID got this node's pre-vote.

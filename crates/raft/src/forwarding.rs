@@ -2,7 +2,7 @@
 
 use super::consensus::{Consensus, Leader};
 use super::flow::{OpenCall, Step, Window};
-use super::peers::Mesh;
+use super::peers::{Mesh, slowest_transit};
 use super::proposals::{Proposal, Queue};
 use super::stop::StopSignal;
 use bytes::Bytes;
@@ -18,8 +18,10 @@ const FORWARD_TIME: Duration = Duration::from_secs(5);
 const RETRY_INTERVAL: Duration = Duration::from_millis(5);
 
 enum Outcome {
-    /// The leader has the items, or may have them.
-    Gone,
+    /// The leader has the items.
+    Taken,
+    /// The leader may have the items.
+    Unknown,
     /// The server does not lead, and has not taken this message.
     Declined(Bytes),
 }
@@ -33,17 +35,20 @@ pub(super) async fn run(
 ) {
     let Some(mesh) = consensus.mesh() else { return };
     let leads = || stop.reason().is_none() && consensus.leader() == Leader::Other(leader);
+    let on_loss = || consensus.applied.submissions.on_loss();
     tokio::select! {
         biased;
-        () = forward(queue, leads, |payload| offer(&mesh, leader, payload)) => {}
+        () = forward(queue, leads, |payload| offer(&mesh, leader, payload), on_loss) => {}
         () = consensus.stops_following(leader) => {}
     }
+    on_loss();
 }
 
 async fn forward(
     queue: &mut Queue,
     leads: impl Fn() -> bool,
     offer: impl Fn(Bytes) -> OpenCall<Outcome>,
+    on_loss: impl Fn(),
 ) {
     let mut window = Window::new(1);
     loop {
@@ -51,10 +56,13 @@ async fn forward(
             Step::Send(None) => return,
             Step::Send(Some(first)) if !leads() => return queue.put_back(first),
             Step::Send(Some(first)) => window.push(offer(encode(queue.gather(first)))),
-            Step::Answer(Outcome::Gone) => {}
+            Step::Answer(Outcome::Taken) => {}
+            Step::Answer(Outcome::Unknown) => on_loss(),
             Step::Answer(Outcome::Declined(payload)) => {
                 let declined = last_declined(payload, &mut window).await;
                 offer_again(declined, &leads, &offer).await;
+                // Batches that others have overtaken were dropped.
+                on_loss();
             }
         }
     }
@@ -65,7 +73,7 @@ async fn last_declined(first: Bytes, window: &mut Window<Outcome>) -> VecDeque<B
     let mut declined = VecDeque::from([first]);
     while let Some(outcome) = window.answer().await {
         match outcome {
-            Outcome::Gone => declined.clear(),
+            Outcome::Taken | Outcome::Unknown => declined.clear(),
             Outcome::Declined(payload) => declined.push_back(payload),
         }
     }
@@ -100,13 +108,14 @@ fn encode(batch: Vec<Proposal>) -> Bytes {
 }
 
 fn offer(mesh: &Mesh, leader: NodeId, payload: Bytes) -> OpenCall<Outcome> {
-    let call = mesh.begin_call(leader, MessageKind::Forward, payload.clone(), FORWARD_TIME);
+    let deadline = FORWARD_TIME + slowest_transit(payload.len());
+    let call = mesh.begin_call(leader, MessageKind::Forward, payload.clone(), deadline);
     call.map(move |answer| match answer.map(decode_forward_answer) {
         Ok(Ok(false)) => Outcome::Declined(payload),
-        Ok(_) => Outcome::Gone,
+        Ok(_) => Outcome::Taken,
         Err(error) => {
             tracing::debug!(seat = leader.0, %error, "the leader may not have received some items");
-            Outcome::Gone
+            Outcome::Unknown
         }
     })
 }
@@ -133,14 +142,14 @@ mod tests {
             let letter = char::from(Forward::decode(payload.clone()).unwrap().items[0].bytes[0]);
             let (letter, outcome) = match declines.contains(&seen.borrow().len()) {
                 true => (letter, Outcome::Declined(payload)),
-                false => (letter.to_ascii_uppercase(), Outcome::Gone),
+                false => (letter.to_ascii_uppercase(), Outcome::Taken),
             };
             seen.borrow_mut().push(letter);
             let answer = sleep(round_trip).map(|()| outcome).boxed();
             OpenCall { answer, bytes: 1, round_trip: Some(round_trip) }
         };
         let leads = || seen.borrow().len() < most;
-        drop(timeout(Duration::from_secs(9), forward(&mut queue, leads, offer)).await);
+        drop(timeout(Duration::from_secs(9), forward(&mut queue, leads, offer, || ())).await);
         seen.into_inner()
     }
 

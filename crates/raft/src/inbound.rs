@@ -13,7 +13,7 @@ use super::requests::RequestInbox;
 use super::snapshot_space::SnapshotSpace;
 use super::snapshot_transfer::SnapshotReceiver;
 use super::type_config::{self, plain_id, plain_vote};
-use super::{intake, orders};
+use super::{intake, orders, trial_commit};
 use async_trait::async_trait;
 use bytes::Bytes;
 use openraft::raft::{
@@ -79,6 +79,10 @@ impl Inbound {
         raft.ok().flatten().ok_or(NoReply::NotReady)
     }
 
+    fn term(&self) -> Option<u64> {
+        self.ctx.store.vote().map(|vote| vote.term)
+    }
+
     /// Drops the new entries of a request if the disk has no space for them, and returns whether it
     /// did. The rest is handled, since a new leader must find where this log ends.
     fn cut_to_space(&self, append: &mut Append) -> bool {
@@ -110,6 +114,12 @@ impl Inbound {
     async fn append(&self, payload: Bytes) -> Reply {
         let mut append = Append::decode(payload)?;
         if append.entries.is_empty() && self.ctx.conditions.blocks_log() {
+            return Err(NoReply::NotReady);
+        }
+        // Further entries would keep making the candidates' logs outdated.
+        if self.ctx.consensus.elections.has_ended(append.vote.term)
+            && self.term() == Some(append.vote.term)
+        {
             return Err(NoReply::NotReady);
         }
         let is_cut = self.cut_to_space(&mut append);
@@ -154,7 +164,9 @@ impl Inbound {
         }
         let mut request =
             VoteRequest::new(type_config::vote(ask.vote), ask.last.map(type_config::log_id));
-        request.leadership_transfer = ask.transfer;
+        // openraft would reject all candidates until its own, much longer lease has expired.
+        let has_given_up = self.ctx.consensus.has_given_up();
+        request.leadership_transfer = ask.transfer || has_given_up;
         let is_pre_vote = kind == MessageKind::PreVote;
         let answer =
             if is_pre_vote { raft.pre_vote(request).await } else { raft.vote(request).await };
@@ -163,13 +175,16 @@ impl Inbound {
         // reach it would depose it in that moment, and the two would alternate while the network is
         // partly cut.
         let consensus = &self.ctx.consensus;
-        let early =
-            consensus.elections.expects_another(ask.vote.node, consensus.longest_round_trip());
-        let answer = VoteAnswer {
-            vote: plain_vote(&answer.vote),
-            granted: answer.vote_granted && !(is_pre_vote && (early || consensus.keeps_leader())),
-            last: answer.last_log_id.as_ref().map(plain_id),
+        let early = consensus.elections.expects_another(ask.vote.node, consensus.election_time());
+        let vote = plain_vote(&answer.vote);
+        let last = answer.last_log_id.as_ref().map(plain_id);
+        let granted = if is_pre_vote {
+            let may_succeed = has_given_up && ask.vote.term > vote.term && ask.last >= last;
+            (answer.vote_granted || may_succeed) && !early && !consensus.keeps_leader()
+        } else {
+            answer.vote_granted
         };
+        let answer = VoteAnswer { vote, granted, last };
         if answer.granted && !is_pre_vote {
             self.ctx.consensus.elections.record_vote(ask.vote.node);
         }
@@ -301,6 +316,9 @@ impl Inbound {
                 Ok(raft::encode_read_answer(self.reader.index_if_leading(asker).await))
             }
             MessageKind::Forward => self.forward(payload).await,
+            MessageKind::TrialCommit => {
+                trial_commit::take_part(&self.ctx).await.then(Bytes::new).ok_or(NoReply::NotReady)
+            }
             MessageKind::SnapshotOffer => self.offered(from, payload).await,
             MessageKind::SnapshotRows => self.rows(from, payload).await,
             MessageKind::SnapshotDone => Err(NoReply::NotReady),
@@ -372,5 +390,10 @@ impl Handler for Inbound {
 
     fn on_report(&self, from: NodeId, report: PeerReport, round_trip: Option<Duration>) {
         self.ctx.conditions.on_report(from, report, round_trip);
+        if let Some(term) = report.position.and_then(|position| position.ends_term)
+            && self.term() == Some(term)
+        {
+            self.ctx.consensus.end_term(term, false);
+        }
     }
 }

@@ -8,8 +8,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A server is behind once it has lacked an entry for this long. An election takes less.
-const BEHIND_AFTER: Duration = Duration::from_secs(3);
+/// A server is behind once it has lacked an entry for this long. An election takes less, and its
+/// clients still have time to move before they have waited for 5 s.
+const BEHIND_AFTER: Duration = Duration::from_secs(2);
 /// A server is catching up once it lacks this many bytes, for longer than they are in flight.
 const MANY_BYTES: u64 = 4 << 20;
 const IN_FLIGHT: Duration = Duration::from_secs(1);
@@ -72,7 +73,7 @@ impl LagMeter {
 
     /// The lag of this server, which has `applied` this entry. Only servers that are heard count,
     /// so one of any connected group has none.
-    pub(super) fn lag(&mut self, applied: LogIndex, now: Instant) -> Lag {
+    pub(super) fn lag(&mut self, applied: LogIndex, disk_slack: Duration, now: Instant) -> Lag {
         while self.missing.front().is_some_and(|sample| sample.index <= applied) {
             self.missing.pop_front();
         }
@@ -84,7 +85,7 @@ impl LagMeter {
         };
         let time = now - oldest.known_since;
         // The time falls a little with each applied entry. That must not call the clients back.
-        self.is_behind = time >= if self.is_behind { IN_FLIGHT } else { BEHIND_AFTER };
+        self.is_behind = time >= disk_slack + if self.is_behind { IN_FLIGHT } else { BEHIND_AFTER };
         let standing = if self.is_behind {
             Standing::Behind
         } else if applied < self.missed_upto || (bytes >= MANY_BYTES && time >= IN_FLIGHT) {
@@ -116,7 +117,7 @@ mod tests {
             let position =
                 PeerPosition { applied: LogIndex(leader), bytes_ahead, ..PeerPosition::default() };
             self.meter.on_report(NodeId(1), position, self.now);
-            self.meter.lag(LogIndex(own), self.now)
+            self.meter.lag(LogIndex(own), Duration::ZERO, self.now)
         }
     }
 
@@ -134,9 +135,9 @@ mod tests {
         for (bytes, meanwhile) in [(0, Standing::Current), (MANY_BYTES, Standing::CatchingUp)] {
             let mut follower = Follower::new();
             follower.ping(7, 0, 7);
-            let lags: Vec<Lag> = (0..=10).map(|_| follower.ping(8, bytes, 7)).collect();
-            assert_eq!(lags[9].standing, meanwhile);
-            assert_eq!(lags[10], Lag { time: BEHIND_AFTER, bytes, standing: Standing::Behind });
+            let lags: Vec<Lag> = (0..=7).map(|_| follower.ping(8, bytes, 7)).collect();
+            assert_eq!(lags[6].standing, meanwhile);
+            assert_eq!(lags[7], Lag { time: 7 * PEER_PING, bytes, standing: Standing::Behind });
             assert_eq!(follower.ping(8, bytes, 8), Lag::default());
         }
     }
@@ -157,7 +158,11 @@ mod tests {
         assert_eq!(follower.ping(9, 0, 7).standing, Standing::CatchingUp);
         assert_eq!(follower.ping(10, 0, 9).standing, Standing::Current);
         follower.now += 2 * REPORT_AGE;
-        assert_eq!(follower.meter.lag(LogIndex(9), follower.now), Lag::default(), "it is alone");
+        assert_eq!(
+            follower.meter.lag(LogIndex(9), Duration::ZERO, follower.now),
+            Lag::default(),
+            "it is alone"
+        );
         assert_eq!(follower.ping(12, 0, 10).standing, Standing::CatchingUp);
     }
 

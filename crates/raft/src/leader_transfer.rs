@@ -40,7 +40,7 @@ async fn transfer_to_any(ctx: &NodeContext, raft: &Raft, mut asked: BTreeSet<Raf
     let until = Instant::now() + TRANSFER_TIMEOUT + slack;
     while let Some(to) = next_leader(ctx, raft, &asked) {
         asked.insert(to);
-        let turn = until.min(Instant::now() + ATTEMPT_TIMEOUT + slack);
+        let turn = until.min(Instant::now() + ATTEMPT_TIMEOUT + slack + ctx.consensus.disk_slack());
         if transfer_until(ctx, raft, to, turn).await || turn == until {
             return;
         }
@@ -123,7 +123,8 @@ fn is_calm(ctx: &NodeContext) -> bool {
 /// Transfers leadership to one voter; false if it has not taken over in time. Then another gets it,
 /// since openraft cannot take a transfer back.
 pub(super) async fn transfer_to(ctx: &NodeContext, raft: &Raft, to: RaftId) -> bool {
-    let until = Instant::now() + TRANSFER_TIMEOUT + ctx.consensus.slack();
+    let until =
+        Instant::now() + TRANSFER_TIMEOUT + ctx.consensus.slack() + ctx.consensus.disk_slack();
     let has_taken_over = transfer_until(ctx, raft, to, until).await;
     if !has_taken_over {
         transfer_to_any(ctx, raft, BTreeSet::from([to])).await;
@@ -144,7 +145,7 @@ async fn transfer_until(ctx: &NodeContext, raft: &Raft, to: RaftId, until: Insta
     timeout_at(until, no_longer_leads(raft)).await.is_ok()
 }
 
-/// The connected voter outside `asked` that should lead next: by free disk space, then by
+/// The connected voter outside `asked` that should lead next: by disk space and speed, then by
 /// preference, then by how much of the log it has. `None` if this node does not lead.
 pub(super) fn next_leader(
     ctx: &NodeContext,
@@ -164,7 +165,12 @@ pub(super) fn next_leader(
         .filter(|(id, _)| live.contains(id) && voters.contains(id))
         .max_by_key(|(id, at)| {
             let disk_space = ctx.conditions.disk_space_of(id.node_id());
-            (Reverse(disk_space), ctx.conditions.should_lead(id.node_id()), at.map(|at| at.index))
+            let is_slow = ctx.conditions.has_slow_disk(id.node_id());
+            (
+                Reverse((disk_space, is_slow)),
+                ctx.conditions.should_lead(id.node_id()),
+                at.map(|at| at.index),
+            )
         })
         .map(|(id, _)| *id)
 }

@@ -188,13 +188,15 @@ impl LeaderHistory {
         self.since = Some(now.checked_sub(silence).unwrap_or(now));
         let cause = match self.transferred_term {
             Some(transferred) if transferred == term => Cause::Transfer,
-            _ if node_id == own => self.why_stepped_down(status),
+            _ if node_id == own && facts.why != Cause::SlowLeader => self.why_stepped_down(status),
             _ => facts.why,
         };
         let ago = millis(silence);
         let lost_at_ms = facts.now_ms.saturating_sub(ago);
         self.lost = Some(LastLeader { node_id, term, lost_at_ms, cause: cause.into() });
-        let text = if node_id == own {
+        let text = if cause == Cause::SlowLeader {
+            format!("server {node_id} commits much more slowly than the others can")
+        } else if node_id == own {
             format!("no majority has answered this server for {ago} ms")
         } else if facts.has_ended {
             format!("the port of server {node_id} is closed: its process has ended")

@@ -56,14 +56,19 @@ mod proposals;
 mod quorum_read;
 mod read_index;
 mod requests;
+mod slow_leader;
 mod snapshot_space;
 mod snapshot_transfer;
+mod speed;
+mod speed_meter;
 mod state_machine;
 mod status;
 mod stop;
+mod submissions;
 #[cfg(test)]
 mod tests;
 mod timing;
+mod trial_commit;
 mod type_config;
 mod voter_logs;
 
@@ -76,6 +81,7 @@ pub use node_status::{ElectionCauses, NodeStatus};
 pub use peers::CallError;
 pub use presence::PresenceMessage;
 pub use requests::{PeerRequest, Topic};
+pub use submissions::Submission;
 pub use timing::TimingSummary;
 
 /// Log filter for openraft, which warns about ordinary events such as an unreachable peer.

@@ -4,14 +4,13 @@
 use super::config::{Founders, RaftConfig};
 use super::consensus::{Consensus, Raft};
 use super::context::NodeContext;
-use super::election::OPENRAFT_LEASE_MS;
+use super::election::{OPENRAFT_LEASE_MS, OPENRAFT_VOTE_MS};
 use super::errors::{StartError, StopReason};
 use super::log_storage::{LogStorage, append_durably};
 use super::network::Network;
 use super::peers::{Handler, Mesh, MeshConfig};
 use super::state_machine::StateMachine;
 use super::stop::StopSignal;
-use super::timing::Timing;
 use super::{bootstrap, handshake};
 use bytes::Bytes;
 use openraft::async_runtime::watch::WatchReceiver as _;
@@ -41,7 +40,7 @@ fn settings(name: &str) -> Config {
         enable_heartbeat: false,
         heartbeat_interval: 1900,
         heartbeat_min_interval: Some(0),
-        election_timeout_min: 2000,
+        election_timeout_min: OPENRAFT_VOTE_MS,
         election_timeout_max: OPENRAFT_LEASE_MS,
         enable_pre_vote: Some(true),
         // `election` enables elections when a majority is connected.
@@ -202,12 +201,12 @@ async fn ask_admission(mesh: &Mesh, node_id: NodeId, request: &Bytes) -> Option<
 pub(super) async fn start_raft(
     ctx: &Arc<NodeContext>,
     machine: StateMachine,
-    syncs: Timing,
 ) -> Result<(), String> {
     let settings = settings(&ctx.config().cluster_name).validate().map_err(|e| e.to_string())?;
     let store = Arc::clone(&ctx.store);
     let log_size = Arc::clone(&ctx.log_size);
-    let log = LogStorage::new(store, log_size, ctx.stop.clone(), syncs);
+    let log =
+        LogStorage::new(store, log_size, ctx.stop.clone(), ctx.consensus.speed.writes.clone());
     let network = Network::new(Arc::clone(ctx));
     let raft = Raft::new(ctx.consensus.raft_id(), Arc::new(settings), network, log, machine).await;
     ctx.consensus.set_raft(raft.map_err(|e| e.to_string())?);

@@ -132,6 +132,11 @@ impl LogSize {
         next.map_or(0, |sample| inner.total - sample.total)
     }
 
+    /// A count that rises by the size of every appended entry.
+    pub(super) fn appended_bytes(&self) -> u64 {
+        self.lock().total
+    }
+
     /// Bytes of log to keep after a snapshot: half the threshold.
     pub(super) fn tail(&self) -> u64 {
         self.threshold / 2

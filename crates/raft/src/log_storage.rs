@@ -205,6 +205,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
     async fn save_vote(&mut self, vote: &RaftVote) -> Result<(), io::Error> {
         self.stop.check_store()?;
         let vote = type_config::plain_vote(vote);
+        let _running = self.syncs.begin_unrecorded();
         self.store.save_vote(vote).await.map_err(|e| self.stop.stop_for_store(e))
     }
 
@@ -255,6 +256,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
         self.stop.check_store()?;
         let from = type_config::index_after(last.as_ref().map(type_config::plain_id));
         self.log_size.truncated(from);
+        let _running = self.syncs.begin_unrecorded();
         self.store.truncate(from).await.map_err(|e| self.stop.stop_for_store(e))
     }
 

@@ -38,8 +38,8 @@ use tokio::time::Instant;
 /// connection is noticed much earlier.
 const APPEND_TIME: Duration = Duration::from_secs(5);
 
-/// Deadline for a vote, besides the line's slack.
-const VOTE_TIME: Duration = Duration::from_millis(750);
+/// Deadline for a pre-vote, besides the line's slack. It needs no disk.
+const PRE_VOTE_TIME: Duration = Duration::from_millis(750);
 
 /// Creates a [`Peer`] for every member.
 #[derive(Clone)]
@@ -133,6 +133,7 @@ impl Peer {
         }
         let payload = encode(rpc);
         let is_silent = self.ctx.consensus.elections.withholds_heartbeats.load(Ordering::Relaxed);
+        let append_time = APPEND_TIME + self.ctx.consensus.disk_slack();
         let deadline = match self.kind {
             MessageKind::Heartbeat if is_silent => {
                 return OpenCall::ended(Err(unreachable("no majority answers")));
@@ -140,9 +141,9 @@ impl Peer {
             // The next heartbeat waits for this one.
             MessageKind::Heartbeat => self.deadline(Duration::from_millis(HEARTBEAT_MS), option),
             _ if self.mesh().is_some_and(|mesh| mesh.is_slow(self.node_id)) => {
-                APPEND_TIME + slowest_transit(payload.len())
+                append_time + slowest_transit(payload.len())
             }
-            _ => APPEND_TIME,
+            _ => append_time,
         };
         self.call(self.kind, RPCTypes::AppendEntries, payload, deadline).map(|answer| {
             Ok(match AppendAnswer::decode(answer?).map_err(malformed)? {
@@ -185,7 +186,7 @@ impl Peer {
             self.ctx.consensus.elections.record_vote(self.ctx.consensus.raft_id());
         }
         events.record(EventBuilder::new(term, asked).peer(self.node_id));
-        let deadline = self.deadline(VOTE_TIME, option);
+        let deadline = if pre { self.deadline(PRE_VOTE_TIME, option) } else { option.hard_ttl() };
         let begin = Instant::now();
         let answer = self.call(kind, RPCTypes::Vote, ask.encode(), deadline).answer.await;
         let answer = answer.and_then(|bytes| VoteAnswer::decode(bytes).map_err(malformed));

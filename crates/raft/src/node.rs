@@ -22,10 +22,11 @@ use super::requests::RequestInbox;
 use super::snapshot_source::SnapshotSource;
 use super::state_machine::StateMachine;
 use super::stop::StopSignal;
+use super::submissions::Submission;
 use super::timing::{Timing, TimingSummary};
 use super::{
     campaign, compaction, data_check, handshake, leader_transfer, lifecycle, liveness, membership,
-    orders, status,
+    orders, slow_leader, status, trial_commit,
 };
 use bytes::Bytes;
 use rustchat_chat::ids::{LogIndex, NodeId, RaftId};
@@ -56,8 +57,6 @@ pub(super) struct NodeInner {
     admissions: MembershipRequests,
     presence: PresenceInbox,
     requests: RequestInbox,
-    /// How long entries take to become durable here.
-    syncs: Timing,
     /// How long this leader's entries take from the queue until they are applied.
     commits: Timing,
     status: watch::Receiver<NodeStatus>,
@@ -141,7 +140,6 @@ impl Node {
             admissions,
             presence,
             requests,
-            syncs: Timing::new("rustchat_storage_fsync_duration_seconds"),
             commits: Timing::new("rustchat_raft_commit_duration_seconds"),
             status,
             beats,
@@ -185,19 +183,30 @@ impl Node {
     }
 
     /// Submits an item with `messages` messages (at least 1) for the log, without confirmation. The
-    /// leader puts it into an entry; a follower forwards it. It may be lost silently, so the caller
-    /// must retry.
+    /// leader puts it into an entry; a follower forwards it. It may be lost, so the caller must
+    /// retry if it is no longer in flight and has had no effect.
     ///
     /// # Errors
     /// The item was not even queued.
-    pub fn submit(&self, item: Bytes, messages: usize) -> Result<(), SubmitError> {
+    pub fn submit(&self, item: Bytes, messages: usize) -> Result<Submission, SubmitError> {
         if self.inner.ctx.stop.reason().is_some() {
             return Err(SubmitError::Stopped);
         }
         if self.inner.ctx.consensus.leader() == Leader::None {
             return Err(SubmitError::NoLeader);
         }
-        self.inner.proposals.submit(item, messages)
+        let submissions = &self.inner.ctx.consensus.applied.submissions;
+        submissions.track(item, |item| self.inner.proposals.submit(item, messages))
+    }
+
+    /// Whether an equal item was submitted on this node, and is still in flight.
+    pub fn is_in_flight(&self, item: &Bytes) -> bool {
+        self.inner.ctx.consensus.applied.submissions.contains(item)
+    }
+
+    /// About how long a small item takes to commit if nothing queues.
+    pub fn idle_commit_time(&self) -> Duration {
+        self.inner.ctx.consensus.speed.figures().idle_commit
     }
 
     /// The current time by the servers' clocks, in milliseconds of UNIX time. Compare times in the
@@ -325,7 +334,7 @@ impl Node {
     /// How long entries recently took to become durable here. Merges ten seconds of values, so call
     /// it on demand, not with every change of the status.
     pub fn syncs(&self) -> TimingSummary {
-        self.inner.syncs.summary()
+        self.inner.ctx.consensus.speed.writes.summary()
     }
 
     /// How long this leader's entries took until they were applied; see [`Node::syncs`].
@@ -335,7 +344,11 @@ impl Node {
 
     /// How long commands currently wait on this server until they are committed and applied.
     pub fn commit_wait(&self) -> Duration {
-        self.commits().pending.unwrap_or_default()
+        let consensus = &self.inner.ctx.consensus;
+        if consensus.leader() == Leader::None {
+            return Duration::ZERO;
+        }
+        consensus.applied.submissions.longest_wait().max(consensus.speed.figures().entry_wait)
     }
 
     /// A number that rises about every `limits::LIVENESS_INTERVAL`, with or without a leader, for
@@ -484,7 +497,7 @@ impl NodeInner {
         if belongs.is_err() {
             return;
         }
-        if let Err(error) = lifecycle::start_raft(ctx, machine, self.syncs.clone()).await {
+        if let Err(error) = lifecycle::start_raft(ctx, machine).await {
             stop.stop(StopReason::Raft(error));
             return;
         }
@@ -492,6 +505,9 @@ impl NodeInner {
         self.spawn(campaign::run(Arc::clone(consensus), Arc::clone(events)));
         self.spawn(campaign::send_heartbeats(Arc::clone(consensus)));
         self.spawn(campaign::watch_leader(Arc::clone(consensus)));
+        self.spawn(slow_leader::run(Arc::clone(ctx)));
+        self.spawn(trial_commit::serve_writes(Arc::clone(ctx)));
+        self.spawn(trial_commit::prove_preferred(Arc::clone(ctx)));
         self.spawn(founding.run(
             Arc::clone(consensus),
             Arc::clone(store),

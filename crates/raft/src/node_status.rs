@@ -32,6 +32,8 @@ pub struct NodeStatus {
     pub live: u32,
     pub peers: Vec<PeerView>,
     pub lag: Lag,
+    /// The other servers would serve clients much sooner, although this one may not lag.
+    pub is_slow: bool,
     /// The reports of the connected servers. Those of earlier releases are missing.
     pub positions: BTreeMap<NodeId, PeerPosition>,
     /// The effective membership, committed or not.

@@ -34,6 +34,7 @@ impl Unconfirmed {
     pub(super) async fn of_leader(consensus: &Consensus) -> Option<Self> {
         let raft = consensus.raft()?;
         let within_lease = LinearizerOption::new(None, true).with_wait_timeout(ROUND_TIMEOUT);
+        #[expect(clippy::disallowed_methods, reason = "a majority confirms this index afterwards")]
         let (id, _) = raft.get_read_log_id(within_lease).await.ok()?;
         let index = LogIndex(id.index());
         let read = raft.with_raft_state(move |state| Self {
@@ -78,7 +79,9 @@ pub(super) fn round_trip(consensus: &Consensus, leader: Leader) -> Option<Durati
 /// One round; `None` if it has failed.
 pub(super) async fn find(ctx: &NodeContext, leader: Leader) -> Option<LogIndex> {
     let consensus = &ctx.consensus;
-    let deadline = ROUND_TIMEOUT + 2 * round_trip(consensus, leader).unwrap_or_default();
+    let deadline = ROUND_TIMEOUT
+        + 2 * round_trip(consensus, leader).unwrap_or_default()
+        + consensus.disk_slack();
     let round = async {
         match leader {
             Leader::ThisNode | Leader::NotReady => {

@@ -3,6 +3,7 @@
 
 use super::machine::{Committed, Machine};
 use super::stop::StopSignal;
+use super::submissions::Submissions;
 use super::type_config::{
     self, RaftEntry, RaftLogId, RaftMembership, RaftSnapshotMeta, RaftStoredMembership, TypeConfig,
 };
@@ -48,6 +49,8 @@ pub(super) type Snapshot = alias::SnapshotOf<TypeConfig, SnapshotData>;
 pub(super) struct Applied {
     last: watch::Sender<Option<LogId>>,
     facts: SyncMutex<AppliedFacts>,
+    /// The items of this node that are not applied yet.
+    pub submissions: Submissions,
 }
 
 /// Facts that change only when entries are applied.
@@ -113,6 +116,7 @@ impl StateMachine {
         let applied = Applied {
             last: watch::Sender::new(machine.checkpoint().applied),
             facts: SyncMutex::new(facts),
+            submissions: Submissions::default(),
         };
         Self { machine: Arc::new(Mutex::new(machine)), applied: Arc::new(applied), store, stop }
     }
@@ -155,6 +159,8 @@ impl StateMachine {
             tokio::task::yield_now().await;
         }
         let mut machine = self.writable().await?;
+        // First, because a submitter may react to the outcome by submitting the item again.
+        self.applied.submissions.on_apply(entries.iter().flat_map(|entry| &entry.items));
         if let Err(error) = machine.apply(entries).await {
             drop(machine);
             return Err(self.stop.stop_for_store_and_wait(error).await);
@@ -286,6 +292,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             return Err(self.stop.stop_for_store_and_wait(error).await);
         }
         self.applied.set(machine.as_ref(), None);
+        self.applied.submissions.on_loss();
         Ok(())
     }
 

@@ -6,6 +6,7 @@ use super::context::NodeContext;
 use super::events::EventBuilder;
 use super::leadership::{LeaderFacts, LeaderHistory};
 use super::node_status::NodeStatus;
+use super::speed_meter::SpeedMeter;
 use super::timing::millis;
 use super::type_config::{TypeConfig, index_or_zero};
 use openraft::alias::WatchReceiverOf;
@@ -36,11 +37,14 @@ const MIN_INTERVAL: Duration = Duration::from_millis(5);
 pub(super) async fn run(ctx: Arc<NodeContext>, status: watch::Sender<NodeStatus>) {
     let mut history = LeaderHistory::default();
     let mut members = Vec::new();
+    let mut meter = SpeedMeter::default();
     loop {
         let urgent = next_change(&ctx, |raft| raft.server_metrics());
         let progress = next_change(&ctx, |raft| raft.metrics());
         ctx.conditions.update_disk_space();
         let mut now = current(&ctx);
+        meter.update(&ctx, &now);
+        now.is_slow = ctx.consensus.speed.figures().is_slow;
         follow(&ctx, &mut history, &mut now);
         if now.members != members {
             record_members(&ctx, &members, &now);
@@ -207,7 +211,8 @@ fn running(ctx: &NodeContext, metrics: &RaftMetrics<TypeConfig>, status: &mut No
             metrics.last_quorum_acked.map(|at| at.elapsed())
         };
         status.quorum_ack_age_ms = age.map(millis);
-        status.leads_with_quorum = age.is_some_and(|age| ctx.consensus.has_quorum(age));
+        status.leads_with_quorum = age.is_some_and(|age| ctx.consensus.has_quorum(age))
+            && !ctx.consensus.elections.has_ended(metrics.current_term);
         // A leader without a majority does not count.
         status.leader = status.leads_with_quorum.then_some(ctx.config().node_id);
     } else {

@@ -40,6 +40,8 @@ struct TimingData {
     /// Start times of the operations in progress, by number.
     under_way: BTreeMap<u64, Instant>,
     next: u64,
+    /// The duration and the end of the last operation.
+    last: Option<(Duration, Instant)>,
 }
 
 /// An operation in progress. It ends when this is dropped.
@@ -47,6 +49,7 @@ pub(super) struct Measurement {
     timing: Timing,
     number: u64,
     begin: Instant,
+    is_recorded: bool,
 }
 
 impl Timing {
@@ -57,6 +60,7 @@ impl Timing {
             seconds: BTreeMap::new(),
             under_way: BTreeMap::new(),
             next: 0,
+            last: None,
         };
         Self { data: Arc::new(Mutex::new(data)), metric: metrics::histogram!(metric) }
     }
@@ -68,7 +72,30 @@ impl Timing {
         data.next += 1;
         data.under_way.insert(number, begin);
         drop(data);
-        Measurement { timing: self.clone(), number, begin }
+        Measurement { timing: self.clone(), number, begin, is_recorded: true }
+    }
+
+    /// Like [`Timing::begin`], for an operation of another size, which stays out of the histograms.
+    pub(super) fn begin_unrecorded(&self) -> Measurement {
+        let mut measurement = self.begin();
+        measurement.is_recorded = false;
+        measurement
+    }
+
+    /// How long the oldest operation in progress has taken so far.
+    pub(super) fn pending(&self) -> Duration {
+        self.data.lock().under_way.values().next().map_or(Duration::ZERO, Instant::elapsed)
+    }
+
+    /// How long the last operation took, unless one in progress has already taken longer.
+    pub(super) fn current(&self) -> Duration {
+        let last = self.data.lock().last;
+        last.map_or(Duration::ZERO, |(took, _)| took).max(self.pending())
+    }
+
+    pub(super) fn is_idle_for(&self, time: Duration) -> bool {
+        let data = self.data.lock();
+        data.under_way.is_empty() && data.last.is_none_or(|(_, end)| end.elapsed() >= time)
     }
 
     pub(super) fn summary(&self) -> TimingSummary {
@@ -119,10 +146,13 @@ impl Drop for Measurement {
     fn drop(&mut self) {
         let now = Instant::now();
         let took = now.duration_since(self.begin);
-        self.timing.metric.record(took.as_secs_f64());
         let mut data = self.timing.data.lock();
         data.under_way.remove(&self.number);
-        data.record(took, now);
+        data.last = Some((took, now));
+        if self.is_recorded {
+            data.record(took, now);
+            self.timing.metric.record(took.as_secs_f64());
+        }
     }
 }
 

@@ -128,6 +128,7 @@ fn reason(event: &Event, leader: &str) -> String {
         Some(Cause::Transfer | Cause::Operator) => format!(": {leader} handed over"),
         Some(Cause::LeaderStopped) => format!(": {leader} was stopped"),
         Some(Cause::QuorumAckLost) => format!(": no majority answered {leader}"),
+        Some(Cause::SlowLeader) => format!(": {leader} committed too slowly"),
         Some(Cause::NewerTerm) => ": a newer term had begun".to_owned(),
         Some(_) => String::new(),
         None if event.cause.is_empty() => String::new(),

@@ -39,6 +39,8 @@ const SELF_REPORTED: [Reason; 23] = [
 ];
 /// A leader that has not been confirmed by a majority for this long no longer counts as leader.
 const QUORUM_AGE: Duration = Duration::from_secs(3);
+/// The same for a server that still claims to lead. It allows more time if all disks are slow.
+const SLOW_QUORUM_AGE: Duration = Duration::from_secs(15);
 /// Entries that a node may be behind before it counts as lagging, whatever it reports itself.
 const LAG: u64 = 1000;
 /// The log goes on while a distant node is asked, and entries are in flight to it. So each such
@@ -326,14 +328,13 @@ fn is_split(statuses: &[&Status]) -> bool {
 fn leader(rows: &[NodeReport]) -> Option<KnownLeader> {
     let claim = |(index, row): (usize, &NodeReport)| {
         let status = row.fresh().filter(|s| s.role == Role::Leader)?;
-        Some((status.term, index, status.node_id, status.quorum_ack_age_ms))
+        let age = Duration::from_millis(status.quorum_ack_age_ms.unwrap_or_default());
+        let limit =
+            if status.leader == Some(status.node_id) { SLOW_QUORUM_AGE } else { QUORUM_AGE };
+        Some((status.term, index, status.node_id, age <= limit))
     };
-    let (term, index, node_id, age) = rows.iter().enumerate().filter_map(claim).max()?;
-    age.is_none_or(|age| Duration::from_millis(age) <= QUORUM_AGE).then_some(KnownLeader {
-        index,
-        node_id,
-        term,
-    })
+    let (term, index, node_id, is_confirmed) = rows.iter().enumerate().filter_map(claim).max()?;
+    is_confirmed.then_some(KnownLeader { index, node_id, term })
 }
 
 fn of_node(

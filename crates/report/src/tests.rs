@@ -135,6 +135,17 @@ fn the_verdict_follows_from_what_the_nodes_say() {
 }
 
 #[test]
+fn a_leader_may_wait_longer_for_a_majority_with_slow_disks() {
+    for (claimed, expected) in [(Some(NodeId(1)), Some(0)), (None, None)] {
+        let leader = change(up(1, "leader"), |s| {
+            s.leader = claimed;
+            s.quorum_ack_age_ms = Some(6000);
+        });
+        assert_eq!(judge(&[leader, up(2, "follower"), up(3, "follower")]).leader, expected);
+    }
+}
+
+#[test]
 fn the_newer_of_two_leaders_counts_unless_it_has_no_majority() {
     let old = change(up(1, "leader"), |s| {
         s.term = 3;

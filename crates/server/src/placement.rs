@@ -17,6 +17,8 @@ pub(crate) enum Dismissal {
     Drained,
     /// It is behind, and another server can take them.
     Behind,
+    /// It is slow or stuck, and another server can take them.
+    Slow,
 }
 
 impl Dismissal {
@@ -25,6 +27,9 @@ impl Dismissal {
             return Some(Self::Drained);
         }
         let has_successor = status.positions.values().any(|other| other.serves);
+        if status.is_slow && has_successor {
+            return Some(Self::Slow);
+        }
         (status.lag.standing == Standing::Behind && has_successor).then_some(Self::Behind)
     }
 
@@ -32,6 +37,7 @@ impl Dismissal {
         match self {
             Self::Drained => "this server is drained",
             Self::Behind => "this server is behind the others: use another one",
+            Self::Slow => "this server is slower than the others: use another one",
         }
     }
 }
@@ -70,7 +76,8 @@ impl Placement {
             return Destination::At(leader);
         }
         // Without a leader, a client that reaches no other server may still read here.
-        let is_behind = Dismissal::of(status) == Some(Dismissal::Behind) && status.leader.is_some();
+        let is_behind = matches!(Dismissal::of(status), Some(Dismissal::Behind | Dismissal::Slow))
+            && status.leader.is_some();
         let here = if is_behind { Destination::Elsewhere } else { Destination::Here };
         if placed {
             return here;

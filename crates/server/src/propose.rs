@@ -3,7 +3,7 @@
 use crate::handle::ServerHandle;
 use rustchat_chat::command::{AccountCommand, Command};
 use rustchat_chat::state::State;
-use rustchat_raft::SubmitError;
+use rustchat_raft::{Submission, SubmitError};
 use rustchat_wire::log;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -14,8 +14,18 @@ const SUBMISSIONS: u32 = 10;
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 impl ServerHandle {
-    /// Submits a command once. The log may lose it.
+    /// Submits a command, unless an equal one is still in flight. The log may lose it.
     pub(crate) fn submit(&self, command: &Command) -> Result<(), SubmitError> {
+        let item = log::encode_command(command);
+        if self.node.is_in_flight(&item) {
+            return Ok(());
+        }
+        self.node.submit(item, messages(command)).map(drop)
+    }
+
+    /// Submits a part of a sequence. An equal command in flight cannot take its place, because
+    /// that one may follow a gap.
+    pub(crate) fn submit_in_order(&self, command: &Command) -> Result<Submission, SubmitError> {
         self.node.submit(log::encode_command(command), messages(command))
     }
 

@@ -108,16 +108,28 @@ impl DiskProblems {
 
 /// Tells the sessions when the server sends its clients away, or accepts them again.
 pub(super) async fn dismissal(server: ServerHandle, now: watch::Sender<Option<Dismissal>>) {
+    /// In a cluster, the status changes many times in each of these intervals, unless the consensus
+    /// thread is blocked, as by a frozen file system. A pause of the whole process is one interval.
+    const INTERVAL: Duration = Duration::from_millis(500);
+    const STUCK_INTERVALS: u32 = 4;
+
     let mut status = server.node.status();
+    let mut unchanged = 0_u32;
     loop {
-        let why = Dismissal::of(&status.borrow_and_update());
+        let why = {
+            let status = status.borrow_and_update();
+            let is_stuck = unchanged >= STUCK_INTERVALS && status.live > status.voters / 2 + 1;
+            if is_stuck { Some(Dismissal::Slow) } else { Dismissal::of(&status) }
+        };
         let is_new = now.send_if_modified(|sent| std::mem::replace(sent, why) != why);
-        if is_new && why == Some(Dismissal::Behind) {
+        if is_new && matches!(why, Some(Dismissal::Behind | Dismissal::Slow)) {
             tracing::warn!("this server is behind the others, and sends its clients to them");
         }
-        if status.changed().await.is_err() {
-            return;
-        }
+        unchanged = match tokio::time::timeout(INTERVAL, status.changed()).await {
+            Ok(Ok(())) => 0,
+            Ok(Err(_)) => return,
+            Err(_) => unchanged.saturating_add(1),
+        };
     }
 }
 

@@ -41,6 +41,10 @@ impl LogStore for Mongo {
         self.log.save_vote(vote).await
     }
 
+    async fn test_write(&self) -> Result<(), StoreError> {
+        self.log.rewrite_vote().await
+    }
+
     async fn save_committed(&self, id: Option<LogId>) -> Result<(), StoreError> {
         *self.committed.lock() = id;
         Ok(())

@@ -230,6 +230,10 @@ impl Log {
         .await
     }
 
+    pub(super) async fn rewrite_vote(&self) -> Result<(), StoreError> {
+        self.set(|recent| Some((doc! { "vote": to_document(&recent.vote?) }, None))).await
+    }
+
     /// Sets fields of the node's document, durably.
     pub(super) async fn save_fields(&self, fields: Document) -> Result<(), StoreError> {
         self.set(|_| Some((fields, None))).await

@@ -36,6 +36,9 @@ pub trait LogStore: Send + Sync + 'static {
     /// Saves the vote. On return it is durable, and so are the entries appended before.
     async fn save_vote(&self, vote: Vote) -> Result<(), StoreError>;
 
+    /// Makes a durable write that changes nothing, so that the caller can time the disk.
+    async fn test_write(&self) -> Result<(), StoreError>;
+
     /// Records how far the log is committed. Becomes durable within about a second, also if
     /// nothing else is written.
     async fn save_committed(&self, id: Option<LogId>) -> Result<(), StoreError>;

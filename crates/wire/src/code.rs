@@ -243,6 +243,8 @@ codes! {
         QuorumAckLost = "quorum_ack_lost",
         /// Another server leads in a newer term.
         NewerTerm = "newer_term",
+        /// The other servers could commit much more quickly than the leader.
+        SlowLeader = "slow_leader",
         /// Refused: the candidate's log is behind.
         LogBehind = "log_behind",
         /// Refused: the candidate's term is behind.

@@ -1,4 +1,4 @@
-//! `status` and admin commands while servers are unreachable, cut off or stuck, but not dead.
+//! Clients, `status` and admin commands while servers are unreachable, cut off or stuck, but not dead.
 
 use super::get;
 use crate::harness::{Cluster, Flow, texts, wait_until};
@@ -58,16 +58,15 @@ fn admin_commands_skip_servers_that_are_cut_off_or_silent() {
     cluster.done(&["user", "add", "bob", "--admin", &silent, "--admin", &working]);
 }
 
-/// An idle cluster that its last server leads. The disk of server 1 hangs until the directory is
-/// dropped.
-fn with_hung_disk(servers: u32) -> (Cluster, TempDir) {
+/// An idle cluster. The disk of server 1 hangs until the directory is dropped.
+fn with_hung_disk(servers: u32, leader: u32) -> (Cluster, TempDir) {
     let hung = TempDir::new().unwrap();
     let mut cluster = Cluster::setup()
         .variable("LD_PRELOAD", slow_fsync::library().to_str().unwrap())
         .variable("SLOW_FSYNC_HANG_DIR", hung.path().to_str().unwrap())
         .start(servers);
     cluster.newest_format();
-    cluster.make_leader(servers);
+    cluster.make_leader(leader);
     cluster.same_state();
     std::fs::write(hung.path().join(cluster.node(1).pid().to_string()), "").unwrap();
     (cluster, hung)
@@ -75,15 +74,30 @@ fn with_hung_disk(servers: u32) -> (Cluster, TempDir) {
 
 #[test]
 #[ignore = "slow: tests/all"]
+fn a_leader_whose_disk_hangs_is_replaced_and_catches_up_later() {
+    let (cluster, hung) = with_hung_disk(3, 1);
+    let alice = cluster.person("alice");
+    alice.register();
+    wait_until(SOON, "another server leads", || {
+        cluster.agreed_among(&[2, 3]).filter(|leader| leader.node_id != 1)
+    });
+    assert_eq!(alice.send("alice", &["the disk hangs"]).len(), 1);
+    assert!(texts(&cluster.rustchat(&["events"])).0.contains("committed too slowly"));
+    drop(hung);
+    cluster.same_state();
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
 fn admin_commands_skip_a_server_whose_disk_hangs() {
-    let (cluster, _hung) = with_hung_disk(3);
+    let (cluster, _hung) = with_hung_disk(3, 3);
     cluster.done(&["user", "add", "alice"]);
 }
 
 #[test]
 #[ignore = "slow: tests/all"]
 fn stalled_commits_are_reported_and_leave_the_server_ready() {
-    let (cluster, hung) = with_hung_disk(1);
+    let (cluster, hung) = with_hung_disk(1, 1);
     let leader = cluster.admin(1);
     cluster.fails(75, &["user", "add", "bob"]);
     shows(&cluster, &["status"], 2, "messages are not being committed");

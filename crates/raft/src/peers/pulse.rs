@@ -31,6 +31,9 @@ pub(crate) struct PeerHealth {
     pub base_round_trip: Option<Duration>,
     /// The time to add to any wait for the other server: twice the longest recent round trip.
     pub slack: Duration,
+    /// How long the oldest unanswered ping had waited when the last frame arrived. Unlike silence,
+    /// this shows that frames arrive, but late.
+    pub delay: Duration,
     /// Long messages were under way when the last frame arrived. They fill a line that narrows.
     pub is_loaded: bool,
 }
@@ -138,6 +141,7 @@ impl Pulse {
             round_trip: self.last,
             base_round_trip,
             slack,
+            delay: self.unanswered.front().map_or(Duration::ZERO, |ping| self.heard - ping.sent),
             is_loaded: self.is_loaded,
         }
     }

@@ -91,7 +91,7 @@ async fn a_node_whose_disk_fails_stops_and_the_others_go_on() {
     let node = cluster.node(NodeId(1)).clone();
     let reason = tokio::time::timeout(cluster::DEADLINE, node.stopped()).await;
     assert!(matches!(reason, Ok(StopReason::Disk(_))), "{reason:?}");
-    assert_eq!(node.submit("too late".into(), 1), Err(SubmitError::Stopped));
+    assert_eq!(node.submit("too late".into(), 1).err(), Some(SubmitError::Stopped));
     cluster.nodes.remove(&NodeId(1));
     let leader = cluster.leader().await;
     cluster.commit_text(leader, "after").await;

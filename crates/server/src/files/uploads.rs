@@ -213,7 +213,7 @@ async fn submit_parts(server: &ServerHandle, mut queue: mpsc::Receiver<(Upload, 
             schedule.on_lost();
         }
         while let Some(chunk) = schedule.next_chunk(stored, now) {
-            if server.submit(&Command::Files(chunk)).is_err() {
+            if server.submit_in_order(&Command::Files(chunk)).is_err() {
                 schedule.on_lost();
             }
         }

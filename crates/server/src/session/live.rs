@@ -15,6 +15,7 @@ use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::name::{EVERYBODY, FullName};
 use rustchat_chat::refusal::Refusal;
+use rustchat_raft::Submission;
 use rustchat_wire::message::{
     Ack, ClientFeatures, Cursor, Fetch, MarkEntry, OutcomeRun, Ready, Reply, Request, SendRun,
     is_request_number,
@@ -429,6 +430,18 @@ impl Session {
             Err(_) => return self.close_with("this server cannot read its store now"),
         }
         self.pump(now);
+    }
+
+    /// Records that Raft has queued the send that begins with this number.
+    pub(super) fn on_submitted(
+        &mut self,
+        number: u64,
+        submission: Submission,
+        idle_commit: Duration,
+    ) {
+        if let Phase::Live(live) = &mut self.phase {
+            live.sends.on_submitted(number, submission, idle_commit);
+        }
     }
 
     /// Holds back the messages from this number on, because the disks are full. Returns false if a

@@ -29,6 +29,7 @@ mod redirect;
 mod room_list;
 mod rooms;
 mod search;
+mod send_window;
 pub(super) mod services;
 mod signature;
 mod subscriptions;

@@ -3,6 +3,7 @@
 //! again is safe, because apply detects repeats. Sans-IO.
 
 use super::futile::{Change, void};
+use super::send_window::{Flight, SendWindow};
 use crate::disk_full::has_deletion;
 use rustchat_chat::command::Send;
 use rustchat_chat::event::Outcome;
@@ -10,13 +11,14 @@ use rustchat_chat::ids::{DeviceId, LogIndex};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::rows::{Sent, Unplaced};
+use rustchat_raft::Submission;
 use rustchat_wire::message::{Ack, OutcomeRun, SendRun};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Commands without an outcome after this time are submitted again. The time doubles up to
-/// [`RESUBMIT_MAX`] while there is no progress.
+/// Commands without an outcome after this time are submitted again, unless they are in flight. The
+/// time doubles up to [`RESUBMIT_MAX`] while there is no progress.
 const RESUBMIT: Duration = Duration::from_secs(1);
 const RESUBMIT_MAX: Duration = Duration::from_secs(8);
 /// A gap that is reported again within this time is the one that was just filled.
@@ -27,6 +29,9 @@ const GAP_TRIES: u32 = 3;
 /// Limit for pending acknowledgements: twice a window of single messages, because a client may know
 /// outcomes before they are acknowledged.
 const PENDING_ACKS: usize = 2 * limits::WINDOW_MESSAGES as usize;
+
+/// About the bytes that a message takes in the log besides its body.
+const MESSAGE_OVERHEAD: usize = 8;
 
 /// The client sent more than the window allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,8 +49,9 @@ enum ChangeCheck {
 struct PendingSend {
     send: Send,
     check: ChangeCheck,
-    /// Submitted to Raft, and not known to be lost.
-    submitted: bool,
+    /// Set if it was submitted to Raft, and is not known to be lost.
+    flight: Option<Flight>,
+    submission: Submission,
 }
 
 impl PendingSend {
@@ -55,6 +61,29 @@ impl PendingSend {
 
     fn bytes(&self) -> usize {
         self.send.bodies.iter().map(|body| body.data().len()).sum()
+    }
+
+    /// Its part of the send window.
+    fn cost(&self) -> usize {
+        self.bytes() + self.send.bodies.len() * MESSAGE_OVERHEAD
+    }
+
+    /// Keeps the messages that fit into `limit`, but at least one, and returns the rest.
+    fn split_off(&mut self, limit: usize) -> Option<Self> {
+        let mut cost = 0;
+        let fitting = self.send.bodies.iter().take_while(|body| {
+            cost += body.data().len() + MESSAGE_OVERHEAD;
+            cost <= limit
+        });
+        let count = fitting.count().max(1);
+        let bodies = self.send.bodies.split_off(count);
+        let send = Send { first_number: self.last() + 1, bodies, ..self.send.clone() };
+        (!send.bodies.is_empty()).then(|| Self {
+            send,
+            check: self.check,
+            flight: None,
+            submission: Submission::default(),
+        })
     }
 }
 
@@ -106,6 +135,7 @@ pub(super) struct PendingSends {
     gap: Option<Gap>,
     last_progress: Instant,
     resubmit_after: Duration,
+    window: SendWindow,
 }
 
 impl PendingSends {
@@ -129,6 +159,7 @@ impl PendingSends {
             gap: None,
             last_progress: now,
             resubmit_after: RESUBMIT,
+            window: SendWindow::new(now),
         }
     }
 
@@ -200,7 +231,8 @@ impl PendingSends {
                     bodies,
                 },
                 check,
-                submitted: false,
+                flight: None,
+                submission: Submission::default(),
             });
             bodies = rest;
             number = number.saturating_add(count);
@@ -273,29 +305,68 @@ impl PendingSends {
     /// Takes the commands to submit now, in order.
     pub(super) fn submissions(&mut self, now: Instant) -> Vec<Send> {
         if !self.pending.is_empty() && now >= self.last_progress + self.resubmit_after {
+            if !self.is_in_flight() {
+                self.resubmit_after = (self.resubmit_after * 2).min(RESUBMIT_MAX);
+            }
             self.resubmit_all();
             self.last_progress = now;
-            self.resubmit_after = (self.resubmit_after * 2).min(RESUBMIT_MAX);
         }
-        let confirmed = self.confirmed;
-        let checked = self.pending.values_mut().take_while(|p| p.check == ChangeCheck::Done);
-        let waiting = checked.filter(|p| !p.submitted);
-        let submit = waiting.map(|p| {
-            p.submitted = true;
-            Send { confirmed, ..p.send.clone() }
-        });
-        submit.collect()
+        let size = self.window.size(now);
+        let mut load = 0;
+        let mut sends = Vec::new();
+        let mut rest = None;
+        for pending in self.pending.values_mut().take_while(|p| p.check == ChangeCheck::Done) {
+            if let Some(flight) = pending.flight {
+                load += flight.bytes;
+                continue;
+            }
+            if load + pending.cost() > size {
+                // Waiting for more room avoids ever smaller pieces.
+                if 2 * load > size {
+                    break;
+                }
+                rest = pending.split_off(size - load);
+            }
+            let bytes = pending.cost();
+            load += bytes;
+            pending.flight = Some(Flight { bytes, load, since: now });
+            sends.push(Send { confirmed: self.confirmed, ..pending.send.clone() });
+            if rest.is_some() {
+                break;
+            }
+        }
+        self.pending.extend(rest.map(|rest| (rest.send.first_number, rest)));
+        sends
     }
 
-    /// Marks everything pending for another submission, because it may be lost.
+    pub(super) fn on_submitted(
+        &mut self,
+        number: u64,
+        submission: Submission,
+        idle_commit: Duration,
+    ) {
+        self.window.idle_commit = idle_commit;
+        if let Some(pending) = self.pending.get_mut(&number) {
+            pending.submission = submission;
+        }
+    }
+
+    /// Whether the oldest pending message is on its way through the log.
+    fn is_in_flight(&self) -> bool {
+        self.pending.values().next().is_some_and(|oldest| oldest.submission.is_in_flight())
+    }
+
+    /// Marks everything pending for another submission, unless it is still in flight.
     pub(super) fn resubmit_all(&mut self) {
-        self.pending.values_mut().for_each(|p| p.submitted = false);
+        if !self.is_in_flight() {
+            self.resubmit_from(0);
+        }
     }
 
     /// Marks messages from this number on for another submission, because Raft rejected them for
     /// now.
     pub(super) fn resubmit_from(&mut self, number: u64) {
-        self.pending.range_mut(number..).for_each(|(_, p)| p.submitted = false);
+        self.pending.range_mut(number..).for_each(|(_, p)| p.flight = None);
     }
 
     pub(super) fn has_deletion_from(&self, number: u64) -> bool {
@@ -347,6 +418,10 @@ impl PendingSends {
     pub(super) fn on_expected(&mut self, next: u64, is_full: bool, index: LogIndex, now: Instant) {
         self.on_state(next.saturating_sub(1), index, now);
         let Some(first) = self.pending.keys().next().copied() else { return };
+        // The ignored command was ahead of the resubmission that fills this gap.
+        if first == next && !is_full && self.is_in_flight() {
+            return;
+        }
         let gap = self.gap.filter(|gap| gap.next == next);
         let tries = gap.map_or(0, |gap| gap.tries);
         if first > next || is_full || tries >= GAP_TRIES {
@@ -374,6 +449,9 @@ impl PendingSends {
                 continue;
             }
             let Some(pending) = self.remove(key) else { continue };
+            if let Some(flight) = pending.flight {
+                self.window.on_commit(flight, now);
+            }
             self.keep_rest(pending, from, to);
             parts.push((from, to));
         }
@@ -396,7 +474,12 @@ impl PendingSends {
                 let send = Send { first_number: number, bodies, ..pending.send.clone() };
                 let has_changes = send.bodies.iter().any(Body::is_change);
                 let check = if has_changes { pending.check } else { ChangeCheck::Done };
-                self.insert(PendingSend { send, check, submitted: pending.submitted });
+                self.insert(PendingSend {
+                    send,
+                    check,
+                    flight: pending.flight,
+                    submission: pending.submission.clone(),
+                });
             }
         }
     }
@@ -544,4 +627,55 @@ pub(crate) fn refused(sent: &Sent, from: u64, to: u64) -> Vec<OutcomeRun> {
             outcome: Outcome::Refused(*refusal),
         })
         .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustchat_chat::ids::{ConversationId, Group};
+    use rustchat_chat::requester::Target;
+    use std::sync::Arc;
+
+    fn pending(messages: usize, now: Instant) -> PendingSends {
+        let mut sends = PendingSends::new(DeviceId::default(), 1, 0, now);
+        let run = SendRun {
+            group: Group::default(),
+            first_number: 1,
+            to: Target::Conversation(ConversationId(1)),
+            bodies: vec![Body::text("x".repeat(1000)); messages],
+        };
+        sends.take(vec![run], 0, now).unwrap();
+        sends
+    }
+
+    #[test]
+    fn a_message_is_resubmitted_only_after_its_flight_has_ended() {
+        let now = Instant::now();
+        let mut sends = pending(1, now);
+        let first = sends.submissions(now);
+        assert_eq!(first.len(), 1);
+        let tracked = Arc::new(());
+        sends.on_submitted(1, Submission::of(&tracked), Duration::ZERO);
+        sends.resubmit_all();
+        assert_eq!(sends.submissions(now + RESUBMIT_MAX), []);
+        drop(tracked);
+        assert_eq!(sends.submissions(now + RESUBMIT_MAX + RESUBMIT), first);
+    }
+
+    #[test]
+    fn a_backlog_is_submitted_in_small_parts_while_commits_are_slow() {
+        let mut now = Instant::now();
+        let mut sends = pending(500, now);
+        let mut next = 1;
+        while next <= 500 {
+            let [send] = sends.submissions(now).try_into().unwrap();
+            assert_eq!(send.first_number, next);
+            assert!(send.bodies.len() <= 21, "{}", send.bodies.len());
+            assert_eq!(sends.submissions(now), []);
+            next += send.bodies.len() as u64;
+            now += Duration::from_secs(1);
+            sends.on_state(next - 1, LogIndex(next), now);
+        }
+        assert_eq!(sends.bytes(), 0);
+    }
 }

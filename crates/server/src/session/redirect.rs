@@ -15,11 +15,13 @@ impl Session {
     }
 
     /// Whether a client of rustchat must leave now. Other connections, such as those of `status`,
-    /// stay. So does a client whose server has no leader: it looks for a better one by itself.
+    /// stay. So does a client whose server is behind and has no leader: it looks for a better one
+    /// by itself.
     pub(super) fn must_leave(&self, why: Dismissal) -> bool {
         let logs_in = matches!(self.phase, Phase::Login { .. });
         match why {
             Dismissal::Drained => self.is_logged_in(),
+            Dismissal::Slow => logs_in || self.is_logged_in(),
             Dismissal::Behind => (logs_in || self.is_logged_in()) && self.cluster.leader.is_some(),
         }
     }

@@ -10,9 +10,9 @@ use std::time::Duration;
 
 /// A server is up to date while at most this many committed entries are not applied.
 const BACKLOG: u64 = 1_000;
-/// A pending sync is slow from this duration on: half the deadline of a vote.
+/// A pending sync is slow from this duration on.
 const SLOW_SYNC: Duration = Duration::from_millis(375);
-/// A disk is slow if the 99th percentile of its syncs reaches this: a third of that deadline.
+/// A disk is slow if the 99th percentile of its syncs reaches this.
 const SLOW_P99: Duration = Duration::from_millis(250);
 /// A disk is nearly full with less than this percentage free, and less than this many bytes.
 const LOW_PERCENT: u64 = 15;

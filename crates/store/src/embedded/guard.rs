@@ -111,6 +111,11 @@ impl Guard {
         self.shared.write()
     }
 
+    /// Writes the current content again. Blocks for a sync.
+    pub(super) fn rewrite(&self) -> Result<(), StoreError> {
+        self.shared.write()
+    }
+
     /// Writes pending changes and stops the thread.
     pub(super) fn close(&self) -> Result<(), StoreError> {
         self.shared.change(|now| now.stop = true);

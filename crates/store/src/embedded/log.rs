@@ -44,6 +44,10 @@ impl LogStore for Embedded {
         self.blocking(move |inner| inner.log.save_vote(vote)).await
     }
 
+    async fn test_write(&self) -> Result<(), StoreError> {
+        self.blocking(|inner| inner.log.guard().rewrite()).await
+    }
+
     async fn save_committed(&self, id: Option<LogId>) -> Result<(), StoreError> {
         id.map_or(Ok(()), |id| self.inner.log.save_committed(id))
     }

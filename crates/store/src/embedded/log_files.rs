@@ -278,7 +278,10 @@ impl Log {
                 self.check(before.unwrap_or_else(|| Err(io::ErrorKind::NotFound.into())))?;
             (from, Some(id(before.0)))
         };
-        self.guard.lower(keep)?;
+        // Readers, among them the thread that answers pings, must not wait for a slow sync. Raft
+        // appends nothing until the truncation has returned.
+        RwLockWriteGuard::unlocked(&mut inner, || self.guard.lower(keep))?;
+        let log = inner.as_mut().ok_or_else(closed)?;
         self.durable.send_modify(|next| *next = (*next).min(from));
         let cut = log.truncate(from.0).map(drop);
         self.changed(log, cut)?;

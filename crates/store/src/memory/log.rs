@@ -81,7 +81,13 @@ impl LogStore for Memory {
 
     async fn save_vote(&self, vote: Vote) -> Result<(), StoreError> {
         self.writable()?.log.change(None, Entries::new()).vote = Some(vote);
-        self.sync_log().await
+        self.sync_log().await?;
+        // The embedded store also syncs its guard file.
+        self.sync_file().await.map(drop)
+    }
+
+    async fn test_write(&self) -> Result<(), StoreError> {
+        self.sync_file().await.map(drop)
     }
 
     async fn save_committed(&self, id: Option<LogId>) -> Result<(), StoreError> {

@@ -36,6 +36,8 @@ bitflags::bitflags! {
         const CHALLENGES = 4;
         /// It knows [`MessageKind::Pushes`].
         const PUSHES = 8;
+        /// It knows [`MessageKind::TrialCommit`].
+        const TRIAL_COMMITS = 16;
     }
 }
 
@@ -209,10 +211,12 @@ pub enum MessageKind {
     Challenges = 19,
     /// Asks which push notifications the server leaves to the sender.
     Pushes = 20,
+    /// Filler, which the server answers after a write to its disk.
+    TrialCommit = 21,
 }
 
 impl MessageKind {
-    pub const ALL: [Self; 20] = [
+    pub const ALL: [Self; 21] = [
         Self::Append,
         Self::Heartbeat,
         Self::Vote,
@@ -233,6 +237,7 @@ impl MessageKind {
         Self::Quarantine,
         Self::Challenges,
         Self::Pushes,
+        Self::TrialCommit,
     ];
 
     /// The lane in which it is sent.
@@ -247,9 +252,12 @@ impl MessageKind {
             | Self::Order => Lane::Control,
             Self::Append => Lane::Log,
             Self::Forward => Lane::Forward,
-            Self::Read | Self::Progress | Self::Quarantine | Self::Challenges | Self::Pushes => {
-                Lane::Read
-            }
+            Self::Read
+            | Self::Progress
+            | Self::Quarantine
+            | Self::Challenges
+            | Self::Pushes
+            | Self::TrialCommit => Lane::Read,
             Self::Bulk | Self::Export => Lane::Bulk,
             Self::SnapshotOffer | Self::SnapshotRows | Self::SnapshotDone | Self::Presence => {
                 Lane::Snapshot
@@ -311,6 +319,7 @@ impl PeerHello {
             (MessageKind::Presence, _) => self.features.contains(PeerFeatures::PRESENCE),
             (MessageKind::Challenges, _) => self.features.contains(PeerFeatures::CHALLENGES),
             (MessageKind::Pushes, _) => self.features.contains(PeerFeatures::PUSHES),
+            (MessageKind::TrialCommit, _) => self.features.contains(PeerFeatures::TRIAL_COMMITS),
             (_, Lane::Read | Lane::Bulk) => self.features.contains(PeerFeatures::REQUESTS),
             _ => true,
         }
@@ -478,6 +487,12 @@ mod tests {
                         standing: Standing::CatchingUp,
                         serves: true,
                         preferred: true,
+                        write_time: std::time::Duration::from_secs(1),
+                        entry_wait: std::time::Duration::from_secs(2),
+                        waiting_bytes: u64::MAX,
+                        leader_delay: std::time::Duration::from_secs(3),
+                        ends_term: Some(u64::MAX),
+                        dropped_batches: u32::MAX,
                     }),
                 }),
             };

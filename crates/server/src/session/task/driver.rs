@@ -157,7 +157,14 @@ impl Driver {
                 return true;
             }
         }
-        match self.sessions.server.submit(command) {
+        let server = &self.sessions.server;
+        let result = match command {
+            Command::Send(send) => server.submit_in_order(command).map(|submission| {
+                session.on_submitted(send.first_number, submission, server.node.idle_commit_time());
+            }),
+            _ => server.submit(command),
+        };
+        match result {
             Ok(()) => busy,
             Err(error) => {
                 session.on_submit_failed(command, error, Instant::now());

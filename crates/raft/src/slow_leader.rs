@@ -1,0 +1,114 @@
+//! Replaces a leader that holds the cluster back.
+//!
+//! If commits wait, a follower runs a trial commit without the leader. If that is much quicker, it
+//! ends the leader's term: its pings tell all servers to ignore that leader, and an ordinary
+//! election follows. The leader has to do nothing, so neither its disk nor its network can delay this.
+
+use super::consensus::Leader;
+use super::context::NodeContext;
+use super::election::is_majority;
+use super::speed::SLOW_COMMIT;
+use super::trial_commit::{self, Trial, Voters};
+use rustchat_chat::ids::NodeId;
+use rustchat_wire::peer::Standing;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// A healthy commit can take this many trials: it may queue behind two others.
+const TRIALS_PER_COMMIT: u32 = 3;
+/// After a slow trial, shorter waits than it justifies start no other for this long. Trials would
+/// otherwise add much traffic where all network links are slow.
+const TRIAL_MEMORY: Duration = Duration::from_secs(10);
+/// A wait this long always starts a trial, since the other servers may have recovered.
+const LONGEST_TOLERATED: Duration = Duration::from_secs(2);
+const TRIAL_BACKOFF: Duration = Duration::from_millis(500);
+/// For this long after a leader was replaced, its successor may be twice as slow.
+const SETTLING_TIME: Duration = Duration::from_secs(60);
+/// If no other leader was elected, the slow one may work for this long before the next attempt.
+const RETRY_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Commits that are waiting for a leader.
+struct Backlog {
+    leader: NodeId,
+    term: u64,
+    wait: Duration,
+    bytes: u64,
+}
+
+/// Watches the leader for as long as the node runs.
+pub(super) async fn run(ctx: Arc<NodeContext>) {
+    let consensus = &ctx.consensus;
+    let mut tolerated = Duration::ZERO;
+    let mut tried_at = Instant::now();
+    loop {
+        sleep(POLL_INTERVAL).await;
+        if tried_at.elapsed() >= TRIAL_MEMORY {
+            tolerated = Duration::ZERO;
+        }
+        let Some(before) = backlog(&ctx) else { continue };
+        let ended = consensus.elections.ended_term();
+        let is_settling = ended.is_some_and(|it| it.since.elapsed() < SETTLING_TIME);
+        let limit = |trial| longest_wait(trial, consensus.disk_slack(), is_settling);
+        if before.wait < limit(Trial::default()).max(tolerated)
+            || ended.is_some_and(|it| it.term == before.term && it.since.elapsed() < RETRY_INTERVAL)
+            || !may_replace(&ctx, before.leader)
+        {
+            continue;
+        }
+        let trial = trial_commit::run(&ctx, before.bytes, Voters::Except(before.leader)).await;
+        let Some(now) = backlog(&ctx).filter(|now| now.term == before.term) else { continue };
+        if let Some(trial) = trial.filter(|trial| now.wait >= limit(*trial)) {
+            end_term(&ctx, &now, trial);
+            tolerated = Duration::ZERO;
+            continue;
+        }
+        tolerated = trial.map_or(LONGEST_TOLERATED, limit).min(LONGEST_TOLERATED);
+        tried_at = Instant::now();
+        if now.wait >= tolerated {
+            sleep(TRIAL_BACKOFF).await;
+        }
+    }
+}
+
+/// The longest wait for a commit that is no reason to replace the leader. Whatever slows all
+/// servers also raises this limit, so the leadership does not flap.
+fn longest_wait(trial: Trial, disk_slack: Duration, is_settling: bool) -> Duration {
+    let least = if is_settling { 2 * SLOW_COMMIT } else { SLOW_COMMIT };
+    least + TRIALS_PER_COMMIT * trial.time + trial.slack + disk_slack
+}
+
+fn backlog(ctx: &NodeContext) -> Option<Backlog> {
+    let Leader::Other(leader) = ctx.consensus.leader() else { return None };
+    let report = ctx.conditions.position_of(leader).unwrap_or_default();
+    // The leader's report may itself be stuck in a queue. No commit is quicker than that delay.
+    let wait = report.entry_wait.max(ctx.consensus.speed.figures().majority_delay);
+    Some(Backlog { leader, term: ctx.store.vote()?.term, wait, bytes: report.waiting_bytes })
+}
+
+/// Whether this server could lead, and the leader is not waiting for followers to catch up. Any
+/// other leader would wait for them, too.
+fn may_replace(ctx: &NodeContext, leader: NodeId) -> bool {
+    let consensus = &ctx.consensus;
+    let mut current = consensus.live();
+    current.retain(|id| id.node_id() == leader || !ctx.conditions.lags(id.node_id()));
+    !consensus.elections.draining()
+        && ctx.conditions.lag().standing == Standing::Current
+        && consensus.membership().is_some_and(|it| is_majority(&current, it.get_joint_config()))
+}
+
+fn end_term(ctx: &NodeContext, backlog: &Backlog, trial: Trial) {
+    tracing::warn!(
+        "replacing server {} as the leader: a commit has waited for {} ms, but the other servers \
+         need only {} ms",
+        backlog.leader,
+        backlog.wait.as_millis(),
+        trial.time.as_millis()
+    );
+    let consensus = &ctx.consensus;
+    consensus.end_term(backlog.term, true);
+    if let Some(mesh) = consensus.mesh() {
+        consensus.live().into_iter().for_each(|id| mesh.ping(id.node_id()));
+    }
+}

@@ -1,0 +1,60 @@
+//! How quickly this node and its cluster currently commit. `speed_meter` keeps these figures up to
+//! date, and every ping reports some of them.
+
+use super::timing::Timing;
+use parking_lot::Mutex;
+use std::sync::atomic::{AtomicBool, AtomicU32};
+use std::time::Duration;
+
+/// A write that takes this long is slow.
+pub(super) const SLOW_WRITE: Duration = Duration::from_millis(250);
+/// A commit that takes this long is slow, unless distance or the majority's disks explain it.
+pub(super) const SLOW_COMMIT: Duration = Duration::from_millis(800);
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Figures {
+    /// The time to add to any wait that depends on the disks of a majority. One slow disk does not
+    /// raise it, unless the majority needs that disk.
+    pub disk_slack: Duration,
+    /// About how long a small item of this node takes to commit if nothing queues.
+    pub idle_commit: Duration,
+    /// On the leader: the age of its oldest entry that is not applied.
+    pub entry_wait: Duration,
+    /// On the leader: the size of the entries that are not applied.
+    pub waiting_bytes: u64,
+    /// On a follower: by how much the leader's messages are delayed.
+    pub leader_delay: Duration,
+    /// The delay that a majority of the voters sees at least.
+    pub majority_delay: Duration,
+    /// Clients would be served much sooner by the other servers.
+    pub is_slow: bool,
+}
+
+pub(super) struct Speed {
+    /// How long entries and votes take to become durable here.
+    pub writes: Timing,
+    /// This preferred leader has not passed a trial commit.
+    pub is_unproven: AtomicBool,
+    /// Counts the batches that were dropped for lack of a leader. Some may have been forwarded.
+    pub dropped_batches: AtomicU32,
+    figures: Mutex<Figures>,
+}
+
+impl Speed {
+    pub(super) fn new() -> Self {
+        Self {
+            writes: Timing::new("rustchat_storage_fsync_duration_seconds"),
+            is_unproven: AtomicBool::default(),
+            dropped_batches: AtomicU32::default(),
+            figures: Mutex::default(),
+        }
+    }
+
+    pub(super) fn figures(&self) -> Figures {
+        *self.figures.lock()
+    }
+
+    pub(super) fn set_figures(&self, figures: Figures) {
+        *self.figures.lock() = figures;
+    }
+}
