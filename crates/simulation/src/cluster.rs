@@ -110,6 +110,8 @@ pub(crate) struct Server {
     /// Each fault that hinders it while it runs holds a clone.
     hindrances: Rc<()>,
     pub sync_time: Cell<Duration>,
+    /// Replaces the random times around `sync_time`.
+    pub fixed_sync_time: Cell<Option<Duration>>,
     /// Its disk was told to fail.
     pub is_failing: Cell<bool>,
     /// The servers in its `nodes.conf` when it started.
@@ -189,6 +191,7 @@ impl Cluster {
             is_drained: Cell::new(false),
             hindrances: Rc::default(),
             sync_time: Cell::new(self.sync_time),
+            fixed_sync_time: Cell::default(),
             is_failing: Cell::new(false),
             configured: RefCell::default(),
             applied_before_crashes: Cell::new(0),
@@ -371,7 +374,11 @@ impl Server {
         self.disk.borrow().checkpoint().applied.map_or(0, |id| id.index.0)
     }
 
-    /// The highest one that it has ever had, and so may have told other servers.
+    pub(crate) fn applied_term(&self) -> Option<u64> {
+        self.disk.borrow().checkpoint().applied.map(|id| id.term)
+    }
+
+    /// The highest applied index that it has ever had, and so may have told other servers.
     pub(crate) fn highest_applied(&self) -> u64 {
         self.applied().max(self.applied_before_crashes.get())
     }
@@ -433,11 +440,19 @@ impl Server {
         disk.hold_syncs();
         loop {
             disk.sync_wanted().await;
-            let time = around(self.sync_time.get());
-            if time > SETTLING / 10 {
-                self.slow_until.set(machines::now() + time);
+            let speed = || (self.fixed_sync_time.get(), self.sync_time.get());
+            let before = speed();
+            let time = self.fixed_sync_time.get().unwrap_or_else(|| around(self.sync_time.get()));
+            let mut left = time;
+            // A slow sync ends with its fault, since the server then counts as healthy.
+            while !left.is_zero() && speed() == before {
+                let step = left.min(Duration::from_millis(100));
+                if time > SETTLING / 10 {
+                    self.slow_until.set(machines::now() + step * 2);
+                }
+                sleep(step).await;
+                left -= step;
             }
-            sleep(time).await;
             disk.sync_held();
         }
     }

@@ -42,6 +42,8 @@ pub(crate) struct Plan {
     /// More disks may be lost than the copies cover.
     pub is_reckless: bool,
     pub faults: Mix<Fault>,
+    /// Every fault outlasts the time that users may wait. Otherwise, only some do.
+    pub has_lasting_faults: bool,
     /// In place of faults, these in turn.
     pub nuisances: Vec<Nuisance>,
     pub admin_ops: Mix<AdminOp>,
@@ -98,6 +100,7 @@ impl Plan {
             bulk_bytes: 0,
             is_reckless: seed.one_in("is_reckless", 8),
             faults: seed.mix("faults", Fault::ALL, fault_share, Fault::weight),
+            has_lasting_faults: false,
             nuisances: Vec::new(),
             admin_ops: seed.mix("admin_ops", AdminOp::ALL, admin_share, AdminOp::weight),
             user_ops: seed

@@ -3,7 +3,7 @@
 use crate::cluster::Cluster;
 use crate::device::Device;
 use crate::machines::Machine;
-use crate::model::{Model, Site};
+use crate::model::{Model, Person, Site};
 use crate::plan::Plan;
 use crate::push_service::PushService;
 use std::cell::{Cell, RefCell};
@@ -23,6 +23,8 @@ pub(crate) struct World {
     pub is_linked: Cell<bool>,
     /// This round was added because a required event is missing.
     pub is_extra_round: Cell<bool>,
+    /// A user who has piped a large log. That user's own messages queue behind it.
+    pub flooder: Cell<Option<Person>>,
     /// A round is going on: new operations and faults may begin.
     is_active: watch::Sender<bool>,
     /// Operations and faults that have not ended.
@@ -55,6 +57,7 @@ impl World {
             push_service,
             is_linked: Cell::new(false),
             is_extra_round: Cell::new(false),
+            flooder: Cell::default(),
             is_active: watch::Sender::new(false),
             busy: Cell::new(0),
         }))

@@ -10,8 +10,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// The longest wait: time to notice a silent server, for an election, and for a few attempts.
-pub(crate) const BOUND: Duration = Duration::from_secs(15);
+/// The guarantee: the longest wait of a user who can reach a healthy majority.
+pub(crate) const BOUND: Duration = Duration::from_secs(5);
+/// The guarantee includes round trips up to this long.
+const INCLUDED_ROUND_TRIP: Duration = Duration::from_millis(80);
+/// Round trips to detect a fault, elect a leader, connect to another server, log in and commit.
+const RECOVERY_ROUND_TRIPS: u32 = 20;
 const INTERVAL: Duration = Duration::from_millis(200);
 
 /// The servers of all majorities that are healthy, and connected with each other and with a
@@ -45,11 +49,13 @@ pub(crate) fn healthy_majority(cluster: &Cluster, from: Option<&Machine>) -> BTr
 pub(crate) async fn of_device(world: &'static World, device: &'static Device) {
     let mut serving = BTreeSet::new();
     let mut waits = BTreeMap::new();
+    let distance = machines::longest_round_trip().saturating_sub(INCLUDED_ROUND_TRIP);
+    let bound = BOUND + RECOVERY_ROUND_TRIPS * distance;
     loop {
         sleep(INTERVAL).await;
         let awaited = device.awaited(world);
         waits.retain(|what, _| awaited.contains(what));
-        if awaited.is_empty() {
+        if awaited.is_empty() || world.flooder.get() == Some(device.person) {
             continue;
         }
         let majority = healthy_majority(device.cluster, Some(device.laptop));
@@ -60,8 +66,8 @@ pub(crate) async fn of_device(world: &'static World, device: &'static Device) {
         for what in awaited {
             let since = *waits.entry(what).or_insert_with(machines::now);
             ensure!(
-                machines::now() < since + BOUND,
-                "progress: {} has waited {BOUND:?} for {what:?}, although it reaches {serving:?}",
+                machines::now() < since + bound,
+                "progress: {} has waited {bound:?} for {what:?}, although it reaches {serving:?}",
                 device.label()
             );
         }

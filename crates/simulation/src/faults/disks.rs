@@ -1,7 +1,7 @@
 //! Disks that are full or damaged, and what must work in spite of them.
 
+use super::LASTING;
 use super::claim::Claim;
-use crate::audit::progress::BOUND;
 use crate::chance::{one_in, pick, seconds, stream};
 use crate::cluster::{Cluster, Margin, Server, Trouble};
 use crate::device::Device;
@@ -130,7 +130,7 @@ async fn log_in_and_read(world: &'static World, device: &'static Device, message
             }
         }
     };
-    let has_read = timeout(BOUND, read).await.is_ok();
+    let has_read = timeout(LASTING / 2, read).await.is_ok();
     ensure!(has_read, "full disk: {} cannot log in and read", device.label());
 }
 
@@ -147,7 +147,7 @@ async fn delete(world: &World, files: &[(&'static Device, Message)]) {
             device.laptop.run(async move { client.write(to, deletion).await.map(drop) }).await;
         requested.push((device, message, result));
     }
-    until(BOUND, async || {
+    until(LASTING / 2, async || {
         let (_, kept, result) =
             requested.iter().find(|(device, it, _)| controls(world, device, it))?;
         Some(format!("full disk: {kept:?} cannot be deleted: {result:?}"))

@@ -1,8 +1,8 @@
 //! Faults of one server's line that last longer than users may wait.
 
+use super::LASTING;
 use super::claim::Claim;
 use super::elections::elected;
-use crate::audit::progress::BOUND;
 use crate::chance::{one_in, pick};
 use crate::cluster::Cluster;
 use crate::machines::{self, bandwidth};
@@ -31,7 +31,7 @@ pub(super) async fn isolate(world: &World, cluster: &Cluster) -> Option<()> {
     }
     note!("fault: {} is cut off from {others:?}; stalls: {stalls}", server.machine.name);
     machines::set_cut(directions.clone(), true).await;
-    world.last(BOUND * 2).await;
+    world.last(LASTING).await;
     machines::set_cut(directions, false).await;
     Some(())
 }
@@ -45,7 +45,7 @@ pub(super) async fn slow_down(world: &World, cluster: &Cluster, fault: Fault) ->
     note!("fault: the line of {} carries {rate} bytes a second", server.machine.name);
     let _hindrance = server.hinder();
     let _limit = bandwidth::Limit::new(server.machine.ip, rate);
-    world.last(BOUND * 3).await;
+    world.last(LASTING * 3 / 2).await;
     Some(())
 }
 
@@ -57,7 +57,7 @@ pub(super) async fn interrupt_snapshot(world: &World, cluster: &Cluster) -> Opti
     let name = &server.machine.name;
     note!("fault: {name} is away, and returns on a line that keeps failing");
     server.kill().await;
-    world.last(BOUND).await;
+    world.last(LASTING / 2).await;
     let missed = world.model.borrow().at(cluster.site).floor().index;
     let _hindrance = server.hinder();
     let line = bandwidth::Limit::new(server.machine.ip, 512 << 10);
@@ -67,7 +67,7 @@ pub(super) async fn interrupt_snapshot(world: &World, cluster: &Cluster) -> Opti
     loop {
         let before = line.received();
         let is_copying = || server.applied() < missed && line.received() < before + BETWEEN_CUTS;
-        until(BOUND * 4, async || is_copying().then(|| format!("{name} copies nothing"))).await;
+        until(LASTING * 2, async || is_copying().then(|| format!("{name} copies nothing"))).await;
         if server.applied() >= missed {
             return Some(());
         }

@@ -4,6 +4,7 @@ mod backups;
 mod claim;
 mod disks;
 pub(crate) mod elections;
+mod gray;
 mod holders;
 mod lines;
 mod losses;
@@ -26,6 +27,9 @@ use std::net::IpAddr;
 use std::time::Duration;
 use tokio::task::{JoinHandle, spawn_local};
 
+/// The duration of a lasting fault: several times as long as users may wait.
+const LASTING: Duration = Duration::from_secs(30);
+
 pub(crate) async fn run(world: &'static World) {
     let mut begun: Vec<(Fault, JoinHandle<()>)> = Vec::new();
     loop {
@@ -41,7 +45,7 @@ pub(crate) async fn run(world: &'static World) {
         if world.is_extra_round.get() && required.is_none() && !is_of_area {
             continue;
         }
-        let may_overlap = one_in(30) || !fault.is_long();
+        let may_overlap = !world.plan.has_lasting_faults && (one_in(30) || !fault.is_long());
         if is_running(fault) && (is_of_area || !may_overlap) {
             continue;
         }
@@ -61,7 +65,7 @@ pub(crate) async fn run(world: &'static World) {
 
 /// `None` if the fault is not possible now.
 async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) -> Option<()> {
-    let a_while = || world.last(seconds(0.2, 12.0));
+    let a_while = || world.last(duration(world, 12.0));
     match fault {
         Fault::Stop | Fault::Kill | Fault::PowerOff | Fault::Absence => {
             let claim = Claim::any(cluster)?;
@@ -111,7 +115,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
         }
         Fault::Partition | Fault::CutOnePair => partition(world, cluster, fault).await,
         Fault::Delay => {
-            let server = pick(cluster.servers())?;
+            let server = victim(cluster)?;
             let _hindrance = server.hinder();
             let server = server.machine;
             let others: Vec<_> =
@@ -123,13 +127,17 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
             machines::set_delay(server.ip, others, Duration::ZERO, world.plan.tick * 2).await;
         }
         Fault::SlowDisk => {
-            let server = pick(cluster.servers())?;
+            let server = victim(cluster)?;
             let _hindrance = server.hinder();
             server.sync_time.set(seconds(0.05, 3.0));
             note!("fault: syncs of {} take {:?}", server.machine.name, server.sync_time.get());
             a_while().await;
             server.sync_time.set(cluster.sync_time);
         }
+        Fault::HungDisk => gray::hang_disk(world, cluster).await?,
+        Fault::SlowDisks => gray::slow_all_disks(cluster).await?,
+        Fault::SlowPreferredDisk => gray::slow_preferred_disk(cluster).await?,
+        Fault::Flood => gray::flood(world, cluster).await?,
         Fault::FullDisk => {
             let claim = Claim::any(cluster)?;
             claim.0.leave_free(1 << 20);
@@ -199,6 +207,17 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
     Some(())
 }
 
+/// Every fault sometimes lasts for so long that users cannot simply wait for its end.
+fn duration(world: &World, usual_limit_s: f64) -> Duration {
+    if world.plan.has_lasting_faults || one_in(8) { LASTING } else { seconds(0.2, usual_limit_s) }
+}
+
+/// Any server, but mostly the leader.
+fn victim(cluster: &Cluster) -> Option<&'static Server> {
+    let leader = elections::elected(cluster).filter(|_| one_in(2));
+    leader.map(|(_, leader)| leader).or_else(|| pick(cluster.servers()))
+}
+
 fn addresses(world: &World) -> Vec<IpAddr> {
     let servers = world.clusters.iter().flat_map(|cluster| cluster.servers());
     servers
@@ -237,7 +256,7 @@ async fn partition(world: &'static World, cluster: &'static Cluster, fault: Faul
         let text = format!("{} is cut off from {}", first.machine.name, second.machine.name);
         Trouble::new(cluster, vec![*first, *second], text, Duration::from_secs(5))
     });
-    world.last(seconds(0.3, 20.0)).await;
+    world.last(duration(world, 20.0)).await;
     note!("the cut between {near:?} and {far:?} ends");
     machines::set_cut(directions, false).await;
 }

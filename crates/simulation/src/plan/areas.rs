@@ -43,6 +43,10 @@ pub(crate) const AREAS: &[Area] = &[
     Area::new("sharded-regions", 1, |seed| far_apart(storage(seed), seed)),
     Area::new("preferred-leader", 1, preferred_leader),
     Area::new("lasting-faults", 4, lasting_faults),
+    Area::new("gray-failures", 8, gray_failures),
+    Area::new("slow-disks", 2, slow_disks),
+    Area::new("slow-preferred-leader", 1, slow_preferred_leader),
+    Area::new("floods", 2, floods),
     Area::new("small-disk", 3, small_disk),
     Area::new("crowded-disks", 4, crowded_disks),
     Area::new("last-byte", 1, last_byte),
@@ -222,6 +226,44 @@ fn lasting_faults(seed: Stream) -> Plan {
         user_ops: plan.user_ops.with(UserOp::Restart, 1).with(UserOp::Reconnect, 1),
         ..plan
     }
+}
+
+/// One fault at a time, which lasts. The servers are at one site, or 80 ms apart.
+fn gray_failures(seed: Stream) -> Plan {
+    use Fault::{
+        CutOnePair, Delay, FailingDisk, FullDisk, HungDisk, Partition, SlowDisk, WrongClock,
+    };
+    let faults = [CutOnePair, FailingDisk, FullDisk, Partition, WrongClock];
+    let faults = seed.mix("faults", &faults, 1.0, |_| 1);
+    let faults = faults.with(HungDisk, 6).with(SlowDisk, 3).with(Delay, 2);
+    Plan {
+        faults: Mix::none().with(faults.pick(seed.named("fault")).unwrap(), 1),
+        has_lasting_faults: true,
+        distances: seed.one_in("is_far", 2).then(|| Distances::equal(Duration::from_millis(80))),
+        tick: Duration::from_millis(10),
+        rounds: vec![Duration::from_secs(20)],
+        ..lasting_faults(seed)
+    }
+}
+
+fn slow_disks(seed: Stream) -> Plan {
+    Plan { faults: Mix::none().with(Fault::SlowDisks, 1), ..gray_failures(seed) }
+}
+
+fn slow_preferred_leader(seed: Stream) -> Plan {
+    let mut plan = gray_failures(seed);
+    plan.clusters[0].preferred_leader = Some(NodeId(seed.one_of("preferred_leader", &[1, 2, 3])));
+    plan.faults = Mix::none().with(Fault::SlowPreferredDisk, 1);
+    plan
+}
+
+fn floods(seed: Stream) -> Plan {
+    let mut plan = calm(seed, 3);
+    // A purge would reset the count of the log's bytes.
+    plan.clusters[0].snapshot_log_bytes = 64 << 20;
+    plan.faults = Mix::none().with(Fault::Flood, 1);
+    plan.user_ops = Mix::none().with(UserOp::Write, 1);
+    plan
 }
 
 fn power_cuts(seed: Stream) -> Plan {

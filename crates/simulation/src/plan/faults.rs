@@ -16,6 +16,13 @@ choices! {
         CutOnePair,
         Delay,
         SlowDisk,
+        /// The syncs of one server never return.
+        HungDisk,
+        /// All disks are equally slow, and the leader crashes.
+        SlowDisks,
+        SlowPreferredDisk,
+        /// A device pipes a large log through slow network links.
+        Flood,
         FullDisk,
         FailingDisk,
         LoseDisk,
@@ -68,6 +75,7 @@ impl Fault {
         match self {
             Self::PowerOffAll
             | Self::Outage
+            | Self::HungDisk
             | Self::Restore
             | Self::Recover
             | Self::AddServer
@@ -77,6 +85,9 @@ impl Fault {
             // Only the seeds of their areas have these.
             Self::Isolation
             | Self::Blackout
+            | Self::SlowDisks
+            | Self::SlowPreferredDisk
+            | Self::Flood
             | Self::SlowLine
             | Self::InterruptedSnapshot
             | Self::SlowLeader
@@ -95,7 +106,10 @@ impl Fault {
     /// Several of these at once would mostly leave no majority. A second restore would excuse what
     /// has gone wrong after the first.
     pub(crate) const fn is_long(self) -> bool {
-        matches!(self, Self::Absence | Self::RollingRestart | Self::Migration | Self::Restore)
+        matches!(
+            self,
+            Self::Absence | Self::HungDisk | Self::RollingRestart | Self::Migration | Self::Restore
+        )
     }
 }
 

@@ -14,6 +14,7 @@ pub(crate) use admin::{administer, open_common_room};
 pub(crate) use arguments::WORDS;
 pub(crate) use device::client_config;
 pub(crate) use irc::read_over_irc;
+pub(crate) use user::pipe_log;
 
 use crate::chance::{scoped, stream};
 use crate::cluster::Cluster;

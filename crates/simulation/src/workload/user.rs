@@ -35,6 +35,24 @@ pub(super) struct User {
     pub reader: Reader,
 }
 
+/// Sends this many bytes at once to the user's own conversation, like a log piped to `--send`.
+pub(crate) async fn pipe_log(
+    world: &'static World,
+    device: &'static Device,
+    client: Client,
+    bytes: usize,
+) -> Option<()> {
+    const LINE_BYTES: usize = 4096;
+    let user = User { world, device, client, reader: device.reader(world) };
+    let token = |_| user.token(Destination::Person(device.person));
+    let tokens = Vec::from_iter((0..bytes / LINE_BYTES).map(token));
+    let line = |token| Body::text(format!("{token} {} {}", WORDS[0], "x".repeat(LINE_BYTES)));
+    let to = Recipient::Named(name_at(world, user.reader.site, device.person));
+    user.client.write_many(to, tokens.iter().map(line).collect()).await.ok()?;
+    device.unsent.borrow_mut().extend(tokens);
+    Some(())
+}
+
 pub(super) async fn operate(world: &'static World, device: &'static Device, client: Client) {
     let user = User { world, device, client, reader: device.reader(world) };
     let name = |kind, op: &dyn Debug| format!("{} {kind}:{op:?}", device.label());
