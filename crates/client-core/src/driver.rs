@@ -14,7 +14,7 @@ use super::server_finder::{ServerFinder, Survivor, address};
 use super::server_selector::ServerSelector;
 use super::session::{self, Output, RoomOutcomes, Session, SessionIdentity};
 use super::shared::{AnswerSender, ClientShared, OwnServer, PendingQuestion};
-use super::sites::Alternative;
+use super::sites::{Alternative, Standby};
 use super::timer::until;
 use super::{ClientConfig, ClientError, ClientEvent, Connection, StartOptions};
 use bytes::Bytes;
@@ -40,6 +40,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
+mod fallback;
 mod found;
 mod guest_access;
 mod leader_search;
@@ -79,6 +80,7 @@ pub(super) struct Driver<E> {
     selector: ServerSelector,
     leader_search: leader_search::LeaderSearch,
     nearness: Nearness,
+    fallback: Fallback,
     outage: OutageReading,
     /// Which addresses of the servers work from here.
     reachability: Reachability,
@@ -112,6 +114,14 @@ struct Nearness {
     search: Option<BoxFuture<'static, Alternative>>,
     /// The last search was started because the server is silent.
     is_suspicious: bool,
+}
+
+/// The search for another server while a connection attempt makes no progress.
+#[derive(Default)]
+struct Fallback {
+    /// The server of that attempt, and whether it has welcomed the client.
+    attempt: Option<(String, bool)>,
+    search: Option<BoxFuture<'static, Option<Standby>>>,
 }
 
 impl<E> Driver<E> {
@@ -159,6 +169,7 @@ impl<E> Driver<E> {
             selector: ServerSelector::default(),
             leader_search: leader_search::LeaderSearch::default(),
             nearness: Nearness::default(),
+            fallback: Fallback::default(),
             outage: OutageReading::default(),
             reachability: Reachability::default(),
             lasting_reason: None,
@@ -192,6 +203,7 @@ impl<E> Driver<E> {
         self.look_around();
         // There may be new delivery markers or a ping to send.
         self.act()?;
+        self.watch_attempt();
         self.start_sync();
         let read = self.events.has_capacity();
         if !read {
@@ -203,15 +215,18 @@ impl<E> Driver<E> {
         let wake =
             wakes.into_iter().flatten().min().map(|ms| self.begin + Duration::from_millis(ms));
         let sync_at = self.sync_at;
+        let has_messages =
+            !self.session.takes_messages() && shared.queue().outbox().unfinished() > 0;
         // A login, too, waits in vain at a server without a leader.
         let is_welcomed = self.session.is_up() && !self.session.is_greeting();
         tokio::select! {
             step = self.link.step(read) => self.on_step(step),
-            found = self.leader_search.find(&self.finder), if is_welcomed => {
+            found = self.leader_search.find(&self.finder, has_messages), if is_welcomed => {
                 self.on_better(found);
             }
             () = shared.stop.cancelled() => {}
             found = self.nearness.alternative() => self.on_alternative(found),
+            found = self.fallback.found() => self.on_fallback(found),
             () = shared.wake.notified() => {}
             Some(asked) = self.questions.recv() => self.on_asked(asked),
             () = self.events.progress() => {}

@@ -34,6 +34,9 @@ pub(super) struct ServerSelector {
     /// The server tried now is the one that was lost.
     tries_lost: bool,
     tries: u32,
+    /// The server chosen last, and whether it has turned the client away.
+    chosen: NodeId,
+    was_rejected: bool,
     /// The next attempt is a search.
     search_next: bool,
     /// The server tried now comes from a search.
@@ -53,6 +56,10 @@ impl ServerSelector {
     /// Sets the leader's node ID, as reported by a server.
     pub(super) const fn led_by(&mut self, leader: Option<NodeId>) {
         self.leader = leader;
+    }
+
+    pub(super) fn servers(&self) -> &[ServerAddress] {
+        &self.servers
     }
 
     pub(super) fn leader(&self) -> Option<&ServerAddress> {
@@ -116,6 +123,11 @@ impl ServerSelector {
         self.all_up = false;
     }
 
+    /// Records that the chosen server ended the session. The next attempt prefers another one.
+    pub(super) const fn on_rejected(&mut self) {
+        self.was_rejected = true;
+    }
+
     /// Returns the server to try now; `None` means search. `random` is any number.
     pub(super) fn choose(&mut self, now: u64, random: u32) -> Option<&ServerAddress> {
         let tried_lost = std::mem::take(&mut self.tries_lost);
@@ -138,9 +150,13 @@ impl ServerSelector {
         if candidates.is_empty() {
             candidates = others().collect();
         }
+        if std::mem::take(&mut self.was_rejected) && candidates.len() > 1 {
+            candidates.retain(|server| server.node_id != self.chosen);
+        }
         let at = usize::try_from(random).ok()?.checked_rem(candidates.len())?;
         let chosen = candidates.get(at).copied()?;
         self.tries_lost = chosen.node_id == node_id;
+        self.chosen = chosen.node_id;
         Some(chosen)
     }
 
@@ -211,6 +227,17 @@ mod tests {
         let late = 1000 + NO_SEARCH_MS;
         let turns: Vec<_> = (0..4).map(|_| next.choose(late, 0).is_some()).collect();
         assert_eq!(turns, [true, false, true, false], "the first loss counts");
+    }
+
+    #[test]
+    fn a_follower_that_keeps_rejecting_the_client_is_left_for_the_leader() {
+        let mut next = next(3, Some(1));
+        next.lost(0);
+        let turns = [1; 3].map(|random| {
+            next.on_rejected();
+            next.choose(0, random).unwrap().node_id.0
+        });
+        assert_eq!(turns, [3, 3, 1]);
     }
 
     #[test]

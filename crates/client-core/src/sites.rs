@@ -3,9 +3,11 @@
 
 mod race;
 
+use futures::StreamExt as _;
 use futures::future::join_all;
+use futures::stream::FuturesUnordered;
 use race::{Race, Ranking};
-use rand::seq::IndexedRandom;
+use rand::seq::{IndexedRandom, SliceRandom};
 use rustchat_chat::limits;
 use rustchat_net::dial::{self, Conn, Patience};
 use rustchat_net::dns;
@@ -23,6 +25,9 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(2);
 /// The kernel of a frozen server still answers. After this time, besides the round trips, a client
 /// that starts asks the other servers, too.
 const FIRST_HANDSHAKE: Duration = Duration::from_millis(400);
+
+/// The head start of each server before the next one is tried too.
+const STAGGER: Duration = Duration::from_millis(400);
 
 /// The servers of a cluster, and how to connect to them.
 #[derive(Clone)]
@@ -131,6 +136,31 @@ impl Sites {
         Alternative::Found(Box::new(standby))
     }
 
+    /// After `delay`, tries the servers in random order until one that has a leader answers.
+    pub(super) async fn first_with_leader(
+        mut self,
+        delay: Duration,
+        hello: Hello,
+    ) -> Option<Standby> {
+        tokio::time::sleep(delay).await;
+        self.servers.shuffle(&mut rand::rng());
+        let greet = async |turn: u32, server: String| {
+            tokio::time::sleep(turn * STAGGER).await;
+            self.greet(&[server], hello.clone()).await
+        };
+        let mut answers = FuturesUnordered::new();
+        for (turn, server) in (0..).zip(self.servers.iter().take(limits::NODES)) {
+            answers.push(greet(turn, server.clone()));
+        }
+        loop {
+            if let Some(standby) = answers.next().await?
+                && standby.welcome.state.leader.is_some()
+            {
+                return Some(standby);
+            }
+        }
+    }
+
     /// Resolves all names first, since that time says nothing about distances.
     async fn race(&self, servers: &[String]) -> Race<TcpStream> {
         let from = self.from;
@@ -166,7 +196,7 @@ async fn next_reply(conn: &mut Conn) -> Option<Reply> {
 }
 
 /// Whether a majority has lost a server or its leader since the state `known`.
-const fn confirms_loss(known: ClusterState, seen: ClusterState) -> bool {
+pub(super) const fn confirms_loss(known: ClusterState, seen: ClusterState) -> bool {
     let has_changed = seen.term > known.term || seen.leader.is_none() || seen.live < known.live;
     has_changed && seen.live > seen.voters / 2
 }

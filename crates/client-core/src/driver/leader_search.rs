@@ -14,12 +14,14 @@ const ELECTION_TIME: Duration = Duration::from_millis(1000);
 const SPREAD_MS: u32 = 800;
 /// The longest pause between two searches.
 const PAUSE_MAX: Duration = Duration::from_secs(8);
+/// The same while the client has messages to send.
+const SENDER_PAUSE_MAX: Duration = Duration::from_millis(1800);
 
 /// The running search, or the time of the next one.
 #[derive(Default)]
 pub(super) struct LeaderSearch {
-    /// `None` while the server has a leader.
-    at: Option<Instant>,
+    /// When the current pause began; `None` while the server has a leader.
+    since: Option<Instant>,
     pause: Duration,
     search: Option<BoxFuture<'static, Result<FoundServer, FindError>>>,
 }
@@ -30,30 +32,31 @@ impl LeaderSearch {
     pub(super) fn on_leader(&mut self, has_one: bool, random: u32) {
         if has_one {
             *self = Self::default();
-        } else if self.at.is_none() {
+        } else if self.since.is_none() {
             let spread = Duration::from_millis(u64::from(random % SPREAD_MS));
             self.pause = ELECTION_TIME + spread;
-            self.at = Some(Instant::now() + self.pause);
+            self.since = Some(Instant::now());
         }
     }
 
     /// Resolves when another server reports a leader; pending while the client's own server has
     /// one. Cancel-safe.
-    pub(super) async fn find(&mut self, finder: &ServerFinder) -> FoundServer {
+    pub(super) async fn find(&mut self, finder: &ServerFinder, has_messages: bool) -> FoundServer {
         loop {
-            let Some(at) = self.at else { return std::future::pending().await };
+            let Some(since) = self.since else { return std::future::pending().await };
             if self.search.is_none() {
-                sleep_until(at).await;
+                let longest = if has_messages { SENDER_PAUSE_MAX } else { PAUSE_MAX };
+                sleep_until(since + self.pause.min(longest)).await;
             }
             let search = self.search.get_or_insert_with(|| Box::pin(finder.clone().find()));
             let found = search.await;
             self.search = None;
             if let Ok(found) = found {
-                self.at = None;
+                self.since = None;
                 return found;
             }
             self.pause = (self.pause * 2).min(PAUSE_MAX);
-            self.at = Some(Instant::now() + self.pause);
+            self.since = Some(Instant::now());
         }
     }
 }

@@ -9,6 +9,10 @@ use crate::sites::{Alternative, Nearest, Sites, Standby};
 use crate::{ClientEvent, Connection};
 use rustchat_wire::message::Reply;
 
+/// At one site, the followers have too many clients for each to ask others about a short delay.
+/// Added to the round trip, this makes them wait for 2 s.
+const CROWD_ALLOWANCE_MS: u64 = 400;
+
 impl Nearness {
     /// The result of the running search; pending if there is none. Cancel-safe.
     pub(super) async fn alternative(&mut self) -> Alternative {
@@ -90,12 +94,13 @@ impl<E> Driver<E> {
         if !can_move || !self.finder.far_apart {
             self.nearness.checks.stop();
         }
-        // At one site the followers have nearly all clients, too many to ask others about a delay.
-        let is_watched = self.finder.far_apart || state.leader == Some(self.session.node_id);
-        let heard_at =
-            if can_move && is_watched { self.session.heard_while_waiting() } else { None };
-        let round_trip_ms = self.session.route().and_then(|route| route.round_trip_ms);
-        match self.nearness.silence.poll(now, heard_at, round_trip_ms.unwrap_or_default()) {
+        let heard_at = if can_move { self.session.heard_while_waiting() } else { None };
+        let mut round_trip_ms =
+            self.session.route().and_then(|route| route.round_trip_ms).unwrap_or_default();
+        if !self.finder.far_apart && state.leader != Some(self.session.node_id) {
+            round_trip_ms += CROWD_ALLOWANCE_MS;
+        }
+        match self.nearness.silence.poll(now, heard_at, round_trip_ms) {
             Some(Suspicion::Pinged) => self.session.ping(),
             Some(Suspicion::Raised) => self.start_search(true),
             Some(Suspicion::None) if self.nearness.is_suspicious => self.nearness.search = None,
@@ -125,6 +130,9 @@ impl<E> Driver<E> {
             Alternative::Found(standby)
                 if is_good_time && self.session.can_continue(&standby.hello, &standby.welcome) =>
             {
+                if !self.nearness.is_suspicious {
+                    self.nearness.checks.on_moved(self.now());
+                }
                 self.move_to(*standby);
             }
             Alternative::Found(_) | Alternative::Refused => {
@@ -134,16 +142,14 @@ impl<E> Driver<E> {
         }
     }
 
-    fn move_to(&mut self, Standby { server, conn, welcome, round_trip, .. }: Standby) {
+    pub(super) fn move_to(&mut self, Standby { server, conn, welcome, round_trip, .. }: Standby) {
         tracing::debug!(
             event = "client.leaves",
             seat = self.session.node_id.0,
             "moving to {server}"
         );
         let now = self.now();
-        if !self.nearness.is_suspicious {
-            self.nearness.checks.on_moved(now);
-        }
+
         self.nearness.silence = Silence::default();
         self.session.on_lost();
         self.selector.lost(now);

@@ -1,0 +1,71 @@
+//! Tries the other servers while a connection attempt makes no progress. The attempt continues
+//! meanwhile, because its server may only be busy, or the client's own network slow.
+
+use super::{Driver, Fallback};
+use crate::connecting::LinkState;
+use crate::server_finder::address;
+use crate::sites::{Standby, confirms_loss};
+use std::time::Duration;
+
+/// The head start of an attempt until the server's welcome.
+const WELCOME_TIME: Duration = Duration::from_secs(1);
+/// The head start of a login. By then, the other servers know if that server has failed.
+const LOGIN_TIME: Duration = Duration::from_secs(2);
+
+impl Fallback {
+    /// Another server that has welcomed the client; pending if there is none. Cancel-safe.
+    pub(super) async fn found(&mut self) -> Option<Standby> {
+        let Some(search) = &mut self.search else { return std::future::pending().await };
+        let found = search.await;
+        self.search = None;
+        found
+    }
+}
+
+impl<E> Driver<E> {
+    /// The server of the attempt in progress, and whether it has welcomed the client.
+    fn attempt(&self) -> Option<(String, bool)> {
+        if self.guest_pending || self.reachability.is_limited() || self.session.asks_read_only {
+            return None;
+        }
+        match &self.link {
+            LinkState::Dialling { to, .. } => Some((to.clone(), false)),
+            LinkState::Up(_) if !self.session.is_live() => {
+                Some((self.session.server().to_owned(), !self.session.is_greeting()))
+            }
+            _ => None,
+        }
+    }
+
+    /// Starts one search for each stage of an attempt.
+    pub(super) fn watch_attempt(&mut self) {
+        let attempt = self.attempt();
+        if attempt == self.fallback.attempt {
+            return;
+        }
+        self.fallback.search = None;
+        if let Some((own, is_welcomed)) = &attempt {
+            let is_trusted = |server: &str| match self.security.expected {
+                Some(key) => self.is_trusted(key, server),
+                None => self.security.plain,
+            };
+            let servers = self.selector.servers().iter().map(address);
+            let others = servers.filter(|server| server != own && is_trusted(server)).collect();
+            let delay = if *is_welcomed { LOGIN_TIME } else { WELCOME_TIME };
+            let search = self.sites(others).first_with_leader(delay, self.session.hello(true));
+            self.fallback.search = Some(Box::pin(search));
+        }
+        self.fallback.attempt = attempt;
+    }
+
+    pub(super) fn on_fallback(&mut self, standby: Option<Standby>) {
+        let Some(standby) = standby else { return };
+        // A login may be waiting for its password check, which would start over elsewhere.
+        let is_better = matches!(self.fallback.attempt, Some((_, false)))
+            || confirms_loss(self.session.cluster_state, standby.welcome.state);
+        if is_better && self.session.can_continue(&standby.hello, &standby.welcome) {
+            self.session.set_relay(None);
+            self.move_to(standby);
+        }
+    }
+}
