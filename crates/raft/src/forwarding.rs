@@ -4,12 +4,14 @@ use super::consensus::{Consensus, Leader};
 use super::flow::{OpenCall, Step, Window};
 use super::peers::{Mesh, slowest_transit};
 use super::proposals::{Proposal, Queue};
+use super::speed::Forwards;
 use super::stop::StopSignal;
 use bytes::Bytes;
 use rustchat_chat::ids::NodeId;
 use rustchat_wire::peer::MessageKind;
 use rustchat_wire::raft::{Forward, ForwardedItem, decode_forward_answer};
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// Deadline for the leader to queue forwarded items. After it they are lost.
@@ -35,12 +37,14 @@ pub(super) async fn run(
 ) {
     let Some(mesh) = consensus.mesh() else { return };
     let leads = || stop.reason().is_none() && consensus.leader() == Leader::Other(leader);
+    let forwards = &consensus.speed.forwards;
     let on_loss = || consensus.applied.submissions.on_loss();
     tokio::select! {
         biased;
-        () = forward(queue, leads, |payload| offer(&mesh, leader, payload), on_loss) => {}
+        () = forward(queue, leads, |payload| offer(&mesh, forwards, leader, payload), on_loss) => {}
         () = consensus.stops_following(leader) => {}
     }
+    forwards.clear();
     on_loss();
 }
 
@@ -107,17 +111,22 @@ fn encode(batch: Vec<Proposal>) -> Bytes {
     Forward { items: batch.into_iter().map(item).collect() }.encode()
 }
 
-fn offer(mesh: &Mesh, leader: NodeId, payload: Bytes) -> OpenCall<Outcome> {
+fn offer(
+    mesh: &Mesh,
+    forwards: &Arc<Forwards>,
+    leader: NodeId,
+    payload: Bytes,
+) -> OpenCall<Outcome> {
     let deadline = FORWARD_TIME + slowest_transit(payload.len());
     let call = mesh.begin_call(leader, MessageKind::Forward, payload.clone(), deadline);
-    call.map(move |answer| match answer.map(decode_forward_answer) {
+    forwards.on_sent(payload.len() as u64);
+    let forwards = Arc::clone(forwards);
+    call.map(move |answer| { forwards.on_answer(); match answer.map(decode_forward_answer) {
         Ok(Ok(false)) => Outcome::Declined(payload),
         Ok(_) => Outcome::Taken,
         Err(error) => {
             tracing::debug!(seat = leader.0, %error, "the leader may not have received some items");
-            Outcome::Unknown
-        }
-    })
+            Outcome::Unknown } }})
 }
 
 #[cfg(test)]

@@ -84,7 +84,22 @@ fn backlog(ctx: &NodeContext) -> Option<Backlog> {
     let report = ctx.conditions.position_of(leader).unwrap_or_default();
     // The leader's report may itself be stuck in a queue. No commit is quicker than that delay.
     let wait = report.entry_wait.max(ctx.consensus.speed.figures().majority_delay);
-    Some(Backlog { leader, term: ctx.store.vote()?.term, wait, bytes: report.waiting_bytes })
+    let (wait, bytes) = (wait, report.waiting_bytes).max(forward_backlog(ctx).unwrap_or_default());
+    Some(Backlog { leader, term: ctx.store.vote()?.term, wait, bytes })
+}
+
+/// The wait of commands that have not even reached the leader, and the size for their trial.
+fn forward_backlog(ctx: &NodeContext) -> Option<(Duration, u64)> {
+    // Two servers with a slow link between them would otherwise keep replacing each other.
+    if ctx.consensus.elections.was_replaced_within(SETTLING_TIME) {
+        return None;
+    }
+    let oldest = ctx.consensus.speed.forwards.oldest()?;
+    // This server's own link may be the slow one. So its lag is subtracted, the trial is as large
+    // as possible, and only the part of the backlog that such a trial can match counts.
+    let wait = oldest.since.elapsed().saturating_sub(2 * ctx.conditions.lag().time);
+    let parts = u32::try_from(oldest.load.div_ceil(2 * trial_commit::MAX_BYTES)).ok()?;
+    Some((wait.checked_div(parts)?, trial_commit::MAX_BYTES))
 }
 
 /// Whether this server could lead, and the leader is not waiting for followers to catch up. Any

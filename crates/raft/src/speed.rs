@@ -3,8 +3,11 @@
 
 use super::timing::Timing;
 use parking_lot::Mutex;
+use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32};
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// A write that takes this long is slow.
 pub(super) const SLOW_WRITE: Duration = Duration::from_millis(250);
@@ -30,6 +33,38 @@ pub(super) struct Figures {
     pub is_slow: bool,
 }
 
+#[derive(Clone, Copy)]
+pub(super) struct Forward {
+    pub since: Instant,
+    bytes: u64,
+    /// Its own size, plus that of the batches that were ahead of it.
+    pub load: u64,
+}
+
+/// The forwarded batches that the leader has not answered, in order.
+#[derive(Default)]
+pub(super) struct Forwards(Mutex<VecDeque<Forward>>);
+
+impl Forwards {
+    pub(super) fn on_sent(&self, bytes: u64) {
+        let mut all = self.0.lock();
+        let load = bytes + all.iter().map(|ahead| ahead.bytes).sum::<u64>();
+        all.push_back(Forward { since: Instant::now(), bytes, load });
+    }
+
+    pub(super) fn on_answer(&self) {
+        self.0.lock().pop_front();
+    }
+
+    pub(super) fn clear(&self) {
+        self.0.lock().clear();
+    }
+
+    pub(super) fn oldest(&self) -> Option<Forward> {
+        self.0.lock().front().copied()
+    }
+}
+
 pub(super) struct Speed {
     /// How long entries and votes take to become durable here.
     pub writes: Timing,
@@ -37,6 +72,7 @@ pub(super) struct Speed {
     pub is_unproven: AtomicBool,
     /// Counts the batches that were dropped for lack of a leader. Some may have been forwarded.
     pub dropped_batches: AtomicU32,
+    pub forwards: Arc<Forwards>,
     figures: Mutex<Figures>,
 }
 
@@ -46,6 +82,7 @@ impl Speed {
             writes: Timing::new("rustchat_storage_fsync_duration_seconds"),
             is_unproven: AtomicBool::default(),
             dropped_batches: AtomicU32::default(),
+            forwards: Arc::default(),
             figures: Mutex::default(),
         }
     }

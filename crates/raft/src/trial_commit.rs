@@ -25,7 +25,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// A trial fills several packets, and is at most as large as two chunks of a file.
 const MIN_BYTES: u64 = 4 * 1024;
-const MAX_BYTES: u64 = 2 * FILE_CHUNK;
+pub(super) const MAX_BYTES: u64 = 2 * FILE_CHUNK;
 /// Deadline of a trial, besides the slack.
 const TRIAL_TIME: Duration = Duration::from_secs(1);
 /// TCP's slow start needs four round trips for the largest trial.
@@ -145,26 +145,27 @@ pub(super) async fn prove_preferred(ctx: Arc<NodeContext>) {
         return;
     }
     let consensus = &ctx.consensus;
-    let mut failures = 0_u32;
+    // One bit for each of the last eight trials.
+    let mut failures = 0_u8;
     loop {
         let waits = matches!(consensus.leader(), Leader::Other(leader)
             if !ctx.conditions.position_of(leader).is_some_and(|it| it.preferred));
         let has_failed = waits && !consensus.elections.draining() && !is_quick(&ctx).await;
-        failures = if has_failed { failures.saturating_add(1) } else { 0 };
+        failures = failures << 1 | u8::from(has_failed);
         // A single failure may come from a lost packet. The leader waits for longer than two trials.
-        let is_unproven = failures >= 2;
+        let is_unproven = failures.count_ones() >= 2;
         if !consensus.speed.is_unproven.swap(is_unproven, Ordering::Relaxed) && is_unproven {
             tracing::warn!(
                 "this preferred leader would commit too slowly, so another server keeps leading; \
                  check it with `rustchat selftest`"
             );
         }
-        sleep(if is_unproven { FAILED_PROOF_INTERVAL } else { PROOF_INTERVAL }).await;
+        sleep(if is_unproven && has_failed { FAILED_PROOF_INTERVAL } else { PROOF_INTERVAL }).await;
     }
 }
 
 async fn is_quick(ctx: &NodeContext) -> bool {
     let limit = SLOW_WRITE + allowance(ctx);
     let trial = timeout(limit, run(ctx, FILE_CHUNK, Voters::All)).await.ok().flatten();
-    trial.is_some_and(|trial| trial.own_time < SLOW_WRITE + ctx.consensus.disk_slack())
+    trial.is_some_and(|trial| trial.own_time < SLOW_WRITE.max(ctx.consensus.disk_slack()))
 }

@@ -159,7 +159,7 @@ impl PendingSends {
             gap: None,
             last_progress: now,
             resubmit_after: RESUBMIT,
-            window: SendWindow::new(now),
+            window: SendWindow::new(),
         }
     }
 

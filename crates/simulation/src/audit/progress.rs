@@ -2,6 +2,7 @@
 //! watches the devices, so it does not change the course of a seed.
 
 use crate::cluster::{Cluster, Server};
+use crate::device::Awaited;
 use crate::device::Device;
 use crate::machines::{self, Machine};
 use crate::world::World;
@@ -16,6 +17,9 @@ pub(crate) const BOUND: Duration = Duration::from_secs(5);
 const INCLUDED_ROUND_TRIP: Duration = Duration::from_millis(80);
 /// Round trips to detect a fault, elect a leader, connect to another server, log in and commit.
 const RECOVERY_ROUND_TRIPS: u32 = 20;
+/// After an outage, a client with nothing to send may need this much longer to find a working
+/// server. It searches rarely, and turmoil has no TCP keepalive.
+const IDLE_RECOVERY: Duration = Duration::from_secs(10);
 const INTERVAL: Duration = Duration::from_millis(200);
 
 /// The servers of all majorities that are healthy, and connected with each other and with a
@@ -49,22 +53,29 @@ pub(crate) fn healthy_majority(cluster: &Cluster, from: Option<&Machine>) -> BTr
 pub(crate) async fn of_device(world: &'static World, device: &'static Device) {
     let mut serving = BTreeSet::new();
     let mut waits = BTreeMap::new();
+    let mut idle_until = Duration::ZERO;
     let distance = machines::longest_round_trip().saturating_sub(INCLUDED_ROUND_TRIP);
     let bound = BOUND + RECOVERY_ROUND_TRIPS * distance;
     loop {
         sleep(INTERVAL).await;
+        let majority = healthy_majority(device.cluster, Some(device.laptop));
+        if majority.is_empty() {
+            idle_until = machines::now() + IDLE_RECOVERY;
+        }
         let awaited = device.awaited(world);
         waits.retain(|what, _| awaited.contains(what));
         if awaited.is_empty() || world.flooder.get() == Some(device.person) {
             continue;
         }
-        let majority = healthy_majority(device.cluster, Some(device.laptop));
+
         if majority.is_empty() || !majority.is_superset(&serving) {
             waits.clear();
         }
         serving = majority;
         for what in awaited {
             let since = *waits.entry(what).or_insert_with(machines::now);
+            let since =
+                if matches!(what, Awaited::Push { .. }) { since.max(idle_until) } else { since };
             ensure!(
                 machines::now() < since + bound,
                 "progress: {} has waited {bound:?} for {what:?}, although it reaches {serving:?}",

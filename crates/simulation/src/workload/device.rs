@@ -188,7 +188,10 @@ impl Device {
             ClientEvent::Connection(connection) => {
                 process.is_ready = matches!(connection, Connection::Ready { .. });
                 match connection {
-                    Connection::Connecting { .. } => process.connecting = reader.up_to_date().floor,
+                    Connection::Connecting { to } => {
+                        note!("{} connects to {to}", self.label());
+                        process.connecting = reader.up_to_date().floor;
+                    }
                     // A login passes through the log, or the model is told of it.
                     Connection::Ready { node_id, .. } => {
                         note!("{} is ready at server {node_id}", self.label());

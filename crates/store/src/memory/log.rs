@@ -87,6 +87,8 @@ impl LogStore for Memory {
     }
 
     async fn test_write(&self) -> Result<(), StoreError> {
+        // The first sync may have begun before this call.
+        drop(self.sync_file().await?);
         self.sync_file().await.map(drop)
     }
 
