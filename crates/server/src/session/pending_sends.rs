@@ -632,8 +632,8 @@ pub(crate) fn refused(sent: &Sent, from: u64, to: u64) -> Vec<OutcomeRun> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use rustchat_chat::command::Target;
     use rustchat_chat::ids::{ConversationId, Group};
-    use rustchat_chat::requester::Target;
     use std::sync::Arc;
 
     fn pending(messages: usize, now: Instant) -> PendingSends {
