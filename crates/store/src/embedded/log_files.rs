@@ -5,6 +5,7 @@
 use super::failure::{WriteFailure, closed};
 use super::guard::Guard;
 use super::records::{Ballot, Payload, Records, SyncCallback, config, id, pair};
+use super::sync_queue::SyncQueue;
 use crate::poller::Poller;
 use crate::record::{LogBounds, LogEntry, LogId, Vote};
 use crate::{OnDurable, StoreError, follows};
@@ -44,6 +45,7 @@ pub(super) struct Log {
     /// Index of the first entry, if there is one.
     start: AtomicU64,
     commit_sync: Mutex<CommitSync>,
+    sync_queue: Arc<SyncQueue>,
 }
 
 /// Opens the log's files, which must have been checked.
@@ -68,6 +70,7 @@ impl Log {
             bytes: AtomicU64::new(bytes),
             start: AtomicU64::new(start),
             commit_sync: Mutex::new(CommitSync::Queued),
+            sync_queue: Arc::default(),
             inner: RwLock::new(Some(log)),
         }
     }
@@ -157,8 +160,26 @@ impl Log {
         self.bytes.fetch_add(bytes, Ordering::AcqRel);
         let done = self.when_durable(entries.last().map(|entry| entry.id), on_durable);
         *self.commit_sync.lock() = CommitSync::Queued;
+        self.sync_queue.push(done);
+        self.sync_if_idle(log).map(drop)
+    }
+
+    /// Queues a sync for the waiting appends unless one is running, and returns whether it did.
+    fn sync_if_idle(&self, log: &mut RaftLog<Records>) -> Result<bool, StoreError> {
+        let Some(done) = self.sync_queue.begin_if_idle() else { return Ok(false) };
         let flushed = log.flush(true, Some(done));
-        self.changed(log, flushed)
+        self.changed(log, flushed).map(|()| true)
+    }
+
+    /// Queues a sync of all changes so far, and returns a receiver for its result.
+    fn sync(
+        &self,
+        log: &mut RaftLog<Records>,
+    ) -> Result<mpsc::Receiver<io::Result<()>>, StoreError> {
+        let (done, wait) = mpsc::sync_channel(1);
+        self.sync_queue.push(SyncCallback::new(move |result| drop(done.send(result))));
+        let flushed = log.flush(true, Some(self.sync_queue.begin()));
+        self.changed(log, flushed).map(|()| wait)
     }
 
     fn when_durable(&self, last: Option<LogId>, on_durable: OnDurable) -> SyncCallback {
@@ -193,13 +214,9 @@ impl Log {
         let mut inner = self.writing();
         self.writable()?;
         let log = inner.as_mut().ok_or_else(closed)?;
-        let (done, wait) = mpsc::sync_channel(1);
         let changed = change(log);
         self.changed(log, changed)?;
-        let flushed =
-            log.flush(true, Some(SyncCallback::new(move |result| drop(done.send(result)))));
-        self.changed(log, flushed)?;
-        Ok(wait)
+        self.sync(log)
     }
 
     fn wait(&self, wait: &mpsc::Receiver<io::Result<()>>) -> Result<(), StoreError> {
@@ -234,14 +251,20 @@ impl Log {
         self.changed(log, noted)
     }
 
-    /// Starts the thread that syncs the committed index of an idle log. After a power cut, a server
-    /// without a majority applies its log only up to that index.
+    /// Starts the thread that syncs waiting appends, and the committed index of an idle log. After a
+    /// power cut, a server without a majority applies its log only up to that index.
     pub(super) fn start_commit_syncs(self: Arc<Self>) -> io::Result<Poller> {
-        Poller::start("commit", move || {
-            // Ignored: a failure is recorded, and the next write reports it.
-            drop(self.sync_commit_if_due());
+        let queue = Arc::clone(&self.sync_queue);
+        let poller = Poller::start("commit", move || {
+            // Errors are ignored: a failure is recorded, and the next write reports it.
+            let has_synced = self.writing().as_mut().map(|log| self.sync_if_idle(log));
+            if matches!(has_synced, Some(Ok(false))) {
+                drop(self.sync_commit_if_due());
+            }
             COMMIT_SYNC_PERIOD
-        })
+        })?;
+        queue.waker.get_or_init(|| poller.waker());
+        Ok(poller)
     }
 
     fn sync_commit_if_due(&self) -> Result<(), StoreError> {
@@ -285,10 +308,7 @@ impl Log {
         self.durable.send_modify(|next| *next = (*next).min(from));
         let cut = log.truncate(from.0).map(drop);
         self.changed(log, cut)?;
-        let (done, wait) = mpsc::sync_channel(1);
-        let flushed =
-            log.flush(true, Some(SyncCallback::new(move |result| drop(done.send(result)))));
-        self.changed(log, flushed)?;
+        let wait = self.sync(log)?;
         drop(inner);
         self.wait(&wait)
     }

@@ -44,6 +44,7 @@ mod spare;
 mod state;
 mod state_tables;
 mod store;
+mod sync_queue;
 mod upkeep;
 mod write_buffer;
 
