@@ -204,6 +204,12 @@ impl Node {
         self.inner.ctx.consensus.applied.submissions.contains(item)
     }
 
+    /// Whether a sender may submit a large backlog before it has timed a commit. One at a time may,
+    /// and none if commits have queued lately.
+    pub fn take_burst(&self) -> bool {
+        self.inner.ctx.consensus.speed.take_burst()
+    }
+
     /// About how long a small item takes to commit if nothing queues.
     pub fn idle_commit_time(&self) -> Duration {
         self.inner.ctx.consensus.speed.figures().idle_commit

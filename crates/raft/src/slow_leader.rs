@@ -57,7 +57,10 @@ pub(super) async fn run(ctx: Arc<NodeContext>) {
         {
             continue;
         }
-        let trial = trial_commit::run(&ctx, before.bytes, Voters::Except(before.leader)).await;
+        // A new leader may still be sending its predecessor's backlog, which it does not report.
+        let bytes =
+            if is_settling { before.bytes.max(trial_commit::MAX_BYTES) } else { before.bytes };
+        let trial = trial_commit::run(&ctx, bytes, Voters::Except(before.leader)).await;
         let Some(now) = backlog(&ctx).filter(|now| now.term == before.term) else { continue };
         if let Some(trial) = trial.filter(|trial| now.wait >= limit(*trial)) {
             end_term(&ctx, &now, trial);
@@ -84,12 +87,19 @@ fn backlog(ctx: &NodeContext) -> Option<Backlog> {
     let report = ctx.conditions.position_of(leader).unwrap_or_default();
     // The leader's report may itself be stuck in a queue. No commit is quicker than that delay.
     let wait = report.entry_wait.max(ctx.consensus.speed.figures().majority_delay);
-    let (wait, bytes) = (wait, report.waiting_bytes).max(forward_backlog(ctx).unwrap_or_default());
-    Some(Backlog { leader, term: ctx.store.vote()?.term, wait, bytes })
+    let mut backlog =
+        Backlog { leader, term: ctx.store.vote()?.term, wait, bytes: report.waiting_bytes };
+    if let Some(wait) = forward_wait(ctx)
+        && wait > backlog.wait
+    {
+        backlog.wait = wait;
+        backlog.bytes = backlog.bytes.max(trial_commit::MAX_BYTES);
+    }
+    Some(backlog)
 }
 
-/// The wait of commands that have not even reached the leader, and the size for their trial.
-fn forward_backlog(ctx: &NodeContext) -> Option<(Duration, u64)> {
+/// The wait of commands that have not even reached the leader.
+fn forward_wait(ctx: &NodeContext) -> Option<Duration> {
     // Two servers with a slow link between them would otherwise keep replacing each other.
     if ctx.consensus.elections.was_replaced_within(SETTLING_TIME) {
         return None;
@@ -99,7 +109,7 @@ fn forward_backlog(ctx: &NodeContext) -> Option<(Duration, u64)> {
     // as possible, and only the part of the backlog that such a trial can match counts.
     let wait = oldest.since.elapsed().saturating_sub(2 * ctx.conditions.lag().time);
     let parts = u32::try_from(oldest.load.div_ceil(2 * trial_commit::MAX_BYTES)).ok()?;
-    Some((wait.checked_div(parts)?, trial_commit::MAX_BYTES))
+    wait.checked_div(parts)
 }
 
 /// Whether this server could lead, and the leader is not waiting for followers to catch up. Any

@@ -13,6 +13,8 @@ use tokio::time::Instant;
 pub(super) const SLOW_WRITE: Duration = Duration::from_millis(250);
 /// A commit that takes this long is slow, unless distance or the majority's disks explain it.
 pub(super) const SLOW_COMMIT: Duration = Duration::from_millis(800);
+/// For this long after commits have queued, no sender may burst.
+const CONGESTION_MEMORY: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Figures {
@@ -74,6 +76,7 @@ pub(super) struct Speed {
     pub dropped_batches: AtomicU32,
     pub forwards: Arc<Forwards>,
     figures: Mutex<Figures>,
+    next_burst: Mutex<Instant>,
 }
 
 impl Speed {
@@ -84,7 +87,22 @@ impl Speed {
             dropped_batches: AtomicU32::default(),
             forwards: Arc::default(),
             figures: Mutex::default(),
+            next_burst: Mutex::new(Instant::now()),
         }
+    }
+
+    /// See [`crate::Node::take_burst`].
+    pub(super) fn take_burst(&self) -> bool {
+        let mut next = self.next_burst.lock();
+        let is_due = Instant::now() >= *next;
+        if is_due {
+            *next = Instant::now() + SLOW_COMMIT + 3 * self.figures().idle_commit;
+        }
+        is_due
+    }
+
+    pub(super) fn on_congestion(&self) {
+        *self.next_burst.lock() = Instant::now() + CONGESTION_MEMORY;
     }
 
     pub(super) fn figures(&self) -> Figures {

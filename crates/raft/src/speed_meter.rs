@@ -58,9 +58,13 @@ impl SpeedMeter {
             leader_delay >= OUTLIER_DELAY + round_trips && majority_delay < SLOW_COMMIT;
         let was_replaced = status.leader != Some(ctx.config().node_id)
             && consensus.elections.was_replaced_within(REPLACED_TIME);
+        let idle_commit = round_trips + write;
+        if consensus.applied.submissions.longest_wait() >= SLOW_COMMIT + 2 * idle_commit {
+            consensus.speed.on_congestion();
+        }
         consensus.speed.set_figures(Figures {
             disk_slack: (SLACK_WRITES * write).min(MAX_DISK_SLACK),
-            idle_commit: round_trips + write,
+            idle_commit,
             entry_wait: self.unapplied.front().map_or(Duration::ZERO, |oldest| oldest.at.elapsed()),
             waiting_bytes: self.unapplied.iter().map(|sample| sample.bytes).sum(),
             leader_delay,

@@ -29,7 +29,8 @@ pub(super) const MAX_BYTES: u64 = 2 * FILE_CHUNK;
 /// Deadline of a trial, besides the slack.
 const TRIAL_TIME: Duration = Duration::from_secs(1);
 /// TCP's slow start needs four round trips for the largest trial.
-const TRIAL_ROUND_TRIPS: u32 = 6;
+const SLOW_START_ROUND_TRIPS: u32 = 4;
+const TRIAL_ROUND_TRIPS: u32 = SLOW_START_ROUND_TRIPS + 2;
 /// The pause between two trials of a preferred leader, and the pause after repeated failures.
 const PROOF_INTERVAL: Duration = Duration::from_secs(1);
 const FAILED_PROOF_INTERVAL: Duration = Duration::from_secs(4);
@@ -38,7 +39,7 @@ const RECHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Trial {
-    /// Until a majority had answered.
+    /// Until a majority had answered, extrapolated if the trial was smaller than requested.
     pub time: Duration,
     /// The time that this server's own part took.
     pub own_time: Duration,
@@ -89,6 +90,10 @@ pub(super) async fn run(ctx: &NodeContext, bytes: u64, voters: Voters) -> Option
             trial.own_time = trial.time;
         }
     }
+    let latency =
+        trial.own_time + SLOW_WRITE + SLOW_START_ROUND_TRIPS * consensus.longest_round_trip();
+    let further_parts = u32::try_from(bytes.saturating_sub(1) / MAX_BYTES).ok()?;
+    trial.time += trial.time.saturating_sub(latency) * further_parts;
     Some(trial)
 }
 
@@ -157,7 +162,7 @@ pub(super) async fn prove_preferred(ctx: Arc<NodeContext>) {
         if !consensus.speed.is_unproven.swap(is_unproven, Ordering::Relaxed) && is_unproven {
             tracing::warn!(
                 "this preferred leader would commit too slowly, so another server keeps leading; \
-                 check it with `rustchat selftest`"
+                 run `rustchat selftest disk` and `rustchat selftest network`"
             );
         }
         sleep(if is_unproven && has_failed { FAILED_PROOF_INTERVAL } else { PROOF_INTERVAL }).await;

@@ -444,6 +444,15 @@ impl Session {
         }
     }
 
+    /// Submits more of a backlog at once, if `may_burst` allows that.
+    pub(super) fn burst(&mut self, now: Instant, may_burst: impl FnOnce() -> bool) {
+        if let Phase::Live(live) = &mut self.phase
+            && live.sends.burst(now, may_burst)
+        {
+            self.pump(now);
+        }
+    }
+
     /// Holds back the messages from this number on, because the disks are full. Returns false if a
     /// deletion is among them: send numbers have no gaps, so it takes the earlier ones along.
     pub(super) fn hold_for_space(&mut self, number: u64, now: Instant) -> bool {

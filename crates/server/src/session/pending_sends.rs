@@ -159,7 +159,7 @@ impl PendingSends {
             gap: None,
             last_progress: now,
             resubmit_after: RESUBMIT,
-            window: SendWindow::new(),
+            window: SendWindow::new(now),
         }
     }
 
@@ -349,6 +349,12 @@ impl PendingSends {
         if let Some(pending) = self.pending.get_mut(&number) {
             pending.submission = submission;
         }
+    }
+
+    /// Tries to grow the window if it holds messages back. See [`SendWindow::burst`].
+    pub(super) fn burst(&mut self, now: Instant, may_burst: impl FnOnce() -> bool) -> bool {
+        self.pending.values().next_back().is_some_and(|newest| newest.flight.is_none())
+            && self.window.burst(now, may_burst)
     }
 
     /// Whether the oldest pending message is on its way through the log.

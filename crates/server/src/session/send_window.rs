@@ -14,10 +14,10 @@ const SHARE: usize = BODY_BYTES;
 const QUEUE_TIME: Duration = Duration::from_millis(200);
 /// The most that one commit multiplies the window by. A link may pass a burst above its rate.
 const GROWTH: f64 = 8.0;
-/// The rate that is assumed until a commit has been timed, in bytes a second. Distant servers would
-/// otherwise spend many round trips on growing the window.
-const INITIAL_RATE: f64 = 1.4e6;
-/// A large window starts over after a pause of this length, since the network may have changed.
+/// The rate that a burst assumes, in bytes a second. Distant servers would otherwise spend many
+/// round trips on growing the window.
+const BURST_RATE: f64 = 1.4e6;
+/// The window starts over after a pause of this length, since the network may have changed.
 const IDLE: Duration = Duration::from_secs(2);
 
 /// Messages that were submitted together.
@@ -32,21 +32,31 @@ pub(super) struct Flight {
 #[derive(Debug)]
 pub(super) struct SendWindow {
     size: usize,
-    committed_at: Option<Instant>,
+    set_at: Instant,
+    /// Until then, the size follows from a commit under load.
+    unmeasured_from: Instant,
     /// How long a commit takes if nothing queues.
     pub idle_commit: Duration,
 }
 
 impl SendWindow {
-    pub(super) const fn new() -> Self {
-        Self { size: usize::MAX, committed_at: None, idle_commit: Duration::ZERO }
+    pub(super) const fn new(now: Instant) -> Self {
+        Self { size: SHARE, set_at: now, unmeasured_from: now, idle_commit: Duration::ZERO }
     }
 
     pub(super) fn size(&self, now: Instant) -> usize {
-        if self.committed_at.is_some_and(|at| now < at + IDLE) {
-            return self.size;
+        if now >= self.set_at + IDLE { SHARE } else { self.size }
+    }
+
+    /// Grows a window that has not been measured under load, if `may_burst` allows that.
+    pub(super) fn burst(&mut self, now: Instant, may_burst: impl FnOnce() -> bool) -> bool {
+        let size = SHARE + (BURST_RATE * self.idle_commit.as_secs_f64()) as usize;
+        let grows = now >= self.unmeasured_from && self.size(now) < size && may_burst();
+        if grows {
+            self.size = size;
+            self.set_at = now;
         }
-        self.size.min(SHARE + (INITIAL_RATE * self.idle_commit.as_secs_f64()) as usize)
+        grows
     }
 
     pub(super) fn on_commit(&mut self, flight: Flight, now: Instant) {
@@ -57,7 +67,10 @@ impl SendWindow {
         // A small flight that was quick does not show that a large window is too large.
         let size = if took <= target { fitting.max(self.size(now)) } else { fitting };
         self.size = size.min(2 * WINDOW_BYTES as usize);
-        self.committed_at = Some(now);
+        self.set_at = now;
+        if 2 * flight.load > SHARE {
+            self.unmeasured_from = now + took + IDLE;
+        }
     }
 }
 
@@ -82,14 +95,27 @@ mod tests {
     }
 
     #[test]
+    fn only_a_window_that_was_not_measured_under_load_bursts() {
+        let mut now = Instant::now();
+        let mut windows = [SendWindow::new(now)];
+        windows[0].idle_commit = Duration::from_millis(160);
+        assert!(!windows[0].burst(now, || false));
+        assert!(windows[0].burst(now, || true));
+        assert!(windows[0].size(now) > 10 * SHARE);
+        compete(&mut windows, 62_500.0, 1, &mut now);
+        assert!(!windows[0].burst(now, || true));
+        assert!(windows[0].size(now) < 4 * SHARE);
+    }
+
+    #[test]
     fn a_fast_link_is_filled_and_a_slow_one_is_shared_equally_with_a_short_queue() {
         let mut now = Instant::now();
-        let mut windows = vec![SendWindow::new()];
+        let mut windows = vec![SendWindow::new(now)];
         compete(&mut windows, 1e8, 2, &mut now);
         assert!(windows[0].size(now) >= WINDOW_BYTES as usize);
         assert_eq!(windows[0].size(now + IDLE), SHARE);
 
-        windows.push(SendWindow::new());
+        windows.push(SendWindow::new(now));
         let took = compete(&mut windows, 62_500.0, 6, &mut now);
         assert!(took < Duration::from_secs(1), "{took:?}");
         assert!(windows[0].size(now).abs_diff(windows[1].size(now)) < 100, "{windows:?}");

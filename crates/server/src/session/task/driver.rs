@@ -73,11 +73,15 @@ impl Driver {
             if outputs.is_empty() {
                 break;
             }
+            let has_sends = outputs.iter().any(|it| matches!(it, Output::Submit(Command::Send(_))));
             for output in outputs {
                 match output {
                     Output::Submit(command) => busy = self.submit(session, &command, busy),
                     other => rest.extend(self.execute_one(session, other)),
                 }
+            }
+            if has_sends && !busy {
+                session.burst(Instant::now(), || self.sessions.server.node.take_burst());
             }
         }
         for attempt in session.take_logins() {
