@@ -33,6 +33,10 @@ impl Dismissal {
         (status.lag.standing == Standing::Behind && has_successor).then_some(Self::Behind)
     }
 
+    pub(crate) const fn is_unhealthy(self) -> bool {
+        matches!(self, Self::Behind | Self::Slow)
+    }
+
     pub(crate) const fn text(self) -> &'static str {
         match self {
             Self::Drained => "this server is drained",
@@ -76,8 +80,8 @@ impl Placement {
             return Destination::At(leader);
         }
         // Without a leader, a client that reaches no other server may still read here.
-        let is_behind = matches!(Dismissal::of(status), Some(Dismissal::Behind | Dismissal::Slow))
-            && status.leader.is_some();
+        let is_behind =
+            Dismissal::of(status).is_some_and(Dismissal::is_unhealthy) && status.leader.is_some();
         let here = if is_behind { Destination::Elsewhere } else { Destination::Here };
         if placed {
             return here;

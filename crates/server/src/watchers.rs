@@ -122,7 +122,7 @@ pub(super) async fn dismissal(server: ServerHandle, now: watch::Sender<Option<Di
             if is_stuck { Some(Dismissal::Slow) } else { Dismissal::of(&status) }
         };
         let is_new = now.send_if_modified(|sent| std::mem::replace(sent, why) != why);
-        if is_new && matches!(why, Some(Dismissal::Behind | Dismissal::Slow)) {
+        if is_new && why.is_some_and(Dismissal::is_unhealthy) {
             tracing::warn!("this server is behind the others, and sends its clients to them");
         }
         unchanged = match tokio::time::timeout(INTERVAL, status.changed()).await {

@@ -1,7 +1,7 @@
 //! Clients, `status` and admin commands while servers are unreachable, cut off or stuck, but not dead.
 
 use super::get;
-use crate::harness::{Cluster, Flow, texts, wait_until};
+use crate::harness::{Cluster, Flow, ends, texts, wait_until};
 use crate::recover::{plan, read};
 use crate::support::slow_fsync;
 use std::net::TcpListener;
@@ -82,6 +82,9 @@ fn a_leader_whose_disk_hangs_is_replaced_and_catches_up_later() {
         cluster.agreed_among(&[2, 3]).filter(|leader| leader.node_id != 1)
     });
     assert_eq!(alice.send("alice", &["the disk hangs"]).len(), 1);
+    // A new device that knows only the stuck server finds the others.
+    let stuck = cluster.address(1).to_string();
+    ends(&alice.elsewhere("phone").run(&["--server", &stuck, "--send", "alice"], &["too"]), 0);
     assert!(texts(&cluster.rustchat(&["events"])).0.contains("committed too slowly"));
     drop(hung);
     cluster.same_state();

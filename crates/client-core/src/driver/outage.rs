@@ -4,6 +4,7 @@
 use super::{Driver, OutageReading};
 use crate::ClientEvent;
 use crate::server_finder::{FindError, Survivor, address};
+use rustchat_chat::ids::ClusterId;
 
 /// While a majority is up, an election gets this long before the client reads without a leader. In
 /// milliseconds.
@@ -18,11 +19,15 @@ impl<E> Driver<E> {
             FindError::NoLeader(_) => &[],
             _ => return false,
         };
-        let Some(cluster) = self.session.readable_cluster() else { return false };
-        let own = survivors.iter().filter(|one| one.status.cluster == cluster);
-        let reported = own.flat_map(|one| &one.status.servers).map(address);
-        let is_wider =
-            self.options.reads_in_outage && !self.outage.has_widened && self.finder.widen(reported);
+        let readable = self.readable_cluster();
+        // A server that reaches a majority but has no leader may be the only one that is stuck.
+        let is_useful = |Survivor { status, .. }: &&Survivor| {
+            Some(status.cluster) == readable || status.live > status.voters / 2
+        };
+        let mut useful = survivors.iter().filter(is_useful).peekable();
+        let is_wider = (readable.is_some() || useful.peek().is_some())
+            && !self.outage.has_widened
+            && self.finder.widen(useful.flat_map(|one| &one.status.servers).map(address));
         if is_wider {
             self.outage.has_widened = true;
             self.find();
@@ -30,10 +35,13 @@ impl<E> Driver<E> {
         is_wider
     }
 
+    fn readable_cluster(&self) -> Option<ClusterId> {
+        if self.options.reads_in_outage { self.session.readable_cluster() } else { None }
+    }
+
     /// Chooses the servers for [`Driver::read_next`].
     pub(super) fn plan_reading(&mut self, survivors: Vec<Survivor>) {
-        let cluster =
-            if self.options.reads_in_outage { self.session.readable_cluster() } else { None };
+        let cluster = self.readable_cluster();
         let is_of_use = |Survivor { status, .. }: &Survivor| {
             let leaderless_ms = status.elections.leaderless_ms.unwrap_or_default();
             let is_outage = status.live <= status.voters / 2 || leaderless_ms >= ELECTION_MS;

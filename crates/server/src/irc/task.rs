@@ -6,6 +6,7 @@ use super::{history, socket};
 use crate::history::History;
 use crate::listener::Permits;
 use crate::login_limits::Eviction;
+use crate::placement::Dismissal;
 use crate::session::Output;
 use crate::session::services::SessionServices;
 use crate::session::task::{CLOSE_TIMEOUT, Driver, evicted};
@@ -102,7 +103,10 @@ impl IrcTask {
         let mut cluster = self.gateway.sessions.cluster_state.clone();
         let mut dismissal = self.gateway.sessions.dismissal.clone();
         let stop = self.gateway.sessions.server.stop.clone();
-        dismissal.mark_unchanged();
+        // A drained server still serves clients that come back to it. A slow one could not.
+        if dismissal.borrow_and_update().is_some_and(Dismissal::is_unhealthy) {
+            dismissal.mark_changed();
+        }
         loop {
             let has_more = self.advance();
             if self.bridge.translator.is_closed() {

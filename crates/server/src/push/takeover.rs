@@ -22,7 +22,7 @@ pub(super) fn earlier_servers(server: &ServerHandle) -> Option<Vec<NodeId>> {
     let leader = {
         let status = server.node.status();
         let status = status.borrow();
-        if Dismissal::of(&status) == Some(Dismissal::Behind) {
+        if Dismissal::of(&status).is_some_and(Dismissal::is_unhealthy) {
             return None;
         }
         status.leader?
