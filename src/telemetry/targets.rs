@@ -21,6 +21,7 @@ const TARGETS: &[(&str, &str)] = &[
     ("rustchat_federation", "rustchat::federation"),
     ("rustchat_net::discovery", "rustchat::discovery"),
     ("rustchat_net::dns", "rustchat::raft::peers::resolver"),
+    ("rustchat_net::listener", "rustchat::server::bind"),
     ("rustchat_net::tls", "rustchat::tls"),
     ("rustchat_os::priority", "rustchat::priority"),
     ("rustchat_raft", "rustchat::raft"),

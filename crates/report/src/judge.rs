@@ -184,6 +184,7 @@ impl Judgement {
         let silent = rows.iter().filter(|row| row.fresh().is_none() && !is_stopped(row)).count();
         let is_led = rows.iter().filter_map(NodeReport::fresh).any(|s| s.leader.is_some());
         matches!(self.verdict, Verdict::NoQuorum | Verdict::NoLeader)
+            && rows.iter().any(|row| row.fresh().is_none())
             && (is_led || self.needed().is_some_and(|needed| silent >= needed as usize))
     }
 

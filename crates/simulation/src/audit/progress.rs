@@ -13,6 +13,8 @@ use tokio::time::sleep;
 
 /// The guarantee: the longest wait of a user who can reach a healthy majority.
 pub(crate) const BOUND: Duration = Duration::from_secs(5);
+/// The duration of a lasting fault: several times as long as users may wait.
+pub(crate) const LASTING: Duration = Duration::from_secs(30);
 /// The guarantee includes round trips up to this long.
 const INCLUDED_ROUND_TRIP: Duration = Duration::from_millis(80);
 /// Round trips to detect a fault, elect a leader, connect to another server, log in and commit.

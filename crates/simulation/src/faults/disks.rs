@@ -1,7 +1,7 @@
 //! Disks that are full or damaged, and what must work in spite of them.
 
-use super::LASTING;
 use super::claim::Claim;
+use crate::audit::progress::LASTING;
 use crate::chance::{one_in, pick, seconds, stream};
 use crate::cluster::{Cluster, Margin, Server, Trouble};
 use crate::device::Device;

@@ -2,7 +2,7 @@
 //! the lease.
 
 use super::claim::Claim;
-use crate::chance::{around, pick, scoped, seconds};
+use crate::chance::{around, one_in, pick, scoped, seconds};
 use crate::cluster::{Cluster, PEER_PORT, Server};
 use crate::machines::{self, routes};
 use crate::plan::Nuisance;
@@ -92,4 +92,12 @@ pub(super) fn elected(cluster: &Cluster) -> Option<(u64, &'static Server)> {
         (vote.node == RaftId::new(server.id, 0)).then_some((vote.term, server))
     });
     winners.max_by_key(|(term, _)| *term)
+}
+
+/// Any server, but mostly the leader.
+pub(super) fn victim(cluster: &Cluster) -> Option<&'static Server> {
+    match elected(cluster) {
+        Some((_, leader)) if one_in(2) => Some(leader),
+        _ => pick(cluster.servers()),
+    }
 }

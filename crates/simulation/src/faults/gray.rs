@@ -1,9 +1,8 @@
 //! Gray failures: servers that keep running, but are slow or stuck for longer than users may wait.
 
 use super::claim::Claim;
-use super::elections::elected;
-use super::{LASTING, victim};
-use crate::audit::progress::BOUND;
+use super::elections::{elected, victim};
+use crate::audit::progress::{BOUND, LASTING};
 use crate::chance::{one_in, pick};
 use crate::cluster::{Cluster, Server};
 use crate::machines::bandwidth;

@@ -1,8 +1,8 @@
 //! Faults of one server's line that last longer than users may wait.
 
-use super::LASTING;
 use super::claim::Claim;
 use super::elections::elected;
+use crate::audit::progress::LASTING;
 use crate::chance::{one_in, pick};
 use crate::cluster::Cluster;
 use crate::machines::{self, bandwidth};

@@ -13,6 +13,7 @@ mod servers;
 
 pub(crate) use backups::{back_up, restore_into};
 
+use crate::audit::progress::LASTING;
 use crate::chance::{around, one_in, pick, scoped, seconds, weighted};
 use crate::cluster::{Cluster, Server, Trouble};
 use crate::machines;
@@ -22,13 +23,11 @@ use crate::trace;
 use crate::workload;
 use crate::world::World;
 use claim::Claim;
+use elections::victim;
 use futures::future::join_all;
 use std::net::IpAddr;
 use std::time::Duration;
 use tokio::task::{JoinHandle, spawn_local};
-
-/// The duration of a lasting fault: several times as long as users may wait.
-const LASTING: Duration = Duration::from_secs(30);
 
 pub(crate) async fn run(world: &'static World) {
     let mut begun: Vec<(Fault, JoinHandle<()>)> = Vec::new();
@@ -210,12 +209,6 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
 /// Every fault sometimes lasts for so long that users cannot simply wait for its end.
 fn duration(world: &World, usual_limit_s: f64) -> Duration {
     if world.plan.has_lasting_faults || one_in(8) { LASTING } else { seconds(0.2, usual_limit_s) }
-}
-
-/// Any server, but mostly the leader.
-fn victim(cluster: &Cluster) -> Option<&'static Server> {
-    let leader = elections::elected(cluster).filter(|_| one_in(2));
-    leader.map(|(_, leader)| leader).or_else(|| pick(cluster.servers()))
 }
 
 fn addresses(world: &World) -> Vec<IpAddr> {
