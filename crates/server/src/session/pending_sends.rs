@@ -51,6 +51,8 @@ struct PendingSend {
     check: ChangeCheck,
     /// Set if it was submitted to Raft, and is not known to be lost.
     flight: Option<Flight>,
+    /// An outcome may belong to any submission, so commits are timed from the first one.
+    first_submitted: Option<Instant>,
     submission: Submission,
 }
 
@@ -82,6 +84,7 @@ impl PendingSend {
             send,
             check: self.check,
             flight: None,
+            first_submitted: self.first_submitted,
             submission: Submission::default(),
         })
     }
@@ -232,6 +235,7 @@ impl PendingSends {
                 },
                 check,
                 flight: None,
+                first_submitted: None,
                 submission: Submission::default(),
             });
             bodies = rest;
@@ -329,7 +333,8 @@ impl PendingSends {
             }
             let bytes = pending.cost();
             load += bytes;
-            pending.flight = Some(Flight { bytes, load, since: now });
+            let since = *pending.first_submitted.get_or_insert(now);
+            pending.flight = Some(Flight { bytes, load, since });
             sends.push(Send { confirmed: self.confirmed, ..pending.send.clone() });
             if rest.is_some() {
                 break;
@@ -484,6 +489,7 @@ impl PendingSends {
                     send,
                     check,
                     flight: pending.flight,
+                    first_submitted: pending.first_submitted,
                     submission: pending.submission.clone(),
                 });
             }
@@ -666,6 +672,18 @@ mod tests {
         assert_eq!(sends.submissions(now + RESUBMIT_MAX), []);
         drop(tracked);
         assert_eq!(sends.submissions(now + RESUBMIT_MAX + RESUBMIT), first);
+    }
+
+    #[test]
+    fn an_outcome_right_after_a_resubmission_does_not_count_as_a_quick_commit() {
+        let mut now = Instant::now();
+        let mut sends = pending(500, now);
+        let first = sends.submissions(now);
+        now += RESUBMIT;
+        assert_eq!(sends.submissions(now), first);
+        sends.on_state(first[0].bodies.len() as u64, LogIndex(1), now);
+        let count: usize = sends.submissions(now).iter().map(|send| send.bodies.len()).sum();
+        assert!((1..=21).contains(&count), "{count}");
     }
 
     #[test]

@@ -17,6 +17,8 @@ const GROWTH: f64 = 8.0;
 /// The rate that a burst assumes, in bytes a second. Distant servers would otherwise spend many
 /// round trips on growing the window.
 const BURST_RATE: f64 = 1.4e6;
+/// With quicker commits, the window grows soon enough without a burst.
+const BURST_FROM_COMMIT: Duration = Duration::from_millis(100);
 /// The window starts over after a pause of this length, since the network may have changed.
 const IDLE: Duration = Duration::from_secs(2);
 
@@ -51,7 +53,10 @@ impl SendWindow {
     /// Grows a window that has not been measured under load, if `may_burst` allows that.
     pub(super) fn burst(&mut self, now: Instant, may_burst: impl FnOnce() -> bool) -> bool {
         let size = SHARE + (BURST_RATE * self.idle_commit.as_secs_f64()) as usize;
-        let grows = now >= self.unmeasured_from && self.size(now) < size && may_burst();
+        let grows = self.idle_commit >= BURST_FROM_COMMIT
+            && now >= self.unmeasured_from
+            && self.size(now) < size
+            && may_burst();
         if grows {
             self.size = size;
             self.set_at = now;
