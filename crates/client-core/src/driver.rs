@@ -307,7 +307,7 @@ impl<E> Driver<E> {
     fn on_step(&mut self, step: LinkEvent) {
         match step {
             LinkEvent::Waited => self.retry_now(),
-            LinkEvent::Found(Ok(found)) => self.on_found(found),
+            LinkEvent::Found(Ok(found)) => self.on_found(found, None),
             LinkEvent::Found(Err(lost)) => self.on_no_leader(lost),
             LinkEvent::Measured { leader, nearest } => self.on_measured(leader, nearest),
             LinkEvent::Dialled { to, no_redirect, conn: Ok(conn) } => {

@@ -8,7 +8,8 @@ use rustchat_chat::text::printable;
 use rustchat_wire::message::ClusterState;
 
 impl<E> Driver<E> {
-    pub(super) fn on_found(&mut self, found: FoundServer) {
+    /// Connects to `follower` if there is one, and otherwise lets the leader choose a server.
+    pub(super) fn on_found(&mut self, found: FoundServer, follower: Option<String>) {
         self.lasting_reason = None;
         match self.check_device(&found) {
             Ok(true) => {}
@@ -21,6 +22,9 @@ impl<E> Driver<E> {
         let reported: Vec<_> = found.servers.iter().map(address).collect();
         let (to, no_redirect) =
             self.reachability.route(found.asked, address(&found.leader), &reported);
+        if let Some(follower) = follower {
+            return self.dial(follower, true);
+        }
         if found.visit || no_redirect {
             self.nearness.near.clear();
         } else if found.far_apart && self.measure(self.sites(reported), Some(to.clone())) {

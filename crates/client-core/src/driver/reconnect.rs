@@ -2,7 +2,7 @@
 
 use super::Driver;
 use super::found::no_leader;
-use crate::connecting::{LinkEvent, LinkState};
+use crate::connecting::LinkState;
 use crate::outbox::RoomOutcome;
 use crate::server_finder::{FoundServer, address};
 use crate::{ClientError, ClientEvent, Connection};
@@ -82,7 +82,12 @@ impl<E> Driver<E> {
         );
         self.session.on_lost();
         self.selector.lost(self.now());
-        self.on_step(LinkEvent::Found(Ok(found)));
+        // The leader may be the sick server, so a follower that has just answered is the safer choice.
+        let is_follower = |asked: &String| {
+            *asked != address(&found.leader) && found.servers.iter().any(|it| address(it) == *asked)
+        };
+        let follower = found.asked.clone().filter(is_follower).filter(|_| !found.visit);
+        self.on_found(found, follower);
     }
 
     /// Connects to the next known server, or searches for the leader.
