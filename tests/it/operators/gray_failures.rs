@@ -85,7 +85,7 @@ fn a_leader_whose_disk_hangs_is_replaced_and_catches_up_later() {
     // A new device that knows only the stuck server finds the others.
     let stuck = cluster.address(1).to_string();
     ends(&alice.elsewhere("phone").run(&["--server", &stuck, "--send", "alice"], &["too"]), 0);
-    assert!(texts(&cluster.rustchat(&["events"])).0.contains("committed too slowly"));
+    shows(&cluster, &["events"], 0, "slow_leader");
     drop(hung);
     cluster.same_state();
 }
