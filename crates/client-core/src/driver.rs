@@ -122,6 +122,8 @@ struct Fallback {
     /// The server of that attempt, and whether it has welcomed the client.
     attempt: Option<(String, bool)>,
     search: Option<BoxFuture<'static, Option<Standby>>>,
+    ping_at: Option<u64>,
+    pinged_at: Option<u64>,
 }
 
 impl<E> Driver<E> {
@@ -201,6 +203,7 @@ impl<E> Driver<E> {
         self.shared.release_files(&mut self.session);
         self.deliver_events();
         self.look_around();
+        self.ping_during_login();
         // There may be new delivery markers or a ping to send.
         self.act()?;
         self.watch_attempt();
@@ -210,8 +213,12 @@ impl<E> Driver<E> {
             self.session.on_reading_paused(self.now());
         }
         let shared = self.shared.clone();
-        let wakes =
-            [self.session.wake(), self.nearness.checks.wake(), self.nearness.silence.wake()];
+        let wakes = [
+            self.session.wake(),
+            self.nearness.checks.wake(),
+            self.nearness.silence.wake(),
+            self.fallback.ping_at,
+        ];
         let wake =
             wakes.into_iter().flatten().min().map(|ms| self.begin + Duration::from_millis(ms));
         let sync_at = self.sync_at;

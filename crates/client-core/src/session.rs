@@ -428,6 +428,10 @@ impl Session {
         self.outstanding().then(|| self.keepalive.heard_at())
     }
 
+    pub(super) const fn heard_at(&self) -> u64 {
+        self.keepalive.heard_at()
+    }
+
     pub(super) fn ping(&mut self) {
         self.pings += 1;
         self.out.push_back(Output::Send(Request::Ping(self.pings)));

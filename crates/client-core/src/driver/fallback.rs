@@ -11,6 +11,8 @@ use std::time::Duration;
 const WELCOME_TIME: Duration = Duration::from_secs(1);
 /// The head start of a login. By then, the other servers know if that server has failed.
 const LOGIN_TIME: Duration = Duration::from_secs(2);
+/// A server is pinged after this part of a login, to find out whether it is busy or unreachable.
+const PING_AFTER_MS: u64 = 1000;
 
 impl Fallback {
     /// Another server that has welcomed the client; pending if there is none. Cancel-safe.
@@ -43,7 +45,7 @@ impl<E> Driver<E> {
         if attempt == self.fallback.attempt {
             return;
         }
-        self.fallback.search = None;
+        self.fallback = Fallback::default();
         if let Some((own, is_welcomed)) = &attempt {
             let is_trusted = |server: &str| match self.security.expected {
                 Some(key) => self.is_trusted(key, server),
@@ -54,15 +56,32 @@ impl<E> Driver<E> {
             let delay = if *is_welcomed { LOGIN_TIME } else { WELCOME_TIME };
             let search = self.sites(others).first_with_leader(delay, self.session.hello(true));
             self.fallback.search = Some(Box::pin(search));
+            self.fallback.ping_at = is_welcomed.then(|| self.now() + PING_AFTER_MS);
         }
         self.fallback.attempt = attempt;
     }
 
+    pub(super) fn ping_during_login(&mut self) {
+        let now = self.now();
+        let is_due = self.fallback.ping_at.take_if(|at| now >= *at).is_some();
+        if is_due && self.attempt() == self.fallback.attempt {
+            self.fallback.pinged_at = Some(now);
+            self.session.ping();
+        }
+    }
+
     pub(super) fn on_fallback(&mut self, standby: Option<Standby>) {
-        let Some(standby) = standby else { return };
+        let is_silent = self.fallback.pinged_at.is_none_or(|at| self.session.heard_at() < at);
+        let Some(standby) = standby else {
+            if is_silent {
+                // Search again, because the other servers may come back before the attempt times out.
+                self.fallback.attempt = None;
+            }
+            return;
+        };
         // A login may be waiting for its password check, which would start over elsewhere.
-        let is_better = matches!(self.fallback.attempt, Some((_, false)))
-            || confirms_loss(self.session.cluster_state, standby.welcome.state);
+        let is_better =
+            is_silent || confirms_loss(self.session.cluster_state, standby.welcome.state);
         if is_better && self.session.can_continue(&standby.hello, &standby.welcome) {
             self.session.set_relay(None);
             self.move_to(standby);

@@ -86,7 +86,7 @@ impl<E> Driver<E> {
         let is_follower = |asked: &String| {
             *asked != address(&found.leader) && found.servers.iter().any(|it| address(it) == *asked)
         };
-        let follower = found.asked.clone().filter(is_follower).filter(|_| !found.visit);
+        let follower = if found.visit { None } else { found.asked.clone().filter(is_follower) };
         self.on_found(found, follower);
     }
 
