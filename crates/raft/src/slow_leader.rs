@@ -89,7 +89,7 @@ fn backlog(ctx: &NodeContext) -> Option<Backlog> {
     let wait = report.entry_wait.max(ctx.consensus.speed.figures().majority_delay);
     let mut backlog =
         Backlog { leader, term: ctx.store.vote()?.term, wait, bytes: report.waiting_bytes };
-    if let Some(wait) = forward_wait(ctx)
+    if let Some(wait) = forward_wait(ctx, leader)
         && wait > backlog.wait
     {
         backlog.wait = wait;
@@ -99,15 +99,18 @@ fn backlog(ctx: &NodeContext) -> Option<Backlog> {
 }
 
 /// The wait of commands that have not even reached the leader.
-fn forward_wait(ctx: &NodeContext) -> Option<Duration> {
+fn forward_wait(ctx: &NodeContext, leader: NodeId) -> Option<Duration> {
     // Two servers with a slow link between them would otherwise keep replacing each other.
     if ctx.consensus.elections.was_replaced_within(SETTLING_TIME) {
         return None;
     }
     let oldest = ctx.consensus.speed.forwards.oldest()?;
+    // If pings do not get through either, this server may be the only one that is cut off.
+    let link = ctx.consensus.mesh()?.health(leader)?;
+    let unanswered = link.delay + link.heard.elapsed();
     // This server's own link may be the slow one. So its lag is subtracted, the trial is as large
     // as possible, and only the part of the backlog that such a trial can match counts.
-    let wait = oldest.since.elapsed().saturating_sub(2 * ctx.conditions.lag().time);
+    let wait = oldest.since.elapsed().saturating_sub(unanswered + 2 * ctx.conditions.lag().time);
     let parts = u32::try_from(oldest.load.div_ceil(2 * trial_commit::MAX_BYTES)).ok()?;
     wait.checked_div(parts)
 }

@@ -14,10 +14,12 @@ use tokio::time::Instant;
 const SLACK_WRITES: u32 = 3;
 /// Enough for syncs of 2 s. Disks that are slower than this allows count as failed.
 const MAX_DISK_SLACK: Duration = Duration::from_secs(12);
-/// A server sends its clients away if it alone hears the leader this late.
+/// A server sends its clients away if it alone hears or reaches the leader this late.
 const OUTLIER_DELAY: Duration = Duration::from_millis(1500);
 /// A leader that was replaced for slow commits sends its clients away for this long.
 const REPLACED_TIME: Duration = Duration::from_secs(5);
+/// For this long after slow commits on the leader, a slow forward is not blamed on the follower.
+const SLOW_LEADER_MEMORY: Duration = Duration::from_secs(10);
 /// Later entries get their sample when there is room again.
 const MAX_SAMPLES: usize = 1024;
 
@@ -34,6 +36,7 @@ pub(super) struct SpeedMeter {
     leaders_drops: Option<u32>,
     appended_bytes: u64,
     unapplied: VecDeque<Sample>,
+    leader_slow_at: Option<Instant>,
 }
 
 impl SpeedMeter {
@@ -56,6 +59,18 @@ impl SpeedMeter {
         let round_trips = 2 * consensus.longest_round_trip();
         let is_outlier =
             leader_delay >= OUTLIER_DELAY + round_trips && majority_delay < SLOW_COMMIT;
+        let report = status.leader.and_then(|leader| status.positions.get(&leader));
+        if report.is_some_and(|it| it.entry_wait.max(majority_delay) >= SLOW_COMMIT) {
+            self.leader_slow_at = Some(Instant::now());
+        }
+        let longest_forward =
+            OUTLIER_DELAY + round_trips + link.map_or(Duration::ZERO, |link| link.slack);
+        let forwards_slowly = consensus
+            .speed
+            .forwards
+            .oldest()
+            .is_some_and(|it| it.since.elapsed() >= longest_forward)
+            && self.leader_slow_at.is_none_or(|at| at.elapsed() >= SLOW_LEADER_MEMORY);
         let was_replaced = status.leader != Some(ctx.config().node_id)
             && consensus.elections.was_replaced_within(REPLACED_TIME);
         let idle_commit = round_trips + write;
@@ -69,7 +84,7 @@ impl SpeedMeter {
             waiting_bytes: self.unapplied.iter().map(|sample| sample.bytes).sum(),
             leader_delay,
             majority_delay,
-            is_slow: is_outlier || was_replaced,
+            is_slow: is_outlier || forwards_slowly || was_replaced,
         });
     }
 
