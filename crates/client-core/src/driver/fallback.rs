@@ -51,8 +51,14 @@ impl<E> Driver<E> {
                 Some(key) => self.is_trusted(key, server),
                 None => self.security.plain,
             };
-            let servers = self.selector.servers().iter().map(address);
-            let others = servers.filter(|server| server != own && is_trusted(server)).collect();
+            let mut others = Vec::from_iter(self.selector.servers().iter().map(address));
+            // A client that goes straight to the nearest server has not searched yet.
+            if others.is_empty()
+                && let Some(known) = self.finder.known_sites()
+            {
+                others = known.servers;
+            }
+            others.retain(|server| server != own && is_trusted(server));
             let delay = if *is_welcomed { LOGIN_TIME } else { WELCOME_TIME };
             let search = self.sites(others).first_with_leader(delay, self.session.hello(true));
             self.fallback.search = Some(Box::pin(search));
