@@ -57,6 +57,9 @@ struct Device {
     /// See [`Schedule::doubt`].
     was_doubted: bool,
     retry_at: Instant,
+    /// A new urgent message shortens the backoff only to this time. Without that pause, the later
+    /// servers could never take over during a storm of them.
+    earliest_retry: Instant,
     ceded_until: Instant,
     leased_until: Instant,
 }
@@ -102,6 +105,7 @@ impl Schedule {
             has_failed: false,
             was_doubted: false,
             retry_at: now,
+            earliest_retry: now,
             ceded_until: now,
             leased_until: now,
         });
@@ -117,7 +121,7 @@ impl Schedule {
                 let gap_ms = due.gap_ms.saturating_sub(now_ms.saturating_sub(due.last_ms));
                 ready_at += self.config.delay.max(Duration::from_millis(gap_ms));
             } else if device.has_failed {
-                device.retry_at = now;
+                device.retry_at = now.max(device.earliest_retry);
             }
             device.waiting.push(Waiting { due, ready_at });
         }
@@ -179,6 +183,7 @@ impl Schedule {
             device.setbacks = 0;
         }
         device.has_failed = has_failed;
+        device.earliest_retry = now + backoff(answer, 0);
         device.retry_at = device.retry_at.max(now + backoff(answer, device.setbacks));
         device.setbacks = if let Answer::Final(_) = answer { 0 } else { device.setbacks + 1 };
         was_well && lane.problem(now).is_some()

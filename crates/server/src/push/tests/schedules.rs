@@ -259,6 +259,22 @@ fn the_last_server_gets_its_turn_although_the_rounds_advance() {
 }
 
 #[test]
+fn an_urgent_message_that_arrived_during_a_failed_request_does_not_prevent_a_takeover() {
+    let mut world = World::new();
+    world.set(10..11, Some(urgent(1)));
+    world.run(10, |_| HANGS);
+    world.finish_requests();
+    let occasion = Occasion::Urgent { conversation: ROOM, seq: Seq(2), round: 1 };
+    let due = vec![urgent(1), Due { occasion, ..urgent(1) }];
+    let host = Host::of("https://h0.example").unwrap();
+    let backlog = Backlog { user: user(10), host, since_ms: 1, due };
+    let now = world.now();
+    world.servers[0].on_backlog(device(10), Some(backlog), now, world.now_ms);
+    world.run(2, |request| if request.rank == 0 { HANGS } else { (0, ACCEPTED) });
+    assert_eq!(world.accepted[&10].rank, 1);
+}
+
+#[test]
 fn a_refused_token_is_final_only_after_every_server_has_tried() {
     let ranks = |others| {
         let mut world = World::new();
