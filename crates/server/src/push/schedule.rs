@@ -247,7 +247,8 @@ impl Schedule {
 }
 
 impl Device {
-    /// Its first push for which this server's turn has come.
+    /// Its first push for which this server's turn has come. Urgent ones go in the order in which they
+    /// became due, so that the repeats of some cannot starve another.
     fn next(&self, config: &PushConfig, rank: u32, now: Instant) -> Option<(Priority, &Waiting)> {
         if self.is_in_flight || !self.is_listed || now < self.retry_at.max(self.ceded_until) {
             return None;
@@ -255,7 +256,11 @@ impl Device {
         let waiting = self
             .waiting
             .iter()
-            .find(|it| it.ready_at + rank * turn(config, it.due.occasion) <= now)?;
+            .filter(|it| it.ready_at + rank * turn(config, it.due.occasion) <= now)
+            .min_by_key(|it| match it.due.occasion {
+                Occasion::Urgent { .. } => it.ready_at,
+                _ => now,
+            })?;
         let priority = match (waiting.due.occasion, self.setbacks) {
             (Occasion::Urgent { .. }, 0) => Priority::Urgent,
             (Occasion::Urgent { .. }, _) => Priority::UrgentRetry,

@@ -275,6 +275,19 @@ fn an_urgent_message_that_arrived_during_a_failed_request_does_not_prevent_a_tak
 }
 
 #[test]
+fn a_repeat_does_not_overtake_an_urgent_push_that_has_waited_longer() {
+    let mut world = World::new();
+    let occasion = Occasion::Urgent { conversation: ROOM, seq: Seq(2), round: 1 };
+    let waiting = Due { occasion, ..urgent(1) };
+    world.set(10..11, Some(waiting.clone()));
+    let host = Host::of("https://h0.example").unwrap();
+    let backlog = Backlog { user: user(10), host, since_ms: 1, due: vec![urgent(2), waiting] };
+    let later = world.now() + Duration::from_secs(1);
+    world.servers[0].on_backlog(device(10), Some(backlog), later, 1000);
+    assert_eq!(world.servers[0].start(0, later)[0].due.occasion, occasion);
+}
+
+#[test]
 fn a_refused_token_is_final_only_after_every_server_has_tried() {
     let ranks = |others| {
         let mut world = World::new();
