@@ -28,6 +28,8 @@ const FIRST_HANDSHAKE: Duration = Duration::from_millis(400);
 
 /// The head start of each server before the next one is tried too.
 const STAGGER: Duration = Duration::from_millis(400);
+/// If a server stays silent for this long after another has answered, the path to it has failed.
+const WITNESS_TIME: Duration = Duration::from_secs(2);
 
 /// The servers of a cluster, and how to connect to them.
 #[derive(Clone)]
@@ -116,7 +118,7 @@ impl Sites {
     }
 
     /// Waits until another server reports a change of the cluster that the silent server `own`,
-    /// whose last report was `known`, would have reported, too.
+    /// whose last report was `known`, would have reported, too, but at most [`WITNESS_TIME`].
     pub(super) async fn witness(
         mut self,
         own: String,
@@ -127,8 +129,13 @@ impl Sites {
         let Some(mut standby) = self.greet(&self.servers, hello).await else {
             return Alternative::None;
         };
+        let deadline = Instant::now() + WITNESS_TIME;
         while !confirms_loss(known, standby.welcome.state) {
-            let Some(Reply::Cluster(state)) = next_reply(&mut standby.conn).await else {
+            let reply = tokio::time::timeout_at(deadline, next_reply(&mut standby.conn)).await;
+            if reply.is_err() && standby.welcome.state.leader.is_some() {
+                break;
+            }
+            let Ok(Some(Reply::Cluster(state))) = reply else {
                 return Alternative::None;
             };
             standby.welcome.state = state;
