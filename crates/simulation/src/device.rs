@@ -20,6 +20,8 @@ pub(crate) struct Device {
     /// The texts that it has stored to send, and for which it has reported no outcome.
     pub unsent: RefCell<BTreeSet<Token>>,
     pub restart: Notify,
+    /// Its last failure was a registration that the cluster did not admit.
+    pub was_turned_away: Cell<bool>,
     /// The name whose directory has the unsent texts.
     pub name: RefCell<String>,
     /// The position that its server has surely applied.
@@ -67,6 +69,7 @@ impl Device {
             process: RefCell::default(),
             unsent: RefCell::default(),
             restart: Notify::new(),
+            was_turned_away: Cell::new(false),
             name: RefCell::default(),
             floor: Cell::default(),
         }))

@@ -240,6 +240,11 @@ async fn partition(world: &'static World, cluster: &'static Cluster, fault: Faul
     if is_in_cut {
         directions.extend(pairs.map(|(a, b)| (b, a)));
     }
+    // Real TCP stops pushing to a client whose acknowledgements are lost. turmoil has none.
+    let from_laptops =
+        directions.iter().filter(|(from, _)| world.laptops.iter().any(|it| it.ip == *from));
+    let back = from_laptops.map(|&(from, to)| (to, from)).filter(|it| !directions.contains(it));
+    directions.extend(Vec::from_iter(back));
     note!("fault: cut between {near:?} and {far:?}: out {is_out_cut}, in {is_in_cut}");
     machines::set_cut(directions.clone(), true).await;
     let is_cut_off = |second: &&&Server| {

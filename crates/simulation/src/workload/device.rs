@@ -171,6 +171,7 @@ impl Device {
                     | Refusal::InvitationInvalid
             )
         );
+        self.was_turned_away.set(is_not_admitted);
         let is_disturbed = world.model.borrow().disturbed.contains(&self.person);
         ensure!(
             is_disturbed || (registers && is_not_admitted),
@@ -332,7 +333,10 @@ impl Device {
         if model.disturbed.contains(&self.person) || process.servers != self.cluster.addresses() {
             return awaited;
         }
-        if !process.is_ready || process.client.is_read_only() {
+        // Servers throttle repeated registrations that they have rejected.
+        let may_be_throttled = self.was_turned_away.get()
+            && !model.at(self.cluster.site).accounts.contains_key(&self.person);
+        if (!process.is_ready && !may_be_throttled) || process.client.is_read_only() {
             awaited.insert(Awaited::Login);
         }
         let sent = process
