@@ -42,8 +42,7 @@ impl IrcSettings<'_> {
         format!(
             "WeeChat (before version 4, write ssl for tls):\n  \
              /server add rustchat {} {tls} -autoconnect -nicks={user} -sasl_mechanism=plain \
-             -sasl_username={user} -sasl_password={token}\n  \
-             /set irc.server.rustchat.autoreconnect_delay 1\n  /connect rustchat",
+             -sasl_username={user} -sasl_password={token}\n  /connect rustchat",
             addresses.join(","),
         )
     }
