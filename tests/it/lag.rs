@@ -44,6 +44,10 @@ fn a_server_that_is_behind_keeps_no_users_and_is_not_relied_on() {
         assert_eq!(reader.wait_for(2, SOON)[1].text, "the database is down");
     }
     phone.ends("this server is behind");
+    // Slow forwards can send the clients away before the lag does.
+    wait_until(SOON, "server 3 is behind", || {
+        (cluster.status_json()["nodes"][2]["lag_seconds"].as_f64() >= Some(3.0)).then_some(())
+    });
     let mut newcomer = Raw::open(cluster.address(3), DeviceId([1; 16]));
     newcomer.hello(true);
     assert!(matches!(newcomer.receive(), Reply::GoAway { .. }));

@@ -40,8 +40,7 @@ impl Dismissal {
     pub(crate) const fn text(self) -> &'static str {
         match self {
             Self::Drained => "this server is drained",
-            Self::Behind => "this server is behind the others: use another one",
-            Self::Slow => "this server is slower than the others: use another one",
+            Self::Behind | Self::Slow => "this server is behind the others: use another one",
         }
     }
 }
