@@ -196,6 +196,10 @@ fn a_recovery_names_the_lost_files_and_a_merge_brings_them_back(stores: Stores) 
     history.send(&cluster, 1, &[(room, Body::deletion(replaced))]);
     let data = content(2);
     let id = send(&cluster, &mut history, 0, &data);
+    // Background entries may still follow, and the holder's backup must not be the newest.
+    cluster.make_leader(1);
+    caught_up(&cluster);
+    cluster.stop_and_dump(2);
     caught_up(&cluster);
     cluster.stop_and_dump_all();
     let holder = path(&cluster, "n2.backup");

@@ -113,7 +113,8 @@ async fn a_new_leader_gets_a_grace_period() {
     let ask = async |mesh: &Mesh, kind, node, term| {
         let vote = Vote { term, node, committed: false };
         let ask = AskVote { vote, last, transfer: false }.encode();
-        let answer = mesh.call(NodeId(2), kind, ask, DEADLINE).await.ok()?;
+        // A node that is still starting does not answer, so the request must be repeated.
+        let answer = mesh.call(NodeId(2), kind, ask, election::RETRY).await.ok()?;
         VoteAnswer::decode(answer).ok()
     };
     let deadline = Instant::now() + DEADLINE;
