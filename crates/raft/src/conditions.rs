@@ -132,6 +132,7 @@ impl Conditions {
         let speed = &self.consensus.speed;
         let figures = speed.figures();
         let ended = self.consensus.elections.ended_term();
+        let applied_term = self.consensus.applied.last().map_or(0, |id| id.term);
         let position = PeerPosition {
             applied: self.consensus.applied.index(),
             bytes_ahead: self
@@ -149,7 +150,8 @@ impl Conditions {
             entry_wait: figures.entry_wait,
             waiting_bytes: figures.waiting_bytes,
             leader_delay: figures.leader_delay,
-            ends_term: ended.filter(|it| it.is_announced && it.is_in_force()).map(|it| it.term),
+            leader_peak: figures.leader_peak,
+            ends_term: ended.filter(|it| it.is_reported(applied_term)).map(|it| it.term),
             dropped_batches: speed.dropped_batches.load(Ordering::Relaxed),
         };
         PeerReport {

@@ -8,6 +8,9 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+/// A replaced leader with a bad network may need this long to hear of it.
+const NOTICE_TIME: Duration = Duration::from_secs(10);
+
 /// A term whose leader committed too slowly; see `slow_leader`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct EndedTerm {
@@ -25,6 +28,13 @@ impl EndedTerm {
     pub(super) fn is_in_force(self) -> bool {
         Instant::now() < self.until
     }
+
+    /// Whether this node's pings announce the end. `applied_term` is that of its last applied entry.
+    pub(super) fn is_reported(self, applied_term: u64) -> bool {
+        let has_successor = applied_term > self.term;
+        self.is_announced
+            && (self.is_in_force() || (has_successor && self.since.elapsed() < NOTICE_TIME))
+    }
 }
 
 #[derive(Debug, Default)]
@@ -39,6 +49,9 @@ pub(super) struct ElectionState {
     pre_votes: AtomicUsize,
     draining: AtomicBool,
     ended_term: Mutex<Option<EndedTerm>>,
+    /// The last term that this node led, until it learns that it was replaced.
+    led_term: Mutex<Option<u64>>,
+    replaced_at: Mutex<Option<Instant>>,
     /// This node leads without a majority, and lets its followers' leases end.
     pub withholds_heartbeats: AtomicBool,
     /// 0: none.
@@ -117,9 +130,20 @@ impl ElectionState {
         self.ended_term().is_some_and(|ended| ended.term == term && ended.is_in_force())
     }
 
-    /// Whether this node's own term was ended that recently.
+    pub(super) fn record_leading(&self, term: u64) {
+        *self.led_term.lock() = Some(term);
+    }
+
+    /// Records that the leader of this term was too slow. A later term may have begun by now.
+    pub(super) fn record_replacement(&self, term: u64) {
+        if self.led_term.lock().take_if(|led| *led == term).is_some() {
+            *self.replaced_at.lock() = Some(Instant::now());
+        }
+    }
+
+    /// Whether this node has learned that recently that it was too slow as the leader.
     pub(super) fn was_replaced_within(&self, time: Duration) -> bool {
-        self.ended_term().is_some_and(|ended| ended.was_own && ended.since.elapsed() < time)
+        self.replaced_at.lock().is_some_and(|at| at.elapsed() < time)
     }
 
     /// Records that a candidate with a longer log or a lower Raft ID got this node's pre-vote.
@@ -174,5 +198,39 @@ impl ElectionState {
         let before = self.draining.swap(draining, Ordering::Relaxed);
         self.status_changed.notify_one();
         before != draining
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tokio::time::advance;
+
+    const SECOND: Duration = Duration::from_secs(1);
+
+    #[tokio::test(start_paused = true)]
+    async fn only_the_former_leader_counts_a_replacement_and_only_once() {
+        let state = ElectionState::default();
+        state.record_leading(3);
+        state.record_replacement(4);
+        assert!(!state.was_replaced_within(SECOND));
+        state.record_replacement(3);
+        assert!(state.was_replaced_within(SECOND));
+        advance(SECOND).await;
+        state.record_replacement(3);
+        assert!(!state.was_replaced_within(SECOND));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_ended_term_is_announced_for_longer_if_a_successor_was_elected() {
+        let since = Instant::now();
+        let ended =
+            EndedTerm { term: 3, since, until: since + SECOND, is_announced: true, was_own: false };
+        assert!(ended.is_reported(3));
+        advance(SECOND).await;
+        assert!(!ended.is_reported(3), "the old leader must be able to continue");
+        assert!(ended.is_reported(4));
+        advance(NOTICE_TIME).await;
+        assert!(!ended.is_reported(4));
     }
 }

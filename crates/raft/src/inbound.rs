@@ -390,9 +390,9 @@ impl Handler for Inbound {
 
     fn on_report(&self, from: NodeId, report: PeerReport, round_trip: Option<Duration>) {
         self.ctx.conditions.on_report(from, report, round_trip);
-        if let Some(term) = report.position.and_then(|position| position.ends_term)
-            && self.term() == Some(term)
-        {
+        let Some(term) = report.position.and_then(|position| position.ends_term) else { return };
+        self.ctx.consensus.elections.record_replacement(term);
+        if self.term() == Some(term) {
             self.ctx.consensus.end_term(term, false);
         }
     }

@@ -29,6 +29,9 @@ const SETTLING_TIME: Duration = Duration::from_secs(60);
 /// If no other leader was elected, the slow one may work for this long before the next attempt.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
+/// Round trips to the leader that exceed the followers' own by this much show an unreliable network.
+const UNRELIABLE_PEAK: Duration = Duration::from_millis(400);
+
 /// Commits that are waiting for a leader.
 struct Backlog {
     leader: NodeId,
@@ -41,19 +44,21 @@ struct Backlog {
 pub(super) async fn run(ctx: Arc<NodeContext>) {
     let consensus = &ctx.consensus;
     let mut tolerated = Duration::ZERO;
+    let mut last_trial = Trial::default();
     let mut tried_at = Instant::now();
     loop {
         sleep(POLL_INTERVAL).await;
         if tried_at.elapsed() >= TRIAL_MEMORY {
             tolerated = Duration::ZERO;
+            last_trial = Trial::default();
         }
-        let Some(before) = backlog(&ctx) else { continue };
+        let Some(before) = backlog(&ctx, last_trial) else { continue };
         let ended = consensus.elections.ended_term();
         let is_settling = ended.is_some_and(|it| it.since.elapsed() < SETTLING_TIME);
         let limit = |trial| longest_wait(trial, consensus.disk_slack(), is_settling);
         if before.wait < limit(Trial::default()).max(tolerated)
             || ended.is_some_and(|it| it.term == before.term && it.since.elapsed() < RETRY_INTERVAL)
-            || !may_replace(&ctx, before.leader)
+            || consensus.elections.draining()
         {
             continue;
         }
@@ -61,14 +66,16 @@ pub(super) async fn run(ctx: Arc<NodeContext>) {
         let bytes =
             if is_settling { before.bytes.max(trial_commit::MAX_BYTES) } else { before.bytes };
         let trial = trial_commit::run(&ctx, bytes, Voters::Except(before.leader)).await;
-        let Some(now) = backlog(&ctx).filter(|now| now.term == before.term) else { continue };
+        last_trial = trial.unwrap_or_default();
+        tried_at = Instant::now();
+        let now = backlog(&ctx, last_trial);
+        let Some(now) = now.filter(|now| now.term == before.term) else { continue };
         if let Some(trial) = trial.filter(|trial| now.wait >= limit(*trial)) {
             end_term(&ctx, &now, trial);
             tolerated = Duration::ZERO;
             continue;
         }
         tolerated = trial.map_or(LONGEST_TOLERATED, limit).min(LONGEST_TOLERATED);
-        tried_at = Instant::now();
         if now.wait >= tolerated {
             sleep(TRIAL_BACKOFF).await;
         }
@@ -82,7 +89,33 @@ fn longest_wait(trial: Trial, disk_slack: Duration, is_settling: bool) -> Durati
     least + TRIALS_PER_COMMIT * trial.time + trial.slack + disk_slack
 }
 
-fn backlog(ctx: &NodeContext) -> Option<Backlog> {
+/// The longest wait that is the leader's fault, and that another leader could end.
+fn backlog(ctx: &NodeContext, trial: Trial) -> Option<Backlog> {
+    let queued = queued_commits(ctx).filter(|it| is_majority_current(ctx, it.leader));
+    queued.into_iter().chain(stall(ctx, trial)).max_by_key(|it| it.wait)
+}
+
+/// This server's own wait for the leader, if a majority has recently had such waits. A leader that
+/// loses packets can keep committing, although its connections stall one after the other.
+fn stall(ctx: &NodeContext, trial: Trial) -> Option<Backlog> {
+    let consensus = &ctx.consensus;
+    let vote = ctx.store.vote().filter(|it| it.committed && it.node != consensus.raft_id())?;
+    let leader = vote.node.node_id();
+    let usual_peak = trial.slack.max(consensus.longest_round_trip());
+    if consensus.speed.figures().others_peak < usual_peak + UNRELIABLE_PEAK
+        || ctx.conditions.lag().bytes > trial_commit::MAX_BYTES
+        || consensus.elections.last_leader() != Some(leader)
+    {
+        return None;
+    }
+    let wait = match consensus.mesh()?.health(leader) {
+        Some(link) => link.delay + link.heard.elapsed(),
+        None => consensus.elections.leader_silence()?,
+    };
+    Some(Backlog { leader, term: vote.term, wait, bytes: trial_commit::MAX_BYTES })
+}
+
+fn queued_commits(ctx: &NodeContext) -> Option<Backlog> {
     let Leader::Other(leader) = ctx.consensus.leader() else { return None };
     let report = ctx.conditions.position_of(leader).unwrap_or_default();
     // The leader's report may itself be stuck in a queue. No commit is quicker than that delay.
@@ -115,14 +148,12 @@ fn forward_wait(ctx: &NodeContext, leader: NodeId) -> Option<Duration> {
     wait.checked_div(parts)
 }
 
-/// Whether this server could lead, and the leader is not waiting for followers to catch up. Any
-/// other leader would wait for them, too.
-fn may_replace(ctx: &NodeContext, leader: NodeId) -> bool {
+/// False if the leader may be waiting for followers to catch up, as any other leader would.
+fn is_majority_current(ctx: &NodeContext, leader: NodeId) -> bool {
     let consensus = &ctx.consensus;
     let mut current = consensus.live();
     current.retain(|id| id.node_id() == leader || !ctx.conditions.lags(id.node_id()));
-    !consensus.elections.draining()
-        && ctx.conditions.lag().standing == Standing::Current
+    ctx.conditions.lag().standing == Standing::Current
         && consensus.membership().is_some_and(|it| is_majority(&current, it.get_joint_config()))
 }
 

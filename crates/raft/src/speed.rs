@@ -31,6 +31,10 @@ pub(super) struct Figures {
     pub leader_delay: Duration,
     /// The delay that a majority of the voters sees at least.
     pub majority_delay: Duration,
+    /// On a follower: the longest recent round trip to the leader.
+    pub leader_peak: Duration,
+    /// The peak that enough other voters have seen to form a majority with this node.
+    pub others_peak: Duration,
     /// Clients would be served much sooner by the other servers.
     pub is_slow: bool,
 }

@@ -2,6 +2,7 @@
 
 use super::context::NodeContext;
 use super::node_status::NodeStatus;
+use super::peers::PeerHealth;
 use super::speed::{Figures, SLOW_COMMIT};
 use rustchat_chat::ids::{LogIndex, NodeId};
 use rustchat_wire::code::Role;
@@ -20,6 +21,8 @@ const OUTLIER_DELAY: Duration = Duration::from_millis(1500);
 const REPLACED_TIME: Duration = Duration::from_secs(5);
 /// For this long after slow commits on the leader, a slow forward is not blamed on the follower.
 const SLOW_LEADER_MEMORY: Duration = Duration::from_secs(10);
+/// A peak round trip counts for this long, even if its connection has ended.
+const PEAK_MEMORY: Duration = Duration::from_secs(10);
 /// Later entries get their sample when there is room again.
 const MAX_SAMPLES: usize = 1024;
 
@@ -30,6 +33,13 @@ struct Sample {
     at: Instant,
 }
 
+#[derive(Clone, Copy)]
+struct Peak {
+    leader: NodeId,
+    round_trip: Duration,
+    at: Instant,
+}
+
 #[derive(Default)]
 pub(super) struct SpeedMeter {
     tenure: (u64, Option<NodeId>),
@@ -37,6 +47,7 @@ pub(super) struct SpeedMeter {
     appended_bytes: u64,
     unapplied: VecDeque<Sample>,
     leader_slow_at: Option<Instant>,
+    peak: Option<Peak>,
 }
 
 impl SpeedMeter {
@@ -55,25 +66,9 @@ impl SpeedMeter {
         let writes = of_voters(ctx, status, own_write, |other| other.write_time);
         let write = writes.get(majority).copied().unwrap_or_default();
 
-        // A follower does not know the leader's distance from its majority.
-        let round_trips = 2 * consensus.longest_round_trip();
-        let is_outlier =
-            leader_delay >= OUTLIER_DELAY + round_trips && majority_delay < SLOW_COMMIT;
-        let report = status.leader.and_then(|leader| status.positions.get(&leader));
-        if report.is_some_and(|it| it.entry_wait.max(majority_delay) >= SLOW_COMMIT) {
-            self.leader_slow_at = Some(Instant::now());
-        }
-        let longest_forward =
-            OUTLIER_DELAY + round_trips + link.map_or(Duration::ZERO, |link| link.slack);
-        let forwards_slowly = consensus
-            .speed
-            .forwards
-            .oldest()
-            .is_some_and(|it| it.since.elapsed() >= longest_forward)
-            && self.leader_slow_at.is_none_or(|at| at.elapsed() >= SLOW_LEADER_MEMORY);
-        let was_replaced = status.leader != Some(ctx.config().node_id)
-            && consensus.elections.was_replaced_within(REPLACED_TIME);
-        let idle_commit = round_trips + write;
+        let peaks = of_voters(ctx, status, Duration::MAX, |other| other.leader_peak);
+
+        let idle_commit = commit_round_trips(ctx) + write;
         if consensus.applied.submissions.longest_wait() >= SLOW_COMMIT + 2 * idle_commit {
             consensus.speed.on_congestion();
         }
@@ -84,8 +79,48 @@ impl SpeedMeter {
             waiting_bytes: self.unapplied.iter().map(|sample| sample.bytes).sum(),
             leader_delay,
             majority_delay,
-            is_slow: is_outlier || forwards_slowly || was_replaced,
+            leader_peak: self.leader_peak(ctx).unwrap_or_default(),
+            others_peak: peaks.into_iter().nth_back(majority).unwrap_or_default(),
+            is_slow: self.is_slow(ctx, status, link, majority_delay),
         });
+    }
+
+    /// Whether the other servers would serve this server's clients much sooner.
+    fn is_slow(
+        &mut self,
+        ctx: &NodeContext,
+        status: &NodeStatus,
+        link: Option<PeerHealth>,
+        majority_delay: Duration,
+    ) -> bool {
+        let consensus = &ctx.consensus;
+        let limit = OUTLIER_DELAY + commit_round_trips(ctx);
+        let is_outlier =
+            link.is_some_and(|link| link.delay >= limit) && majority_delay < SLOW_COMMIT;
+
+        let report = status.leader.and_then(|leader| status.positions.get(&leader));
+        if report.is_some_and(|it| it.entry_wait.max(majority_delay) >= SLOW_COMMIT) {
+            self.leader_slow_at = Some(Instant::now());
+        }
+        let longest_forward = limit + link.map_or(Duration::ZERO, |link| link.slack);
+        let forward = consensus.speed.forwards.oldest();
+        let forwards_slowly = forward.is_some_and(|it| it.since.elapsed() >= longest_forward)
+            && self.leader_slow_at.is_none_or(|at| at.elapsed() >= SLOW_LEADER_MEMORY);
+
+        let was_replaced = status.leader != Some(ctx.config().node_id)
+            && consensus.elections.was_replaced_within(REPLACED_TIME);
+        is_outlier || forwards_slowly || was_replaced
+    }
+
+    fn leader_peak(&mut self, ctx: &NodeContext) -> Option<Duration> {
+        let leader = ctx.consensus.elections.last_leader()?;
+        self.peak.take_if(|peak| peak.leader != leader || peak.at.elapsed() >= PEAK_MEMORY);
+        if let Some(link) = ctx.consensus.mesh()?.health(leader)
+            && self.peak.is_none_or(|peak| peak.round_trip <= link.peak)
+        {
+            self.peak = Some(Peak { leader, round_trip: link.peak, at: Instant::now() });
+        }
+        Some(self.peak?.round_trip)
     }
 
     fn detect_losses(&mut self, ctx: &NodeContext, status: &NodeStatus) {
@@ -113,6 +148,11 @@ impl SpeedMeter {
         }
         self.unapplied.retain(|sample| status.role == Role::Leader && sample.last > status.applied);
     }
+}
+
+/// A follower does not know the leader's distance from its majority, so it assumes the longest.
+fn commit_round_trips(ctx: &NodeContext) -> Duration {
+    2 * ctx.consensus.longest_round_trip()
 }
 
 /// One figure of every connected voter, in ascending order. Earlier releases report zero.

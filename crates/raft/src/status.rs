@@ -259,6 +259,7 @@ fn follow(ctx: &NodeContext, history: &mut LeaderHistory, now: &mut NodeStatus) 
         ctx.consensus.elections.record_leader(node_id);
     }
     if now.role == Role::Leader {
+        ctx.consensus.elections.record_leading(now.term);
         // A single voter is elected without asking for votes.
         events.asks_for_votes(now.term);
     }

@@ -35,6 +35,7 @@ pub use handler::CallError;
 pub(crate) use handler::{Accept, Handler, HelloStage, MakeHello};
 pub(crate) use mesh::{Mesh, MeshConfig};
 use parking_lot::{Mutex, RwLock};
+pub(crate) use pulse::PeerHealth;
 use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits::UNKNOWN_PEERS_LOG;
 use rustchat_net::dns::Resolver;

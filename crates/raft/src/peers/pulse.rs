@@ -29,7 +29,9 @@ pub(crate) struct PeerHealth {
     pub round_trip: Option<Duration>,
     /// The round trip of the line without queues.
     pub base_round_trip: Option<Duration>,
-    /// The time to add to any wait for the other server: twice the longest recent round trip.
+    /// The longest recent round trip.
+    pub peak: Duration,
+    /// The time to add to any wait for the other server: twice the peak, within limits.
     pub slack: Duration,
     /// How long the oldest unanswered ping had waited when the last frame arrived. Unlike silence,
     /// this shows that frames arrive, but late.
@@ -140,6 +142,7 @@ impl Pulse {
             heard: self.heard,
             round_trip: self.last,
             base_round_trip,
+            peak: self.peak,
             slack,
             delay: self.unanswered.front().map_or(Duration::ZERO, |ping| self.heard - ping.sent),
             is_loaded: self.is_loaded,

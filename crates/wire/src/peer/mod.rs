@@ -491,6 +491,7 @@ mod tests {
                         entry_wait: std::time::Duration::from_secs(2),
                         waiting_bytes: u64::MAX,
                         leader_delay: std::time::Duration::from_secs(3),
+                        leader_peak: std::time::Duration::from_secs(4),
                         ends_term: Some(u64::MAX),
                         dropped_batches: u32::MAX,
                     }),

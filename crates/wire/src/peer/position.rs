@@ -23,6 +23,8 @@ pub struct PeerPosition {
     pub waiting_bytes: u64,
     /// On a follower: by how much the leader's messages are delayed.
     pub leader_delay: Duration,
+    /// On a follower: the longest recent round trip to the leader.
+    pub leader_peak: Duration,
     /// All servers should ignore this term's leader, because it commits too slowly.
     pub ends_term: Option<u64>,
     /// Changes when it drops commands, which others may have forwarded to it.
@@ -46,6 +48,7 @@ conversion!(struct PeerPosition = pb::PeerPosition {
     entry_wait: _,
     waiting_bytes,
     leader_delay: _,
+    leader_peak: _,
     ends_term,
     dropped_batches,
 });
