@@ -6,10 +6,13 @@ use rustchat_raft::NodeStatus;
 use rustchat_wire::code::Role;
 use rustchat_wire::peer::Standing;
 use rustchat_wire::status::{MemberView, PeerView};
+use std::time::Duration;
 
 /// A follower that lacks more entries than this gets no new clients: they would wait there. This is
 /// for earlier releases, which do not report their lag.
 const LAG_ENTRIES: u64 = 1_000;
+/// A follower whose recent round trips were this much longer than another's gets no new clients.
+const UNRELIABLE_PEAK: Duration = Duration::from_millis(800);
 
 /// Why a server sends its clients away.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,7 +108,11 @@ impl Placement {
             let belongs = votes || status.members.is_empty();
             peer.live && belongs && is_close
         };
-        let able: Vec<NodeId> = status.peers.iter().filter(able).map(|p| p.node_id).collect();
+        let mut able: Vec<NodeId> = status.peers.iter().filter(able).map(|p| p.node_id).collect();
+        let peak =
+            |id: &NodeId| status.positions.get(id).map_or(Duration::ZERO, |it| it.leader_peak);
+        let lowest_peak = able.iter().map(peak).min().unwrap_or_default();
+        able.retain(|id| peak(id) < 2 * lowest_peak + UNRELIABLE_PEAK);
         let after = able.iter().filter(|s| **s > self.last).min();
         match after.or_else(|| able.iter().min()) {
             Some(&next) => {
@@ -196,6 +203,22 @@ mod tests {
                 .insert(NodeId(3), PeerPosition { standing, ..PeerPosition::default() });
             assert_eq!(spread(&mut Placement::default(), &status, 4), BTreeMap::from([(2, 4)]));
         }
+    }
+
+    #[test]
+    fn a_follower_with_an_unreliable_network_gets_clients_only_if_no_other_is_better() {
+        let used = |peaks_ms: [u64; 2]| {
+            let mut status = leader(&[(2, true, Some(5_000)), (3, true, Some(5_000))]);
+            for (id, leader_peak) in (2..).zip(peaks_ms.map(Duration::from_millis)) {
+                status
+                    .positions
+                    .insert(NodeId(id), PeerPosition { leader_peak, ..PeerPosition::default() });
+            }
+            Vec::from_iter(spread(&mut Placement::default(), &status, 4).into_keys())
+        };
+        assert_eq!(used([80, 1500]), [2]);
+        assert_eq!(used([1, 300]), [2, 3]);
+        assert_eq!(used([1500, 3000]), [2, 3]);
     }
 
     #[test]
