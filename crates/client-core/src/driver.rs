@@ -124,6 +124,8 @@ struct Fallback {
     search: Option<BoxFuture<'static, Option<Standby>>>,
     ping_at: Option<u64>,
     pinged_at: Option<u64>,
+    /// The time of the ping before the last one.
+    overdue_ping: Option<u64>,
 }
 
 impl<E> Driver<E> {

@@ -5,6 +5,8 @@
 const WORK_MS: u64 = 200;
 /// The least time between two suspicions. Each costs another server a handshake.
 const SUSPICION_PAUSE_MS: u64 = 10_000;
+/// A silence this long is suspicious even during that pause.
+const LONG_SILENCE_MS: u64 = 1000;
 const FIRST_CHECK_MS: u64 = 2000;
 /// The longest pause between two checks while a nearer server refuses the client.
 const REFUSED_CHECK_MS: u64 = 16_000;
@@ -42,7 +44,10 @@ impl Silence {
         if since != self.since {
             self.since = since;
             self.suspicion = Suspicion::None;
-            self.due = since.map(|since| (since + WORK_MS + round_trip).max(self.paused_until));
+            self.due = since.map(|since| {
+                let paused_until = self.paused_until.min(since + LONG_SILENCE_MS);
+                (since + WORK_MS + round_trip).max(paused_until)
+            });
         } else if self.due.take_if(|due| now >= *due).is_some() {
             if before == Suspicion::None {
                 self.suspicion = Suspicion::Pinged;
@@ -135,6 +140,11 @@ mod tests {
     fn a_slow_server_is_suspected_rarely() {
         assert!(raised(150, |now| Some(now - now % 900)).is_empty());
         assert_eq!(raised(2, |now| Some(now - now % 900)).len(), 3);
+    }
+
+    #[test]
+    fn a_long_silence_is_suspicious_soon_after_a_short_one() {
+        assert_eq!(raised(2, |now| Some(if now < 500 { 0 } else { 500 })), [408, 1706]);
     }
 
     #[test]

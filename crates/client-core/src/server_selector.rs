@@ -4,6 +4,7 @@
 //! and searches. A client that was never connected alternates from the start, because the leader
 //! that others report may be unreachable for it.
 
+use crate::server_finder::address;
 use rustchat_chat::ids::NodeId;
 use rustchat_net::dial::Patience;
 use rustchat_wire::message::ServerAddress;
@@ -16,6 +17,8 @@ const NO_SEARCH_MS: u64 = 2500;
 const FULL_MS: u64 = 20_000;
 /// Number of attempts that avoid the leader, which is busy enough.
 const ATTEMPTS_WITHOUT_LEADER: u32 = 2;
+/// For this long after the loss, a follower that has rejected the client is preferred to the leader.
+const SAME_FOLLOWER_MS: u64 = 1000;
 
 #[derive(Debug, Default)]
 pub(super) struct ServerSelector {
@@ -34,9 +37,8 @@ pub(super) struct ServerSelector {
     /// The server tried now is the one that was lost.
     tries_lost: bool,
     tries: u32,
-    /// The server chosen last, and whether it has turned the client away.
-    chosen: NodeId,
-    was_rejected: bool,
+    /// The server that has ended the last attempt.
+    rejected_by: Option<NodeId>,
     /// The next attempt is a search.
     search_next: bool,
     /// The server tried now comes from a search.
@@ -123,9 +125,10 @@ impl ServerSelector {
         self.all_up = false;
     }
 
-    /// Records that the chosen server ended the session. The next attempt prefers another one.
-    pub(super) const fn on_rejected(&mut self) {
-        self.was_rejected = true;
+    /// Records that this server ended the session. The next attempt prefers another one.
+    pub(super) fn on_rejected(&mut self, server: &str) {
+        let server = self.servers.iter().find(|it| address(it) == server);
+        self.rejected_by = server.map(|it| it.node_id);
     }
 
     /// Returns the server to try now; `None` means search. `random` is any number.
@@ -150,13 +153,20 @@ impl ServerSelector {
         if candidates.is_empty() {
             candidates = others().collect();
         }
-        if std::mem::take(&mut self.was_rejected) && candidates.len() > 1 {
-            candidates.retain(|server| server.node_id != self.chosen);
+        if let Some(rejected_by) = self.rejected_by.take() {
+            if candidates.len() > 1 {
+                candidates.retain(|server| server.node_id != rejected_by);
+            } else if now >= self.since.saturating_add(SAME_FOLLOWER_MS)
+                && candidates.iter().any(|server| server.node_id == rejected_by)
+                && let Some(leader) = self.servers.iter().find(|it| Some(it.node_id) == self.leader)
+            {
+                candidates = vec![leader];
+            }
         }
         let at = usize::try_from(random).ok()?.checked_rem(candidates.len())?;
         let chosen = candidates.get(at).copied()?;
         self.tries_lost = chosen.node_id == node_id;
-        self.chosen = chosen.node_id;
+
         Some(chosen)
     }
 
@@ -179,7 +189,11 @@ mod tests {
 
     fn next(servers: u32, leader: Option<u32>) -> ServerSelector {
         let all: Vec<_> = (1..=servers)
-            .map(|node_id| ServerAddress { node_id: NodeId(node_id), ..ServerAddress::default() })
+            .map(|node_id| ServerAddress {
+                node_id: NodeId(node_id),
+                host: format!("server{node_id}"),
+                ..ServerAddress::default()
+            })
             .collect();
         let mut next = ServerSelector::default();
         next.set_servers(&all);
@@ -234,10 +248,18 @@ mod tests {
         let mut next = next(3, Some(1));
         next.lost(0);
         let turns = [1; 3].map(|random| {
-            next.on_rejected();
+            next.on_rejected(&address(&next.servers[2]));
             next.choose(0, random).unwrap().node_id.0
         });
         assert_eq!(turns, [3, 3, 1]);
+    }
+
+    #[test]
+    fn a_follower_that_was_slow_to_reject_the_client_gets_no_second_attempt() {
+        let mut next = next(3, Some(1));
+        next.lost(0);
+        next.on_rejected(&address(&next.servers[2]));
+        assert_eq!(next.choose(SAME_FOLLOWER_MS, 0).unwrap().node_id.0, 1);
     }
 
     #[test]

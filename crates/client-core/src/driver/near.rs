@@ -85,13 +85,13 @@ impl<E> Driver<E> {
         let now = self.now();
         let state = self.session.cluster_state;
         let can_move = self.session.takes_messages()
-            && state.live > 1
+            && state.live.max(state.voters) > 1
             && !self.guest_pending
             && !self.reachability.is_limited();
         if !can_move {
             self.nearness.search = None;
         }
-        if !can_move || !self.finder.far_apart {
+        if !can_move || state.live <= 1 || !self.finder.far_apart {
             self.nearness.checks.stop();
         }
         let heard_at = if can_move { self.session.heard_while_waiting() } else { None };

@@ -68,7 +68,7 @@ impl<E> Driver<E> {
     /// leader lets it read no more.
     pub(super) fn on_session_closed(&mut self, retry_ms: Option<u64>, why: String) {
         let is_last = self.session.asks_read_only && self.outage.untried.is_empty();
-        self.selector.on_rejected();
+        self.selector.on_rejected(self.session.server());
         self.wait(retry_ms, why.clone());
         if is_last && self.outage.warned != why {
             self.outage.warned.clone_from(&why);

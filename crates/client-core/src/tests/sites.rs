@@ -185,3 +185,14 @@ async fn a_silent_server_is_left_before_its_timeout_if_another_confirms_the_loss
     client.send(Target::User(BOB), Body::text("anybody there?")).await.unwrap();
     assert_ne!(next_server(&mut events).await, own);
 }
+
+#[tokio::test]
+#[ignore = "slow: tests/all"]
+async fn a_silent_server_is_left_before_its_timeout_although_the_others_still_hear_it() {
+    let cluster = Cluster::start();
+    let (client, mut events) = Client::start(cluster.config(LEADER)).unwrap();
+    let own = next_server(&mut events).await;
+    cluster.script.lock().dead = Some(own);
+    client.send(Target::User(BOB), Body::text("anybody there?")).await.unwrap();
+    assert_ne!(next_server(&mut events).await, own);
+}
