@@ -5,7 +5,7 @@ use super::elections::{elected, victim};
 use crate::audit::progress::{BOUND, LASTING};
 use crate::chance::{one_in, pick};
 use crate::cluster::{Cluster, Server};
-use crate::machines::bandwidth;
+use crate::machines::{bandwidth, routes};
 use crate::wait::until;
 use crate::workload;
 use crate::world::World;
@@ -48,6 +48,16 @@ fn highest_term(cluster: &Cluster) -> u64 {
 
 pub(super) async fn hang_disk(world: &World, cluster: &Cluster) -> Option<()> {
     let _hung = SlowSyncs::new(victim(cluster)?, HUNG);
+    world.last(LASTING).await;
+    Some(())
+}
+
+pub(super) async fn lose_packets(world: &World, cluster: &Cluster) -> Option<()> {
+    let server = victim(cluster)?;
+    let share = pick([0.05, 0.1, 0.2, 0.3, 0.5])?;
+    note!("fault: {} loses {share} of its packets", server.machine.name);
+    let _hindrance = server.hinder();
+    let _loss = routes::PacketLoss::new(server.machine.ip, share);
     world.last(LASTING).await;
     Some(())
 }

@@ -134,6 +134,7 @@ async fn inject(world: &'static World, cluster: &'static Cluster, fault: Fault) 
             server.sync_time.set(cluster.sync_time);
         }
         Fault::HungDisk => gray::hang_disk(world, cluster).await?,
+        Fault::PacketLoss => gray::lose_packets(world, cluster).await?,
         Fault::SlowDisks => gray::slow_all_disks(cluster).await?,
         Fault::SlowPreferredDisk => gray::slow_preferred_disk(cluster).await?,
         Fault::Flood => gray::flood(world, cluster).await?,

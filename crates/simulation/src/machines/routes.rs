@@ -25,7 +25,8 @@ type SegmentId = ((SocketAddr, SocketAddr), u64);
 thread_local! {
     static RNG: RefCell<StdRng> = RefCell::new(stream("packets").rng());
     static ROUGH: RefCell<Vec<IpAddr>> = RefCell::default();
-    static ARRIVALS: RefCell<BTreeMap<SegmentId, Duration>> = RefCell::default();
+    static LOSSY: RefCell<BTreeMap<IpAddr, f64>> = RefCell::default();
+static ARRIVALS: RefCell<BTreeMap<SegmentId, Duration>> = RefCell::default();
 }
 
 #[derive(Default)]
@@ -43,10 +44,11 @@ impl Route {
         let mut route = DISTANCES.get().map(|distances| {
             let round_trip = distances.between(a, b);
             let delay = DELAYS.with_borrow(|delays| delays.get(&(a, b)).copied());
+            let fault = LOSSY.with_borrow(|lossy| lossy.get(&a).or_else(|| lossy.get(&b)).copied());
             Self {
                 round_trip,
                 jitter: round_trip.mul_f64(distances.jitter) + delay.unwrap_or_default(),
-                loss: if round_trip.is_zero() { 0.0 } else { distances.loss },
+                loss: fault.unwrap_or(if round_trip.is_zero() { 0.0 } else { distances.loss }),
             }
         });
         if ROUGH.with_borrow(|rough| rough.contains(&a) && rough.contains(&b)) {
@@ -76,6 +78,31 @@ impl Route {
         }
         delay
     }
+}
+
+/// Drops a share of a machine's packets while this value lives. The plan must have distances.
+pub(crate) struct PacketLoss(IpAddr);
+
+impl PacketLoss {
+    pub(crate) fn new(machine: IpAddr, share: f64) -> Self {
+        assert!(DISTANCES.get().is_some(), "packet loss needs a plan with distances");
+        LOSSY.with_borrow_mut(|lossy| lossy.insert(machine, share));
+        Self(machine)
+    }
+}
+
+impl Drop for PacketLoss {
+    fn drop(&mut self) {
+        LOSSY.with_borrow_mut(|lossy| lossy.remove(&self.0));
+        // Otherwise a long retransmission timeout would delay packets after the fault has ended.
+        ARRIVALS.with_borrow_mut(|arrivals| {
+            arrivals.retain(|((from, to), _), _| ![from.ip(), to.ip()].contains(&self.0));
+        });
+    }
+}
+
+pub(crate) fn loses_packets(machine: IpAddr) -> bool {
+    LOSSY.with_borrow(|lossy| lossy.contains_key(&machine))
 }
 
 /// Gives much jitter and loss to the routes between these machines, and to no others.

@@ -44,6 +44,7 @@ pub(crate) const AREAS: &[Area] = &[
     Area::new("preferred-leader", 1, preferred_leader),
     Area::new("lasting-faults", 4, lasting_faults),
     Area::new("gray-failures", 8, gray_failures),
+    Area::new("lossy-server", 2, lossy_server),
     Area::new("slow-disks", 2, slow_disks),
     Area::new("slow-preferred-leader", 1, slow_preferred_leader),
     Area::new("floods", 2, floods),
@@ -243,6 +244,14 @@ fn gray_failures(seed: Stream) -> Plan {
         tick: Duration::from_millis(10),
         rounds: vec![Duration::from_secs(20)],
         ..lasting_faults(seed)
+    }
+}
+
+fn lossy_server(seed: Stream) -> Plan {
+    Plan {
+        faults: Mix::none().with(Fault::PacketLoss, 1),
+        distances: Some(Distances::equal(seed.millis("round_trip", &[10, 80]))),
+        ..gray_failures(seed)
     }
 }
 

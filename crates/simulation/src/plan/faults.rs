@@ -67,6 +67,8 @@ choices! {
         PushLines,
         /// The leader cannot reach the push service, until all pushes have arrived.
         OfflineLeader,
+        /// One server loses many of its packets.
+        PacketLoss,
     }
 }
 
@@ -88,6 +90,7 @@ impl Fault {
             | Self::SlowDisks
             | Self::SlowPreferredDisk
             | Self::Flood
+            | Self::PacketLoss
             | Self::SlowLine
             | Self::InterruptedSnapshot
             | Self::SlowLeader

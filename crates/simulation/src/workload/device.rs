@@ -6,6 +6,7 @@ use crate::audit::feeds;
 use crate::chance::{around, one_in, scoped, seconds};
 use crate::cluster::{Cluster, Server};
 use crate::device::{Awaited, Device, Process};
+use crate::machines::routes::loses_packets;
 use crate::model::Token;
 use crate::observer;
 use crate::reader::Reader;
@@ -346,8 +347,10 @@ impl Device {
             .filter(|it| matches!(it.state, WaitingState::Sent { .. }));
         awaited.extend(sent.filter_map(|it| observer::token_of(&it.body)).map(Awaited::Answer));
         // A client that only receives notices a silent host by TCP's keepalive, which turmoil lacks.
-        let is_silent =
-            |server: &&Server| server.id == process.node_id && !self.laptop.reaches(server.machine);
+        let is_silent = |server: &&Server| {
+            server.id == process.node_id
+                && (!self.laptop.reaches(server.machine) || loses_packets(server.machine.ip))
+        };
         if !self.cluster.servers().iter().any(is_silent) {
             awaited.extend(process.missing_pushes(model.at(self.cluster.site), self.person));
         }
