@@ -109,6 +109,8 @@ fn stall(ctx: &NodeContext, trial: Trial) -> Option<Backlog> {
         return None;
     }
     let wait = match consensus.mesh()?.health(leader) {
+        // The followers' own connections carry no such load, so they cannot be compared.
+        Some(link) if link.is_loaded => return None,
         Some(link) => link.delay + link.heard.elapsed(),
         None => consensus.elections.leader_silence()?,
     };

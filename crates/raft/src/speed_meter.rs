@@ -116,9 +116,9 @@ impl SpeedMeter {
         let leader = ctx.consensus.elections.last_leader()?;
         self.peak.take_if(|peak| peak.leader != leader || peak.at.elapsed() >= PEAK_MEMORY);
         if let Some(link) = ctx.consensus.mesh()?.health(leader)
-            && self.peak.is_none_or(|peak| peak.round_trip <= link.peak)
+            && self.peak.is_none_or(|peak| peak.round_trip <= link.idle_peak)
         {
-            self.peak = Some(Peak { leader, round_trip: link.peak, at: Instant::now() });
+            self.peak = Some(Peak { leader, round_trip: link.idle_peak, at: Instant::now() });
         }
         Some(self.peak?.round_trip)
     }

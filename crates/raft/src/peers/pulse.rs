@@ -29,9 +29,9 @@ pub(crate) struct PeerHealth {
     pub round_trip: Option<Duration>,
     /// The round trip of the line without queues.
     pub base_round_trip: Option<Duration>,
-    /// The longest recent round trip.
-    pub peak: Duration,
-    /// The time to add to any wait for the other server: twice the peak, within limits.
+    /// The longest recent round trip that did not queue behind long messages.
+    pub idle_peak: Duration,
+    /// The time to add to any wait for the other server: twice the longest recent round trip.
     pub slack: Duration,
     /// How long the oldest unanswered ping had waited when the last frame arrived. Unlike silence,
     /// this shows that frames arrive, but late.
@@ -57,6 +57,7 @@ pub(super) struct Pulse {
     shortest: [Option<Duration>; 2],
     period_start: Instant,
     peak: Duration,
+    idle_peak: Duration,
     loaded_until: Instant,
     is_loaded: bool,
 }
@@ -73,6 +74,7 @@ impl Pulse {
             shortest: [None; 2],
             period_start: now,
             peak: Duration::ZERO,
+            idle_peak: Duration::ZERO,
             loaded_until: now,
             is_loaded: false,
         }
@@ -108,6 +110,9 @@ impl Pulse {
         // A growing queue counts before the answer has got through it.
         if let Some(oldest) = self.unanswered.front() {
             self.peak = self.peak.max(now - oldest.sent);
+            if oldest.sent >= self.loaded_until {
+                self.idle_peak = self.idle_peak.max(now - oldest.sent);
+            }
         }
     }
 
@@ -120,6 +125,7 @@ impl Pulse {
         self.unanswered.retain(|ping| ping.number > number);
         let fading = 1.0 + (now - self.measured).div_duration_f64(PEAK_MEMORY);
         self.peak = self.peak.div_f64(fading).max(took);
+        self.idle_peak = self.idle_peak.div_f64(fading);
         self.last = Some(took);
         self.measured = now;
         if now - self.period_start >= BASE_PERIOD {
@@ -142,7 +148,7 @@ impl Pulse {
             heard: self.heard,
             round_trip: self.last,
             base_round_trip,
-            peak: self.peak,
+            idle_peak: self.idle_peak,
             slack,
             delay: self.unanswered.front().map_or(Duration::ZERO, |ping| self.heard - ping.sent),
             is_loaded: self.is_loaded,
@@ -222,5 +228,20 @@ mod tests {
         assert_eq!(pulse.dead_at(), pulse.heard + PEER_SILENCE + NARROWING);
         pulse.on_frame(start + 2 * PEER_SILENCE);
         assert_eq!(pulse.dead_at(), pulse.heard + PEER_SILENCE);
+    }
+
+    #[test]
+    fn a_ping_behind_long_messages_does_not_raise_the_idle_peak() {
+        let delay = Duration::from_secs(3);
+        for (is_loaded, expected) in [(false, delay), (true, Duration::ZERO)] {
+            let now = Instant::now();
+            let mut pulse = Pulse::new(now);
+            pulse.ping(now);
+            if is_loaded {
+                pulse.on_load(now);
+            }
+            pulse.on_frame(now + delay);
+            assert_eq!(pulse.health().idle_peak, expected);
+        }
     }
 }
