@@ -180,6 +180,10 @@ fn without_a_free_byte_a_server_starts_and_deleting_heals_it() {
     let alice = cluster.person("alice");
     let kept = alice.send_file("alice", "kept", &noise(1000)).id;
     let large = alice.send_file("alice", "large", &noise(12 << 20)).id;
+    // A clean stop writes the state. The small spare file could not hold a replay of the upload.
+    cluster.signal(1, "TERM");
+    assert!(cluster.node(1).ended(LONG).success());
+    cluster.up(1);
     cluster.kill(1);
     // The reserve is now about 16 MiB, and the spare file has half of that.
     let spare = std::fs::File::options().write(true).open(data.join("spare")).unwrap();
