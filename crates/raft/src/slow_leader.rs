@@ -112,6 +112,8 @@ fn stall(ctx: &NodeContext, trial: Trial) -> Option<Backlog> {
         // The followers' own connections carry no such load, so they cannot be compared.
         Some(link) if link.is_loaded => return None,
         Some(link) => link.delay + link.heard.elapsed(),
+        // A rejected connection is no sign of packet loss.
+        None if consensus.leader_has_ended(leader) => return None,
         None => consensus.elections.leader_silence()?,
     };
     Some(Backlog { leader, term: vote.term, wait, bytes: trial_commit::MAX_BYTES })
