@@ -103,8 +103,11 @@ impl SpeedMeter {
             self.leader_slow_at = Some(Instant::now());
         }
         let longest_forward = limit + link.map_or(Duration::ZERO, |link| link.slack);
-        let forward = consensus.speed.forwards.oldest();
-        let forwards_slowly = forward.is_some_and(|it| it.since.elapsed() >= longest_forward)
+        let forward = consensus.speed.forwards.oldest().map(|it| it.since.elapsed());
+        // A connection that keeps breaking restarts every other timer.
+        let retry = consensus.applied.submissions.wait_since_loss();
+        let retry = retry.map(|wait| wait.saturating_sub(consensus.disk_slack()));
+        let forwards_slowly = forward.max(retry) >= Some(longest_forward)
             && self.leader_slow_at.is_none_or(|at| at.elapsed() >= SLOW_LEADER_MEMORY);
 
         let was_replaced = status.leader != Some(ctx.config().node_id)
@@ -127,8 +130,10 @@ impl SpeedMeter {
         let submissions = &ctx.consensus.applied.submissions;
         let tenure = (status.term, status.leader);
         let drops = status.leader.and_then(|id| Some(status.positions.get(&id)?.dropped_batches));
-        if tenure != self.tenure {
-            submissions.on_new_leader();
+        if status.term != self.tenure.0 {
+            submissions.on_new_term();
+        } else if tenure != self.tenure {
+            submissions.on_leader_change();
         } else if drops != self.leaders_drops {
             submissions.on_loss();
         }

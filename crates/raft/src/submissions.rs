@@ -47,6 +47,8 @@ struct State {
     in_flight: VecDeque<Tracked>,
     /// The longest recent wait, and when it ended.
     longest: Option<(Duration, Instant)>,
+    /// The oldest item that may be lost and the time of its submission, until one gets through.
+    lost: Option<(Bytes, Instant)>,
 }
 
 impl State {
@@ -58,6 +60,14 @@ impl State {
         self.longest
             .filter(|(_, at)| at.elapsed() < MEMORY)
             .map_or(Duration::ZERO, |(wait, _)| wait)
+    }
+
+    fn lose_all(&mut self) {
+        self.lost.take_if(|(_, since)| since.elapsed() >= MEMORY);
+        if let Some(oldest) = self.in_flight.pop_front() {
+            self.lost.get_or_insert((oldest.item, oldest.since));
+        }
+        self.in_flight.clear();
     }
 
     fn record(&mut self, wait: Duration) {
@@ -98,22 +108,31 @@ impl Submissions {
         let wait = state.oldest_wait();
         let before = state.in_flight.len();
         for item in items {
+            state.lost.take_if(|(lost, _)| lost == item);
             if state.in_flight.front().is_some_and(|oldest| oldest.item == *item) {
                 state.in_flight.pop_front();
             }
         }
         if state.in_flight.len() < before {
+            state.lost = None;
             state.record(wait);
         }
     }
 
     /// Ends all flights, because some of the items may be lost.
     pub(super) fn on_loss(&self) {
-        self.0.lock().in_flight.clear();
+        self.0.lock().lose_all();
     }
 
-    /// Also forgets the recent waits, which say nothing about the new leader.
-    pub(super) fn on_new_leader(&self) {
+    /// This term's leader was lost or found again. Also forgets the recent waits.
+    pub(super) fn on_leader_change(&self) {
+        let mut state = self.0.lock();
+        state.lose_all();
+        state.longest = None;
+    }
+
+    /// Forgets everything, since no wait says anything about the new leader.
+    pub(super) fn on_new_term(&self) {
         *self.0.lock() = State::default();
     }
 
@@ -124,6 +143,12 @@ impl Submissions {
             state.record(wait);
             state.in_flight.clear();
         }
+    }
+
+    /// How long a recently lost item has waited, counted from its first submission.
+    pub(super) fn wait_since_loss(&self) -> Option<Duration> {
+        let wait = self.0.lock().lost.as_ref().map(|(_, since)| since.elapsed());
+        wait.filter(|wait| *wait < MEMORY)
     }
 
     /// The longest wait of the last few seconds, including waits that have not ended.
@@ -164,5 +189,21 @@ mod tests {
         all.expire();
         assert!(!third.is_in_flight());
         assert_eq!(all.longest_wait(), EXPIRY);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_wait_outlasts_repeated_losses_until_an_item_is_applied() {
+        for applied in ["a", "b"] {
+            let all = Submissions::default();
+            for _ in 0..2 {
+                submit(&all, "a");
+                advance(Duration::from_secs(1)).await;
+                all.on_leader_change();
+            }
+            submit(&all, "b");
+            assert_eq!(all.wait_since_loss(), Some(Duration::from_secs(2)));
+            all.on_apply([Bytes::from(applied)].iter());
+            assert_eq!(all.wait_since_loss(), None);
+        }
     }
 }

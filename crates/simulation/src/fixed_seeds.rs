@@ -71,6 +71,8 @@ pub(crate) const FIXED_SEEDS: &[FixedSeed] = &[
     seed("lost_disk", "general", 102).features(&[Push]).faults(&[LoseDisk]),
     seed("core_recovery", "general", 923).features(&[PasswordLinks]).faults(&[Recover, Outage]),
     seed("elections_of_five", "elections", 10),
+    seed("closed_port_after_a_cut", "elections", 11219),
+    seed("flapping_follower_link", "lossy-server", 11098).faults(&[PacketLoss]),
     seed("lossy_network", "lossy-network", 23),
     seed("lossy_uploads", "lossy-uploads", 10).features(&[Files]),
     seed("offline_leader", "offline-leader", 10).features(&[Push]).faults(&[OfflineLeader]),
