@@ -468,6 +468,8 @@ pub const DAILY_REPEATS: u32 = 60;
 pub const ROOM_URGENT: usize = 16;
 /// Ended urgent messages of a conversation whose answers clients still get.
 pub const ENDED_URGENT: usize = 8;
+/// Firing alerts that one webhook tracks. Each request rewrites the row that holds them.
+pub const FIRING_ALERTS: usize = 2048;
 
 /// Appends an item, and forgets the oldest ones beyond `most`.
 pub(crate) fn push<T>(list: &mut Vec<T>, item: T, most: usize) {

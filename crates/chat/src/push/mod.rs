@@ -3,6 +3,7 @@
 //!
 //! [`State::due`]: crate::state::State::due
 
+mod alert;
 mod calls;
 mod command;
 mod drills;
@@ -13,8 +14,9 @@ mod subscription;
 mod subscriptions;
 mod urgent;
 
+pub use alert::{Alert, AlertFields, AlertReport};
 pub use command::{Drill, Occasion, PushCommand, Report, Status};
 pub use due::Due;
 pub use subscription::{ClusterPush, Endpoint, PushKind, Pushed, Secret, Subscription};
 pub(crate) use urgent::Paging;
-pub use urgent::{Alert, DrillResult, HookCalls, Reach, Recipient, Unpaged, Urgency, Urgent};
+pub use urgent::{DrillResult, HookCalls, Reach, Recipient, Unpaged, Urgency, Urgent};

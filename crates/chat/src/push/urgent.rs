@@ -126,10 +126,3 @@ pub struct HookCalls {
     pub all: bool,
     pub urgent: bool,
 }
-
-/// The state that a hook's post reports for the alert with this ID.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Alert {
-    Firing(u64),
-    Resolved(u64),
-}
