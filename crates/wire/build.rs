@@ -6,6 +6,10 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let descriptors = protox::compile(files, ["proto"])?;
     let out = std::path::PathBuf::from(std::env::var("OUT_DIR")?);
     std::fs::write(out.join("rustchat.fds"), prost::Message::encode_to_vec(&descriptors))?;
-    prost_build::Config::new().bytes(["."]).compile_fds(descriptors)?;
+    // Few bodies have metadata, so it must not enlarge the others.
+    prost_build::Config::new()
+        .bytes(["."])
+        .boxed(".rustchat.v1.Body.metadata")
+        .compile_fds(descriptors)?;
     Ok(())
 }

@@ -177,6 +177,8 @@ const fn kind_of_refusal(refusal: Refusal) -> Kind {
         R::NoRenamesThere | R::NotBot | R::TooManyTokens | R::OverQuota => Kind::Refused,
         R::LabelInvalid | R::EndpointInvalid | R::NoSubscription => Kind::Usage,
         R::UrgentRecipients | R::UrgentLinked => Kind::Usage,
+        R::NoSuchTeam | R::TeamMemberInvalid | R::TeamTooLarge | R::WrongDrillCode => Kind::Usage,
+        R::NotTeamManager | R::TooManyMutes => Kind::Refused,
         R::PushOff | R::PushHost | R::TooManySubscriptions | R::TooManyUrgent => Kind::Refused,
     }
 }

@@ -2,7 +2,7 @@
 //! and events in the order in which they happened.
 
 use crate::event::Event;
-use crate::ids::{ConversationId, DeviceId, Group, UserId};
+use crate::ids::{ConversationId, DeviceId, Group, Seq, UserId};
 use crate::links::{Export, Exported, LinkNumber};
 use crate::messages::Run;
 
@@ -13,6 +13,9 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Changes {
     pub(crate) meta: bool,
     pub(crate) shards: bool,
+    pub(crate) teams: bool,
+    /// The urgent messages that the current command has changed.
+    pub(crate) urgent: BTreeSet<(ConversationId, Seq)>,
     pub(crate) users: BTreeSet<UserId>,
     pub(crate) devices: BTreeSet<DeviceId>,
     pub(crate) conversations: BTreeSet<ConversationId>,

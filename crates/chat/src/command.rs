@@ -9,7 +9,7 @@ use crate::ids::{
 };
 use crate::links::{ChainHash, Export, LinkFeatures, Stop};
 use crate::messages::Body;
-use crate::push::{Alert, Endpoint, HookCalls, PushCommand};
+use crate::push::{Alert, AlertReport, Endpoint, HookCalls, PushCommand};
 use crate::rooms::Switch;
 use crate::rows::{
     HookLayout, Invitation, Notify, PasswordLink, Pin, Registration, RoomRole, UnreadMark,
@@ -308,6 +308,29 @@ pub enum Attribute {
         conversation: ConversationId,
         seq: Seq,
     },
+    /// A recipient acknowledges an urgent message, and stops it from paging the others.
+    Take {
+        conversation: ConversationId,
+        seq: Seq,
+    },
+    /// Acknowledges the drill whose push had this code.
+    ConfirmDrill {
+        code: u32,
+    },
+    /// Stops pushes of a conversation's ordinary messages. A time in the past unmutes it.
+    Mute {
+        conversation: ConversationId,
+        until_ms: u64,
+    },
+    /// Stops all pushes and pages. A time in the past ends that.
+    AwayUntil {
+        until_ms: u64,
+    },
+    /// Replaces the members of a team; for its managers and for operators.
+    TeamMembers {
+        team: String,
+        members: Vec<String>,
+    },
 }
 
 /// The leader has looked up the messages that a room's deletions refer to.
@@ -504,6 +527,11 @@ pub enum UserAction {
         hook: DeviceId,
         layout: HookLayout,
     },
+    /// Changes whom one of the bot's webhooks pages. Needs [`Feature::Paging`].
+    SetHookCalls {
+        hook: DeviceId,
+        calls: Box<HookCalls>,
+    },
 }
 
 /// Deletes messages of a disabled user in one conversation.
@@ -558,7 +586,9 @@ pub struct HookPost {
     /// It has no effect if the hook remembers a post about the subject. Only such a post could
     /// change its key, so its server needs no quorum read.
     pub only_if_first: bool,
-    /// Ignored before [`Feature::Push`].
+    /// The whole request as one alert, for format 7 and the urgent messages that date from it.
     pub alert: Option<Alert>,
+    /// Replaces `alert` from [`Feature::Paging`] on.
+    pub report: Option<AlertReport>,
     pub bodies: Vec<Body>,
 }

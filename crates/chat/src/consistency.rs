@@ -55,7 +55,7 @@ impl State {
         compare!(
             meta shards users names devices user_devices room_hooks conversations direct rooms
             room_names copies default_rooms room_index memberships links remote_names shelves
-            push_index
+            teams push_index
         );
         Ok(())
     }

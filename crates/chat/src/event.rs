@@ -4,7 +4,7 @@
 use crate::ids::{ChangeId, ConversationId, DeviceId, Group, LoginId, Seq, UserId};
 use crate::links::LinkNumber;
 use crate::messages::Run;
-use crate::push::Unpaged;
+use crate::push::{PagingWarning, Unpaged};
 use crate::refusal::Refusal;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,7 +59,12 @@ pub enum Event {
     },
     /// The cluster that owns a room has refused accepted messages, or has placed those of a user
     /// who has left. A member gets placed ones as [`Self::Posted`].
-    Answered { device: DeviceId, first_number: u64, count: u64, outcome: Outcome },
+    Answered {
+        device: DeviceId,
+        first_number: u64,
+        count: u64,
+        outcome: Outcome,
+    },
     /// The device must resend from `next`: it has skipped numbers, or it has to confirm refusals
     /// first.
     Expected {
@@ -69,25 +74,51 @@ pub enum Event {
         next: u64,
     },
     /// A conversation was created.
-    Opened { conversation: ConversationId },
+    Opened {
+        conversation: ConversationId,
+    },
     /// A user was renamed or deleted. Goes to those who have a direct conversation with them.
-    Renamed { user: UserId },
+    Renamed {
+        user: UserId,
+    },
     /// A local user's entry in the directory was added or changed.
-    PersonChanged { user: UserId },
+    PersonChanged {
+        user: UserId,
+    },
     /// Accompanies [`Self::PersonChanged`] if a text of the user's profile is another one now.
-    ProfileChanged { user: UserId, text: ProfileText },
+    ProfileChanged {
+        user: UserId,
+        text: ProfileText,
+    },
     /// The mentions, pins or unread mark in a conversation changed: for this user, or for all
     /// members.
-    DetailsChanged { conversation: ConversationId, user: Option<UserId> },
+    DetailsChanged {
+        conversation: ConversationId,
+        user: Option<UserId>,
+    },
     /// A message of this device has an `@all` that its sender may not use.
-    AllIgnored { device: DeviceId },
+    AllIgnored {
+        device: DeviceId,
+    },
     /// A message of this device has the urgent marker, but is posted as an ordinary message.
-    UrgentIgnored { device: DeviceId, why: Unpaged },
+    UrgentIgnored {
+        device: DeviceId,
+        why: Unpaged,
+    },
+    PagingWarning {
+        device: DeviceId,
+        warning: PagingWarning,
+    },
     /// A room was created or changed: its members need the new settings and counts.
-    RoomChanged { room: ConversationId },
+    RoomChanged {
+        room: ConversationId,
+    },
     /// A user's role or notification level in a room changed. Goes to that user, and in small rooms
     /// to all members.
-    RoleChanged { room: ConversationId, user: UserId },
+    RoleChanged {
+        room: ConversationId,
+        user: UserId,
+    },
     /// New messages in a conversation: all those of one entry, in order.
     Posted {
         conversation: ConversationId,
@@ -95,9 +126,15 @@ pub enum Event {
         runs: Vec<Run>,
     },
     /// Another cluster's row changed, or there are new exports to it.
-    Linked { number: LinkNumber },
+    Linked {
+        number: LinkNumber,
+    },
     /// A user's read time has advanced. Goes only to that user.
-    ReadTime { conversation: ConversationId, user: UserId, at_ms: u64 },
+    ReadTime {
+        conversation: ConversationId,
+        user: UserId,
+        at_ms: u64,
+    },
     /// A member's delivered or read marker moved.
     Marked {
         conversation: ConversationId,

@@ -67,9 +67,8 @@ pub enum Feature {
     Headlines,
     /// Each webhook stores its layout.
     HookLayouts,
-    /// A message with the urgent marker that would page nobody is posted as an ordinary message,
-    /// unless [`crate::messages::Body::must_page`] is set.
-    UrgentFallback,
+    /// Message metadata, individual alerts, teams, mute, "away until" and proof for drills.
+    Paging,
     /// The state records a direct upgrade from 0.3.0.
     UpgradeOrigin,
 }
@@ -88,7 +87,7 @@ impl Feature {
             | PairingLinks | IrcState | SkippedSendNumbers | RecordedLosses | FieldLists => 6,
             FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push
             | Headlines => 7,
-            HookLayouts | UrgentFallback | UpgradeOrigin => 8,
+            HookLayouts | Paging | UpgradeOrigin => 8,
         })
     }
 }

@@ -448,28 +448,64 @@ pub const ENDPOINT_BYTES: usize = 2048;
 pub const ENDPOINT_FIELD_BYTES: usize = 300;
 /// The pause between two pushes for one conversation, since iPhones do not merge them.
 pub const PUSH_GAP_MS: u64 = 30_000;
-/// After this many unread pushes, a conversation's pause is [`FLOOD_GAP_MS`]. Nobody can mute a
-/// direct conversation, so its other user could else ring all night.
-pub const UNREAD_PUSHES: u32 = 10;
-pub const FLOOD_GAP_MS: u64 = 3_600_000;
 /// The time in which the daily limits count.
 pub const RINGING_WINDOW_MS: u64 = 86_400_000;
 /// How often an urgent message rings.
 pub const URGENT_ROUNDS: u32 = 15;
 /// People whom one urgent message calls. Each answer writes them all.
-pub const URGENT_RECIPIENTS: usize = 100;
+pub const URGENT_RECIPIENTS: usize = 2000;
 /// Open urgent messages of one sender.
 pub const OPEN_URGENT: usize = 3;
 /// Urgent messages of one sender in a day. The sender's row keeps as many.
 pub const DAILY_URGENT: usize = 20;
-/// Repeats from one sender to one person in a day. Further urgent messages ring once.
-pub const DAILY_REPEATS: u32 = 60;
-/// Open urgent messages in one room. Each member gets all of them with every change.
+/// Open urgent messages in one room, without alerts. Each member gets all of them with every change.
 pub const ROOM_URGENT: usize = 16;
 /// Ended urgent messages of a conversation whose answers clients still get.
 pub const ENDED_URGENT: usize = 8;
 /// Firing alerts that one webhook tracks. Each request rewrites the row that holds them.
 pub const FIRING_ALERTS: usize = 2048;
+/// Open urgent messages of one webhook. Further alerts are merged into the newest.
+pub const OPEN_ALERTS: usize = 8;
+/// Length of a field's path, or of a state's value, in a webhook's settings.
+pub const ALERT_FIELD_BYTES: usize = 256;
+/// Values of a webhook's state field that end an alert.
+pub const RESOLVED_VALUES: usize = 16;
+/// Owners of a room who stand in for a webhook's unreachable recipients.
+pub(crate) const FALLBACK_OWNERS: usize = 16;
+/// Urgent messages of a conversation that a client gets at a time.
+pub(crate) const LISTED_URGENT: usize = 64;
+/// Names that a client gets with all urgent messages of a conversation, which must fit into a frame.
+pub const LISTED_NAMES: usize = 2400;
+/// Names of one urgent message that those get who neither sent it nor moderate its room. Otherwise
+/// the traffic would be quadratic in the number of recipients.
+pub const BYSTANDER_NAMES: usize = 100;
+/// Names that an urgent message's record lists as excluded. It counts the rest.
+pub(crate) const EXCLUDED_NAMES: usize = 100;
+/// Enough for `name@cluster`.
+pub(crate) const EXCLUDED_NAME_BYTES: usize = 65;
+/// Names in one message that apply writes.
+pub(crate) const NOTE_NAMES: usize = 100;
+/// Up to this many recipients, each acknowledgement enters the history at once.
+pub(crate) const PROMPT_ACKNOWLEDGEMENTS: usize = 20;
+/// Urgent messages that one `ack all` covers. Its author is told how many are left.
+pub(crate) const ACKNOWLEDGED_AT_ONCE: usize = 32;
+/// Nobody reads a page and types a response to it in less time.
+pub(crate) const REACTION_TIME_MS: u64 = 3_000;
+/// For this long after a page has ended, a response may still be meant for it.
+pub(crate) const LATE_RESPONSE_MS: u64 = 120_000;
+/// Pushes that wait in a subscription's row. Pages are not among them.
+pub(crate) const QUEUED_PUSHES: usize = 64;
+/// A message's metadata lists this many alerts and labels, and more in proportion to its text.
+pub(crate) const METADATA_ITEMS: usize = 4;
+pub(crate) const BYTES_PER_METADATA_ITEM: usize = 24;
+/// Teams of a cluster. They share one row.
+pub const TEAMS: usize = 100;
+/// Members of a team. A mention of the team writes the row of each.
+pub const TEAM_MEMBERS: usize = 50;
+/// Conversations that one user has muted.
+pub const MUTES: usize = 500;
+/// The end of a mute without a time limit: the start of the year 9999.
+pub const FOREVER_MS: u64 = 253_370_764_800_000;
 
 /// Appends an item, and forgets the oldest ones beyond `most`.
 pub(crate) fn push<T>(list: &mut Vec<T>, item: T, most: usize) {

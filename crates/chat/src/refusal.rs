@@ -133,6 +133,12 @@ pub enum Refusal {
     UrgentRecipients,
     /// An urgent message is for another cluster's user or room.
     UrgentLinked,
+    NoSuchTeam,
+    NotTeamManager,
+    TeamMemberInvalid,
+    TeamTooLarge,
+    TooManyMutes,
+    WrongDrillCode,
 }
 
 impl Refusal {
@@ -242,14 +248,20 @@ impl Refusal {
         (
             Self::TooManyUrgent,
             54,
-            "too many urgent messages (3 open, 20 a day): call one off, or send a plain one",
+            "too many urgent messages (3 open, 20 a day, 16 open in a room): cancel one, or send a plain one",
         ),
         (
             Self::UrgentRecipients,
             55,
-            "an urgent message calls 1 to 100 other people who are here: name them with @",
+            "an urgent message pages 1 to 2,000 other people who are here: name them with @",
         ),
         (Self::UrgentLinked, 56, "urgent messages stay within one cluster: send a plain one"),
+        (Self::NoSuchTeam, 57, "there is no such team: an administrator can add it"),
+        (Self::NotTeamManager, 58, "you may not change this team: ask an administrator"),
+        (Self::TeamMemberInvalid, 59, "a name is unknown, disabled or a bot: check the list"),
+        (Self::TeamTooLarge, 60, "a team has at most 50 members, and a cluster 100 teams"),
+        (Self::TooManyMutes, 61, "you have muted 500 conversations: unmute one first"),
+        (Self::WrongDrillCode, 62, "this is not the code in the drill's push notification"),
     ];
 
     /// The stable code, from 1.

@@ -9,7 +9,7 @@ use crate::ids::{
 use crate::links::{ChainHash, Export, Link, LinkNumber, UnseenRun};
 use crate::messages::Run;
 use crate::name::{RoomName, UserName};
-use crate::push::{ClusterPush, DrillResult, HookCalls, Subscription, Urgent};
+use crate::push::{ClusterPush, DrillResult, FiringAlert, HookCalls, Subscription, Teams, Urgent};
 use crate::refusal::Refusal;
 use crate::rooms::{Switch, Switches};
 use crate::shards::ShardMap;
@@ -35,6 +35,7 @@ pub enum Write {
     RoomMember(RoomMember),
     Shards(ShardMap),
     Shelf(Shelf),
+    Teams(Teams),
     /// The messages of one entry in one conversation.
     History {
         conversation: ConversationId,
@@ -140,7 +141,7 @@ pub struct User {
     pub account: Account,
     pub profile: Profile,
     pub space: UserSpace,
-    /// The user's last urgent messages, oldest first; at most [`crate::limits::DAILY_URGENT`].
+    /// The user's last urgent messages, oldest first.
     pub urgent: Vec<Urgent>,
 }
 
@@ -238,6 +239,10 @@ pub struct Profile {
     /// The user's last applied [`crate::command::SetAttribute`] commands, the newest last.
     pub changes: Vec<ChangeId>,
     pub irc: IrcProfile,
+    /// Until this time the user gets no pushes and no pages. It may have passed.
+    pub away_until_ms: Option<u64>,
+    /// Conversations whose ordinary messages are not pushed, each until a time that may have passed.
+    pub mutes: Vec<(ConversationId, u64)>,
 }
 
 /// Messages that their reader has marked as unread. Read markers never move back, since others see
@@ -293,6 +298,7 @@ pub struct Token {
     /// A webhook's last posts, oldest first.
     pub posts: Vec<RecentPost>,
     pub calls: HookCalls,
+    pub firing: Vec<FiringAlert>,
     /// Read it through [`crate::state::State::hook_layout`], which also covers older formats.
     pub layout: HookLayout,
 }

@@ -10,6 +10,7 @@ use crate::ids::{ClusterId, ConversationId, DeviceId, Format, Group, Seq, UserId
 use crate::indexes::{RoomIndex, UserDevices};
 use crate::links::{Link, LinkNumber};
 use crate::name::{RoomName, UserName};
+use crate::push::Teams;
 use crate::push::index::PushIndex;
 use crate::refusal::Refusal;
 use crate::rooms::{ListedRoom, RoomState};
@@ -76,6 +77,7 @@ pub struct State {
     /// Users of other clusters, by cluster and name.
     pub(crate) remote_names: BTreeMap<(ClusterId, UserName), UserId>,
     pub(crate) shelves: Shelves,
+    pub(crate) teams: Teams,
     pub(crate) push_index: PushIndex,
 }
 
@@ -137,6 +139,7 @@ impl State {
                 }
                 Command::Recover { generation, skip } => self.recover(at_ms, *generation, *skip),
             }
+            self.log_new_acknowledgements(&mut changes);
         }
         self.finish(changes)
     }
@@ -168,6 +171,7 @@ impl State {
         writes.extend(changes.shards.then(|| Write::Shards(self.shards.clone())));
         let shelves = changes.shelves.iter().filter_map(|id| self.shelf(*id));
         writes.extend(shelves.cloned().map(Write::Shelf));
+        writes.extend(changes.teams.then(|| Write::Teams(self.teams.clone())));
         writes.extend(changes.index.into_iter().map(Write::SentIndex));
         for (link, (before, items)) in changes.exports {
             let first = before.position + 1;
@@ -209,6 +213,7 @@ impl State {
             Write::RoomMember(row) => self.index_member(row),
             Write::Shards(row) => self.shards = row,
             Write::Shelf(row) => self.shelves.put(row),
+            Write::Teams(row) => self.teams = row,
             Write::History { .. } | Write::SentIndex(_) | Write::Exports { .. } => {}
         }
     }
@@ -237,6 +242,7 @@ impl State {
             .chain(room_members.map(Write::RoomMember))
             .chain((self.shards.version > 0).then(|| Write::Shards(self.shards.clone())))
             .chain(self.shelves.rows.values().cloned().map(Write::Shelf))
+            .chain((self.teams.version > 0).then(|| Write::Teams(self.teams.clone())))
     }
 
     pub const fn supports(&self, feature: Feature) -> bool {

@@ -337,6 +337,7 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
             | Event::Answered { device, .. }
             | Event::AllIgnored { device }
             | Event::UrgentIgnored { device, .. }
+            | Event::PagingWarning { device, .. }
             | Event::Expected { device, .. } => Audience::Device(*device),
             Event::Opened { conversation }
             | Event::Posted { conversation, .. }

@@ -166,7 +166,7 @@ const fn of_account(command: &AccountCommand) -> Cause {
             UserAction::ResetPassword { .. } => AdminOp::ResetPassword,
             UserAction::Revoke(_) => AdminOp::RevokeDevices,
             UserAction::SetOperator(_) | UserAction::SetEmergency(_) => AdminOp::Operator,
-            UserAction::SetHookLayout { .. } => AdminOp::AddHook,
+            UserAction::SetHookLayout { .. } | UserAction::SetHookCalls { .. } => AdminOp::AddHook,
         }),
     }
 }

@@ -59,6 +59,8 @@ const PENDING: &str = "pending";
 const PENDING_ROOMS: &str = "pending_rooms";
 /// The pending rows of shards and shelves, separate for the same reason.
 const PENDING_SHARDS: &str = "pending_shards";
+/// The same for the teams.
+const PENDING_TEAMS: &str = "pending_teams";
 
 fn row_document(row: &Row) -> Document {
     doc! { "table": int(u64::from(row.table as u32)), "key": bytes(&row.key), "value": bytes(&row.value) }
@@ -128,7 +130,8 @@ pub(super) async fn read(db: &Db) -> Result<Applied, StoreError> {
         membership_id: read.get("membership_at")?,
     };
     let newer = |field| if read.has(field) { read.list(field) } else { Ok(&[][..]) };
-    let pending = [read.list(PENDING)?, newer(PENDING_ROOMS)?, newer(PENDING_SHARDS)?];
+    let pending =
+        [read.list(PENDING)?, newer(PENDING_ROOMS)?, newer(PENDING_SHARDS)?, newer(PENDING_TEAMS)?];
     let pending = pending.into_iter().flatten();
     let pending = pending.map(|row| row.as_document().ok_or_else(|| read.bad(PENDING)));
     let pending: Vec<Row> =
@@ -204,9 +207,10 @@ pub(super) fn flush_fields(checkpoint: &Checkpoint, pending: &[Row]) -> Document
     let field_of = |row: &Row| match row.table {
         Table::Rooms | Table::RoomMembers => PENDING_ROOMS,
         Table::Shards | Table::Shelves => PENDING_SHARDS,
+        Table::Teams => PENDING_TEAMS,
         _ => PENDING,
     };
-    for field in [PENDING, PENDING_ROOMS, PENDING_SHARDS] {
+    for field in [PENDING, PENDING_ROOMS, PENDING_SHARDS, PENDING_TEAMS] {
         let rows = pending.iter().filter(|row| field_of(row) == field);
         fields.insert(field, rows.map(row_document).collect::<Vec<_>>());
     }

@@ -32,6 +32,7 @@ pub(super) const MEMBERS: &str = "members";
 pub(super) const SHARDS: &str = "shards";
 /// The shelves of files. Their chunks are among the messages.
 pub(super) const FILES: &str = "files";
+pub(super) const TEAMS: &str = "teams";
 /// Exports to other clusters.
 pub(super) const EXPORTS: &str = "exports";
 /// Messages of a snapshot that will replace all others.
@@ -42,8 +43,20 @@ pub(super) const INCOMING_EXPORTS: &str = "incoming_exports";
 pub(super) const INCOMING_STATE: &str = "incoming_state";
 
 /// Collections of the small state, in the order in which they are loaded.
-pub(super) const SMALL: [&str; 11] =
-    [CLUSTER, USERS, DEVICES, CONVERSATIONS, CURSORS, SENDS, LINKS, ROOMS, MEMBERS, SHARDS, FILES];
+pub(super) const SMALL: [&str; 12] = [
+    CLUSTER,
+    USERS,
+    DEVICES,
+    CONVERSATIONS,
+    CURSORS,
+    SENDS,
+    LINKS,
+    ROOMS,
+    MEMBERS,
+    SHARDS,
+    FILES,
+    TEAMS,
+];
 
 /// In every document: the number of the write that changed it last. See `fence`.
 pub(super) const WRITTEN: &str = "written";

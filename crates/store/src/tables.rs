@@ -67,7 +67,7 @@ pub(super) fn visit_all(
 }
 
 /// The tables of the small state, in the order in which they are loaded.
-pub(super) const SMALL: [Table; 11] = [
+pub(super) const SMALL: [Table; 12] = [
     Table::Meta,
     Table::Users,
     Table::Devices,
@@ -79,6 +79,7 @@ pub(super) const SMALL: [Table; 11] = [
     Table::RoomMembers,
     Table::Shards,
     Table::Shelves,
+    Table::Teams,
 ];
 
 pub const fn is_small(table: Table) -> bool {

@@ -184,6 +184,7 @@ mod tests {
             window_ms: WINDOW_MS,
             only_if_first: false,
             alert: None,
+            report: None,
             bodies: vec![Body::text("disk full")],
         }
     }

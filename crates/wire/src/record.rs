@@ -96,6 +96,8 @@ pub enum Table {
     Shards = 15,
     /// The shelves of files by ID.
     Shelves = 16,
+    /// One row, once a team was set.
+    Teams = 17,
     /// Edits and deletions: like [`Table::Edits`], but first by their kind and the message's origin,
     /// so that a lookup reads only what it returns. A store makes these rows itself.
     Changes = 31,
@@ -103,7 +105,7 @@ pub enum Table {
 
 impl Table {
     /// In the order of their numbers; without those whose rows never leave a store.
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 16] = [
         Self::Meta,
         Self::Users,
         Self::Devices,
@@ -119,6 +121,7 @@ impl Table {
         Self::RoomMembers,
         Self::Shards,
         Self::Shelves,
+        Self::Teams,
     ];
 
     pub fn from_number(number: u32) -> Option<Self> {

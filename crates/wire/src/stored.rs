@@ -22,6 +22,7 @@ pub fn rows(log_index: LogIndex, write: &Write) -> Vec<Row> {
     match write {
         Write::Meta(m) => row(Table::Meta, META_KEY.into(), encode::<pb::MetaRow>(m)),
         Write::Shards(s) => row(Table::Shards, META_KEY.into(), encode::<pb::ShardsRow>(s)),
+        Write::Teams(t) => row(Table::Teams, META_KEY.into(), encode::<pb::TeamsRow>(t)),
         Write::User(u) => row(Table::Users, user_key(u.id), encode::<pb::UserRow>(u)),
         Write::Device(d) => row(Table::Devices, device_key(d.id), encode::<pb::DeviceRow>(d)),
         Write::Conversation(c) => {
@@ -61,6 +62,7 @@ pub fn write_of(row: &Row) -> Result<Write, WireError> {
             (Write::Meta(decode::<pb::MetaRow, _>(value)?), Bytes::from_static(META_KEY))
         }
         Table::Shards => (Write::Shards(decode::<pb::ShardsRow, _>(value)?), META_KEY.into()),
+        Table::Teams => (Write::Teams(decode::<pb::TeamsRow, _>(value)?), META_KEY.into()),
         Table::Users => {
             let user: rows::User = decode::<pb::UserRow, _>(value)?;
             let key = user_key(user.id);

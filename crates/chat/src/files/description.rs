@@ -56,8 +56,7 @@ impl Body {
             return None;
         }
         let id = *self.data().first_chunk()?;
-        let text = Self::new(BodyKind::Text, self.data().slice(id.len()..), self.refers_to);
-        Some((UploadId(id), text.with_must_page(self.must_page)))
+        Some((UploadId(id), self.with_content(BodyKind::Text, self.data().slice(id.len()..))))
     }
 }
 

@@ -80,7 +80,7 @@ impl State {
         link.exported.hash = chain_hash(&before.hash, &export);
         changes.link(number);
         let pending = changes.exports.entry(number);
-        pending.or_insert_with(|| (before, Vec::new())).1.push(export);
+        pending.or_insert_with(|| (before, Vec::new())).1.push(export.without_metadata());
     }
 
     /// The member of a direct conversation who belongs to another cluster, if any.

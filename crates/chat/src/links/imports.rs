@@ -67,6 +67,7 @@ impl State {
             return;
         }
         for item in &import.items {
+            let item = &item.clone().without_metadata();
             let result = match item {
                 Export::Messages(messages) | Export::Deleted { messages, .. } => {
                     self.import_messages(changes, number, at_ms, messages).map_err(|refusal| {

@@ -27,6 +27,19 @@ pub enum Export {
 }
 
 impl Export {
+    /// Metadata refers to local seqs and is not part of the chain's hash, so it never crosses a link.
+    pub(crate) fn without_metadata(mut self) -> Self {
+        let bodies = match &mut self {
+            Self::Messages(messages) | Self::Deleted { messages, .. } => Some(&mut messages.bodies),
+            Self::Room(room) | Self::DeletedInRoom { room, .. } => {
+                room.run_mut().map(|run| &mut run.bodies)
+            }
+            Self::Marks(_) => None,
+        };
+        bodies.into_iter().flatten().for_each(Body::remove_metadata);
+        self
+    }
+
     /// The features that a cluster needs to import it.
     pub fn needs(&self) -> LinkFeatures {
         let for_changes = |bodies: &[Body]| {

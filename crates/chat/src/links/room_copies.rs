@@ -624,7 +624,11 @@ fn note_from(alias: &str, body: &Body, format: Format) -> Body {
         Note::Voice(user, on) => Note::Voice(name(user), on),
         Note::Renamed(room) => Note::Renamed(name(room)),
         // Older servers do not know these notes and store them unchanged, so all servers must.
-        Note::Pinned(_) | Note::Unpinned | Note::Unanswered(_) => return body.clone(),
+        Note::Pinned(_)
+        | Note::Unpinned
+        | Note::Unanswered(_)
+        | Note::Acknowledged(_)
+        | Note::Taken(_) => return body.clone(),
         note => note,
     };
     note.body_with(reason)

@@ -3,10 +3,10 @@
 
 use crate::changes::Changes;
 use crate::feature::Feature;
-use crate::ids::{ConversationId, MessageId, ONLY_GROUP, SYSTEM_GROUP, UserId};
+use crate::ids::{ConversationId, MessageId, ONLY_GROUP, UserId};
 use crate::links::imports::Rejected;
 use crate::links::{LinkFeatures, LinkNumber, Messages, RoomUpdate, TurnedDown, UnseenRun};
-use crate::messages::{Body, Run};
+use crate::messages::Body;
 use crate::refusal::Refusal;
 use crate::state::State;
 
@@ -69,25 +69,12 @@ impl State {
         if count == 0 {
             return Ok(());
         }
-        let first_seq = direct.row.last_seq.next();
         let link = self.links.get_mut(&number).ok_or(Rejected)?;
         link.refused = link.refused.saturating_add(count);
         link.undelivered_ms = self.meta.last_at_ms;
         let message = MessageId { origin, device, group: ONLY_GROUP, number: first_number };
         let body = Body::reply(notice(&link.alias, count, refusal), message);
-        let run = Run {
-            conversation: id,
-            first_seq,
-            at_ms: self.meta.last_at_ms,
-            sender: to,
-            sender_name: String::new(),
-            origin: self.meta.cluster,
-            device: self.note_device(id),
-            group: SYSTEM_GROUP,
-            first_number: first_seq.0,
-            bodies: vec![body],
-        };
-        self.append(changes, run);
+        self.add_notice(changes, id, to, body);
         Ok(())
     }
 }

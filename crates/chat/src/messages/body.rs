@@ -2,6 +2,7 @@
 
 use crate::files::Attachment;
 use crate::ids::MessageId;
+use crate::messages::metadata::Metadata;
 use bytes::Bytes;
 use std::sync::Arc;
 
@@ -53,6 +54,15 @@ impl BodyKind {
 /// The data of deletions and of deleted messages, because no body is empty.
 const DELETED: &[u8] = b"deleted";
 
+static NO_METADATA: Metadata = Metadata {
+    urgency: None,
+    response: None,
+    acknowledgements: Vec::new(),
+    is_unanswered: false,
+    alerts: Vec::new(),
+    labels: Vec::new(),
+};
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Body {
     pub kind: BodyKind,
@@ -64,6 +74,8 @@ pub struct Body {
     /// The sender explicitly asked for an urgent message, so it is rejected if it would page nobody.
     /// Has no effect without the urgent marker. It travels with a send, and is not part of the history.
     pub must_page: bool,
+    /// `None` in place of the default, which most messages have.
+    metadata: Option<Arc<Metadata>>,
 }
 
 impl Body {
@@ -75,11 +87,59 @@ impl Body {
             data,
             refers_to,
             must_page: false,
+            metadata: None,
         }
     }
 
     pub fn with_data(&self, data: impl Into<Bytes>) -> Self {
-        Self::new(self.kind, data, self.refers_to).with_must_page(self.must_page)
+        self.with_content(self.kind, data)
+    }
+
+    pub(crate) fn with_content(&self, kind: BodyKind, data: impl Into<Bytes>) -> Self {
+        Self {
+            must_page: self.must_page,
+            metadata: self.metadata.clone(),
+            ..Self::new(kind, data, self.refers_to)
+        }
+    }
+
+    /// Empty for messages of other clusters, and for those from before format 8.
+    pub fn metadata(&self) -> &Metadata {
+        self.metadata.as_deref().unwrap_or(&NO_METADATA)
+    }
+
+    pub const fn has_metadata(&self) -> bool {
+        self.metadata.is_some()
+    }
+
+    pub fn with_metadata(self, metadata: Metadata) -> Self {
+        Self { metadata: (metadata != NO_METADATA).then(|| Arc::new(metadata)), ..self }
+    }
+
+    /// Changes the metadata, and shortens its lists to what the size of the text allows.
+    pub fn edit_metadata(&mut self, edit: impl FnOnce(&mut Metadata)) {
+        let mut metadata = self.metadata.take().map(Arc::unwrap_or_clone).unwrap_or_default();
+        edit(&mut metadata);
+        metadata.fit_to(self.data.len());
+        self.metadata = (metadata != NO_METADATA).then(|| Arc::new(metadata));
+    }
+
+    pub fn remove_metadata(&mut self) {
+        self.metadata = None;
+    }
+
+    /// Replaces the metadata with what the text says. A server calls this where a message enters, so
+    /// a client cannot forge metadata.
+    pub fn interpret(&mut self, is_from_bot: bool) {
+        let found = match self.kind {
+            BodyKind::Text => Metadata::of_text(&self.data, is_from_bot),
+            BodyKind::Edit => Metadata::of_edit(&self.data, is_from_bot),
+            _ => self
+                .upload()
+                .map(|(_, text)| Metadata::of_text(text.data(), is_from_bot))
+                .unwrap_or_default(),
+        };
+        self.edit_metadata(|metadata| *metadata = found);
     }
 
     pub fn with_must_page(self, must_page: bool) -> Self {
@@ -117,6 +177,7 @@ impl Body {
             (Some(file), Ok(caption)) => self.with_data(file.text_with(caption)),
             _ => self.with_data(edit.data.clone()),
         };
+        self.edit_metadata(|metadata| metadata.labels.clone_from(&edit.metadata().labels));
     }
 
     pub fn text(text: impl Into<String>) -> Self {

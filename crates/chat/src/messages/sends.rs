@@ -6,7 +6,7 @@ use crate::changes::Changes;
 use crate::command::{Send, Target};
 use crate::event::{Event, Outcome};
 use crate::feature::Feature;
-use crate::ids::{ConversationId, DeviceId, ONLY_GROUP, UserId};
+use crate::ids::{ConversationId, DeviceId, ONLY_GROUP, SYSTEM_GROUP, Seq, UserId};
 use crate::limits;
 use crate::links::Link;
 use crate::messages::edits::Sender;
@@ -15,6 +15,7 @@ use crate::push::{Paging, Unpaged};
 use crate::refusal::Refusal;
 use crate::rows::{Conversation, MarkerPair, Sent, SentIndex};
 use crate::state::State;
+use std::borrow::Cow;
 
 /// Consecutive messages of a `Send` that have passed the checks.
 #[derive(Clone, Copy)]
@@ -62,9 +63,10 @@ impl State {
             let bodies = self.attach_files(changes, device, next, bodies);
             // An urgent message is posted alone, since its limits depend on all before it.
             let has_urgent = self.supports(Feature::Push);
-            let is_plain = |body: &Body| !(has_urgent && body.is_marked_urgent());
+            let is_plain = |body: &Body| !(has_urgent && self.asks_to_page(body));
+            let parts: Vec<_> = bodies.chunk_by(|a, b| is_plain(a) && is_plain(b)).collect();
             let mut number = next;
-            for part in bodies.chunk_by(|a, b| is_plain(a) && is_plain(b)) {
+            for part in parts {
                 if !self.post(changes, at_ms, send, sender, number, part) {
                     return;
                 }
@@ -91,20 +93,24 @@ impl State {
             let from = Sender { user: sender, device: send.device, number };
             let conversation = self.check_body(resolved, send.to, from, body)?;
             quota.take(body)?;
-            if body.is_marked_urgent() && self.supports(Feature::Push) {
-                paging = Some(self.paging_of(sender, send.device, conversation, body)?);
-            } else if body.is_marked_urgent() && !body.must_page {
+            if self.asks_to_page(body) && self.supports(Feature::Push) {
+                paging = Some(self.paging_of(changes, sender, send.device, conversation, body)?);
+            } else if self.asks_to_page(body) && !body.must_page {
                 // A client that sets `must_page` checks the servers' version itself.
                 paging = Some(Paging::Ordinary(Unpaged::OldServers));
             }
             Ok(conversation)
         };
         let results: Vec<_> = (number..).zip(bodies).map(check).collect();
+        let mut bodies = Cow::Borrowed(bodies);
         // The warning precedes the outcome, since a script exits as soon as it has the outcome.
         if let Some(Paging::Ordinary(why)) = paging {
             changes.events.push(Event::UrgentIgnored { device: send.device, why });
+            for body in bodies.to_mut() {
+                body.edit_metadata(|metadata| metadata.urgency = None);
+            }
         }
-        let mut rest = bodies;
+        let mut rest = &*bodies;
         for same in results.chunk_by(|a, b| a == b) {
             let (bodies, later) = rest.split_at(same.len());
             rest = later;
@@ -126,7 +132,7 @@ impl State {
             }
         }
         if let Some(Paging::Urgent(call)) = paging {
-            self.open_call(changes, send.device, call);
+            self.start_paging(changes, send.device, *call);
         }
         true
     }
@@ -209,7 +215,7 @@ impl State {
         let direct = || self.conversations.get(&conversation).map(|direct| direct.row.last_seq);
         let Some(last_seq) = in_room.or_else(direct) else { return };
         let first_seq = last_seq.next();
-        let run = Run {
+        let mut run = Run {
             conversation,
             first_seq,
             at_ms,
@@ -221,6 +227,7 @@ impl State {
             first_number,
             bodies: bodies.to_vec(),
         };
+        self.follow_responses(changes, &mut run);
         let last_number = first_number + count - 1;
         if in_room.is_some() {
             self.append_to_room(changes, run);
@@ -232,11 +239,35 @@ impl State {
         changes.events.push(Event::Outcome { device, group, first_number, count, outcome });
     }
 
+    /// Appends a message that apply has written to a direct conversation, in the name of a member.
+    pub(crate) fn add_notice(
+        &mut self,
+        changes: &mut Changes,
+        id: ConversationId,
+        sender: UserId,
+        body: Body,
+    ) {
+        let Some(first_seq) = self.last_seq(id).map(Seq::next) else { return };
+        let run = Run {
+            conversation: id,
+            first_seq,
+            at_ms: self.meta.last_at_ms,
+            sender,
+            sender_name: String::new(),
+            origin: self.meta.cluster,
+            device: self.note_device(id),
+            group: SYSTEM_GROUP,
+            first_number: first_seq.0,
+            bodies: vec![body],
+        };
+        self.append(changes, run);
+    }
+
     /// Appends messages to their direct conversation.
     pub(crate) fn append(&mut self, changes: &mut Changes, run: Run) {
         let bytes = self.count_run(changes, &run);
         self.follow_files(changes, &run);
-        self.follow_urgent(changes, &run);
+        self.follow_urgent_in_format_7(changes, &run);
         let has_new_message = !run.bodies.iter().all(|body| self.meta.is_change(body));
         let Some(direct) = self.conversations.get_mut(&run.conversation) else { return };
         let last_seq = run.last_seq();

@@ -1,5 +1,8 @@
 //! What a webhook request says about its sender's alerts.
 
+use crate::ids::Seq;
+use std::collections::BTreeSet;
+
 /// The state that a request reports for the alert with this ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Alert {
@@ -16,6 +19,33 @@ pub struct AlertReport {
     pub group: Option<u64>,
     /// The request lists every firing alert of its group, so the group's other alerts have ended.
     pub is_complete: bool,
+}
+
+impl AlertReport {
+    pub(crate) fn firing(&self) -> BTreeSet<u64> {
+        let firing = |alert: &Alert| if let Alert::Firing(id) = alert { Some(*id) } else { None };
+        self.alerts.iter().filter_map(firing).collect()
+    }
+
+    pub(crate) fn resolved(&self) -> BTreeSet<u64> {
+        let resolved =
+            |alert: &Alert| if let Alert::Resolved(id) = alert { Some(*id) } else { None };
+        self.alerts.iter().filter_map(resolved).collect()
+    }
+}
+
+/// An alert that has paged and is not resolved yet. Stored in its webhook's row.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct FiringAlert {
+    pub id: u64,
+    pub group: Option<u64>,
+    /// The message with which it last started paging.
+    pub seq: Seq,
+    /// That message's send number.
+    pub number: u64,
+    /// The urgent message that pages or paged for it: that one, or a later one after a merge. `None`
+    /// once its message is deleted.
+    pub page: Option<Seq>,
 }
 
 /// Paths of the fields that describe an alert in a webhook's requests. An empty one is guessed.

@@ -1,7 +1,9 @@
 //! The commands of servers and administrators. Those of users are attributes.
 
 use crate::ids::{ConversationId, DeviceId, Seq, UserId};
+use crate::push::occasion::Occasion;
 use crate::push::subscription::Secret;
+use crate::push::team::ChangeTeam;
 
 /// Each may be repeated or delayed without harm.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,6 +29,8 @@ pub enum PushCommand {
         seq: Seq,
     },
     Drill(Drill),
+    /// Proposed from [`crate::feature::Feature::Paging`] on.
+    Team(ChangeTeam),
 }
 
 /// The result of one push.
@@ -39,15 +43,7 @@ pub struct Report {
     pub status: Status,
 }
 
-/// The reason for a push. A smaller value is sent first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Occasion {
-    Urgent { conversation: ConversationId, seq: Seq, round: u32 },
-    Test { at_ms: u64 },
-    Unread { conversation: ConversationId, upto: Seq },
-}
-
-/// Each status is final: the push is not sent again.
+/// After any status but `Delayed`, the push is not sent again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
     /// There was nothing to show, or it was too old.
@@ -59,6 +55,11 @@ pub enum Status {
     Rejected(u32),
     /// The service does not know the subscription, which ends it.
     Gone,
+    /// The push is overdue, and is still being tried. This status and the next are proposed from
+    /// [`crate::feature::Feature::Paging`] on.
+    Delayed,
+    /// The user has followed the link in the push, which acknowledges its message.
+    Confirmed,
 }
 
 /// An administrator's urgent message, which tests whom a real one would reach.

@@ -4,7 +4,7 @@
 use crate::ids::{DeviceId, Seq, UserId};
 use crate::limits;
 use crate::messages::{Body, BodyKind, Run};
-use crate::push::command::Occasion;
+use crate::push::occasion::Occasion;
 use crate::push::subscription::Subscription;
 use crate::push::urgent::{Reach, Urgent};
 use crate::rooms::ListedRoom;
@@ -52,7 +52,12 @@ impl State {
         let test = (at_ms > 0).then_some(Occasion::Test { at_ms });
         let listed = self.listed_after(user, Bound::Unbounded);
         let unread = listed.filter_map(|listed| self.due_in(user, subscription, listed));
-        urgent.chain(test).map(Due::at_once).chain(unread).collect()
+        urgent
+            .chain(subscription.queued.iter().map(|it| it.occasion()))
+            .chain(test)
+            .map(Due::at_once)
+            .chain(unread)
+            .collect()
     }
 
     fn due_in(&self, user: UserId, subscription: &Subscription, listed: Listed<'_>) -> Option<Due> {
@@ -68,14 +73,13 @@ impl State {
         // A restore may have set the log's time back.
         let own_ms = Some(subscription.since_ms).filter(|ms| *ms <= self.meta.last_at_ms);
         let since_ms = own_ms.unwrap_or(0).max(self.meta.push.since_ms);
-        let mut is_flood = markers.read < pushed.upto && pushed.count >= limits::UNREAD_PUSHES;
+        let since_ms = since_ms.max(self.quiet_until(user, conversation).unwrap_or(0));
         let mut only = None;
         let last_at_ms = match listed {
             Listed::Direct(direct) => direct.row.last_at_ms,
             Listed::Room(ListedRoom { room, member }) => {
                 match member.notify {
-                    // The user has asked for this flood.
-                    Notify::All if room.unread(member) > 0 => is_flood = false,
+                    Notify::All if room.unread(member) > 0 => {}
                     Notify::All | Notify::Nothing => return None,
                     Notify::Mentions => only = Some(room.mentioned(member)),
                 }
@@ -93,7 +97,7 @@ impl State {
             only,
             since_ms,
             last_ms: pushed.at_ms,
-            gap_ms: if is_flood { limits::FLOOD_GAP_MS } else { limits::PUSH_GAP_MS },
+            gap_ms: limits::PUSH_GAP_MS,
         })
     }
 

@@ -11,6 +11,7 @@ pub(crate) struct PushIndex {
     /// The senders of the urgent messages that are not deleted.
     pub senders: BTreeMap<(ConversationId, Seq), UserId>,
     pub open: BTreeSet<(ConversationId, Seq)>,
+    pub drills: BTreeSet<(ConversationId, Seq)>,
 }
 
 impl PushIndex {
@@ -19,6 +20,9 @@ impl PushIndex {
         for urgent in user.urgent.iter().filter(|urgent| !urgent.is_deleted) {
             let key = (urgent.conversation, urgent.seq);
             step.map(&mut self.senders, key, user.id);
+            if urgent.is_drill {
+                step.set(&mut self.drills, key);
+            }
             if urgent.is_open() {
                 step.set(&mut self.open, key);
             }

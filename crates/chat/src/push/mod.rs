@@ -1,22 +1,47 @@
-//! Push notifications and urgent messages. There is no queue: [`State::due`] derives from the read
-//! markers and a subscription's progress what is still to be sent, so any server can send it.
+//! Push notifications and paging.
+//!
+//! Everyone whom an urgent message addresses is paged until they act on that message, or it ends.
+//! Anyone who cannot be paged is named. Load merges pages, and never drops one. `paging` and
+//! `hook_alerts` start paging, `rounds` continues it, and `responses` ends it.
+//!
+//! [`State::due`] derives from the read markers and a subscription's progress what is still to be
+//! sent, so any server can send it.
 //!
 //! [`State::due`]: crate::state::State::due
 
-mod alert;
-mod calls;
+pub(crate) mod alert;
+mod audience;
+mod availability;
 mod command;
 mod drills;
 mod due;
+mod format_7;
+mod hook_alerts;
 pub(crate) mod index;
+mod occasion;
+mod outcomes;
+mod paging;
+mod records;
+mod responses;
 mod rounds;
 mod subscription;
 mod subscriptions;
+mod team;
+mod teams;
+mod unreached;
+pub(crate) mod urgency;
 mod urgent;
 
-pub use alert::{Alert, AlertFields, AlertReport};
-pub use command::{Drill, Occasion, PushCommand, Report, Status};
+pub use alert::{Alert, AlertFields, AlertReport, FiringAlert};
+pub use audience::{Coverage, HookAudience};
+pub use command::{Drill, PushCommand, Report, Status};
 pub use due::Due;
+pub use hook_alerts::AlertPlan;
+pub use occasion::{Occasion, QueuedKind, QueuedPush};
+pub(crate) use responses::Responder;
 pub use subscription::{ClusterPush, Endpoint, PushKind, Pushed, Secret, Subscription};
+pub use team::{ChangeTeam, Team, TeamAction, Teams};
+pub use unreached::{Cause, PagingWarning, Unreached};
+pub use urgency::Urgency;
 pub(crate) use urgent::Paging;
-pub use urgent::{DrillResult, HookCalls, Reach, Recipient, Unpaged, Urgency, Urgent};
+pub use urgent::{DrillResult, HookCalls, Reach, Recipient, Unpaged, Urgent};

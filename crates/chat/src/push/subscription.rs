@@ -2,6 +2,7 @@
 
 use crate::ids::{ConversationId, Seq};
 use crate::limits;
+use crate::push::occasion::QueuedPush;
 use crate::refusal::Refusal;
 use std::fmt;
 
@@ -88,6 +89,10 @@ pub struct Subscription {
     pub shown_ms: u64,
     /// The HTTP status with which the service has rejected the last push; 0 if it accepted it.
     pub rejection: u32,
+    /// A page was overdue, and the service has not answered a push since.
+    pub is_delayed: bool,
+    /// The pushes that are due, but do not follow from the rest of the state.
+    pub queued: Vec<QueuedPush>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

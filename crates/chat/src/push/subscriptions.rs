@@ -4,11 +4,15 @@ use crate::changes::Changes;
 use crate::feature::Feature;
 use crate::ids::{DeviceId, Seq, UserId};
 use crate::limits;
-use crate::push::command::{Occasion, PushCommand, Report, Status};
+use crate::push::command::{PushCommand, Report, Status};
+use crate::push::occasion::Occasion;
+use crate::push::responses::Responder;
 use crate::push::subscription::{Endpoint, Pushed, Subscription};
+use crate::push::urgent::set_once;
 use crate::refusal::Refusal;
 use crate::rows::Device;
 use crate::state::State;
+use std::collections::BTreeSet;
 
 impl State {
     /// All subscriptions, in the order of their users.
@@ -38,16 +42,31 @@ impl State {
             {
                 push.is_paused = on;
                 push.since_ms = self.meta.last_at_ms;
+                changes.details.extend(self.push_index.open.iter().map(|(id, _)| (*id, None)));
             }
             PushCommand::SetKey(_) | PushCommand::Pause { .. } => {}
             PushCommand::Reports(ref reports) => {
                 reports.iter().for_each(|report| self.record_push(changes, *report));
+                let failed =
+                    reports.iter().filter_map(|report| match (report.occasion, report.status) {
+                        (
+                            Occasion::Urgent { conversation, seq, .. },
+                            Status::Rejected(_) | Status::Gone,
+                        ) => Some((conversation, seq)),
+                        _ => None,
+                    });
+                for (id, seq) in
+                    failed.filter(|_| self.supports(Feature::Paging)).collect::<BTreeSet<_>>()
+                {
+                    self.page_owners_if_needed(changes, id, seq);
+                }
             }
             PushCommand::NextRound { conversation, seq, round } => {
                 self.next_round(changes, conversation, seq, round);
             }
             PushCommand::End { conversation, seq } => self.end_urgent(changes, conversation, seq),
             PushCommand::Drill(ref drill) => self.begin_drill(changes, drill),
+            PushCommand::Team(ref change) => self.change_team(changes, change),
         }
     }
 
@@ -76,6 +95,7 @@ impl State {
         if new.endpoint.auth != endpoint.auth {
             // The pushes with the old secret may have been rejected or unreadable.
             new.rejection = 0;
+            new.is_delayed = false;
             new.rung.clear();
         }
         new.endpoint.clone_from(endpoint);
@@ -118,8 +138,49 @@ impl State {
         device: DeviceId,
         subscription: Option<Subscription>,
     ) {
+        let before = self.owner(device).map(|user| (user, self.push_problem(user)));
         self.edit_device(device, |row| row.push = subscription.map(Box::new));
         changes.devices.insert(device);
+        if let Some((user, problem)) = before
+            && problem != self.push_problem(user)
+        {
+            self.announce_availability(changes, user);
+        }
+    }
+
+    /// Whether this round of an open urgent message has not been sent to the subscription.
+    pub fn is_pending(&self, subscription: &Subscription, occasion: Occasion) -> bool {
+        let Occasion::Urgent { conversation, seq, round } = occasion else { return false };
+        self.push_index.open.contains(&(conversation, seq))
+            && subscription.rung_round(conversation, seq) < round
+    }
+
+    /// Records that a service has accepted a page for a device, or that it has also arrived there.
+    pub(crate) fn record_reach(
+        &mut self,
+        changes: &mut Changes,
+        by: Responder,
+        seq: Seq,
+        status: Status,
+    ) {
+        let id = by.conversation;
+        let is_drill =
+            self.supports(Feature::Paging) && self.urgent(id, seq).is_some_and(|it| it.is_drill);
+        self.edit_recipient(changes, id, seq, by.user, |recipient, now_ms| {
+            set_once(&mut recipient.accepted_ms, now_ms);
+            if status == Status::Accepted {
+                return;
+            }
+            set_once(&mut recipient.shown_ms, now_ms);
+            // The device in the user's hand matters more than one that merely displayed the push.
+            if is_drill && (status == Status::Confirmed || recipient.proof.is_none()) {
+                recipient.proof = Some(by.device);
+            }
+        });
+        if status == Status::Confirmed {
+            // This fails only if the user is no longer a recipient, and so has nothing to acknowledge.
+            self.acknowledge(changes, by, seq).unwrap_or_default();
+        }
     }
 
     fn record_push(&mut self, changes: &mut Changes, report: Report) {
@@ -134,11 +195,17 @@ impl State {
         match status {
             Status::Gone => return self.set_subscription(changes, device, None),
             Status::Rejected(status) => new.rejection = status,
-            Status::Shown => new.shown_ms = now_ms,
+            Status::Delayed => {
+                // Another server may have got through in the meantime.
+                new.is_delayed |= self.is_pending(old, occasion);
+                return self.set_subscription(changes, device, Some(new));
+            }
+            Status::Shown | Status::Confirmed => new.shown_ms = now_ms,
             Status::Accepted | Status::Skipped => {}
         }
+        new.is_delayed &= status == Status::Skipped;
         // A receipt may overtake the sender's report.
-        let is_accepted = matches!(status, Status::Accepted | Status::Shown);
+        let is_accepted = matches!(status, Status::Accepted | Status::Shown | Status::Confirmed);
         if is_accepted {
             new.accepted_ms = now_ms;
             new.rejection = 0;
@@ -146,10 +213,18 @@ impl State {
         match occasion {
             Occasion::Test { at_ms } if at_ms == new.test_ms => new.test_ms = 0,
             Occasion::Test { .. } => {}
+            Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } => {
+                new.queued.retain(|queued| queued.occasion() != occasion)
+            }
             Occasion::Urgent { conversation, seq, round } => {
                 new.record_round(conversation, seq, round);
                 if is_accepted {
-                    self.record_reach(changes, user, conversation, seq, status);
+                    self.record_reach(
+                        changes,
+                        Responder { user, device, conversation },
+                        seq,
+                        status,
+                    );
                 }
             }
             Occasion::Unread { conversation, upto } => {

@@ -1,42 +1,14 @@
-//! The record of an urgent message, and the marker by which a text asks to be one.
+//! The record of an urgent message.
 
-use crate::ids::{ConversationId, MessageId, Seq, UserId};
-
-/// The marker is part of the text, so older clients, IRC and exports show it, and can send it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Urgency {
-    Urgent,
-    /// Only [`crate::push::Drill`] rings with this marker.
-    Drill,
-}
-
-impl Urgency {
-    pub const fn marker(self) -> &'static str {
-        match self {
-            Self::Urgent => "[!urgent] ",
-            Self::Drill => "[!drill] ",
-        }
-    }
-
-    /// The text with this marker at its start, in place of any other.
-    pub fn mark(self, text: &str) -> String {
-        format!("{}{}", self.marker(), Self::split(text).1)
-    }
-
-    /// A text's marker, and the rest.
-    pub fn split(text: &str) -> (Option<Self>, &str) {
-        let urgency = Self::of(text.as_bytes());
-        (urgency, urgency.and_then(|it| text.strip_prefix(it.marker())).unwrap_or(text))
-    }
-
-    pub fn of(text: &[u8]) -> Option<Self> {
-        [Self::Urgent, Self::Drill].into_iter().find(|it| text.starts_with(it.marker().as_bytes()))
-    }
-}
+use crate::ids::{ConversationId, DeviceId, MessageId, Seq, UserId};
+use crate::limits;
+use crate::push::alert::AlertFields;
+use crate::push::unreached::Unreached;
+use crate::refusal::Refusal;
 
 /// The effect of a user's message with the urgent marker.
 pub(crate) enum Paging {
-    Urgent(Urgent),
+    Urgent(Box<Urgent>),
     Ordinary(Unpaged),
 }
 
@@ -50,8 +22,8 @@ pub enum Unpaged {
     OldServers,
 }
 
-/// It is kept in its sender's row, also for a time after its end. Times are log times, and 0 means
-/// not yet.
+/// An urgent message and its recipients' progress. Stored in the sender's row, also for a time after
+/// its end. Times are log times, and 0 means not yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Urgent {
     pub conversation: ConversationId,
@@ -71,6 +43,15 @@ pub struct Urgent {
     pub is_deleted: bool,
     /// Sorted by user.
     pub recipients: Vec<Recipient>,
+    /// Those whom the message addresses, but who could not become recipients.
+    pub excluded: Vec<Unreached>,
+    /// The author of the message that this one replies to, who stays addressed after an edit.
+    pub replied_to: Option<UserId>,
+    pub taken_by: Option<UserId>,
+    /// The number of the webhook's earlier messages for whose alerts this one pages too.
+    pub merged: u64,
+    /// It pages for alerts that the webhook no longer tracks, so resolving the others does not end it.
+    pub has_untracked: bool,
 }
 
 impl Urgent {
@@ -79,11 +60,41 @@ impl Urgent {
     }
 
     pub fn recipient(&self, user: UserId) -> Option<&Recipient> {
-        self.recipients.iter().find(|recipient| recipient.user == user)
+        self.recipients.get(self.recipients.binary_search_by_key(&user, |it| it.user).ok()?)
     }
 
     pub(crate) fn recipient_mut(&mut self, user: UserId) -> Option<&mut Recipient> {
-        self.recipients.iter_mut().find(|recipient| recipient.user == user)
+        let index = self.recipients.binary_search_by_key(&user, |it| it.user).ok()?;
+        self.recipients.get_mut(index)
+    }
+
+    /// Whether any recipient has acknowledged it.
+    pub fn is_acknowledged(&self) -> bool {
+        self.recipients.iter().any(|it| it.acknowledged_ms > 0)
+    }
+
+    /// Adds those who are not recipients yet, and extends the rounds for them. Repeated edits cannot
+    /// extend them without end.
+    pub(crate) fn add_recipients(&mut self, mut users: Vec<UserId>) {
+        users.retain(|user| self.recipient(*user).is_none());
+        if users.is_empty() {
+            return;
+        }
+        // A device remembers its last round, which may be this high if the user was a recipient before.
+        let round = self.round;
+        self.recipients.extend(users.into_iter().map(|user| Recipient {
+            user,
+            round,
+            ..Recipient::default()
+        }));
+        self.recipients.sort_by_key(|it| it.user);
+        self.rounds = round.saturating_sub(1).min(limits::URGENT_ROUNDS) + limits::URGENT_ROUNDS;
+    }
+}
+
+pub(crate) const fn set_once(time_ms: &mut u64, now_ms: u64) {
+    if *time_ms == 0 {
+        *time_ms = now_ms;
     }
 }
 
@@ -96,6 +107,10 @@ pub struct Recipient {
     pub accepted_ms: u64,
     pub shown_ms: u64,
     pub acknowledged_ms: u64,
+    /// They have acknowledged, but the history does not record that yet.
+    pub is_unlogged: bool,
+    /// In a drill: the device whose push is known to have arrived.
+    pub proof: Option<DeviceId>,
 }
 
 /// How far an urgent message has got with one person.
@@ -115,7 +130,7 @@ pub enum Reach {
 pub struct DrillResult {
     pub at_ms: u64,
     pub reach: Reach,
-    /// False for somebody who has acknowledged in an open client, but whom no push has reached.
+    /// A push is known to have arrived. Before format 8: a service has accepted one.
     pub was_pushed: bool,
 }
 
@@ -125,4 +140,28 @@ pub struct HookCalls {
     pub people: Vec<UserId>,
     pub all: bool,
     pub urgent: bool,
+    /// Names of teams, which are expanded for each alert.
+    pub teams: Vec<String>,
+    pub fields: AlertFields,
+}
+
+impl HookCalls {
+    /// Whether a firing alert mentions anybody.
+    pub const fn names_anybody(&self) -> bool {
+        self.all || !self.people.is_empty() || !self.teams.is_empty()
+    }
+
+    pub fn check(&self) -> Result<(), Refusal> {
+        let AlertFields { id, state, title, resolved } = &self.fields;
+        if self.people.len() + self.teams.len() > limits::ROOM_MENTIONS {
+            return Err(Refusal::UrgentRecipients);
+        }
+        let mut texts = [id, state, title].into_iter().chain(resolved).chain(&self.teams);
+        let fits = |text: &String| {
+            text.len() <= limits::ALERT_FIELD_BYTES && !text.contains(char::is_control)
+        };
+        (resolved.len() <= limits::RESOLVED_VALUES && texts.all(fits))
+            .then_some(())
+            .ok_or(Refusal::LabelInvalid)
+    }
 }

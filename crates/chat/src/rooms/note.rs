@@ -36,6 +36,10 @@ pub enum Note {
     /// The users, separated by spaces, who have not acknowledged the urgent message that the body
     /// refers to.
     Unanswered(String),
+    /// The users who have acknowledged that message. The metadata says when.
+    Acknowledged(String),
+    /// The user who has taken that message.
+    Taken(String),
 }
 
 /// The word for a role in notes, in the program's output and on the command line.
@@ -82,6 +86,8 @@ impl fmt::Display for Note {
             Self::Pinned(distance) => write!(f, "pinned {distance}"),
             Self::Unpinned => f.write_str("unpinned"),
             Self::Unanswered(users) => write!(f, "unanswered {users}"),
+            Self::Acknowledged(users) => write!(f, "acknowledged {users}"),
+            Self::Taken(user) => write!(f, "taken {user}"),
         }
     }
 }
@@ -157,6 +163,8 @@ impl Note {
             "pinned" => Self::Pinned(rest.parse().ok()?),
             "unpinned" => Self::Unpinned,
             "unanswered" => Self::Unanswered(name),
+            "acknowledged" => Self::Acknowledged(name),
+            "taken" => Self::Taken(name),
             _ => return None,
         })
     }

@@ -33,7 +33,8 @@ impl Sentence {
     }
 
     fn about(by: &str, note: Option<&Note>, reason: Option<&str>, message: &str) -> Self {
-        let did = |action: &str| Self { before: format!("{by} {action}"), ..Self::default() };
+        let fact = |before| Self { before, ..Self::default() };
+        let did = |action: &str| fact(format!("{by} {action}"));
         let did_to = |action: &str, name: &str| Self { name: guest(name), ..did(action) };
         let made = |name: &str, after, plural| Self { after, plural, ..did_to("made ", name) };
         let moved = |after| Self { name: by.to_owned(), after, plural: after, ..Self::default() };
@@ -63,6 +64,10 @@ impl Sentence {
             Some(Note::Unanswered(names)) => {
                 did(&format!("got no answer from {} to {message}", names.replace(' ', ", ")))
             }
+            Some(Note::Acknowledged(names)) => {
+                fact(format!("{} acknowledged {message}", names.replace(' ', ", ")))
+            }
+            Some(Note::Taken(name)) => fact(format!("{name} took {message}")),
             Some(Note::Role(..)) | None => did("changed the room"),
         };
         Self { reason: reason.map(|reason| format!(" ({reason})")).unwrap_or_default(), ..sentence }

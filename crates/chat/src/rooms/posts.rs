@@ -52,7 +52,7 @@ impl State {
         let sender = run.sender;
         let bytes = self.count_run(changes, &run);
         self.follow_files(changes, &run);
-        self.follow_urgent(changes, &run);
+        self.follow_urgent_in_format_7(changes, &run);
         let now_ms = self.meta.last_at_ms;
         let Some(room) = self.rooms.get_mut(&id) else { return };
         room.row.space.bytes = room.row.space.bytes.saturating_add(bytes);
@@ -126,7 +126,8 @@ impl State {
         let author = author.filter(|author| self.is_local(*author));
         let names = mentions.names_in(&self.meta.name, self.is_local(sender));
         let named = names.filter_map(|name| self.names.get(name).copied());
-        named.chain(author).filter(|user| *user != sender).collect()
+        let members = self.teams_in(mentions, sender).flat_map(|team| &team.members).copied();
+        named.chain(members).chain(author).filter(|user| *user != sender).collect()
     }
 
     /// Records who a message mentions.
@@ -144,6 +145,7 @@ impl State {
         let mentions = Mentions::in_body(body, self.meta.format);
         let is_local = self.is_local(run.sender);
         let named = self.named_in(&mentions, run.sender, body);
+        self.warn_of_absent_members(changes, run, body, &mentions);
         let Some(room) = self.rooms.get_mut(&id) else { return };
         if mentions.all && (has_right || room.shares_markers()) {
             limits::push(&mut room.row.all_mentions, seq, kept);

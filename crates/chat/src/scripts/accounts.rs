@@ -67,6 +67,7 @@ pub(crate) fn command(rng: &mut StdRng, state: &State) -> AccountCommand {
             window_ms: rng.random_range(0..5000),
             only_if_first: state.meta().last_at_ms.is_multiple_of(3),
             alert: None,
+            report: None,
             bodies: vec![Body::text("disk full"); rng.random_range(0..3)],
         }),
         7 => {

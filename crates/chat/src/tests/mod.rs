@@ -40,6 +40,7 @@ fn key(write: &Write) -> Option<(u8, String)> {
         Write::Room(r) => (7, format!("{}", r.id)),
         Write::RoomMember(m) => (8, format!("{} {}", m.room, m.user)),
         Write::Shards(_) => (9, String::new()),
+        Write::Teams(_) => (11, String::new()),
         Write::Shelf(s) => (10, format!("{}", s.id)),
         Write::History { .. } | Write::SentIndex(_) | Write::Exports { .. } => return None,
     })

@@ -286,7 +286,8 @@ fn result_of(events: &[Event]) -> Result<(), Refusal> {
 }
 
 /// The next messages of a device to a room.
-fn send(state: &State, number: u8, room: ConversationId, bodies: Vec<Body>) -> Command {
+fn send(state: &State, number: u8, room: ConversationId, mut bodies: Vec<Body>) -> Command {
+    bodies.iter_mut().for_each(|body| body.interpret(false));
     let confirmed = state.sent(device(number), 0).map_or(0, |sent| sent.last_number);
     let first_number = confirmed + 1;
     let to = Target::Conversation(room);

@@ -101,6 +101,7 @@ fn post(state: &mut State, id: u64, subject: u64, key: u64) -> Result<bool, Refu
         window_ms: WINDOW_MS,
         only_if_first: false,
         alert: None,
+        report: None,
         bodies,
     };
     let before = state.last_seq(OPS);

@@ -42,6 +42,7 @@ pub enum AlertState {
 }
 
 /// The bytes of a text that are shown in the colour of a state.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateLabel {
     pub range: Range<usize>,
     pub state: AlertState,

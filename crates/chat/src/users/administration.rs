@@ -93,7 +93,7 @@ impl State {
             format if format.supports(Feature::Administration) => name.is_misleading(),
             _ => false,
         };
-        if is_reserved || self.names.contains_key(&name) {
+        if is_reserved || self.names.contains_key(&name) || self.team(name.as_str()).is_some() {
             Err(Refusal::NameTaken)
         } else {
             Ok(name)
@@ -131,6 +131,9 @@ impl State {
             UserAction::SetHookLayout { hook, layout } => {
                 self.owner(*hook) == Some(user.id) && self.hook_layout(*hook) == Some(*layout)
             }
+            UserAction::SetHookCalls { hook, calls } => {
+                self.owner(*hook) == Some(user.id) && self.hook_calls(*hook) == Some(calls)
+            }
         }
     }
 
@@ -152,12 +155,15 @@ impl State {
                 Err(Refusal::NoSuchDevice)
             }
             UserAction::SetEmergency(_) => self.require(Feature::Leavers),
-            UserAction::SetHookLayout { hook, .. }
+            UserAction::SetHookLayout { hook, .. } | UserAction::SetHookCalls { hook, .. }
                 if !is_own(hook) || self.hook_layout(*hook).is_none() =>
             {
                 Err(Refusal::NoSuchDevice)
             }
             UserAction::SetHookLayout { .. } => self.require(Feature::HookLayouts),
+            UserAction::SetHookCalls { calls, .. } => {
+                self.require(Feature::Paging).and(calls.check())
+            }
             _ => Ok(()),
         }
     }
@@ -195,6 +201,7 @@ impl State {
             UserAction::Enable => user.account.status = UserStatus::Active,
             UserAction::Delete => {
                 self.leave_all_rooms(changes, id);
+                self.leave_all_teams(changes, id);
                 self.clear_devices(changes, id);
                 self.export_user(changes, id, None);
                 changes.details.extend(user.urgent.iter().map(|it| (it.conversation, None)));
@@ -233,6 +240,7 @@ impl State {
             UserAction::SetHookLayout { hook, layout } => {
                 self.set_hook_layout(changes, *hook, *layout);
             }
+            UserAction::SetHookCalls { hook, calls } => self.set_hook_calls(changes, *hook, calls),
         }
         user.account.version = request.version.saturating_add(1);
         self.put_user(changes, user);

@@ -6,6 +6,7 @@ use crate::event::{Event, ProfileText};
 use crate::feature::Feature;
 use crate::ids::{ChangeId, ConversationId, DeviceId, Seq, UserId};
 use crate::limits;
+use crate::push::Responder;
 use crate::refusal::Refusal;
 use crate::rooms::changes::check_topic;
 use crate::rows::{Profile, UnreadMark};
@@ -24,6 +25,11 @@ impl Attribute {
             | Self::TestPush { .. }
             | Self::Acknowledge { .. }
             | Self::EndUrgent { .. } => Feature::Push,
+            Self::Take { .. }
+            | Self::ConfirmDrill { .. }
+            | Self::Mute { .. }
+            | Self::AwayUntil { .. }
+            | Self::TeamMembers { .. } => Feature::Paging,
             _ => Feature::Attributes,
         }
     }
@@ -43,6 +49,16 @@ impl Attribute {
             Self::UnreadMark(_) | Self::Pin { .. } | Self::Favourite { .. } => Ok(()),
             Self::Unsubscribe { .. } | Self::TestPush { .. } => Ok(()),
             Self::Acknowledge { .. } | Self::EndUrgent { .. } => Ok(()),
+            Self::Take { .. }
+            | Self::ConfirmDrill { .. }
+            | Self::Mute { .. }
+            | Self::AwayUntil { .. } => Ok(()),
+            Self::TeamMembers { members, .. } if members.len() > limits::TEAM_MEMBERS => {
+                Err(Refusal::TeamTooLarge)
+            }
+            Self::TeamMembers { team, members } => {
+                members.iter().chain([team]).try_for_each(|name| check_label(name))
+            }
         }
     }
 }
@@ -112,6 +128,7 @@ impl State {
     ) -> Result<(), Refusal> {
         self.require(attribute.feature())?;
         attribute.check()?;
+        let responder = |conversation| Responder { user, device: own_device, conversation };
         match attribute {
             Attribute::Pin { room, pin, on } => self.set_pin(changes, user, *room, *pin, *on)?,
             Attribute::FullName(name) => {
@@ -130,7 +147,18 @@ impl State {
             Attribute::Unsubscribe { device } => self.unsubscribe(changes, user, *device)?,
             Attribute::TestPush { device } => self.request_test(changes, user, *device)?,
             Attribute::Acknowledge { conversation, seq } => {
-                self.acknowledge(changes, user, *conversation, *seq)?
+                self.acknowledge(changes, responder(*conversation), *seq)?
+            }
+            Attribute::Take { conversation, seq } => {
+                self.take(changes, responder(*conversation), *seq)?
+            }
+            Attribute::ConfirmDrill { code } => self.confirm_drill(changes, user, *code)?,
+            Attribute::Mute { conversation, until_ms } => {
+                self.mute(changes, user, *conversation, *until_ms)?
+            }
+            Attribute::AwayUntil { until_ms } => self.set_away_until(changes, user, *until_ms),
+            Attribute::TeamMembers { team, members } => {
+                self.set_team_members(changes, user, team, members)?
             }
             Attribute::EndUrgent { conversation, seq } => {
                 self.call_off(changes, user, *conversation, *seq)?
@@ -146,7 +174,12 @@ impl State {
         Ok(())
     }
 
-    fn edit_profile(&mut self, changes: &mut Changes, id: UserId, edit: impl FnOnce(&mut Profile)) {
+    pub(crate) fn edit_profile(
+        &mut self,
+        changes: &mut Changes,
+        id: UserId,
+        edit: impl FnOnce(&mut Profile),
+    ) {
         if let Some(user) = self.users.get_mut(&id) {
             edit(&mut user.profile);
             changes.users.insert(id);

@@ -3,8 +3,9 @@
 use crate::changes::Changes;
 use crate::command::{AddToken, Requester};
 use crate::feature::Feature;
-use crate::limits;
-use crate::push::HookCalls;
+use crate::ids::DeviceId;
+
+use crate::push::{AlertFields, HookCalls};
 use crate::refusal::Refusal;
 use crate::rows::{self, Token};
 use crate::state::State;
@@ -54,9 +55,7 @@ impl State {
         if owned.is_some_and(|owned| owned.tokens >= USER_TOKENS) {
             return Err(Refusal::TooManyTokens);
         }
-        if self.supports(Feature::Push) && add.calls.people.len() > limits::ROOM_MENTIONS {
-            return Err(Refusal::UrgentRecipients);
-        }
+        self.supported_part(&add.calls).check()?;
         match add.hook {
             None => Ok(()),
             Some(_) if add.by != Requester::Operator => Err(Refusal::NotAllowed),
@@ -78,11 +77,8 @@ impl State {
             let label = add.label.clone();
             let no_replay = add.no_replay;
             let hook = add.hook;
-            // Older servers do not see this field.
-            let calls =
-                if self.supports(Feature::Push) { add.calls.clone() } else { HookCalls::default() };
-            let layout = rows::HookLayout::default();
-            let token = Token { label, no_replay, hook, posts: Vec::new(), calls, layout };
+            let calls = self.supported_part(&add.calls);
+            let token = Token { label, no_replay, hook, calls, ..Token::default() };
             let row = rows::Device {
                 token_hash: add.token_hash,
                 seen_at_ms: 0,
@@ -92,6 +88,37 @@ impl State {
             };
             self.insert_device(changes, row);
         }
+    }
+
+    /// The settings without the fields that older servers do not see.
+    fn supported_part(&self, calls: &HookCalls) -> HookCalls {
+        if self.supports(Feature::Paging) {
+            calls.clone()
+        } else if self.supports(Feature::Push) {
+            HookCalls { teams: Vec::new(), fields: AlertFields::default(), ..calls.clone() }
+        } else {
+            HookCalls::default()
+        }
+    }
+
+    /// Whom a webhook mentions or pages; `None` if the device is not a webhook.
+    pub fn hook_calls(&self, hook: DeviceId) -> Option<&HookCalls> {
+        let token = self.device(hook)?.row.token.as_ref()?;
+        token.hook.map(|_| &token.calls)
+    }
+
+    pub(crate) fn set_hook_calls(
+        &mut self,
+        changes: &mut Changes,
+        hook: DeviceId,
+        calls: &HookCalls,
+    ) {
+        self.edit_device(hook, |row| {
+            if let Some(token) = &mut row.token {
+                token.calls.clone_from(calls);
+            }
+        });
+        changes.devices.insert(hook);
     }
 
     /// Writes a device's row.

@@ -163,6 +163,7 @@ const fn without_bodies(
         window_ms: window.as_secs() * 1000,
         only_if_first: false,
         alert: None,
+        report: None,
         bodies: Vec::new(),
     }
 }

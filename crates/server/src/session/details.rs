@@ -16,7 +16,7 @@ const DELAY_PER_RECIPIENT: Duration = Duration::from_millis(20);
 const LONGEST_DELAY: Duration = Duration::from_secs(5);
 
 fn own_part(state: &State, user: UserId, id: ConversationId) -> Details {
-    Details::of(state, user, id).with_urgent(state, user, |recipient| recipient == user)
+    Details::of(state, user, id).with_own_urgent(state, user)
 }
 
 impl Session {
@@ -50,7 +50,7 @@ impl Session {
         let details = self.context.state.read(|r| {
             let mut details = Details::of(&r.state, own.user, id);
             if knows_urgent {
-                details = details.with_urgent(&r.state, own.user, |_| true);
+                details = details.with_urgent(&r.state, own.user);
             }
             if !details.urgent.is_empty() {
                 let recipients = details.urgent.iter().flat_map(|urgent| &urgent.recipients);

@@ -194,6 +194,9 @@ impl Session {
     }
 
     fn on_send(&mut self, mut runs: Vec<SendRun>, confirmed: u64, now: Instant) {
+        let sender = self.phase.account().map(|own| own.user);
+        let is_bot = sender.is_some_and(|user| self.context.state.read(|r| r.state.is_bot(user)));
+        runs.iter_mut().flat_map(|run| &mut run.bodies).for_each(|body| body.interpret(is_bot));
         // A 0.4.0 client sends `--urgent` as a bare marker, and relies on the rejection.
         if self.knows(ClientFeatures::PUSH) && !self.knows(ClientFeatures::MUST_PAGE) {
             runs.iter_mut().flat_map(|run| &mut run.bodies).for_each(|body| body.must_page = true);

@@ -184,6 +184,7 @@ impl Session {
             let meta = r.state.meta();
             features.set(ServerFeatures::EDITS, r.state.supports(Feature::Edits));
             features.set(ServerFeatures::PUSH, r.state.supports(Feature::Push));
+            features.set(ServerFeatures::PAGING, r.state.supports(Feature::Paging));
             features | succession::features(meta.cluster, &meta.former)
         })
     }
@@ -191,7 +192,8 @@ impl Session {
     /// Tells the client once all servers are upgraded, so that it may use what they have gained.
     pub(super) fn send_features(&mut self) {
         let mut awaited = ServerFeatures::EDITS;
-        awaited.set(ServerFeatures::PUSH, self.knows(ClientFeatures::PUSH));
+        awaited
+            .set(ServerFeatures::PUSH | ServerFeatures::PAGING, self.knows(ClientFeatures::PUSH));
         if self.knows(ClientFeatures::EDITS) && !self.sent_features.contains(awaited) {
             let features = self.features();
             if features != self.sent_features {

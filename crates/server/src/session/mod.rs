@@ -352,6 +352,7 @@ impl Session {
             Event::PersonChanged { user } => self.on_person_changed(user),
             Event::AllIgnored { .. } => self.warn_of_ignored_all(),
             Event::UrgentIgnored { why, .. } => self.warn_of_ignored_urgent(why),
+            Event::PagingWarning { ref warning, .. } => self.warn_about_paging(warning),
             // Only IRC clients are told of these.
             Event::ReadTime { .. } | Event::ProfileChanged { .. } => {}
             // The hub has handled it already.

@@ -10,7 +10,9 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::Device;
 use rustchat_chat::state::State;
 use rustchat_net::push::Host;
-use rustchat_wire::message::{PushInfo, PushState, Reply, SubscriptionInfo, is_request_number};
+use rustchat_wire::message::{
+    PushInfo, PushState, Reply, SubscriptionInfo, TeamInfo, is_request_number,
+};
 
 fn describe((device, subscription): (&Device, &Subscription)) -> SubscriptionInfo {
     let endpoint = &subscription.endpoint;
@@ -35,8 +37,9 @@ impl SessionContext {
 
     fn push_info(&self, state: &State, user: UserId, request: u32) -> Result<PushInfo, Refusal> {
         let subscriptions = state.subscriptions_of(user).map(describe).collect();
+        let teams = TeamInfo::all(state, user);
         if !self.push.is_on {
-            return Ok(PushInfo { request, subscriptions, ..PushInfo::default() });
+            return Ok(PushInfo { request, subscriptions, teams, ..PushInfo::default() });
         }
         Ok(PushInfo {
             request,
@@ -45,6 +48,7 @@ impl SessionContext {
             key: public_key(state).ok_or(Refusal::Overloaded)?,
             subscriptions,
             hosts: self.push.hosts.entries(),
+            teams,
         })
     }
 }

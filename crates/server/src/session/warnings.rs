@@ -3,7 +3,7 @@
 use super::Session;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::limits;
-use rustchat_chat::push::Unpaged;
+use rustchat_chat::push::{PagingWarning, Unpaged};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::UserStatus;
 use rustchat_wire::message::{Ack, ClientFeatures, Reply};
@@ -35,6 +35,12 @@ impl Session {
             );
             // For a cause that an older client does not know, the text would be replaced.
             self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
+        }
+    }
+
+    pub(super) fn warn_about_paging(&mut self, warning: &PagingWarning) {
+        if self.knows(ClientFeatures::WARNINGS) {
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text: warning.to_string() });
         }
     }
 

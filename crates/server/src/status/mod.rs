@@ -216,6 +216,7 @@ fn push(reporter: &StatusReporter) -> PushStatus {
         is_on: reporter.push.config.is_on,
         is_paused: reporter.server.state.read(|r| r.state.meta().push.is_paused),
         failing: failing.map(|(host, why)| FailingHost { host: host.to_string(), why }).collect(),
+        ..PushStatus::default()
     }
 }
 

@@ -16,7 +16,7 @@ use crate::fields::{self, CHUNK, CHUNK_SIZE, bytes, date, int};
 use bytes::Bytes;
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange, UserId};
-use rustchat_chat::messages::{Body, BodyKind, Run};
+use rustchat_chat::messages::{Body, BodyKind, Metadata, Run};
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rows::{SentIndex, Write};
 use rustchat_store::StoreError;
@@ -77,7 +77,8 @@ pub(crate) fn keys(conversation: ConversationId, seqs: SeqRange) -> Document {
 }
 
 /// The fields of a body or a chunk.
-const BODY: [&str; 7] = ["text", "kind", "data", "note", "refers_to", CHUNK, CHUNK_SIZE];
+const BODY: [&str; 8] =
+    ["text", "kind", "data", "note", "refers_to", "metadata", CHUNK, CHUNK_SIZE];
 
 fn put_chunk(document: &mut Document, body: &Body) {
     document.insert("kind", int(body.kind.code().into()));
@@ -107,6 +108,9 @@ fn put_body(document: &mut Document, body: &Body) {
     if let Some(id) = body.refers_to {
         document.insert("refers_to", id.to_string());
     }
+    if body.has_metadata() {
+        document.insert("metadata", to_document(body.metadata()));
+    }
 }
 
 impl Layout for Body {
@@ -128,7 +132,9 @@ impl Layout for Body {
         };
         let refers_to = document.contains_key("refers_to").then(|| get(document, "refers_to"));
         let kind = code.map_or(BodyKind::Text, BodyKind::from_code);
-        Ok(Self::new(kind, data, refers_to.transpose()?))
+        let metadata: Option<Metadata> = get(document, "metadata")?;
+        Ok(Self::new(kind, data, refers_to.transpose()?)
+            .with_metadata(metadata.unwrap_or_default()))
     }
 }
 

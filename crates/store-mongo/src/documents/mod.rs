@@ -10,6 +10,7 @@ mod forms;
 mod layout;
 mod links;
 pub(crate) mod messages;
+mod metadata;
 mod node;
 mod push;
 mod reader;
@@ -51,6 +52,7 @@ pub(super) fn document(
         Write::RoomMember(member) => (fields::MEMBERS, member.write(names)),
         Write::Shards(map) => (fields::SHARDS, to_document(map)),
         Write::Shelf(shelf) => (fields::FILES, to_document(shelf)),
+        Write::Teams(teams) => (fields::TEAMS, to_document(teams)),
         Write::History { .. } | Write::SentIndex(_) | Write::Exports { .. } => return None,
     };
     document.insert("entry", int(entry.0));
@@ -77,6 +79,7 @@ pub(super) fn write_of(collection: &str, document: &Document) -> Result<Write, S
         fields::MEMBERS => Layout::read(document).map(Write::RoomMember),
         fields::SHARDS => Layout::read(document).map(Write::Shards),
         fields::FILES => Layout::read(document).map(Write::Shelf),
+        fields::TEAMS => Layout::read(document).map(Write::Teams),
         _ => Layout::read(document).map(Write::Sent),
     })
 }

@@ -7,8 +7,9 @@ use bytes::Bytes;
 use mongodb::bson::Bson;
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::push::{
-    ClusterPush, DrillResult, Endpoint, HookCalls, PushKind, Pushed, Reach, Recipient, Secret,
-    Subscription, Urgent,
+    AlertFields, Cause, ClusterPush, DrillResult, Endpoint, FiringAlert, HookCalls, PushKind,
+    Pushed, QueuedKind, QueuedPush, Reach, Recipient, Secret, Subscription, Team, Teams, Unreached,
+    Urgent,
 };
 
 document!(ClusterPush { key, is_paused as "paused", since_ms as "since": Sparse<Date> });
@@ -22,6 +23,8 @@ document!(Subscription {
     accepted_ms as "accepted_at": Sparse<Date>,
     shown_ms as "shown_at": Sparse<Date>,
     rejection,
+    is_delayed as "delayed": Sparse,
+    queued: Sparse,
 });
 
 document!(Endpoint { kind, url, public_key: Hex, auth, page, with_text });
@@ -43,6 +46,11 @@ document!(Urgent {
     ended_ms as "ended_at": Sparse<Date>,
     is_deleted as "deleted",
     recipients,
+    excluded: Sparse,
+    replied_to: Sparse,
+    taken_by: Sparse,
+    merged: Sparse,
+    has_untracked as "untracked": Sparse,
 });
 
 document!(Recipient {
@@ -51,11 +59,38 @@ document!(Recipient {
     accepted_ms as "accepted_at": Sparse<Date>,
     shown_ms as "shown_at": Sparse<Date>,
     acknowledged_ms as "acknowledged_at": Sparse<Date>,
+    is_unlogged as "unlogged": Sparse,
+    proof: Sparse,
 });
 
 document!(DrillResult { at_ms as "at": Date, reach, was_pushed as "pushed" });
 
-document!(HookCalls { people, all, urgent });
+document!(HookCalls { people, all, urgent, teams: Sparse, fields: Sparse });
+document!(AlertFields { id, state, title, resolved });
+document!(FiringAlert { id, group, seq, number, page });
+document!(Unreached { name, cause, until_ms: Sparse });
+document!(Teams { +_id = "teams", version, teams });
+document!(Team { name, members, managers });
+
+document!(QueuedPush { kind, conversation, seq });
+
+words!(QueuedKind { "unanswered": Unanswered, "withdrawn": Withdrawn });
+
+words!(Cause {
+    "no_subscription": NoSubscription,
+    "push_rejected": PushRejected,
+    "push_delayed": PushDelayed,
+    "push_paused": PushPaused,
+    "away": Away,
+    "not_in_room": NotInRoom,
+    "disabled": Disabled,
+    "no_such_user": NoSuchUser,
+    "bot": Bot,
+    "other_cluster": OtherCluster,
+    "empty_team": EmptyTeam,
+    "too_many": TooMany,
+    "ended": Ended,
+});
 
 words!(PushKind { "web": Web, "ntfy": Ntfy, "irc": Irc });
 words!(Reach {

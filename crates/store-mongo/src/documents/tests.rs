@@ -28,6 +28,7 @@ const TABLES: [(&str, Table); 13] = [
     (fields::MEMBERS, Table::RoomMembers),
     (fields::SHARDS, Table::Shards),
     (fields::FILES, Table::Shelves),
+    (fields::TEAMS, Table::Teams),
     (fields::MESSAGES, Table::History),
     (fields::EXPORTS, Table::Exports),
 ];

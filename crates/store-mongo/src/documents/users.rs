@@ -50,6 +50,8 @@ document!(Profile {
     favourites: Sparse,
     changes,
     irc: Nullable,
+    away_until_ms: Sparse,
+    mutes: Sparse,
 });
 
 document!(UnreadMark { conversation, first, count });

@@ -9,8 +9,12 @@ pub(super) const CLIENT_BOUNDS: &[Bound] = &[
     Bound::new(&[5, 1, 3], limits::CLIENT_POSITIONS, "number of positions"),
     Bound::new(&[6, 1], limits::WINDOW_MESSAGES as usize, "number of runs"),
     Bound::new(&[6, 1, 5], limits::WINDOW_MESSAGES as usize, "number of messages"),
+    Bound::new(&[6, 1, 5, 5, 6], limits::STATUS_ITEMS, "size of metadata"),
+    Bound::new(&[6, 1, 5, 5, 8], limits::STATUS_ITEMS, "size of metadata"),
+    Bound::new(&[6, 1, 5, 5, 9], limits::STATUS_ITEMS, "size of metadata"),
     Bound::new(&[7, 1], limits::MARKS_PER_FRAME, "number of marks"),
     Bound::new(&[19, 2], limits::SEARCH_WORDS, "number of words"),
+    Bound::new(&[32, 2, 17, 2], limits::STATUS_ITEMS, "number of members"),
 ];
 
 /// Maximum numbers of values in a frame from a server: many times what a server sends.
@@ -32,6 +36,8 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[4, 80, 42, 5], limits::STATUS_ITEMS, "number of problems"),
     Bound::new(&[4, 80, 42, 6], limits::STATUS_ITEMS, "number of URLs"),
     Bound::new(&[4, 80, 43, 3], limits::STATUS_ITEMS, "number of hosts"),
+    Bound::new(&[4, 80, 43, 4], limits::STATUS_ITEMS, "number of paging gaps"),
+    Bound::new(&[4, 80, 43, 4, 4], limits::RUNS_PER_FRAME, "number of people"),
     Bound::new(&[7, 1], limits::STATUS_ITEMS, "number of groups"),
     Bound::new(&[7, 4, 3], limits::CLIENT_POSITIONS, "number of positions"),
     Bound::new(&[8, 1], limits::STATUS_ITEMS, "number of conversations"),
@@ -58,6 +64,7 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[32, 3], limits::STATUS_ITEMS, "number of pins"),
     Bound::new(&[32, 7], limits::STATUS_ITEMS, "number of urgent messages"),
     Bound::new(&[32, 7, 4], limits::RUNS_PER_FRAME, "number of recipients"),
+    Bound::new(&[32, 7, 7], limits::RUNS_PER_FRAME, "number of people"),
     Bound::new(&[33, 1], limits::RUNS_PER_FRAME, "number of people"),
     Bound::new(&[34, 2], limits::DEVICES_LISTED, "number of devices"),
     Bound::new(&[40, 2], limits::STATUS_ITEMS, "number of servers"),
@@ -65,4 +72,6 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[41, 2], limits::STATUS_ITEMS, "number of URLs"),
     Bound::new(&[44, 4], limits::STATUS_ITEMS, "number of subscriptions"),
     Bound::new(&[44, 5], limits::STATUS_ITEMS, "number of hosts"),
+    Bound::new(&[44, 6], limits::STATUS_ITEMS, "number of teams"),
+    Bound::new(&[44, 6, 2], limits::RUNS_PER_FRAME, "number of members"),
 ];

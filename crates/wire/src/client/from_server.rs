@@ -2,13 +2,13 @@
 
 use crate::convert::with::{
     bits, cluster_or_zero, fixed, fixed_or_zero, former_clusters, known, narrow, or_default,
-    or_none, required,
+    or_none, required, unless_default,
 };
 use crate::convert::{Convert, conversion, range};
 use crate::message::{
     Ack, ClusterState, ConversationInfo, DeviceCertificate, DeviceInfo, IrcAccess, Matches, Member,
-    NO_REQUEST, OutcomeRun, Person, PushInfo, PushState, Ready, Reply, SubscriptionInfo,
-    UrgentInfo, UrgentRecipient, WARNING, Welcome, Where,
+    NO_REQUEST, OutcomeRun, Person, PushInfo, PushState, Ready, Reply, SubscriptionInfo, TeamInfo,
+    Unlisted, UnreachedInfo, UrgentInfo, UrgentRecipient, WARNING, Welcome, Where,
 };
 use crate::pb::server_frame::Frame;
 use crate::web::DeviceLink;
@@ -145,11 +145,20 @@ conversion!(struct Person = pb::Person {
     away,
     is_bot as bot,
     is_disabled as disabled,
+    away_until_ms,
 });
 conversion!(struct Matches = pb::Matches { request, runs: _, back_to_ms, searched });
 
 conversion!(numbers PushState, "state of push" { Off = 0, On = 1, Paused = 2 });
-conversion!(struct PushInfo = pb::PushInfo { request, state: _, key: _, subscriptions: _, hosts });
+conversion!(struct PushInfo = pb::PushInfo {
+    request,
+    state: _,
+    key: _,
+    subscriptions: _,
+    hosts,
+    teams: _,
+});
+conversion!(struct TeamInfo = pb::TeamInfo { name, members, may_manage });
 conversion!(struct SubscriptionInfo = pb::SubscriptionInfo {
     device: _,
     kind: _,
@@ -168,7 +177,14 @@ conversion!(struct UrgentInfo = pb::UrgentInfo {
     recipients: _,
     message: required("message id"),
     sender,
+    unreached: _,
+    taken_by,
+    merged,
+    needs_code,
+    unlisted: unless_default,
 });
+conversion!(struct Unlisted = pb::Unlisted { acknowledged, unacknowledged, unreached });
+conversion!(struct UnreachedInfo = pb::UnreachedInfo { name, cause, reason, until_ms });
 conversion!(struct UrgentRecipient = pb::UrgentRecipient {
     user: _,
     name,

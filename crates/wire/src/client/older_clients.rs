@@ -71,6 +71,12 @@ pub fn known_refusal(refusal: Refusal, features: ClientFeatures) -> Refusal {
         | Refusal::PushHost
         | Refusal::TooManySubscriptions
         | Refusal::NoSubscription
+        | Refusal::NoSuchTeam
+        | Refusal::NotTeamManager
+        | Refusal::TeamMemberInvalid
+        | Refusal::TeamTooLarge
+        | Refusal::TooManyMutes
+        | Refusal::WrongDrillCode
         | Refusal::TooManyUrgent => (ClientFeatures::PUSH, Refusal::NotAllowed),
         _ => return refusal,
     };

@@ -5,7 +5,7 @@ use crate::convert::with::{cluster_or_zero, or_default, or_none, required};
 use crate::convert::{Convert, conversion};
 use crate::status::{
     BackupNote, Elections, Event, FailingHost, GatewayProblem, GatewayStatus, LastLeader, LinkView,
-    Load, MemberView, PeerView, PushStatus, Status, Undelivered,
+    Load, MemberView, PagingGap, PeerView, PushStatus, Status, Undelivered,
 };
 use crate::{WireError, pb};
 use rustchat_chat::ids::ClusterId;
@@ -190,5 +190,6 @@ conversion!(struct GatewayStatus = pb::GatewayStatus {
 });
 conversion!(struct GatewayProblem = pb::GatewayProblem { cause: _, text });
 conversion!(struct BackupNote = pb::BackupNote { at_ms, node_id as seat: _ });
-conversion!(struct PushStatus = pb::PushStatus { is_on, is_paused, failing: _ });
+conversion!(struct PushStatus = pb::PushStatus { is_on, is_paused, failing: _, gaps: _, more_gaps });
+conversion!(struct PagingGap = pb::PagingGap { kind, name, pages_nobody, unreached: _ });
 conversion!(struct FailingHost = pb::FailingHost { host, why });

@@ -60,6 +60,7 @@ conversion!(enum UserAction = Action {
     SetOperator(on) = Operator,
     SetEmergency(on) = Emergency,
     SetHookLayout { hook: _, layout: _ } = HookLayout(pb::SetHookLayout),
+    SetHookCalls { hook: _, calls: required("recipients") } = HookCalls(pb::SetHookCalls),
 } to_pb {
     Self::Disable => Action::Enabled(false),
     Self::Enable => Action::Enabled(true),
@@ -96,6 +97,7 @@ conversion!(struct HookPost = pb::HookPost {
     window_ms,
     only_if_first,
     alert: _,
+    report: _,
     bodies: _,
 });
 conversion!(struct (DeviceId, LogIndex) = pb::ReplayPosition (device: _, index: _));
@@ -128,6 +130,7 @@ conversion!(struct Token = pb::TokenRow {
     no_replay,
     hook: _,
     posts: _,
+    firing: _,
     calls: unless_default,
     layout: _,
 });

@@ -1,13 +1,14 @@
 //! Subscriptions and urgent messages, in commands and rows.
 
-use crate::convert::with::{known, required};
+use crate::convert::with::{known, required, unless_default};
 use crate::convert::{Convert, conversion};
 use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::push::{
-    Alert, ClusterPush, Drill, DrillResult, Endpoint, HookCalls, Occasion, PushCommand, PushKind,
-    Pushed, Reach, Recipient, Report, Secret, Status, Subscription, Urgent,
+    Alert, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill, DrillResult, Endpoint,
+    FiringAlert, HookCalls, Occasion, PushCommand, PushKind, Pushed, QueuedKind, QueuedPush, Reach,
+    Recipient, Report, Secret, Status, Subscription, Team, TeamAction, Teams, Unreached, Urgent,
 };
 
 conversion!(newtype Secret<String> = String);
@@ -30,6 +31,7 @@ conversion!(enum PushCommand = pb::change_push::Change {
     NextRound { conversation: _, seq: _, round } = NextRound(pb::UrgentRound),
     End { conversation: _, seq: _ } = End(pb::UrgentRef),
     Drill(drill: _) = Drill,
+    Team(change: _) = Team,
 });
 conversion!(struct Report = pb::PushReport {
     device: _,
@@ -41,6 +43,8 @@ conversion!(enum Occasion = pb::push_report::Occasion {
     Urgent { conversation: _, seq: _, round } = Urgent(pb::UrgentRound),
     Test { at_ms } = TestMs,
     Unread { conversation: _, upto: _ } = Unread(pb::UnreadUpto),
+    Unanswered { conversation: _, seq: _ } = Unanswered(pb::UrgentRef),
+    Withdrawn { conversation: _, seq: _ } = Withdrawn(pb::UrgentRef),
 });
 conversion!(enum Status = pb::push_report::Status {
     Skipped {} = Skipped(pb::PushFlag),
@@ -48,9 +52,17 @@ conversion!(enum Status = pb::push_report::Status {
     Shown {} = Shown(pb::PushFlag),
     Rejected(status) = Rejected,
     Gone {} = Gone(pb::PushFlag),
+    Delayed {} = Delayed(pb::PushFlag),
+    Confirmed {} = Confirmed(pb::PushFlag),
 });
 conversion!(struct Drill = pb::BeginDrill { id, bot: _, device: _, room: _, people: _, rounds });
-conversion!(struct HookCalls = pb::HookCalls { people: _, all, urgent });
+conversion!(struct HookCalls = pb::HookCalls {
+    people: _,
+    all,
+    urgent,
+    teams,
+    fields: unless_default,
+});
 conversion!(enum Alert = pb::hook_post::Alert { Firing(id) = Firing, Resolved(id) = Resolved });
 
 conversion!(struct ClusterPush = pb::ClusterPush { key: _, is_paused, since_ms });
@@ -72,6 +84,8 @@ conversion!(struct Subscription = pb::SubscriptionRow {
     accepted_ms,
     shown_ms,
     rejection,
+    is_delayed,
+    queued: _,
 });
 conversion!(struct Pushed = pb::PushedRow { conversation: _, upto: _, at_ms, count });
 conversion!(struct (ConversationId, Seq, u32) = pb::UrgentRound (conversation: _, seq: _, round));
@@ -89,6 +103,11 @@ conversion!(struct Urgent = pb::UrgentRow {
     ended_ms,
     is_deleted,
     recipients: _,
+    excluded: _,
+    replied_to: _,
+    taken_by: _,
+    merged,
+    has_untracked,
 });
 conversion!(struct Recipient = pb::RecipientRow {
     user: _,
@@ -96,6 +115,8 @@ conversion!(struct Recipient = pb::RecipientRow {
     accepted_ms,
     shown_ms,
     acknowledged_ms,
+    is_unlogged,
+    proof: _,
 });
 conversion!(numbers Reach, "reach" {
     NoSubscription = 0,
@@ -105,3 +126,28 @@ conversion!(numbers Reach, "reach" {
     Acknowledged = 4,
 });
 conversion!(struct DrillResult = pb::DrillResult { at_ms, reach: _, was_pushed });
+conversion!(struct QueuedPush = pb::QueuedPushRow { kind: _, conversation: _, seq: _ });
+conversion!(numbers QueuedKind, "kind of queued push" { Unanswered = 0, Withdrawn = 1 });
+conversion!(struct AlertReport = pb::AlertReport { alerts: _, group, is_complete });
+conversion!(struct AlertFields = pb::AlertFields { id, state, title, resolved });
+conversion!(struct FiringAlert = pb::FiringAlertRow { id, group, seq: _, number, page: _ });
+conversion!(struct Unreached = pb::ExcludedRow { name, cause: _, until_ms });
+conversion!(numbers Cause, "cause" {
+    NoSubscription = 0,
+    PushRejected = 1,
+    PushDelayed = 2,
+    PushPaused = 3,
+    Away = 4,
+    NotInRoom = 5,
+    Disabled = 6,
+    NoSuchUser = 7,
+    Bot = 8,
+    OtherCluster = 9,
+    EmptyTeam = 10,
+    TooMany = 11,
+    Ended = 12,
+});
+conversion!(struct ChangeTeam = pb::ChangeTeam { version, action: known("command") });
+conversion!(enum TeamAction = pb::change_team::Action { Set(team: _) = Set, Delete(name) = Delete });
+conversion!(struct Teams = pb::TeamsRow { version, teams: _ });
+conversion!(struct Team = pb::TeamRow { name, members: _, managers: _ });

@@ -65,6 +65,8 @@ pub struct Person {
     pub away: String,
     pub is_bot: bool,
     pub is_disabled: bool,
+    /// The user is not paged until then. It may have passed.
+    pub away_until_ms: Option<u64>,
 }
 
 impl Person {
@@ -76,6 +78,7 @@ impl Person {
             away: user.profile.away.clone(),
             is_bot: user.account.bot,
             is_disabled: user.account.status == UserStatus::Disabled,
+            away_until_ms: user.profile.away_until_ms,
         }
     }
 

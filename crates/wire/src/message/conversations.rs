@@ -91,6 +91,8 @@ pub struct Details {
     pub switches: Switches,
     /// The open and the last ended ones, in order of seq.
     pub urgent: Vec<UrgentInfo>,
+    /// The end of the user's mute. It may have passed.
+    pub muted_until_ms: Option<u64>,
 }
 
 impl Details {
@@ -98,7 +100,9 @@ impl Details {
     pub fn of(state: &State, user: UserId, conversation: ConversationId) -> Self {
         let unread_mark = state.unread_mark(user, conversation);
         let is_favourite = state.is_favourite(user, conversation);
-        let mut details = Self { conversation, unread_mark, is_favourite, ..Self::default() };
+        let muted_until_ms = state.muted_until(user, conversation);
+        let mut details =
+            Self { conversation, unread_mark, is_favourite, muted_until_ms, ..Self::default() };
         if let Some(Listed::Room(own)) = state.listed(user, conversation)
             && own.member.role.is_present()
         {
@@ -109,16 +113,18 @@ impl Details {
         details
     }
 
-    /// Adds the urgent messages that the user may see, with the chosen ones of their recipients.
-    pub fn with_urgent(
-        self,
-        state: &State,
-        user: UserId,
-        is_listed: impl Fn(UserId) -> bool,
-    ) -> Self {
+    /// Adds the urgent messages that the user may see.
+    pub fn with_urgent(self, state: &State, user: UserId) -> Self {
+        Self { urgent: UrgentInfo::all_in(state, user, self.conversation), ..self }
+    }
+
+    /// Like [`Self::with_urgent`], but without other people, so it is cheap however many there are.
+    pub fn with_own_urgent(self, state: &State, user: UserId) -> Self {
         let visible = state.urgent_in(user, self.conversation).into_iter();
-        let urgent = visible.map(|urgent| UrgentInfo::of(state, urgent, &is_listed)).collect();
-        Self { urgent, ..self }
+        Self {
+            urgent: visible.map(|urgent| UrgentInfo::own_part(state, urgent, user)).collect(),
+            ..self
+        }
     }
 
     /// Whether nothing concerns the user.

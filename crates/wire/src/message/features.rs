@@ -59,5 +59,7 @@ bitflags::bitflags! {
         const FAVOURITES = 32768;
         /// The cluster supports urgent messages and subscriptions. Push itself may be off.
         const PUSH = 65536;
+        /// The cluster supports metadata, teams, taking, drill codes, mute and "away until".
+        const PAGING = 131_072;
     }
 }

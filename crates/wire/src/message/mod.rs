@@ -5,7 +5,7 @@ mod accounts;
 mod conversations;
 mod features;
 mod history;
-mod push;
+pub(crate) mod push;
 mod reply;
 mod request;
 mod sends;
@@ -20,7 +20,10 @@ pub use accounts::{ChangePassword, Credentials, DeviceInfo, Person};
 pub use conversations::{ConversationInfo, Details, MarkEntry, Member, RoomInfo};
 pub use features::{ClientFeatures, ServerFeatures};
 pub use history::{Fetch, Matches, Search};
-pub use push::{PushInfo, PushState, SubscriptionInfo, UrgentInfo, UrgentRecipient};
+pub use push::{
+    PushInfo, PushState, SubscriptionInfo, TeamInfo, Unlisted, UnreachedInfo, UrgentInfo,
+    UrgentRecipient,
+};
 pub use reply::Reply;
 pub(crate) use request::{NO_REQUEST, WARNING};
 pub use request::{Request, is_request_number, next_request_number};

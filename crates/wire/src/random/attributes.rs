@@ -26,6 +26,8 @@ pub(super) fn profile(rng: &mut StdRng) -> Profile {
         changed_at_ms: rng.random(),
         unread_marks: list(rng, 0, unread_mark),
         favourites: list(rng, 0, conversation),
+        away_until_ms: some(rng, |rng| rng.random()),
+        mutes: list(rng, 0, |rng| (conversation(rng), rng.random())),
         changes: list(rng, 0, |rng| ChangeId(rng.random())),
         irc: some(rng, irc_profile).unwrap_or_default(),
     }
@@ -111,6 +113,7 @@ pub(super) fn reply(rng: &mut StdRng) -> Reply {
         away: text(rng),
         is_bot: rng.random(),
         is_disabled: rng.random(),
+        away_until_ms: some(rng, |rng| rng.random()),
     };
     match rng.random_range(0..4) {
         3 => {
@@ -129,6 +132,7 @@ pub(super) fn reply(rng: &mut StdRng) -> Reply {
             unread_mark: some(rng, unread_mark),
             is_favourite: rng.random(),
             urgent: list(rng, 0, push_frames::urgent),
+            muted_until_ms: some(rng, |rng| rng.random()),
             switches: Switches::default().with(Switch::MentionAll, rng.random()),
         }),
     }

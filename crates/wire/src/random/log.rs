@@ -133,7 +133,7 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
         }),
         4 => {
             let (id, subject, key, window_ms, only_if_first) = rng.random();
-            let bodies = list(rng, 0, body);
+            let bodies = list(rng, 0, |rng| body(rng).with_metadata(push_log::metadata(rng)));
             let post = HookPost {
                 device,
                 token_hash,
@@ -143,6 +143,7 @@ fn account_command(rng: &mut StdRng) -> AccountCommand {
                 window_ms,
                 only_if_first,
                 alert: push_log::alert(rng),
+                report: some(rng, push_log::alert_report),
                 bodies,
             };
             AccountCommand::HookPost(post)
@@ -204,6 +205,9 @@ fn user_action(rng: &mut StdRng) -> UserAction {
         4 => UserAction::ResetPassword { password_hash: text(rng), keep_devices: rng.random() },
         5 => UserAction::Revoke(list(rng, 0, device)),
         6 => UserAction::SetEmergency(rng.random()),
+        7 if rng.random() => {
+            UserAction::SetHookCalls { hook: device(rng), calls: Box::new(push_log::calls(rng)) }
+        }
         7 => UserAction::SetHookLayout { hook: device(rng), layout: hook_layout(rng) },
         _ => UserAction::SetOperator(rng.random()),
     }
@@ -350,6 +354,7 @@ fn device_row(rng: &mut StdRng) -> rows::Device {
         no_replay: rng.random(),
         hook: some(rng, conversation),
         posts: list(rng, 0, post),
+        firing: list(rng, 0, push_log::firing),
         calls: push_log::calls(rng),
         layout: hook_layout(rng),
     };
@@ -404,6 +409,7 @@ pub fn write(rng: &mut StdRng) -> Write {
         9 => Write::Room(rooms::room(rng)),
         10 => Write::RoomMember(rooms::room_member(rng)),
         12 => Write::Shelf(super::files::shelf(rng)),
+        11 if rng.random() => Write::Teams(push_log::teams(rng)),
         11 => Write::Shards(space::shard_map(rng)),
         8 => Write::Exports {
             link: LinkNumber(rng.random_range(1..64)),

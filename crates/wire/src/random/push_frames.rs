@@ -1,8 +1,10 @@
 //! Random subscriptions and urgent messages, as clients get them.
 
-use super::push_log::{kind, reach};
+use super::push_log::{kind, reach, unreached};
 use super::{blob, device, list, message_id, seq, small, text, user};
-use crate::message::{PushInfo, PushState, SubscriptionInfo, UrgentInfo, UrgentRecipient};
+use crate::message::{
+    PushInfo, PushState, SubscriptionInfo, TeamInfo, Unlisted, UrgentInfo, UrgentRecipient,
+};
 use rand::Rng;
 use rand::rngs::StdRng;
 
@@ -24,6 +26,11 @@ pub(super) fn info(rng: &mut StdRng) -> PushInfo {
         key: blob(rng, 65).to_vec(),
         subscriptions: list(rng, 0, subscription),
         hosts: list(rng, 0, text),
+        teams: list(rng, 0, |rng| TeamInfo {
+            name: text(rng),
+            members: list(rng, 0, text),
+            may_manage: rng.random(),
+        }),
     }
 }
 
@@ -43,5 +50,14 @@ pub(super) fn urgent(rng: &mut StdRng) -> UrgentInfo {
         recipients: list(rng, 0, recipient),
         message: message_id(rng),
         sender: text(rng),
+        unreached: list(rng, 0, |rng| unreached(rng).into()),
+        taken_by: text(rng),
+        merged: rng.random(),
+        needs_code: rng.random(),
+        unlisted: Unlisted {
+            acknowledged: rng.random(),
+            unacknowledged: rng.random(),
+            unreached: rng.random(),
+        },
     }
 }

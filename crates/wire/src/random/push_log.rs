@@ -5,10 +5,14 @@ use super::{blob, conversation, device, list, seq, some, text, user};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Attribute;
+use rustchat_chat::messages::{Acknowledgement, Metadata, Response};
 use rustchat_chat::push::{
-    Alert, ClusterPush, Drill, DrillResult, Endpoint, HookCalls, Occasion, PushCommand, PushKind,
-    Pushed, Reach, Recipient, Report, Secret, Status, Subscription, Urgent,
+    Alert, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill, DrillResult, Endpoint,
+    FiringAlert, HookCalls, Occasion, PushCommand, PushKind, Pushed, QueuedKind, QueuedPush, Reach,
+    Recipient, Report, Secret, Status, Subscription, Team, TeamAction, Teams, Unreached, Urgency,
+    Urgent,
 };
+use rustchat_chat::text::alert_state::{AlertState, StateLabel};
 
 fn secret(rng: &mut StdRng) -> Secret<Vec<u8>> {
     Secret(blob(rng, 20).to_vec())
@@ -35,11 +39,16 @@ fn endpoint(rng: &mut StdRng) -> Endpoint {
 }
 
 pub(super) fn attribute(rng: &mut StdRng) -> Attribute {
-    match rng.random_range(0..5) {
+    match rng.random_range(0..10) {
         0 => Attribute::Subscribe(endpoint(rng)),
         1 => Attribute::Unsubscribe { device: device(rng) },
         2 => Attribute::TestPush { device: device(rng) },
         3 => Attribute::Acknowledge { conversation: conversation(rng), seq: seq(rng) },
+        4 => Attribute::Take { conversation: conversation(rng), seq: seq(rng) },
+        5 => Attribute::ConfirmDrill { code: rng.random() },
+        6 => Attribute::Mute { conversation: conversation(rng), until_ms: rng.random() },
+        7 => Attribute::AwayUntil { until_ms: rng.random() },
+        8 => Attribute::TeamMembers { team: text(rng), members: list(rng, 0, text) },
         _ => Attribute::EndUrgent { conversation: conversation(rng), seq: seq(rng) },
     }
 }
@@ -50,23 +59,34 @@ fn report(rng: &mut StdRng) -> Report {
         Occasion::Urgent { conversation: conversation(rng), seq: seq(rng), round: rng.random() },
         Occasion::Test { at_ms: rng.random() },
         Occasion::Unread { conversation: conversation(rng), upto: seq(rng) },
+        Occasion::Unanswered { conversation: conversation(rng), seq: seq(rng) },
+        Occasion::Withdrawn { conversation: conversation(rng), seq: seq(rng) },
     ];
     Report {
         device: device(rng),
         since_ms: rng.random(),
-        occasion: occasions[rng.random_range(0..3)],
-        status: [Skipped, Accepted, Shown, Rejected(rng.random()), Gone][rng.random_range(0..5)],
+        occasion: occasions[rng.random_range(0..5)],
+        status: [Skipped, Accepted, Shown, Rejected(rng.random()), Gone, Delayed, Confirmed]
+            [rng.random_range(0..7)],
     }
 }
 
 pub(super) fn command(rng: &mut StdRng) -> PushCommand {
     let conversation = conversation(rng);
-    match rng.random_range(0..6) {
+    match rng.random_range(0..8) {
         0 => PushCommand::SetKey(secret(rng)),
         1 => PushCommand::Pause { on: rng.random(), since_ms: rng.random() },
         2 => PushCommand::Reports(list(rng, 0, report)),
         3 => PushCommand::NextRound { conversation, seq: seq(rng), round: rng.random() },
         4 => PushCommand::End { conversation, seq: seq(rng) },
+        5 => PushCommand::Team(ChangeTeam {
+            version: rng.random(),
+            action: TeamAction::Set(team(rng)),
+        }),
+        6 => PushCommand::Team(ChangeTeam {
+            version: rng.random(),
+            action: TeamAction::Delete(text(rng)),
+        }),
         _ => PushCommand::Drill(Drill {
             id: rng.random(),
             bot: user(rng),
@@ -79,7 +99,18 @@ pub(super) fn command(rng: &mut StdRng) -> PushCommand {
 }
 
 pub(super) fn calls(rng: &mut StdRng) -> HookCalls {
-    HookCalls { people: list(rng, 0, user), all: rng.random(), urgent: rng.random() }
+    HookCalls {
+        people: list(rng, 0, user),
+        all: rng.random(),
+        urgent: rng.random(),
+        teams: list(rng, 0, text),
+        fields: AlertFields {
+            id: text(rng),
+            state: text(rng),
+            title: text(rng),
+            resolved: list(rng, 0, text),
+        },
+    }
 }
 
 pub(super) fn alert(rng: &mut StdRng) -> Option<Alert> {
@@ -104,13 +135,36 @@ pub(super) fn subscription(rng: &mut StdRng) -> Subscription {
     let endpoint = endpoint(rng);
     let pushed = list(rng, 0, pushed);
     let rung = list(rng, 0, |rng| (conversation(rng), seq(rng), rng.random()));
-    Subscription { endpoint, since_ms, pushed, rung, test_ms, accepted_ms, shown_ms, rejection }
+    Subscription {
+        endpoint,
+        since_ms,
+        pushed,
+        rung,
+        test_ms,
+        accepted_ms,
+        shown_ms,
+        rejection,
+        is_delayed: rng.random(),
+        queued: list(rng, 0, |rng| QueuedPush {
+            kind: if rng.random() { QueuedKind::Unanswered } else { QueuedKind::Withdrawn },
+            conversation: conversation(rng),
+            seq: seq(rng),
+        }),
+    }
 }
 
 pub(super) fn urgent(rng: &mut StdRng) -> Urgent {
     let recipient = |rng: &mut StdRng| {
         let (round, accepted_ms, shown_ms, acknowledged_ms) = rng.random();
-        Recipient { user: user(rng), round, accepted_ms, shown_ms, acknowledged_ms }
+        Recipient {
+            user: user(rng),
+            round,
+            accepted_ms,
+            shown_ms,
+            acknowledged_ms,
+            is_unlogged: rng.random(),
+            proof: some(rng, device),
+        }
     };
     Urgent {
         conversation: conversation(rng),
@@ -125,5 +179,88 @@ pub(super) fn urgent(rng: &mut StdRng) -> Urgent {
         ended_ms: rng.random(),
         is_deleted: rng.random(),
         recipients: list(rng, 0, recipient),
+        excluded: list(rng, 0, unreached),
+        replied_to: some(rng, user),
+        taken_by: some(rng, user),
+        merged: rng.random(),
+        has_untracked: rng.random(),
+    }
+}
+
+pub(super) fn unreached(rng: &mut StdRng) -> Unreached {
+    use Cause::*;
+    let causes = [
+        NoSubscription,
+        PushRejected,
+        PushDelayed,
+        PushPaused,
+        Away,
+        NotInRoom,
+        Disabled,
+        NoSuchUser,
+        Bot,
+        OtherCluster,
+        EmptyTeam,
+        TooMany,
+        Ended,
+    ];
+    Unreached {
+        name: text(rng),
+        cause: causes[rng.random_range(0..causes.len())],
+        until_ms: some(rng, |rng| rng.random()),
+    }
+}
+
+pub(super) fn alert_report(rng: &mut StdRng) -> AlertReport {
+    AlertReport {
+        alerts: list(rng, 0, alert).into_iter().flatten().collect(),
+        group: some(rng, |rng| rng.random()),
+        is_complete: rng.random(),
+    }
+}
+
+pub(super) fn firing(rng: &mut StdRng) -> FiringAlert {
+    FiringAlert {
+        id: rng.random(),
+        group: some(rng, |rng| rng.random()),
+        seq: seq(rng),
+        number: rng.random(),
+        page: some(rng, seq),
+    }
+}
+
+fn team(rng: &mut StdRng) -> Team {
+    Team { name: text(rng), members: list(rng, 0, user), managers: list(rng, 0, user) }
+}
+
+pub(super) fn teams(rng: &mut StdRng) -> Teams {
+    Teams { version: rng.random(), teams: list(rng, 0, team) }
+}
+
+pub(super) fn metadata(rng: &mut StdRng) -> Metadata {
+    use AlertState::*;
+    let response = |rng: &mut StdRng| match rng.random_range(0..4) {
+        0 => Response::Acknowledge { to: text(rng) },
+        1 => Response::AcknowledgeAll { to: text(rng) },
+        2 => Response::Take { to: text(rng) },
+        _ => Response::DrillCode(rng.random()),
+    };
+    let acknowledgement = |rng: &mut StdRng| Acknowledgement {
+        seq: seq(rng),
+        name: text(rng),
+        at_ms: rng.random(),
+        is_taken: rng.random(),
+    };
+    let label = |rng: &mut StdRng| StateLabel {
+        range: rng.random_range(0..40)..rng.random_range(0..40),
+        state: [Neutral, Bad, Warning, Good][rng.random_range(0..4)],
+    };
+    Metadata {
+        urgency: some(rng, |rng| if rng.random() { Urgency::Urgent } else { Urgency::Drill }),
+        response: some(rng, response),
+        acknowledgements: list(rng, 0, acknowledgement),
+        is_unanswered: rng.random(),
+        alerts: alert_report(rng).alerts,
+        labels: list(rng, 0, label),
     }
 }

@@ -8,8 +8,8 @@ use crate::code::{
 };
 use crate::status::{
     BackupNote, Elections, Event, FailingHost, GatewayProblem, GatewayStatus, HolderView,
-    LastLeader, LinkView, Load, MemberView, PeerView, PushStatus, ShardStatus, SpaceStatus, Status,
-    Undelivered,
+    LastLeader, LinkView, Load, MemberView, PagingGap, PeerView, PushStatus, ShardStatus,
+    SpaceStatus, Status, Undelivered,
 };
 use rand::Rng;
 use rand::rngs::StdRng;
@@ -161,7 +161,19 @@ fn gateway(rng: &mut StdRng) -> GatewayStatus {
 
 fn push(rng: &mut StdRng) -> PushStatus {
     let failing = list(rng, 0, |rng| FailingHost { host: text(rng), why: text(rng) });
-    PushStatus { is_on: rng.random(), is_paused: rng.random(), failing }
+    let gap = |rng: &mut StdRng| PagingGap {
+        kind: text(rng),
+        name: text(rng),
+        pages_nobody: rng.random(),
+        unreached: list(rng, 0, |rng| super::push_log::unreached(rng).into()),
+    };
+    PushStatus {
+        is_on: rng.random(),
+        is_paused: rng.random(),
+        failing,
+        gaps: list(rng, 0, gap),
+        more_gaps: rng.random(),
+    }
 }
 
 fn space_status(rng: &mut StdRng) -> SpaceStatus {

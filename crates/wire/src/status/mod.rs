@@ -13,7 +13,7 @@ pub use consensus::{Elections, Event, LastLeader, MemberView, PeerView};
 pub use gateways::{GatewayProblem, GatewayStatus};
 pub use links::{LinkView, Undelivered};
 pub use placement::is_settled;
-pub use push::{FailingHost, PushStatus};
+pub use push::{FailingHost, PagingGap, PushStatus};
 pub use server::{BackupNote, Load, Status};
 pub use shards::{HolderView, ShardStatus};
 pub use space::SpaceStatus;

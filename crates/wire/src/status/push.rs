@@ -1,5 +1,7 @@
 //! Push notifications in a server's status. Anybody may ask for that, so it has no endpoint.
 
+use crate::message::push::UnreachedInfo;
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PushStatus {
     /// The server's setting.
@@ -7,6 +9,20 @@ pub struct PushStatus {
     /// A pause applies to the whole cluster.
     pub is_paused: bool,
     pub failing: Vec<FailingHost>,
+    /// The worst first.
+    pub gaps: Vec<PagingGap>,
+    /// The number of gaps that are not listed.
+    pub more_gaps: u32,
+}
+
+/// A webhook, team or open urgent message that addresses somebody who cannot be paged.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PagingGap {
+    /// `webhook`, `team` or `message`.
+    pub kind: String,
+    pub name: String,
+    pub pages_nobody: bool,
+    pub unreached: Vec<UnreachedInfo>,
 }
 
 /// A push service to which the server's requests fail.

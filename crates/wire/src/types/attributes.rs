@@ -4,7 +4,7 @@ use crate::convert::conversion;
 use crate::convert::with::{known, required, unless_default};
 use crate::{WireError, pb};
 use rustchat_chat::command::{Attribute, ResolveDeletions, SetAttribute};
-use rustchat_chat::ids::{DeviceId, SeqRange};
+use rustchat_chat::ids::{ConversationId, DeviceId, SeqRange};
 use rustchat_chat::rows::{Pin, Profile, UnreadMark};
 use rustchat_chat::users::irc::IrcProfile;
 
@@ -22,6 +22,11 @@ conversion!(enum Attribute = pb::attribute::Attribute {
     TestPush { device: _ } = TestPush,
     Acknowledge { conversation: _, seq: _ } = Acknowledge(pb::UrgentRef),
     EndUrgent { conversation: _, seq: _ } = EndUrgent(pb::UrgentRef),
+    Take { conversation: _, seq: _ } = Take(pb::UrgentRef),
+    ConfirmDrill { code } = ConfirmDrill,
+    Mute { conversation: _, until_ms } = Mute(pb::Mute),
+    AwayUntil { until_ms } = AwayUntilMs,
+    TeamMembers { team, members } = TeamMembers(pb::TeamMembers),
 } from_pb {
     // Requests and commands decode this one as a change of its room.
     pb::attribute::Attribute::OpenMentions(_) => return Err(WireError::Unknown("attribute")),
@@ -45,5 +50,8 @@ conversion!(struct Profile = pb::ProfileRow {
     favourites: _,
     changes: _,
     irc: unless_default,
+    away_until_ms,
+    mutes: _,
 });
+conversion!(struct (ConversationId, u64) = pb::Mute (conversation: _, until_ms));
 conversion!(struct IrcProfile = pb::IrcProfile { nick, username, real_name, is_bot as bot });

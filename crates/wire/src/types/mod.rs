@@ -1,6 +1,7 @@
 //! The types that the protocols share: messages, runs, targets and addresses.
 
 mod attributes;
+mod metadata;
 mod presence;
 mod rooms;
 
@@ -29,13 +30,18 @@ impl Convert<pb::Body> for Body {
             data: self.data().clone(),
             refers_to: self.refers_to.to_pb(),
             must_page: None,
+            metadata: self.has_metadata().then(|| Box::new(self.metadata().to_pb())),
         }
     }
 
     fn from_pb(
-        pb::Body { kind, data, refers_to, must_page: _ }: pb::Body,
+        pb::Body { kind, data, refers_to, must_page: _, metadata }: pb::Body,
     ) -> Result<Self, WireError> {
-        Ok(Self::new(BodyKind::from_code(kind), data, Option::from_pb(refers_to)?))
+        let body = Self::new(BodyKind::from_code(kind), data, Option::from_pb(refers_to)?);
+        Ok(match metadata {
+            Some(metadata) => body.with_metadata(Convert::from_pb(*metadata)?),
+            None => body,
+        })
     }
 }
 

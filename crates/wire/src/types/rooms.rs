@@ -233,6 +233,7 @@ conversion!(struct Details = pb::Details {
     pins: _,
     unread_mark: _,
     is_favourite as favourite,
+    muted_until_ms,
     urgent: _,
 } plus switches = Switches::default(), flags {
     open_mentions: Switch::MentionAll,

@@ -140,6 +140,7 @@ fn a_webhook_mentions_everybody_in_a_large_room() {
         window_ms: 0,
         only_if_first: false,
         alert: None,
+        report: None,
         bodies,
     };
     world.unchecked(Command::Account(AccountCommand::HookPost(post)));

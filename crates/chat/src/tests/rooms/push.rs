@@ -196,21 +196,12 @@ fn late_commands_undo_nothing_and_earlier_messages_stay_silent() {
 }
 
 #[test]
-fn a_flood_is_slowed_until_it_is_read() {
+fn a_mention_after_many_unread_ones_is_pushed_with_the_usual_gap() {
     let mut world = subscribed();
-    let next_gap = |world: &mut World| {
+    for _ in 0..30 {
         world.says("@bob wake up");
-        let gap_ms = world.state.due(device(2))[0].gap_ms;
-        let repeated = world.report(2, Status::Accepted);
-        world.push(repeated);
-        gap_ms
-    };
-    for _ in 0..2 {
-        for _ in 0..limits::UNREAD_PUSHES {
-            assert_eq!(next_gap(&mut world), limits::PUSH_GAP_MS);
-        }
-        assert_eq!(next_gap(&mut world), limits::FLOOD_GAP_MS);
-        world.reads(BOB, OPS, world.last());
+        assert_eq!(world.state.due(device(2))[0].gap_ms, limits::PUSH_GAP_MS);
+        world.report(2, Status::Accepted);
     }
 }
 

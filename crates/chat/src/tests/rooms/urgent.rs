@@ -69,6 +69,7 @@ impl World {
             window_ms: 0,
             only_if_first: false,
             alert,
+            report: None,
             bodies: vec![Body::text(text)],
         }))))
     }
@@ -246,7 +247,7 @@ fn a_sender_cannot_ring_without_end() {
         world.report(2, Status::Accepted);
         world.next_rounds();
     }
-    assert_eq!(rings, limits::DAILY_URGENT + limits::DAILY_REPEATS as usize);
+    assert_eq!(rings, limits::DAILY_URGENT + 60);
     let deletions = world
         .state
         .urgent_in(user(BOB), OPS)
@@ -269,7 +270,7 @@ fn a_hook_calls_while_its_alert_fires_and_only_mentions_beyond_the_limits() {
         bot,
         99,
         Some(OPS),
-        HookCalls { people: vec![user(BOB)], all: false, urgent: true },
+        HookCalls { people: vec![user(BOB)], urgent: true, ..HookCalls::default() },
     );
     world.alert(None, "[!urgent] @bob forged");
     assert_eq!(world.rings(2), 0);

@@ -251,6 +251,7 @@ fn a_hook_posts_a_file_without_a_quota_and_never_the_body_of_a_lost_one() {
             window_ms: 0,
             only_if_first: false,
             alert: None,
+            report: None,
             bodies,
         };
         apply(&mut state, Command::Account(AccountCommand::HookPost(post.clone())));

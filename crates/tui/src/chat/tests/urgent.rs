@@ -39,6 +39,7 @@ fn urgent(from: u64, seq: u64, to: &[u64]) -> UrgentInfo {
         recipients: to.iter().map(recipient).collect(),
         message: run(OPS, from, seq, &[]).id(0),
         sender: name(from).to_owned(),
+        ..UrgentInfo::default()
     }
 }
 

@@ -88,6 +88,8 @@ fn follow_note(chat: &mut Chat, run: &Run, note: &Note) {
         | Note::Pinned(_)
         | Note::Unpinned
         | Note::Unanswered(_)
+        | Note::Acknowledged(_)
+        | Note::Taken(_)
         | Note::Switch(..)
         | Note::UnknownSwitch(..)
         | Note::Deleted => {}

@@ -1,0 +1,325 @@
+//! Tracks each alert of a webhook from firing to resolved, and pages for it. A webhook's sender cannot
+//! act on an error, so no limit rejects an alert: under load, one urgent message pages for several.
+
+use crate::changes::Changes;
+use crate::command::HookPost;
+use crate::feature::Feature;
+use crate::ids::{ConversationId, DeviceId, MessageId, Seq, UserId};
+use crate::limits;
+use crate::messages::sends::fits;
+use crate::messages::{Body, BodyKind, Metadata};
+use crate::push::alert::{Alert, AlertReport, FiringAlert};
+use crate::push::urgency::Urgency;
+use crate::push::urgent::{HookCalls, Urgent};
+use crate::rows::Token;
+use crate::state::State;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What a report changes, by the IDs of its alerts.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AlertPlan {
+    /// These start paging.
+    pub paging: BTreeSet<u64>,
+    /// These were firing, and have ended.
+    pub resolved: BTreeSet<u64>,
+}
+
+impl State {
+    fn token_of(&self, hook: DeviceId) -> Option<&Token> {
+        self.device(hook)?.row.token.as_deref()
+    }
+
+    fn firing(&self, hook: DeviceId) -> &[FiringAlert] {
+        self.token_of(hook).map_or(&[], |token| &token.firing)
+    }
+
+    fn edit_firing(
+        &mut self,
+        changes: &mut Changes,
+        hook: DeviceId,
+        edit: impl FnOnce(&mut Vec<FiringAlert>),
+    ) {
+        if let Some(token) = self.devices.get_mut(&hook).and_then(|it| it.row.token.as_mut()) {
+            edit(&mut token.firing);
+            changes.devices.insert(hook);
+        }
+    }
+
+    /// The webhook's open urgent messages, oldest first.
+    fn open_pages(&self, hook: DeviceId) -> impl Iterator<Item = &Urgent> {
+        let room = self.token_of(hook).and_then(|token| token.hook);
+        let open = room.into_iter().flat_map(|room| self.open_urgent_in(room));
+        open.filter(move |urgent| urgent.message.device == hook && self.is_live(urgent))
+    }
+
+    /// A new alert pages. A known one pages again only if its paging has ended and the report is a
+    /// reminder, in which nothing else has changed.
+    pub fn plan_alerts(&self, hook: DeviceId, report: &AlertReport) -> AlertPlan {
+        let known = self.firing(hook).iter().filter(|alert| alert.group == report.group);
+        let known: BTreeMap<_, _> = known.map(|alert| (alert.id, alert.page)).collect();
+        let firing = report.firing();
+        let ended = report.resolved();
+        let has_ended =
+            |id: &u64| !firing.contains(id) && (report.is_complete || ended.contains(id));
+        let resolved: BTreeSet<_> = known.keys().copied().filter(has_ended).collect();
+        let is_reminder = resolved.is_empty()
+            && ended.is_empty()
+            && firing.iter().all(|id| known.contains_key(id));
+        let open: BTreeSet<_> = self.open_pages(hook).map(|urgent| Some(urgent.seq)).collect();
+        let is_urgent = self.token_of(hook).is_some_and(|token| token.calls.urgent);
+        let pages = |id: &u64| {
+            is_urgent && known.get(id).is_none_or(|page| is_reminder && !open.contains(page))
+        };
+        AlertPlan { paging: firing.into_iter().filter(pages).collect(), resolved }
+    }
+
+    /// Posts a webhook's request, and starts and stops paging for its alerts.
+    pub(crate) fn post_alert(
+        &mut self,
+        changes: &mut Changes,
+        room: ConversationId,
+        post: &HookPost,
+    ) {
+        let hook = post.device;
+        let Some(bot) = self.owner(hook) else { return };
+        let calls = self.token_of(hook).map(|token| token.calls.clone()).unwrap_or_default();
+        if !self.supports(Feature::Paging) {
+            return self.post_alert_in_format_7(changes, bot, room, &calls, post);
+        }
+        let single =
+            || AlertReport { alerts: Vec::from_iter(post.alert), ..AlertReport::default() };
+        let report = post.report.clone().unwrap_or_else(single);
+        let plan = self.plan_alerts(hook, &report);
+        self.resolve_format_7_alert(changes, room, post);
+        self.resolve_alerts(changes, hook, report.group, &plan.resolved);
+
+        let mut line =
+            if report.firing().is_empty() { String::new() } else { self.mention_line(&calls) };
+        let mut page = None;
+        if let Some(&cause) = plan.paging.first() {
+            let audience = self.hook_audience(bot, room, &calls, self.meta.last_at_ms);
+            let people: BTreeSet<_> =
+                audience.people.iter().chain(&audience.owners).copied().collect();
+            if !people.is_empty() {
+                let owners = self
+                    .mention_line(&HookCalls { people: audience.owners, ..HookCalls::default() });
+                line = Urgency::Urgent.mark(format!("{line} {owners}").trim());
+                page = Some(Urgent {
+                    cause,
+                    excluded: audience.excluded,
+                    ..self.new_urgent(room, people)
+                });
+            }
+        }
+        // Only the webhook's settings make a message urgent, whatever its text says.
+        let with_labels = |body: &Body| {
+            let labels = body.metadata().labels.clone();
+            body.clone().with_metadata(Metadata { labels, ..Metadata::default() })
+        };
+        let mut bodies: Vec<_> = post.bodies.iter().map(with_labels).collect();
+        Self::put_first(&mut bodies, &line);
+        if let Some(first) = bodies.first_mut() {
+            first.edit_metadata(|metadata| {
+                metadata.urgency = page.is_some().then_some(Urgency::Urgent);
+                metadata.alerts.clone_from(&report.alerts);
+            });
+        }
+        self.post_as(changes, hook, room, &bodies);
+        if let Some(mut page) = page.and_then(|page| self.with_message(hook, page)) {
+            self.merge_if_crowded(changes, bot, &mut page);
+            let first = FiringAlert {
+                id: 0,
+                group: report.group,
+                seq: page.seq,
+                number: page.message.number,
+                page: Some(page.seq),
+            };
+            self.insert_urgent(changes, page);
+            self.track(changes, hook, first, &plan.paging);
+        }
+    }
+
+    /// Lets a new message take over from the webhook's newest open one, if it has no room for both.
+    /// The older ones stay in place, so that people can acknowledge them during a storm.
+    fn merge_if_crowded(&mut self, changes: &mut Changes, bot: UserId, page: &mut Urgent) {
+        let hook = page.message.device;
+        let open = self.recent_urgent(bot).filter(|it| it.is_open());
+        let recipients: usize = open.map(|it| it.recipients.len()).sum();
+        let is_crowded = self.open_pages(hook).count() >= limits::OPEN_ALERTS
+            || recipients >= limits::URGENT_RECIPIENTS;
+        let Some(old) = self.open_pages(hook).last().filter(|_| is_crowded) else { return };
+        page.add_recipients(Vec::from_iter(self.awaited_by(old)));
+        page.merged = old.merged.saturating_add(1);
+        page.has_untracked = old.has_untracked || self.is_from_format_7(old);
+        self.hand_over(changes, old.seq, page);
+    }
+
+    /// Ends the message at `old`, whose alerts `new` pages for from now on.
+    fn hand_over(&mut self, changes: &mut Changes, old: Seq, new: &Urgent) {
+        self.end_urgent(changes, new.conversation, old);
+        self.edit_firing(changes, new.message.device, |firing| {
+            firing
+                .iter_mut()
+                .filter(|it| it.page == Some(old))
+                .for_each(|it| it.page = Some(new.seq));
+        });
+    }
+
+    /// Adds alerts like `template` with these IDs. Forgetting others errs towards paging: they count
+    /// as new when they are reported again, and their message no longer ends by being resolved.
+    fn track(
+        &mut self,
+        changes: &mut Changes,
+        hook: DeviceId,
+        template: FiringAlert,
+        ids: &BTreeSet<u64>,
+    ) {
+        let open: BTreeMap<_, _> =
+            self.open_pages(hook).map(|it| (it.seq, it.conversation)).collect();
+        let mut forgotten = BTreeSet::new();
+        self.edit_firing(changes, hook, |firing| {
+            firing.retain(|it| it.group != template.group || !ids.contains(&it.id));
+            firing.extend(ids.iter().map(|id| FiringAlert { id: *id, ..template }));
+            // The sort is stable, so the oldest alerts that no longer page go first.
+            firing.sort_by_key(|it| it.page.is_some_and(|page| open.contains_key(&page)));
+            let excess = firing.len().saturating_sub(limits::FIRING_ALERTS);
+            forgotten.extend(firing.drain(..excess).filter_map(|it| it.page));
+        });
+        for (seq, room) in open.into_iter().filter(|(seq, _)| forgotten.contains(seq)) {
+            self.edit_urgent(changes, room, seq, |urgent, _| urgent.has_untracked = true);
+        }
+    }
+
+    fn resolve_alerts(
+        &mut self,
+        changes: &mut Changes,
+        hook: DeviceId,
+        group: Option<u64>,
+        ids: &BTreeSet<u64>,
+    ) {
+        let mut pages = BTreeSet::new();
+        self.edit_firing(changes, hook, |firing| {
+            let resolved = firing.extract_if(.., |it| it.group == group && ids.contains(&it.id));
+            pages.extend(resolved.filter_map(|it| it.page));
+        });
+        self.follow_alerts(changes, hook, &pages);
+    }
+
+    /// Stops paging for the alerts of a deleted message, but not for others that were merged with it.
+    pub(crate) fn detach_alerts(
+        &mut self,
+        changes: &mut Changes,
+        room: ConversationId,
+        message: MessageId,
+    ) {
+        let hook = message.device;
+        if self
+            .token_of(hook)
+            .is_none_or(|token| token.hook != Some(room) || token.firing.is_empty())
+        {
+            return;
+        }
+        let mut pages = BTreeSet::new();
+        self.edit_firing(changes, hook, |firing| {
+            let deleted = firing.iter_mut().filter(|it| it.number == message.number);
+            pages.extend(deleted.filter_map(|it| it.page.take()));
+        });
+        self.follow_alerts(changes, hook, &pages);
+    }
+
+    /// Updates the messages that have lost alerts. One without any ends. One that has only merged
+    /// alerts left hands over to the newest of their messages, so that a page quotes a firing alert.
+    fn follow_alerts(&mut self, changes: &mut Changes, hook: DeviceId, pages: &BTreeSet<Seq>) {
+        let affected = self.open_pages(hook).filter(|it| pages.contains(&it.seq));
+        for old in affected.cloned().collect::<Vec<_>>() {
+            let room = old.conversation;
+            let left = self.firing(hook).iter().filter(|it| it.page == Some(old.seq));
+            let mut messages: BTreeMap<_, _> = left.map(|it| (it.seq, *it)).collect();
+            let Some((seq, alert)) = messages.pop_last() else {
+                if !old.has_untracked {
+                    self.end_urgent(changes, room, old.seq);
+                }
+                continue;
+            };
+            let merged = messages.len() as u64;
+            let message = MessageId { number: alert.number, ..old.message };
+            let mut new = Urgent { seq, message, merged, cause: alert.id, ..old.clone() };
+            // Somebody who joined a private room in between cannot read the earlier message.
+            let hides = old
+                .recipients
+                .iter()
+                .any(|it| self.awaits(&old, it) && !self.may_see(it.user, &new));
+            if seq == old.seq || hides {
+                self.edit_urgent(changes, room, old.seq, |urgent, _| {
+                    urgent.merged = merged + u64::from(hides)
+                });
+                continue;
+            }
+            new.recipients.iter_mut().for_each(|it| it.is_unlogged = false);
+            self.hand_over(changes, old.seq, &new);
+            self.insert_urgent(changes, new);
+        }
+    }
+
+    /// Adds the room's owners to an unanswered alert whose recipients have become unreachable.
+    pub(crate) fn page_owners_if_needed(
+        &mut self,
+        changes: &mut Changes,
+        id: ConversationId,
+        seq: Seq,
+    ) {
+        let urgent = self.urgent(id, seq).filter(|it| self.is_alert(it) && self.is_live(it));
+        let Some(urgent) = urgent.filter(|it| !it.is_acknowledged()) else { return };
+        let now_ms = self.meta.last_at_ms;
+        let awaited = Vec::from_iter(self.awaited_by(urgent));
+        let mut owners = self.fallback_owners(id, self.coverage(&awaited, id, now_ms), now_ms);
+        owners.retain(|owner| self.may_see(*owner, urgent));
+        self.edit_urgent(changes, id, seq, |urgent, _| urgent.add_recipients(owners));
+    }
+
+    /// Messages from before the upgrade have no tracked alerts, only the ID of their whole request.
+    fn resolve_format_7_alert(
+        &mut self,
+        changes: &mut Changes,
+        room: ConversationId,
+        post: &HookPost,
+    ) {
+        let is_resolved = |it: &&Urgent| {
+            self.is_from_format_7(it) && post.alert == Some(Alert::Resolved(it.cause))
+        };
+        let resolved = self.open_pages(post.device).find(is_resolved).map(|it| it.seq);
+        resolved.into_iter().for_each(|seq| self.end_urgent(changes, room, seq));
+    }
+
+    fn is_from_format_7(&self, urgent: &Urgent) -> bool {
+        !urgent.has_untracked
+            && !self.firing(urgent.message.device).iter().any(|it| it.page == Some(urgent.seq))
+    }
+
+    /// The line with which a webhook or a drill mentions its recipients.
+    pub fn mention_line(&self, calls: &HookCalls) -> String {
+        if calls.all {
+            return "@all".to_owned();
+        }
+        let people = calls.people.iter().filter_map(|user| self.active_user(*user).ok());
+        let names =
+            calls.teams.iter().map(String::as_str).chain(people.map(|user| user.name.as_str()));
+        names.take(limits::NOTE_NAMES).map(|name| format!("@{name}")).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Puts a line before the text, where no code block that the sender has left open can hide it.
+    pub(super) fn put_first(bodies: &mut Vec<Body>, line: &str) {
+        let Some(first) = bodies.first_mut().filter(|_| !line.is_empty()) else { return };
+        let joined = first.with_data([line.as_bytes(), b"\n", first.data()].concat());
+        if first.kind != BodyKind::Text || !fits(&joined) {
+            return bodies.insert(0, Body::text(line));
+        }
+        *first = joined;
+        let shift = |offset: usize| offset.saturating_add(line.len() + 1);
+        first.edit_metadata(|metadata| {
+            for label in &mut metadata.labels {
+                label.range = shift(label.range.start)..shift(label.range.end);
+            }
+        });
+    }
+}

@@ -1,0 +1,127 @@
+//! Why a page does not reach somebody, and the warnings that tell a sender.
+
+use crate::text::time::rfc3339;
+use std::fmt;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Cause {
+    /// With this cause and the next three, the user is still paged in an open client.
+    #[default]
+    NoSubscription,
+    PushRejected,
+    PushDelayed,
+    PushPaused,
+    Away,
+    NotInRoom,
+    Disabled,
+    NoSuchUser,
+    Bot,
+    OtherCluster,
+    EmptyTeam,
+    /// The name is a count of further people.
+    TooMany,
+    /// An edit added the name after the message had stopped paging.
+    Ended,
+}
+
+impl Cause {
+    const fn words(self) -> (&'static str, &'static str) {
+        match self {
+            Self::NoSubscription => ("no_subscription", "no push"),
+            Self::PushRejected => ("push_rejected", "push rejected"),
+            Self::PushDelayed => ("push_delayed", "push not getting through"),
+            Self::PushPaused => ("push_paused", "push paused"),
+            Self::Away => ("away", "away"),
+            Self::NotInRoom => ("not_in_room", "not in the room"),
+            Self::Disabled => ("disabled", "disabled"),
+            Self::NoSuchUser => ("no_such_user", "no such user or team"),
+            Self::Bot => ("bot", "a bot"),
+            Self::OtherCluster => ("other_cluster", "in another cluster"),
+            Self::EmptyTeam => ("empty_team", "team without members"),
+            Self::TooMany => ("too_many", "too many people"),
+            Self::Ended => ("ended", "paging had already ended"),
+        }
+    }
+
+    /// The stable name, for programs.
+    pub const fn code(self) -> &'static str {
+        self.words().0
+    }
+
+    /// Whether only the user's phone is out of reach, so that an open client still pages them.
+    pub const fn is_about_push(self) -> bool {
+        matches!(
+            self,
+            Self::NoSubscription | Self::PushRejected | Self::PushDelayed | Self::PushPaused
+        )
+    }
+}
+
+/// Somebody whom a message addresses, but who cannot be paged.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Unreached {
+    pub name: String,
+    pub cause: Cause,
+    /// Set with [`Cause::Away`].
+    pub until_ms: Option<u64>,
+}
+
+impl Unreached {
+    pub(crate) fn new(name: impl Into<String>, cause: Cause) -> Self {
+        Self { name: name.into(), cause, until_ms: None }
+    }
+
+    /// The cause in a few words, for people.
+    pub fn reason(&self) -> String {
+        let (_, words) = self.cause.words();
+        self.until_ms
+            .map_or_else(|| words.to_owned(), |ms| format!("{words} until {}", rfc3339(ms)))
+    }
+}
+
+impl fmt::Display for Unreached {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ({})", self.name, self.reason())
+    }
+}
+
+/// Tells a user that their message or acknowledgement did less than they may expect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PagingWarning {
+    NotPaged(Vec<Unreached>),
+    /// An ordinary message mentions a team, but not all its members are notified.
+    NotNotified(Vec<Unreached>),
+    /// After an `ack`, this many urgent messages of the conversation still page its author.
+    StillPaged(usize),
+    /// The user acknowledged a drill without proving that its push arrived.
+    DrillNeedsCode,
+    WrongDrillCode,
+}
+
+impl fmt::Display for PagingWarning {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let list = |people: &[Unreached]| {
+            people.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+        };
+        match self {
+            Self::NotPaged(people) => {
+                write!(f, "cannot page {}: reach them another way", list(people))
+            }
+            Self::NotNotified(people) => write!(f, "your mention does not notify {}", list(people)),
+            Self::StillPaged(1) => {
+                f.write_str("1 urgent message here still pages you: read it, then send `ack`")
+            }
+            Self::StillPaged(count) => write!(
+                f,
+                "{count} urgent messages here still page you: read them, then send `ack` for the \
+                 oldest, or `ack all`"
+            ),
+            Self::DrillNeedsCode => f.write_str(
+                "to pass the drill, tap its push notification, or send `ack` and the code from it",
+            ),
+            Self::WrongDrillCode => f.write_str(
+                "this is not the code in the drill's push notification: check it and send it again",
+            ),
+        }
+    }
+}
