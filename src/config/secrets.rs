@@ -1,5 +1,5 @@
-//! Keeps the secrets in a database's URL out of errors, logs and listings. A URL is shown only as
-//! far as it is certain which of its parts are secret.
+//! Keeps the secrets in database and proxy URLs out of errors, logs and listings. A URL is shown
+//! only as far as it is certain which of its parts are secret.
 
 /// Stands for what is left out.
 pub(crate) const HIDDEN: &str = "…";
@@ -92,9 +92,20 @@ pub(crate) fn shown(url: &str) -> String {
     })
 }
 
-/// A line without the secrets of the MongoDB URLs in it, for texts that may quote one by accident:
-/// it was given in the wrong place, or an earlier release logged it.
+/// A line without the secrets of the MongoDB and proxy URLs in it, for texts that may quote one by
+/// accident: it was given in the wrong place, or an earlier release logged it.
 pub fn hidden_in(line: &str) -> String {
+    without_proxy_logins(&without_database_secrets(line))
+}
+
+fn without_proxy_logins(line: &str) -> String {
+    let Some((before, rest)) = line.split_once("http://") else { return line.to_owned() };
+    let (url, after) = rest.split_at(rest.find(' ').unwrap_or(rest.len()));
+    let url = url.rsplit_once('@').map_or(url.to_owned(), |(_, host)| format!("{HIDDEN}@{host}"));
+    format!("{before}http://{url}{}", without_proxy_logins(after))
+}
+
+fn without_database_secrets(line: &str) -> String {
     let Some(start) = ["mongodb://", "mongodb+srv://"].iter().filter_map(|s| line.find(s)).min()
     else {
         return line.to_owned();
@@ -105,7 +116,7 @@ pub fn hidden_in(line: &str) -> String {
     let address = address.split([' ', '"', '\'']).next().unwrap_or_default();
     let (url, after) = rest.split_at(login.len() + address.trim_end_matches([':', ',', ';']).len());
     let url = if url.contains(['@', '?']) { shown(url) } else { url.to_owned() };
-    format!("{before}{url}{}", hidden_in(after))
+    format!("{before}{url}{}", without_database_secrets(after))
 }
 
 #[cfg(test)]
@@ -129,6 +140,12 @@ mod tests {
         assert_eq!(shown("mongodb://h/?passwd=a"), "mongodb://h/?passwd=…");
         let advice = "write \"mongodb://HOST:PORT/DATABASE\"";
         assert_eq!(hidden_in(advice), advice);
+    }
+
+    #[test]
+    fn the_login_of_a_proxy_is_hidden() {
+        let line = "http://a:1 for bob@east, --https-proxy 'http://bob:p@/ss@proxy:3128'";
+        assert_eq!(hidden_in(line), "http://a:1 for bob@east, --https-proxy 'http://…@proxy:3128'");
     }
 
     #[test]

@@ -1,9 +1,14 @@
 //! The client for HTTPS services outside the cluster. Each request has its own connection and
 //! limits on time and size. Redirects are returned, not followed.
 
+mod proxy;
 #[cfg(test)]
 mod tests;
+mod url;
 
+pub use proxy::{Proxy, ProxyError, ProxyExceptions};
+
+use self::url::host_port;
 use crate::dial::{DNS_TIMEOUT, connect_any};
 use crate::dns;
 use crate::socket::TcpStream;
@@ -12,7 +17,7 @@ use bytes::Bytes;
 use http_body_util::{BodyExt, Full, LengthLimitError, Limited};
 use hyper::body::Incoming;
 use hyper::client::conn::http1::handshake;
-use hyper::header::{HOST, HeaderValue};
+use hyper::header::{HOST, HeaderValue, PROXY_AUTHORIZATION};
 use hyper::upgrade::Upgraded;
 use hyper::{Request, Response, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
@@ -20,10 +25,10 @@ use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use std::{fmt, io};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
@@ -37,8 +42,6 @@ pub enum HttpsError {
     Roots { file: PathBuf, error: io::Error },
     #[error("the URL must begin with https:// and a host")]
     Url,
-    #[error("write it like \"http://proxy.example:3128\", without a user or password")]
-    ProxyUrl,
     #[error("cannot connect to {address}: {error}")]
     Connect { address: String, error: io::Error },
     #[error("the proxy answers {0}")]
@@ -58,38 +61,6 @@ pub enum HttpsError {
 impl From<hyper::Error> for HttpsError {
     fn from(error: hyper::Error) -> Self {
         Self::Http(error.into())
-    }
-}
-
-/// An HTTP proxy that allows `CONNECT`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Proxy {
-    host_port: String,
-}
-
-impl Proxy {
-    pub fn parse(text: &str) -> Result<Self, HttpsError> {
-        let url: Uri = text.parse().map_err(|_| HttpsError::ProxyUrl)?;
-        match host_port(&url, "http", 80) {
-            Some(host_port) if url.path() == "/" => Ok(Self { host_port }),
-            _ => Err(HttpsError::ProxyUrl),
-        }
-    }
-
-    async fn tunnel(&self, target: &str) -> Result<TokioIo<Upgraded>, HttpsError> {
-        let request = Request::connect(target).header(HOST, target).body(Bytes::new());
-        let request = request.map_err(|_| HttpsError::Url)?;
-        let (response, _driver) = exchange(connect(&self.host_port).await?, request).await?;
-        if !response.status().is_success() {
-            return Err(HttpsError::ProxyRefused(response.status()));
-        }
-        Ok(TokioIo::new(hyper::upgrade::on(response).await?))
-    }
-}
-
-impl fmt::Display for Proxy {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "http://{}", self.host_port)
     }
 }
 
@@ -143,9 +114,9 @@ impl HttpsClient {
         let (host, _) = dns::split(&target).ok_or(HttpsError::Url)?;
         let name = ServerName::try_from(host.to_owned()).map_err(|_| HttpsError::Url)?;
         let request = in_origin_form(request).ok_or(HttpsError::Url)?;
-        let stream = match &self.proxy {
+        let stream = match self.proxy.as_ref().filter(|proxy| proxy.is_used_for(&target)) {
             None => Either::Left(connect(&target).await?),
-            Some(proxy) => Either::Right(proxy.tunnel(&target).await?),
+            Some(proxy) => Either::Right(tunnel(proxy, &target).await?),
         };
         let stream = self.connector.connect(name, stream).await.map_err(handshake_error)?;
         let (response, _driver) = exchange(stream, request).await?;
@@ -163,12 +134,17 @@ pub(crate) fn target_of(url: &Uri) -> Result<String, HttpsError> {
     host_port(url, "https", 443).ok_or(HttpsError::Url)
 }
 
-/// `None` for another scheme, an invalid port, or a URL with a user.
-fn host_port(url: &Uri, scheme: &str, usual_port: u16) -> Option<String> {
-    let host = url.host()?;
-    let whole = format!("{host}:{}", url.port_u16().unwrap_or(usual_port));
-    let is_plain = [host, &whole].contains(&url.authority()?.as_str());
-    (url.scheme_str() == Some(scheme) && !host.is_empty() && is_plain).then_some(whole)
+async fn tunnel(proxy: &Proxy, target: &str) -> Result<TokioIo<Upgraded>, HttpsError> {
+    let mut request = Request::connect(target).header(HOST, target);
+    if let Some(authorization) = proxy.authorization() {
+        request = request.header(PROXY_AUTHORIZATION, authorization);
+    }
+    let request = request.body(Bytes::new()).map_err(|_| HttpsError::Url)?;
+    let (response, _driver) = exchange(connect(&proxy.host_port).await?, request).await?;
+    if !response.status().is_success() {
+        return Err(HttpsError::ProxyRefused(response.status()));
+    }
+    Ok(TokioIo::new(hyper::upgrade::on(response).await?))
 }
 
 /// Moves the host from the URL into its header.

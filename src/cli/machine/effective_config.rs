@@ -9,6 +9,7 @@ use crate::config::settings::{Given, Origin, PushSettings, Settings, Sources};
 use crate::config::{self, ConfigError, Node, Nodes, StoreUrl, own_node};
 use crate::page;
 use rustchat_chat::text::units;
+use rustchat_net::https::Proxy;
 use rustchat_net::listener::loopback_for;
 use rustchat_net::push::Hosts;
 use rustchat_net::tls;
@@ -126,6 +127,7 @@ impl Effective {
         row("acme_email", list(acme_email.value.as_slice()), &acme_email.origin);
         row("https_roots", path(https_roots.as_ref()), &origin(https_roots.as_ref()));
         row("https_proxy", or_off(https_proxy.value.as_ref()), &https_proxy.origin);
+        row("no_proxy", list(settings.no_proxy.value.entries()), &settings.no_proxy.origin);
         push_rows(&settings.push, &mut row);
         row("audit_days", settings.audit_days.value.to_string(), &settings.audit_days.origin);
         row("links", list(&settings.links.value), &settings.links.origin);
@@ -150,6 +152,9 @@ impl Effective {
         for row in &mut rows {
             match (row.key.as_str(), &self.store.value) {
                 ("store", StoreUrl::Mongo(url)) => row.whole.clone_from(url),
+                ("https_proxy", _) => {
+                    row.whole.extend(https_proxy.value.as_ref().and_then(Proxy::authorization))
+                }
                 ("shutdown_grace", _) => row.words = Some(units::in_words(grace.value)),
                 ("repair_after", _) => row.words = Some(units::in_words(repair_after.value)),
                 _ => {}
@@ -228,7 +233,7 @@ impl Effective {
     }
 
     fn acme(&self, web: &WebConfig) -> Result<Option<AcmeConfig>, ConfigError> {
-        let Settings { acme, acme_email, https_roots, https_proxy, .. } = &self.settings;
+        let Settings { acme, acme_email, https_roots, .. } = &self.settings;
         let Some(directory) = acme.value.clone() else { return Ok(None) };
         let names = Vec::from_iter(web.own_names(&self.own.host));
         if names.is_empty() {
@@ -240,21 +245,27 @@ impl Effective {
             names,
             email: acme_email.value.clone(),
             roots: https_roots.clone().map(|given| given.value),
-            proxy: https_proxy.value.clone(),
+            proxy: self.proxy(),
             files: AcmeFiles::in_data(&self.data.value),
         }))
     }
 
+    fn proxy(&self) -> Option<Proxy> {
+        let Settings { https_proxy, no_proxy, .. } = &self.settings;
+        Some(https_proxy.value.clone()?.except(no_proxy.value.clone()))
+    }
+
     pub(crate) fn push(&self) -> PushConfig {
-        let Settings { push, https_roots, https_proxy, .. } = self.settings.clone();
+        let Settings { push, https_roots, .. } = self.settings.clone();
         PushConfig {
             is_on: push.is_on.value,
             hosts: push.hosts.value,
+            unlimited: push.unlimited.value,
             contact: push.contact.value,
             delay: push.delay.value,
             urgent_interval: push.urgent_interval.value,
             roots: https_roots.map(|given| given.value),
-            proxy: https_proxy.value,
+            proxy: self.proxy(),
         }
     }
 
@@ -288,12 +299,13 @@ impl Effective {
 }
 
 fn push_rows(push: &PushSettings, mut row: impl FnMut(&str, String, &Origin)) {
-    let PushSettings { is_on, hosts, contact, delay, urgent_interval } = push;
+    let PushSettings { is_on, hosts, unlimited, contact, delay, urgent_interval } = push;
     // The whole list would push the origins of all settings off the screen.
     let is_usual = hosts.value == Hosts::default();
     let listed = if is_usual { "default".to_owned() } else { list(&hosts.value.entries()) };
     row("push", is_on.value.to_string(), &is_on.origin);
     row("push_hosts", listed, &hosts.origin);
+    row("push_unlimited", list(&unlimited.value.entries()), &unlimited.origin);
     row("push_contact", contact.value.to_string(), &contact.origin);
     row("push_delay", units::show_duration(delay.value), &delay.origin);
     row("urgent_interval", units::show_duration(urgent_interval.value), &urgent_interval.origin);

@@ -89,6 +89,9 @@ pub struct SettingArgs {
     /// HTTP proxy for connections to the ACME CA and push services [default: off]
     #[arg(long, value_name = "URL")]
     pub https_proxy: Option<String>,
+    /// Comma-separated hosts to connect to without the proxy
+    #[arg(long, value_name = "HOST,…", value_parser = checked("no_proxy"))]
+    pub no_proxy: Option<String>,
     /// Enable push notifications. Set this on all servers
     #[arg(long)]
     pub push: bool,
@@ -96,6 +99,9 @@ pub struct SettingArgs {
     /// Microsoft, Goguma and ntfy.sh [default: default]
     #[arg(long, value_name = "HOST,…", value_parser = checked("push_hosts"))]
     pub push_hosts: Option<String>,
+    /// Comma-separated ntfy servers whose rate limit and daily quota you have lifted
+    #[arg(long, value_name = "HOST,…", value_parser = checked("push_unlimited"))]
+    pub push_unlimited: Option<String>,
     /// A mailto: or https: URL where push service operators can contact you
     #[arg(long, value_name = "URL", value_parser = checked("push_contact"))]
     pub push_contact: Option<String>,
@@ -192,8 +198,10 @@ impl SettingArgs {
             ("acme_email", &self.acme_email),
             ("https_roots", &self.https_roots),
             ("https_proxy", &self.https_proxy),
+            ("no_proxy", &self.no_proxy),
             ("push", &push),
             ("push_hosts", &self.push_hosts),
+            ("push_unlimited", &self.push_unlimited),
             ("push_contact", &self.push_contact),
             ("push_delay", &self.push_delay),
             ("urgent_interval", &self.urgent_interval),

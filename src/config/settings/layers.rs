@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use toml::de::DeValue;
 
 /// All keys and their types. A dot separates the table from its key.
-const TABLE: [(&str, Kind); 40] = [
+const TABLE: [(&str, Kind); 42] = [
     ("node", Kind::Number),
     ("nodes", Kind::Text),
     ("data", Kind::Text),
@@ -32,8 +32,10 @@ const TABLE: [(&str, Kind); 40] = [
     ("acme_email", Kind::Text),
     ("https_roots", Kind::Text),
     ("https_proxy", Kind::Text),
+    ("no_proxy", Kind::List),
     ("push", Kind::Switch),
     ("push_hosts", Kind::List),
+    ("push_unlimited", Kind::List),
     ("push_contact", Kind::Text),
     ("push_delay", Kind::Amount),
     ("urgent_interval", Kind::Amount),

@@ -21,7 +21,7 @@ use rustchat_chat::ids::NodeId;
 use rustchat_chat::limits;
 use rustchat_chat::text::units;
 use rustchat_net::acme::Directory;
-use rustchat_net::https::Proxy;
+use rustchat_net::https::{Proxy, ProxyExceptions};
 use rustchat_server::web;
 pub use sources::{DEFAULT_FILE, Sources};
 use std::net::{IpAddr, SocketAddr};
@@ -100,6 +100,7 @@ pub struct Settings {
     /// Further roots for connections to the authority and to push services.
     pub https_roots: Option<Given<PathBuf>>,
     pub https_proxy: Given<Option<Proxy>>,
+    pub no_proxy: Given<ProxyExceptions>,
     pub push: PushSettings,
     /// Number of days to keep the audit trail, 1 to 3650.
     pub audit_days: Given<u32>,
@@ -182,6 +183,9 @@ fn read(layers: &mut Layers, sources: &Sources) -> Settings {
         acme_email: layers.take("acme_email", email).unwrap_or_else(|| Given::default_of(None)),
         https_roots: layers.path("https_roots"),
         https_proxy: layers.take("https_proxy", proxy).unwrap_or_else(|| Given::default_of(None)),
+        no_proxy: layers
+            .take("no_proxy", no_proxy)
+            .unwrap_or_else(|| Given::default_of(ProxyExceptions::default())),
         push: push::read(layers),
         audit_days: layers
             .take("audit_days", days)
@@ -415,6 +419,10 @@ fn email(text: &str) -> Result<Option<String>, String> {
 }
 
 /// The error does not quote the text, which may hold a password.
+fn no_proxy(text: &str) -> Result<ProxyExceptions, String> {
+    ProxyExceptions::parse(list(text)).map_err(|why| why.to_string())
+}
+
 fn proxy(text: &str) -> Result<Option<Proxy>, String> {
     match text {
         "off" => Ok(None),
@@ -479,7 +487,8 @@ pub fn check(key: &str, text: &str) -> Result<(), String> {
         "web_proxies" => web_proxies(text).map(drop),
         "acme" => acme(text).map(drop),
         "acme_email" => email(text).map(drop),
-        "push_hosts" => push::hosts(text).map(drop),
+        "no_proxy" => no_proxy(text).map(drop),
+        "push_hosts" | "push_unlimited" => push::hosts(text).map(drop),
         "push_contact" => push::contact(text).map(drop),
         "push_delay" | "urgent_interval" => push::wait(text).map(drop),
         _ => Ok(()),

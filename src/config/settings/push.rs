@@ -17,6 +17,7 @@ const SHORTEST_WAIT: Duration = Duration::from_millis(10);
 pub struct PushSettings {
     pub is_on: Given<bool>,
     pub hosts: Given<Hosts>,
+    pub unlimited: Given<Hosts>,
     pub contact: Given<Contact>,
     pub delay: Given<Duration>,
     pub urgent_interval: Given<Duration>,
@@ -30,6 +31,7 @@ pub(super) fn read(layers: &mut Layers) -> PushSettings {
     PushSettings {
         is_on: or(layers.take("push", switch), usual.is_on),
         hosts: or(layers.take("push_hosts", hosts), usual.hosts),
+        unlimited: or(layers.take("push_unlimited", hosts), usual.unlimited),
         contact: or(layers.take("push_contact", contact), usual.contact),
         delay: or(layers.take("push_delay", wait), usual.delay),
         urgent_interval: or(layers.take("urgent_interval", wait), usual.urgent_interval),

@@ -22,7 +22,7 @@ fn complaints(sources: &Sources) -> Vec<String> {
 }
 
 /// For every key, different valid values in the file, the environment and a flag.
-const VALUES: [(&str, [&str; 3]); 40] = [
+const VALUES: [(&str, [&str; 3]); 42] = [
     ("node", ["1", "2", "3"]),
     ("nodes", ["\"/a\"", "/b", "/c"]),
     ("data", ["\"/a\"", "/b", "/c"]),
@@ -43,8 +43,10 @@ const VALUES: [(&str, [&str; 3]); 40] = [
     ("acme_email", ["\"a@x\"", "b@x", "c@x"]),
     ("https_roots", ["\"/a\"", "/b", "/c"]),
     ("https_proxy", ["\"http://a:1\"", "http://b:2", "http://[::1]:3"]),
+    ("no_proxy", ["[\"a.org\", \"b.org:2\"]", "*.b.org", "c.org,d.org"]),
     ("push", ["true", "false", "true"]),
     ("push_hosts", ["[\"a.org\", \"b.org:2\"]", "*.b.org", "c.org,d.org"]),
+    ("push_unlimited", ["[\"a.org\", \"b.org:2\"]", "*.b.org", "c.org,d.org"]),
     ("push_contact", ["\"mailto:a@a.org\"", "mailto:b@b.org", "https://c.org/it"]),
     ("push_delay", ["\"1s\"", "2m", "300ms"]),
     ("urgent_interval", ["\"1s\"", "3m", "1h"]),
@@ -96,6 +98,8 @@ fn value(settings: &Settings, key: &str) -> (String, Origin) {
         "acme_email" => of(&settings.acme_email, Option::unwrap),
         "https_roots" => path(&settings.https_roots),
         "https_proxy" => of(&settings.https_proxy, |proxy| proxy.unwrap().to_string()),
+        "no_proxy" => of(&settings.no_proxy, |hosts| joined(hosts.entries().to_vec())),
+        "push_unlimited" => of(&settings.push.unlimited, |hosts| joined(hosts.entries())),
         "push" => of(&settings.push.is_on, |on| on.to_string()),
         "push_hosts" => of(&settings.push.hosts, |hosts| joined(hosts.entries())),
         "push_contact" => of(&settings.push.contact, |contact| contact.to_string()),
@@ -264,7 +268,7 @@ fn acme_is_off_unless_chosen_and_its_mistakes_are_explained() {
         ("acme = 'http://ca.example/dir'", "https URL"),
         ("acme = 'https://ca.example:99999'", "https URL"),
         ("acme_email = 'a@x,b@x'", "not one mail address"),
-        ("https_proxy = 'http://bob:secret@proxy.example'", "without a user"),
+        ("https_proxy = 'http://bob:secret@proxy.example:x'", "write it like"),
     ] {
         let complaint = &complaints(&sources(Some(&file(lines)), &[]))[0];
         assert!(complaint.contains(advice) && !complaint.contains("secret"), "{complaint}");

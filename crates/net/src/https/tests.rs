@@ -102,3 +102,35 @@ async fn an_unknown_root_and_silence_are_errors() {
     let silence = client.send(request(&address), limits).await;
     assert!(matches!(silence, Err(HttpsError::Timeout(_))), "{silence:?}");
 }
+
+#[tokio::test]
+async fn only_the_proxy_receives_its_login() {
+    let service = serve(Some("200 OK"), "200 OK\r\n\r\n");
+    let proxy = Proxy::parse(&format!("http://bob:p%40ss/@@{}", service.address)).unwrap();
+    let encoded = "Ym9iOnBAc3MvQA==";
+    let shown = format!("{proxy} {proxy:?}");
+    assert!(!["bob", "ss/", encoded].iter().any(|secret| shown.contains(secret)), "{shown}");
+    service.get(Some(proxy)).await.unwrap();
+    let received = service.received.await.unwrap().unwrap();
+    let (connect, get) = received.split_once("GET ").unwrap();
+    assert!(connect.contains(&format!("proxy-authorization: Basic {encoded}\r\n")), "{connect}");
+    assert!(!get.contains("authorization"), "{get}");
+}
+
+#[tokio::test]
+async fn exceptions_bypass_the_proxy() {
+    let service = serve(None, "200 OK\r\n\r\nyes");
+    let exceptions =
+        ProxyExceptions::parse(["127.0.0.1", "*.A.example", "b.example:8443", "[::1]"]);
+    let proxy = service.as_proxy().unwrap().except(exceptions.unwrap());
+    for target in ["x.a.EXAMPLE:443", "b.example:8443", "[::1]:443"] {
+        assert!(!proxy.is_used_for(target), "{target}");
+    }
+    for target in ["xa.example:443", "b.example:443", "x.b.example:8443"] {
+        assert!(proxy.is_used_for(target), "{target}");
+    }
+    assert_eq!(service.get(Some(proxy)).await.unwrap().body(), "yes");
+    for entry in ["", "*", ".example", "10.0.0.0/8", "https://a.example"] {
+        assert_eq!(ProxyExceptions::parse([entry]), Err(ProxyError::Exception(1)), "{entry}");
+    }
+}

@@ -3,14 +3,17 @@
 
 mod answer;
 mod encryption;
+mod quota;
+mod reason;
 mod request;
 mod settings;
 #[cfg(test)]
 mod tests;
 mod vapid;
 
-pub use answer::{Answer, post, probe};
+pub use answer::{Answer, Failure, Reply, post, probe};
 pub use encryption::{PAYLOAD_BYTES, encrypt};
-pub use request::{NtfyMessage, is_usable, ntfy_request, web_request};
+pub use quota::{Quota, ntfy_quota};
+pub use request::{NtfyButton, NtfyMessage, is_usable, ntfy_request, web_request};
 pub use settings::{Contact, Host, Hosts, SettingError};
 pub use vapid::Vapid;

@@ -9,7 +9,7 @@ use serde_json::json;
 use std::time::Duration;
 
 /// Firewalls in front of some services refuse requests without one.
-const AGENT: &str = "rustchat";
+pub(super) const AGENT: &str = "rustchat";
 /// ntfy's limit.
 const TOPIC_BYTES: usize = 64;
 
@@ -22,6 +22,15 @@ pub struct NtfyMessage {
     /// A message replaces an earlier one with this ID.
     pub sequence_id: String,
     pub is_urgent: bool,
+    pub button: Option<NtfyButton>,
+}
+
+/// A button that makes the ntfy app send a POST request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NtfyButton {
+    pub label: &'static str,
+    pub url: String,
+    pub body: String,
 }
 
 /// Whether the endpoint has the key or the topic that its kind needs.
@@ -67,6 +76,16 @@ pub fn ntfy_request(endpoint: &Endpoint, message: &NtfyMessage) -> Option<Reques
     });
     if let Some(click) = &message.click {
         body["click"] = json!(click);
+    }
+    if let Some(button) = &message.button {
+        body["actions"] = json!([{
+            "action": "http",
+            "label": button.label,
+            "method": "POST",
+            "url": button.url,
+            "body": button.body,
+            "clear": true,
+        }]);
     }
     let mut request = Request::post(format!("https://{server}/"))
         .header(USER_AGENT, AGENT)

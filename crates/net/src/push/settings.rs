@@ -6,9 +6,11 @@ use rustls::pki_types::{DnsName, ServerName};
 use std::fmt;
 
 /// The services of Apple, Google, Mozilla, Microsoft and ntfy, and that of the IRC app Goguma.
-const DEFAULT_HOSTS: [&str; 6] = [
+const DEFAULT_HOSTS: [&str; 7] = [
     "*.push.apple.com",
     "fcm.googleapis.com",
+    // Chromium uses this host outside Chrome's stable channel.
+    "jmt17.google.com",
     "updates.push.services.mozilla.com",
     "*.notify.windows.com",
     "ntfy.sh",
@@ -41,6 +43,11 @@ impl Host {
         Some(Self(target.strip_suffix(":443").unwrap_or(&target).to_owned()))
     }
 
+    /// Whether this is the ntfy project's own server, whose limits are published.
+    pub fn is_public_ntfy(&self) -> bool {
+        self.0 == "ntfy.sh"
+    }
+
     fn is_name(&self) -> bool {
         DnsName::try_from(self.name()).is_ok()
     }
@@ -67,6 +74,8 @@ impl Default for Hosts {
 }
 
 impl Hosts {
+    pub const NONE: Self = Self(Vec::new());
+
     /// An entry is `host` or `*.host`, with or without a port, or `default` for the default list.
     pub fn parse(entries: impl IntoIterator<Item: AsRef<str>>) -> Result<Self, SettingError> {
         let mut hosts = Vec::new();

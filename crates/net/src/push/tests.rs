@@ -88,7 +88,8 @@ fn ntfy_gets_the_topic_in_the_body() {
         ..Endpoint::default()
     };
     let [title, message, sequence_id] = ["t", "m", "s"].map(str::to_owned);
-    let message = NtfyMessage { title, message, sequence_id, click: None, is_urgent: true };
+    let message =
+        NtfyMessage { title, message, sequence_id, click: None, is_urgent: true, button: None };
     let request = ntfy_request(&endpoint("/a-1"), &message).unwrap();
     assert_eq!(request.uri(), "https://ntfy/");
     assert_eq!(request.headers()["authorization"], "Bearer tk_1");
@@ -147,7 +148,7 @@ fn each_status_has_its_meaning() {
     let answer = |kind, status: u16, pause: &str| {
         let response = Response::builder().status(status).header("retry-after", pause);
         let response = response.header("date", "Thu, 01 Jan 2026 00:00:00 GMT");
-        Answer::of(kind, &response.body(Bytes::from("secret")).unwrap())
+        Reply::of(&Endpoint { kind, ..browser() }, &response.body(Bytes::new()).unwrap()).answer
     };
     for (kind, code, status) in [
         (PushKind::Web, 201, Status::Accepted),
@@ -165,6 +166,34 @@ fn each_status_has_its_meaning() {
             Answer::Throttled(s.map(Duration::from_secs))
         );
     }
-    let failed = Answer::Failed("it answers 502 Bad Gateway".to_owned());
-    assert_eq!(answer(PushKind::Web, 502, ""), failed);
+    assert_eq!(answer(PushKind::Web, 502, ""), Answer::Failed(Failure::Other));
+    assert_eq!(answer(PushKind::Irc, 507, ""), Answer::Absent);
+}
+
+fn reply(kind: PushKind, status: u16, body: &str) -> Reply {
+    let url = Secret("https://push.example/Xq12345678".to_owned());
+    let endpoint = Endpoint { kind, url, auth: Secret(b"tk_Xq".to_vec()), ..browser() };
+    let response = Response::builder().status(status).body(body.to_owned().into());
+    Reply::of(&endpoint, &response.unwrap())
+}
+
+#[test]
+fn a_spent_quota_differs_from_throttling() {
+    let spent = reply(PushKind::Ntfy, 429, r#"{"code":42908,"http":429}"#);
+    assert_eq!(spent.answer, Answer::Failed(Failure::QuotaSpent));
+    let throttled = reply(PushKind::Irc, 429, r#"{"code":42901,"http":429}"#);
+    assert_eq!(throttled.answer, Answer::Throttled(None));
+    assert!(throttled.is_from_ntfy && !reply(PushKind::Ntfy, 200, "{}").is_from_ntfy);
+}
+
+#[test]
+fn a_reason_is_short_and_escaped_and_has_no_secret() {
+    let reason = |body: &str| reply(PushKind::Web, 403, body).reason;
+    assert_eq!(reason(r#"{"reason":"BadJwtToken"}"#), "it answers 403 Forbidden: BadJwtToken");
+    let quoting = reason("no /Xq12345678, %2FXq12345678 Xq1234... or\n'tk_Xq'");
+    assert_eq!(quoting, "it answers 403 Forbidden: no … … … or …");
+    let hostile = reason(&"é\u{1b}[2J ".repeat(1000));
+    assert!(hostile.len() < 200 && !hostile.contains('\u{1b}'), "{hostile}");
+    let echo = reply(PushKind::Ntfy, 403, r#"{"message":"the text"}"#);
+    assert_eq!(echo.reason, "it answers 403 Forbidden");
 }

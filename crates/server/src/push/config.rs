@@ -13,6 +13,8 @@ use std::time::Duration;
 pub struct PushConfig {
     pub is_on: bool,
     pub hosts: Hosts,
+    /// The ntfy servers for which no requests are reserved.
+    pub unlimited: Hosts,
     pub contact: Contact,
     /// A message is pushed once it has stayed unread for this time.
     pub delay: Duration,
@@ -28,6 +30,7 @@ impl Default for PushConfig {
         Self {
             is_on: false,
             hosts: Hosts::default(),
+            unlimited: Hosts::NONE,
             contact: Contact::default(),
             delay: Duration::from_secs(5),
             urgent_interval: Duration::from_secs(120),

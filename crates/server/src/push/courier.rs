@@ -1,7 +1,7 @@
 //! Carries out one job, from reading the message to the report.
 
 use super::job::Job;
-use super::notice::{Content, Notice};
+use super::notice::{Content, Notice, Pick};
 use super::payload::{Payload, compose};
 use super::pusher::Pusher;
 use super::reports::Reporter;
@@ -11,19 +11,17 @@ use crate::history::History;
 use rustchat_chat::limits;
 use rustchat_chat::push::{Endpoint, Report, Status};
 use rustchat_net::https::HttpsClient;
-use rustchat_net::push::{self, Answer, Vapid};
+use rustchat_net::push::{self, Answer, Host, Quota, Reply, Vapid};
 use rustchat_os::task_thread::TaskThread;
 use rustchat_os::{priority, simulation};
 use std::io;
 use std::time::Duration;
 use tokio::sync::OnceCell;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
 /// A job without a result may start again at once, and would spin without this pause.
 const PAUSE: Duration = Duration::from_millis(20);
-/// The result for an endpoint from which no request can be made.
-const UNUSABLE: Answer = Answer::Final(Status::Rejected(400));
 
 pub(super) struct Courier<'a> {
     server: &'a ServerHandle,
@@ -55,15 +53,39 @@ impl<'a> Courier<'a> {
 
     pub(super) async fn deliver(&self, job: Job) -> Job {
         match self.attempt(&job).await {
-            Some(report) => self.reporter.report(report).await,
+            Some(reports) => self.reporter.report(reports).await,
             None => sleep(PAUSE).await,
         }
         job
     }
 
-    async fn attempt(&self, job: &Job) -> Option<Report> {
+    pub(super) async fn ntfy_quota(&self, host: &Host) -> Option<Quota> {
+        push::ntfy_quota(self.client.get()?, host).await
+    }
+
+    async fn attempt(&self, job: &Job) -> Option<Vec<Report>> {
         let ServerHandle { node, state, .. } = self.server;
-        let (notice, applied) = state.read(|r| (Notice::of(&r.state, job), r.applied));
+        let mut notice = self.prepare(job, Pick::Newest).await;
+        if notice.is_none() && job.priority.is_page() {
+            notice = self.prepare(job, Pick::Oldest).await;
+        }
+        let notice = notice?;
+        if notice.content == Content::Nothing {
+            return Some(notice.reports(job, Status::Skipped));
+        }
+        let now_ms = node.now_ms();
+        let (endpoint, payload) = state.read(|r| compose(&r.state, job, &notice, now_ms))?;
+        let reply = self.post(job, endpoint, payload, now_ms).await?;
+        let answer = self.pusher.on_reply(job, &reply, later_servers(self.server));
+        match answer {
+            Answer::Final(status) => Some(notice.reports(job, status)),
+            Answer::Throttled(_) | Answer::Absent | Answer::Failed(_) => None,
+        }
+    }
+
+    async fn prepare(&self, job: &Job, pick: Pick) -> Option<Notice> {
+        let ServerHandle { node, state, .. } = self.server;
+        let (notice, applied) = state.read(|r| (Notice::of(&r.state, job, pick), r.applied));
         let mut notice = notice?;
         if !node.wait_applied(applied, limits::READ_TIME).await {
             return None;
@@ -71,20 +93,7 @@ impl<'a> Courier<'a> {
         notice.draft(state, self.history, node.now_ms()).await;
         // A server that is cut off might not know of a removal, a deletion or an acknowledgement.
         node.read_barrier().await.ok()?;
-        let notice = notice.confirm(state, self.history, job).await?;
-        if notice.content == Content::Nothing {
-            return Some(job.report(notice.due.occasion, Status::Skipped));
-        }
-        let now_ms = node.now_ms();
-        let (endpoint, payload) = state.read(|r| compose(&r.state, job, &notice, now_ms))?;
-        let answer = self.post(job, endpoint, payload, now_ms).await?;
-        let later = later_servers(self.server);
-        let answer = self.pusher.schedule.lock().doubt(job, answer, later, Instant::now());
-        self.pusher.on_answer(job, &answer);
-        match answer {
-            Answer::Final(status) => Some(job.report(notice.due.occasion, status)),
-            Answer::Throttled(_) | Answer::Failed(_) => None,
-        }
+        notice.confirm(state, self.history, job).await
     }
 
     async fn post(
@@ -93,16 +102,16 @@ impl<'a> Courier<'a> {
         endpoint: Endpoint,
         payload: Payload,
         now_ms: u64,
-    ) -> Option<Answer> {
+    ) -> Option<Reply> {
         let config = &self.pusher.config;
         // Two subscriptions of a device can have the same time, and only this host is known to be
         // listed.
-        if push::Host::of(&endpoint.url.0)? != job.host {
+        if Host::of(&endpoint.url.0)? != job.host {
             return None;
         }
         let client = match self.client.get_or_try_init(|| config.client()).await {
             Ok(client) => client.clone(),
-            Err(error) => return Some(Answer::Failed(error.to_string())),
+            Err(error) => return Some(error.into()),
         };
         let authorization = self.key.authorization(&job.host, &config.contact, now_ms)?;
         let send = async move {
@@ -112,8 +121,14 @@ impl<'a> Courier<'a> {
                     push::web_request(&endpoint, &authorization, &plaintext, ttl)
                 }
             };
-            let Some(request) = request else { return UNUSABLE };
-            push::post(&client, endpoint.kind, request).await
+            let Some(request) = request else {
+                return Reply {
+                    answer: Answer::Final(Status::Rejected(400)),
+                    reason: "a subscription has an invalid key or topic".to_owned(),
+                    is_from_ntfy: false,
+                };
+            };
+            push::post(&client, &endpoint, request).await
         };
         AbortOnDropHandle::new(self.thread.enter(|| tokio::spawn(send))).await.ok()
     }

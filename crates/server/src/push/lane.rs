@@ -1,51 +1,60 @@
 //! Limits the requests to one host, and backs off when it is in trouble. One user's endpoints may
 //! be at fault themselves, so only the trouble of several users counts as the host's.
 
+use super::budget::{Budget, REFILL, Shortage};
+use super::health::{MEMORY, SEVERAL_USERS, Subscriber};
+use super::job::Priority;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
-use rustchat_net::push::Answer;
+use rustchat_chat::push::Status;
+use rustchat_net::push::{Answer, Failure};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// This many ordinary pushes may be in flight. Urgent ones have as many further places.
+/// This many ordinary pushes may be in flight. First pages have as many further places.
 pub(super) const WIDTH: usize = 16;
 const _: () = assert!(WIDTH > limits::SUBSCRIPTIONS, "one user must not fill a lane");
-const SEVERAL_USERS: usize = 3;
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
-const LONGEST_FAILURE_PAUSE: Duration = Duration::from_secs(30);
-/// By default, ntfy allows one further request in this time.
-const THROTTLE_PAUSE: Duration = Duration::from_secs(5);
-const LONGEST_THROTTLE_PAUSE: Duration = Duration::from_secs(600);
+/// The longest backoff for a whole service or a page, unless the service asks for more.
+pub(super) const SHORT_BACKOFF: Duration = Duration::from_secs(30);
+const LONGEST_ASKED_PAUSE: Duration = Duration::from_secs(600);
+/// The first pause after an error that will last. ntfy.sh bans senders that keep retrying.
+const LASTING_ERROR_PAUSE: Duration = Duration::from_secs(300);
 /// A reopened lane gains one place in this time. It awaits no answer, since a request may hang.
 const WIDENING_STEP: Duration = Duration::from_millis(500);
-/// Trouble is forgotten after this time if no further request is made.
-const MEMORY: Duration = Duration::from_secs(900);
 
-/// Pushes start in this order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Priority {
-    Urgent,
-    UrgentRetry,
-    Ordinary,
-    Retry,
+/// The pause after an answer that follows so many failed attempts.
+pub(super) fn backoff(answer: Answer, failed_attempts: u32, longest: Duration) -> Duration {
+    let first = match answer {
+        Answer::Final(_) => Duration::ZERO,
+        Answer::Absent | Answer::Failed(Failure::QuotaSpent) => LASTING_ERROR_PAUSE,
+        Answer::Failed(_) => FAILURE_PAUSE,
+        Answer::Throttled(None) => REFILL,
+        Answer::Throttled(Some(asked)) => return asked.clamp(FAILURE_PAUSE, LONGEST_ASKED_PAUSE),
+    };
+    first.saturating_mul(2_u32.saturating_pow(failed_attempts)).min(longest)
 }
 
-/// The pause after an answer that follows so many other setbacks.
-pub(super) fn backoff(answer: &Answer, setbacks: u32) -> Duration {
-    let doubled = |first: Duration| first.saturating_mul(2_u32.saturating_pow(setbacks));
-    match answer {
-        Answer::Final(_) => Duration::ZERO,
-        Answer::Failed(_) => doubled(FAILURE_PAUSE).min(LONGEST_FAILURE_PAUSE),
-        Answer::Throttled(asked) => {
-            asked.unwrap_or(doubled(THROTTLE_PAUSE)).clamp(FAILURE_PAUSE, LONGEST_THROTTLE_PAUSE)
-        }
-    }
+/// The part of the backoff that a new page does not cancel. Without it, the later servers could
+/// never take over during a storm.
+pub(super) fn least_backoff(answer: Answer) -> Duration {
+    backoff(answer, 0, FAILURE_PAUSE)
 }
 
 #[derive(Default)]
 pub(super) struct Lane {
     pub in_flight: usize,
+    /// `None` if the host is in `push_unlimited`.
+    pub budget: Option<Budget>,
+    /// Whether the host has answered in ntfy's format.
+    pub is_ntfy: bool,
+    /// When the host last gave a final answer.
+    pub progress_at: Option<Instant>,
+    /// Set from the answer that the quota is spent until the next accepted push or the next day.
+    pub is_quota_spent: bool,
+    /// When an error was last logged.
+    logged_at: Option<Instant>,
     /// Only urgent pushes start before this time.
     reserved_until: Option<Instant>,
     /// No push starts before this time, and afterwards the lane widens step by step.
@@ -53,7 +62,7 @@ pub(super) struct Lane {
     trouble: Option<Trouble>,
 }
 
-/// The setbacks since the host's last final answer.
+/// The errors since the host's last final answer.
 struct Trouble {
     last: Answer,
     at: Instant,
@@ -68,14 +77,28 @@ struct Trouble {
 }
 
 impl Lane {
-    pub(super) fn admits(&self, priority: Priority, now: Instant) -> bool {
+    pub(super) fn new(budget: Option<Budget>) -> Self {
+        Self { budget, ..Self::default() }
+    }
+
+    pub(super) fn shortage(&self, priority: Priority, now: Instant) -> Option<Shortage> {
+        self.budget.as_ref()?.shortage(priority, self.in_flight, now)
+    }
+
+    /// Whether a push may start. `has_failed` tells whether its device's last request failed.
+    pub(super) fn admits(&self, priority: Priority, has_failed: bool, now: Instant) -> bool {
         let is_paused = self.trouble.as_ref().is_some_and(|it| now < it.paused_until);
+        let is_urgent = priority < Priority::Ordinary;
         let width = match priority {
-            Priority::Urgent => 2 * WIDTH,
-            Priority::Ordinary | Priority::Retry if Some(now) < self.reserved_until => 0,
-            _ if self.is_down() => usize::from(!is_paused),
-            Priority::UrgentRetry | Priority::Ordinary => WIDTH,
-            Priority::Retry => WIDTH / 2,
+            _ if self.shortage(priority, now).is_some() => 0,
+            _ if !is_urgent && Some(now) < self.reserved_until => 0,
+            _ if self.is_down() && (has_failed || priority == Priority::Ordinary) => {
+                usize::from(!is_paused)
+            }
+            Priority::FirstPage if !has_failed => 2 * WIDTH,
+            _ if is_urgent => WIDTH + WIDTH / 2,
+            Priority::Ordinary if has_failed => WIDTH / 2,
+            _ => WIDTH,
         };
         let widening = WIDENING_STEP * self.in_flight as u32;
         self.in_flight < width && self.closed_until.is_none_or(|end| now >= end + widening)
@@ -88,27 +111,67 @@ impl Lane {
         })
     }
 
-    pub(super) fn problem(&self, now: Instant) -> Option<&str> {
-        match &self.trouble.as_ref().filter(|trouble| now < trouble.at + MEMORY)?.last {
-            Answer::Failed(why) => Some(why),
-            Answer::Throttled(_) => Some("it asks for fewer requests"),
-            Answer::Final(_) => None,
+    /// Whether to log an error now, which limits the lines about one host.
+    pub(super) fn may_log(&mut self, now: Instant) -> bool {
+        let may_log = self.logged_at.is_none_or(|at| now >= at + MEMORY);
+        if may_log {
+            self.logged_at = Some(now);
         }
+        may_log
+    }
+
+    pub(super) fn is_in_trouble(&self, now: Instant) -> bool {
+        self.trouble.as_ref().is_some_and(|trouble| now < trouble.at + MEMORY)
+    }
+
+    /// Whether throttling has closed the whole lane recently.
+    pub(super) fn is_throttled(&self, now: Instant) -> bool {
+        self.closed_until.is_some_and(|end| now < end + REFILL)
     }
 
     pub(super) fn on_answer(
         &mut self,
-        user: UserId,
+        to: &Subscriber,
         is_retry: bool,
-        answer: &Answer,
+        answer: Answer,
         now: Instant,
     ) {
-        if let Answer::Final(_) = answer {
-            self.trouble = None;
-            return;
+        match answer {
+            Answer::Final(status) => {
+                self.trouble = None;
+                self.progress_at = Some(now);
+                self.is_quota_spent &= status != Status::Accepted;
+            }
+            Answer::Absent => {}
+            Answer::Throttled(_) | Answer::Failed(_) => {
+                self.is_quota_spent |= answer == Answer::Failed(Failure::QuotaSpent);
+                self.on_trouble(to.user, is_retry, answer, now);
+            }
         }
+        self.update_budget(to, answer, now);
+    }
+
+    fn update_budget(&mut self, to: &Subscriber, answer: Answer, now: Instant) {
+        let Some(budget) = &mut self.budget else { return };
+        if self.is_ntfy {
+            budget.on_ntfy_recognised();
+        }
+        let is_closed_ntfy = Some(now) < self.closed_until && (self.is_ntfy || to.is_ntfy_topic);
+        match answer {
+            Answer::Final(Status::Accepted) => budget.on_accepted(now),
+            Answer::Final(_) | Answer::Absent => budget.on_rejected(now),
+            // ntfy sends no Retry-After. One user's answer suffices if our own count agrees.
+            Answer::Throttled(None) if is_closed_ntfy || budget.lacks(1, now) => {
+                budget.on_bucket_empty(now);
+                self.closed_until = self.closed_until.max(Some(now + REFILL));
+            }
+            Answer::Throttled(_) | Answer::Failed(_) => {}
+        }
+    }
+
+    fn on_trouble(&mut self, user: UserId, is_retry: bool, answer: Answer, now: Instant) {
         let trouble = self.trouble.get_or_insert_with(|| Trouble {
-            last: answer.clone(),
+            last: answer,
             at: now,
             failed: BTreeSet::new(),
             pauses: 0,
@@ -116,7 +179,7 @@ impl Lane {
             throttled: BTreeMap::new(),
             closures: 0,
         });
-        trouble.last = answer.clone();
+        trouble.last = answer;
         trouble.at = now;
         if let Answer::Failed(_) = answer {
             // If retries counted, a few broken endpoints would keep the lane paused.
@@ -127,11 +190,12 @@ impl Lane {
         }
         // Requests that were in flight when the lane closed must not lengthen their own pause.
         let is_closed = Some(now) < self.closed_until;
-        let pause = backoff(answer, trouble.closures.saturating_sub(is_closed.into()));
+        let pause =
+            backoff(answer, trouble.closures.saturating_sub(is_closed.into()), SHORT_BACKOFF);
         let is_new_user = trouble.throttled.insert(user, now + pause).is_none();
         // The answer does not say whether the limit is the endpoint's or the whole service's.
         if is_new_user && !is_retry {
-            self.reserved_until = self.reserved_until.max(Some(now + pause.min(THROTTLE_PAUSE)));
+            self.reserved_until = self.reserved_until.max(Some(now + pause.min(REFILL)));
         }
         let end = trouble.end_of_common_pause();
         if Some(now) < end {
@@ -144,9 +208,9 @@ impl Lane {
 impl Trouble {
     fn on_failure(&mut self, user: UserId, now: Instant) {
         self.failed.insert(user);
-        // Requests that were in flight together count as one setback.
+        // Requests that were in flight together count as one failure.
         if self.failed.len() >= SEVERAL_USERS && now >= self.paused_until {
-            self.paused_until = now + backoff(&self.last, self.pauses);
+            self.paused_until = now + backoff(self.last, self.pauses, SHORT_BACKOFF);
             self.pauses += 1;
         }
     }

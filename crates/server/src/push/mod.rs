@@ -3,14 +3,20 @@
 //!
 //! ```text
 //! state → task → schedule (sans-IO), with a lane for each host ⇄ takeover: the other servers
+//! schedule: a pace for each device, a budget for each lane, and the health of the services
 //! schedule → courier: notice, quorum read, payload, request → reports → the log
 //! ```
 
+mod budget;
 pub(crate) mod config;
 mod courier;
+mod device;
+mod health;
 mod job;
 mod lane;
+mod monitor;
 mod notice;
+mod pace;
 mod payload;
 mod pusher;
 pub(crate) mod receipt;

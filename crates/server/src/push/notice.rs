@@ -1,13 +1,14 @@
 //! Decides what a push is about. [`Notice::draft`] may wait for other servers, so
 //! [`Notice::confirm`] decides again just before the request, from local data alone.
 
-use super::job::{Job, continues};
+use super::job::{Job, Priority, continues};
 use crate::history::{History, HistoryError};
 use crate::state_reader::StateReader;
-use rustchat_chat::ids::{ConversationId, Seq, SeqRange, UserId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::{BodyKind, Run};
-use rustchat_chat::push::{Due, Occasion};
+use rustchat_chat::push::{Due, Occasion, Report, Status, Urgent};
 use rustchat_chat::state::State;
+use std::cmp::Reverse;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -28,20 +29,51 @@ pub(super) enum Content {
     Nothing,
 }
 
+/// Which of several pages a push shows. Those that were never pushed come first in either case.
+#[derive(Clone, Copy)]
+pub(super) enum Pick {
+    Newest,
+    /// The fallback if the newest ended during the draft, as a flapping alert may do every time.
+    Oldest,
+}
+
+/// Facts about the urgent message that is shown. Its record may be replaced before the request.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Page {
+    pub message: MessageId,
+    pub is_drill: bool,
+}
+
 #[derive(Debug)]
 pub(super) struct Notice {
     pub user: UserId,
+    /// The push that is shown.
     pub due: Due,
+    pub page: Option<Page>,
+    /// The other pages that this push covers.
+    merged: Vec<Due>,
     pub content: Content,
 }
 
 impl Notice {
     /// `None` if the job is not due any more.
-    pub(super) fn of(state: &State, job: &Job) -> Option<Self> {
+    pub(super) fn of(state: &State, job: &Job, pick: Pick) -> Option<Self> {
         let (row, subscription) = state.subscription(job.device)?;
-        let due = state.due(job.device).into_iter().find(|due| continues(&job.due, due))?;
-        let notice = Self { user: row.user, due, content: Content::NoText };
-        (subscription.since_ms == job.since_ms).then_some(notice)
+        let mut merged = covered_by(state, job);
+        merged.sort_by_key(|due| urgent_of(state, due).map(|urgent| urgent.at_ms));
+        if let Pick::Oldest = pick {
+            merged.reverse();
+        }
+        merged.sort_by_key(|due| Reverse(Priority::of(state, subscription, due.occasion)));
+        let due = merged.pop()?;
+        let page =
+            urgent_of(state, &due).map(|it| Page { message: it.message, is_drill: it.is_drill });
+        Some(Self { user: row.user, due, page, merged, content: Content::NoText })
+    }
+
+    pub(super) fn reports(&self, job: &Job, status: Status) -> Vec<Report> {
+        let covered = [&self.due].into_iter().chain(&self.merged);
+        covered.map(|due| job.report(due.occasion, status)).collect()
     }
 
     /// Reads the content. The store must have all that the state had in [`Notice::of`].
@@ -65,13 +97,37 @@ impl Notice {
             };
         }
         state.read(|r| {
-            let Self { due, .. } = Self::of(&r.state, job)?;
+            let mut current = covered_by(&r.state, job);
+            if let Occasion::Urgent { .. } = self.due.occasion {
+                return self.confirm_pages(&r.state, current);
+            }
+            let due = current.pop()?;
             match (due.occasion, &self.content) {
-                (Occasion::Urgent { .. }, _) => Some(Self { due, ..self }),
-                (_, Content::Message(run)) => self.newest_in(&r.state, &due, run).and(Some(self)),
+                (Occasion::Unread { .. }, Content::Message(run)) => {
+                    self.newest_in(&r.state, &due, run).and(Some(self))
+                }
                 _ => Some(self),
             }
         })
+    }
+
+    /// Updates the drafted pages to their current rounds. Newer pages are left to the next push,
+    /// so that the last alert of a storm is shown.
+    fn confirm_pages(mut self, state: &State, mut current: Vec<Due>) -> Option<Self> {
+        match current.iter().find(|due| continues(&self.due, due)) {
+            Some(due) => self.due = due.clone(),
+            None if current.iter().any(|due| self.is_replaced_by(state, due)) => {}
+            None => return None,
+        }
+        current.retain(|due| self.merged.iter().any(|drafted| continues(drafted, due)));
+        Some(Self { merged: current, ..self })
+    }
+
+    /// Whether a webhook has merged the drafted message into this newer page.
+    fn is_replaced_by(&self, state: &State, due: &Due) -> bool {
+        urgent_of(state, due)
+            .zip(self.page)
+            .is_some_and(|(newer, page)| newer.message.device == page.message.device)
     }
 
     async fn read(
@@ -130,6 +186,26 @@ impl Notice {
             runs.extend(page);
         }
         Ok(runs)
+    }
+}
+
+/// The due pushes that the job stands for: all real pages, or else only its own.
+fn covered_by(state: &State, job: &Job) -> Vec<Due> {
+    let meant = state.subscription(job.device).filter(|(_, it)| it.since_ms == job.since_ms);
+    let Some((_, subscription)) = meant else { return Vec::new() };
+    let mut all = state.due(job.device);
+    if job.priority.is_page() {
+        all.retain(|due| Priority::of(state, subscription, due.occasion).is_page());
+    } else {
+        all.retain(|due| continues(&job.due, due));
+    }
+    all
+}
+
+fn urgent_of<'a>(state: &'a State, due: &Due) -> Option<&'a Urgent> {
+    match due.occasion {
+        Occasion::Urgent { conversation, seq, .. } => state.urgent(conversation, seq),
+        _ => None,
     }
 }
 

@@ -97,7 +97,7 @@ impl Words {
                 tag: "test".to_owned(),
             },
             Occasion::Urgent { conversation, seq, .. } => {
-                let urgent = state.urgent(conversation, seq)?;
+                let urgent = notice.page?;
                 let sender =
                     state.device(urgent.message.device).map(|it| state.name_of(it.row.user));
                 let (label, otherwise) = if urgent.is_drill {
@@ -190,6 +190,7 @@ impl Words {
             title: self.title,
             message: self.body,
             sequence_id,
+            button: None,
             is_urgent: matches!(occasion, Occasion::Urgent { .. }),
         }
     }

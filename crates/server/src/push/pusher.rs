@@ -5,7 +5,7 @@ use super::job::Job;
 use super::schedule::Schedule;
 use parking_lot::Mutex;
 use rustchat_chat::push::Status;
-use rustchat_net::push::{Answer, Host};
+use rustchat_net::push::{Answer, Host, Reply};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -35,7 +35,7 @@ impl Pusher {
         Self { config, schedule, has_work: Notify::new(), counts: Mutex::default() }
     }
 
-    /// The hosts to which this server cannot post what is due, each with the reason.
+    /// The push services that fail, reject or hold up pushes, each with the reason.
     pub fn failing(&self) -> Vec<(Host, String)> {
         let schedule = self.schedule.lock();
         let failing = schedule.failing(Instant::now()).into_iter();
@@ -43,27 +43,31 @@ impl Pusher {
     }
 
     pub fn counts(&self) -> PushCounts {
-        let waiting = self.schedule.lock().devices().len() as u64;
+        let waiting = self.schedule.lock().devices().count() as u64;
         PushCounts { waiting, ..*self.counts.lock() }
     }
 
     pub(super) async fn wait_for_work(&self) {
         let notified = self.has_work.notified();
-        if self.counts().waiting == 0 {
+        if self.schedule.lock().devices().next().is_none() {
             notified.await;
         }
     }
 
-    pub(super) fn on_answer(&self, job: &Job, answer: &Answer) {
-        if self.schedule.lock().on_answer(job, answer, Instant::now()) {
-            tracing::warn!(host = %job.host, ?answer, "a push was not accepted, and is tried again");
+    /// See [`Schedule::on_reply`].
+    pub(super) fn on_reply(&self, job: &Job, reply: &Reply, later: u32) -> Answer {
+        let answer = self.schedule.lock().on_reply(job, reply, later, Instant::now());
+        let is_error = !matches!(answer, Answer::Final(Status::Accepted | Status::Gone));
+        if is_error && self.schedule.lock().may_log(&job.host, Instant::now()) {
+            tracing::warn!(host = %job.host, reason = reply.reason, "a push was not accepted");
         }
         let mut counts = self.counts.lock();
         match answer {
             Answer::Final(Status::Gone) => counts.gone += 1,
             Answer::Final(Status::Rejected(_)) => counts.rejected += 1,
             Answer::Final(_) => counts.accepted += 1,
-            Answer::Throttled(_) | Answer::Failed(_) => counts.failed += 1,
+            Answer::Throttled(_) | Answer::Absent | Answer::Failed(_) => counts.failed += 1,
         }
+        answer
     }
 }

@@ -10,17 +10,19 @@ use tokio::time::sleep;
 
 /// Each report rewrites a device's row, while messages wait.
 const BATCH: usize = 32;
+/// Limits the size of a command, since a merged push has a report for each of its pages.
+const COMMAND_REPORTS: usize = 8 * BATCH;
 /// Follows each batch. A push keeps its place until it is reported, so this also paces an `@all`.
 const PAUSE: Duration = Duration::from_millis(50);
 const SUBMIT_TIME: Duration = Duration::from_secs(5);
 
-pub(super) struct Reporter(mpsc::Sender<(Report, oneshot::Sender<()>)>);
+pub(super) struct Reporter(mpsc::Sender<(Vec<Report>, oneshot::Sender<()>)>);
 
 impl Reporter {
-    /// Waits until the state has the report, however long there is no majority.
-    pub(super) async fn report(&self, report: Report) {
+    /// Waits until the state has the reports of a push, however long there is no majority.
+    pub(super) async fn report(&self, reports: Vec<Report>) {
         let (guard, dropped) = oneshot::channel();
-        if self.0.send((report, guard)).await.is_ok() {
+        if self.0.send((reports, guard)).await.is_ok() {
             dropped.await.unwrap_or_default();
         }
     }
@@ -33,8 +35,11 @@ pub(super) fn start(server: ServerHandle) -> (Reporter, impl Future<Output = ()>
     (reporter, async move {
         let mut batch = Vec::new();
         while receiver.recv_many(&mut batch, BATCH).await > 0 {
-            let reports: Vec<Report> = batch.iter().map(|(report, _)| *report).collect();
-            while !submit(&server, &reports).await {}
+            let reports: Vec<Report> =
+                batch.iter().flat_map(|(reports, _)| reports).copied().collect();
+            for part in reports.chunks(COMMAND_REPORTS) {
+                while !submit(&server, part).await {}
+            }
             batch.clear();
             sleep(PAUSE).await;
         }

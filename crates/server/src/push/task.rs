@@ -1,9 +1,11 @@
 //! Feeds the schedule from the state, and runs the jobs that it starts.
 
 use super::courier::Courier;
+use super::health::Subscriber;
+use super::job::Priority;
 use super::pusher::Pusher;
 use super::schedule::Backlog;
-use super::{reports, rounds, takeover};
+use super::{monitor, reports, rounds, takeover};
 use crate::handle::ServerHandle;
 use crate::history::History;
 use futures::stream::FuturesUnordered;
@@ -11,7 +13,7 @@ use futures::{FutureExt, StreamExt};
 use rustchat_chat::command::Command;
 use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::DeviceId;
-use rustchat_chat::push::{PushCommand, Secret};
+use rustchat_chat::push::{PushCommand, PushKind, Secret};
 use rustchat_chat::state::State;
 use rustchat_net::keygen::new_push_key;
 use rustchat_net::push::{Host, Vapid};
@@ -53,6 +55,8 @@ async fn run(server: &ServerHandle, history: &History, pusher: &Pusher) -> io::R
         scan(server, pusher),
         dispatch(server, pusher, &courier),
         submit_reports,
+        monitor::follow_health(server, pusher),
+        monitor::follow_quotas(pusher, &courier),
         takeover::ask(server, pusher),
         takeover::answer(server, pusher),
     );
@@ -78,14 +82,14 @@ async fn scan(server: &ServerHandle, pusher: &Pusher) {
         let next = server.node.next_index();
         let subscribed: Vec<DeviceId> =
             server.state.read(|r| r.state.subscriptions().map(|(row, _)| row.id).collect());
-        let devices: BTreeSet<_> = pusher.schedule.lock().devices().chain(subscribed).collect();
+        let devices: BTreeSet<_> =
+            pusher.schedule.lock().health.devices().chain(subscribed).collect();
         for (count, device) in (1..).zip(devices) {
             refresh(server, pusher, device);
             if count % SCAN_STEP == 0 {
                 sleep(SCAN_PAUSE).await;
             }
         }
-        pusher.schedule.lock().drop_idle_lanes(Instant::now());
         sleep(TICK).await;
         server.node.wait_applied(next, Duration::MAX).await;
     }
@@ -93,15 +97,18 @@ async fn scan(server: &ServerHandle, pusher: &Pusher) {
 
 fn refresh(server: &ServerHandle, pusher: &Pusher, device: DeviceId) {
     let backlog = server.state.read(|r| {
-        let due = r.state.due(device);
-        if due.is_empty() {
-            return None;
-        }
         let (row, subscription) = r.state.subscription(device)?;
-        let host = Host::of(&subscription.endpoint.url.0)?;
-        Some(Backlog { user: row.user, host, since_ms: subscription.since_ms, due })
+        let subscriber = Subscriber {
+            user: row.user,
+            host: Host::of(&subscription.endpoint.url.0)?,
+            since_ms: subscription.since_ms,
+            is_ntfy_topic: subscription.endpoint.kind == PushKind::Ntfy,
+        };
+        let due = r.state.due(device).into_iter();
+        let due = due.map(|due| (Priority::of(&r.state, subscription, due.occasion), due));
+        Some(Backlog { subscriber, accepted_ms: subscription.accepted_ms, due: due.collect() })
     });
-    let has_work = backlog.is_some();
+    let has_work = backlog.as_ref().is_some_and(|backlog| !backlog.due.is_empty());
     let now_ms = server.node.now_ms();
     pusher.schedule.lock().on_backlog(device, backlog, Instant::now(), now_ms);
     if has_work {

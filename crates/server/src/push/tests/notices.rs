@@ -2,8 +2,8 @@
 
 use crate::history::History;
 use crate::hub::Hub;
-use crate::push::job::Job;
-use crate::push::notice::{Content, LIFETIME, Notice};
+use crate::push::job::{Job, Priority};
+use crate::push::notice::{Content, LIFETIME, Notice, Pick};
 use crate::push::payload::{Payload, compose};
 use crate::push::receipt;
 use crate::push::reports::is_recorded;
@@ -116,13 +116,18 @@ impl Chat {
     }
 
     async fn draft(&self, now_ms: u64) -> (Job, Notice) {
-        let job = self.state.read(|r| Job {
-            device: device(2),
-            host: Host::of(&browser().url.0).unwrap(),
-            since_ms: r.state.subscription(device(2)).unwrap().1.since_ms,
-            due: r.state.due(device(2)).remove(0),
+        let job = self.state.read(|r| {
+            let (_, subscription) = r.state.subscription(device(2)).unwrap();
+            let due = r.state.due(device(2)).remove(0);
+            Job {
+                device: device(2),
+                host: Host::of(&browser().url.0).unwrap(),
+                since_ms: subscription.since_ms,
+                priority: Priority::of(&r.state, subscription, due.occasion),
+                due,
+            }
         });
-        let mut notice = self.state.read(|r| Notice::of(&r.state, &job)).unwrap();
+        let mut notice = self.state.read(|r| Notice::of(&r.state, &job, Pick::Newest)).unwrap();
         notice.draft(&self.state, &self.history, now_ms).await;
         (job, notice)
     }

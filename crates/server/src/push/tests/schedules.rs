@@ -1,130 +1,18 @@
 //! The schedules of three servers, against services with faults.
 
-use crate::push::config::PushConfig;
-use crate::push::job::Job;
+use super::world::{ACCEPTED, FAILED, HANGS, Request, World, page, schedule, unread, urgent};
+use crate::push::job::Priority;
 use crate::push::lane::WIDTH;
-use crate::push::schedule::{Backlog, Schedule};
-use crate::push::takeover::{ASK_INTERVAL, servers_before};
+use crate::push::takeover::servers_before;
 use rand::Rng;
-use rustchat_chat::ids::{ConversationId, NodeId, Seq};
-use rustchat_chat::push::{Due, Occasion, Status};
-use rustchat_chat::scripts::{device, seeds, user};
-use rustchat_net::push::{Answer, Host, Hosts};
-use std::collections::BTreeMap;
-use std::ops::Range;
+use rustchat_chat::ids::NodeId;
+use rustchat_chat::push::{Due, Status};
+use rustchat_chat::scripts::seeds;
+use rustchat_net::push::Answer;
 use std::time::Duration;
-use tokio::time::Instant;
-
-const ROOM: ConversationId = ConversationId(1);
-const ACCEPTED: Answer = Answer::Final(Status::Accepted);
-const FAILED: Answer = Answer::Failed(String::new());
-const HANGS: (u64, Answer) = (10_000, FAILED);
-
-fn unread(after: u64, upto: u64) -> Due {
-    let occasion = Occasion::Unread { conversation: ROOM, upto: Seq(upto) };
-    Due { occasion, after: Seq(after), only: None, since_ms: 0, last_ms: 0, gap_ms: 0 }
-}
-
-fn urgent(round: u32) -> Due {
-    Due { occasion: Occasion::Urgent { conversation: ROOM, seq: Seq(1), round }, ..unread(0, 0) }
-}
 
 fn throttled(seconds: u64) -> Answer {
     Answer::Throttled(Some(Duration::from_secs(seconds)))
-}
-
-fn schedule(host: &str) -> Schedule {
-    Schedule::new(PushConfig { hosts: Hosts::parse([host]).unwrap(), ..PushConfig::default() })
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Request {
-    rank: usize,
-    device: u8,
-    at_ms: u64,
-}
-
-/// The devices below 10 are of one user, and those from 200 on are at a second host.
-struct World {
-    servers: [Schedule; 3],
-    begin: Instant,
-    now_ms: u64,
-    in_flight: Vec<(u64, Request, Job, Answer)>,
-    requests: Vec<Request>,
-    accepted: BTreeMap<u8, Request>,
-}
-
-impl World {
-    fn new() -> Self {
-        Self {
-            servers: ["*.example"; 3].map(schedule),
-            begin: Instant::now(),
-            now_ms: 0,
-            in_flight: Vec::new(),
-            requests: Vec::new(),
-            accepted: BTreeMap::new(),
-        }
-    }
-
-    fn now(&self) -> Instant {
-        self.begin + Duration::from_millis(self.now_ms)
-    }
-
-    fn set(&mut self, devices: Range<u8>, due: Option<Due>) {
-        let now = self.now();
-        for number in devices {
-            for server in &mut self.servers {
-                let host = Host::of(&format!("https://h{}.example", number / 200)).unwrap();
-                let user = user(number.max(9).into());
-                let backlog =
-                    due.clone().map(|due| Backlog { user, host, since_ms: 1, due: vec![due] });
-                server.on_backlog(device(number), backlog, now, self.now_ms);
-            }
-        }
-    }
-
-    /// `service` gives each request's time in milliseconds, and its answer.
-    fn run(&mut self, seconds: u64, mut service: impl FnMut(Request) -> (u64, Answer)) {
-        for _ in 0..10 * seconds {
-            self.finish_requests();
-            let now = self.now();
-            for rank in 0..3 {
-                if rank > 0 && u128::from(self.now_ms).is_multiple_of(ASK_INTERVAL.as_millis()) {
-                    let asked = self.servers[rank].overdue(rank as u32, now).collect();
-                    let ceded = self.servers[..rank]
-                        .iter_mut()
-                        .fold(asked, |asked, it| it.cede(asked, now));
-                    self.servers[rank].on_ceded(&ceded, now);
-                }
-                for job in self.servers[rank].start(rank as u32, now) {
-                    let request = Request { rank, device: job.device.0[0], at_ms: self.now_ms };
-                    let (time_ms, answer) = service(request);
-                    self.requests.push(request);
-                    self.in_flight.push((self.now_ms + time_ms, request, job, answer));
-                }
-            }
-            self.now_ms += 100;
-        }
-    }
-
-    fn finish_requests(&mut self) {
-        let now = self.now();
-        let ended: Vec<_> =
-            self.in_flight.extract_if(.., |(end_ms, ..)| *end_ms <= self.now_ms).collect();
-        for (_, request, job, answer) in ended {
-            let later = 2 - request.rank as u32;
-            let answer = self.servers[request.rank].doubt(&job, answer, later, now);
-            self.servers[request.rank].on_answer(&job, &answer, now);
-            self.servers[request.rank].on_done(&job);
-            if answer == ACCEPTED {
-                let first = self.accepted.insert(request.device, request);
-                assert!(first.is_none(), "{request:?} repeats {first:?}");
-            }
-            if matches!(answer, Answer::Final(_)) || self.accepted.contains_key(&request.device) {
-                self.set(request.device..request.device + 1, None);
-            }
-        }
-    }
 }
 
 #[test]
@@ -137,11 +25,11 @@ fn each_push_arrives_once_as_soon_as_any_server_reaches_the_service() {
             world.set(number..number + 1, Some(due));
         }
         let faults = [(); 3].map(|()| if rng.random() { HANGS } else { (0, FAILED) });
-        world.run(rng.random_range(0..60), |request| faults[request.rank].clone());
+        world.run(rng.random_range(0..60), |request| faults[request.rank]);
         let mut reaches: [bool; 3] = rng.random();
         reaches[rng.random_range(0..3)] = true;
         world.run(90, |Request { rank, .. }| {
-            if reaches[rank] { (rng.random_range(0..800), ACCEPTED) } else { faults[rank].clone() }
+            if reaches[rank] { (rng.random_range(0..800), ACCEPTED) } else { faults[rank] }
         });
         assert_eq!(world.accepted.len(), usize::from(count), "{faults:?} {reaches:?}");
         world.run(10, |request| panic!("{request:?}"));
@@ -182,7 +70,7 @@ fn bad_endpoints_and_a_hanging_service_delay_nobody_else() {
             let service = |request: Request| match request.device {
                 100 => (0, ACCEPTED),
                 200.. => HANGS,
-                _ => fault.clone(),
+                _ => fault,
             };
             let mut world = World::new();
             world.set(0..10, Some(urgent(1)));
@@ -202,7 +90,7 @@ fn one_throttled_user_keeps_the_pause_and_holds_back_no_urgent_push_of_others() 
         let service = |request: Request| match request.device {
             0 => (200, throttled(600)),
             1..10 => HANGS,
-            10..12 if request.at_ms == 0 => (0, of_two_others.clone()),
+            10..12 if request.at_ms == 0 => (0, of_two_others),
             _ => (0, ACCEPTED),
         };
         let mut world = World::new();
@@ -264,27 +152,53 @@ fn an_urgent_message_that_arrived_during_a_failed_request_does_not_prevent_a_tak
     world.set(10..11, Some(urgent(1)));
     world.run(10, |_| HANGS);
     world.finish_requests();
-    let occasion = Occasion::Urgent { conversation: ROOM, seq: Seq(2), round: 1 };
-    let due = vec![urgent(1), Due { occasion, ..urgent(1) }];
-    let host = Host::of("https://h0.example").unwrap();
-    let backlog = Backlog { user: user(10), host, since_ms: 1, due };
-    let now = world.now();
-    world.servers[0].on_backlog(device(10), Some(backlog), now, world.now_ms);
+    world.set_all(10..11, &[1, 2].map(|seq| (Priority::FirstPage, page(seq, 1))));
     world.run(2, |request| if request.rank == 0 { HANGS } else { (0, ACCEPTED) });
     assert_eq!(world.accepted[&10].rank, 1);
 }
 
 #[test]
-fn a_repeat_does_not_overtake_an_urgent_push_that_has_waited_longer() {
+fn first_pages_go_first_even_after_throttling_and_drills_go_last() {
     let mut world = World::new();
-    let occasion = Occasion::Urgent { conversation: ROOM, seq: Seq(2), round: 1 };
-    let waiting = Due { occasion, ..urgent(1) };
-    world.set(10..11, Some(waiting.clone()));
-    let host = Host::of("https://h0.example").unwrap();
-    let backlog = Backlog { user: user(10), host, since_ms: 1, due: vec![urgent(2), waiting] };
-    let later = world.now() + Duration::from_secs(1);
-    world.servers[0].on_backlog(device(10), Some(backlog), later, 1000);
-    assert_eq!(world.servers[0].start(0, later)[0].due.occasion, occasion);
+    world.set(20..23, Some(urgent(1)));
+    world.run(10, |_| (0, Answer::Throttled(None)));
+    world.set_all(10..11, &[(Priority::DrillRepeat, urgent(2))]);
+    world.set_all(11..12, &[(Priority::Drill, urgent(1))]);
+    world.set(12..13, Some(unread(0, 1)));
+    world.set_all(13..14, &[(Priority::Repeat, urgent(2))]);
+    world.requests.clear();
+    world.run(30, |_| (0, ACCEPTED));
+    let order: Vec<_> = world.requests.iter().map(|request| request.device).collect();
+    assert_eq!(order, [20, 21, 22, 13, 12, 11, 10]);
+}
+
+#[test]
+fn a_storm_is_paced_and_its_last_page_is_sent_by_a_server_that_can() {
+    for sender in 0..3 {
+        let service = |it: Request| (0, if it.rank == sender { ACCEPTED } else { FAILED });
+        let mut world = World::new();
+        for seq in 1..=100 {
+            world.set(10..11, Some(page(seq, 1)));
+            world.run(1, service);
+        }
+        let sent = world.requests.iter().filter(|request| request.rank == sender).count();
+        assert!((4..=7).contains(&sent) && world.requests.len() <= 21, "{:?}", world.requests);
+        world.run(45, service);
+        assert!(world.accepted.contains_key(&10));
+    }
+}
+
+#[test]
+fn staggered_rounds_repeat_once_per_interval_and_delay_no_new_page() {
+    let mut world = World::new();
+    for step in 0..30 {
+        world.set_all(10..11, &[(Priority::Repeat, page(step % 12, 2))]);
+        world.run(10, |_| (0, ACCEPTED));
+    }
+    assert_eq!(world.requests.len(), 3);
+    world.set(10..11, Some(page(99, 1)));
+    world.run(1, |_| (0, ACCEPTED));
+    assert_eq!(world.requests.len(), 4);
 }
 
 #[test]
