@@ -202,6 +202,11 @@ impl Request {
             {
                 ServerFeatures::PUSH
             }
+            Self::SetAttribute { attribute, .. }
+                if matches!(attribute.feature(), Feature::Paging) =>
+            {
+                ServerFeatures::PAGING
+            }
             Self::SetAttribute { attribute: Attribute::Favourite { .. }, .. }
             | Self::NewDeviceLink { .. } => ServerFeatures::FAVOURITES,
             Self::ChangeRoom {
