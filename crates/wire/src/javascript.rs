@@ -29,7 +29,8 @@ const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
     .union(ServerFeatures::FAR_APART)
     .union(ServerFeatures::EARLY_RESUME)
     .union(ServerFeatures::FAVOURITES)
-    .union(ServerFeatures::PUSH);
+    .union(ServerFeatures::PUSH)
+    .union(ServerFeatures::PAGING);
 const KINDS: &[BodyKind] = {
     use BodyKind::*;
     &[Text, Note, Edit, Deletion, Reaction, Deleted, File]
