@@ -19,7 +19,11 @@ pub(super) enum Priority {
 
 impl Priority {
     pub(super) fn of(state: &State, subscription: &Subscription, occasion: Occasion) -> Self {
-        let Occasion::Urgent { conversation, seq, .. } = occasion else { return Self::Ordinary };
+        let (conversation, seq) = match occasion {
+            Occasion::Urgent { conversation, seq, .. } => (conversation, seq),
+            Occasion::Unanswered { .. } => return Self::Unanswered,
+            _ => return Self::Ordinary,
+        };
         let is_drill = state.urgent(conversation, seq).is_some_and(|urgent| urgent.is_drill);
         match (is_drill, subscription.rung_round(conversation, seq)) {
             (false, 0) => Self::FirstPage,

@@ -27,6 +27,7 @@ mod takeover;
 mod task;
 #[cfg(test)]
 mod tests;
+mod words;
 
 pub use config::{PushConfig, public_key};
 pub use pusher::{PushCounts, Pusher};

@@ -2,7 +2,12 @@
 
 use super::courier::Courier;
 use super::pusher::Pusher;
+use super::reports;
 use crate::handle::ServerHandle;
+use rustchat_chat::feature::Feature;
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::push::{Report, Status};
+use rustchat_chat::state::State;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -47,4 +52,36 @@ pub(super) async fn follow_quotas(pusher: &Pusher, courier: &Courier<'_>) {
             asked_at.insert(host, Instant::now());
         }
     }
+}
+
+/// Records in the log whose pages are held up, so that their senders see it.
+pub(super) async fn report_delays(server: &ServerHandle, pusher: &Pusher) {
+    loop {
+        pusher.wait_for_work().await;
+        sleep(TICK).await;
+        let devices: Vec<_> = pusher.schedule.lock().delayed(Instant::now()).collect();
+        for batch in devices.chunks(reports::BATCH) {
+            let delays: Vec<_> = server
+                .state
+                .read(|r| batch.iter().filter_map(|id| new_delay(&r.state, *id)).collect());
+            if delays.is_empty() {
+                continue;
+            }
+            if !reports::submit(server, &delays).await {
+                break;
+            }
+            sleep(reports::PAUSE).await;
+        }
+    }
+}
+
+/// `None` if the state already has the delay, or the device's pages were sent in the meantime.
+fn new_delay(state: &State, device: DeviceId) -> Option<Report> {
+    let (_, subscription) = state.subscription(device)?;
+    if subscription.is_delayed || !state.supports(Feature::Paging) {
+        return None;
+    }
+    let mut occasions = state.due(device).into_iter().map(|due| due.occasion);
+    let occasion = occasions.find(|occasion| state.is_pending(subscription, *occasion))?;
+    Some(Report { device, since_ms: subscription.since_ms, occasion, status: Status::Delayed })
 }

@@ -23,7 +23,7 @@ const LONGEST_STEP: u64 = 256;
 pub(super) enum Content {
     /// A run of one message.
     Message(Run),
-    /// It is a test, or the message cannot be read.
+    /// The push quotes no message, or the message cannot be read.
     NoText,
     /// Nothing is worth a push.
     Nothing,
@@ -41,6 +41,7 @@ pub(super) enum Pick {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Page {
     pub message: MessageId,
+    pub seq: Seq,
     pub is_drill: bool,
 }
 
@@ -66,8 +67,11 @@ impl Notice {
         }
         merged.sort_by_key(|due| Reverse(Priority::of(state, subscription, due.occasion)));
         let due = merged.pop()?;
-        let page =
-            urgent_of(state, &due).map(|it| Page { message: it.message, is_drill: it.is_drill });
+        let page = urgent_of(state, &due).map(|it| Page {
+            message: it.message,
+            seq: it.seq,
+            is_drill: it.is_drill,
+        });
         Some(Self { user: row.user, due, page, merged, content: Content::NoText })
     }
 
@@ -125,9 +129,9 @@ impl Notice {
 
     /// Whether a webhook has merged the drafted message into this newer page.
     fn is_replaced_by(&self, state: &State, due: &Due) -> bool {
-        urgent_of(state, due)
-            .zip(self.page)
-            .is_some_and(|(newer, page)| newer.message.device == page.message.device)
+        urgent_of(state, due).zip(self.page).is_some_and(|(newer, page)| {
+            newer.message.device == page.message.device && newer.seq > page.seq && newer.merged > 0
+        })
     }
 
     async fn read(
@@ -138,7 +142,9 @@ impl Notice {
     ) -> Result<Content, HistoryError> {
         let (id, upto) = match self.due.occasion {
             Occasion::Test { at_ms } if at_ms < oldest_ms => return Ok(Content::Nothing),
-            Occasion::Test { .. } => return Ok(Content::NoText),
+            Occasion::Test { .. } | Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } => {
+                return Ok(Content::NoText);
+            }
             Occasion::Urgent { conversation, seq, .. } => {
                 let mut runs =
                     self.visible(state, history, conversation, SeqRange::new(seq, seq)).await?;

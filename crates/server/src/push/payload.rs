@@ -1,21 +1,18 @@
-//! Puts a notice into words, in the form that the device's kind of push needs.
+//! Encodes a notice in the form that the device's kind of push needs.
 
 use super::job::Job;
 use super::notice::{Content, LIFETIME, Notice};
 use super::receipt;
-use rustchat_chat::ids::{ConversationId, UserId};
-use rustchat_chat::messages::Run;
+use super::words::{Words, others_waiting};
+use rustchat_chat::feature::Feature;
+use rustchat_chat::messages::Body;
 use rustchat_chat::push::{Endpoint, Occasion, PushKind, Status, Urgency};
 use rustchat_chat::state::State;
-use rustchat_chat::text::message_link::MessageLink;
-use rustchat_chat::text::{markup, printable_lines};
 use rustchat_irc::push as irc;
-use rustchat_net::push::{NtfyMessage, PAYLOAD_BYTES};
+use rustchat_net::push::{NtfyButton, NtfyMessage, PAYLOAD_BYTES};
 use serde_json::json;
 use std::time::Duration;
 
-/// A locked screen shows less.
-const EXCERPT_BYTES: usize = 600;
 /// Of tests and repeats. A phone that comes back online shall not ring once for each missed round.
 const SHORT_LIFETIME: Duration = Duration::from_secs(120);
 
@@ -25,12 +22,14 @@ pub(super) enum Payload {
     Ntfy(NtfyMessage),
 }
 
-struct Words {
-    title: String,
-    body: String,
-    link: Option<MessageLink>,
-    /// The page gives its own notifications the same tags, so that they merge.
-    tag: String,
+/// The parts of a push that all kinds share.
+struct Notification<'a> {
+    occasion: Occasion,
+    words: Words,
+    /// The web UI's origin; may be empty.
+    origin: &'a str,
+    /// The token that confirms a drill.
+    confirmation: Option<String>,
 }
 
 /// `None` if the subscription or the urgent message is gone.
@@ -48,179 +47,141 @@ pub(super) fn compose(
         Content::Message(run) if endpoint.with_text => Some(run),
         _ => None,
     };
-    let words = Words::of(state, notice, endpoint.with_text, quoted)?;
+    let mut push = Notification {
+        occasion,
+        words: Words::of(state, notice, endpoint.with_text, quoted)?,
+        origin: endpoint.page.trim_end_matches('/'),
+        confirmation: None,
+    };
+    push.add_drill_proof(state, job);
     let is_first = match occasion {
         Occasion::Urgent { conversation, seq, .. } => {
             subscription.rung_round(conversation, seq) == 0
         }
         Occasion::Test { .. } => false,
-        Occasion::Unread { .. } => true,
+        Occasion::Unread { .. } | Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } => true,
     };
     let plaintext = match (endpoint.kind, quoted) {
-        (PushKind::Ntfy, _) => {
-            return Some((
-                endpoint.clone(),
-                Payload::Ntfy(words.for_ntfy(&endpoint.page, occasion)),
-            ));
+        (PushKind::Ntfy, _) => return Some((endpoint.clone(), Payload::Ntfy(push.for_ntfy()))),
+        (PushKind::Web, _) => push.for_browsers(match occasion {
+            Occasion::Urgent { .. } | Occasion::Test { .. } => {
+                receipt::token(state, job.report(occasion, Status::Shown))
+            }
+            _ => None,
+        }),
+        // An app may drop a push whose message ID it knows, so a drill's code goes into a notice.
+        (PushKind::Irc, Some(run)) if push.confirmation.is_none() => {
+            let body = with_prefix(run.bodies.first()?, &others_waiting(state, notice));
+            irc::message(state, notice.user, run, run.first_seq, &body)
         }
-        (PushKind::Web, _) => {
-            let receipt = match occasion {
-                Occasion::Unread { .. } => None,
-                _ => receipt::token(state, job.report(occasion, Status::Shown)),
-            };
-            words.for_browsers(&endpoint.page, occasion, receipt)
-        }
-        (PushKind::Irc, Some(run)) => {
-            irc::message(state, notice.user, run, run.first_seq, run.bodies.first()?)
-        }
-        (PushKind::Irc, None) => {
-            irc::notice(state, notice.user, &format!("{}: {}", words.title, words.body), now_ms)
+        (PushKind::Irc, _) => {
+            let Words { title, body, .. } = push.words;
+            irc::notice(state, notice.user, &format!("{title}: {body}"), now_ms)
         }
     };
     let ttl = if is_first { LIFETIME } else { SHORT_LIFETIME };
     Some((endpoint.clone(), Payload::Web { plaintext, ttl }))
 }
 
-impl Words {
-    fn of(state: &State, notice: &Notice, with_names: bool, quoted: Option<&Run>) -> Option<Self> {
-        let title = |id, sender| {
-            let named = with_names.then(|| place(state, id, sender)).flatten();
-            named.unwrap_or_else(|| "rustchat".to_owned())
-        };
-        let body =
-            |otherwise: &str| quoted.and_then(excerpt).unwrap_or_else(|| otherwise.to_owned());
-        Some(match notice.due.occasion {
-            Occasion::Test { .. } => Self {
-                title: "rustchat test".to_owned(),
-                body: "Push notifications reach this device.".to_owned(),
-                link: None,
-                tag: "test".to_owned(),
-            },
-            Occasion::Urgent { conversation, seq, .. } => {
-                let urgent = notice.page?;
-                let sender =
-                    state.device(urgent.message.device).map(|it| state.name_of(it.row.user));
-                let (label, otherwise) = if urgent.is_drill {
-                    ("DRILL", "This is a drill. Open the chat and acknowledge it.")
-                } else {
-                    ("URGENT", "Open the chat and acknowledge the message.")
-                };
-                Self {
-                    title: format!("{label}: {}", title(conversation, sender)),
-                    body: body(otherwise),
-                    link: Some(MessageLink {
-                        message: urgent.message,
-                        conversation: Some(conversation),
-                    }),
-                    tag: format!("urgent-{}-{}", conversation.0, seq.0),
-                }
-            }
-            Occasion::Unread { conversation, .. } => {
-                let other = other_member(state, notice.user, conversation);
-                let sender = match other {
-                    Some(other) => Some(state.name_of(other)),
-                    None => quoted.map(|run| sender_name(state, run)),
-                };
-                let link = match &notice.content {
-                    Content::Message(run) => {
-                        Some(MessageLink { message: run.id(0), conversation: Some(conversation) })
-                    }
-                    Content::NoText | Content::Nothing => None,
-                };
-                let tag = match other {
-                    Some(other) => format!("user-{}-{}", other.cluster, other.number),
-                    None => format!("room-{}", conversation.0),
-                };
-                Self {
-                    title: title(conversation, sender),
-                    body: body("You have a new message."),
-                    link,
-                    tag,
-                }
-            }
-        })
+/// Inserts a prefix into a message's text, after any marker.
+fn with_prefix(body: &Body, prefix: &str) -> Body {
+    let text = String::from_utf8_lossy(body.data());
+    let (urgency, text) = Urgency::split(&text);
+    Body::text([urgency.map_or("", Urgency::marker), prefix, text].concat())
+}
+
+impl Notification<'_> {
+    /// Gives a drill the code and the token that only this device's push contains.
+    fn add_drill_proof(&mut self, state: &State, job: &Job) {
+        if let Occasion::Urgent { conversation, seq, .. } = self.occasion
+            && let Some(drill) = state.urgent(conversation, seq).filter(|urgent| urgent.is_drill)
+            && state.supports(Feature::Paging)
+        {
+            let code = state.drill_code(drill, job.device);
+            self.words.body =
+                format!("This is a drill. To confirm it in any conversation, send: ack {code}");
+            self.confirmation = receipt::token(state, job.report(self.occasion, Status::Confirmed));
+        }
     }
 
-    fn url(&self, page: &str) -> String {
-        let page = page.trim_end_matches('/');
-        self.link.map_or_else(|| format!("{page}/"), |link| link.url(Some(page)))
+    /// The URL that a tap opens. The service worker uses only its fragment. Safari and ntfy open
+    /// the whole URL, so for a drill it leads to the confirmation page.
+    fn url(&self) -> String {
+        let origin = self.origin;
+        let path = self.words.link.map_or_else(|| "/".to_owned(), |link| link.url(Some("")));
+        match &self.confirmation {
+            Some(token) => {
+                let fragment = path.trim_start_matches('/');
+                format!("{origin}{}?{token}{fragment}", receipt::CONFIRM_PATH)
+            }
+            None => format!("{origin}{path}"),
+        }
+    }
+
+    const fn is_urgent(&self) -> bool {
+        matches!(self.occasion, Occasion::Urgent { .. } | Occasion::Unanswered { .. })
     }
 
     /// Safari shows this form without a script.
-    fn for_browsers(mut self, page: &str, occasion: Occasion, receipt: Option<String>) -> Vec<u8> {
+    fn for_browsers(self, receipt: Option<String>) -> Vec<u8> {
+        let is_silent = matches!(self.occasion, Occasion::Withdrawn { .. });
         let mut payload = json!({
             "web_push": 8030,
             "notification": {
-                "title": self.title,
-                "navigate": self.url(page),
-                "tag": self.tag,
-                "renotify": true,
-                "requireInteraction": matches!(occasion, Occasion::Urgent { .. }),
+                "title": self.words.title,
+                "navigate": self.url(),
+                "tag": self.words.tag,
+                "renotify": !is_silent,
+                "requireInteraction": self.is_urgent(),
                 "data": {},
             },
         });
+        if is_silent {
+            payload["notification"]["silent"] = json!(true);
+        }
+        if let Some(token) = self.confirmation {
+            payload["notification"]["data"]["confirm"] = json!(token);
+        }
         if let Some(receipt) = receipt {
             payload["notification"]["data"]["receipt"] = json!(receipt);
             // Otherwise Safari does not run the worker. Its versions differ on the flag's place.
             payload["mutable"] = json!(true);
             payload["notification"]["mutable"] = json!(true);
         }
+        let mut body = self.words.body;
         // Escapes may double the length of the text.
         loop {
-            payload["notification"]["body"] = json!(self.body);
+            payload["notification"]["body"] = json!(body);
             let bytes = payload.to_string().into_bytes();
-            if bytes.len() <= PAYLOAD_BYTES || self.body.is_empty() {
+            if bytes.len() <= PAYLOAD_BYTES || body.is_empty() {
                 return bytes;
             }
-            self.body.truncate(self.body.floor_char_boundary(self.body.len() / 2));
+            body.truncate(body.floor_char_boundary(body.len() / 2));
         }
     }
 
-    fn for_ntfy(self, page: &str, occasion: Occasion) -> NtfyMessage {
+    fn for_ntfy(self) -> NtfyMessage {
         // Only a repeated request replaces its twin, since a replacement may be silent.
-        let sequence_id = match occasion {
-            Occasion::Urgent { round, .. } => format!("{}-{round}", self.tag),
+        let sequence_id = match self.occasion {
+            Occasion::Urgent { round, .. } => format!("{}-{round}", self.words.tag),
+            Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } => self.words.tag.clone(),
             Occasion::Test { at_ms } => format!("test-{at_ms}"),
             Occasion::Unread { conversation, upto } => {
                 format!("unread-{}-{}", conversation.0, upto.0)
             }
         };
+        let has_web_ui = !self.origin.is_empty();
         NtfyMessage {
-            click: (!page.is_empty()).then(|| self.url(page)),
-            title: self.title,
-            message: self.body,
+            click: has_web_ui.then(|| self.url()),
+            is_urgent: self.is_urgent(),
+            button: self.confirmation.filter(|_| has_web_ui).map(|token| NtfyButton {
+                label: "Confirm",
+                url: format!("{}{}", self.origin, receipt::PATH),
+                body: token,
+            }),
+            title: self.words.title,
+            message: self.words.body,
             sequence_id,
-            button: None,
-            is_urgent: matches!(occasion, Occasion::Urgent { .. }),
         }
     }
-}
-
-fn other_member(state: &State, user: UserId, id: ConversationId) -> Option<UserId> {
-    state.conversation(id)?.row.members.iter().copied().find(|member| *member != user)
-}
-
-/// The state does not know all senders in the room of a linked cluster.
-fn sender_name(state: &State, run: &Run) -> String {
-    state.user(run.sender).map_or_else(|| run.sender_name.clone(), |_| state.name_of(run.sender))
-}
-
-fn place(state: &State, id: ConversationId, sender: Option<String>) -> Option<String> {
-    let room = state.room(id).and_then(|room| room.row.name.as_ref());
-    match (sender, room) {
-        (Some(sender), Some(room)) => Some(format!("{sender} in {room}")),
-        (None, Some(room)) => Some(room.to_string()),
-        (sender, None) => sender,
-    }
-}
-
-/// The beginning of the text, in one line; `None` if that is empty.
-fn excerpt(message: &Run) -> Option<String> {
-    let text = String::from_utf8_lossy(message.bodies.first()?.data());
-    let (_, text) = Urgency::split(&text);
-    let text = markup::action(text).unwrap_or(text).trim();
-    let (start, rest) = text.split_at(text.floor_char_boundary(EXCERPT_BYTES));
-    let lines: Vec<_> = printable_lines(start).filter(|line| !line.is_empty()).collect();
-    let ellipsis = if rest.is_empty() { "" } else { "…" };
-    (!lines.is_empty()).then(|| lines.join(" ") + ellipsis)
 }

@@ -9,11 +9,11 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::sleep;
 
 /// Each report rewrites a device's row, while messages wait.
-const BATCH: usize = 32;
+pub(super) const BATCH: usize = 32;
 /// Limits the size of a command, since a merged push has a report for each of its pages.
 const COMMAND_REPORTS: usize = 8 * BATCH;
 /// Follows each batch. A push keeps its place until it is reported, so this also paces an `@all`.
-const PAUSE: Duration = Duration::from_millis(50);
+pub(super) const PAUSE: Duration = Duration::from_millis(50);
 const SUBMIT_TIME: Duration = Duration::from_secs(5);
 
 pub(super) struct Reporter(mpsc::Sender<(Vec<Report>, oneshot::Sender<()>)>);
@@ -59,6 +59,12 @@ pub(super) fn is_recorded(state: &State, report: &Report) -> bool {
     let Some((device, subscription)) = meant else { return true };
     match (report.occasion, report.status) {
         (_, Status::Gone) => false,
+        (occasion, Status::Delayed) => {
+            subscription.is_delayed || !state.is_pending(subscription, occasion)
+        }
+        (Occasion::Unanswered { .. } | Occasion::Withdrawn { .. }, _) => {
+            subscription.queued.iter().all(|queued| queued.occasion() != report.occasion)
+        }
         (Occasion::Test { at_ms }, Status::Shown) => subscription.shown_ms >= at_ms,
         (Occasion::Test { at_ms }, _) => subscription.test_ms != at_ms,
         (Occasion::Unread { conversation, upto }, _) => {
@@ -75,6 +81,10 @@ pub(super) fn is_recorded(state: &State, report: &Report) -> bool {
                 && urgent.recipient(device.user).is_none_or(|recipient| match status {
                     Status::Shown => {
                         recipient.shown_ms > 0 && subscription.shown_ms >= urgent.at_ms
+                    }
+                    // A user who has left the room can no longer acknowledge.
+                    Status::Confirmed => {
+                        recipient.proof == Some(device.id) && !state.awaits(urgent, recipient)
                     }
                     Status::Accepted => recipient.accepted_ms > 0,
                     _ => true,

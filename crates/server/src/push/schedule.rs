@@ -261,7 +261,9 @@ impl Schedule {
             let is_queued = self.rank == 0 && device.started_at.is_none();
             let is_blocked = |priority| {
                 let may_start = device.is_listed && lane.admits(priority, device.has_failed, now);
-                is_queued && !may_start && lane.progress_at.is_none_or(is_old)
+                // A push that yields to the reserve says nothing about whether a page would arrive.
+                let yields = lane.shortage(priority, now).is_some();
+                is_queued && !may_start && !yields && lane.progress_at.is_none_or(is_old)
             };
             let is_stuck = device.failed_attempts > 0 || device.started_at.is_some_and(is_old);
             let mut late = device.unpaced(now).filter(|waiting| {

@@ -56,6 +56,7 @@ async fn run(server: &ServerHandle, history: &History, pusher: &Pusher) -> io::R
         dispatch(server, pusher, &courier),
         submit_reports,
         monitor::follow_health(server, pusher),
+        monitor::report_delays(server, pusher),
         monitor::follow_quotas(pusher, &courier),
         takeover::ask(server, pusher),
         takeover::answer(server, pusher),

@@ -148,9 +148,10 @@ impl WebGateway {
             let response = match request.uri().path() {
                 SOCKET => self.upgrade(request, peer, has_tls, &mut upgrade.lock()),
                 receipt::PATH if request.method() == Method::POST => {
-                    let (status, text) =
-                        Box::pin(receipt::take(&self.chat.sessions.server, request)).await;
-                    refusal(status, text)
+                    Box::pin(receipt::take(&self.chat.sessions.server, request)).await
+                }
+                receipt::CONFIRM_PATH if request.method() == Method::GET => {
+                    receipt::confirmation_page()
                 }
                 path if !path.starts_with(secret::PREFIX) => {
                     self.config.page.answer(&request, has_tls)
