@@ -5,6 +5,9 @@ use super::WireError;
 use bytes::Buf;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 
+/// In a path, this matches every field, so that one pass counts several lists together.
+pub(super) const ANY: u32 = 0;
+
 /// The maximum number of values in a list.
 pub(super) struct Bound {
     /// Field numbers from the outermost message inwards.
@@ -44,7 +47,7 @@ fn count(mut bytes: &[u8], path: &[u32]) -> usize {
         let length = decode_varint(&mut bytes).ok().and_then(|n| usize::try_from(n).ok());
         let Some((value, rest)) = length.and_then(|n| bytes.split_at_checked(n)) else { break };
         bytes = rest;
-        if number == *field {
+        if number == *field || *field == ANY {
             found += count(value, inner);
         }
     }

@@ -44,7 +44,7 @@ pub struct FiringAlert {
     /// That message's send number.
     pub number: u64,
     /// The urgent message that pages or paged for it: that one, or a later one after a merge. `None`
-    /// once its message is deleted.
+    /// once its message is deleted, taken or cancelled.
     pub page: Option<Seq>,
 }
 

@@ -146,7 +146,7 @@ pub enum Coverage {
 /// Whom a webhook's alert pages.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HookAudience {
-    /// Sorted. Includes those who are away, and are paged if they return in time.
+    /// Sorted. Includes those who are away: they are paged if they return while others still are.
     pub people: Vec<UserId>,
     /// The best that a page can do for any of `people`.
     pub coverage: Coverage,

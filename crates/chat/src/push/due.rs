@@ -4,7 +4,7 @@
 use crate::ids::{DeviceId, Seq, UserId};
 use crate::limits;
 use crate::messages::{Body, BodyKind, Run};
-use crate::push::occasion::Occasion;
+use crate::push::occasion::{Occasion, QueuedKind};
 use crate::push::subscription::Subscription;
 use crate::push::urgent::{Reach, Urgent};
 use crate::rooms::ListedRoom;
@@ -52,8 +52,13 @@ impl State {
         let test = (at_ms > 0).then_some(Occasion::Test { at_ms });
         let listed = self.listed_after(user, Bound::Unbounded);
         let unread = listed.filter_map(|listed| self.due_in(user, subscription, listed));
+        let is_away = self.away_until(user, self.meta.last_at_ms).is_some();
+        let queued = subscription.queued.iter().filter(|it| {
+            it.kind == QueuedKind::Withdrawn
+                || !is_away && self.visibility(user, it.conversation).is_ok()
+        });
         urgent
-            .chain(subscription.queued.iter().map(|it| it.occasion()))
+            .chain(queued.map(|it| it.occasion()))
             .chain(test)
             .map(Due::at_once)
             .chain(unread)

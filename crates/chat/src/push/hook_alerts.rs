@@ -10,7 +10,7 @@ use crate::messages::sends::fits;
 use crate::messages::{Body, BodyKind, Metadata};
 use crate::push::alert::{Alert, AlertReport, FiringAlert};
 use crate::push::urgency::Urgency;
-use crate::push::urgent::{HookCalls, Urgent};
+use crate::push::urgent::{HookCalls, Urgent, set_once};
 use crate::rows::Token;
 use crate::state::State;
 use std::collections::{BTreeMap, BTreeSet};
@@ -148,7 +148,12 @@ impl State {
         let is_crowded = self.open_pages(hook).count() >= limits::OPEN_ALERTS
             || recipients >= limits::URGENT_RECIPIENTS;
         let Some(old) = self.open_pages(hook).last().filter(|_| is_crowded) else { return };
-        page.add_recipients(Vec::from_iter(self.awaited_by(old)));
+        let waiting = old.recipients.iter().filter(|it| it.acknowledged_ms == 0);
+        page.add_recipients(waiting.map(|it| it.user).collect());
+        // The paging may return to the old message, whose rounds the devices still remember.
+        for recipient in &mut page.recipients {
+            recipient.round = old.recipient(recipient.user).map_or(1, |it| it.round);
+        }
         page.merged = old.merged.saturating_add(1);
         page.has_untracked = old.has_untracked || self.is_from_format_7(old);
         self.hand_over(changes, old.seq, page);
@@ -202,10 +207,10 @@ impl State {
             let resolved = firing.extract_if(.., |it| it.group == group && ids.contains(&it.id));
             pages.extend(resolved.filter_map(|it| it.page));
         });
-        self.follow_alerts(changes, hook, &pages);
+        self.follow_alerts(changes, hook, &pages, None);
     }
 
-    /// Stops paging for the alerts of a deleted message, but not for others that were merged with it.
+    /// Stops paging for the alerts of one message, but not for others that were merged with it.
     pub(crate) fn detach_alerts(
         &mut self,
         changes: &mut Changes,
@@ -224,12 +229,27 @@ impl State {
             let deleted = firing.iter_mut().filter(|it| it.number == message.number);
             pages.extend(deleted.filter_map(|it| it.page.take()));
         });
-        self.follow_alerts(changes, hook, &pages);
+        self.follow_alerts(changes, hook, &pages, Some(message));
+    }
+
+    /// Ends a message that somebody has taken or cancelled. If it was merged into a later one in the
+    /// meantime, that one stops paging for it.
+    pub(crate) fn stop_paging(&mut self, changes: &mut Changes, id: ConversationId, seq: Seq) {
+        self.end_urgent(changes, id, seq);
+        if let Some(message) = self.urgent(id, seq).map(|urgent| urgent.message) {
+            self.detach_alerts(changes, id, message);
+        }
     }
 
     /// Updates the messages that have lost alerts. One without any ends. One that has only merged
     /// alerts left hands over to the newest of their messages, so that a page quotes a firing alert.
-    fn follow_alerts(&mut self, changes: &mut Changes, hook: DeviceId, pages: &BTreeSet<Seq>) {
+    fn follow_alerts(
+        &mut self,
+        changes: &mut Changes,
+        hook: DeviceId,
+        pages: &BTreeSet<Seq>,
+        detached: Option<MessageId>,
+    ) {
         let affected = self.open_pages(hook).filter(|it| pages.contains(&it.seq));
         for old in affected.cloned().collect::<Vec<_>>() {
             let room = old.conversation;
@@ -249,13 +269,19 @@ impl State {
                 .recipients
                 .iter()
                 .any(|it| self.awaits(&old, it) && !self.may_see(it.user, &new));
-            if seq == old.seq || hides {
+            if seq == old.seq || hides && detached != Some(old.message) {
                 self.edit_urgent(changes, room, old.seq, |urgent, _| {
                     urgent.merged = merged + u64::from(hides)
                 });
                 continue;
             }
-            new.recipients.iter_mut().for_each(|it| it.is_unlogged = false);
+            let earlier = self.urgent(room, seq);
+            for recipient in &mut new.recipients {
+                if let Some(before) = earlier.and_then(|it| it.recipient(recipient.user)) {
+                    set_once(&mut recipient.acknowledged_ms, before.acknowledged_ms);
+                }
+                recipient.is_unlogged = false;
+            }
             self.hand_over(changes, old.seq, &new);
             self.insert_urgent(changes, new);
         }

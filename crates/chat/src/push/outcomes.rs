@@ -78,7 +78,7 @@ impl State {
         let is_meant = |it: &Recipient| it.is_unlogged && only.is_none_or(|user| user == it.user);
         let describe = |recipient: &Recipient| {
             let is_taken = urgent.taken_by == Some(recipient.user);
-            let at_ms = if is_taken { urgent.ended_ms } else { recipient.acknowledged_ms };
+            let at_ms = if is_taken { self.meta.last_at_ms } else { recipient.acknowledged_ms };
             Acknowledgement { seq, name: self.name_of(recipient.user), at_ms, is_taken }
         };
         let mut all: Vec<_> =
@@ -152,7 +152,11 @@ impl State {
             return;
         };
         let seq = urgent.seq;
-        let pushed = urgent.recipients.iter().filter(|it| it.accepted_ms > 0 && !urgent.is_drill);
+        // The first push to somebody who is still awaited may be on its way.
+        let pushed = urgent
+            .recipients
+            .iter()
+            .filter(|it| !urgent.is_drill && (it.accepted_ms > 0 || self.awaits(urgent, it)));
         for user in pushed.map(|it| it.user).collect::<Vec<_>>() {
             let has_text =
                 |endpoint: &Endpoint| endpoint.kind == PushKind::Web && endpoint.with_text;

@@ -53,12 +53,13 @@ impl State {
         seq: Seq,
     ) -> Result<(), Refusal> {
         let id = by.conversation;
-        let can_be_taken = self.urgent(id, seq).is_some_and(|it| it.is_open() && !it.is_drill);
+        let can_be_taken =
+            self.urgent(id, seq).is_some_and(|it| it.taken_by.is_none() && !it.is_drill);
         self.acknowledge(changes, by, seq)?;
         if can_be_taken {
             self.edit_recipient(changes, id, seq, by.user, |it, _| it.is_unlogged = true);
             self.edit_urgent(changes, id, seq, |urgent, _| urgent.taken_by = Some(by.user));
-            self.end_urgent(changes, id, seq);
+            self.stop_paging(changes, id, seq);
         }
         Ok(())
     }
@@ -100,7 +101,8 @@ impl State {
             (BodyKind::Text, Some(Response::DrillCode(code)), _)
                 if self.drills_of(by.user).next().is_some() =>
             {
-                if self.confirm_drill(changes, by.user, *code).is_err() {
+                let confirmed = self.confirm_drill(changes, by.user, *code);
+                if confirmed.is_err() {
                     changes.warn(by.device, PagingWarning::WrongDrillCode);
                 }
             }
@@ -150,12 +152,12 @@ impl State {
     fn meant_by(&self, by: Responder, body: &Body) -> Vec<Seq> {
         let Some(markers) = self.markers(by.user, by.conversation) else { return Vec::new() };
         let open = |to| self.addressed(by, body, to).filter(|it| self.is_paging(it, by.user));
+        let has_arrived = |urgent: &Urgent| {
+            urgent.seq <= markers.delivered
+                || urgent.recipient(by.user).is_some_and(|it| it.accepted_ms > 0)
+        };
         let meant: Vec<&Urgent> = match &body.metadata().response {
             Some(Response::AcknowledgeAll { to }) => {
-                let has_arrived = |urgent: &Urgent| {
-                    urgent.seq <= markers.delivered
-                        || urgent.recipient(by.user).is_some_and(|it| it.accepted_ms > 0)
-                };
                 open(to).filter(|it| has_arrived(it) && !self.is_too_new(it)).collect()
             }
             Some(response @ (Response::Acknowledge { to } | Response::Take { to })) => {
@@ -169,7 +171,10 @@ impl State {
                 let is_likelier = |previous: &&Urgent| {
                     let is_unanswered =
                         previous.recipient(by.user).is_some_and(|it| it.acknowledged_ms == 0);
-                    (is_unanswered || is_take && previous.is_open())
+                    // A repeated `ack` must not silence a message that has not even arrived.
+                    (is_unanswered
+                        || !has_arrived(next) && self.is_too_new(next)
+                        || is_take && previous.is_open())
                         && self.was_overtaken(previous, next, markers.read)
                 };
                 vec![previous.filter(is_likelier).unwrap_or(next)]
@@ -191,10 +196,15 @@ impl State {
     ) -> impl Iterator<Item = &Urgent> + use<'_> {
         let named = UserName::fold(to).ok().and_then(|name| Some(self.user_named(&name)?.id));
         let sender = named.or_else(|| self.owner(body.refers_to?.device));
-        self.all_urgent_in(by.conversation).filter(move |urgent| {
-            urgent.recipient(by.user).is_some()
-                && (sender.is_none() || self.owner(urgent.message.device) == sender)
-        })
+        let all = move || {
+            self.all_urgent_in(by.conversation).filter(move |it| it.recipient(by.user).is_some())
+        };
+        let sender_of = |urgent: &Urgent| self.owner(urgent.message.device);
+        // An unknown name, as in `ok, ack`, may be a misspelt one. That matters only among several.
+        let only_sender = all().next().and_then(sender_of);
+        let is_unclear =
+            !to.is_empty() && sender.is_none() && all().any(|it| sender_of(it) != only_sender);
+        all().filter(move |it| !is_unclear && (sender.is_none() || sender_of(it) == sender))
     }
 
     /// Whether a response was probably written for `previous`, and `next` arrived in the meantime.

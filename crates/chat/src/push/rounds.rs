@@ -123,7 +123,7 @@ impl State {
         if !is_own && self.room(id).is_none_or(|room| room.role(user) < RoomRole::Moderator) {
             return Err(Refusal::NotAllowed);
         }
-        self.end_urgent(changes, id, seq);
+        self.stop_paging(changes, id, seq);
         Ok(())
     }
 }

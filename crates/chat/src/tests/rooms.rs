@@ -1,11 +1,14 @@
 //! Rooms: after every command of many random logs, roles and counts are compared with what the
 //! history says.
 
+mod alerts;
 mod attention;
+mod audiences;
 mod hook_layouts;
 mod limits_of_users;
 mod private;
 mod push;
+mod responses;
 mod rules;
 mod urgent;
 
@@ -54,6 +57,8 @@ struct World {
     mentions: BTreeMap<(ConversationId, UserId), BTreeSet<u64>>,
     authors: BTreeMap<MessageId, UserId>,
     changes: u128,
+    /// The state has messages that the model has not read, so only its own invariants are checked.
+    has_no_model: bool,
 }
 
 fn register(name: &str, number: u8) -> Command {
@@ -85,6 +90,9 @@ impl World {
 
     /// Applies a command as an entry of its own, and checks everything.
     fn apply(&mut self, command: &Command) -> Vec<Event> {
+        if self.has_no_model {
+            return self.unchecked(command.clone());
+        }
         let before = self.state.clone();
         let applied = self.state.apply(0, slice::from_ref(command));
         for write in &applied.writes {

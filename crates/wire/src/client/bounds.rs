@@ -1,6 +1,6 @@
 //! The maximum lengths of the lists in frames, by their paths of field numbers.
 
-use crate::value_limits::Bound;
+use crate::value_limits::{ANY, Bound};
 use rustchat_chat::limits;
 
 /// Maximum numbers of values in a frame from a client: what a well-behaved client needs.
@@ -9,9 +9,7 @@ pub(super) const CLIENT_BOUNDS: &[Bound] = &[
     Bound::new(&[5, 1, 3], limits::CLIENT_POSITIONS, "number of positions"),
     Bound::new(&[6, 1], limits::WINDOW_MESSAGES as usize, "number of runs"),
     Bound::new(&[6, 1, 5], limits::WINDOW_MESSAGES as usize, "number of messages"),
-    Bound::new(&[6, 1, 5, 5, 6], limits::STATUS_ITEMS, "size of metadata"),
-    Bound::new(&[6, 1, 5, 5, 8], limits::STATUS_ITEMS, "size of metadata"),
-    Bound::new(&[6, 1, 5, 5, 9], limits::STATUS_ITEMS, "size of metadata"),
+    Bound::new(&[6, 1, 5, 5, ANY], limits::STATUS_ITEMS, "size of metadata"),
     Bound::new(&[7, 1], limits::MARKS_PER_FRAME, "number of marks"),
     Bound::new(&[19, 2], limits::SEARCH_WORDS, "number of words"),
     Bound::new(&[32, 2, 17, 2], limits::STATUS_ITEMS, "number of members"),
@@ -44,10 +42,12 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[8, 1, 3], limits::RUNS_PER_FRAME, "number of members"),
     Bound::new(&[9, 1], limits::RUNS_PER_FRAME, "number of runs"),
     Bound::new(&[9, 1, 9], limits::BODIES_PER_FRAME, "number of messages"),
+    Bound::new(&[9, 1, 9, 5, ANY], limits::BODIES_PER_FRAME, "size of metadata"),
     Bound::new(&[10, 3], limits::RUNS_PER_FRAME, "number of outcomes"),
     Bound::new(&[11, 1], limits::RUNS_PER_FRAME, "number of marks"),
     Bound::new(&[12, 5], limits::RUNS_PER_FRAME, "number of runs"),
     Bound::new(&[12, 5, 9], limits::BODIES_PER_FRAME, "number of messages"),
+    Bound::new(&[12, 5, 9, 5, ANY], limits::BODIES_PER_FRAME, "size of metadata"),
     Bound::new(&[18, 2], limits::DEVICES_LISTED, "number of devices"),
     Bound::new(&[22, 2], limits::STATUS_ITEMS, "number of rooms"),
     Bound::new(&[22, 2, 3], limits::RUNS_PER_FRAME, "number of members"),
@@ -55,6 +55,7 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[23, 6], limits::STATUS_ITEMS, "number of members"),
     Bound::new(&[24, 2], limits::RUNS_PER_FRAME, "number of runs"),
     Bound::new(&[24, 2, 9], limits::BODIES_PER_FRAME, "number of messages"),
+    Bound::new(&[24, 2, 9, 5, ANY], limits::BODIES_PER_FRAME, "size of metadata"),
     Bound::new(&[28, 1], limits::STATUS_ITEMS, "number of clusters"),
     Bound::new(&[28, 2], limits::STATUS_ITEMS, "number of clusters"),
     Bound::new(&[28, 3], limits::RUNS_PER_FRAME, "number of rooms"),

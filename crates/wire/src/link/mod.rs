@@ -5,7 +5,7 @@ mod records;
 use super::files::{FilePart, FileRange, GuestFileRange};
 use super::message::Challenge;
 use super::presence::LinkPresence;
-use super::value_limits::{self, Bound};
+use super::value_limits::{self, ANY, Bound};
 use crate::convert::with::{bits, fixed_or_zero, known};
 use crate::convert::{self, conversion};
 use crate::{WireError, pb};
@@ -162,6 +162,12 @@ const ANSWER_BOUNDS: &[Bound] = &[
     Bound::new(&[2, 4, 20, 1, 8], limits::BODIES_PER_FRAME, "number of messages"),
     Bound::new(&[2, 4, 20, 3, 4, 1, 9], limits::BODIES_PER_FRAME, "number of messages in rooms"),
     Bound::new(&[2, 4, 20, 3, 7, 9], limits::BODIES_PER_FRAME, "number of messages for rooms"),
+    Bound::new(&[2, 4, 1, 8, 5, ANY], limits::STATUS_ITEMS, "size of metadata"),
+    Bound::new(&[2, 4, 3, 4, 1, 9, 5, ANY], limits::STATUS_ITEMS, "size of metadata"),
+    Bound::new(&[2, 4, 3, 7, 9, 5, ANY], limits::STATUS_ITEMS, "size of metadata"),
+    Bound::new(&[2, 4, 20, 1, 8, 5, ANY], limits::STATUS_ITEMS, "size of metadata"),
+    Bound::new(&[2, 4, 20, 3, 4, 1, 9, 5, ANY], limits::STATUS_ITEMS, "size of metadata"),
+    Bound::new(&[2, 4, 20, 3, 7, 9, 5, ANY], limits::STATUS_ITEMS, "size of metadata"),
     Bound::new(&[15, 1], limits::STATUS_ITEMS, "number of clusters"),
     Bound::new(&[15, 2], limits::LINK_PRESENCE, "number of writers"),
 ];

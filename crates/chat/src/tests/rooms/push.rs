@@ -92,7 +92,7 @@ impl World {
 
 /// Bob's device has a subscription.
 pub(super) fn subscribed() -> World {
-    let mut world = three();
+    let mut world = World { has_no_model: true, ..three() };
     assert_eq!(world.ask(BOB, topic("bob")), Ok(()));
     world
 }

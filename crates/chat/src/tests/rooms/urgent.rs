@@ -12,34 +12,60 @@ use crate::ids::Format;
 use crate::limits;
 use crate::messages::Body;
 use crate::push::{
-    Alert, Drill, HookCalls, Occasion, PushCommand, Reach, Status, Unpaged, Urgency, Urgent,
+    Alert, Drill, HookCalls, Occasion, PagingWarning, PushCommand, Reach, Status, Unpaged, Urgency,
+    Urgent,
 };
 use crate::refusal::Refusal;
 use crate::rooms::Switch;
 use crate::rows::{Notify, RoomRole};
 use crate::scripts::{device, user};
 
-fn texts(events: Vec<Event>) -> Vec<String> {
+pub(super) fn bodies(events: Vec<Event>) -> Vec<Body> {
     let runs = events.into_iter().flat_map(|event| match event {
         Event::Posted { runs, .. } => runs,
         _ => Vec::new(),
     });
-    let bodies = runs.flat_map(|run| run.bodies);
-    bodies.map(|body| String::from_utf8_lossy(body.data()).into_owned()).collect()
+    runs.flat_map(|run| run.bodies).collect()
 }
 
-fn called(urgent: &Urgent) -> Vec<u64> {
+pub(super) fn texts(events: Vec<Event>) -> Vec<String> {
+    bodies(events).iter().map(|body| String::from_utf8_lossy(body.data()).into_owned()).collect()
+}
+
+pub(super) fn warnings(events: &[Event]) -> Vec<PagingWarning> {
+    let of = |event: &Event| match event {
+        Event::PagingWarning { warning, .. } => Some(warning.clone()),
+        _ => None,
+    };
+    events.iter().filter_map(of).collect()
+}
+
+pub(super) fn in_format_7() -> World {
+    let mut world = subscribed();
+    world.state.meta.format = Format(7);
+    world
+}
+
+pub(super) fn called(urgent: &Urgent) -> Vec<u64> {
     urgent.recipients.iter().map(|recipient| recipient.user.number).collect()
 }
 
 impl World {
-    fn calls(&mut self, by: u64, text: &str) -> Result<Urgent, Refusal> {
+    pub(super) fn tell(&mut self, by: u64, body: Body) -> Vec<Event> {
+        self.unchecked(send(&self.state, by as u8, OPS, vec![body]))
+    }
+
+    pub(super) fn wait(&mut self, ms: u64) {
+        self.state.apply(self.state.meta().last_at_ms + ms, &[]);
+    }
+
+    pub(super) fn calls(&mut self, by: u64, text: &str) -> Result<Urgent, Refusal> {
         self.send(by, OPS, vec![Body::text(Urgency::Urgent.mark(text)).with_must_page(true)])?;
         Ok(self.state.urgent(OPS, self.last()).unwrap().clone())
     }
 
     /// Begins the next round of each open message, with a repeated command. Returns the notes.
-    fn next_rounds(&mut self) -> Vec<String> {
+    pub(super) fn next_rounds(&mut self) -> Vec<String> {
         let commands =
             self.state.open_urgent().flat_map(|&Urgent { conversation, seq, round, .. }| {
                 vec![Command::Push(PushCommand::NextRound { conversation, seq, round }); 2]
@@ -48,7 +74,7 @@ impl World {
         texts(commands.iter().flat_map(|command| self.apply(command)).collect())
     }
 
-    fn rings(&self, number: u8) -> usize {
+    pub(super) fn rings(&self, number: u8) -> usize {
         self.occasions(number).iter().filter(|it| matches!(it, Occasion::Urgent { .. })).count()
     }
 
@@ -166,7 +192,8 @@ fn each_of_these_stops_it_at_once() {
         assert_eq!((by_member, world.rings(2)), (Err(Refusal::NotAllowed), 1));
         end(&mut world, &urgent);
         assert_eq!(world.rings(2), 0, "end {index}");
-        assert!(world.next_rounds().is_empty());
+        let has_left = !world.state.can_be_called(user(BOB), OPS);
+        assert_eq!(world.next_rounds(), Vec::from_iter(has_left.then_some("unanswered bob")));
         assert_eq!((world.state.open_urgent().count(), world.state.check()), (0, Ok(())));
     }
 }
@@ -236,8 +263,12 @@ fn it_is_pushed_as_a_mention_only_if_it_ends_without_a_push() {
 }
 
 #[test]
-fn a_sender_cannot_ring_without_end() {
-    let mut world = subscribed();
+fn a_sender_cannot_page_without_end() {
+    pages_in_a_day(subscribed(), limits::DAILY_URGENT * limits::URGENT_ROUNDS as usize);
+    pages_in_a_day(in_format_7(), 80);
+}
+
+fn pages_in_a_day(mut world: World, expected: usize) {
     let mut rings = 0;
     for _ in 0..200 {
         let batch = vec![Body::text("[!urgent] @bob"); 5];
@@ -247,7 +278,7 @@ fn a_sender_cannot_ring_without_end() {
         world.report(2, Status::Accepted);
         world.next_rounds();
     }
-    assert_eq!(rings, limits::DAILY_URGENT + 60);
+    assert_eq!(rings, expected);
     let deletions = world
         .state
         .urgent_in(user(BOB), OPS)
@@ -263,8 +294,8 @@ fn a_sender_cannot_ring_without_end() {
 }
 
 #[test]
-fn a_hook_calls_while_its_alert_fires_and_only_mentions_beyond_the_limits() {
-    let mut world = subscribed();
+fn in_format_7_a_hook_only_mentions_beyond_the_limits() {
+    let mut world = in_format_7();
     let bot = world.add_bot();
     world.add_token(
         bot,
@@ -323,5 +354,5 @@ fn a_drill_records_how_far_it_got_with_each_person() {
         results.map(|it| it.reach),
         [NoSubscription, NotAccepted, Accepted, Shown, Acknowledged]
     );
-    assert_eq!(results.map(|it| it.was_pushed), [false, false, true, true, false]);
+    assert_eq!(results.map(|it| it.was_pushed), [false, false, false, true, false]);
 }

@@ -1,0 +1,242 @@
+//! The alerts of webhooks: tracking, merging, and the room's owners as a fallback.
+
+use super::World;
+use super::push::{subscribed, topic};
+use super::rules::{ALICE, BOB, CAROL, OPS};
+use super::urgent::{bodies, called, in_format_7};
+use crate::command::{AccountCommand, Attribute, Command, HookPost, UserAction};
+use crate::ids::{Format, Seq};
+use crate::limits;
+use crate::messages::Body;
+use crate::push::Alert::{self, Firing, Resolved};
+use crate::push::{AlertReport, HookCalls, Occasion, Status, Urgency, Urgent};
+use crate::rows::RoomRole;
+use crate::scripts::{device, seeds, user};
+use rand::Rng;
+use std::collections::BTreeMap;
+
+const BOT: u64 = 6;
+
+fn paging(people: &[u64]) -> HookCalls {
+    HookCalls {
+        people: people.iter().map(|it| user(*it)).collect(),
+        urgent: true,
+        ..HookCalls::default()
+    }
+}
+
+impl World {
+    pub(super) fn with_pager(mut self, people: &[u64]) -> Self {
+        self.has_no_model = true;
+        let bot = self.add_bot();
+        self.add_token(bot, 99, Some(OPS), paging(people));
+        self
+    }
+
+    pub(super) fn set_pager(&mut self, calls: HookCalls) {
+        self.administer(BOT, UserAction::SetHookCalls { hook: device(99), calls: Box::new(calls) });
+    }
+
+    fn post_report(&mut self, report: AlertReport) -> Body {
+        let id = self.state.meta().last_at_ms;
+        let mut body = Body::text("[FIRING] disk");
+        body.interpret(true);
+        let post = HookPost {
+            device: device(99),
+            token_hash: [1; 32],
+            id,
+            subject: id,
+            key: id,
+            window_ms: 0,
+            only_if_first: false,
+            alert: report.alerts.first().copied(),
+            report: Some(report),
+            bodies: vec![body],
+        };
+        bodies(self.state.apply(0, &[Command::Account(AccountCommand::HookPost(post))]).events)
+            .remove(0)
+    }
+
+    /// Posts an alert without a group, and returns its message.
+    pub(super) fn single(&mut self, alert: Alert) -> Body {
+        self.post_report(AlertReport { alerts: vec![alert], ..AlertReport::default() })
+    }
+
+    /// Posts a whole group, and returns whether that pages.
+    fn group(&mut self, alerts: &[Alert]) -> bool {
+        let report = AlertReport { alerts: alerts.to_vec(), group: Some(1), is_complete: true };
+        self.post_report(report).metadata().urgency.is_some()
+    }
+
+    pub(super) fn newest_open(&self) -> Urgent {
+        self.state.open_urgent().last().unwrap().clone()
+    }
+}
+
+#[test]
+fn the_message_has_the_urgency_the_alerts_and_labels_that_follow_the_mentions() {
+    let body = subscribed().with_pager(&[BOB]).single(Firing(7));
+    let metadata = body.metadata();
+    assert_eq!(body.data(), "[!urgent] @bob\n[FIRING] disk");
+    assert_eq!((metadata.urgency, &metadata.alerts[..]), (Some(Urgency::Urgent), &[Firing(7)][..]));
+    assert_eq!(&body.data()[metadata.labels[0].range.clone()], b"[FIRING]");
+    assert!(!body.deleted().has_metadata());
+    assert!(!in_format_7().with_pager(&[BOB]).single(Firing(7)).has_metadata());
+}
+
+#[test]
+fn a_new_alert_in_a_group_pages_and_a_partial_recovery_does_not() {
+    let mut world = subscribed().with_pager(&[BOB, CAROL]);
+    assert!(world.group(&[Firing(1), Firing(2)]));
+    world.say(BOB, OPS, "ack").unwrap();
+    assert!(!world.group(&[Firing(1), Firing(2)]));
+    assert!(world.group(&[Firing(1), Firing(2), Firing(3)]));
+    assert_eq!(world.rings(2), 1);
+    assert!(!world.group(&[Firing(1), Firing(2), Resolved(3)]));
+    world.say(CAROL, OPS, "ack").unwrap();
+    assert_eq!(world.state.open_urgent().count(), 0);
+    assert!(!world.group(&[Firing(1), Firing(2), Resolved(3)]), "a copy of the recovery");
+    assert!(!world.group(&[Firing(1)]), "a recovery that is not listed");
+    assert!(world.group(&[Firing(1)]), "a reminder");
+}
+
+#[test]
+fn flapping_uses_up_nobodys_limits() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    for _ in 0..5 * limits::DAILY_URGENT {
+        world.single(Firing(1));
+        assert_eq!(world.rings(2), 1);
+        world.single(Resolved(1));
+        assert_eq!(world.rings(2), 0);
+    }
+    assert!(world.calls(ALICE, "@bob").is_ok());
+}
+
+#[test]
+fn a_storm_has_bounded_state_and_pages_until_its_last_alert_is_resolved() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    let first = world.last().next();
+    (0..1000).for_each(|id| drop(world.single(Firing(id))));
+    assert_eq!(world.rings(2), limits::OPEN_ALERTS);
+    assert_eq!(world.state.open_urgent().map(|it| it.merged + 1).sum::<u64>(), 1000);
+    assert!(
+        world.state.user(user(BOT)).unwrap().urgent.len()
+            <= limits::OPEN_ALERTS + limits::DAILY_URGENT
+    );
+    (0..1000).filter(|id| *id != 500).for_each(|id| drop(world.single(Resolved(id))));
+    assert_eq!((world.rings(2), world.newest_open().seq), (1, first + 500));
+    world.single(Resolved(500));
+    assert_eq!((world.rings(2), world.state.check()), (0, Ok(())));
+}
+
+#[test]
+fn the_open_messages_cover_exactly_the_firing_alerts() {
+    seeds(30, |rng| {
+        let mut world = subscribed().with_pager(&[BOB]);
+        let mut firing = BTreeMap::<u64, Seq>::new();
+        for _ in 0..300 {
+            let id = rng.random_range(0..24);
+            if rng.random_bool(0.03) && !firing.is_empty() {
+                let urgent = world.newest_open();
+                world.tell(ALICE, Body::deletion(urgent.message));
+                firing.retain(|_, seq| *seq != urgent.seq);
+            } else if rng.random_bool(0.6) {
+                world.single(Firing(id));
+                firing.entry(id).or_insert(world.last());
+            } else {
+                world.single(Resolved(id));
+                firing.remove(&id);
+            }
+            let open: Vec<_> = world.state.open_urgent().collect();
+            assert_eq!(open.iter().map(|it| it.merged + 1).sum::<u64>(), firing.len() as u64);
+            assert!(open.iter().all(|it| firing.values().any(|seq| *seq == it.seq)));
+            assert_eq!(world.rings(2), open.len());
+        }
+        assert_eq!(world.state.check(), Ok(()));
+    });
+}
+
+#[test]
+fn an_alert_that_is_no_longer_tracked_keeps_paging() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    world.single(Firing(0));
+    let many: Vec<_> = (1..=limits::FIRING_ALERTS as u64).map(Firing).collect();
+    assert!(world.group(&many));
+    let token = world.state.device(device(99)).unwrap().row.token.as_ref().unwrap();
+    assert_eq!(token.firing.len(), limits::FIRING_ALERTS);
+    world.group(&[]);
+    assert_eq!(world.rings(2), 1);
+}
+
+#[test]
+fn a_merge_keeps_the_recipients_from_before_a_change() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    (0..limits::OPEN_ALERTS as u64).for_each(|id| drop(world.single(Firing(id))));
+    world.set_pager(paging(&[CAROL]));
+    world.single(Firing(99));
+    assert_eq!(called(&world.newest_open()), [BOB, CAROL]);
+}
+
+#[test]
+fn the_owners_are_paged_if_no_recipient_can_be_before_or_after_the_alert() {
+    let losses: [fn(&mut World); 4] = [
+        |world| world.administer(BOB, UserAction::Disable),
+        |world| world.role(BOB, OPS, BOB, RoomRole::None).unwrap(),
+        |world| world.ask(BOB, Attribute::AwayUntil { until_ms: 1 << 40 }).unwrap(),
+        |world| world.ask(BOB, Attribute::Unsubscribe { device: device(2) }).unwrap(),
+    ];
+    for lose in losses {
+        let mut world = subscribed().with_pager(&[BOB]);
+        world.ask(ALICE, topic("alice")).unwrap();
+        world.single(Firing(1));
+        assert_eq!(world.rings(1), 0);
+        lose(&mut world);
+        world.single(Firing(2));
+        assert_eq!(world.rings(1), 1);
+        world.next_rounds();
+        assert_eq!(world.rings(1), 2);
+    }
+}
+
+#[test]
+fn a_rejected_push_pages_the_owners_at_once_who_also_learn_that_nobody_answered() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    world.ask(ALICE, topic("alice")).unwrap();
+    world.single(Firing(1));
+    let seq = world.last();
+    world.report(2, Status::Rejected(401));
+    assert_eq!(world.rings(1), 1);
+    (0..limits::URGENT_ROUNDS).for_each(|_| drop(world.next_rounds()));
+    assert_eq!(world.occasions(1), [Occasion::Unanswered { conversation: OPS, seq }]);
+}
+
+#[test]
+fn an_alert_from_before_the_upgrade_can_be_resolved() {
+    let mut world = in_format_7().with_pager(&[BOB]);
+    world.single(Firing(1));
+    world.unchecked(Command::SetFormat(Format::CURRENT));
+    world.single(Resolved(2));
+    assert_eq!(world.rings(2), 1);
+    world.single(Resolved(1));
+    assert_eq!(world.rings(2), 0);
+}
+
+#[test]
+fn paging_that_returns_to_a_merged_message_continues_where_it_was() {
+    let mut world = subscribed().with_pager(&[BOB, CAROL]);
+    (0..limits::OPEN_ALERTS as u64).for_each(|id| drop(world.single(Firing(id))));
+    let seq = world.last();
+    world.ask(CAROL, Attribute::Acknowledge { conversation: OPS, seq }).unwrap();
+    (0..5).for_each(|_| drop(world.next_rounds()));
+    world.report(2, Status::Accepted);
+    world.single(Firing(99));
+    world.single(Resolved(99));
+    world.next_rounds();
+    assert_eq!(world.rings(2), limits::OPEN_ALERTS);
+    assert!(!world.state.is_paging(&world.newest_open(), user(CAROL)));
+
+    world.single(Firing(99));
+    world.ask(CAROL, Attribute::Take { conversation: OPS, seq }).unwrap();
+    world.single(Resolved(99));
+    assert_eq!(world.rings(2), limits::OPEN_ALERTS - 1);
+}

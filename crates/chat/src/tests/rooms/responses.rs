@@ -1,0 +1,174 @@
+//! What a response acknowledges, and how the history records it.
+
+use super::World;
+use super::attention::large;
+use super::push::{subscribed, topic};
+use super::rules::{ALICE, BOB, CAROL, OPS};
+use super::urgent::{bodies, in_format_7, texts, warnings};
+use crate::command::Attribute;
+use crate::ids::Seq;
+use crate::limits;
+use crate::messages::{Body, Metadata};
+use crate::push::Alert::{Firing, Resolved};
+use crate::push::{Drill, Occasion, PagingWarning, PushCommand, Status, Urgency};
+use crate::refusal::Refusal;
+use crate::scripts::{device, user};
+
+impl World {
+    /// The messages that Bob acknowledges with this text.
+    fn acknowledged_by(&mut self, text: &str) -> Vec<Seq> {
+        let body = bodies(self.tell(BOB, Body::text(text))).remove(0);
+        assert_eq!(body.metadata().response, None);
+        body.metadata().acknowledgements.iter().map(|it| it.seq).collect()
+    }
+}
+
+#[test]
+fn ack_covers_the_oldest_message_of_the_sender_that_it_names() {
+    let mut world = subscribed();
+    let [first, second, third] =
+        [ALICE, CAROL, ALICE].map(|by| world.calls(by, "@bob").unwrap().seq);
+    assert_eq!(world.acknowledged_by("Carol: ack"), [second]);
+    let repeated = world.tell(BOB, Body::text("carol: ack"));
+    assert_eq!(warnings(&repeated), [PagingWarning::StillPaged(2)]);
+    assert_eq!(world.acknowledged_by("carl: ack"), []);
+    assert_eq!(world.acknowledged_by("ack"), [first]);
+    assert_eq!(world.acknowledged_by("ack"), [], "the next one has not arrived yet");
+    world.report(2, Status::Accepted);
+    assert_eq!(world.acknowledged_by("ack"), [third]);
+}
+
+#[test]
+fn format_7_lets_ack_cover_everything_and_stores_no_metadata() {
+    let mut world = in_format_7();
+    [ALICE, CAROL].into_iter().for_each(|by| drop(world.calls(by, "@bob")));
+    assert!(!bodies(world.tell(BOB, Body::text("carol: ack")))[0].has_metadata());
+    assert_eq!(world.rings(2), 0);
+}
+
+#[test]
+fn a_late_ack_does_not_silence_the_next_alert() {
+    for was_offline in [false, true] {
+        let mut world = subscribed().with_pager(&[BOB]);
+        world.single(Firing(1));
+        let seen = world.last();
+        world.single(Resolved(1));
+        world.single(Firing(2));
+        if was_offline {
+            world.reads(BOB, OPS, seen);
+            world.wait(10 * limits::LATE_RESPONSE_MS);
+        }
+        assert_eq!((world.acknowledged_by("ack"), world.rings(2)), (vec![seen], 1));
+        world.report(2, Status::Accepted);
+        world.acknowledged_by("ok, ack");
+        assert_eq!(world.rings(2), 0);
+    }
+}
+
+#[test]
+fn ack_all_leaves_out_what_has_just_arrived() {
+    let mut world = subscribed();
+    let seen = [ALICE, CAROL].map(|by| world.calls(by, "@bob").unwrap().seq);
+    world.wait(limits::REACTION_TIME_MS);
+    assert_eq!(world.acknowledged_by("ack all"), []);
+    world.calls(ALICE, "@bob").unwrap();
+    world.report(2, Status::Accepted);
+    assert_eq!(world.acknowledged_by("ack all"), seen);
+}
+
+#[test]
+fn only_a_recipient_can_take_a_message_which_stops_paging_the_others() {
+    let mut world = subscribed();
+    let seq = world.calls(ALICE, "@all").unwrap().seq;
+    let take = Attribute::Take { conversation: OPS, seq };
+    assert_eq!(world.ask(ALICE, take.clone()), Err(Refusal::NoSuchMessage));
+    let request = world.request(CAROL, take);
+    assert_eq!(texts(world.unchecked(request)), ["taken carol"]);
+    assert_eq!(world.rings(2), 0);
+
+    world.calls(ALICE, "@all").unwrap();
+    world.wait(limits::REACTION_TIME_MS);
+    for (text, rings) in [("ack", 1), ("take it easy", 1), ("take", 0)] {
+        world.tell(CAROL, Body::text(text));
+        assert_eq!(world.rings(2), rings, "{text}");
+    }
+}
+
+#[test]
+fn the_history_records_each_acknowledgement_once_and_collects_those_of_a_crowd() {
+    let mut world = World { has_no_model: true, ..large() };
+    world.role(BOB, OPS, BOB, crate::rows::RoomRole::Member).unwrap();
+    let acknowledge = |world: &mut World, by, seq| {
+        let request = world.request(by, Attribute::Acknowledge { conversation: OPS, seq });
+        bodies(world.unchecked(request))
+    };
+    let few = world.calls(ALICE, "@user6 @user7").unwrap();
+    let note = acknowledge(&mut world, 6, few.seq).remove(0);
+    assert_eq!((&note.data()[..], note.refers_to), (&b"acknowledged user6"[..], Some(few.message)));
+    assert_eq!(note.metadata().acknowledgements[0].at_ms, world.state.meta().last_at_ms);
+    assert_eq!(acknowledge(&mut world, 6, few.seq), []);
+
+    let many = world.calls(ALICE, "@all").unwrap().seq;
+    assert_eq!([8, 7].map(|by| acknowledge(&mut world, by, many).len()), [0, 0]);
+    assert_eq!(world.next_rounds(), ["acknowledged user8 user7"]);
+}
+
+#[test]
+fn the_sender_gets_a_push_only_if_nobody_has_answered() {
+    for is_answered in [false, true] {
+        let mut world = subscribed();
+        let seq = world.calls(BOB, "@all").unwrap().seq;
+        if is_answered {
+            world.tell(CAROL, Body::text("ack"));
+        }
+        (0..limits::URGENT_ROUNDS).for_each(|_| drop(world.next_rounds()));
+        let is_due = |world: &World| {
+            world.occasions(2).contains(&Occasion::Unanswered { conversation: OPS, seq })
+        };
+        assert_eq!(is_due(&world), !is_answered);
+        world.report(2, Status::Accepted);
+        assert!(!is_due(&world));
+    }
+}
+
+#[test]
+fn a_drill_counts_only_the_code_from_the_users_own_push() {
+    let mut world = subscribed();
+    world.ask(CAROL, topic("carol")).unwrap();
+    let bot = user(world.add_bot());
+    world.push(PushCommand::Drill(Drill {
+        id: 5,
+        bot,
+        device: device(99),
+        room: OPS,
+        people: vec![user(BOB), user(CAROL)],
+        rounds: 5,
+    }));
+    let drill = world.newest_open();
+    world.report(2, Status::Accepted);
+    world.report(3, Status::Confirmed);
+    assert_eq!(warnings(&world.tell(BOB, Body::text("take"))), [PagingWarning::DrillNeedsCode]);
+    let [own, other] =
+        [2, 3].map(|it| Body::text(format!("ack {}", world.state.drill_code(&drill, device(it)))));
+    assert_eq!(warnings(&world.tell(BOB, other)), [PagingWarning::WrongDrillCode]);
+    world.next_rounds();
+    assert_eq!(world.newest_open().recipients[0].proof, None);
+    assert_eq!(warnings(&world.tell(BOB, own)), []);
+    let ended = world.state.urgent(OPS, drill.seq).unwrap();
+    assert!(
+        !ended.is_open()
+            && ended.recipients.iter().map(|it| it.proof).eq([2, 3].map(|it| Some(device(it))))
+    );
+    assert!(world.state.user(user(BOB)).unwrap().account.drill.was_pushed);
+}
+
+#[test]
+fn a_client_can_neither_forge_metadata_nor_claim_urgency_without_paging() {
+    let forged =
+        Metadata { urgency: Some(Urgency::Drill), is_unanswered: true, ..Metadata::default() };
+    for text in ["@bob", "[!drill] @bob", "[!urgent] nobody"] {
+        let posted =
+            bodies(subscribed().tell(ALICE, Body::text(text).with_metadata(forged.clone())));
+        assert!(!posted[0].has_metadata(), "{text}");
+    }
+}
