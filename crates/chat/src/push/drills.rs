@@ -48,8 +48,7 @@ impl State {
             return Err(Refusal::DeviceTaken);
         }
         let is_current = self.supports(Feature::Paging);
-        let most = if is_current { limits::URGENT_RECIPIENTS } else { format_7::RECIPIENTS };
-        if drill.people.len() > most {
+        if drill.people.len() > self.recipient_limit() {
             return Err(Refusal::UrgentRecipients);
         }
         self.may_hook(drill.bot, drill.room)?;

@@ -17,13 +17,18 @@ use crate::state::State;
 use crate::text::mentions::Mentions;
 use std::collections::BTreeSet;
 
-pub(super) const RECIPIENTS: usize = 100;
+const RECIPIENTS: usize = 100;
 /// Repeats from one sender to one person in a day.
 const DAILY_REPEATS: u32 = 60;
 pub(super) const DRILL_TEXT: &str =
     "This is a drill, not an incident. Please acknowledge it, or answer `ack`.";
 
 impl State {
+    /// The number of people that one urgent message may page in the cluster's data format.
+    pub const fn recipient_limit(&self) -> usize {
+        if self.supports(Feature::Paging) { limits::URGENT_RECIPIENTS } else { RECIPIENTS }
+    }
+
     pub(super) fn paging_in_format_7(
         &self,
         sender: UserId,

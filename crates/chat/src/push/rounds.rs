@@ -18,13 +18,18 @@ impl State {
         let Some(device) = self.device(urgent.message.device).map(|it| &it.row) else {
             return false;
         };
+        // A restore or a recovery may have lost acknowledgements.
+        let is_of_this_history =
+            (self.meta.began_ms..=self.meta.last_at_ms).contains(&urgent.at_ms);
+        let may_post = room.is_none_or(|room| {
+            !room.row.is(Switch::Archived) && room.role(device.user) != RoomRole::Banned
+        });
         urgent.is_open()
-// A restore or a recovery may have lost acknowledgements.
-&& (self.meta.began_ms..=self.meta.last_at_ms).contains(&urgent.at_ms)
-&& urgent.seq > self.removed_upto(urgent.conversation)
-&& self.active_user(device.user).is_ok()
-&& !(device.revoked && device.hook().is_some())
-&& room.is_none_or(|room| { !room.row.is(Switch::Archived) && room.role(device.user) != RoomRole::Banned })
+            && is_of_this_history
+            && urgent.seq > self.removed_upto(urgent.conversation)
+            && self.active_user(device.user).is_ok()
+            && !(device.revoked && device.hook().is_some())
+            && may_post
     }
 
     /// Whether the message still pages this recipient.

@@ -113,9 +113,9 @@ pub(super) fn others_waiting(state: &State, notice: &Notice) -> String {
     if notice.page.is_none_or(|page| page.is_drill) {
         return String::new();
     }
-    let awaiting = state.open_urgent().filter(|urgent| {
-        !urgent.is_drill && urgent.recipient(notice.user).is_some_and(|it| state.awaits(urgent, it))
-    });
+    let awaiting = state
+        .open_urgent()
+        .filter(|urgent| !urgent.is_drill && state.is_paging(urgent, notice.user));
     match awaiting.map(|urgent| 1 + urgent.merged).sum::<u64>() {
         0 | 1 => String::new(),
         all => format!("(+{} more waiting) ", all - 1),

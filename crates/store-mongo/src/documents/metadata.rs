@@ -61,3 +61,28 @@ document!(Acknowledgement { seq, name, at_ms as "at": Date, is_taken as "taken" 
 
 words!(Urgency { "urgent": Urgent, "drill": Drill });
 words!(AlertState { "neutral": Neutral, "bad": Bad, "warning": Warning, "good": Good });
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::documents::layout::to_document;
+    use crate::documents::messages::new_body;
+    use rustchat_chat::ids::Seq;
+    use rustchat_chat::messages::Body;
+
+    #[test]
+    fn metadata_is_stored_whole_and_removed_with_its_message() {
+        let taken =
+            Acknowledgement { seq: Seq(3), name: "bob".to_owned(), at_ms: 5, is_taken: true };
+        let body = Body::text("[FIRING] disk").with_metadata(Metadata {
+            urgency: Some(Urgency::Drill),
+            response: None,
+            acknowledgements: vec![taken],
+            is_unanswered: true,
+            alerts: vec![Alert::Firing(u64::MAX), Alert::Resolved(1)],
+            labels: vec![StateLabel { range: 0..8, state: AlertState::Bad }],
+        });
+        assert_eq!(Body::read(&to_document(&body)).ok().as_ref(), Some(&body));
+        assert!(new_body(&body.deleted()).get_document("$unset").unwrap().contains_key("metadata"));
+    }
+}

@@ -16,7 +16,7 @@ use rustchat_wire::stored;
 
 const ENTRY: LogIndex = LogIndex(7);
 
-const TABLES: [(&str, Table); 13] = [
+const TABLES: [(&str, Table); 14] = [
     (fields::CLUSTER, Table::Meta),
     (fields::USERS, Table::Users),
     (fields::DEVICES, Table::Devices),

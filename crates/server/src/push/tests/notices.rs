@@ -11,8 +11,8 @@ use crate::push::rounds::Rounds;
 use crate::replica::Replica;
 use crate::state_reader::StateReader;
 use rustchat_chat::command::{
-    Attribute, ChangeRoom, Command, Import, Register, Requester, RoomAction, Send, SessionRef,
-    SetAttribute, Target,
+    AccountCommand, AddToken, Attribute, ChangeRoom, Command, HookPost, Import, Register,
+    Requester, RoomAction, Send, SessionRef, SetAttribute, Target,
 };
 use rustchat_chat::ids::{
     ChangeId, ConversationId, Format, LogIndex, LoginId, MessageId, NodeId, Seq, UserId,
@@ -20,7 +20,10 @@ use rustchat_chat::ids::{
 use rustchat_chat::limits;
 use rustchat_chat::links::{Export, LinkFeatures, RoomExport, RoomUpdate};
 use rustchat_chat::messages::{Body, Run};
-use rustchat_chat::push::{Endpoint, Occasion, PushCommand, PushKind, Secret, Status};
+use rustchat_chat::push::{
+    Alert, AlertReport, Drill, Endpoint, HookCalls, Occasion, PushCommand, PushKind, Report,
+    Secret, Status,
+};
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::scripts::{CLUSTER, device, links, user};
 use rustchat_net::push::{Host, PAYLOAD_BYTES};
@@ -113,6 +116,60 @@ impl Chat {
             Send { device, epoch: 1, group: 0, first_number: self.sent, confirmed, to, bodies };
         self.commit(Command::Send(send)).await;
         MessageId { origin: CLUSTER, device, group: 0, number: self.sent }
+    }
+
+    /// Adds the bot with the number 3, and its webhook, which pages Bob.
+    async fn add_webhook(&mut self) {
+        self.commit(Command::Account(AccountCommand::AddBot {
+            name: "alerts".to_owned(),
+            after: 2,
+        }))
+        .await;
+        let token = AddToken {
+            by: Requester::Operator,
+            change: ChangeId::default(),
+            user: user(3),
+            device: device(3),
+            token_hash: [3; 32],
+            label: String::new(),
+            no_replay: false,
+            calls: HookCalls { people: vec![user(2)], urgent: true, ..HookCalls::default() },
+            hook: Some(OPS),
+        };
+        self.commit(Command::Account(AccountCommand::AddToken(token))).await;
+    }
+
+    async fn fire(&mut self, id: u64) {
+        let post = HookPost {
+            device: device(3),
+            token_hash: [3; 32],
+            id,
+            subject: id,
+            key: id,
+            window_ms: 0,
+            only_if_first: false,
+            alert: None,
+            report: Some(AlertReport { alerts: vec![Alert::Firing(id)], ..AlertReport::default() }),
+            bodies: vec![Body::text(format!("alert {id}"))],
+        };
+        self.commit(Command::Account(AccountCommand::HookPost(post))).await;
+    }
+
+    /// Confirms a draft, reports it as accepted, and returns its notification.
+    async fn deliver(&mut self, (job, notice): (Job, Notice)) -> Value {
+        let notice = notice.confirm(&self.state, &self.history, &job).await.unwrap();
+        let reports = notice.reports(&job, Status::Accepted);
+        let shown = self.shown((job, notice)).await;
+        self.record(reports).await;
+        shown
+    }
+
+    async fn record(&mut self, reports: Vec<Report>) {
+        let are_recorded =
+            |chat: &Self| chat.state.read(|r| reports.iter().all(|it| is_recorded(&r.state, it)));
+        assert!(!are_recorded(self), "{reports:?}");
+        self.commit(Command::Push(PushCommand::Reports(reports.clone()))).await;
+        assert!(are_recorded(self), "{reports:?}");
     }
 
     async fn draft(&self, now_ms: u64) -> (Job, Notice) {
@@ -260,9 +317,7 @@ async fn a_report_counts_as_recorded_exactly_once_it_is_applied() {
         for _ in ["urgent", "test", "unread"] {
             let (job, _) = chat.draft(0).await;
             let report = job.report(job.due.occasion, status);
-            assert!(!chat.state.read(|r| is_recorded(&r.state, &report)), "{report:?}");
-            chat.commit(Command::Push(PushCommand::Reports(vec![report]))).await;
-            assert!(chat.state.read(|r| is_recorded(&r.state, &report)), "{report:?}");
+            chat.record(vec![report]).await;
             if let Occasion::Urgent { .. } = report.occasion {
                 chat.ask(Attribute::TestPush { device: device(2) }).await;
             }
@@ -286,4 +341,79 @@ async fn a_round_lasts_its_interval_unless_nobody_is_awaited() {
     assert!(at(901).is_empty(), "missed rounds are not made up for");
     chat.change(RoomAction::SetRole { user: user(2), role: RoomRole::Banned }).await;
     assert_eq!(at(902).len(), 1);
+}
+
+#[tokio::test]
+async fn one_push_covers_a_storm_even_if_its_message_is_replaced_meanwhile() {
+    let mut chat = Chat::new(browser()).await;
+    chat.add_webhook().await;
+    for id in 1..=20 {
+        chat.fire(id).await;
+    }
+    let draft = chat.draft(0).await;
+    chat.fire(21).await;
+    let first = chat.deliver(draft).await["body"].to_string();
+    assert!(first.contains("(+20 more waiting)") && first.contains("alert 20"), "{first}");
+    let last = chat.deliver(chat.draft(0).await).await["body"].to_string();
+    assert!(last.contains("alert 21"), "{last}");
+    let due = chat.state.read(|r| r.state.due(device(2)));
+    assert!(!due.iter().any(|it| matches!(it.occasion, Occasion::Urgent { .. })), "{due:?}");
+}
+
+#[tokio::test]
+async fn a_deleted_page_is_not_sent_or_else_is_replaced_silently() {
+    let mut chat = Chat::new(browser()).await;
+    let sent = chat.post(IN_OPS, Body::text("[!urgent] @bob hunter2")).await;
+    let unsent = chat.post(IN_OPS, Body::text("[!urgent] @bob hunter3")).await;
+    let draft = chat.draft(0).await;
+    chat.post(IN_OPS, Body::deletion(unsent)).await;
+    assert!(chat.payload(draft).await.is_none());
+
+    let page = chat.deliver(chat.draft(0).await).await;
+    chat.post(IN_OPS, Body::deletion(sent)).await;
+    let replacement = chat.deliver(chat.draft(0).await).await;
+    assert_eq!(replacement["tag"], page["tag"]);
+    assert_eq!(replacement["silent"], true);
+    assert!(!replacement.to_string().contains("hunter"));
+}
+
+#[tokio::test]
+async fn every_kind_of_drill_push_has_the_code_and_links_have_a_token() {
+    let page = "\\".repeat(limits::ENDPOINT_FIELD_BYTES);
+    let topic = Endpoint {
+        kind: PushKind::Ntfy,
+        public_key: Vec::new(),
+        auth: Secret::default(),
+        ..browser()
+    };
+    for endpoint in
+        [Endpoint { page, ..browser() }, Endpoint { kind: PushKind::Irc, ..browser() }, topic]
+    {
+        for with_text in [true, false] {
+            let mut chat = Chat::new(Endpoint { with_text, ..endpoint.clone() }).await;
+            chat.add_webhook().await;
+            let drill = Drill {
+                id: 1,
+                bot: user(3),
+                device: device(4),
+                room: OPS,
+                people: Vec::new(),
+                rounds: 1,
+            };
+            chat.commit(Command::Push(PushCommand::Drill(drill))).await;
+            let (job, notice) = chat.draft(0).await;
+            let report = job.report(job.due.occasion, Status::Confirmed);
+            let token = chat.state.read(|r| receipt::token(&r.state, report)).unwrap();
+            let code = chat
+                .state
+                .read(|r| r.state.drill_code(r.state.open_urgent().next().unwrap(), device(2)));
+            let text = match chat.payload((job, notice)).await.unwrap() {
+                Payload::Web { plaintext, .. } => String::from_utf8(plaintext).unwrap(),
+                Payload::Ntfy(message) => format!("{message:?}"),
+            };
+            assert!(text.contains(&format!("send: ack {code}")), "{text}");
+            assert_eq!(text.contains(&token), endpoint.kind != PushKind::Irc, "{text}");
+            chat.record(vec![report]).await;
+        }
+    }
 }
