@@ -2,11 +2,13 @@
 //! once; then each alert has a line with its own fields.
 
 use super::hashing::{combine, combine_unordered, hash};
+use super::labels::Mark;
+use super::reading::{Completeness, ReadAlert, Reading, Sourced, Warning};
 use super::request::{AlertGroup, Key};
 use super::texts::{adds_to, join};
 use super::value::Value;
 use jiff::Timestamp;
-use rustchat_chat::push;
+use rustchat_chat::text::alert_state::AlertState;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
@@ -35,7 +37,8 @@ const INTERNAL: [&str; 8] = [
 const TEMPLATE_WORDS: &str =
     "FIRING RESOLVED Firing Resolved Labels Annotations Source Silence Dashboard Panel";
 /// A larger group is shown as JSON. Each alert takes about a kilobyte of memory.
-const ALERTS: usize = 10_000;
+pub(super) const ALERTS: usize = 10_000;
+const BULLET: &str = "- ";
 
 type Pairs<'a> = BTreeMap<&'a str, String>;
 
@@ -66,7 +69,8 @@ pub(super) fn read(group: &Value) -> Option<String> {
     let is_firing = is_firing(group, listed);
     let labels = take_common(alerts.iter_mut().map(|alert| &mut alert.labels).collect());
     let details = take_common(alerts.iter_mut().map(|alert| &mut alert.details).collect());
-    let mut lines = vec![join([counts(&alerts, is_firing), label_text(&labels)], " ")];
+    let tag = counts(alerts.iter().map(|alert| alert.resolved), is_firing);
+    let mut lines = vec![join([tag, label_text(&labels)], " ")];
     lines.extend(sentences(&details));
     match alerts.as_slice() {
         [only] => lines.extend([only.time.clone(), only.rest.clone()]),
@@ -144,14 +148,57 @@ pub(super) fn key(group: &Value) -> Option<Key> {
     Some(Key::Alerts { subject: combine_unordered(names), key: combine_unordered(states), group })
 }
 
-/// A group is one alert, whose members may change. `None` if the document is not a group.
-pub(super) fn alert(group: &Value) -> Option<push::Alert> {
+/// `None` if the document is not a group.
+pub(super) fn group_id(group: &Value) -> Option<u64> {
     let alerts = listed(group)?;
-    let id = match group["groupKey"].peek() {
+    Some(match group["groupKey"].peek() {
         "" => combine_unordered(alerts.iter().map(|alert| alert["labels"].digest(&[]))),
         key => hash([key, group["orgId"].peek()]),
+    })
+}
+
+/// `None` if the document is not a group.
+pub(super) fn reading(group: &Value) -> Option<Reading> {
+    let listed = listed(group)?;
+    let mut alerts: Vec<_> = listed.iter().map(|alert| member(group, alert)).collect();
+    alerts.sort_by_key(|alert| alert.is_resolved);
+    let is_firing = is_firing(group, listed);
+    let left_out = group["truncatedAlerts"].peek().parse().unwrap_or(0);
+    let unlisted = if is_firing { left_out } else { 0 };
+    let colour = |is_resolved| if is_resolved { AlertState::Good } else { AlertState::Bad };
+    let tag = counts(alerts.iter().map(|alert| alert.is_resolved), is_firing);
+    let items = alerts.iter().filter(|_| alerts.len() > 1).map(|alert| Mark {
+        bullet: BULLET,
+        text: status(alert.is_resolved).to_owned(),
+        state: colour(alert.is_resolved),
+    });
+    Some(Reading {
+        marks: Mark::tag(tag, colour(!is_firing)).into_iter().chain(items).collect(),
+        has_all_marks: true,
+        alerts,
+        unlisted,
+        // Without a key, nothing says which earlier alerts belong to this group.
+        group: if group["groupKey"].peek().is_empty() { None } else { group_id(group) },
+        completeness: if unlisted == 0 { Completeness::Always } else { Completeness::Never },
+        warnings: Vec::from_iter((unlisted > 0).then_some(Warning::Truncated(unlisted))),
+        heading: String::new(),
+    })
+}
+
+/// Reads one alert of a group.
+pub(super) fn member(group: &Value, alert: &Value) -> ReadAlert {
+    let is_resolved = is_resolved(alert, group["status"].peek() == "resolved");
+    let title = Sourced::new(&label_text(&take_pairs(&alert["labels"])), "alerts.labels");
+    let (hash, id) = match alert["fingerprint"].peek() {
+        "" => (alert["labels"].digest(&[]), title.clone()),
+        fingerprint => (hash([fingerprint]), Sourced::new(fingerprint, "alerts.fingerprint")),
     };
-    Some(if is_firing(group, alerts) { push::Alert::Firing(id) } else { push::Alert::Resolved(id) })
+    let source = if alert["status"].is_text() { "alerts.status" } else { "status" };
+    ReadAlert { hash, is_resolved, id, state: Sourced::new(status(is_resolved), source), title }
+}
+
+const fn status(is_resolved: bool) -> &'static str {
+    if is_resolved { "resolved" } else { "firing" }
 }
 
 fn is_firing(group: &Value, alerts: &[Value]) -> bool {
@@ -202,8 +249,8 @@ impl<'a> Alert<'a> {
 
     /// Formats the alert as a list item.
     fn text(&self) -> String {
-        let status = if self.resolved { "- resolved" } else { "- firing" };
-        let head = join([join([status, &self.time], " "), label_text(&self.labels)], ": ");
+        let status = format!("{BULLET}{}", status(self.resolved));
+        let head = join([join([&status, &self.time], " "), label_text(&self.labels)], ": ");
         let lines = [head].into_iter().chain(sentences(&self.details)).chain(named(&self.details));
         join(lines.chain([self.rest.clone()]), "\n").replace('\n', "\n  ")
     }
@@ -270,15 +317,12 @@ fn take_common<'a>(all: Vec<&mut Pairs<'a>>) -> Pairs<'a> {
 }
 
 /// A group may fire through alerts that the sender has left out.
-fn counts(alerts: &[Alert<'_>], is_firing: bool) -> String {
-    let count = |word: &str, resolved: bool| match alerts
-        .iter()
-        .filter(|alert| alert.resolved == resolved)
-        .count()
-    {
+fn counts(are_resolved: impl ExactSizeIterator<Item = bool> + Clone, is_firing: bool) -> String {
+    let number = |resolved: bool| are_resolved.clone().filter(|it| *it == resolved).count();
+    let count = |word: &str, resolved: bool| match number(resolved) {
         0 if is_firing && !resolved => word.to_owned(),
         0 => String::new(),
-        _ if alerts.len() == 1 => word.to_owned(),
+        _ if are_resolved.len() == 1 => word.to_owned(),
         count => format!("{word}:{count}"),
     };
     format!("[{}]", join([count("FIRING", false), count("RESOLVED", true)], ", "))

@@ -1,9 +1,8 @@
-//! Turns a webhook request into messages, and into a key by which its copies are recognized. The
-//! format is detected from the body's structure. Sans-IO.
+//! Turns a webhook request into messages, a report of its alerts, and a key by which its copies are
+//! recognized. The format is detected from the body's structure. Sans-IO.
 
 mod alerts;
 pub mod attachments;
-mod calls;
 mod charset;
 mod colour;
 mod discord;
@@ -12,7 +11,10 @@ mod form;
 pub mod gzip;
 mod hashing;
 mod headline;
+mod labels;
 mod list;
+mod reading;
+mod render;
 mod request;
 pub mod secret;
 mod senders;
@@ -22,6 +24,7 @@ mod styles;
 mod teams;
 mod texts;
 mod titled;
+mod tracking;
 mod v0_2;
 mod value;
 mod words;
@@ -30,23 +33,20 @@ mod words;
 mod tests;
 
 pub use hashing::hash;
+pub use reading::{ReadAlert, Sourced, Warning};
 pub use request::{
     AsJson, Attachment, Key, Layout, LongText, PARSED_BYTES, Post, Request, Unreadable, kept_bytes,
 };
 
 use attachments::Separator;
-use calls::{Hints, Reading};
 use encoding_rs::Encoding;
 use hashing::combine;
+use reading::Reading;
 use rustchat_chat::limits;
-use rustchat_chat::push::Alert;
+use rustchat_chat::push::{Alert, Urgency};
 use texts::join;
+use tracking::{format_7, named};
 use value::{Parser, Value};
-
-/// Each returns `None` for a document in another format. They come before Slack's, since Teams and
-/// Apprise have `attachments`, too.
-const FORMATS: [fn(&Value) -> Option<String>; 3] =
-    [alerts::read, teams::read, titled::read_apprise];
 
 enum Content {
     Document(Value),
@@ -71,6 +71,7 @@ pub fn read(request: &Request) -> Result<Post, Unreadable> {
 }
 
 fn read_separated(request: &Request) -> Result<Post, Unreadable> {
+    let (mut reading, alert) = read_alerts(request)?;
     let (content, key) = parse(request)?;
     let document = if let Content::Document(document) = &content { Some(document) } else { None };
     let (attachments, notes) = attachments::take(request, document);
@@ -78,34 +79,59 @@ fn read_separated(request: &Request) -> Result<Post, Unreadable> {
     let text = match content {
         Content::Document(document) if is_like_0_2 => v0_2::read(document, request),
         Content::Text(charset) if is_like_0_2 => charset::decode(&request.body, charset),
-        Content::Document(document) => read_document(document, request),
+        Content::Document(document) => {
+            let heading = if request.as_json.is_none() { reading.heading.as_str() } else { "" };
+            named::take_shown(&document, &request.fields, heading);
+            render::document(document, request, heading)
+        }
         Content::Text(charset) => {
             join([&request.event, &charset::decode(&request.body, charset)], "\n")
         }
     };
     let text = join([text].into_iter().chain(notes), "\n").replace("\r\n", "\n");
-    let (texts, long_text) = split::into_entry(text.trim_matches('\n'), request);
+    let (texts, mut long_text) = split::into_entry(text.trim_matches('\n'), request);
     if texts.is_empty() && attachments.is_empty() {
         return Err(Unreadable::NoText);
     }
-    let alert = if request.calls_people { alert_of(request)? } else { None };
-    Ok(Post { texts, long_text, attachments, contents: Vec::new(), key, alert })
+    if let Some(long) = &mut long_text {
+        long.labels =
+            labels::locate([&long.caption], &reading.marks, reading.has_all_marks).concat();
+    }
+    if texts.first().is_some_and(|text| Urgency::of(text.as_bytes()) == Some(Urgency::Urgent)) {
+        reading.warnings.push(Warning::UrgentMarker);
+    }
+    Ok(Post {
+        labels: labels::locate(&texts, &reading.marks, reading.has_all_marks),
+        report: reading.finish(),
+        explanation: if request.is_dry_run { reading.alerts } else { Vec::new() },
+        warnings: reading.warnings,
+        contents: Vec::new(),
+        texts,
+        long_text,
+        attachments,
+        key,
+        alert,
+    })
 }
 
-/// Reads the body again, since the alert must not depend on the layout that the URL has chosen.
-fn alert_of(request: &Request) -> Result<Option<Alert>, Unreadable> {
-    let (text, hints) = match parse(request)?.0 {
-        Content::Text(charset) => (charset::decode(&request.body, charset), Hints::default()),
+/// Reads the alerts, and the one alert of data format 7. Parses the body on its own, since they must
+/// not depend on the layout.
+fn read_alerts(request: &Request) -> Result<(Reading, Option<Alert>), Unreadable> {
+    let (reading, id) = match parse(request)?.0 {
+        Content::Text(charset) => {
+            let text = charset::decode(&request.body, charset);
+            let id = request.calls_people.then(|| format_7::id_of_text(&text));
+            (tracking::of_text(&text, request), id)
+        }
         Content::Document(mut document) => {
             Parser::new().unpack(&mut document, "", 0);
-            let usual = Request { topic: request.topic.clone(), ..Request::default() };
-            match calls::of_fields(&document) {
-                Reading::Decided(alert) => return Ok(alert),
-                Reading::Hinted(hints) => (read_document(document, &usual), hints),
-            }
+            let reading = tracking::of_document(&document, request);
+            (reading, request.calls_people.then(|| format_7::id_of_document(document, request)))
         }
     };
-    Ok(Some(calls::of_text(&text, hints)))
+    let with_state = if reading.is_firing() { Alert::Firing } else { Alert::Resolved };
+    let alert = id.filter(|_| !reading.alerts.is_empty()).map(with_state);
+    Ok((reading, alert))
 }
 
 /// The key must be the same in all versions, so it does not depend on how the content is shown.
@@ -139,51 +165,4 @@ fn possible_json(body: &[u8], charset: &'static Encoding) -> Option<String> {
     let first = beginning.trim_start_matches("payload=").trim_start().chars().next();
     let is_possible = body.len() <= PARSED_BYTES && matches!(first, None | Some('{' | '['));
     is_possible.then(|| charset::decode(body, charset))
-}
-
-/// The text of a known sender or format, or a headline, with the remaining fields; or JSON.
-fn read_document(mut document: Value, request: &Request) -> String {
-    if let Some(summary) = senders::read(&document, request) {
-        if request.as_json == Some(AsJson::All) {
-            return styles::without_mention_of_all(&document.json());
-        }
-        return summary;
-    }
-    let event = &request.event;
-    let known = FORMATS.iter().find_map(|read| read(&document));
-    let is_laid_out =
-        known.is_some() || slack::has_parts(&document) || !document["embeds"].items().is_empty();
-    let layout =
-        if is_laid_out || request.as_json.is_some() { Layout::List } else { request.layout };
-    if layout == Layout::Headline {
-        Parser::new().unpack(&mut document, "", 0);
-    }
-    let text = known.or_else(|| read_chat(&document, request.layout)).unwrap_or_default();
-    let is_json = match request.as_json {
-        Some(AsJson::All) => !text.is_empty() || document.has_rest(),
-        Some(AsJson::Unknown) => text.is_empty() && document.has_rest(),
-        None => false,
-    };
-    if is_json {
-        return document.json();
-    }
-    // The end of a long text may be cut, so the fields come before it.
-    let (short, long) = if text.len() > limits::BODY_BYTES { ("", &*text) } else { (&*text, "") };
-    let headed = match layout {
-        Layout::Headline => headline::with_text(&document, &request.topic, short),
-        Layout::List | Layout::Json => None,
-    };
-    let rest = list::rest(&document, layout);
-    match &headed {
-        Some(headed) => join([headed, event, &rest, long], "\n"),
-        None => join([event, short, &rest, long], "\n"),
-    }
-}
-
-/// The text in the formats of other chats and of push services.
-fn read_chat(document: &Value, layout: Layout) -> Option<String> {
-    let has_text = document.fields().iter().any(|(name, _)| name == "text");
-    let may_be_slack = layout != Layout::Headline || has_text || slack::has_parts(document);
-    let text = if may_be_slack { slack::read(document) } else { None };
-    text.or_else(|| discord::read(document)).or_else(|| titled::read(document))
 }

@@ -1,6 +1,8 @@
 //! A webhook request, and what is read from it.
 
-use rustchat_chat::push::Alert;
+use super::reading::{ReadAlert, Warning};
+use rustchat_chat::push::{Alert, AlertFields, AlertReport};
+use rustchat_chat::text::alert_state::StateLabel;
 use rustchat_chat::text::units::size_in_words;
 use std::fmt::Display;
 
@@ -40,6 +42,9 @@ pub struct Request {
     pub layout: Layout,
     /// The hook calls people, so its post needs [`Post::alert`].
     pub calls_people: bool,
+    pub fields: AlertFields,
+    /// The post needs [`Post::explanation`].
+    pub is_dry_run: bool,
     /// Bytes of the largest attachment; 0: the cluster takes no files.
     pub largest_file: u64,
     /// Makes the body a file of this name; empty if the sender gives none.
@@ -101,7 +106,14 @@ pub struct Post {
     /// The bytes of the attachments, unless they were separated before the request was read.
     pub contents: Vec<u8>,
     pub key: Key,
+    /// The coloured states of each of `texts`.
+    pub labels: Vec<Vec<StateLabel>>,
+    pub report: AlertReport,
+    /// The report's alerts in readable form.
+    pub explanation: Vec<ReadAlert>,
+    /// The whole request as one alert, for data format 7.
     pub alert: Option<Alert>,
+    pub warnings: Vec<Warning>,
 }
 
 /// A text as a file.
@@ -109,6 +121,8 @@ pub struct Post {
 pub struct LongText {
     /// Its beginning, and a note if even the file lacks its end.
     pub caption: String,
+    /// The coloured states of the caption.
+    pub labels: Vec<StateLabel>,
     pub content: String,
 }
 

@@ -50,7 +50,7 @@ fn into_file(text: &str, request: &Request) -> LongText {
     let end = note(cut.len(), request).map_or_else(String::new, |note| format!("\n{note}"));
     // A block of code that the cut leaves open would hide the rest.
     let fence = if beginning.matches("```").count() % 2 == 1 { "\n```" } else { "" };
-    LongText { caption: format!("{beginning}{fence}\n…{end}"), content }
+    LongText { caption: format!("{beginning}{fence}\n…{end}"), labels: Vec::new(), content }
 }
 
 /// Says how much was left out: `cut` bytes of the text, and what the request has dropped.

@@ -123,6 +123,29 @@ impl Value {
         self.taken.store(true, Ordering::Relaxed);
     }
 
+    /// Undoes all taking and skipping, so that the value can be read again.
+    pub(super) fn restore(&self) {
+        self.taken.store(false, Ordering::Relaxed);
+        match &self.kind {
+            Kind::List(items) => items.iter().for_each(Self::restore),
+            _ => self.fields().iter().for_each(|(_, value)| value.restore()),
+        }
+    }
+
+    /// The dotted path of a value within this one.
+    pub(super) fn path_to(&self, inner: &Self) -> Option<String> {
+        match &self.kind {
+            _ if std::ptr::eq(self, inner) => Some(String::new()),
+            Kind::List(items) => items.iter().enumerate().find_map(|(index, item)| {
+                item.path_to(inner).map(|rest| join([index.to_string(), rest], "."))
+            }),
+            _ => self
+                .fields()
+                .iter()
+                .find_map(|(name, value)| Some(join([name, &value.path_to(inner)?], "."))),
+        }
+    }
+
     /// Whether a value that is not blank was neither taken nor skipped.
     pub(super) fn has_rest(&self) -> bool {
         match &self.kind {

@@ -11,6 +11,7 @@ mod request;
 mod shared;
 mod spool;
 mod upload;
+mod warnings;
 
 pub(crate) use shared::Hooks;
 

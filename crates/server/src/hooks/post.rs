@@ -9,9 +9,10 @@ use crate::files::sha256_of;
 use crate::handle::ServerHandle;
 use rustchat_chat::command::{AccountCommand, Command, HookPost};
 use rustchat_chat::feature::Feature;
-use rustchat_chat::files::{FileInfo, FileRefusal};
+use rustchat_chat::files::{FileInfo, FileRefusal, UploadId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
+use rustchat_chat::text::alert_state::StateLabel;
 use rustchat_store::disk::DiskSpace;
 use rustchat_webhooks::duplicates::{self, Identity, identify, post_id};
 use rustchat_webhooks::secret::Credential;
@@ -104,7 +105,9 @@ async fn post_long_text(hooks: &Hooks, command: HookPost, text: LongText) -> Res
     let file = File { info, spool: &Spool::in_memory(content), start: 0 };
     let outcome = upload(hooks, &command, &file).await?;
     let note = |why| format!("(no file with all of it: {why})");
-    post_file(hooks, command, outcome, &text.caption, note).await
+    let body =
+        |upload| with_labels(hooks, Body::of_upload(upload, &text.caption, None), &text.labels);
+    post_file(hooks, command, outcome, body, note).await
 }
 
 async fn post_attachment(
@@ -122,7 +125,14 @@ async fn post_attachment(
         }
         None => Outcome::Refused(FileRefusal::NoDiskSpace),
     };
-    post_file(hooks, command, outcome, "", |why| file.note(why)).await
+    post_file(
+        hooks,
+        command,
+        outcome,
+        |upload| Body::of_upload(upload, "", None),
+        |why| file.note(why),
+    )
+    .await
 }
 
 /// Posts an uploaded file, or else the command's texts and a note.
@@ -130,13 +140,11 @@ async fn post_file(
     hooks: &Hooks,
     mut command: HookPost,
     outcome: Outcome,
-    caption: &str,
+    body: impl FnOnce(UploadId) -> Body,
     note: impl FnOnce(FileRefusal) -> String,
 ) -> Result<(), Rejection> {
     match &outcome {
-        Outcome::Complete(upload) => {
-            command.bodies = vec![Body::of_upload(upload.id, caption, None)]
-        }
+        Outcome::Complete(upload) => command.bodies = vec![body(upload.id)],
         Outcome::Refused(why) => command.bodies.push(Body::text(note(*why))),
         Outcome::Posted => return Ok(()),
     }
@@ -146,6 +154,13 @@ async fn post_file(
         hooks.uploads.cancel(upload);
     }
     if is_posted(hooks, &command) { Ok(()) } else { committed }
+}
+
+fn with_labels(hooks: &Hooks, mut body: Body, labels: &[StateLabel]) -> Body {
+    if hooks.server.state.supports(Feature::Paging) {
+        body.edit_metadata(|metadata| metadata.labels = labels.to_vec());
+    }
+    body
 }
 
 const fn without_bodies(
@@ -182,8 +197,10 @@ async fn command(
 ) -> Result<Option<HookPost>, Rejection> {
     let server = &hooks.server;
     let id = post_id(post.key, rand::random());
+    let body = |(text, labels): (&String, &Vec<_>)| with_labels(hooks, Body::text(text), labels);
     let command_with = |identity| HookPost {
-        bodies: post.texts.iter().cloned().map(Body::text).collect(),
+        bodies: post.texts.iter().zip(&post.labels).map(body).collect(),
+        report: server.state.supports(Feature::Paging).then(|| post.report.clone()),
         alert: post.alert,
         ..without_bodies(hook, id, identity, window)
     };

@@ -5,14 +5,14 @@ use super::post::{Attachments, authorize, publish};
 use super::receipt;
 use super::rejection::Rejection;
 use super::shared::Hooks;
+use super::warnings;
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderValue, Method, Request, header};
+use axum::http::{HeaderMap, Method, Request, header};
 use axum::response::{IntoResponse, Response};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use rustchat_chat::feature::Feature;
 use rustchat_chat::limits;
-use rustchat_chat::push::{HookCalls, Urgency};
 use rustchat_webhooks::attachments::media;
 use rustchat_webhooks::secret::{self, Credential};
 use rustchat_webhooks::{AsJson, Key, Layout, hash};
@@ -22,8 +22,6 @@ use tokio::time::{Instant, timeout_at};
 
 const LONGEST_WINDOW: Duration = Duration::from_secs(86_400);
 const BODY_TIME: Duration = Duration::from_secs(60);
-const MARKER_IGNORED: &str =
-    "[!urgent] in a request has no effect: only a webhook added with --urgent pages people";
 
 /// Posts the request's message. Sets `admitted` once its URL is found valid.
 pub(super) async fn handle(
@@ -82,8 +80,11 @@ async fn execute(
     } else {
         "ok".into_response()
     };
-    if Urgency::of(text.as_bytes()) == Some(Urgency::Urgent) {
-        response.headers_mut().insert("rustchat-warning", HeaderValue::from_static(MARKER_IGNORED));
+    let now_ms = hooks.server.node.now_ms();
+    let warning =
+        hooks.server.state.read(|r| warnings::header(&r.state, credential.device, &post, now_ms));
+    if let Some(warning) = warning {
+        response.headers_mut().insert(warnings::NAME, warning);
     }
     Box::pin(publish(hooks, credential, post, Attachments { spool, token }, window)).await?;
     Ok(response)
@@ -157,6 +158,8 @@ fn without_body(
     layout: Layout,
 ) -> rustchat_webhooks::Request {
     let largest_file = largest_file(hooks);
+    let calls = hooks.server.state.read(|r| r.state.hook_calls(credential.device).cloned());
+    let calls = calls.unwrap_or_default();
     rustchat_webhooks::Request {
         file_bytes: largest_file.min(limits::FILE_BYTES) as usize,
         largest_file,
@@ -164,21 +167,14 @@ fn without_body(
         shows_all_fields: query.contains(&"fields=all"),
         as_json: query.iter().copied().find_map(AsJson::of_parameter),
         layout: if query.contains(&"layout=0.3") { Layout::List } else { layout },
-        calls_people: calls_people(hooks, credential),
+        calls_people: calls.names_anybody(),
+        fields: calls.fields,
         content_type: header_text(head, header::CONTENT_TYPE),
         event: event(&head.headers).unwrap_or_default(),
         topic: topic(&head.headers).unwrap_or_default(),
         token: token.to_owned(),
         ..Default::default()
     }
-}
-
-/// Such a hook exists only once all servers know alerts.
-fn calls_people(hooks: &Hooks, hook: Credential) -> bool {
-    hooks.server.state.read(|r| {
-        let token = r.state.device(hook.device).and_then(|device| device.row.token.as_ref());
-        token.is_some_and(|token| token.calls != HookCalls::default())
-    })
 }
 
 /// The limit is in bytes, and 0 if the cluster takes no files.

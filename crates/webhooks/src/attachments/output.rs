@@ -75,6 +75,7 @@ impl Output {
             event: request.event.clone(),
             topic: request.topic.clone(),
             token: request.token.clone(),
+            fields: request.fields.clone(),
             ..*request
         };
         (remaining, self.contents)

@@ -1,14 +1,14 @@
 //! Keeps good news from heading a document that also reports a failure, such as that of a scan
 //! which has succeeded in finding a fault. Clients colour an alert by its heading.
 
-use super::conditions::{INCIDENTS, has_ended, is_failure, is_good_news};
+use super::conditions::{INCIDENTS, has_ended, is_closure, is_failure, is_good_news};
 use super::fields::Field;
 use super::roles::{self, ERRORS, MATTERS, Role, STATES};
 use crate::texts::join;
 use crate::words::{self, Vocabulary};
 
 /// The states of these do not describe the present.
-const PAST: Vocabulary = Vocabulary("last initial history timeline update");
+pub(super) const PAST: Vocabulary = Vocabulary("last initial history timeline update");
 
 pub(super) enum Failure {
     /// A field for a state reports it, as `gate.status` does.
@@ -27,7 +27,7 @@ impl Failure {
     /// The heading in the place of `state`, if that is good news. In doubt it names both.
     pub(super) fn correct(&self, state: &str) -> Option<String> {
         match (self, has_ended(state)) {
-            _ if !is_good_news(state) => None,
+            _ if !is_good_news(state) && !is_closure(state) => None,
             (Self::Stated(failure), false) => Some(spaced(failure)),
             (Self::Hinted(_), true) => None,
             (Self::Stated(failure) | Self::Hinted(failure), _) => {

@@ -37,6 +37,7 @@ const BYSTANDERS: Vocabulary = Vocabulary(
     tenant page subscription channel commit client monitoring",
 );
 
+#[derive(Clone)]
 pub(super) struct Field<'a> {
     pub value: &'a Value,
     /// The value's first line, shortened.
@@ -52,6 +53,7 @@ pub(super) struct Field<'a> {
     pub distance: i32,
     /// The further items of the outermost list that has the field.
     pub others: usize,
+    pub is_in_list: bool,
 }
 
 #[derive(Clone)]
@@ -65,6 +67,24 @@ struct Node<'a> {
 }
 
 pub(super) fn of(document: &Value) -> Vec<Field<'_>> {
+    collect(document, |value| !first_line(value).is_some_and(words::is_opaque))
+}
+
+/// Includes hashes and UUIDs, which identify something but tell a reader nothing.
+pub(super) fn with_opaque(document: &Value) -> Vec<Field<'_>> {
+    collect(document, |_| true)
+}
+
+/// Like [`with_opaque`], without the fields in `part`.
+pub(super) fn outside<'a>(document: &'a Value, part: &Value) -> Vec<Field<'a>> {
+    collect(document, |value| !std::ptr::eq(value, part))
+}
+
+fn first_line(value: &Value) -> Option<&str> {
+    value.peek().lines().find(|line| line.contains(char::is_alphanumeric))
+}
+
+fn collect(document: &Value, is_wanted: impl Fn(&Value) -> bool) -> Vec<Field<'_>> {
     let top = Node { value: document, words: vec![], above: vec![], distance: 0, others: None };
     let mut queue = VecDeque::from([top]);
     let mut left = VISITED;
@@ -75,7 +95,7 @@ pub(super) fn of(document: &Value) -> Vec<Field<'_>> {
         } else {
             let children = node.children(left.min(SIBLINGS));
             left -= children.len();
-            queue.extend(children);
+            queue.extend(children.into_iter().filter(|child| is_wanted(child.value)));
         }
     }
     fields
@@ -132,8 +152,8 @@ impl<'a> Node<'a> {
     }
 
     fn into_field(self) -> Option<Field<'a>> {
-        let line = self.value.peek().lines().find(|line| line.contains(char::is_alphanumeric))?;
-        if words::is_opaque(line) || line.starts_with("{\"") || line.starts_with("```") {
+        let line = first_line(self.value)?;
+        if line.starts_with("{\"") || line.starts_with("```") {
             return None;
         }
         let mut path = self.above.iter().chain(&self.words).filter(|word| !WRAPPERS.has(word));
@@ -145,6 +165,7 @@ impl<'a> Node<'a> {
             words: self.words,
             distance: self.distance,
             others: self.others.unwrap_or(0),
+            is_in_list: self.others.is_some(),
         })
     }
 }

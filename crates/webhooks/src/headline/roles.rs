@@ -7,8 +7,9 @@ use crate::words::{self, Vocabulary, is_link};
 pub(super) const STATES: Vocabulary =
     Vocabulary("state status result outcome conclusion health transition verdict");
 const EVENTS: Vocabulary = Vocabulary("event action trigger operation activity verb topic phase");
-const KINDS: Vocabulary = Vocabulary("type kind category class klass");
-const SEVERITIES: Vocabulary = Vocabulary("severity level priority urgency impact criticality");
+pub(super) const KINDS: Vocabulary = Vocabulary("type kind category class klass");
+pub(super) const SEVERITIES: Vocabulary =
+    Vocabulary("severity level priority urgency impact criticality");
 const TITLES: Vocabulary = Vocabulary("title subject headline summary heading caption");
 const MESSAGES: Vocabulary = Vocabulary("message msg error exception reason cause output");
 const DESCRIPTIONS: Vocabulary =
@@ -22,7 +23,7 @@ pub(super) const MATTERS: Vocabulary = Vocabulary(
 );
 pub(super) const ERRORS: Vocabulary = Vocabulary("error exception fault");
 /// The things that they happen to.
-const PLACES: Vocabulary = Vocabulary(
+pub(super) const PLACES: Vocabulary = Vocabulary(
     "host server device node instance machine computer agent entity service application app site \
     website project repository repo resource target domain database cluster pod container \
     bucket package image artifact endpoint workspace asset",
@@ -133,7 +134,7 @@ pub(super) fn is_second_name(field: &Field<'_>) -> bool {
     is_named(field) && field.distance <= 3
 }
 
-fn is_phrase(field: &Field<'_>) -> bool {
+pub(super) fn is_phrase(field: &Field<'_>) -> bool {
     field.text.split(' ').count() > 3
 }
 

@@ -10,11 +10,16 @@ mod template;
 
 pub(crate) use monitor::Monitor;
 
-use super::list;
+use super::hashing::hash;
+use super::headline::conditions;
+use super::labels::Mark;
+use super::reading::{ReadAlert, Reading, Sourced};
 use super::request::{Layout, Request};
 use super::styles::without_mention_of_all;
 use super::texts::join;
 use super::value::Value;
+use super::{list, words};
+use rustchat_chat::text::alert_state::AlertState;
 use table::{Event, Sender};
 use template::{Extent, Scope};
 
@@ -29,13 +34,51 @@ const SENDERS: [&Sender; 6] = [
 /// Lines for the items of a list, such as commits.
 const ITEMS: usize = 5;
 
-/// `None` if the document is from no known sender.
-pub(super) fn read(document: &Value, request: &Request) -> Option<String> {
+/// The document's sender, and its event if the sender's table has it.
+fn recognise<'a>(
+    document: &'a Value,
+    request: &'a Request,
+) -> Option<(&'static Sender, Option<&'static Event>, Scope<'a>)> {
     let event_name = request.event.split_once(": ").map_or("", |(_, value)| value);
     let scope = Scope { document, subject: document, event_name };
     let sender = SENDERS.into_iter().find(|sender| scope.matches(sender.when))?;
     let known = sender.events.iter().find_map(|event| Some((event, scope_of(event, scope)?)));
-    let (event, scope) = known.unwrap_or((&sender.other, scope));
+    Some(known.map_or((sender, None, scope), |(event, scope)| (sender, Some(event), scope)))
+}
+
+/// The event as an alert. `None` if the document is from no known sender.
+pub(super) fn reading(document: &Value, request: &Request) -> Option<Reading> {
+    let (sender, known, scope) = recognise(document, request)?;
+    let event = known.unwrap_or(&sender.other);
+    let state = scope.sourced(event.state);
+    let title = scope.sourced(event.title);
+    let tag = state_text(&state.value);
+    let colour = conditions::colour(&tag);
+    let is_resolved = colour == AlertState::Good;
+    let alert = match Monitor::of(document) {
+        Some(monitor) => monitor.alert(document),
+        None if words::split(&tag).iter().any(|word| conditions::is_state(word)) => {
+            let project = scope.sourced(sender.facts.first().unwrap_or(&""));
+            let hash = hash([&project.value, &title.value]);
+            let id = Sourced::joined(&[project, title.clone()]);
+            Some(ReadAlert { hash, is_resolved, id, ..ReadAlert::default() })
+        }
+        None => Some(ReadAlert { is_resolved, ..ReadAlert::unidentified(document.digest(&[])) }),
+    };
+    // Closing a pull request ends its alert, but is no success.
+    let colour = if conditions::is_closure(&tag) { AlertState::Neutral } else { colour };
+    Some(Reading {
+        alerts: Vec::from_iter(alert.map(|alert| ReadAlert { state, title, ..alert })),
+        marks: Vec::from_iter(Mark::tag(tag, colour)),
+        has_all_marks: true,
+        ..Reading::default()
+    })
+}
+
+/// `None` if the document is from no known sender.
+pub(super) fn read(document: &Value, request: &Request) -> Option<String> {
+    let (sender, known, scope) = recognise(document, request)?;
+    let event = known.unwrap_or(&sender.other);
 
     let state = state_text(&scope.fill(event.state, Extent::FirstLine));
     let title = scope.fill(event.title, Extent::FirstLine);

@@ -3,8 +3,8 @@
 use super::monitoring::{PAGERDUTY, SENTRY, UPTIME_KUMA};
 use super::template::{Extent, Scope};
 use crate::hashing::hash;
+use crate::reading::ReadAlert;
 use crate::value::Value;
-use rustchat_chat::push::Alert;
 
 /// All strings are [templates](super::template).
 #[derive(Clone, Copy)]
@@ -48,15 +48,16 @@ impl Monitor {
         MONITORS.into_iter().find(|monitor| scope(document).matches(monitor.when))
     }
 
-    pub(crate) fn alert(self, document: &Value) -> Option<Alert> {
+    /// The alert's ID and whether it is resolved. `None` for other news, such as a comment.
+    pub(crate) fn alert(self, document: &Value) -> Option<ReadAlert> {
         let scope = scope(document);
-        let id = match scope.fill(self.id, Extent::Whole).as_str() {
-            "" => document.digest(&[]),
-            id => hash([id]),
+        let alert = match scope.fill(self.id, Extent::Whole).as_str() {
+            "" => ReadAlert::unidentified(document.digest(&[])),
+            id => ReadAlert { hash: hash([id]), id: scope.sourced(self.id), ..Default::default() },
         };
         if scope.matches(self.fires) {
-            return Some(Alert::Firing(id));
+            return Some(alert);
         }
-        scope.matches(self.ends).then_some(Alert::Resolved(id))
+        scope.matches(self.ends).then_some(ReadAlert { is_resolved: true, ..alert })
     }
 }

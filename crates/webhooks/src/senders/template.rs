@@ -8,11 +8,14 @@
 //! | `{a=x}`, `{a=x*}` | nothing, but `a` must be `x`, or begin with it |
 //! | `one \| two` | the first alternative that has all its values |
 
+use crate::reading::Sourced;
 use crate::texts::{join, shortened};
 use crate::value::Value;
 
 /// A value is cut to about three rows of the chat screen.
 const VALUE_BYTES: usize = 200;
+/// Paths that are named as the source of a text.
+const SOURCES: usize = 4;
 /// Digits of a commit's hash that are shown.
 const HASH_DIGITS: usize = 8;
 
@@ -50,6 +53,14 @@ impl<'a> Scope<'a> {
             value.take();
         }
         filled.text
+    }
+
+    /// Like [`Self::fill`], with the paths of the values.
+    pub(super) fn sourced(&self, template: &str) -> Sourced {
+        let Some(filled) = self.choose(template, Extent::Whole) else { return Sourced::default() };
+        let shown = filled.shown.iter().take(SOURCES);
+        let paths = join(shown.filter_map(|value| self.document.path_to(value)), ", ");
+        Sourced::new(&filled.text, if paths.is_empty() { "the kind of event" } else { &paths })
     }
 
     /// The values at a path, with the items of a list in its place.

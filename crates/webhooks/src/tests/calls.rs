@@ -1,5 +1,6 @@
 //! Which requests fire, and which alert another one resolves.
 
+use super::tracking::Tracker;
 use super::{file, post, request};
 use crate::{AsJson, Layout, Request, read};
 use rustchat_chat::push::Alert;
@@ -12,7 +13,8 @@ fn alert(body: &str) -> Option<Alert> {
     assert_eq!((&found.texts, None), (&post(body).texts, post(body).alert));
     let as_json = Request { as_json: Some(AsJson::All), ..calling() };
     for other in [as_json, Request { layout: Layout::List, ..calling() }] {
-        assert_eq!(read(&other).unwrap().alert, found.alert, "{body}");
+        let other = read(&other).unwrap();
+        assert_eq!((other.alert, &other.report), (found.alert, &found.report), "{body}");
     }
     found.alert
 }
@@ -58,6 +60,11 @@ fn good_news_resolves_its_own_alert_and_no_other() {
     ] {
         let changes = changes.split(' ').map(|change| change.split_once('>').unwrap());
         let resolved = changes.fold(firing.clone(), |body, (old, new)| body.replace(old, new));
+        let mut tracker = Tracker::default();
+        let steps = [&firing, &resolved.replace(name, "99"), &resolved].map(|it| tracker.send(it));
+        if steps != [(1, 0), (0, 0), (0, 1)] {
+            wrong.push(format!("{steps:?}: {firing}"));
+        }
         match [&firing, &resolved, &resolved.replace(name, "99")].map(|body| alert(body)) {
             [Some(Alert::Firing(id)), Some(Alert::Resolved(own)), Some(Alert::Resolved(other))]
                 if id == own && id != other => {}

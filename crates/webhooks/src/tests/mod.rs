@@ -4,6 +4,7 @@ mod attachments;
 mod calls;
 mod headlines;
 mod senders;
+mod tracking;
 mod unknown;
 
 use super::duplicates::{Identity, identify};

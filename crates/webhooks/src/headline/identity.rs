@@ -1,0 +1,255 @@
+//! Finds the fields that are the same in all requests about one alert, and differ for another. An
+//! ID counts only if its name says what it identifies: a bare `id` or an `event_id` usually belongs
+//! to the delivery.
+
+use super::chosen::Chosen;
+use super::conditions::{is_closure, is_state};
+use super::fields::{self, Field};
+use super::roles::{self, PLACES};
+use crate::hashing::{combine, combine_unordered, hash};
+use crate::reading::{Completeness, Sourced};
+use crate::value::Value;
+use crate::words::{self, Vocabulary};
+
+const IDS: Vocabulary = Vocabulary("id uuid uid guid key identifier number arn");
+const HOSTS: Vocabulary = Vocabulary(
+    "host fqdn instance node server device pod cluster namespace environment env service scope \
+    mount mountpoint",
+);
+/// These begin an alert that a later request may end.
+const BEGINNINGS: Vocabulary =
+    Vocabulary("start started active create created new raised reopened");
+/// An ID that is further from the event belongs to something else.
+const NEAR: i32 = 7;
+
+/// What a sender's ID identifies, the most specific first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Kind {
+    /// One occurrence, wherever it spreads.
+    Incident,
+    /// An occurrence for some senders, and a rule for others.
+    Alert,
+    /// A rule, which may fire for several hosts at once.
+    Rule,
+}
+
+impl Kind {
+    fn of(field: &Field<'_>) -> Option<Self> {
+        // A template leaves its variable, or a zero, where it has no value.
+        let is_unset = roles::is_empty(&field.text)
+            || field.text == "0"
+            || field.text.starts_with(['$', '{', '*', '%', '<']);
+        if is_unset || field.distance > NEAR || field.others > 0 {
+            return None;
+        }
+        let owner = match field.noun.as_str() {
+            "fingerprint" if field.owner.is_empty() => "alert",
+            noun if IDS.has(noun) || noun == "fingerprint" => &field.owner,
+            noun => noun.strip_suffix("id")?,
+        };
+        let kinds = [
+            (Self::Incident, "incident problem issue finding ticket case"),
+            (Self::Alert, "alert alarm dedup deduplication"),
+            (Self::Rule, "check monitor rule trigger detector sensor"),
+        ];
+        kinds.into_iter().find(|(_, owners)| Vocabulary(owners).has(owner)).map(|(kind, _)| kind)
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct Identity {
+    /// `None` if the fields only say where the alert is, and not which one it is.
+    pub group: Option<u64>,
+    pub completeness: Completeness,
+    pub hash: u64,
+    pub id: Sourced,
+}
+
+/// A part of an ID.
+struct Part {
+    hash: u64,
+    shown: Sourced,
+}
+
+impl Part {
+    fn field(document: &Value, field: &Field<'_>) -> Self {
+        let hash = hash([&field.noun, field.value.peek()]);
+        Self { hash, shown: Sourced::field(document, field.value) }
+    }
+
+    fn words(words: &[String], source: &str) -> Option<Self> {
+        let shown = Sourced::new(&words.join(" "), source);
+        (!words.is_empty()).then(|| Self { hash: hash(words), shown })
+    }
+}
+
+impl Identity {
+    /// The alerts with one `subject` form a group, in which `scope` tells them apart.
+    fn new(subject: Vec<Part>, scope: Vec<Part>, completeness: Completeness) -> Self {
+        let digest = |parts: &[Part]| combine_unordered(parts.iter().map(|part| part.hash));
+        let group = (!subject.is_empty()).then(|| digest(&subject));
+        let hash = combine([digest(&subject), digest(&scope)]);
+        let shown: Vec<_> = subject.into_iter().chain(scope).map(|part| part.shown).collect();
+        Self { group, completeness, hash, id: Sourced::joined(&shown) }
+    }
+}
+
+/// Whether the field is the ID of an alert or of its rule.
+pub(super) fn is_id(field: &Field<'_>) -> bool {
+    Kind::of(field).is_some()
+}
+
+/// Whether a sender that reports this state is likely to report both ends of an alert.
+pub(super) fn has_lifecycle(state: &str) -> bool {
+    is_closure(state) || words::split(state).iter().any(|it| is_state(it) || BEGINNINGS.has(it))
+}
+
+/// What is known about a document when its alert is identified.
+pub(super) struct Clues<'a> {
+    pub document: &'a Value,
+    pub chosen: &'a Chosen<'a>,
+    pub title: Option<&'a Value>,
+    /// The first line of the sender's own text.
+    pub line: &'a str,
+    pub state: &'a str,
+    /// The state has a field of its own, and is not just part of a text.
+    pub has_state_field: bool,
+    /// Without one, two events of a rule or with a name are different alerts.
+    pub has_lifecycle: bool,
+}
+
+impl Clues<'_> {
+    pub(super) fn identity(&self) -> Identity {
+        let fields = fields::with_opaque(self.document);
+        let ids = fields.iter().filter_map(|field| Some((Kind::of(field)?, field)));
+        let usable = ids.filter(|(kind, _)| self.has_lifecycle || *kind != Kind::Rule);
+        let best = usable.min_by_key(|(kind, it)| (*kind, it.distance, it.noun != "id", &it.words));
+        let mut scope = self.places(&fields, best.map(|(kind, _)| kind));
+        let Some((kind, id)) = best else {
+            let is_named = self.has_lifecycle && (self.has_state_field || self.title.is_some());
+            let subject = if is_named { self.subject(&fields, &scope) } else { Vec::new() };
+            return Identity::new(subject, scope, Completeness::Never);
+        };
+        if scope.is_empty() && kind != Kind::Incident {
+            scope.extend(self.names_in_title(&id.text));
+        }
+        // The request that ends an alert often has nothing but its ID.
+        let ends_all = kind == Kind::Incident || scope.is_empty();
+        let completeness = if ends_all { Completeness::IfResolved } else { Completeness::Never };
+        Identity::new(vec![Part::field(self.document, id)], scope, completeness)
+    }
+
+    /// Beside a check's ID, a region is where the check ran, which varies. So does the list of the
+    /// places that one alert affects.
+    fn places(&self, fields: &[Field<'_>], id: Option<Kind>) -> Vec<Part> {
+        let is_place = |field: &&Field<'_>| {
+            let mut chosen = self.chosen.places.iter().flatten();
+            let is_host = HOSTS.has(&field.noun)
+                || field.noun == "id" && PLACES.has(&field.owner)
+                || field.noun == "region" && id != Some(Kind::Rule);
+            chosen.any(|place| std::ptr::eq(place.value, field.value))
+                || is_host && field.distance <= NEAR && !is_state(&field.text)
+        };
+        let stable =
+            fields.iter().filter(|it| !it.is_in_list || id.is_none_or(|id| id == Kind::Rule));
+        stable.filter(is_place).map(|field| Part::field(self.document, field)).collect()
+    }
+
+    /// What names an alert that has no ID.
+    fn subject(&self, fields: &[Field<'_>], places: &[Part]) -> Vec<Part> {
+        let names = self.chosen.names.iter().flatten();
+        let mut parts: Vec<_> = names.map(|name| self.name(name)).collect();
+        let title = self.title.map_or("", Value::peek);
+        // Monitors build their titles from the alert's name, its host and changing measurements.
+        let own_name = self.chosen.names[0].as_ref().filter(|name| {
+            Vocabulary("alert alarm check monitor").has(&name.noun)
+                && (!places.is_empty() || title.contains(&name.text))
+        });
+        if let Some(name) = own_name {
+            let known = places.iter().fold(name.text.clone(), |all, it| all + &it.shown.value);
+            parts.extend(self.names_in_title(&known));
+        } else {
+            parts.extend(self.title.and_then(|title| self.wording(title)));
+        }
+        if parts.is_empty() { self.nameless_subject(fields, places) } else { parts }
+    }
+
+    /// A name with spaces may be a sentence that includes the state.
+    fn name(&self, name: &Field<'_>) -> Part {
+        let is_sentence = name.text.contains(' ') && name.words.len() == 1;
+        let wording = if is_sentence { self.wording(name.value) } else { None };
+        wording.unwrap_or_else(|| Part::field(self.document, name))
+    }
+
+    fn nameless_subject(&self, fields: &[Field<'_>], places: &[Part]) -> Vec<Part> {
+        // The output of a host's or a service's check changes with its state.
+        let is_of_service = self.chosen.places.iter().flatten().any(|place| {
+            self.chosen.places[1].is_some()
+                && [&place.noun, &place.owner].contains(&&"service".into())
+        });
+        let sentence = self.chosen.sentence.as_ref();
+        let sentence =
+            sentence.filter(|it| places.is_empty() || !is_of_service && it.noun != "output");
+        let wording = Part::words(&self.without_state(self.line), "the text")
+            .or_else(|| self.wording(sentence?.value));
+        let mut parts = Vec::from_iter(wording);
+        if parts.is_empty() && places.is_empty() {
+            let id = || fields.iter().find(|field| field.words == ["id"]);
+            let Some(reference) = self.chosen.reference.as_ref().or_else(id) else { return parts };
+            parts.push(Part::field(self.document, reference));
+        }
+        // `backup.failed` and `deploy.failed` are different alerts on one host.
+        let mut kind = words::split(self.state);
+        kind.pop();
+        kind.retain(|word| !is_state(word) && !Vocabulary("not still").has(word));
+        parts.push(Part { hash: hash(&kind), shown: Sourced::new(&kind.join(" "), "the state") });
+        parts
+    }
+
+    fn wording(&self, field: &Value) -> Option<Part> {
+        let source = self.document.path_to(field).unwrap_or_default();
+        Part::words(&self.without_state(field.peek()), &source)
+    }
+
+    /// The words of a title without those that report a state, as in `DOWN -> UP` and `has failed`.
+    /// The same words stay where they name the problem, as in `Error rate`.
+    fn without_state(&self, title: &str) -> Vec<String> {
+        let own = words::split(self.state);
+        let mut kept = Vec::new();
+        let mut previous = "";
+        for token in tokens(title) {
+            let is_set_off = !token.contains(char::is_lowercase)
+                || token.starts_with('[')
+                || token.ends_with(':')
+                || matches!(previous, "is" | "are" | "has" | "have");
+            let is_own = |word: &String| {
+                own.contains(word) && (is_state(word) || own.len() == 1 && word.len() > 2)
+            };
+            let mut words = words::split(token);
+            words.retain(|word| !(is_own(word) || is_set_off && is_state(word)));
+            let is_count = token.starts_with("[FIRING:") || token.starts_with("[RESOLVED:");
+            kept.extend(words.into_iter().filter(|_| !is_count));
+            previous = token;
+        }
+        kept
+    }
+
+    /// The parts of the title that look like hosts or paths, unless `known` has them.
+    fn names_in_title(&self, known: &str) -> Option<Part> {
+        let title = self.title?;
+        let trimmed = tokens(title.peek())
+            .map(|token| token.trim_matches(|c: char| !c.is_alphanumeric() && c != '/'));
+        let names = trimmed.filter(|token| {
+            !token.starts_with(char::is_numeric)
+                && token.contains(|c: char| c.is_numeric() || "/.:".contains(c))
+                && !known.contains(token)
+        });
+        let source = self.document.path_to(title).unwrap_or_default();
+        Part::words(&names.map(str::to_owned).collect::<Vec<_>>(), &source)
+    }
+}
+
+fn tokens(title: &str) -> impl Iterator<Item = &str> {
+    const TITLE_BYTES: usize = 1000;
+    title[..title.floor_char_boundary(TITLE_BYTES)].split_whitespace()
+}

@@ -1,0 +1,170 @@
+//! The alerts of a request in readable form, and their reduction to the report that is replicated.
+
+use super::hashing::{combine, combine_unordered, hash};
+use super::labels::Mark;
+use super::texts::{join, shortened};
+use super::value::Value;
+use rustchat_chat::limits::FIRING_ALERTS;
+use rustchat_chat::push::{Alert, AlertReport};
+use std::fmt;
+
+/// Bytes of a value that a dry run shows.
+const SHOWN_BYTES: usize = 200;
+/// Alerts that get a placeholder each if the sender only counts them.
+const PLACEHOLDERS: u64 = 256;
+
+/// A value, and the part of the request that it comes from. Both are empty if there is none.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Sourced {
+    pub value: String,
+    pub source: String,
+}
+
+impl Sourced {
+    pub(crate) fn new(value: &str, source: &str) -> Self {
+        let Some(line) = value.trim().lines().next() else { return Self::default() };
+        Self { value: shortened(line, SHOWN_BYTES), source: shortened(source, SHOWN_BYTES) }
+    }
+
+    pub(crate) fn field(document: &Value, field: &Value) -> Self {
+        Self::new(field.peek(), &document.path_to(field).unwrap_or_default())
+    }
+
+    pub(crate) fn joined(parts: &[Self]) -> Self {
+        let values = join(parts.iter().map(|part| &part.value), ", ");
+        Self::new(&values, &join(parts.iter().map(|part| &part.source), ", "))
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ReadAlert {
+    /// The ID in the [`AlertReport`].
+    pub hash: u64,
+    pub is_resolved: bool,
+    pub id: Sourced,
+    pub state: Sourced,
+    pub title: Sourced,
+}
+
+impl ReadAlert {
+    /// A firing alert that only an identical request repeats.
+    pub(crate) fn unidentified(digest: u64) -> Self {
+        let id = Sourced::new(&format!("{digest:016x}"), "a hash of the content");
+        Self { hash: digest, id, ..Self::default() }
+    }
+
+    const fn reported(&self) -> Alert {
+        if self.is_resolved { Alert::Resolved(self.hash) } else { Alert::Firing(self.hash) }
+    }
+}
+
+/// Something that the sender of an accepted request should correct.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Warning {
+    /// The path of the ID or the state.
+    MissingField(String),
+    MissingTitle(String),
+    /// The sender left out this many alerts.
+    Truncated(u64),
+    TooManyAlerts,
+    UrgentMarker,
+}
+
+impl fmt::Display for Warning {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::MissingField(path) => {
+                write!(f, "the field {path} is missing, so the alert is treated as firing")
+            }
+            Self::MissingTitle(path) => write!(f, "the title field {path} is missing"),
+            Self::Truncated(count) => write!(
+                f,
+                "the sender left out {count} of the alerts, so only their number is tracked: raise \
+                 its max_alerts"
+            ),
+            Self::TooManyAlerts => f.write_str(
+                "the request has too many alerts to track each one: send smaller groups",
+            ),
+            Self::UrgentMarker => f.write_str(
+                "[!urgent] in a request has no effect: only a webhook added with --urgent pages \
+                 people",
+            ),
+        }
+    }
+}
+
+/// When a request also ends the alerts of its group that it does not list.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Completeness {
+    #[default]
+    Never,
+    IfResolved,
+    Always,
+}
+
+#[derive(Default)]
+pub(crate) struct Reading {
+    pub alerts: Vec<ReadAlert>,
+    /// Further firing alerts, which the sender only counts.
+    pub unlisted: u64,
+    pub group: Option<u64>,
+    pub completeness: Completeness,
+    pub marks: Vec<Mark>,
+    /// The message's other lines only quote text, so what looks like a state there is none.
+    pub has_all_marks: bool,
+    /// Lines that replace the guessed headline.
+    pub heading: String,
+    pub warnings: Vec<Warning>,
+}
+
+impl Reading {
+    pub(crate) fn of(alert: ReadAlert) -> Self {
+        Self { alerts: vec![alert], ..Self::default() }
+    }
+
+    pub(crate) fn is_firing(&self) -> bool {
+        self.unlisted > 0 || self.alerts.iter().any(|alert| !alert.is_resolved)
+    }
+
+    /// Makes `alerts` the list that the report has, and returns the report.
+    pub(crate) fn finish(&mut self) -> AlertReport {
+        self.add_placeholders();
+        self.fit_to_limit();
+        let is_complete = match self.completeness {
+            Completeness::Never => false,
+            Completeness::IfResolved => !self.is_firing(),
+            Completeness::Always => true,
+        };
+        AlertReport {
+            alerts: self.alerts.iter().map(ReadAlert::reported).collect(),
+            group: self.group,
+            is_complete: is_complete && self.group.is_some(),
+        }
+    }
+
+    /// Numbers the unlisted alerts, so that a rising count adds an ID and a falling one does not.
+    fn add_placeholders(&mut self) {
+        let last = Some(self.unlisted).filter(|count| *count > PLACEHOLDERS);
+        let numbers = (1..=self.unlisted.min(PLACEHOLDERS)).chain(last);
+        self.alerts.extend(numbers.map(|number| ReadAlert {
+            hash: combine([hash(["unlisted"]), number]),
+            id: Sourced::new(&format!("unlisted alert {number}"), "the sender's count"),
+            ..ReadAlert::default()
+        }));
+    }
+
+    /// Replaces the firing alerts beyond the limit with one whose ID changes with any of theirs.
+    fn fit_to_limit(&mut self) {
+        if self.alerts.len() <= FIRING_ALERTS {
+            return;
+        }
+        self.warnings.push(Warning::TooManyAlerts);
+        self.alerts.sort_by_key(|alert| (alert.is_resolved, alert.hash));
+        if !self.alerts[FIRING_ALERTS].is_resolved {
+            let rest = self.alerts.drain(FIRING_ALERTS - 1..).filter(|alert| !alert.is_resolved);
+            let digest = combine_unordered(rest.map(|alert| alert.hash));
+            self.alerts.push(ReadAlert::unidentified(digest));
+        }
+        self.alerts.truncate(FIRING_ALERTS);
+    }
+}

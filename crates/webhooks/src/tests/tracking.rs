@@ -1,0 +1,226 @@
+//! The alerts that a request reports, and what a sequence of requests does to them.
+
+use super::{file, post, request};
+use crate::{Post, Request, Warning, read};
+use rustchat_chat::limits::FIRING_ALERTS;
+use rustchat_chat::push::{Alert, AlertFields};
+use rustchat_chat::text::alert_state::AlertState::{self, Bad, Good, Neutral};
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+/// The alerts that fire, by the contract of a report.
+#[derive(Default)]
+pub(super) struct Tracker {
+    fields: AlertFields,
+    firing: BTreeSet<(Option<u64>, u64)>,
+}
+
+impl Tracker {
+    fn naming([id, state, title]: [&str; 3], resolved: &[&str]) -> Self {
+        let resolved = resolved.iter().map(ToString::to_string).collect();
+        let fields =
+            AlertFields { id: id.into(), state: state.into(), title: title.into(), resolved };
+        Self { fields, ..Self::default() }
+    }
+
+    fn read(&self, body: impl ToString) -> Post {
+        let fields = self.fields.clone();
+        read(&Request { fields, is_dry_run: true, ..request(body.to_string()) }).unwrap()
+    }
+
+    /// Returns how many alerts begin, and how many end.
+    pub(super) fn send(&mut self, body: impl ToString) -> (usize, usize) {
+        let report = self.read(body).report;
+        assert!(report.alerts.len() <= FIRING_ALERTS);
+        let before = self.firing.clone();
+        self.firing.retain(|(group, id)| {
+            *group != report.group
+                || !(report.is_complete || report.alerts.contains(&Alert::Resolved(*id)))
+        });
+        for alert in report.alerts {
+            if let Alert::Firing(id) = alert {
+                self.firing.insert((report.group, id));
+            }
+        }
+        (self.firing.difference(&before).count(), before.difference(&self.firing).count())
+    }
+}
+
+fn group(firing: Range<usize>, resolved: Range<usize>, truncated: usize) -> String {
+    let alert = |status, host| json!({ "status": status, "labels": { "host": host } });
+    let status = if firing.is_empty() { "resolved" } else { "firing" };
+    let resolved = resolved.map(|host| alert("resolved", host));
+    let alerts: Vec<_> = firing.map(|host| alert("firing", host)).chain(resolved).collect();
+    json!({ "groupKey": "g", "status": status, "truncatedAlerts": truncated, "alerts": alerts })
+        .to_string()
+}
+
+fn labels(post: &Post) -> Vec<(&str, AlertState)> {
+    let texts = post.texts.iter().zip(&post.labels);
+    texts.flat_map(|(text, all)| all.iter().map(|it| (&text[it.range.clone()], it.state))).collect()
+}
+
+/// Each paragraph of the file has a sender, the word that tells its alert from another, a body that
+/// fires, and one that resolves it.
+#[test]
+fn a_sender_ends_its_own_alert_and_no_other() {
+    let mut wrong = Vec::new();
+    for paragraph in file("pairs", "events").trim_end().split("\n\n") {
+        let [label, firing, resolved] = paragraph.lines().collect::<Vec<_>>()[..] else {
+            panic!("{paragraph}")
+        };
+        let other = firing.replace(label.split_once(": ").unwrap().1, "zz9");
+        let redelivered = firing.replace("delivery-1", "delivery-3");
+        let mut tracker = Tracker::default();
+        let steps =
+            [firing, &redelivered, &other, resolved, &other, firing].map(|it| tracker.send(it));
+        if steps != [(1, 0), (0, 0), (1, 0), (0, 1), (0, 0), (1, 0)] {
+            let read = [firing, resolved].map(|body| tracker.read(body).explanation);
+            wrong.push(format!("{label} {steps:?} {read:?}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn the_alerts_of_a_group_begin_and_end_individually() {
+    let mut tracker = Tracker::default();
+    assert_eq!(tracker.send(group(0..2, 0..0, 0)), (2, 0));
+    assert_eq!(tracker.send(group(0..3, 0..0, 0)), (1, 0));
+    assert_eq!(tracker.send(group(1..3, 0..1, 0)), (0, 1));
+    assert_eq!(tracker.send(group(2..3, 0..0, 0)), (0, 1));
+    let without_key = |hosts| group(hosts, 0..0, 0).replace("groupKey", "other");
+    assert_eq!([0..1, 1..2].map(|hosts| tracker.send(without_key(hosts))), [(1, 0); 2]);
+    let counted = ["FIRING:1", "FIRING:3", "FIRING:2", "RESOLVED"];
+    let steps = counted.map(|tag| tracker.send(json!({ "text": format!("[{tag}] HostDown") })));
+    assert_eq!(steps, [(1, 0), (2, 0), (0, 1), (0, 2)]);
+}
+
+#[test]
+fn a_truncated_or_oversized_group_that_grows_has_a_new_alert() {
+    let mut tracker = Tracker::default();
+    assert_eq!(tracker.send(group(0..2, 0..0, 1)), (3, 0));
+    assert_eq!(tracker.send(group(0..2, 0..0, 3)), (2, 0));
+    assert_eq!(tracker.send(group(1..2, 0..0, 2)), (0, 0));
+    assert_eq!(tracker.send(group(0..0, 0..2, 2)), (0, 5));
+    assert_eq!(tracker.read(group(0..2, 0..0, 7)).warnings, [Warning::Truncated(7)]);
+    for count in 5000..5002 {
+        assert_ne!(tracker.send(group(0..2, 0..0, count)).0, 0);
+    }
+    for count in FIRING_ALERTS..FIRING_ALERTS + 3 {
+        assert_ne!(tracker.send(group(0..count, 0..0, 0)).0, 0);
+    }
+    assert_eq!(tracker.send(group(0..0, 0..FIRING_ALERTS + 2, 0)), (0, FIRING_ALERTS));
+}
+
+#[test]
+fn the_items_of_a_batch_are_separate_alerts() {
+    let item = |id, state| json!({ "alertId": id, "state": state });
+    let mut tracker = Tracker::default();
+    assert_eq!(tracker.send(json!([item(1, "open"), item(2, "open")])), (2, 0));
+    assert_eq!(tracker.send(json!({ "alerts": [item(1, "closed"), item(3, "open")] })), (1, 1));
+}
+
+#[test]
+fn the_outcome_decides_the_heading_and_its_colour() {
+    let warning = AlertState::Warning;
+    let scan = |result| json!({ "scanStatus": "COMPLETED", "scan": { "resultStatus": result } });
+    let job = |message| json!({ "State": "COMPLETED", "Message": message });
+    let mut wrong = Vec::new();
+    for (body, tag, colour) in [
+        (json!({ "detail": scan("THREATS_FOUND") }), "[THREATS FOUND]", Bad),
+        (scan("NO_THREATS_FOUND"), "[COMPLETED]", Neutral),
+        (json!({ "type": "push", "status_message": "Still Failing" }), "[STILL FAILING]", Bad),
+        (json!({ "action": "resolve", "severityLowercase": "error" }), "[RESOLVE]", Good),
+        (json!({ "action": "trigger", "severityLowercase": "error" }), "[TRIGGER]", Bad),
+        (json!({ "eventType": "ALERT_NOTIFICATION_CLEAR" }), "[ALERT NOTIFICATION CLEAR]", Good),
+        (json!({ "event": "incident.task.closed" }), "[INCIDENT TASK CLOSED]", warning),
+        (job("The backup was completed successfully."), "[COMPLETED]", Good),
+        (job("The backup was not completed successfully."), "[COMPLETED]", Neutral),
+        (json!({ "status": "Activated" }), "[ACTIVATED]", Bad),
+        (json!({ "status": "Deactivated" }), "[DEACTIVATED]", Good),
+        (json!({ "event": "new_item", "item": { "level": "error" } }), "[NEW ITEM]", Bad),
+        (json!({ "event": "created", "severity": 9 }), "[CREATED]", Bad),
+        (json!({ "monitorName": "Shop", "alertDetails": "Connection Timeout" }), "[TIMEOUT]", Bad),
+        (json!({ "Event Message": "Replication task has stopped." }), "[STOPPED]", warning),
+        (json!({ "title": "Logins", "event": { "alert": true } }), "[ALERT]", warning),
+    ] {
+        let post = post(body.to_string());
+        let is_resolved = matches!(post.report.alerts[..], [Alert::Resolved(_)]);
+        if labels(&post) != [(tag, colour)] || is_resolved != (colour == Good) {
+            wrong.push(format!("{body}: {:?} {:?}", labels(&post), post.report));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn a_group_has_labels_in_all_its_messages_and_none_in_its_annotations() {
+    let quoting = r#""annotations":{"summary":"since 9\n[OK] web"},"labels""#;
+    let post = post(group(0..1000, 1000..1001, 0).replace(r#""labels""#, quoting));
+    assert!(post.texts.len() > 1);
+    let head = [("[FIRING:1000, RESOLVED:1]", Bad)];
+    assert_eq!(
+        labels(&post),
+        [&head[..], &[("firing", Bad); 1000], &[("resolved", Good)]].concat()
+    );
+}
+
+#[test]
+fn named_fields_replace_the_guesses() {
+    let mut tracker = Tracker::naming(["m.nr,ort", "m.lage", "m.was"], &["Behoben", "0"]);
+    let body = |nr, lage, was| json!({ "m": { "nr": nr, "lage": lage, "was": was }, "ort": "a" });
+    assert_eq!(tracker.send(body(1, "akut", "Platte voll")), (1, 0));
+    assert_eq!(tracker.send(body(2, "ok", "Platte voll")), (1, 0));
+    assert_eq!(tracker.send(body(1, "behoben", "")), (0, 1));
+    let post = tracker.read(body(2, "0", "Platte frei @all"));
+    assert!(post.texts[0].starts_with("[RESOLVED] Platte frei ＠all\n"), "{:?}", post.texts);
+    assert_eq!(labels(&post), [("[RESOLVED]", Good)]);
+    assert_eq!(post.explanation[0].id.value, "2, a");
+}
+
+#[test]
+fn a_named_state_or_title_leaves_the_id_to_be_guessed() {
+    let mut tracker = Tracker::naming(["", "code", "was"], &["0"]);
+    let body = |code, was| json!({ "host": "db1", "code": code, "was": was });
+    let steps = [body(2, "Platte"), body(2, "Last"), body(0, "Platte")].map(|it| tracker.send(it));
+    assert_eq!(steps, [(1, 0), (1, 0), (0, 1)]);
+    for paths in
+        [["", "", "alerts.labels.host"], ["", "status", ""], ["alerts.labels.host", "", ""]]
+    {
+        let mut tracker = Tracker::naming(paths, &[]);
+        let steps = [group(0..2, 0..0, 0), group(1..3, 0..1, 0)].map(|it| tracker.send(it));
+        assert_eq!(steps, [(2, 0), (1, 1)], "{paths:?}");
+    }
+}
+
+#[test]
+fn a_path_leads_through_lists_and_names_with_dots() {
+    let body =
+        |first| json!({ "d": [{ "l": [{ "k.id": 1, "s": first }, { "k.id": 2, "s": "down" }] }] });
+    for id in ["d.l.k.id", ".d[].l[].k.id", "$.d[0].l[*].k.id"] {
+        let mut tracker = Tracker::naming([id, "d.l.s", ""], &[]);
+        assert_eq!(["down", "up"].map(|it| tracker.send(body(it))), [(2, 0), (0, 1)], "{id}");
+    }
+}
+
+#[test]
+fn a_request_without_a_named_field_fires_with_a_warning() {
+    let mut tracker = Tracker::naming(["nr", "lage", ""], &["ok"]);
+    for (body, path) in [
+        (r#"{"lage":"ok","host":"a"}"#, "nr"),
+        (r#"{"lage":"ok","host":"b"}"#, "nr"),
+        (r#"{"nr":1,"status":"resolved"}"#, "lage"),
+        ("[RESOLVED] disk", "nr"),
+    ] {
+        assert_eq!(tracker.send(body), (1, 0), "{body}");
+        assert!(tracker.read(body).warnings.contains(&Warning::MissingField(path.into())));
+    }
+}
+
+#[test]
+fn a_named_field_does_not_expose_a_password() {
+    let post = Tracker::naming(["password", "s", ""], &[]).read(r#"{"password":"hunter2","s":1}"#);
+    assert!(!post.texts[0].contains("hunter2"), "{:?}", post.texts);
+}
