@@ -444,6 +444,9 @@ impl<E> Driver<E> {
 
     /// Carries out the session's outputs.
     fn act(&mut self) -> Result<(), ClientError> {
+        if self.session.is_live() {
+            self.shared.has_paging.store(self.session.has_paging(), Ordering::Relaxed);
+        }
         while let Some(output) = self.session.pop() {
             match output {
                 Output::Send(request) => {

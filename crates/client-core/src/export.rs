@@ -86,7 +86,8 @@ async fn write_timeline(
     let times = request.from_ms..request.to_ms;
     let (events, silent) = events(client, request.from_ms).await;
     let mut events = events.into_iter().filter(|event| times.contains(&event.at_ms)).peekable();
-    let mut transcript = Transcript::new(request.format, &request.conversation);
+    let mut transcript =
+        Transcript::new(request.format, &request.conversation).read_by(&request.own_name);
     out.write_all(transcript.head(request.from_ms, request.to_ms.min(now_ms())).as_bytes())?;
     if client.is_read_only() && request.format == ExportFormat::Markdown {
         out.write_all(transcript.caveat(NO_MAJORITY).as_bytes())?;

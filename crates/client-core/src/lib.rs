@@ -27,6 +27,7 @@ mod log_entries;
 mod marks;
 mod move_timers;
 mod options;
+pub mod paging;
 mod presence;
 mod reachability;
 mod requests;

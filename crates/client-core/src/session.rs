@@ -214,6 +214,10 @@ impl Session {
         self.features.contains(ServerFeatures::EDITS)
     }
 
+    pub(crate) const fn has_paging(&self) -> bool {
+        self.features.contains(ServerFeatures::PAGING)
+    }
+
     /// Sets whether messages are waiting that have no send number yet.
     pub const fn hold(&mut self, holds: bool) {
         self.holds = holds;

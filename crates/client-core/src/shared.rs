@@ -44,6 +44,8 @@ pub(super) struct ClientShared {
     pub log_entries: LogEntries,
     pub details: Mutex<AllDetails>,
     pub wants_people: AtomicBool,
+    /// See [`crate::Client::has_paging`].
+    pub has_paging: AtomicBool,
     /// The server of the last connection; `None` for a guest.
     pub server: Mutex<Option<OwnServer>>,
     /// Why the client ended.

@@ -3,8 +3,10 @@
 
 use super::markdown::{self, escaped};
 use super::message_object::{FileObject, MessageObject, note_of, text_of};
-use rustchat_chat::ids::MessageId;
-use rustchat_chat::messages::{Body, BodyKind, Run};
+use crate::paging::{is_mention_line, is_outcome, outcome_note, without_mention_line};
+use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::messages::{Acknowledgement, Body, BodyKind, Run};
+use rustchat_chat::push::Urgency;
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rooms::note_text::Sentence;
 use rustchat_chat::text::{colours, markup, printable, printable_json, printable_lines};
@@ -61,9 +63,10 @@ pub struct Transcript {
     format: ExportFormat,
     /// `#ops`, or the name of the other user.
     title: String,
+    own_name: String,
     quotable: BTreeMap<MessageId, QuotedMessage>,
-    /// IDs of the messages in `quotable`, oldest first, for eviction.
-    order: VecDeque<MessageId>,
+    /// The messages in `quotable`, oldest first.
+    order: VecDeque<(Seq, MessageId)>,
     open: Option<OpenEntry>,
     /// Describes or links the files of the messages that follow.
     pub files: BTreeMap<MessageId, FileObject>,
@@ -89,16 +92,43 @@ struct PinObject<'a> {
     pinned: Option<&'a str>,
 }
 
+/// A message of the timeline as JSON, with what it says about paging. The keys are sorted.
+#[derive(Serialize)]
+struct EntryObject<'a> {
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    acknowledgements: Vec<AcknowledgementObject<'a>>,
+    #[serde(flatten)]
+    message: MessageObject<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    urgency: Option<&'static str>,
+}
+
+#[derive(Serialize)]
+struct AcknowledgementObject<'a> {
+    at: String,
+    by: &'a str,
+    /// The urgent message's ID, if it is known.
+    id: Option<String>,
+    seq: Seq,
+    taken: bool,
+}
+
 impl Transcript {
     pub fn new(format: ExportFormat, title: &str) -> Self {
         Self {
             format,
             title: title.to_owned(),
+            own_name: String::new(),
             quotable: BTreeMap::new(),
             order: VecDeque::new(),
             open: None,
             files: BTreeMap::new(),
         }
+    }
+
+    /// Sets the name of the exporting user, who is the second member of a direct conversation.
+    pub(super) fn read_by(self, own_name: &str) -> Self {
+        Self { own_name: own_name.to_owned(), ..self }
     }
 
     /// The heading of the transcript. The times are in milliseconds of UNIX time.
@@ -145,6 +175,8 @@ impl Transcript {
     pub fn run(&mut self, run: &Run, author: &str) -> String {
         let mut out = String::new();
         for (offset, body) in (0..).zip(&run.bodies) {
+            let note = self.outcome_as_note(run, body, author);
+            let body = note.as_ref().unwrap_or(body);
             if let Some(sentence) = self.foldable(body, author) {
                 out += &self.fold(run.at_ms, sentence);
             } else {
@@ -158,10 +190,21 @@ impl Transcript {
                 message.summary = summary(body);
             }
             let author = author.to_owned();
-            let summary = summary(body);
-            self.remember(run.id(offset), QuotedMessage { author, at_ms: run.at_ms, summary });
+            // A long alert has its mention line as a message of its own.
+            let is_heading =
+                body.metadata().urgency.is_some() && text_of(body).is_some_and(is_mention_line);
+            let next = run.bodies.get(offset as usize + 1).filter(|_| is_heading);
+            let quoted =
+                QuotedMessage { author, at_ms: run.at_ms, summary: summary(next.unwrap_or(body)) };
+            self.remember(run.first_seq + offset, run.id(offset), quoted);
         }
         out
+    }
+
+    fn outcome_as_note(&self, run: &Run, body: &Body, author: &str) -> Option<Body> {
+        let other = if author == self.own_name { &self.title } else { &self.own_name };
+        let note = is_outcome(run, body).then(|| outcome_note(body, other))?;
+        Some(note.body().referring_to(body.refers_to).with_metadata(body.metadata().clone()))
     }
 
     /// The sentence of a note that has no text and refers to no message. JSON lists every note.
@@ -219,10 +262,49 @@ impl Transcript {
 
     fn message(&self, run: &Run, offset: u64, body: &Body, author: &str) -> String {
         if self.format == ExportFormat::Json {
-            return json(&self.object(run, offset, body, author).referring(body));
+            return json(&self.entry(self.object(run, offset, body, author), body));
+        }
+        let acknowledgements = body.metadata().acknowledgements.iter();
+        let acknowledged: String =
+            acknowledgements.map(|it| self.acknowledgement(run, it)).collect();
+        if body.kind == BodyKind::Note && !acknowledged.is_empty() {
+            return acknowledged;
         }
         let link = self.files.get(&run.id(offset)).and_then(|file| self.link(file));
-        self.in_words(run, body, author) + &link.unwrap_or_default()
+        self.in_words(run, body, author) + &link.unwrap_or_default() + &acknowledged
+    }
+
+    fn entry<'a>(&self, message: MessageObject<'a>, body: &'a Body) -> EntryObject<'a> {
+        let object = |it: &'a Acknowledgement| AcknowledgementObject {
+            at: at(it.at_ms),
+            by: &it.name,
+            id: self.id_at(it.seq).map(|id| id.to_string()),
+            seq: it.seq,
+            taken: it.is_taken,
+        };
+        EntryObject {
+            acknowledgements: body.metadata().acknowledgements.iter().map(object).collect(),
+            message: message.referring(body),
+            urgency: body.metadata().urgency.map(|urgency| match urgency {
+                Urgency::Urgent => "urgent",
+                Urgency::Drill => "drill",
+            }),
+        }
+    }
+
+    /// The entry of an acknowledgement. Those of many recipients are recorded some time later.
+    fn acknowledgement(&self, run: &Run, acknowledgement: &Acknowledgement) -> String {
+        let Acknowledgement { seq, name, at_ms, is_taken } = acknowledgement;
+        let verb = if *is_taken { "took" } else { "acknowledged" };
+        let message =
+            self.id_at(*seq).map_or_else(|| format!("message {seq}"), |id| self.reference(id));
+        let when = if *at_ms == run.at_ms { String::new() } else { format!(" at {}", at(*at_ms)) };
+        self.line(run.at_ms, &self.plain(&format!("{name} {verb} {message}{when}")), "")
+    }
+
+    fn id_at(&self, seq: Seq) -> Option<MessageId> {
+        let index = self.order.binary_search_by_key(&seq, |(seq, _)| *seq).ok()?;
+        self.order.get(index).map(|(_, id)| *id)
     }
 
     /// The last line of an entry whose file was saved.
@@ -317,11 +399,11 @@ impl Transcript {
         }
     }
 
-    fn remember(&mut self, id: MessageId, origin: QuotedMessage) {
+    fn remember(&mut self, seq: Seq, id: MessageId, origin: QuotedMessage) {
         self.quotable.insert(id, origin);
-        self.order.push_back(id);
+        self.order.push_back((seq, id));
         if self.order.len() > REMEMBERED
-            && let Some(oldest) = self.order.pop_front()
+            && let Some((_, oldest)) = self.order.pop_front()
         {
             self.quotable.remove(&oldest);
         }
@@ -345,6 +427,7 @@ fn summary(body: &Body) -> String {
         None => "a message".to_owned(),
         Some(text) => {
             let text = &colours::strip(text);
+            let text = without_mention_line(text);
             let block = markup::code(text).into_iter().next().filter(|code| code.whole.start == 0);
             let start = block.filter(|code| code.info.is_some()).map_or(0, |it| it.content.start);
             let line = text[start..].lines().next().unwrap_or_default();
@@ -357,7 +440,8 @@ fn summary(body: &Body) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, NodeId, Seq, UserId};
+    use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, NodeId, SYSTEM_GROUP, UserId};
+    use rustchat_chat::messages::Metadata;
     use rustchat_report::event_words::LineTone;
 
     fn run(first_number: u64, bodies: Vec<Body>) -> Run {
@@ -522,6 +606,48 @@ mod tests {
              2023-11-14T22:14:20.003Z ann invited fay\n"
         );
         assert_eq!(written(ExportFormat::Json).lines().count(), 6);
+    }
+
+    fn acknowledging(body: Body, name: &str, ms: u64, is_taken: bool) -> Body {
+        let at_ms = 1_700_000_000_000 + ms;
+        let acknowledgements =
+            vec![Acknowledgement { seq: Seq(1), name: name.to_owned(), at_ms, is_taken }];
+        body.with_metadata(Metadata { acknowledgements, ..Metadata::default() })
+    }
+
+    #[test]
+    fn every_format_says_who_acknowledged_which_alert_and_when() {
+        let alert = run(1, vec![Body::text("[!urgent] @bob @oncall\ndb1 is down")]);
+        let note = Note::Acknowledged("bob".to_owned()).body().referring_to(Some(alert.id(0)));
+        let note = run(5, vec![acknowledging(note, "bob", 3, false)]);
+        let take = run(6, vec![acknowledging(Body::text("take"), "cho", 6, true)]);
+        let written = |format| {
+            let mut transcript = Transcript::new(format, "#ops");
+            [(&alert, "ci"), (&note, "ci"), (&take, "cho")].map(|(run, by)| transcript.run(run, by))
+        };
+        let quote = "\"db1 is down\" (ci, 2023-11-14T22:13:20.001Z)";
+        for [_, note, take] in [ExportFormat::Text, ExportFormat::Markdown].map(written) {
+            let expected = format!(" bob acknowledged {quote} at 2023-11-14T22:13:20.003Z\n");
+            assert!(note.ends_with(&expected) && note.lines().count() == 1, "{note}");
+            assert!(take.ends_with(&format!(" cho took {quote}\n")), "{take}");
+        }
+        let take: serde_json::Value =
+            serde_json::from_str(&written(ExportFormat::Json)[2]).unwrap();
+        let id = alert.id(0).to_string();
+        let at = "2023-11-14T22:13:20.006Z";
+        let expected =
+            serde_json::json!([{ "at": at, "by": "cho", "id": id, "seq": 1, "taken": true }]);
+        assert_eq!((&take["acknowledgements"], &take["text"]), (&expected, &"take".into()));
+    }
+
+    #[test]
+    fn the_outcome_of_a_direct_message_is_a_system_message() {
+        let metadata = Metadata { is_unanswered: true, ..Metadata::default() };
+        let body = Body::reply("[rustchat] …", MessageId::default()).with_metadata(metadata);
+        let outcome = Run { group: SYSTEM_GROUP, ..run(2, vec![body]) };
+        let written = |format, by| Transcript::new(format, "bob").read_by("ann").run(&outcome, by);
+        assert!(written(ExportFormat::Text, "ann").contains("ann got no answer from bob"));
+        assert!(written(ExportFormat::Json, "bob").contains(r#""note":"unanswered ann""#));
     }
 
     #[test]

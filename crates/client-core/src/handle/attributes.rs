@@ -17,6 +17,11 @@ impl Client {
         self.shared.details.lock().clone()
     }
 
+    /// Whether the last server had teams, mutes and "away until", and said who cannot be paged.
+    pub fn has_paging(&self) -> bool {
+        self.shared.has_paging.load(Ordering::Relaxed)
+    }
+
     /// Subscribes to the directory of all users and bots, which arrives as
     /// [`ClientEvent::People`](crate::ClientEvent::People). Presence then covers all of them.
     pub fn watch_people(&self) {

@@ -77,6 +77,7 @@ impl Client {
             log_entries: LogEntries::default(),
             details: Mutex::default(),
             wants_people: AtomicBool::new(false),
+            has_paging: AtomicBool::new(false),
             spool: Arc::new(Spool::open(device.spool_directory(), outbox.uploads())),
             line: Default::default(),
             removed_copies,
