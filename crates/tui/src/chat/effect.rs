@@ -106,10 +106,9 @@ pub(crate) enum Effect {
         /// Status text shown on success.
         done: String,
     },
-    /// Answer an urgent message.
+    /// Acknowledge or take an urgent message.
     Acknowledge {
-        conversation: ConversationId,
-        seq: Seq,
+        attribute: Attribute,
         /// Names the message in the outcome, such as `bob in #ops`.
         origin: String,
     },
@@ -132,6 +131,7 @@ pub(crate) enum Effect {
         others: Vec<ConversationId>,
     },
     Push(PushEffect),
+    Teams(TeamsEffect),
     /// Search or export messages.
     Search(SearchEffect),
     /// Send, save or show a file.
@@ -229,6 +229,21 @@ pub(crate) enum NotificationKind {
     Summary,
     /// A round of an urgent message.
     Urgent,
+    /// Nobody has acknowledged an urgent message of the user.
+    Unanswered,
+}
+
+/// A request that is answered with all teams.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum TeamsEffect {
+    /// For completion and highlighting.
+    Refresh,
+    /// Show this team, or all.
+    Show(Option<String>),
+    Replace {
+        team: String,
+        members: Vec<String>,
+    },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

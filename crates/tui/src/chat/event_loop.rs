@@ -44,7 +44,7 @@ impl<'a> Events<'a> {
             self.receiver = None;
             return vec![Msg::Ended];
         }
-        let mut messages = Vec::new();
+        let mut messages = vec![Msg::HasPaging(self.client.has_paging())];
         for event in events {
             let sent = sent(self.client, &event);
             messages.extend(committed(self.client, &event));

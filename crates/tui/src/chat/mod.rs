@@ -25,7 +25,7 @@ mod view;
 
 pub use effects::memory_file::erase_texts;
 pub use effects::push;
-pub use text::emoji;
+pub use text::{emoji, off_duty};
 
 use crate::theme::Theme;
 use effects::display;

@@ -1,6 +1,6 @@
 //! Everything that can happen to the chat: keys, client events, time, and the answers to effects.
 
-use super::effect::{MemberQuery, RoomsFor};
+use super::effect::{MemberQuery, RoomsFor, TeamsEffect};
 use super::model::ChatKey;
 use super::model::conversation::tray::{AttachedFiles, LocalFile};
 use super::model::list::Collection;
@@ -14,7 +14,7 @@ use rustchat_chat::text::message_link::MessageLink;
 use rustchat_client_core::{
     ClientError, ClientEvent, FoundUser, LocalId, Saved, SearchError, SearchPart,
 };
-use rustchat_wire::message::{ConversationInfo, Member};
+use rustchat_wire::message::{ConversationInfo, Member, TeamInfo};
 use std::sync::Arc;
 
 /// Input of `update`.
@@ -32,6 +32,13 @@ pub(crate) enum Msg {
     /// Whether the terminal has focus.
     Focus(bool),
     Client(ClientEvent),
+    /// See [`rustchat_client_core::Client::has_paging`].
+    HasPaging(bool),
+    /// The answer to `Effect::Teams`.
+    Teams {
+        request: TeamsEffect,
+        result: Result<Vec<TeamInfo>, ClientError>,
+    },
     /// The client stopped.
     Ended,
     /// Own messages were committed, with consecutive sequence numbers.

@@ -17,6 +17,7 @@ mod message_links;
 mod names;
 mod overlays;
 mod pages;
+mod paging;
 mod people;
 mod plain;
 mod presence;

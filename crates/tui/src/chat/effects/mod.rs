@@ -15,5 +15,6 @@ pub mod push;
 mod rooms;
 pub(super) mod runner;
 mod search;
+mod teams;
 mod uploads;
 pub(super) mod urgent;

@@ -5,14 +5,14 @@ use super::memory_file::MemoryFile;
 use super::outgoing::{FLUSH_TIMEOUT, Outgoing};
 use super::rooms::{self, change_room, invite};
 use super::search::{export, export_loaded, search};
-use super::{downloads, message_links, programs, push, uploads, urgent};
+use super::{downloads, message_links, programs, push, teams, uploads, urgent};
 use crate::chat::effect::{Effect, FileEffect, SearchEffect};
 use crate::chat::model::ChatKey;
 use crate::chat::model::list::Collection;
 use crate::chat::model::memory::Memory;
 use crate::chat::msg::Msg;
 use rustchat_chat::command::Attribute;
-use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
+use rustchat_chat::ids::{MessageId, SeqRange};
 use rustchat_chat::limits;
 use rustchat_client_core::{Client, LocalId, WaitingState, Withdrawal};
 use tokio::sync::{mpsc, watch};
@@ -99,7 +99,8 @@ impl EffectRunner {
             Effect::Members { room } => self.ask(move |client| async move {
                 Msg::Members { room, result: client.room_members(room).await }
             }),
-            Effect::FindMembers(query) => self.ask(move |client| async move {
+            Effect::FindMembers(mut query) => self.ask(move |client| async move {
+                teams::remove_from(&client, &mut query).await;
                 Msg::FoundMembers { result: rooms::find_members(&client, &query).await, query }
             }),
             Effect::Collect(of) => self.ask(move |client| collect(client, of)),
@@ -110,9 +111,7 @@ impl EffectRunner {
                 let result = client.set_attribute(attribute).await;
                 Msg::EffectDone(result.map(|()| done).map_err(|why| format!("Not changed: {why}")))
             }),
-            Effect::Acknowledge { conversation, seq, origin } => {
-                self.acknowledge(conversation, seq, origin)
-            }
+            Effect::Acknowledge { attribute, origin } => self.acknowledge(attribute, origin),
             Effect::MarkUnread { chat, mark } => self.ask(move |client| async move {
                 let result = client.set_attribute(Attribute::UnreadMark(mark)).await;
                 Msg::MarkedUnread { chat, result }
@@ -126,6 +125,7 @@ impl EffectRunner {
                 self.ask(|client| message_links::follow(client, link, others));
             }
             Effect::Push(effect) => self.ask(|client| push::run(client, effect)),
+            Effect::Teams(request) => self.ask(|client| teams::run(client, request)),
             Effect::Search(effect) => self.search(effect),
             Effect::OpenLink(link) => {
                 self.ask(move |_| async move { Msg::EffectDone(programs::open_link(link).await) });
@@ -166,17 +166,19 @@ impl EffectRunner {
     }
 
     /// Unlike other requests, this gets time to finish when the screen closes.
-    fn acknowledge(&self, conversation: ConversationId, seq: Seq, origin: String) {
+    fn acknowledge(&self, attribute: Attribute, origin: String) {
         let client = self.client.clone();
         let answers = self.answers.clone();
         let stop = self.stop.clone();
         self.tasks.spawn(async move {
-            let sending = client.set_attribute(Attribute::Acknowledge { conversation, seq });
+            let command =
+                if matches!(attribute, Attribute::Take { .. }) { "/take" } else { "/ack" };
+            let sending = client.set_attribute(attribute);
             let deadline = async {
                 stop.cancelled().await;
                 tokio::time::sleep(FLUSH_TIMEOUT).await;
             };
-            let outcome = urgent::outcome(&origin, sending, deadline).await;
+            let outcome = urgent::outcome(command, &origin, sending, deadline).await;
             drop(answers.send(outcome).await);
         });
     }

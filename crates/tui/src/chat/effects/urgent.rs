@@ -6,6 +6,7 @@ use rustchat_client_core::ClientError;
 
 /// Waits for `sending`, at most until `deadline` resolves. `origin` is such as `bob in #ops`.
 pub(crate) async fn outcome(
+    command: &str,
     origin: &str,
     sending: impl Future<Output = Result<(), ClientError>>,
     deadline: impl Future<Output = ()>,
@@ -17,7 +18,7 @@ pub(crate) async fn outcome(
     };
     let why = match result {
         Ok(()) => return Msg::EffectDone(Ok(format!("You have answered {origin}"))),
-        Err(ClientError::Timeout) => "no server has confirmed it. Type /ack again".to_owned(),
+        Err(ClientError::Timeout) => format!("no server has confirmed it. Type {command} again"),
         Err(why) => why.to_string(),
     };
     Msg::NotAcknowledged(format!("Your answer to {origin} was not sent: {why}"))

@@ -128,6 +128,7 @@ fn as_mention(word: Word) -> Word {
 /// Lists the names that fit while one is typed after an `@`. The input stays as it is until the
 /// user chooses one.
 pub(super) fn offer(model: &mut Model) {
+    model.teams.is_needed |= TypedWord::of(model).has_sign;
     let typed = TypedWord::of(model);
     if !typed.has_sign || markup::ends_in_code(typed.before) || model.overlays.has(Layer::Search) {
         return;
@@ -143,8 +144,17 @@ fn candidates(model: &Model, typed: &TypedWord<'_>) -> Vec<Word> {
     let here = || {
         // A whole name stays, also if it is the beginning of a member's.
         let whole = Some(typed.word.to_lowercase()).filter(|name| model.user_named(name).is_some());
+        let has_teams = typed.kind() == Some(Kind::Message) && may_mention(model, typed);
+        let teams = model.teams.names().filter(|_| has_teams);
         typed.matching(
-            model.chats.current().map(people).unwrap_or_default().into_iter().chain(whole),
+            model
+                .chats
+                .current()
+                .map(people)
+                .unwrap_or_default()
+                .into_iter()
+                .chain(teams)
+                .chain(whole),
         )
     };
     let users = || {
@@ -163,6 +173,7 @@ fn candidates(model: &Model, typed: &TypedWord<'_>) -> Vec<Word> {
             let cluster = |name: String| Some(format!("{EVERYBODY}@{}", name.split_once('@')?.1));
             typed.matching(users().chain(own_rooms(model)).filter_map(cluster))
         }
+        Some(Kind::Team) => return typed.matching(model.teams.names()),
         Some(Kind::Member) => return here(),
         Some(Kind::User | Kind::Users) => typed.matching(users()),
         Some(Kind::Name) => typed.matching(users().chain(rooms())),

@@ -3,7 +3,7 @@
 use super::sending::{self, is_bundle_offered, write};
 use super::{
     catch_up, choice, commands, completion, help, intent, list, lookups, message_keys, navigation,
-    rooms, search, selection, switcher, targets, typing, uploads, urgent, viewer,
+    responses, rooms, search, selection, switcher, targets, typing, uploads, urgent, viewer,
 };
 use crate::chat::effect::Effect;
 use crate::chat::model::commands::{Call, call};
@@ -230,7 +230,10 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
         model.show_error(why);
         return;
     }
-    if intent::enter(model, body(&text), effects) || uploads::enter(model, body(&text), effects) {
+    if intent::enter(model, body(&text), effects)
+        || uploads::enter(model, body(&text), effects)
+        || responses::enter(model, body(&text), effects)
+    {
         return;
     }
     let texts = match sending::parts(model, body(&text)) {

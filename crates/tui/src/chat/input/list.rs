@@ -84,8 +84,7 @@ pub(super) fn on_members(
     let entries = result.map(|mut all| {
         all.sort_by(|a, b| (Reverse(a.role), &a.name).cmp(&(Reverse(b.role), &b.name)));
         let last = |user: UserId| if Some(user) == model.me { None } else { last };
-        let entry =
-            |it: &Member| Entry::of_member(it, &model.people.about(Some(it.user)), last(it.user));
+        let entry = |it: &Member| Entry::of_member(it, &model.about(Some(it.user)), last(it.user));
         all.iter().map(entry).collect()
     });
     fill(model, &ListKind::Members(room), entries);

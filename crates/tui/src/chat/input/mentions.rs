@@ -5,6 +5,7 @@ use crate::chat::model::notices::notice;
 use crate::chat::model::{Chat, ChatKey, Content, Model, Scroll};
 use rustchat_chat::ids::Format;
 use rustchat_chat::messages::{Body, BodyKind, Run};
+use rustchat_chat::push::Urgency;
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::text::mentions::{self, Mentions};
@@ -21,6 +22,9 @@ pub(super) fn on_sent(model: &mut Model, run: &Run, effects: &mut Vec<Effect>) {
         let Some(chat) = model.chats.by_id(run.conversation) else {
             return;
         };
+        if is_checked_by_servers(model, chat, body) {
+            continue;
+        }
         let key = chat.key;
         let mut names = addressed(model, chat, &String::from_utf8_lossy(body.data()));
         let mut remarks = Vec::new();
@@ -29,6 +33,8 @@ pub(super) fn on_sent(model: &mut Model, run: &Run, effects: &mut Vec<Effect>) {
         } else if body.kind == BodyKind::Text {
             remarks.extend(take_surplus(model, body, &mut names));
             names.retain(|name| is_disabled(model, name) || !has_member(chat, name));
+            // In a room, the servers warn of a team's members who are not notified.
+            names.retain(|name| chat.room.is_none() || !model.teams.has(name));
             if chat.room.is_none() {
                 remarks = unreached(model, chat, &names, &chat.roster.members);
             } else if !names.is_empty() {
@@ -41,6 +47,15 @@ pub(super) fn on_sent(model: &mut Model, run: &Run, effects: &mut Vec<Effect>) {
     }
 }
 
+/// Whether the servers warn of the people whom this urgent message, or this edit of one, leaves out.
+fn is_checked_by_servers(model: &Model, chat: &Chat, body: &Body) -> bool {
+    let is_urgent = match body.kind {
+        BodyKind::Edit => body.refers_to.is_some_and(|id| model.urgent_by_id(id).is_some()),
+        _ => Urgency::of(body.data()) == Some(Urgency::Urgent),
+    };
+    is_urgent && model.has_paging && chat.room.is_some() && !chat.title.contains('@')
+}
+
 /// Handles the answer to [`Effect::FindMembers`]; `None` if there was none.
 pub(super) fn on_members(
     model: &mut Model,
@@ -51,6 +66,7 @@ pub(super) fn on_members(
     let Some(chat) = model.chats.by_key(key) else { return };
     let remarks = match found {
         Some(members) => unreached(model, chat, names, members),
+        None if names.is_empty() => return,
         None => vec![format!("{} may not be in {}: see /who", names.join(", "), chat.title)],
     };
     tell(model, key, &remarks);
@@ -119,6 +135,7 @@ fn unreached(model: &Model, chat: &Chat, names: &[String], members: &[Member]) -
         let is_in_directory = model.people.all().next().is_some() && !name.contains('@');
         remarks.push(match (role, guest) {
             _ if is_disabled(model, name) => format!("{name} is disabled and is not told"),
+            _ if model.teams.has(name) => format!("@{name} is a team: mention it in a room"),
             (Some(role), _) if role.is_present() => continue,
             (Some(RoomRole::Invited), _) => {
                 format!("{name} is invited to {title}, but has not joined and is not told")

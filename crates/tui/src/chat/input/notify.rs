@@ -27,6 +27,14 @@ const TITLE: &str = "rustchat";
 pub(super) fn watch(model: &mut Model) -> Vec<Effect> {
     let rounds: Vec<_> = model.awaiting().iter().map(UrgentMessage::round).collect();
     let round = model.notifier.next_round(&rounds);
+    if round.is_some() {
+        // The round's notification stands for the mentions that come with it.
+        let paging =
+            model.awaiting().into_iter().filter(|it| !model.notifier.rung.contains(&it.round()));
+        let paging: Vec<_> = paging.map(|it| it.chat.key).collect();
+        model.chats.iter_mut().filter(|it| paging.contains(&it.key)).for_each(Chat::set_notified);
+    }
+    let round = round.filter(|_| model.notifier.may_ring(model.now_ms, model.activity.key_at_ms));
     if model.terminal.is_composing && round.is_none() {
         // The editor has the terminal. Other notifications wait until it exits.
         return Vec::new();
@@ -90,25 +98,39 @@ fn due_notification(model: &mut Model, round: Option<RungRound>) -> Option<Notif
     for (chat, _) in model.chats.iter_mut().zip(&due).filter(|(_, is_due)| !**is_due) {
         chat.set_notified();
     }
-    if !model.notifier.poll(round.is_some() || due.contains(&true), model.now_ms) {
+    let is_urgent = round.is_some() || !model.notifier.unanswered.is_empty();
+    if !model.notifier.poll(is_urgent || due.contains(&true), model.now_ms) {
         return None;
     }
     if let Some(round) = round {
         return ring(model, round);
+    }
+    if let Some((key, message)) = model.notifier.unanswered.pop_first() {
+        let chat = model.chats.by_key(key)?;
+        let quote = chat.urgent_quote(message.filter(|_| model.settings.notifications.preview));
+        return Some(Notification {
+            title: cells::clip(&chat.title, LONGEST_TITLE),
+            text: format!("Nobody acknowledged {quote}. Reach them another way"),
+            kind: NotificationKind::Unanswered,
+        });
     }
     let notification = summary(model);
     model.chats.iter_mut().for_each(Chat::set_notified);
     Some(notification)
 }
 
-/// A round of an urgent message rings whatever is muted, read or in view.
+/// A round of an urgent message rings whatever is muted, read or in view. One notification covers all
+/// messages that page the user.
 fn ring(model: &mut Model, round: RungRound) -> Option<Notification> {
-    model.notifier.set_rung(round);
+    let rounds: Vec<_> = model.awaiting().iter().map(UrgentMessage::round).collect();
+    model.notifier.set_rung(&rounds, model.now_ms);
     let urgent = model.awaiting().into_iter().find(|it| it.info.message == round.message)?;
-    let title = format!("{}: {}", word(urgent.urgency()), urgent.origin());
+    let more = match rounds.len() - 1 {
+        0 => String::new(),
+        others => format!(" (+{others})"),
+    };
+    let title = format!("{}{more}: {}", word(urgent.urgency()), urgent.origin());
     let text = if model.settings.notifications.preview { urgent.text() } else { None };
-    let key = urgent.chat.key;
-    model.chats.by_key_mut(key)?.set_notified();
     Some(Notification {
         title: cells::clip(&title, LONGEST_TITLE),
         text: cells::clip(text.as_deref().unwrap_or("waits for your answer"), LONGEST_TEXT),

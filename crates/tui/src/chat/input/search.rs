@@ -215,6 +215,7 @@ fn hit(run: &Run) -> Option<Hit> {
         seq: run.first_seq,
         at_ms: run.at_ms,
         sender: run.sender,
+        urgency: body.metadata().urgency,
         sender_name: run.sender_name.clone(),
         text: colours::strip(&String::from_utf8_lossy(body.data())).into_owned(),
     })
@@ -261,7 +262,8 @@ fn loaded_hits(model: &Model, query: &SearchQuery) -> Vec<Hit> {
             let at_ms = message.at_ms;
             query.selects(&sender_name, &name, at_ms).then(|| {
                 let text = text.to_owned();
-                Hit { conversation, seq: *seq, at_ms, sender, sender_name, text }
+                let urgency = model.urgency_of(chat, message);
+                Hit { conversation, seq: *seq, at_ms, sender, sender_name, text, urgency }
             })
         });
         hits.extend(found.take(most));

@@ -56,7 +56,7 @@ fn found(model: &Model, search: &str) -> (Vec<Option<ChatKey>>, Vec<Entry>) {
     let others: BTreeMap<&str, UserId> = others.collect();
     let people = others.into_iter().filter_map(|(name, user)| {
         let fit = fit(name, Some(user))?;
-        let mut parts = model.people.about(Some(user));
+        let mut parts = model.about(Some(user));
         parts.push("no conversation yet".to_owned());
         let entry = Entry { name: name.to_owned(), detail: parts.join(" · "), user: Some(user) };
         Some((fit, (true, Reverse(0)), None, entry))
@@ -78,7 +78,6 @@ fn entry(model: &Model, chat: &Chat) -> Entry {
         (chat.unsent().failed > 0, format!("{} failed", chat.unsent().failed)),
     ];
     let parts = parts.into_iter().filter(|(is_so, _)| *is_so).map(|(_, text)| text);
-    let detail =
-        model.people.about(chat.peer).into_iter().chain(parts).collect::<Vec<_>>().join(" · ");
+    let detail = model.about(chat.peer).into_iter().chain(parts).collect::<Vec<_>>().join(" · ");
     Entry { name: chat.title.clone(), detail, user: chat.peer }
 }

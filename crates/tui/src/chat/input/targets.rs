@@ -13,6 +13,10 @@ const CHARACTER_MS: u64 = 500;
 
 /// Fixes the targets when the input has become a command, and releases them afterwards.
 pub(super) fn fix(model: &mut Model) {
+    let open = model.chats.open_key();
+    if model.editor().is_empty() || model.banner.input_chat() != open {
+        model.banner.begin_input(open, model.now_ms);
+    }
     let Some(chat) = model.chats.current_mut() else { return };
     if !chat.draft.editor.is_command() {
         chat.draft.targets_upto = None;
@@ -42,6 +46,7 @@ pub(super) fn confirm_line(model: &mut Model, previous_ms: u64) -> Outcome {
     };
     let typing_ms = LINE_MS + CHARACTER_MS * typed.chars().count() as u64;
     let begun_ms = previous_ms.max(model.now_ms.saturating_sub(typing_ms));
+    model.banner.begin_input(model.chats.open_key(), begun_ms);
     let is_in_doubt =
         |chat: &Chat| chat.attention.arrived_ms > begun_ms && chat.targets(false).nth(1).is_some();
     if !acts_at_once || !model.chats.current().is_some_and(is_in_doubt) {

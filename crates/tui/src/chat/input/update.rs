@@ -5,15 +5,15 @@ use super::commands::{people, preferences};
 use super::events::{self, members, pages, waiting};
 use super::{
     attributes, catch_up, completion, downloads, inspect, jump, keys, list, lookups, mentions,
-    message_links, mouse, navigation, notify, presence, rooms, search, targets, tray, typing,
-    uploads, urgent, viewer,
+    message_links, mouse, navigation, notify, presence, responses, rooms, search, targets, teams,
+    tray, typing, uploads, urgent, viewer,
 };
 use crate::chat::effect::{Effect, MemberQuery, MembersFor};
 use crate::chat::model::activity::Viewing;
 use crate::chat::model::notices::answer_lines;
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::selection::release_keys;
-use crate::chat::model::unread::{UNREAD_SHOWN, expire_mutes_and_marks};
+use crate::chat::model::unread::{UNREAD_SHOWN, expire_mutes_and_marks, update_unread_line};
 use crate::chat::model::{Chat, Model, Scroll};
 use crate::chat::msg::{FileMsg, Msg};
 use crate::chat::text::clipboard;
@@ -34,6 +34,9 @@ const PLAIN_QUESTION_MS: u64 = 60_000;
 /// Changes the model and returns the effects. Call [`settle`] after each batch of messages.
 pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     let mut effects = Vec::new();
+    if is_input(&msg) {
+        effects = confirm_presence(model);
+    }
     if ends_word(model, &msg)
         && let Some(letter) = model.input.letters.release()
     {
@@ -79,6 +82,8 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             model.activity.focus_at_ms = model.now_ms;
         }
         Msg::Client(event) => events::on_event(model, event, &mut effects),
+        Msg::HasPaging(has_paging) => model.has_paging = has_paging,
+        Msg::Teams { request, result } => teams::on_teams(model, request, result),
         Msg::Ended => model.network.connection = Connection::Failed(ClientError::Closed),
         Msg::Committed { ids, first, conversation, first_seq, at_ms } => {
             waiting::on_committed(model, &ids, first, conversation, first_seq, at_ms);
@@ -102,7 +107,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             mentions::on_sent(model, &run, &mut effects);
             effects.extend(urgent::on_sent(model, &run));
         }
-        Msg::NotAcknowledged(text) => urgent::on_not_acknowledged(model, text),
+        Msg::NotAcknowledged(text) => responses::on_not_acknowledged(model, text),
         Msg::Answer(lines) => answer_lines(model, lines),
         Msg::Rooms { search, purpose, result } => list::on_rooms(model, &search, &purpose, result),
         Msg::Members { room, result } => list::on_members(model, room, result),
@@ -127,6 +132,24 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Composed(result) => composed(model, result),
     }
     effects
+}
+
+fn is_input(msg: &Msg) -> bool {
+    match msg {
+        Msg::Key(key) => key.kind != KeyEventKind::Release,
+        Msg::Line(_) | Msg::Mouse(_) | Msg::Paste(_) | Msg::Focus(true) => true,
+        _ => false,
+    }
+}
+
+/// Lets the messages that have waited for input count as read. This comes before the input is
+/// handled, which may open another conversation.
+fn confirm_presence(model: &mut Model) -> Vec<Effect> {
+    let waiting = model.chats.current().filter(|chat| chat.needs_input(model.me)).map(|it| it.key);
+    model.chats.iter_mut().for_each(|chat| chat.attention.input_upto = chat.last_seq);
+    let Some(key) = waiting else { return Vec::new() };
+    update_unread_line(model, key);
+    if model.has_seen(key) { settle_view(model) } else { Vec::new() }
 }
 
 /// Whether the message shows that a held letter stands alone.
@@ -239,11 +262,14 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     effects.extend(list::request_offers(model).or_else(|| members::request(model)));
     effects.extend(pages::check_retention(model));
     effects.extend(urgent::request_text(model));
+    effects.extend(teams::refresh(model));
     expire_mutes_and_marks(model);
     effects.extend(attributes::send_changes(model));
     effects.extend(settle_view(model));
     // After the view, which changes what is unread.
     effects.extend(notify::watch(model));
+    let paging = model.awaiting().iter().map(|it| it.info.message).collect();
+    model.banner.show(paging, model.now_ms);
     if model.saved.poll(model.now_ms) {
         effects.push(Effect::Remember(model.memory()));
     }
@@ -288,7 +314,7 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
     let Some(chat) = model.chats.current_mut() else { return effects };
     if bottom {
         chat.viewport.scroll = Scroll::Bottom;
-        if seen {
+        if seen && !chat.needs_input(model.me) {
             effects.extend(read_to_end(chat, model.me));
         }
     }

@@ -1,9 +1,8 @@
-//! Sends urgent messages, answers them and calls them off.
+//! Sends urgent messages and cancels them.
 
 use super::{Outcome, attributes, intent, jump, navigation, rooms, sending, uploads};
 use crate::chat::effect::{Effect, PushEffect};
 use crate::chat::model::Model;
-use crate::chat::model::notices::notice;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::push::Urgency;
@@ -41,31 +40,9 @@ pub(super) fn on_sent(model: &Model, run: &Run) -> Option<Effect> {
     let is_urgent = |body: &Body| {
         body.kind == BodyKind::Text && Urgency::of(body.data()) == Some(Urgency::Urgent)
     };
-    (model.ready() && run.bodies.iter().any(is_urgent)).then_some(Effect::Push(PushEffect::Check))
-}
-
-pub(super) fn acknowledge(model: &mut Model, effects: &mut Vec<Effect>) -> Outcome {
-    let urgent = model.to_acknowledge().ok_or("No urgent message waits for you")?;
-    model.check_ready().map_err(|why| format!("Not sent. {why}"))?;
-    let origin = urgent.origin();
-    let status = format!("Sending your answer to {origin}");
-    effects.push(Effect::Acknowledge {
-        conversation: urgent.conversation,
-        seq: urgent.info.seq,
-        origin,
-    });
-    model.show_info(status);
-    Ok(())
-}
-
-/// The user may have turned away, so the screen also gets a notice, which outlasts the error.
-pub(super) fn on_not_acknowledged(model: &mut Model, text: String) {
-    if !model.terminal.is_plain
-        && let Some(chat) = model.chats.current_mut()
-    {
-        notice(chat, model.now_ms, &text, false);
-    }
-    model.show_error(text);
+    // Newer servers warn of everybody whom they cannot page.
+    (model.ready() && !model.has_paging && run.bodies.iter().any(is_urgent))
+        .then_some(Effect::Push(PushEffect::Check))
 }
 
 pub(super) fn call_off(model: &Model, effects: &mut Vec<Effect>) -> Outcome {

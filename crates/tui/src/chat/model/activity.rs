@@ -2,12 +2,17 @@
 
 use super::conversation::ChatKey;
 use rustchat_chat::ids::MessageId;
+use std::collections::BTreeMap;
 
 /// Messages that arrive within this time share a notification, in milliseconds.
 const GATHER_MS: u64 = 500;
 
 /// Minimum time between two notifications, in milliseconds.
 const PAUSE_MS: u64 = 3_000;
+
+/// Urgent messages ring at most this often within [`BURST_MS`], unless the user presses a key.
+const BURST: usize = 3;
+const BURST_MS: u64 = 60_000;
 
 #[derive(Debug, Default)]
 pub(crate) struct Activity {
@@ -53,6 +58,12 @@ pub(crate) struct RungRound {
 pub(crate) struct Notifier {
     /// The urgent messages that wait for the user, in the order of their arrival.
     pub rung: Vec<RungRound>,
+    /// When urgent messages last rang, the oldest time first.
+    rings_ms: [Option<u64>; BURST],
+    /// A round has yet to ring.
+    has_new_round: bool,
+    /// The user's last message in each conversation that nobody acknowledged, until they are told.
+    pub unanswered: BTreeMap<ChatKey, Option<MessageId>>,
     /// The title set on the terminal; empty if its original title is shown.
     pub terminal_title: String,
     /// Since when a notification is pending.
@@ -63,7 +74,7 @@ pub(crate) struct Notifier {
 
 impl Notifier {
     pub(super) const fn is_pending(&self) -> bool {
-        self.pending_since_ms.is_some()
+        self.pending_since_ms.is_some() || self.has_new_round
     }
 
     /// Takes the present rounds of all messages that wait. Returns one that has yet to ring.
@@ -74,11 +85,23 @@ impl Notifier {
                 self.rung.push(RungRound { round: 0, ..*present });
             }
         }
-        rounds.iter().copied().find(|present| !self.rung.contains(present))
+        let next = rounds.iter().copied().find(|present| !self.rung.contains(present));
+        self.has_new_round = next.is_some();
+        next
     }
 
-    pub(crate) fn set_rung(&mut self, round: RungRound) {
-        self.rung.iter_mut().filter(|it| it.message == round.message).for_each(|it| *it = round);
+    pub(crate) fn may_ring(&self, now_ms: u64, key_at_ms: u64) -> bool {
+        self.rings_ms[0].is_none_or(|at_ms| at_ms + BURST_MS <= now_ms || at_ms < key_at_ms)
+    }
+
+    /// Records one notification for all these rounds.
+    pub(crate) fn set_rung(&mut self, rounds: &[RungRound], now_ms: u64) {
+        for rung in &mut self.rung {
+            *rung = rounds.iter().copied().find(|it| it.message == rung.message).unwrap_or(*rung);
+        }
+        self.has_new_round = false;
+        self.rings_ms[0] = Some(now_ms);
+        self.rings_ms.rotate_left(1);
     }
 
     /// Returns true if it is time for a notification, which then counts as given.

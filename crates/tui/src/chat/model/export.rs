@@ -70,4 +70,5 @@ fn body(message: &Message) -> Body {
         Content::Deleted | Content::Change(Change::Nothing) => Body::text("").deleted(),
     };
     body.referring_to(message.about)
+        .with_metadata(message.metadata.as_deref().cloned().unwrap_or_default())
 }

@@ -40,8 +40,11 @@ pub(crate) struct SavedChat {
     pub answers: String,
     /// Newest last.
     pub sent: Vec<String>,
-    /// 0 if not muted.
+    /// 0 unless it is muted on this machine alone.
     pub muted_until_ms: u64,
+    /// The servers' mute, which applies until one of them answers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub synced_mute_ms: Option<u64>,
     /// Only while no server has it.
     pub unread_again: UnreadAgain,
 }

@@ -2,6 +2,7 @@
 //! `input`, `view` or `effects`.
 
 pub(super) mod activity;
+pub(super) mod banner;
 pub(super) mod chats;
 pub(super) mod commands;
 pub(super) mod conversation;
@@ -23,6 +24,7 @@ pub(super) mod runs;
 pub(super) mod search;
 pub(super) mod selection;
 pub(super) mod targets;
+pub(super) mod teams;
 pub(super) mod timers;
 pub(super) mod transfers;
 pub(super) mod unread;
@@ -41,10 +43,13 @@ pub(crate) use conversation::{Chat, ChatKey};
 
 use super::settings::{Graphics, Settings};
 use super::text::lines::LineCache;
+use super::text::off_duty;
 use crate::editor::Editor;
 use activity::{Activity, Notifier};
+use banner::Banner;
 use chats::Chats;
 use conversation::UnresolvedName;
+use conversation::edits::headline;
 use input_state::InputState;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
@@ -55,10 +60,10 @@ use overlay::{Layer, Overlays};
 use people::People;
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{MessageId, UserId};
-use rustchat_chat::push::Urgency;
 use rustchat_client_core::Recipient;
 use rustchat_wire::message::Person;
 use search::Search;
+use teams::Teams;
 use transfers::Transfers;
 
 /// How long a hint or an error is shown.
@@ -105,6 +110,10 @@ pub(crate) struct Model {
     pub flash: Option<StatusMessage>,
     pub chats: Chats,
     pub people: People,
+    pub teams: Teams,
+    pub banner: Banner,
+    /// See [`rustchat_client_core::Client::has_paging`].
+    pub has_paging: bool,
     pub navigation: Navigation,
     pub input: InputState,
     pub overlays: Overlays,
@@ -128,6 +137,9 @@ impl Model {
             flash: None,
             chats: Chats::default(),
             people: People::default(),
+            teams: Teams::default(),
+            banner: Banner::default(),
+            has_paging: false,
             navigation: Navigation::default(),
             input: InputState::default(),
             overlays: Overlays::default(),
@@ -277,6 +289,23 @@ impl Model {
         Some(self.people.get(self.me?)?.away.as_str()).filter(|text| !text.is_empty())
     }
 
+    /// The time until which a user is not paged, if they are off duty now.
+    pub(crate) fn off_duty_until(&self, user: Option<UserId>) -> Option<u64> {
+        self.people.get(user?)?.away_until_ms.filter(|until_ms| *until_ms > self.now_ms)
+    }
+
+    /// Such as `until 17:00`.
+    pub(crate) fn until(&self, until_ms: u64) -> String {
+        format!("until {}", off_duty::end_text(until_ms, self.now_ms, &self.zone))
+    }
+
+    /// The facts that stand beside a user's name. All of them are untrusted.
+    pub(crate) fn about(&self, user: Option<UserId>) -> Vec<String> {
+        let mut facts = self.people.about(user);
+        facts.extend(self.off_duty_until(user).map(|ms| format!("away {}", self.until(ms))));
+        facts
+    }
+
     pub(crate) fn author(&self, chat: &Chat, message: &Message) -> String {
         match message.sender {
             sender if Some(sender) == self.me => self.name.clone(),
@@ -300,8 +329,6 @@ impl Model {
             return "an earlier message".to_owned();
         };
         let author = self.author(chat, message);
-        // The marker of a file without a caption has a line of its own.
-        let text = Urgency::split(text).1.trim_start_matches('\n');
-        format!("{author}: {}", text.lines().next().unwrap_or_default())
+        format!("{author}: {}", headline(text))
     }
 }

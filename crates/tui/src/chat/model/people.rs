@@ -37,7 +37,7 @@ impl People {
     }
 
     /// The directory's facts about a user, besides the name. All of it is untrusted.
-    pub(crate) fn about(&self, user: Option<UserId>) -> Vec<String> {
+    pub(super) fn about(&self, user: Option<UserId>) -> Vec<String> {
         let Some(person) = user.and_then(|user| self.directory.get(&user)) else {
             return Vec::new();
         };

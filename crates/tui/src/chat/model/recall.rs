@@ -122,6 +122,7 @@ impl Model {
         let Some(chat) = self.chats.by_key_mut(key) else { return };
         chat.draft.tray.append(saved.tray);
         if !chat.attention.has_details {
+            chat.attention.synced_mute_ms = saved.synced_mute_ms;
             chat.listing.favourite.on_reported(saved.starred_on_servers, self.now_ms);
         }
         if saved.starred != saved.starred_on_servers {
@@ -223,6 +224,7 @@ impl Chat {
             answers: answers.map(|id| id.to_string()).unwrap_or_default(),
             sent: self.draft.editor.history().to_vec(),
             muted_until_ms: self.attention.muted_until_ms,
+            synced_mute_ms: self.attention.synced_mute_ms,
             unread_again: self.read.mark.unsent().unwrap_or_default(),
         }
     }

@@ -3,12 +3,13 @@
 use super::conversation::message::MessageText;
 use super::{Change, Chat, ChatKey, Content, Message, Model, Room};
 use rustchat_chat::ids::{Format, Seq, UserId};
-use rustchat_chat::messages::{Body, BodyKind, Run};
+use rustchat_chat::messages::{Body, BodyKind, Metadata, Run};
 use rustchat_chat::name::UserName;
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::text::colours;
 use rustchat_chat::text::mentions::Mentions;
+use rustchat_client_core::paging::{is_outcome, outcome_note};
 
 /// Adds a run of messages to its conversation.
 pub(crate) fn put_run(model: &mut Model, key: ChatKey, run: &Run) {
@@ -35,7 +36,12 @@ pub(crate) fn messages_of(model: &mut Model, key: ChatKey, run: &Run) -> Vec<(Se
     let mut messages = Vec::new();
     let mut deleted = Vec::new();
     for (seq, body) in run.messages() {
-        let content = chat.content(body);
+        let content = if is_outcome(run, body) {
+            let other = if Some(run.sender) == me { &chat.title } else { &model.name };
+            Content::Note { note: Some(outcome_note(body, other)), reason: None }
+        } else {
+            chat.content(body)
+        };
         if !chat.attention.has_details && chat.room.is_some() && Some(run.sender) != me {
             let found = Mentions::in_body(body, Format::CURRENT);
             if is_named(&found) || found.all && chat.may_mention_all(run.sender) {
@@ -43,8 +49,14 @@ pub(crate) fn messages_of(model: &mut Model, key: ChatKey, run: &Run) -> Vec<(Se
             }
         }
         let id = run.id(seq.since(run.first_seq));
-        let message =
-            Message { id, at_ms: run.at_ms, sender: run.sender, about: body.refers_to, content };
+        let message = Message {
+            id,
+            at_ms: run.at_ms,
+            sender: run.sender,
+            about: body.refers_to,
+            content,
+            metadata: metadata_of(body),
+        };
         if body.kind == BodyKind::Deletion
             && let Some(target) = body.refers_to
         {
@@ -56,6 +68,19 @@ pub(crate) fn messages_of(model: &mut Model, key: ChatKey, run: &Run) -> Vec<(Se
     }
     model.forget_sent(&deleted);
     messages
+}
+
+/// A body's metadata, with its labels moved to where they are once colour codes are removed.
+fn metadata_of(body: &Body) -> Option<Box<Metadata>> {
+    let mut metadata = body.has_metadata().then(|| body.metadata().clone())?;
+    let codes: Vec<_> = colours::find(&String::from_utf8_lossy(body.data())).collect();
+    let moved = |at: usize| {
+        at - codes.iter().map(|code| code.end.min(at).saturating_sub(code.start)).sum::<usize>()
+    };
+    for label in &mut metadata.labels {
+        label.range = moved(label.range.start)..moved(label.range.end);
+    }
+    Some(Box::new(metadata))
 }
 
 /// The text of a message, or a placeholder for a kind that this version does not know.

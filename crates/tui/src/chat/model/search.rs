@@ -2,6 +2,7 @@
 
 use crate::editor::Editor;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
+use rustchat_chat::push::Urgency;
 use rustchat_chat::search::Pattern;
 
 /// A message that was found. All texts are untrusted.
@@ -15,6 +16,7 @@ pub(crate) struct Hit {
     /// May be empty outside rooms.
     pub sender_name: String,
     pub text: String,
+    pub urgency: Option<Urgency>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

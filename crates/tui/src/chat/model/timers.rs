@@ -16,13 +16,18 @@ impl Model {
         if self.has_short_timeout() {
             return Some(TICK_MS);
         }
-        let mutes =
-            self.chats.iter().map(|chat| chat.attention.muted_until_ms).filter(|until| *until > 0);
+        let mutes = self.chats.iter().filter_map(|chat| chat.attention.mute_end_ms());
+        let absences = self.people.all().filter_map(|person| person.away_until_ms);
+        let absences = absences.filter(|until_ms| *until_ms > self.now_ms);
         let unsent =
             self.chats.iter().flat_map(|it| [it.read.mark.due_ms(), it.listing.favourite.due_ms()]);
         // An overdue change waits for a server, not for a time.
         let retries = unsent.flatten().filter(|due_ms| *due_ms > self.now_ms);
-        mutes.chain(retries).min().map(|until_ms| until_ms.saturating_sub(self.now_ms))
+        mutes
+            .chain(retries)
+            .chain(absences)
+            .min()
+            .map(|until_ms| until_ms.saturating_sub(self.now_ms))
     }
 
     fn has_short_timeout(&self) -> bool {

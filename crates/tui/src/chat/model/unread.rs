@@ -62,6 +62,16 @@ impl Chat {
         gaps.first().map(|gap| gap.start).or(news).unwrap_or(from)
     }
 
+    /// Whether a mention or a direct message has arrived since the user's last input. They may have
+    /// left, and marking it as read would suppress its push.
+    pub(crate) fn needs_input(&self, me: Option<UserId>) -> bool {
+        let after = self.attention.input_upto.max(self.read.upto);
+        match self.room {
+            Some(_) => self.mentions_after(after) > 0,
+            None => self.messages.shown(after.next()..).any(|(_, it)| self.is_news(me, it)),
+        }
+    }
+
     /// Whether the message is unread while the read marker is before it.
     pub(crate) fn is_news(&self, me: Option<UserId>, message: &Message) -> bool {
         Some(message.sender) != me && !self.is_never_unread(message)

@@ -3,7 +3,7 @@
 use super::activity::RungRound;
 use super::{Chat, Message, Model};
 use crate::chat::text::long::one_line;
-use rustchat_chat::ids::ConversationId;
+use rustchat_chat::ids::{ConversationId, MessageId};
 use rustchat_chat::push::Urgency;
 use rustchat_chat::rows::RoomRole;
 use rustchat_wire::message::{UrgentInfo, UrgentRecipient};
@@ -55,11 +55,12 @@ pub(crate) fn without_marker(badge: Option<Urgency>, text: &str) -> &str {
 }
 
 impl Model {
-    /// The badge of a message. The servers' record decides, because an ordinary message can start
-    /// with a marker, too.
+    /// The badge of a message. Its metadata decides, or else the servers' record, because an
+    /// ordinary message can start with a marker, too.
     pub(crate) fn urgency_of(&self, chat: &Chat, message: &Message) -> Option<Urgency> {
-        let record = self.urgent_in(chat).into_iter().find(|it| it.info.message == message.id)?;
-        (!chat.is_deleted(message)).then_some(record.urgency())
+        let record = || self.urgent_in(chat).into_iter().find(|it| it.info.message == message.id);
+        let urgency = message.metadata.as_ref().and_then(|metadata| metadata.urgency);
+        urgency.or_else(|| Some(record()?.urgency())).filter(|_| !chat.is_deleted(message))
     }
 
     /// A conversation's open and last ended urgent messages, the oldest first.
@@ -94,10 +95,38 @@ impl Model {
         self.chats.current().map(|chat| self.urgent_in(chat)).unwrap_or_default()
     }
 
-    /// A message that has ended can still be answered.
+    pub(crate) fn urgent_by_id(&self, id: MessageId) -> Option<UrgentMessage<'_>> {
+        self.chats.iter().flat_map(|chat| self.urgent_in(chat)).find(|it| it.info.message == id)
+    }
+
+    /// The messages that paged the user when they began their input, in the banner's order. The list
+    /// ends at one that is gone, since the next would take its place.
+    pub(crate) fn seen_pages(&self) -> impl Iterator<Item = UrgentMessage<'_>> {
+        self.banner.seen(self.now_ms).iter().map_while(|id| self.urgent_by_id(*id))
+    }
+
+    /// A message that has ended can still be acknowledged.
     pub(crate) fn to_acknowledge(&self) -> Option<UrgentMessage<'_>> {
-        let is_missed = |it: &UrgentMessage<'_>| it.own.is_some_and(|own| own.acknowledged_ms == 0);
-        self.awaiting().first().copied().or_else(|| self.urgent_here().into_iter().rfind(is_missed))
+        self.to_respond_to(|it| {
+            it.info.needs_code || it.own.is_some_and(|own| own.acknowledged_ms == 0)
+        })
+    }
+
+    /// A message that the user has acknowledged can still be taken.
+    pub(crate) fn to_take(&self) -> Option<UrgentMessage<'_>> {
+        self.to_respond_to(|it| it.info.is_open && it.own.is_some())
+    }
+
+    /// The message that the user saw in the banner. Without a banner, the last one that `fits`.
+    fn to_respond_to(&self, fits: fn(&UrgentMessage<'_>) -> bool) -> Option<UrgentMessage<'_>> {
+        self.seen_pages().next().or_else(|| match self.banner.just_left(self.now_ms) {
+            _ if !self.awaiting().is_empty() => None,
+            Some(id) => self.urgent_by_id(id).filter(fits),
+            None => self
+                .urgent_here()
+                .into_iter()
+                .rfind(|it| fits(it) && it.chat.may_be_target(it.info.seq)),
+        })
     }
 
     /// The user's newest open message here. A moderator who has none gets somebody else's.

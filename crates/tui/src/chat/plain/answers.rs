@@ -4,6 +4,8 @@ use crate::chat::model::Model;
 use crate::chat::model::filter::Filter;
 use crate::chat::model::list::{List, ListKind};
 use crate::chat::model::search::SearchProgress;
+use crate::chat::model::urgent::without_marker;
+use crate::chat::view::urgent::word;
 use crate::chat::view::{help, presence};
 
 /// How much of the last search was printed.
@@ -27,8 +29,9 @@ impl PrintedSearch {
             let time = model.settings.clock.text(&at);
             let time = format!("{day} {}", time.trim_start());
             let title = title.map_or_else(String::new, |title| format!("{title}/"));
-            let begin = format!("{time}, {author}, /go {title}{}: ", hit.seq);
-            out.extend(text_lines(&begin, &hit.text));
+            let badge = hit.urgency.map(|it| format!(", {}", word(it))).unwrap_or_default();
+            let begin = format!("{time}, {author}{badge}, /go {title}{}: ", hit.seq);
+            out.extend(text_lines(&begin, without_marker(hit.urgency, &hit.text)));
         }
         let ends = !matches!(search.progress, SearchProgress::Nothing | SearchProgress::Looking(_));
         if ends && !(has_ended && number == search.number) {

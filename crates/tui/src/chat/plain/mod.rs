@@ -137,7 +137,11 @@ impl Surface for PlainOutput {
             DisplayChange::Notify(notification) => {
                 self.lines.push(notification_line(&notification));
                 let via = &model.settings.notifications.via;
-                let rings = !model.watched() || notification.kind == NotificationKind::Urgent;
+                let rings = !model.watched()
+                    || matches!(
+                        notification.kind,
+                        NotificationKind::Urgent | NotificationKind::Unanswered
+                    );
                 if rings && via.contains(&NotifyMethod::Bell) {
                     self.commands.push('\x07');
                 }
@@ -161,6 +165,7 @@ fn notification_line(notification: &Notification) -> String {
     let Notification { title, text, kind } = notification;
     match kind {
         NotificationKind::Urgent => format!("{title}: {text}. /ack answers"),
+        NotificationKind::Unanswered => format!("{title}: {text}"),
         NotificationKind::Summary => text.clone(),
         NotificationKind::Conversation if title.starts_with('#') => {
             format!("New in {title}: {text}")

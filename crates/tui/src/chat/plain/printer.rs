@@ -2,7 +2,7 @@
 
 use super::answers::{self, PrintedSearch, text_lines};
 use super::lines::Typed;
-use super::urgent::PrintedAnswers;
+use super::urgent::{PrintedAnswers, PrintedPaging};
 use crate::cells;
 use crate::chat::model::list::members_text;
 use crate::chat::model::network::quorum;
@@ -52,6 +52,7 @@ pub(crate) struct Printer {
     draft: String,
     tray: PrintedTray,
     urgent: PrintedAnswers,
+    paging: PrintedPaging,
     connection: Debounced<String>,
     /// The last own message in the open conversation, and its state.
     state: Debounced<(Seq, Option<String>)>,
@@ -179,6 +180,7 @@ impl Printer {
             out.extend(self.state.report(state, now_ms, STATE_MS).and_then(|(_, text)| text));
         }
         out.extend(model.flash.take().map(|flash| flash.text));
+        self.paging.print(model, &mut out);
         self.tray.print(model, &mut out);
         let draft = model.editor().text();
         if draft != self.draft && !draft.ends_with('\n') {
@@ -215,7 +217,9 @@ impl Printer {
     fn open(&mut self, model: &Model, out: &mut Vec<String>) {
         let connection = std::mem::take(&mut self.connection);
         let search = self.search;
-        *self = Self { open: model.chats.open_key(), connection, search, ..Self::default() };
+        let paging = self.paging;
+        *self =
+            Self { open: model.chats.open_key(), connection, search, paging, ..Self::default() };
         let Some(chat) = model.chats.current() else {
             return out.push("No conversation is open. /switch lists them".to_owned());
         };
@@ -235,8 +239,7 @@ impl Printer {
                 word.map_or_else(String::new, |word| format!(", {word}"))
             }
         };
-        let about: String =
-            model.people.about(chat.peer).iter().flat_map(|fact| [", ", fact]).collect();
+        let about: String = model.about(chat.peer).iter().flat_map(|fact| [", ", fact]).collect();
         let pins = if chat.pins.is_empty() { "" } else { ". /pins lists its pins" };
         out.push(format!("Now in {}{about}{online}{unread}{room}{pins}", chat.title));
         // Announce a reply in progress.
@@ -368,12 +371,13 @@ impl Printer {
                 let mentions = chat.attention.mentioned().contains(&seq);
                 let mut begin =
                     format!("{stamp}{name}{}", if mentions { " mentions you" } else { "" });
-                // The servers' record arrives after the message, and a printed line cannot change.
                 let urgency = match &message.content {
-                    Content::Text(text) if !chat.is_deleted(message) => {
+                    // Older servers send no metadata, and their record arrives after the message,
+                    // when its line is already printed.
+                    Content::Text(text) if !model.has_paging && !chat.is_deleted(message) => {
                         Urgency::of(text.as_bytes())
                     }
-                    _ => None,
+                    _ => model.urgency_of(chat, message),
                 };
                 begin.extend(urgency.map(|it| format!(", {}", urgent::word(it))));
                 if message.about.is_some() {

@@ -12,10 +12,10 @@ use rustchat_chat::push::Reach;
 use rustchat_wire::message::{Details, UrgentInfo, UrgentRecipient};
 use std::future::{pending, ready};
 
-const OPS: u64 = 7;
+pub(super) const OPS: u64 = 7;
 
 /// In the conversation with bob. Alice has read the `last` messages of #ops elsewhere.
-fn bench(last: u64) -> Bench {
+pub(super) fn bench(last: u64) -> Bench {
     let mut b = Bench::new(80, 24, 0);
     b.tell(ClientEvent::Conversation(room(OPS, "ops", &[BOB, ALICE, 3, 4], last, last)));
     b.keys("/switch_bob enter");
@@ -23,7 +23,7 @@ fn bench(last: u64) -> Bench {
     b
 }
 
-fn urgent(from: u64, seq: u64, to: &[u64]) -> UrgentInfo {
+pub(super) fn urgent(from: u64, seq: u64, to: &[u64]) -> UrgentInfo {
     let recipient = |number: &u64| UrgentRecipient {
         user: user(*number),
         name: name(*number).to_owned(),
@@ -43,29 +43,28 @@ fn urgent(from: u64, seq: u64, to: &[u64]) -> UrgentInfo {
     }
 }
 
-fn answer(recipient: &mut UrgentRecipient) {
+pub(super) fn answer(recipient: &mut UrgentRecipient) {
     recipient.acknowledged_ms = START_MS;
     recipient.is_awaited = false;
 }
 
-fn report(b: &mut Bench, n: u64, all: &[&UrgentInfo]) {
+pub(super) fn report(b: &mut Bench, n: u64, all: &[&UrgentInfo]) {
     let urgent = all.iter().copied().cloned().collect();
     let details = Details { conversation: conversation(n), urgent, ..Details::default() };
     b.tell(ClientEvent::Details(DetailsUpdate::One(details)));
 }
 
-fn attribute(b: &mut Bench) -> Option<Attribute> {
+pub(super) fn attribute(b: &mut Bench) -> Option<Attribute> {
     b.effects.drain(..).find_map(|effect| match effect {
-        Effect::SetAttribute { attribute, .. } => Some(attribute),
-        Effect::Acknowledge { conversation, seq, .. } => {
-            Some(Attribute::Acknowledge { conversation, seq })
+        Effect::SetAttribute { attribute, .. } | Effect::Acknowledge { attribute, .. } => {
+            Some(attribute)
         }
         _ => None,
     })
 }
 
 #[track_caller]
-fn shows(b: &Bench, text: &str) {
+pub(super) fn shows(b: &Bench, text: &str) {
     assert!(b.screen().contains(text), "{text}\n{}", b.screen());
 }
 
@@ -134,6 +133,7 @@ fn ack_does_not_hit_a_message_that_arrives_while_it_is_typed() {
         |n, seq| Some(Attribute::Acknowledge { conversation: conversation(n), seq: Seq(seq) });
     b.keys("enter");
     assert_eq!(attribute(&mut b), ack(OPS, 9));
+    b.after(2_000);
     b.keys("/ack enter");
     assert_eq!(attribute(&mut b), ack(1, 1));
     b.cluster(None, 8, 1);
@@ -148,11 +148,11 @@ async fn an_ack_is_confirmed_or_stays_on_the_screen_as_not_sent() {
     report(&mut b, OPS, &[&urgent(BOB, 9, &[ALICE])]);
     b.keys("/ack enter");
     assert_eq!(b.flash(), "Sending your answer to bob in #ops");
-    b.msg(outcome("bob", pending(), ready(())).await);
+    b.msg(outcome("/ack", "bob", pending(), ready(())).await);
     assert!(b.flash().ends_with("Type /ack again"), "{}", b.flash());
     b.after(60_000);
     shows(&b, "Your answer to bob was not sent");
-    b.msg(outcome("bob", ready(Ok(())), ready(())).await);
+    b.msg(outcome("/ack", "bob", ready(Ok(())), ready(())).await);
     assert_eq!(b.flash(), "You have answered bob");
 }
 
@@ -260,9 +260,28 @@ fn a_marker_that_paged_nobody_is_shown_as_text() {
 }
 
 #[test]
-fn line_mode_labels_an_urgent_message_before_its_record_arrives() {
+fn plain_mode_labels_the_marker_if_the_servers_send_no_metadata() {
     let mut b = bench(0);
     b.say(1, BOB, 1, &["[!urgent] db1"]);
     let lines = Printer::default().lines(&mut b.model);
     assert!(lines.contains(&"14:02 bob, URGENT: db1".to_owned()), "{lines:?}");
+}
+
+#[test]
+fn metadata_gives_the_badge_without_a_record() {
+    let mut b = bench(0);
+    b.msg(Msg::HasPaging(true));
+    let mut paged = Body::text("[!urgent] db1");
+    paged.interpret(false);
+    b.queue(1, 1, "[!urgent] db1");
+    b.commit(1, 1, 1);
+    let bodies = vec![paged, Body::text("[!urgent] db2")];
+    b.tell(ClientEvent::Messages(Run { bodies, ..run(1, ALICE, 1, &[]) }));
+    assert_eq!(b.screen().matches("URGENT").count(), 1, "{}", b.screen());
+    let lines = Printer::default().lines(&mut b.model).join("\n");
+    assert!(lines.contains("alice, URGENT: db1\nalice: [!urgent] db2"), "{lines}");
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.keys("/search_db enter");
+    shows(&b, "URGENT  db1");
+    shows(&b, "[!urgent] db2");
 }

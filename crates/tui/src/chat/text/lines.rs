@@ -124,12 +124,18 @@ pub(crate) fn folded(text: &str, lines: usize) -> usize {
     }
 }
 
+/// The lines of a text with these labels.
+#[derive(Clone, Debug)]
+struct LaidOut {
+    labels: Option<Vec<StateLabel>>,
+    lines: Arc<[MarkedLine]>,
+}
+
 #[derive(Clone, Debug, Default)]
 struct CachedLines {
     /// How the cached lines were laid out.
     by: Option<Format>,
-    /// The texts of people, and those of bots.
-    lines: [BTreeMap<Box<str>, Arc<[MarkedLine]>>; 2],
+    lines: BTreeMap<Box<str>, Vec<LaidOut>>,
     /// Bytes of the texts.
     bytes: usize,
 }
@@ -139,25 +145,29 @@ struct CachedLines {
 pub(crate) struct LineCache(RefCell<CachedLines>);
 
 impl LineCache {
-    /// The lines of a text. `reader` is the user's name, which never changes.
+    /// The lines of a text. Without `labels`, alert states are guessed from its words. `reader` has
+    /// the names of the user and their teams; the cache must be replaced when they change.
     pub(crate) fn lines(
         &self,
         text: &str,
-        is_bot: bool,
+        labels: Option<&[StateLabel]>,
         format: Format,
-        reader: &str,
+        reader: &[&str],
     ) -> Arc<[MarkedLine]> {
         let mut cached = self.0.borrow_mut();
         let by = Some(format);
         if cached.by != by || cached.bytes + text.len() > BYTES {
             *cached = CachedLines { by, ..CachedLines::default() };
         }
-        if let Some(lines) = cached.lines[usize::from(is_bot)].get(text) {
-            return Arc::clone(lines);
+        let known =
+            cached.lines.get(text).into_iter().flatten().find(|it| it.labels.as_deref() == labels);
+        if let Some(known) = known {
+            return Arc::clone(&known.lines);
         }
-        let lines: Arc<[MarkedLine]> = lay_out(text, is_bot, format, reader).into();
+        let lines: Arc<[MarkedLine]> = lay_out(text, labels, format, reader).into();
         cached.bytes += text.len();
-        cached.lines[usize::from(is_bot)].insert(text.into(), Arc::clone(&lines));
+        let laid_out = LaidOut { labels: labels.map(<[_]>::to_vec), lines: Arc::clone(&lines) };
+        cached.lines.entry(text.into()).or_default().push(laid_out);
         lines
     }
 }
@@ -174,9 +184,25 @@ fn spell_emoji(text: &str, labels: &mut [StateLabel]) -> String {
     spelled
 }
 
-fn lay_out(text: &str, is_bot: bool, format: Format, reader: &str) -> Vec<MarkedLine> {
+/// The labels that are in order, and cover whole characters of the text.
+fn valid_labels(text: &str, labels: &[StateLabel]) -> Vec<StateLabel> {
+    let mut valid: Vec<StateLabel> = Vec::new();
+    for label in labels.iter().filter(|label| text.get(label.range.clone()).is_some()) {
+        if valid.last().is_none_or(|last| last.range.end <= label.range.start) {
+            valid.push(label.clone());
+        }
+    }
+    valid
+}
+
+fn lay_out(
+    text: &str,
+    labels: Option<&[StateLabel]>,
+    format: Format,
+    reader: &[&str],
+) -> Vec<MarkedLine> {
     let reading = format.reading;
-    let mut states = if is_bot { alert_state::find(text) } else { Vec::new() };
+    let mut states = labels.map_or_else(|| alert_state::find(text), |it| valid_labels(text, it));
     let text = if reading.emoji_names {
         spell_emoji(text, &mut states).into()
     } else {
@@ -312,7 +338,7 @@ mod tests {
     const PLAIN: Reading = Reading { markdown: false, folds: false, emoji_names: false };
 
     fn lines(text: &str, width: usize, reading: Reading) -> Vec<MarkedLine> {
-        lay_out(text, true, Format { width, link_width: width + 3, reading }, "alice")
+        lay_out(text, None, Format { width, link_width: width + 3, reading }, &["alice"])
     }
 
     fn text(lines: &[MarkedLine]) -> Vec<String> {
@@ -354,7 +380,7 @@ mod tests {
     fn a_text_is_laid_out_once() {
         let cache = LineCache::default();
         let lines = |width| {
-            cache.lines("hello", false, Format { width, link_width: 9, reading: PLAIN }, "alice")
+            cache.lines("hello", None, Format { width, link_width: 9, reading: PLAIN }, &["alice"])
         };
         let first = lines(9);
         assert!(Arc::ptr_eq(&first, &lines(9)));

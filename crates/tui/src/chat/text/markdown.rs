@@ -26,7 +26,7 @@ impl Mark {
     /// Characters such as `**`, which cause a style.
     pub(crate) const DELIMITER: Self = Self(32);
 
-    /// The reader's name, or a word for everybody.
+    /// The reader's name or team, or a word for everybody.
     pub(crate) const MENTION: Self = Self(64);
 
     pub(crate) const fn of_alert(state: AlertState) -> Self {
@@ -84,14 +84,14 @@ fn lines(text: &str) -> impl Iterator<Item = Range<usize>> {
 }
 
 /// The lines of a text as it was written, in which only links and mentions of `reader` are marked.
-pub(super) fn plain<'a>(text: &'a str, reader: &str) -> Vec<Line<'a>> {
+pub(super) fn plain<'a>(text: &'a str, reader: &[&str]) -> Vec<Line<'a>> {
     let mut marks = mention_marks(text, reader);
     let line = |range: Range<usize>| Line::Prose(unstyled(&text[range.clone()], &mut marks[range]));
     lines(text).map(line).collect()
 }
 
 /// The lines of a text with their marks applied.
-pub(super) fn parse<'a>(text: &'a str, reader: &str, states: &[StateLabel]) -> Vec<Line<'a>> {
+pub(super) fn parse<'a>(text: &'a str, reader: &[&str], states: &[StateLabel]) -> Vec<Line<'a>> {
     let mut marks = mention_marks(text, reader);
     let (blocks, spans): (Vec<_>, Vec<_>) =
         markup::code(text).into_iter().partition(|code| code.info.is_some());
@@ -136,12 +136,12 @@ fn is_language(info: &str) -> bool {
 }
 
 /// Marks for every byte of a text, of which those are set that may mention `reader`.
-fn mention_marks(text: &str, reader: &str) -> Vec<u16> {
+fn mention_marks(text: &str, reader: &[&str]) -> Vec<u16> {
     let mut marks = vec![0; text.len()];
-    let reader = reader.split('@').next().unwrap_or(reader);
+    let names = || reader.iter().filter_map(|name| name.split('@').next());
     for mention in mentions::find(text) {
         let written = text[mention.range.clone()].trim_start_matches('@');
-        let is_reader = |name: &str| name.eq_ignore_ascii_case(reader);
+        let is_reader = |name: &str| names().any(|own| name.eq_ignore_ascii_case(own));
         if mention.is_for_all() || is_reader(mention.word) || is_reader(written) {
             set(&mut marks, mention.range, Mark::MENTION.0);
         }
@@ -283,12 +283,12 @@ mod tests {
         };
         let joined = |lines: Vec<Line<'_>>| lines.iter().map(line).collect::<Vec<_>>().join("\n");
         let written = text.replace("\r\n", "\n");
-        assert_eq!(joined(plain(text, "a")), written);
+        assert_eq!(joined(plain(text, &["a"])), written);
         if markup::code(text).iter().all(|code| code.info.is_none()) {
-            assert_eq!(joined(parse(text, "a", &alert_state::find(text))), written);
+            assert_eq!(joined(parse(text, &["a"], &alert_state::find(text))), written);
         }
         let bare = |text: &str| text.replace(|c: char| c == '`' || c.is_whitespace(), "");
-        assert_eq!(bare(&joined(parse(text, "a", &alert_state::find(text)))), bare(text));
+        assert_eq!(bare(&joined(parse(text, &["a"], &alert_state::find(text)))), bare(text));
     }
 
     #[test]

@@ -7,6 +7,7 @@ pub(super) mod lines;
 pub(super) mod long;
 pub(super) mod markdown;
 pub(super) mod names;
+pub mod off_duty;
 pub(super) mod paths;
 #[cfg(test)]
 pub(super) mod shared_cases;

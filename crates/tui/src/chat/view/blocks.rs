@@ -17,6 +17,7 @@ use crate::theme::Role;
 use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::push::Urgency;
 use rustchat_chat::rooms::note_text;
+use rustchat_chat::text::alert_state::StateLabel;
 use rustchat_chat::text::markup;
 use rustchat_client_core::{LocalId, WaitingFile};
 use std::ops::Range;
@@ -66,6 +67,8 @@ struct MessageView<'a> {
     labels: Vec<Vec<Label>>,
     receipt: Option<String>,
     urgency: Option<Urgency>,
+    /// The alert states in `text`; `None` without metadata.
+    states: Option<&'a [StateLabel]>,
     /// The lists of an urgent message's recipients. Each begins a new row.
     answers: Vec<Label>,
 }
@@ -120,7 +123,7 @@ impl Frame<'_> {
         &self,
         chat: &'a Chat,
         seq: Seq,
-        message: &Message,
+        message: &'a Message,
         above: Option<Byline>,
     ) -> MessageView<'a> {
         let at = At::Committed(seq);
@@ -147,6 +150,7 @@ impl Frame<'_> {
             labels: self.labels(chat, seq, message),
             receipt: reach.filter(|reach| reach.others > 1).and_then(Reach::words),
             urgency: self.model.urgency_of(chat, message),
+            states: chat.labels_of(message),
             answers: record
                 .map(|it| urgent::answers(self.model, it.info, is_unfolded))
                 .unwrap_or_default(),
@@ -184,6 +188,7 @@ impl Frame<'_> {
             labels: Vec::from_iter(label),
             receipt: None,
             urgency: if pending.is_change { None } else { Urgency::split(&pending.text).0 },
+            states: None,
             answers: Vec::new(),
         }
     }
@@ -450,10 +455,21 @@ impl Frame<'_> {
         let action = if self.reading.markdown { markup::action(text) } else { None };
         let action = action.zip(view.byline.author.as_ref());
         let action = action.map(|(action, author)| format!("* {} {action}", author.name));
+        // The marker is hidden, and an action begins with its author's name instead of `/me`.
+        let hidden = view.text.len() - without_marker(view.urgency, view.text).len();
+        let end = hidden + text.len();
         let text = action.as_deref().unwrap_or(text);
+        let moved = |at: usize| at.saturating_add(text.len()).saturating_sub(end);
+        let shift = |it: &StateLabel| StateLabel {
+            range: moved(it.range.start)..moved(it.range.end),
+            state: it.state,
+        };
+        let states: Vec<_> = view.states.unwrap_or_default().iter().map(shift).collect();
         let format = Format { width, link_width: self.width, reading: self.reading };
         let is_bot = self.model.people.is_bot(view.byline.author.as_ref().and_then(|it| it.user));
-        let lines = self.model.terminal.lines.lines(text, is_bot, format, &self.model.name);
+        let states = (view.states.is_some() || !is_bot).then_some(states.as_slice());
+        let reader = self.model.teams.names_for(&self.model.name);
+        let lines = self.model.terminal.lines.lines(text, states, format, &reader);
         let is_whole = !self.reading.folds || chat.viewport.is_unfolded(view.at);
         let shown = if is_whole { lines.len() } else { lines::folded(text, lines.len()) };
         rows.extend(lines.iter().take(shown).map(|line| match line.kind {

@@ -42,7 +42,7 @@ impl Painter<'_> {
         let about = match &chat.room {
             _ if chat.viewport.thread.is_some() => "› thread".to_owned(),
             Some(room) => room.info.topic.clone(),
-            None => self.model.people.about(chat.peer).join(" · "),
+            None => self.model.about(chat.peer).join(" · "),
         };
         let about = cells::clip(&about, usize::from(free.width));
         paint::put(buf, free, (x, area.y), &about, self.style(Role::Text));

@@ -140,7 +140,8 @@ pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
         Call::Inspect { number } => ("Inspects", find(number, Usual::Last)),
         Call::Pin { number } => ("Pins", find(number, Usual::Last)),
         Call::Thread { number } => ("Shows the thread of", find(number, Usual::Last)),
-        Call::Ack => return with_urgent("Answers", model.to_acknowledge()?),
+        Call::Take => return with_urgent("Takes", model.to_take()?),
+        Call::Ack { code: "" } => return with_urgent("Answers", model.to_acknowledge()?),
         Call::EndUrgent => return with_urgent("Calls off", model.to_call_off()?),
         Call::Url { number } => {
             return Some(format!("Copies {}", targets::link(model, number).ok()?));

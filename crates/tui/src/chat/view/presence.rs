@@ -11,7 +11,8 @@ pub(super) fn mark(model: &Model, user: UserId) -> Option<(&'static str, Role)> 
         return None;
     }
     let is_online = model.people.presence.online.contains(&user);
-    let is_away = model.people.get(user).is_some_and(|person| !person.away.is_empty());
+    let is_away = model.people.get(user).is_some_and(|person| !person.away.is_empty())
+        || model.off_duty_until(Some(user)).is_some();
     Some(match (is_online, is_away) {
         (true, false) => ("●", Role::Good),
         (true, true) => ("z", Role::Warning),

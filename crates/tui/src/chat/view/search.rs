@@ -1,9 +1,10 @@
 //! Draws the search over the timeline. The lists beside it stay.
 
-use super::Painter;
 use super::names::Names;
+use super::{Painter, urgent};
 use crate::chat::model::Model;
 use crate::chat::model::search::{Hit, SearchProgress};
+use crate::chat::model::urgent::without_marker;
 use crate::theme::Role;
 use crate::{cells, paint};
 use ratatui::buffer::Buffer;
@@ -89,7 +90,14 @@ impl Painter<'_> {
         }
         let y = row.bottom() - 1;
         let available = |x: u16| usize::from(row.right().saturating_sub(x));
-        let parts = excerpt(&hit.text, &self.model.search.pattern, available(x));
+        if let Some(badge) = hit.urgency.map(urgent::badge) {
+            x = paint::put(buf, row, (x, y), &badge.text, self.style(badge.role)) + 1;
+        }
+        let parts = excerpt(
+            without_marker(hit.urgency, &hit.text),
+            &self.model.search.pattern,
+            available(x),
+        );
         for (part, role) in parts.iter().zip([Role::Text, Role::Title, Role::Text]) {
             x = paint::put(buf, row, (x, y), &cells::clip(part, available(x)), style(role));
         }

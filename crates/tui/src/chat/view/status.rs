@@ -15,6 +15,8 @@ const SEPARATOR: usize = 3;
 const REASON: usize = 36;
 /// Cells for the names beside the unread count.
 const NAMES: usize = 40;
+/// A narrower line does not say until when the user is off duty.
+const WIDE: usize = 64;
 pub(crate) const ELECTING: &str = "The servers are electing a leader. New messages wait here";
 
 /// The state of the connection in words, and the role that sets its colour.
@@ -84,8 +86,8 @@ fn served(model: &Model) -> (String, Role) {
 }
 
 /// Fits the connection and the other items into `width` cells. A narrow screen drops the last items
-/// first, but clips a long reason before it drops the queued count. The connection and the unread
-/// count always stay.
+/// first, but clips a long reason before it drops the queued count. The connection, the unread
+/// count and "off duty" always stay.
 pub(super) fn fit(model: &Model, width: usize) -> (String, Vec<(String, Role)>) {
     let text = connection(model).0;
     let mut items = items(model);
@@ -93,7 +95,16 @@ pub(super) fn fit(model: &Model, width: usize) -> (String, Vec<(String, Role)>) 
         let others: usize = items.iter().map(|(text, _)| cells::width(text) + SEPARATOR).sum();
         width.saturating_sub(others)
     };
-    let fixed = usize::from(items.first().is_some_and(|(_, role)| *role == Role::Unread));
+    let mut fixed = usize::from(items.first().is_some_and(|(_, role)| *role == Role::Unread));
+    if let Some(until_ms) = model.off_duty_until(model.me) {
+        let text = if width < WIDE {
+            "off duty".to_owned()
+        } else {
+            format!("off duty: not paged {}", model.until(until_ms))
+        };
+        items.insert(fixed, (text, Role::Warning));
+        fixed += 1;
+    }
     while items.len() > fixed {
         let last = items.last().is_some_and(|(_, role)| *role == Role::Dim);
         let least = if last { cells::width(&text) } else { cells::width(&text).min(REASON) };

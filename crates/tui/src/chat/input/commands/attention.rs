@@ -3,48 +3,65 @@
 
 use super::named;
 use crate::chat::effect::Effect;
-use crate::chat::input::{Outcome, navigation};
+use crate::chat::input::{Outcome, attributes, navigation};
 use crate::chat::model::{Chat, Model, UnreadAgain, UnreadLine};
+use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::UserId;
+use rustchat_chat::limits;
 use rustchat_chat::text::units;
 use std::time::Duration;
 
 /// How long `/mute` lasts if no time is given.
 const MUTED: Duration = Duration::from_secs(3600);
-/// The expiry time of a permanent mute.
-const NEVER_EXPIRES: u64 = u64::MAX;
 
-pub(super) fn mute(model: &mut Model, room: &str, time: &str) -> Outcome {
+pub(super) fn mute(
+    model: &mut Model,
+    room: &str,
+    time: &str,
+    effects: &mut Vec<Effect>,
+) -> Outcome {
     let time = match time {
-        "off" => return set_muted(model, room, 0, ""),
+        "off" => return set_muted(model, room, 0, "is no longer muted", effects),
         "" => MUTED,
         text => mute_time(text).ok_or("/mute [TIME]: a time such as 30m, 1h or 2d, or off")?,
     };
     let until_ms = model.now_ms.saturating_add(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
-    set_muted(model, room, until_ms, &format!("is muted for {}", units::in_words(time)))
+    set_muted(model, room, until_ms, &format!("is muted for {}", units::in_words(time)), effects)
 }
 
 /// Runs `/notify` in a direct conversation. The servers store that setting only for rooms, so this
-/// mutes locally.
-pub(super) fn notify_direct(model: &mut Model, rest: &str) -> Outcome {
+/// mutes it.
+pub(super) fn notify_direct(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Outcome {
     match rest {
-        "all" => set_muted(model, "", 0, ""),
-        "none" => set_muted(model, "", NEVER_EXPIRES, "is muted from now on"),
+        "all" => set_muted(model, "", 0, "is no longer muted", effects),
+        "none" => set_muted(model, "", limits::FOREVER_MS, "is muted from now on", effects),
         _ => Err("In a direct conversation, use /notify all or /notify none".to_owned()),
     }
 }
 
-fn set_muted(model: &mut Model, name: &str, until_ms: u64, what: &str) -> Outcome {
-    let chat = named::chat_mut(model, name)?;
-    chat.attention.muted_until_ms = until_ms;
-    let title = &chat.title;
-    let text = if until_ms == 0 {
-        format!("{title} is no longer muted, on this machine")
-    } else {
-        format!("{title} {what}, on this machine. Push is not muted")
-    };
+/// Stores a mute on the servers. If they cannot take it, it applies to this machine alone, and stays
+/// so: the user is told that their phone still notifies them.
+fn set_muted(
+    model: &mut Model,
+    name: &str,
+    until_ms: u64,
+    what: &str,
+    effects: &mut Vec<Effect>,
+) -> Outcome {
+    let can_sync = model.has_paging && model.check_ready().is_ok();
     model.mark_unsaved();
-    model.show_info(text);
+    let chat = named::chat_mut(model, name)?;
+    let done = format!("{} {what}", chat.title);
+    let must_sync = chat.attention.synced_mute_ms.is_some();
+    if let Some(conversation) = chat.id.filter(|_| must_sync || can_sync && chat.is_joined()) {
+        chat.attention.muted_until_ms = chat.attention.muted_until_ms.min(until_ms);
+        let pages = if until_ms == 0 { "" } else { ", except for urgent messages" };
+        let done = format!("{done}, on all your devices{pages}");
+        return attributes::set(model, Attribute::Mute { conversation, until_ms }, done, effects);
+    }
+    chat.attention.muted_until_ms = until_ms;
+    let push = if until_ms == 0 { "" } else { ". Push is not muted" };
+    model.show_info(format!("{done}, on this machine{push}"));
     Ok(())
 }
 

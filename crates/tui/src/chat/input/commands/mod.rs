@@ -15,8 +15,8 @@ use super::intent::edit_unsent;
 use super::navigation::{self, open};
 use super::rooms::join;
 use super::{
-    Outcome, downloads, help, list, presence, queue, search, sending, switcher, tray, uploads,
-    urgent, viewer,
+    Outcome, downloads, help, list, presence, queue, responses, search, sending, switcher, teams,
+    tray, uploads, urgent, viewer,
 };
 use crate::chat::effect::{DisplayChange, Effect};
 use crate::chat::model::commands::{Call, find, names, words};
@@ -74,7 +74,10 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outc
         Call::MentionAll { switch } => rooms::switch(model, Switch::MentionAll, switch, effects)?,
         Call::Me { text } => intent::me(model, text, effects)?,
         Call::Urgent { text } => urgent::send(model, text, effects)?,
-        Call::Ack => urgent::acknowledge(model, effects)?,
+        Call::Ack { code } => responses::acknowledge(model, code, effects)?,
+        Call::Take => responses::take(model, effects)?,
+        Call::OffDuty { until } => people::go_off_duty(model, until, effects)?,
+        Call::Team { team, names } => teams::command(model, team, names, effects)?,
         Call::EndUrgent => urgent::call_off(model, effects)?,
         Call::Push { test } => urgent::push(model, test, effects)?,
         Call::People { search } => people::people(model, search),
@@ -89,7 +92,7 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outc
         }
         Call::Who { room } => rooms::who(model, room, effects)?,
         Call::Notify { room, level } => rooms::notify(model, room, level, effects)?,
-        Call::Mute { room, time } => attention::mute(model, room, time)?,
+        Call::Mute { room, time } => attention::mute(model, room, time, effects)?,
         Call::Topic { room, text } => rooms::topic(model, room, text, effects)?,
         Call::Invite { names, room } => rooms::invite(model, names, room, effects)?,
         Call::Kick { room, name, reason } => rooms::kick(model, room, name, reason, effects)?,

@@ -6,6 +6,7 @@ use crate::chat::input::{Outcome, attributes, switcher};
 use crate::chat::model::notices::answer;
 use crate::chat::model::people::AWAY;
 use crate::chat::model::{Chat, Model};
+use crate::chat::text::off_duty;
 use crate::chat::view::presence;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::{ConversationId, UserId};
@@ -50,7 +51,7 @@ pub(crate) fn describe(
     };
     let shared: Vec<_> = rooms(model).filter(has_user).map(|chat| chat.title.as_str()).collect();
     let mut facts = vec![name.to_owned()];
-    facts.extend(model.people.about(Some(user)));
+    facts.extend(model.about(Some(user)));
     facts.extend(presence::word(model, user).map(str::to_owned));
     facts.extend((!shared.is_empty()).then(|| format!("in {}", shared.join(" "))));
     facts.extend(found.is_none().then(|| "no answer about large rooms".to_owned()));
@@ -85,6 +86,28 @@ pub(super) fn away(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> 
     let attribute = Attribute::Away(text.to_owned());
     attribute.check().map_err(|_| one_line("The text", limits::TOPIC_BYTES))?;
     attributes::set(model, attribute, done, effects)
+}
+
+/// Runs `/offduty`. Without a time, shows the state.
+pub(super) fn go_off_duty(model: &mut Model, until: &str, effects: &mut Vec<Effect>) -> Outcome {
+    model.check_ready()?;
+    let before_ms = model.off_duty_until(model.me);
+    if until.is_empty() {
+        let state = off_duty::describe(before_ms, model.now_ms, &model.zone);
+        let other = if before_ms.is_some() { "off" } else { "8h" };
+        model.show_info(format!("{state}. /offduty {other} changes that"));
+        return Ok(());
+    }
+    let until_ms = off_duty::parse(until, model.now_ms, &model.zone)
+        .map_err(|why| format!("/offduty: {why}"))?;
+    // Plain mode prints each change of the state anyway.
+    let is_printed = model.terminal.is_plain && until_ms != before_ms;
+    let done = if is_printed {
+        String::new()
+    } else {
+        off_duty::describe(until_ms, model.now_ms, &model.zone)
+    };
+    attributes::set(model, Attribute::AwayUntil { until_ms: until_ms.unwrap_or(0) }, done, effects)
 }
 
 fn one_line(what: &str, bytes: usize) -> String {

@@ -72,7 +72,7 @@ pub(super) fn notify(
     effects: &mut Vec<Effect>,
 ) -> Outcome {
     if room.is_empty() && model.chats.current().is_some_and(|chat| chat.room.is_none()) {
-        return attention::notify_direct(model, level);
+        return attention::notify_direct(model, level, effects);
     }
     let NamedRoom { id: room, info, name } = named::room(model, room)?;
     let choice = match level {

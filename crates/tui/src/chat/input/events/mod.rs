@@ -216,8 +216,14 @@ fn on_messages(model: &mut Model, run: &Run) {
     }
     let key = existing.unwrap_or_else(|| model.chats.add_untitled(run.conversation));
     put_run(model, key, run);
+    // Messages from before the first login are replayed at every start.
+    if peer.is_none() && model.network.node_id.is_some() {
+        let unanswered = run.bodies.iter().filter(|body| body.metadata().is_unanswered);
+        model.notifier.unanswered.extend(unanswered.map(|body| (key, body.refers_to)));
+    }
     if let Some(chat) = model.chats.by_key_mut(key) {
         members::follow(chat, run);
+        model.teams.is_needed |= chat.mentions_after(run.first_seq.previous()) > 0;
         // Conversations normally arrive before their messages. If not, the other member is the
         // title.
         if chat.listing.is_untitled

@@ -108,7 +108,11 @@ pub(crate) fn on_committed(
             let id = MessageId { number, ..first };
             let content = Content::Text(pending.text);
             let about = pending.about;
-            chat.put(Some(me), seq, Message { id, at_ms, sender: me, about, content });
+            chat.put(
+                Some(me),
+                seq,
+                Message { id, at_ms, sender: me, about, content, metadata: None },
+            );
         }
         chat.notices.on_committed(*id, seq);
     }

@@ -7,6 +7,7 @@ pub(crate) enum Kind {
     User,
     /// Names with spaces or commas, up to a room.
     Users,
+    Team,
     /// A member of the room.
     Member,
     /// A room, with or without its `#`.

@@ -83,9 +83,15 @@ commands! {
     Me "me" (text: required("TEXT", Kind::Message)) => "say what you do, such as /me restarts db1";
     Urgent "urgent" (text: required("TEXT", Kind::Message))
         => "ring until they answer; in a room, add @NAME or @all";
-    Ack "ack" => "answer an urgent message, so that it stops ringing";
+    Ack "ack" (code: optional("CODE", Kind::Number))
+        => "acknowledge an urgent message, or a drill with its code";
+    Take "take" => "acknowledge it, and stop paging the others";
     EndUrgent "calloff" => "end your urgent message";
     Push "push" (test: maybe(&["test"])) => "show or test which of your devices get push";
+    OffDuty "offduty" (until: optional("TIME|off", Kind::Word))
+        => "no pages for 8h or 3d, or until 17:00 or a date";
+    Team "team" | "teams" (team: optional("TEAM", Kind::Team), names: optional("NAME…", Kind::Users))
+        => "list the teams, or replace the members of one";
     People "people" (search: optional("SEARCH", Kind::Text)) => "list everybody, to write to them";
     Whois "whois" (name: optional("NAME", Kind::User))
         => "who somebody is, and whether they are away";

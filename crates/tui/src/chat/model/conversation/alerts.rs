@@ -11,6 +11,8 @@ use rustchat_wire::message::Details;
 impl Chat {
     pub(crate) fn set_details(&mut self, details: &Details, now_ms: u64) {
         self.attention.set_mentions(&details.mentions);
+        self.attention.synced_mute_ms =
+            details.muted_until_ms.filter(|until_ms| *until_ms > now_ms);
         self.pins = Pins::new(details.pins.clone());
         if let Some(room) = &mut self.room {
             room.detail_switches = details.switches;
@@ -40,7 +42,7 @@ impl Chat {
     /// Unread messages that match the user's notification settings.
     pub(crate) fn alerts(&self) -> u64 {
         match self.room.as_ref().map(|room| room.info.notify) {
-            _ if self.attention.muted_until_ms > 0 => 0,
+            _ if self.attention.mute_end_ms().is_some() => 0,
             None | Some(Notify::All) => self.unread().max(self.mentions()),
             Some(Notify::Mentions) => self.mentions().saturating_add(self.read.mark.get().count),
             Some(Notify::Nothing) => 0,

@@ -17,8 +17,12 @@ pub(crate) struct Attention {
     pub has_details: bool,
     /// The last messages that mention the user or answer them.
     mentioned: BTreeSet<Seq>,
-    /// Unix time in milliseconds; 0 if not muted.
+    /// The end of a mute on this machine alone. Unix time in milliseconds; 0 if there is none.
     pub muted_until_ms: u64,
+    /// The end of the mute that the servers store for all devices.
+    pub synced_mute_ms: Option<u64>,
+    /// The last message that had arrived at the user's last input.
+    pub input_upto: Seq,
     /// When a message last arrived from another user. Unix time in milliseconds.
     pub arrived_ms: u64,
     pub notified: Notified,
@@ -41,7 +45,12 @@ impl Attention {
         }
     }
 
-    pub(crate) const fn end_expired_mute(&mut self, now_ms: u64) {
+    pub(crate) fn mute_end_ms(&self) -> Option<u64> {
+        self.synced_mute_ms.max(Some(self.muted_until_ms).filter(|until_ms| *until_ms > 0))
+    }
+
+    pub(crate) fn end_expired_mute(&mut self, now_ms: u64) {
+        self.synced_mute_ms.take_if(|until_ms| *until_ms <= now_ms);
         if self.muted_until_ms <= now_ms {
             self.muted_until_ms = 0;
         }
@@ -49,6 +58,7 @@ impl Attention {
 
     pub(super) fn forget(&mut self) {
         self.mentioned.clear();
+        self.input_upto = Seq::ZERO;
         self.notified = Notified::default();
     }
 }

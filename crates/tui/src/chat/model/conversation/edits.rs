@@ -3,17 +3,29 @@
 
 use super::Chat;
 use super::message::{Change, Changes, Content, Message, MessageText, Reaction};
+use crate::cells;
 use rustchat_chat::ids::{MessageId, UserId};
+use rustchat_chat::push::Urgency;
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rooms::note_text::Sentence;
+use rustchat_chat::text::alert_state::StateLabel;
+use rustchat_client_core::paging::without_mention_line;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Shown instead of a deleted message.
 const DELETED: &str = "(deleted)";
+/// Cells of an urgent message that a system message quotes.
+const QUOTED: usize = 40;
 /// Asks for the picture of an emoji. Some keyboards send it, others do not.
 const EMOJI_SELECTOR: char = '\u{fe0f}';
+
+/// The line by which a text is quoted.
+pub(crate) fn headline(text: &str) -> &str {
+    let text = Urgency::split(without_mention_line(text)).1;
+    text.lines().next().unwrap_or_default()
+}
 
 /// Texts with the same key are one reaction.
 fn reaction_key(text: &str) -> String {
@@ -90,6 +102,21 @@ impl Chat {
         }
     }
 
+    /// The alert states in the present text; `None` if it has no metadata.
+    pub(crate) fn labels_of<'a>(&'a self, message: &'a Message) -> Option<&'a [StateLabel]> {
+        let Changes { is_deleted, last_edit, .. } = self.outcome(message);
+        let version = last_edit.and_then(|seq| self.messages.find(seq)).unwrap_or(message);
+        version.metadata.as_ref().filter(|_| !is_deleted).map(|it| it.labels.as_slice())
+    }
+
+    /// Quotes the urgent message that a system message is about, if it is loaded.
+    pub(crate) fn urgent_quote(&self, id: Option<MessageId>) -> String {
+        match id.and_then(|id| self.present_text(self.messages.by_id(id)?)) {
+            Some(text) => format!("\"{}\"", cells::clip(headline(text), QUOTED)),
+            None => "an urgent message".to_owned(),
+        }
+    }
+
     /// The topic that a note has set, as it is now.
     pub(crate) fn topic_of<'a>(&self, message: &'a Message) -> Option<&'a str> {
         message.topic().map(|topic| if self.is_deleted(message) { DELETED } else { topic })
@@ -98,7 +125,13 @@ impl Chat {
     /// A note in words. Its deletion removes those that a user has chosen.
     pub(crate) fn note_of(&self, message: &Message, by: &str) -> Option<Sentence> {
         let Content::Note { note, reason } = &message.content else { return None };
-        let sentence = |note: Option<&Note>, reason| Sentence::new(by, note, reason, "a message");
+        let about = match note {
+            Some(Note::Acknowledged(_) | Note::Taken(_) | Note::Unanswered(_)) => {
+                self.urgent_quote(message.about)
+            }
+            _ => "a message".to_owned(),
+        };
+        let sentence = |note: Option<&Note>, reason| Sentence::new(by, note, reason, &about);
         Some(match note {
             _ if !self.is_deleted(message) => sentence(note.as_ref(), reason.as_deref()),
             Some(Note::Topic(_)) => sentence(Some(&Note::Topic(DELETED.to_owned())), None),

@@ -180,6 +180,13 @@ impl Loaded {
         self.changes_cache.get_mut().clear();
     }
 
+    /// Takes the metadata from another copy of a loaded message.
+    pub(super) fn set_metadata(&mut self, seq: Seq, copy: Message) {
+        if let Some(loaded) = self.all.get_mut(&seq) {
+            loaded.metadata = copy.metadata;
+        }
+    }
+
     pub(super) fn add_detached(&mut self, seq: Seq, mut message: Message) {
         self.index(seq, &mut message);
         self.detached.insert(seq, message);
@@ -287,6 +294,7 @@ mod tests {
             at_ms: 0,
             sender: UserId { cluster, number: 1 },
             about: None,
+            metadata: None,
             content: if is_change { Content::Change(Change::Nothing) } else { Content::Deleted },
         }
     }

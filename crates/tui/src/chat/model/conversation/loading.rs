@@ -19,6 +19,9 @@ impl Chat {
             if message.is_tombstone() && !loaded.is_tombstone() {
                 self.messages.replace(seq, message);
                 self.recount(me);
+            } else if message.metadata.is_some() && !loaded.is_tombstone() {
+                // An own message is added from the outbox first, where it has none.
+                self.messages.set_metadata(seq, message);
             }
             return false;
         }

@@ -2,7 +2,7 @@
 
 use rustchat_chat::files::Attachment;
 use rustchat_chat::ids::{MessageId, Seq, UserId};
-use rustchat_chat::messages::{Body, BodyKind};
+use rustchat_chat::messages::{Body, BodyKind, Metadata};
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::text::colours;
 use rustchat_client_core::LocalId;
@@ -20,6 +20,8 @@ pub(crate) struct Message {
     /// The message that this one answers or changes.
     pub about: Option<MessageId>,
     pub content: Content,
+    /// Its labels refer to the text without colour codes.
+    pub metadata: Option<Box<Metadata>>,
 }
 
 /// The content of a message. All of it is untrusted: make it printable before it is shown.

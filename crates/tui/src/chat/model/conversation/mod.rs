@@ -5,7 +5,7 @@ mod alerts;
 mod attention;
 pub(crate) mod bundles;
 pub(crate) mod draft;
-mod edits;
+pub(super) mod edits;
 pub(crate) mod loaded;
 mod loading;
 pub(crate) mod message;
@@ -174,7 +174,7 @@ impl Chat {
 
     pub(crate) fn is_muted(&self) -> bool {
         let is_quiet = self.room.as_ref().is_some_and(|room| room.info.notify == Notify::Nothing);
-        is_quiet || self.attention.muted_until_ms > 0
+        is_quiet || self.attention.mute_end_ms().is_some()
     }
 
     /// Whether every message that the user may see is loaded.
