@@ -133,6 +133,10 @@ impl Translator {
         let words = || body.in_words().unwrap_or_default();
         match (body.kind, body.is_change()) {
             (BodyKind::Deleted, _) => {}
+            // A bot must not take the outcome of its page for an answer from a person.
+            (BodyKind::Text, _) if body.has_metadata() && !to.first_id.is_from_device() => {
+                self.render_text(to, Style::Notice, &text, lines)
+            }
             (BodyKind::Text, _) => {
                 let (style, text) = styled(&text);
                 self.render_text(to, style, text, lines);

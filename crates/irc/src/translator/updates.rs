@@ -139,6 +139,7 @@ impl Translator {
             self.render(&envelope, number, body, &mut lines);
             let is_reply = is_note && run.sender == self.user && self.is_changing();
             lines.drain(..).for_each(|line| self.write(line, is_reply));
+            self.highlight(view.state, run, body, run.id(number - run.first_number));
             if is_note && let Some(user) = envelope.joined(body) {
                 self.write_absence(view, user);
             }

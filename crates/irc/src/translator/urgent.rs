@@ -1,13 +1,16 @@
 //! Reminds the recipient of an urgent message in each round, and reports acknowledgements to them
-//! and to its sender.
+//! and to its sender. Also highlights what concerns the user without containing their nick.
 
 use super::Translator;
 use crate::capabilities::Cap;
 use crate::line::Line;
 use crate::model::calls::Call;
 use crate::names;
-use rustchat_chat::push::Urgent;
+use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::messages::{Body, Run};
+use rustchat_chat::push::{Cause, PagingWarning, Urgent};
 use rustchat_chat::state::State;
+use rustchat_chat::text::mentions::Mentions;
 use std::collections::BTreeMap;
 
 impl Translator {
@@ -19,18 +22,32 @@ impl Translator {
 
     pub(super) fn write_calls(&mut self, state: &State) {
         let mut before = std::mem::take(&mut self.calls.rounds);
+        let known = std::mem::take(&mut self.calls.unreached);
         for (call, (urgent, round)) in self.open_calls(state) {
             self.calls.rounds.insert(call, round);
-            if before.remove(&call) != Some(round) && call.recipient == self.user {
-                self.write_about(urgent, &self.reminder(state, call, urgent));
+            let last_round = before.remove(&call);
+            if call.recipient == self.user {
+                if last_round != Some(round) {
+                    self.write_about(urgent, &self.reminder(state, call, urgent));
+                }
+            } else if let Some(unreached) =
+                state.unreached(call.recipient, call.conversation, state.meta().last_at_ms)
+            {
+                self.calls.unreached.insert(call);
+                // A missing subscription was in the warning that followed the message.
+                let is_news = last_round.is_some() || unreached.cause != Cause::NoSubscription;
+                if is_news && !known.contains(&call) {
+                    let warning = PagingWarning::NotPaged(vec![unreached]);
+                    self.write_about(urgent, &format!("{}: {warning}", self.nick));
+                }
             }
         }
         for call in before.into_keys() {
             if let Some(urgent) = state.urgent(call.conversation, call.seq)
-                && urgent.recipient(call.recipient).is_some_and(|it| it.acknowledged_ms > 0)
+                && let Some(text) = self.outcome(state, call, urgent)
                 && state.visibility(self.user, call.conversation).is_ok()
             {
-                self.write_about(urgent, &self.confirmation(state, call, urgent));
+                self.write_about(urgent, &text);
             }
         }
     }
@@ -41,9 +58,9 @@ impl Translator {
             let Some(device) = state.device(urgent.message.device) else { continue };
             let sender = device.row.user;
             let Urgent { conversation, seq, .. } = *urgent;
-            for recipient in &urgent.recipients {
-                if [sender, recipient.user].contains(&self.user) && state.awaits(urgent, recipient)
-                {
+            let own = urgent.recipient(self.user).map_or(&[][..], std::slice::from_ref);
+            for recipient in if sender == self.user { &urgent.recipients } else { own } {
+                if state.awaits(urgent, recipient) {
                     let call = Call { conversation, seq, sender, recipient: recipient.user };
                     calls.insert(call, (urgent, recipient.round));
                 }
@@ -58,10 +75,54 @@ impl Translator {
         let kind = if is_drill { "DRILL" } else { "URGENT" };
         let sender = self.nick_of(state, call.sender);
         let target = state.room(call.conversation).map_or_else(|| sender.clone(), names::channel);
+        let needs_code =
+            urgent.recipient(self.user).is_some_and(|it| state.needs_proof(urgent, it));
+        let code = if needs_code { " and the code from the push notification" } else { "" };
+        let merged = if urgent.merged > 0 {
+            format!(", with {} earlier messages", urgent.merged)
+        } else {
+            String::new()
+        };
         format!(
-            "{}: {kind} from {sender} ({round} of {rounds}). To acknowledge, send \"ack\" to {target}",
+            "{}: {kind} from {sender} ({round} of {rounds}){merged}. To acknowledge, send \
+             \"ack\"{code} to {target}",
             self.nick
         )
+    }
+
+    /// Follows a message with a notice that begins with the nick, if it mentions one of the user's
+    /// teams, or says that nobody answered their page. Clients highlight only the nick.
+    pub(super) fn highlight(&mut self, state: &State, run: &Run, body: &Body, message: MessageId) {
+        let text = if run.sender == self.user {
+            body.metadata()
+                .is_unanswered
+                .then(|| "nobody has acknowledged your urgent message".to_owned())
+        } else if run.is_in_room()
+            && body.metadata().urgency.is_none()
+            && !state.teams().teams.is_empty()
+        {
+            let mentions = Mentions::in_body(body, state.meta().format);
+            let team =
+                state.teams_in(&mentions, run.sender).find(|it| it.members.contains(&self.user));
+            team.map(|team| format!("{} has mentioned your team @{}", run.sender_name, team.name))
+        } else {
+            None
+        };
+        if let Some(text) = text {
+            self.write_notice(run.conversation, message, &format!("{}: {text}", self.nick));
+        }
+    }
+
+    /// Why a call has ended, if somebody has responded.
+    fn outcome(&self, state: &State, call: Call, urgent: &Urgent) -> Option<String> {
+        if urgent.recipient(call.recipient)?.acknowledged_ms > 0 {
+            return Some(self.confirmation(state, call, urgent));
+        }
+        let taker = self.nick_of(state, urgent.taken_by.filter(|_| call.recipient == self.user)?);
+        Some(format!(
+            "{taker} has taken the urgent message from {}",
+            self.nick_of(state, call.sender)
+        ))
     }
 
     fn confirmation(&self, state: &State, call: Call, urgent: &Urgent) -> String {
@@ -73,12 +134,16 @@ impl Translator {
         }
     }
 
-    /// Writes a notice into the message's channel, if the client is in it.
     fn write_about(&mut self, urgent: &Urgent, text: &str) {
-        let target = self.shown(urgent.conversation).map_or(self.nick.as_str(), |(name, _)| name);
+        self.write_notice(urgent.conversation, urgent.message, text);
+    }
+
+    /// Writes a notice into the message's channel, if the client is in it.
+    fn write_notice(&mut self, conversation: ConversationId, message: MessageId, text: &str) {
+        let target = self.shown(conversation).map_or(self.nick.as_str(), |(name, _)| name);
         let mut line = Line::new(&self.server, "NOTICE").param(target).text(text);
         if self.caps.has(Cap::Tags) {
-            line = line.replying_to(&urgent.message.to_string());
+            line = line.replying_to(&message.to_string());
         }
         self.out.push(line);
     }
