@@ -1,8 +1,10 @@
-//! Says which access a restore or a recovery gives back: both return accounts, passwords and roles
-//! to an earlier state.
+//! Says which access a restore or a recovery gives back: both return accounts, passwords, roles and
+//! teams to an earlier state.
 
 use super::entries::commands;
+use rustchat_chat::ids::UserId;
 use rustchat_chat::links::Trust;
+use rustchat_chat::push::Team;
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rooms::note::role_word;
 use rustchat_chat::rows::{Device, Room, RoomMember, RoomRole, User, Write};
@@ -46,7 +48,18 @@ pub fn access(state: &State, at: &str) -> Vec<String> {
             names(active().filter(|user| user.awaits_password()))
         ));
     }
+    for team in &state.teams().teams {
+        lines.push(format!(
+            "team {} is as of {at}: {}. If the shift has changed, run `rustchat team set`",
+            team.name,
+            members(state, team)
+        ));
+    }
     lines
+}
+
+fn members(state: &State, team: &Team) -> String {
+    names(team.members.iter().filter_map(|user| state.user(*user)))
 }
 
 fn names<'a>(users: impl Iterator<Item = &'a User>) -> String {
@@ -77,7 +90,28 @@ pub fn regained(old: &State, restored: &State) -> Vec<String> {
             _ => {}
         }
     }
+    lines.extend(restored.teams().teams.iter().flat_map(|team| of_team(old, restored, team)));
+    for team in old.teams().teams.iter().filter(|team| restored.team(&team.name).is_none()) {
+        lines.push(format!("team {} no longer exists; it was {}", team.name, members(old, team)));
+    }
     lines
+}
+
+fn of_team(old: &State, restored: &State, team: &Team) -> Vec<String> {
+    let name = &team.name;
+    let Some(later) = old.team(name) else {
+        return vec![format!("team {name} was deleted, and exists again")];
+    };
+    let set_back = (team.members != later.members).then(|| {
+        format!(
+            "team {name} is {} again, instead of {}",
+            members(restored, team),
+            members(old, later)
+        )
+    });
+    let managers = team.managers.iter().filter(|user| !later.managers.contains(user));
+    let allowed = |user: &UserId| format!("{} may set team {name} again", restored.name_of(*user));
+    set_back.into_iter().chain(managers.map(allowed)).collect()
 }
 
 fn of_user(old: &State, user: &User) -> Vec<String> {
@@ -139,9 +173,10 @@ fn of_member(old: &State, restored: &State, member: &RoomMember) -> Option<Strin
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId, UserId};
+    use rustchat_chat::ids::{ClusterId, ConversationId, DeviceId};
     use rustchat_chat::links::{Link, LinkNumber};
     use rustchat_chat::name::{RoomName, UserName};
+    use rustchat_chat::push::Teams;
     use rustchat_chat::rooms::Switches;
     use rustchat_chat::rows::{Meta, Registration, UserStatus};
 
@@ -191,6 +226,16 @@ mod tests {
             let role = if is_later { later } else { RoomRole::Member };
             state.load(Write::RoomMember(RoomMember { room, user, role, ..RoomMember::default() }));
         }
+        let team = |name: &str, user| Team {
+            name: name.to_owned(),
+            members: vec![id(user)],
+            managers: vec![id(user)],
+        };
+        let teams = match is_later {
+            true => vec![team("net", 5), team("oncall", 3)],
+            false => vec![team("dba", 5), team("oncall", 1)],
+        };
+        state.load(Write::Teams(Teams { version: 1, teams }));
         state
     }
 
@@ -207,10 +252,15 @@ mod tests {
             "#ops was private, and is public again",
             "#hr was deleted or had ended, and exists again",
             "erin has the role member in #ops again, instead of banned",
+            "team dba was deleted, and exists again",
+            "team oncall is alice again, instead of carol",
+            "alice may set team oncall again",
+            "team net no longer exists; it was erin",
         ];
         assert_eq!(regained(&cluster(true), &cluster(false)), expected);
         assert_eq!(regained(&cluster(true), &cluster(true)), [""; 0]);
         let lines = access(&cluster(true), "noon");
+        assert!(lines.last().unwrap().starts_with("team oncall is as of noon: carol."));
         assert_eq!(
             lines[1..3],
             ["accounts that can log in: alice, carol, erin", "operators: none"]
