@@ -13,9 +13,11 @@ use super::administer::registration::RegistrationArgs;
 use super::administer::rooms::args::RoomsCommand;
 use super::administer::space::{QuotaArgs, RetentionArgs};
 pub use super::administer::status::{Goal, StatusArgs};
+use super::administer::teams::TeamCommand;
 use super::administer::users::args::UserCommand;
 use super::bench::args::JobArgs;
 use super::chat::account::args::{DevicesArgs, IrcCommand, LogoutArgs, NtfyArgs, PasswdArgs};
+use super::chat::account::off_duty::OffDutyArgs;
 pub use super::chat::args::ChatArgs;
 use super::chat::download::DownloadArgs;
 use super::chat::export::ExportArgs;
@@ -66,6 +68,8 @@ pub enum Command {
     Irc(IrcCommand),
     /// Get push notifications on your phone through the ntfy app
     Ntfy(NtfyArgs),
+    /// Stop all pages and push notifications until a given time
+    Offduty(OffDutyArgs),
     /// Log out: revoke this device and delete its local data
     Logout(LogoutArgs),
     /// Change your password and log out your other devices
@@ -116,6 +120,9 @@ pub enum Command {
     /// Manage bot accounts, which log in with a token instead of a password
     #[command(subcommand, alias = "bots")]
     Bot(BotCommand),
+    /// Manage teams: named lists of people, such as @oncall
+    #[command(subcommand, alias = "teams")]
+    Team(TeamCommand),
     /// Check, pause and resume push notifications
     #[command(subcommand)]
     Push(PushCommand),

@@ -27,10 +27,10 @@ mod shared_args;
 
 use administer::{
     backup, dash, drill, events, hooks, invitations, links, members, push, registration, rooms,
-    space, status, users,
+    space, status, teams, users,
 };
 use args::Command;
-use chat::{account, download, export, screen, search, send, tail};
+use chat::{account, download, export, screen, search, send, tail, team};
 use console::output;
 use outcome::Outcome;
 use repair::{health, recover, store, support_bundle, verify};
@@ -67,6 +67,7 @@ fn execute(command: Command) -> Outcome {
         Command::Irc(command) => wait_for(interruptible(account::irc::run(&command))),
         Command::Ntfy(args) => wait_for(interruptible(account::ntfy::run(&args))),
         Command::Devices(args) => wait_for(interruptible(account::devices::run(&args))),
+        Command::Offduty(args) => wait_for(interruptible(account::off_duty::run(&args))),
         Command::Passwd(args) => wait_for(interruptible(account::passwd::run(&args))),
         Command::Logout(args) => wait_for(interruptible(account::logout::run(&args))),
 
@@ -79,6 +80,10 @@ fn execute(command: Command) -> Outcome {
         Command::Rooms(command) => wait_for(rooms::rooms(&command)),
         Command::Hook(command) => wait_for(hooks::hook(&command)),
         Command::Bot(command) => wait_for(hooks::bot(&command)),
+        Command::Team(teams::TeamCommand::Set(args)) if args.user.is_some() => {
+            until_done(team::set(&args.login(), &args.team, &args.members, args.call.json))
+        }
+        Command::Team(command) => wait_for(teams::run(&command)),
         Command::Push(command) => wait_for(push::run(&command)),
         Command::Drill(args) => wait_for(drill::run(&args)),
         Command::Retention(args) => wait_for(space::retention(&args)),

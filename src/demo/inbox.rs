@@ -3,6 +3,7 @@
 use super::tour::Input;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::messages::Run;
+use rustchat_client_core::paging::is_outcome;
 use std::collections::VecDeque;
 
 /// A user's message to which the bot has yet to respond.
@@ -20,7 +21,8 @@ pub(super) struct Inbox(VecDeque<Request>);
 
 impl Inbox {
     pub(super) fn add(&mut self, run: &Run) {
-        let messages = run.bodies.iter().filter(|body| !run.is_note(body));
+        let messages =
+            run.bodies.iter().filter(|body| !run.is_note(body) && !is_outcome(run, body));
         for input in messages.filter_map(Input::parse) {
             if !self.0.iter().any(|other| other.input == input && other.sender == run.sender) {
                 self.0.push_back(Request {

@@ -7,7 +7,7 @@ use super::tour::Tour;
 use anyhow::{Context, bail};
 use hyper::StatusCode;
 use rustchat_admin_api::HOOKS;
-use rustchat_admin_api::hooks::{AddRequest, HookRequest};
+use rustchat_admin_api::hooks::{AddRequest, Fields, HookRequest};
 use rustchat_chat::command::{Attribute, RoomAction, Target};
 use rustchat_chat::ids::{ConversationId, DeviceId, NodeId, UserId};
 use rustchat_chat::messages::{Body, Run};
@@ -109,6 +109,7 @@ async fn post_alert(name: &str, admin: &str, web: &str) -> anyhow::Result<()> {
         base: None,
         mention: Vec::new(),
         urgent: false,
+        fields: Fields::default(),
     });
     post_json(admin, HOOKS, &request).await?;
     let labels = json!({ "alertname": "CheckoutErrors", "severity": "critical" });

@@ -19,6 +19,9 @@ pub struct LeftBehind {
     pub may_know: BTreeSet<Access>,
     /// Rooms without another active owner.
     pub ownerless: BTreeSet<String>,
+    /// Urgent webhooks that page nobody without these users, each as `NAME in #ROOM`.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub pages_nobody: BTreeSet<String>,
 }
 
 /// A way into the chat that does not end with a person's account.
@@ -35,6 +38,15 @@ pub struct Access {
 }
 
 impl LeftBehind {
+    pub fn paging_warnings(&self, who: &str) -> impl Iterator<Item = String> {
+        self.pages_nobody.iter().map(move |hook| {
+            format!(
+                "warning: without {who}, webhook {hook} pages nobody: see `rustchat hook list`, and \
+                 choose recipients with `rustchat team set` or `rustchat hook set`"
+            )
+        })
+    }
+
     pub fn ownerless_warning(&self) -> Option<String> {
         if self.ownerless.is_empty() {
             return None;

@@ -10,6 +10,7 @@ pub mod leavers;
 pub mod push;
 pub mod rooms;
 pub mod space;
+pub mod teams;
 pub mod users;
 
 mod response;
@@ -28,10 +29,12 @@ pub const DISABLE_USERS: &str = "/v1/users/disable";
 pub const DRILLS: &str = "/v1/drills";
 pub const DRILL_PROGRESS: &str = "/v1/drills/progress";
 pub const HOOKS: &str = "/v1/hooks";
+pub const HOOK_TEST: &str = "/v1/hooks/test";
 pub const INVITATIONS: &str = "/v1/invitations";
 pub const LINKS: &str = "/v1/links";
 pub const METRICS: &str = "/metrics";
 pub const ORDERS: &str = "/v1/orders";
+pub const PAGING: &str = "/v1/paging";
 pub const PASSWORD_LINKS: &str = "/v1/users/links";
 pub const PREFLIGHT: &str = "/v1/preflight";
 pub const PUSH: &str = "/v1/push";
@@ -41,6 +44,7 @@ pub const RETENTION: &str = "/v1/retention";
 pub const REVOKE_INVITATION: &str = "/v1/invitations/revoke";
 pub const ROOMS: &str = "/v1/rooms";
 pub const SCRUB: &str = "/v1/retention/scrub";
+pub const TEAMS: &str = "/v1/teams";
 pub const USERS: &str = "/v1/users";
 pub const VERIFY: &str = "/v1/verify";
 /// Only for the other servers of the cluster.

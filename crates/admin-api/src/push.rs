@@ -1,6 +1,7 @@
 //! Requests and answers about push and drills. None has an endpoint or a key.
 
 use rustchat_chat::push::Reach;
+use rustchat_report::paging::Gaps;
 use serde::{Deserialize, Serialize};
 
 /// The sender of drills, unless another bot is named.
@@ -21,6 +22,26 @@ pub struct PushOverview {
     pub subscribed: usize,
     pub hosts: Vec<HostUsage>,
     pub servers: Vec<ServerProbes>,
+    #[serde(default)]
+    pub rejected: Vec<Rejection>,
+    #[serde(default)]
+    pub paging: Gaps,
+}
+
+/// The people whose last push a service has rejected with one HTTP status.
+#[derive(Debug, Deserialize, Serialize)]
+pub struct Rejection {
+    pub host: String,
+    pub status: u32,
+    pub users: Vec<String>,
+}
+
+/// The names for the paging gaps that a status only counts.
+#[derive(Debug, Deserialize, Serialize)]
+pub struct PagingReport {
+    /// The cluster's ID, since this machine's server may belong to another one than the status.
+    pub cluster: String,
+    pub paging: Gaps,
 }
 
 #[derive(Debug, Default, Deserialize, Serialize)]
@@ -32,12 +53,21 @@ pub struct HostUsage {
 }
 
 /// Whether one server reaches the hosts that subscriptions use.
-#[derive(Debug, Deserialize, Serialize)]
+#[derive(Debug, Default, Deserialize, Serialize)]
 pub struct ServerProbes {
     pub node: String,
     /// The server's setting `push`; `None` if it has not answered.
     pub push: Option<bool>,
     pub hosts: Vec<HostProbe>,
+    /// The services that fail, reject or hold up its real pushes, even if a probe reaches them.
+    #[serde(default)]
+    pub failing: Vec<FailingService>,
+}
+
+#[derive(Debug, Deserialize, Serialize)]
+pub struct FailingService {
+    pub host: String,
+    pub why: String,
 }
 
 #[derive(Debug, Deserialize, Serialize)]
@@ -60,7 +90,7 @@ pub struct NewDrill {
     /// The caller picks it at random, so that a repeated request starts no second drill.
     pub id: u32,
     pub room: String,
-    /// If it is empty, the drill calls all people of this cluster in the room.
+    /// Users and teams. If it is empty, the drill pages all people of this cluster in the room.
     #[serde(default)]
     pub people: Vec<String>,
     /// The bot that sends it.
@@ -78,12 +108,15 @@ pub struct DrillId {
 pub struct DrillReport {
     pub at: String,
     pub open: bool,
+    /// False before data format 8, where a push counts as soon as a service accepts it.
+    #[serde(default)]
+    pub proves_arrival: bool,
     /// Sorted by name.
     pub people: Vec<DrilledPerson>,
 }
 
 /// The times count from the drill's start.
-#[derive(Debug, Deserialize, Serialize)]
+#[derive(Debug, Default, Deserialize, Serialize)]
 pub struct DrilledPerson {
     pub user: String,
     pub subscriptions: usize,
@@ -92,6 +125,29 @@ pub struct DrilledPerson {
     pub accepted_seconds: Option<f64>,
     pub shown_seconds: Option<f64>,
     pub acknowledged_seconds: Option<f64>,
+    /// The device on which the push is known to have arrived.
+    pub device: Option<ReachedDevice>,
+    /// Set if the person was not paged because they are away.
+    pub away_until: Option<String>,
+    /// Why the drill could not include this member of a team, in words.
+    pub excluded: Option<String>,
+}
+
+/// `kind` and `service` are `None` if the subscription has ended since.
+#[derive(Debug, Deserialize, Serialize)]
+pub struct ReachedDevice {
+    pub id: String,
+    pub name: String,
+    pub kind: Option<DeviceKind>,
+    pub service: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum DeviceKind {
+    Web,
+    Ntfy,
+    Irc,
 }
 
 #[derive(Debug, Deserialize, Serialize)]
@@ -101,7 +157,7 @@ pub struct LastDrill {
     pub outcome: DrillOutcome,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 pub struct DrillOutcome {
     #[serde(with = "ReachWord")]
     pub result: Reach,

@@ -266,6 +266,9 @@ pub struct UserEntry {
     /// The devices that get push; `None` in a cluster that has never had it on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subscriptions: Option<usize>,
+    /// Those of them whose last push the service has rejected.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rejected_subscriptions: Option<usize>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_drill: Option<LastDrill>,
 }

@@ -10,7 +10,8 @@ use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use rustchat_admin_api::{ADD_USERS, AnswerText, PASSWORD_LINKS, ResultCode};
+use rustchat_admin_api::hooks::TESTED_BYTES;
+use rustchat_admin_api::{ADD_USERS, AnswerText, DRILLS, HOOK_TEST, PASSWORD_LINKS, ResultCode};
 use rustchat_chat::limits;
 use rustchat_os::threads::spawn_blocking;
 use rustchat_server::administration::{AdminState, OperatorAccount, catch_up};
@@ -37,8 +38,12 @@ pub(crate) async fn command(
         Ok(sender) => sender,
         Err(error) => return error.into_response(),
     };
-    let lists_users = [ADD_USERS, PASSWORD_LINKS].contains(&parts.uri.path());
-    let limit = if lists_users { limits::ADDED_USERS_BODY } else { limits::ADMIN_BODY };
+    let limit = match parts.uri.path() {
+        ADD_USERS | DRILLS | PASSWORD_LINKS => limits::ADDED_USERS_BODY,
+        // Hexadecimal digits double the size.
+        HOOK_TEST => 2 * TESTED_BYTES + limits::ADMIN_BODY,
+        _ => limits::ADMIN_BODY,
+    };
     let Ok(body) = to_bytes(body, limit).await else {
         return (StatusCode::PAYLOAD_TOO_LARGE, "the request is too long").into_response();
     };
@@ -73,6 +78,21 @@ pub(crate) async fn unrecorded(
     }
 }
 
+/// Like [`unrecorded`], but does not record a rejection either. `status` needs no permission, and
+/// tries such a route for every caller.
+pub(crate) async fn optional(
+    State(state): State<AdminState>,
+    Extension(caller): Extension<Caller>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let (parts, body) = request.into_parts();
+    match check(&state, &caller, &parts).await {
+        (_, Ok(())) => next.run(Request::from_parts(parts, body)).await,
+        (_, Err(error)) => error.into_response(),
+    }
+}
+
 /// Records a command when dropped: a caller that hangs up cancels the handler, but the command may
 /// still take effect.
 struct Pending {
@@ -101,18 +121,27 @@ async fn authorize(
     caller: &Caller,
     request: &Parts,
 ) -> Result<Sender, AdminError> {
+    let (sender, allowed) = check(state, caller, request).await;
+    if let (Err(error), Some(admin)) = (&allowed, state.node()) {
+        let why = format!("{} {}: {}", request.method, request.uri.path(), error.text);
+        admin.audit.record(Entry::refused(&sender.name, sender.from, sender.via, why));
+    }
+    allowed.map(|()| sender)
+}
+
+/// Who the caller is, and whether they are an administrator.
+async fn check(
+    state: &AdminState,
+    caller: &Caller,
+    request: &Parts,
+) -> (Sender, Result<(), AdminError>) {
     let ((name, allowed), via) = match caller.account() {
         Some(account) => {
             ((account.name.clone(), check_role(state, account, &request.method).await), "operator")
         }
         None => (check_local(caller, request).await, "local"),
     };
-    let from = caller.ip();
-    if let (Err(error), Some(admin)) = (&allowed, state.node()) {
-        let why = format!("{} {}: {}", request.method, request.uri.path(), error.text);
-        admin.audit.record(Entry::refused(&name, from, via, why));
-    }
-    allowed.map(|()| Sender { name, from, via })
+    (Sender { name, from: caller.ip(), via }, allowed)
 }
 
 /// The name of the caller's user on this machine, if known, and whether it may give commands.

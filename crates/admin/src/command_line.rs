@@ -5,11 +5,12 @@ use axum::extract::Query;
 use axum::http::{Method, Uri};
 use rustchat_admin_api as api;
 use rustchat_admin_api::cluster::{BackupQuery, LinkAction, LinkRequest, OrderKind, OrderRequest};
-use rustchat_admin_api::hooks::HookRequest;
+use rustchat_admin_api::hooks::{Fields, HookRequest, TestRequest};
 use rustchat_admin_api::leavers::DisableRequest;
 use rustchat_admin_api::push::{DRILL_BOT, DrillRequest, PauseRequest};
 use rustchat_admin_api::rooms::{RoomQuery, RoomRequest, SetRequest};
 use rustchat_admin_api::space::{Limit, QuotaRequest, RetentionRequest, UsageQuery};
+use rustchat_admin_api::teams::TeamRequest;
 use rustchat_admin_api::users::{
     AddUsersRequest, InviteRequest, LinksRequest, Order, PolicyRequest, RevokeRequest, UserQuery,
     UserRequest,
@@ -57,6 +58,13 @@ impl Line {
         self.flag(flag, value.is_some()).words(value)
     }
 
+    fn alert_fields(self, fields: Fields) -> Self {
+        self.option("--id-field", fields.id)
+            .option("--state-field", fields.state)
+            .option("--title-field", fields.title)
+            .option("--resolved-value", fields.resolved.map(|values| values.join(",")))
+    }
+
     fn text(self, flag: &str, text: &str) -> Self {
         self.option(flag, (!text.is_empty()).then_some(text))
     }
@@ -89,6 +97,7 @@ fn of_get(uri: &Uri) -> Option<Line> {
             Some(room) => Line::new("rooms members").word(room),
             None => Line::new("rooms list"),
         },
+        api::TEAMS => Line::new("team list"),
         api::USERS => match query(uri)? {
             UserQuery { name: Some(name), .. } => Line::new("user show").word(name),
             UserQuery { devices: Some(name), .. } => Line::new("user devices").word(name),
@@ -110,6 +119,7 @@ fn of_post(uri: &Uri, body: &[u8]) -> Option<Line> {
         api::BACKUP => Line::new("backup create"),
         api::DISABLE_USERS => of_leavers(&read(body)?),
         api::DRILLS => of_drill(read(body)?),
+        api::HOOK_TEST => Line::new("hook test").id(&read::<TestRequest>(body)?.hook),
         api::HOOKS => of_hook(read(body)?),
         api::INVITATIONS => of_invitation(&read(body)?, is_add),
         api::LINKS => of_link(read(body)?),
@@ -142,6 +152,7 @@ fn of_post(uri: &Uri, body: &[u8]) -> Option<Line> {
         }
         api::ROOMS => of_room(read(body)?, is_add),
         api::SCRUB => Line::new("retention scrub"),
+        api::TEAMS => of_team(read(body)?),
         api::USERS => of_user(read(body)?),
         api::VERIFY => Line::new("verify"),
         _ => return None,
@@ -284,7 +295,14 @@ fn of_hook(request: HookRequest) -> Line {
                 .option("--base", base)
                 .text("--mention", &new.mention.join(","))
                 .flag("--urgent", new.urgent)
+                .alert_fields(new.fields)
         }
+        HookRequest::Set(change) => Line::new("hook set")
+            .id(&change.hook)
+            .flag("--no-mention", change.mention.as_ref().is_some_and(Vec::is_empty))
+            .text("--mention", &change.mention.unwrap_or_default().join(","))
+            .option("--urgent", change.urgent.map(on_or_off))
+            .alert_fields(change.fields),
         HookRequest::Revoke { hook } => Line::new("hook revoke").id(&hook),
         HookRequest::Layout { hook, layout } => {
             let line = Line::new("hook layout").id(&hook);
@@ -295,6 +313,17 @@ fn of_hook(request: HookRequest) -> Line {
         }
         HookRequest::AddBot { name, token: _ } => Line::new("bot add").word(name),
         HookRequest::BotToken { name, token: _ } => Line::new("bot token").word(name),
+    }
+}
+
+fn of_team(request: TeamRequest) -> Line {
+    match request {
+        TeamRequest::Set { team, members, empty_ok } => {
+            Line::new("team set").word(team).flag("--empty-ok", empty_ok).words(members)
+        }
+        TeamRequest::Delete { team } => Line::new("team delete").word(team),
+        TeamRequest::Allow { team, user } => Line::new("team allow").word(team).id(&user),
+        TeamRequest::Disallow { team, user } => Line::new("team disallow").word(team).id(&user),
     }
 }
 
@@ -372,6 +401,8 @@ mod tests {
             (api::HOOKS, bot, "bot add ci"),
             (api::HOOKS, json!({ "order": "revoke", "hook": secret }), "hook revoke"),
             (api::HOOKS, json!({ "order": "layout", "hook": secret }), "hook layout"),
+            (api::HOOKS, json!({ "order": "set", "hook": secret }), "hook set"),
+            (api::HOOK_TEST, json!({ "hook": secret, "body": secret }), "hook test"),
             (api::USERS, reset, "user reset-password bob"),
             (api::USERS, revoke, "user revoke bob"),
             (api::USERS, json!({ "password": secret }), "POST /v1/users"),

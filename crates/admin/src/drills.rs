@@ -2,6 +2,7 @@
 //! state, so the caller may change servers between its requests.
 
 use crate::caller::Operator;
+use crate::drill_report::describe;
 use crate::hook_calls::member;
 use crate::propose::{commit, current_node};
 use crate::push::require_format;
@@ -11,19 +12,17 @@ use crate::users::changes::ensure_bot;
 use axum::Json;
 use axum::extract::{Query, State};
 use rustchat_admin_api::Answer;
-use rustchat_admin_api::push::{
-    DrillId, DrillOutcome, DrillReport, DrillRequest, DrilledPerson, NewDrill,
-};
+use rustchat_admin_api::push::{DrillId, DrillReport, DrillRequest, NewDrill};
 use rustchat_chat::command::Command;
 use rustchat_chat::ids::{ConversationId, DeviceId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::push::{Drill, PushCommand, Recipient, Urgent};
+use rustchat_chat::push::{Drill, PushCommand, Urgent};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::state::State as Chat;
-use rustchat_chat::text::time::rfc3339;
 use rustchat_chat::text::units::show_duration;
 use rustchat_server::ServerHandle;
 use rustchat_server::administration::{AdminServices, AdminState};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 pub(crate) async fn handle(
@@ -68,7 +67,7 @@ async fn start(admin: &AdminServices, new: &NewDrill) -> Result<String, AdminErr
         rounds: rounds.unwrap_or(limits::URGENT_ROUNDS),
     };
     commit(server, &[Command::Push(PushCommand::Drill(drill.clone()))], |chat| {
-        Some(chat.drill_outcome(&drill)?.map(drop).map_err(|refusal| explain(refusal, new)))
+        Some(chat.drill_outcome(&drill)?.map(drop).map_err(|refusal| explain(chat, refusal, new)))
     })
     .await?;
     Ok(format!("the drill in {} runs for up to {}", new.room, show_duration(within)))
@@ -88,19 +87,39 @@ async fn require_push(admin: &AdminServices) -> Result<(), AdminError> {
     Ok(())
 }
 
-/// Refuses people who cannot be called: apply would leave them out, and the drill could pass.
+/// Rejects a named user who cannot be paged in the room. Such a member of a team counts as missing.
 fn audience(chat: &Chat, new: &NewDrill) -> Result<(ConversationId, Vec<UserId>), AdminError> {
     let room = named(chat, &room_name(&new.room)?)?.row.id;
-    let people = new.people.iter().map(|name| member(chat, room, &new.room, name));
-    Ok((room, people.collect::<Result<_, _>>()?))
+    let mut people = Vec::new();
+    for name in &new.people {
+        match chat.team(name) {
+            // An empty list would page the whole room.
+            Some(team) if team.members.is_empty() => {
+                let text = format!("the team {name} has no members: run `rustchat team set` first");
+                return Err(AdminError::refused(text));
+            }
+            Some(team) => people.extend(&team.members),
+            None => people.push(member(chat, room, &new.room, name)?),
+        }
+    }
+    if !people.is_empty() && !people.iter().any(|user| chat.can_be_called(*user, room)) {
+        return Err(AdminError::refused(format!(
+            "no active member of {} is in {}: add them with `rustchat rooms join`",
+            new.people.join(", "),
+            new.room
+        )));
+    }
+    let mut seen = BTreeSet::new();
+    people.retain(|user| seen.insert(*user));
+    Ok((room, people))
 }
 
-fn explain(refusal: Refusal, NewDrill { room, name, .. }: &NewDrill) -> AdminError {
+fn explain(chat: &Chat, refusal: Refusal, NewDrill { room, name, .. }: &NewDrill) -> AdminError {
     AdminError::refused(match refusal {
         Refusal::UrgentRecipients => format!(
-            "a drill calls 1 to {} people of this cluster: name some of those in {room}, or choose \
+            "a drill pages 1 to {} people of this cluster: name some of those in {room}, or choose \
              another room",
-            limits::URGENT_RECIPIENTS
+            chat.recipient_limit()
         ),
         Refusal::TooManyUrgent => format!(
             "too many drills or urgent messages: a bot may have {} open and {} a day. Wait, or \
@@ -134,19 +153,5 @@ fn find(chat: &Chat, id: u32) -> Result<&Urgent, AdminError> {
 }
 
 fn report(chat: &Chat, id: u32) -> Result<DrillReport, AdminError> {
-    let drill = find(chat, id)?;
-    let seconds = |at_ms: u64| {
-        (at_ms > 0).then(|| Duration::from_millis(at_ms.saturating_sub(drill.at_ms)).as_secs_f64())
-    };
-    let person = |recipient: &Recipient| DrilledPerson {
-        user: chat.name_of(recipient.user),
-        subscriptions: chat.subscriptions_of(recipient.user).count(),
-        outcome: DrillOutcome::new(chat.reach(recipient), recipient.accepted_ms > 0),
-        accepted_seconds: seconds(recipient.accepted_ms),
-        shown_seconds: seconds(recipient.shown_ms),
-        acknowledged_seconds: seconds(recipient.acknowledged_ms),
-    };
-    let mut people: Vec<_> = drill.recipients.iter().map(person).collect();
-    people.sort_by(|a, b| a.user.cmp(&b.user));
-    Ok(DrillReport { at: rfc3339(drill.at_ms), open: drill.is_open(), people })
+    Ok(describe(chat, find(chat, id)?))
 }

@@ -1,8 +1,8 @@
-//! Creates, lists and revokes webhooks, and gives bots their tokens. A bot's token is its password,
-//! so that each of its processes logs in as a device of its own.
+//! Creates, lists, changes and revokes webhooks, and gives bots their tokens. A bot's token is its
+//! password, so that each of its processes logs in as a device of its own.
 
 use crate::caller::Operator;
-use crate::hook_calls;
+use crate::hook_calls::{self, Change};
 use crate::propose::current_node;
 use crate::reply::{AdminError, Reply};
 use crate::users::changes::{add_token, change, ensure_bot, set_password};
@@ -10,12 +10,14 @@ use axum::Json;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use rustchat_admin_api::hooks::{
-    AddRequest, CurrentLayout, HookAdded, HookEntry, HookRequest, LayoutName, ServerBase,
+    AddRequest, CurrentLayout, HookAdded, HookChanged, HookEntry, HookRequest, LayoutName,
+    ServerBase, SetRequest,
 };
 use rustchat_admin_api::{Answer, List};
 use rustchat_chat::command::{AddToken, Requester, UserAction};
 use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, UserId};
 use rustchat_chat::name::{RoomName, UserName};
+use rustchat_chat::push::HookCalls;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::Device;
@@ -28,29 +30,38 @@ use rustchat_wire::code::GatewayKind;
 
 /// Maximum number of hooks in a cluster, so that their list fits into one answer.
 const HOOKS: usize = 2_000;
+/// People whom a hook's description names as unreachable. A dry run names all of them.
+const UNREACHED_NAMES: usize = 20;
 /// Minimum length of an ID prefix that selects a hook.
 const SHORT_ID: usize = 8;
 
 /// Lists the hooks, as far as this server knows.
 pub(crate) async fn list(State(state): State<AdminState>, _: Operator) -> Reply<List<HookEntry>> {
-    let hooks = state.ready()?.server.state.read(|r| {
-        let mut hooks: Vec<_> = r.state.hooks().collect();
-        hooks.sort_by_key(|(hook, _)| hook.added_at_ms);
-        hooks.into_iter().map(|(hook, room)| description(&r.state, hook, room)).collect()
+    let admin = state.ready()?;
+    let now_ms = admin.server.node.now_ms();
+    let hooks = admin.server.state.read(|r| {
+        let mut hooks: Vec<_> = r.state.hooks().map(|(hook, _)| hook).collect();
+        hooks.sort_by_key(|hook| hook.added_at_ms);
+        // The more hooks there are, the fewer names of each fit into the answer.
+        let names = (HOOKS / hooks.len().max(1)).clamp(1, UNREACHED_NAMES);
+        hooks.into_iter().map(|hook| description(&r.state, hook, now_ms, names)).collect()
     });
     Ok(Answer::of(List(hooks)))
 }
 
-fn description(chat: &Chat, hook: &Device, room: ConversationId) -> HookEntry {
+fn description(chat: &Chat, hook: &Device, now_ms: u64, names: usize) -> HookEntry {
+    let fields = chat.hook_calls(hook.id).map(|calls| hook_calls::described_fields(&calls.fields));
+    let room = hook.hook().and_then(|room| chat.room(room));
     HookEntry {
         added_at: rfc3339(hook.added_at_ms),
-        calls: hook.token.as_ref().and_then(|it| hook_calls::described(chat, room, &it.calls)),
+        calls: hook_calls::described(chat, hook, now_ms, names),
+        fields: fields.unwrap_or_default(),
         id: hook.id.to_string(),
         last_at: (hook.seen_at_ms > 0).then(|| rfc3339(hook.seen_at_ms)),
         layout: chat.hook_layout(hook.id).map(LayoutName),
         name: chat.name_of(hook.user),
         refused: chat.hook_room(hook.id, hook.token_hash).err().map(|why| why.to_string()),
-        room: chat.room(room).and_then(|room| room.row.name.as_ref()).map(ToString::to_string),
+        room: room.and_then(|room| room.row.name.as_ref()).map(ToString::to_string),
     }
 }
 
@@ -63,6 +74,7 @@ pub(crate) async fn handle(
     let admin = current_node(&state).await?;
     let answer = match request {
         HookRequest::Add(request) => return Ok(add(&admin, request).await?.into_response()),
+        HookRequest::Set(request) => return Ok(set(&admin.server, request).await?.into_response()),
         HookRequest::Revoke { hook } => revoke(&admin.server, &hook).await?,
         HookRequest::Layout { hook, layout: new } => {
             return Ok(layout(&admin.server, &hook, new).await?.into_response());
@@ -80,8 +92,16 @@ async fn add(admin: &AdminServices, request: AddRequest) -> Reply<HookAdded> {
     let room = RoomName::fold(&request.room)
         .map_err(|why| AdminError::malformed(format!("room {:?}: {why}", request.room)))?;
     let id = admin.server.state.read(|r| room_for_hook(&r.state, &room))?;
-    let calls = admin.server.state.read(|r| hook_calls::requested(&r.state, id, &request))?;
-    let added = match request.base {
+    let settings = Change {
+        mention: Some(&request.mention),
+        urgent: Some(request.urgent),
+        fields: &request.fields,
+    };
+    let calls = admin
+        .server
+        .state
+        .read(|r| hook_calls::changed(&r.state, id, HookCalls::default(), &settings))?;
+    let mut added = match request.base {
         Some(base) => HookAdded { base, advice: String::new(), servers: Vec::new() },
         None => addresses(admin).await?,
     };
@@ -97,12 +117,38 @@ async fn add(admin: &AdminServices, request: AddRequest) -> Reply<HookAdded> {
         hook: Some(id),
     };
     add_token(&admin.server, token).await?;
+    if let Some(warning) = describe(&admin.server, device)?.warning() {
+        added.advice = format!("{}\n{warning}", added.advice).trim_start().to_owned();
+    }
     let text = format!(
         "this URL posts into {room} as {}; it is not shown again. Its path works on every server \
          that accepts webhooks",
         request.name
     );
     Ok(Answer::done(text).with(added))
+}
+
+async fn set(server: &ServerHandle, request: SetRequest) -> Reply<HookChanged> {
+    let SetRequest { hook: name, mention, urgent, fields } = &request;
+    let (bot, hook) = server.state.read(|r| find(&r.state, name))?;
+    let calls = server.state.read(|r| {
+        hook_calls::require_paging(&r.state, "hook set")?;
+        let (row, calls) = hook_calls::current(&r.state, hook)?;
+        let settings = Change { mention: mention.as_deref(), urgent: *urgent, fields };
+        hook_calls::changed(&r.state, row.hook().unwrap_or_default(), calls.clone(), &settings)
+    })?;
+    change(server, bot, UserAction::SetHookCalls { hook, calls: Box::new(calls) }).await?;
+    let text =
+        format!("the hook {name} is changed; alerts that are already paging keep their recipients");
+    Ok(Answer::done(text).with(HookChanged { hook: describe(server, hook)? }))
+}
+
+fn describe(server: &ServerHandle, hook: DeviceId) -> Result<HookEntry, AdminError> {
+    let now_ms = server.node.now_ms();
+    server.state.read(|r| {
+        let (row, _) = hook_calls::current(&r.state, hook)?;
+        Ok(description(&r.state, row, now_ms, UNREACHED_NAMES))
+    })
 }
 
 /// Checked before the bot is created, so that a mistake leaves no unused bot.
@@ -176,7 +222,7 @@ async fn layout(
 }
 
 /// The only hook with this name or ID prefix.
-fn find(chat: &Chat, typed: &str) -> Result<(UserId, DeviceId), AdminError> {
+pub(crate) fn find(chat: &Chat, typed: &str) -> Result<(UserId, DeviceId), AdminError> {
     let bot = UserName::fold(typed).ok().and_then(|name| Some(chat.user_named(&name)?.id));
     let mut found = chat.hooks().map(|(hook, _)| (hook.user, hook.id)).filter(|(user, id)| {
         Some(*user) == bot || typed.len() >= SHORT_ID && id.to_string().starts_with(typed)

@@ -8,7 +8,10 @@ use crate::users::lists::recent_node;
 use axum::Json;
 use axum::extract::State;
 use futures::future::join_all;
-use rustchat_admin_api::push::{HostProbe, HostUsage, PauseRequest, PushOverview, ServerProbes};
+use rustchat_admin_api::push::{
+    FailingService, HostProbe, HostUsage, PagingReport, PauseRequest, PushOverview, Rejection,
+    ServerProbes,
+};
 use rustchat_admin_api::{Answer, Empty, PUSH_PROBES, Request};
 use rustchat_chat::command::Command;
 use rustchat_chat::feature::Feature;
@@ -18,7 +21,7 @@ use rustchat_chat::state::State as Chat;
 use rustchat_net::push::Host;
 use rustchat_server::administration::{AdminServices, AdminState};
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Time limit for another server's probes, which run together.
@@ -54,8 +57,8 @@ pub(crate) async fn overview(State(state): State<AdminState>, _: Operator) -> Re
     let admin = recent_node(&state).await?;
     let members = admin.server.servers();
     let servers = join_all(members.iter().map(|it| probes_of(&admin, it.node_id))).await;
-    Ok(Answer::of(admin.server.state.read(|r| {
-        let chat = &r.state;
+    Ok(Answer::of(admin.check_paging(|check| {
+        let chat = check.state;
         let people = || chat.local_users().filter(|user| user.is_active() && !user.account.bot);
         PushOverview {
             paused: chat.meta().push.is_paused,
@@ -63,8 +66,30 @@ pub(crate) async fn overview(State(state): State<AdminState>, _: Operator) -> Re
             subscribed: people().filter_map(|user| chat.subscriptions_of(user.id).next()).count(),
             hosts: hosts(chat).into_iter().map(|(_, usage)| usage).collect(),
             servers,
+            rejected: rejections(chat),
+            paging: check.report(),
         }
     })))
+}
+
+/// Asks no other server, because `status` must answer promptly in an outage.
+pub(crate) async fn paging(State(state): State<AdminState>) -> Reply<PagingReport> {
+    Ok(Answer::of(state.ready()?.check_paging(|check| PagingReport {
+        cluster: check.state.meta().cluster.to_string(),
+        paging: check.report(),
+    })))
+}
+
+fn rejections(chat: &Chat) -> Vec<Rejection> {
+    let mut all: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+    for (device, subscription) in chat.subscriptions().filter(|(_, it)| it.rejection != 0) {
+        let Some(host) = Host::of(&subscription.endpoint.url.0) else { continue };
+        let users = all.entry((host.to_string(), subscription.rejection)).or_default();
+        users.insert(chat.name_of(device.user));
+    }
+    let rejection =
+        |((host, status), users)| Rejection { host, status, users: Vec::from_iter(users) };
+    all.into_iter().map(rejection).collect()
 }
 
 /// Answers another server. The hosts come from this server's own state and settings.
@@ -78,7 +103,7 @@ async fn probes_of(admin: &AdminServices, node_id: NodeId) -> ServerProbes {
         return own_probes(admin).await;
     }
     let request = Request::get(PUSH_PROBES, &Empty {});
-    let unknown = |_| ServerProbes { node: node_id.to_string(), push: None, hosts: Vec::new() };
+    let unknown = |_| ServerProbes { node: node_id.to_string(), ..ServerProbes::default() };
     peers::ask(&admin.server, node_id, request, TIMEOUT).await.unwrap_or_else(unknown)
 }
 
@@ -93,7 +118,15 @@ async fn own_probes(admin: &AdminServices) -> ServerProbes {
         HostProbe { host: usage.host, error }
     });
     let hosts = join_all(probes).await;
-    ServerProbes { node: admin.server.node_id.to_string(), push: Some(config.is_on), hosts }
+    let failing = admin.push.failing().into_iter().take(PROBED_HOSTS);
+    let failing =
+        failing.map(|(host, why)| FailingService { host: host.to_string(), why }).collect();
+    ServerProbes {
+        node: admin.server.node_id.to_string(),
+        push: Some(config.is_on),
+        hosts,
+        failing,
+    }
 }
 
 /// The hosts of subscriptions, the most used first.

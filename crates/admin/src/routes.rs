@@ -3,8 +3,8 @@
 use crate::caller::Caller;
 use crate::users::{self, invitations, registration};
 use crate::{
-    access, audit, backup, backup_notes, drills, hooks, links, metrics, orders, peers, preflight,
-    push, retention, rooms, verify,
+    access, audit, backup, backup_notes, drills, hook_test, hooks, links, metrics, orders, peers,
+    preflight, push, retention, rooms, teams, verify,
 };
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
@@ -36,6 +36,10 @@ pub(crate) fn routes(state: AdminState, caller: Caller) -> Router {
             get(preflight::read).post(preflight::write).route_layer(unrecorded.clone()),
         )
         .route(api::DRILL_PROGRESS, get(drills::progress).route_layer(unrecorded))
+        .route(
+            api::PAGING,
+            get(push::paging).route_layer(from_fn_with_state(state.clone(), access::optional)),
+        )
         .merge(commands().route_layer(from_fn_with_state(state.clone(), access::command)))
         .layer(Extension(caller))
         .with_state(state)
@@ -68,9 +72,11 @@ fn commands() -> Router<AdminState> {
         .route(api::ADD_USERS, post(users::adding::add))
         .route(api::DISABLE_USERS, post(users::leavers::disable))
         .route(api::PASSWORD_LINKS, post(users::password_links::make))
+        .route(api::HOOK_TEST, post(hook_test::run))
         .route(api::HOOKS, get(hooks::list).post(hooks::handle))
         .route(api::PUSH, get(push::overview).post(push::set_paused))
         .route(api::DRILLS, post(drills::handle))
+        .route(api::TEAMS, get(teams::list).post(teams::handle))
         .route(api::LINKS, post(links::handle))
         .route(api::ROOMS, get(rooms::list).post(rooms::handle))
         .route(api::RETENTION, get(retention::show_retention).post(retention::set_retention))

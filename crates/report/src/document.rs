@@ -5,7 +5,7 @@ use super::judge::Judgement;
 use super::links::LinkState;
 use super::reason::Reason;
 use super::standstill::Standstill;
-use super::{NodeReport, gateways, push, shards, space, summary, upgrade};
+use super::{NodeReport, gateways, paging, push, shards, space, summary, upgrade};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_wire::code::Role;
 use rustchat_wire::status::{Elections, Event, Load, MemberView, PeerView, Status};
@@ -59,6 +59,7 @@ pub fn document(
         "leader": leader(rows, judgement),
         "links": links(rows),
         "nodes": nodes,
+        "paging": paging::document(rows),
         "quorum": {
             "can_lose": judgement.can_lose(),
             "live": judgement.live,

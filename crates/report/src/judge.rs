@@ -3,7 +3,7 @@
 
 use super::links::{LinkCondition, LinkState};
 use super::reason::Reason;
-use super::{FailureCause, NodeReport, gateways, indirect, push, shards};
+use super::{FailureCause, NodeReport, gateways, indirect, paging, push, shards};
 use rustchat_chat::ids::{ClusterId, NodeId};
 use rustchat_wire::code::Role;
 use rustchat_wire::status::Status;
@@ -147,6 +147,7 @@ impl Judgement {
         let excused = [
             Reason::GatewayMissing,
             Reason::OrderFailed,
+            Reason::HookPagesNobody,
             Reason::PushPaused,
             Reason::PushFailing,
             Reason::PushMissing,
@@ -233,6 +234,7 @@ pub fn judge(rows: &[NodeReport]) -> Judgement {
         judgement.reasons.insert(Reason::LinkTurnedDown);
     }
     judgement.reasons.extend(shards::sharded(rows).into_iter().flat_map(shards::reasons));
+    judgement.reasons.extend(paging::reason(rows));
     if is_split(&statuses) {
         judgement.reasons.insert(Reason::SplitView);
     }

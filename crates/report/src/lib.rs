@@ -18,6 +18,7 @@ pub mod indirect;
 pub mod judge;
 pub mod links;
 mod node_report;
+pub mod paging;
 pub mod push;
 pub mod reason;
 pub mod shards;

@@ -1,8 +1,8 @@
 //! Push on each server, compared with the others, as reasons, text and JSON.
 
-use crate::NodeReport;
 use crate::gateways::{Line, LineKind};
 use crate::reason::Reason;
+use crate::{NodeReport, paging};
 use rustchat_chat::text::printable;
 use rustchat_wire::status::PushStatus;
 use serde_json::{Value, json};
@@ -42,8 +42,13 @@ pub(crate) fn document(row: &NodeReport) -> Value {
     json!({ "failing": failing.collect::<Value>(), "state": state(push) })
 }
 
-/// A summary, and a line for each failing host. Empty if no server has push on.
+/// The state of push and of paging.
 pub fn lines(rows: &[NodeReport]) -> Vec<Line> {
+    server_lines(rows).into_iter().chain(paging::line(rows)).collect()
+}
+
+/// A summary, and a line for each failing host. Empty if no server has push on.
+fn server_lines(rows: &[NodeReport]) -> Vec<Line> {
     if !is_used(rows) {
         return Vec::new();
     }

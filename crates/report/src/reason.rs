@@ -69,6 +69,8 @@ pub enum Reason {
     LinkDown,
     /// This cluster or a linked one has recently turned down a direct message of the other.
     LinkTurnedDown,
+    /// An urgent webhook can page none of its recipients.
+    HookPagesNobody,
     /// Push is on, but an administrator or a restore has paused it.
     PushPaused,
     /// The node's requests to a push service fail.
@@ -103,7 +105,7 @@ pub enum Reason {
 
 impl Reason {
     #[cfg(test)]
-    pub const ALL: [Self; 46] = [
+    pub const ALL: [Self; 47] = [
         Self::SplitView,
         Self::Diverged,
         Self::PoisonEntry,
@@ -135,6 +137,7 @@ impl Reason {
         Self::LinkStopped,
         Self::LinkDown,
         Self::LinkTurnedDown,
+        Self::HookPagesNobody,
         Self::PushPaused,
         Self::PushFailing,
         Self::Flapping,
@@ -190,6 +193,7 @@ impl Reason {
             Self::LinkStopped => "link_stopped",
             Self::LinkDown => "link_down",
             Self::LinkTurnedDown => "link_turned_down",
+            Self::HookPagesNobody => "hook_pages_nobody",
             Self::PushPaused => "push_paused",
             Self::PushFailing => "push_failing",
             Self::Flapping => "flapping",
@@ -251,6 +255,7 @@ impl Reason {
             Self::LinkStopped => "`link list` says why; then `link trust` or `link resume`",
             Self::LinkDown => "another cluster cannot be reached: `link list` says why",
             Self::LinkTurnedDown => "messages between clusters were turned down: see `link list`",
+            Self::HookPagesNobody => "an urgent webhook pages nobody: see `rustchat push status`",
             Self::PushPaused => "no phone is called until you run `rustchat push resume`",
             Self::PushFailing => "a push service fails: see `rustchat push status`",
             Self::Flapping => "the leader changes often: check disks and network",

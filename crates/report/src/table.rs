@@ -40,6 +40,7 @@ pub fn table(nodes: &[NodeReport], judgement: &Judgement) -> String {
         Reason::LinkTurnedDown,
         Reason::PushPaused,
         Reason::PushMissing,
+        Reason::HookPagesNobody,
     ];
     for reason in whole.into_iter().filter(|reason| judgement.reasons.contains(reason)) {
         text += &format!("\n{}: {}", reason.code(), reason.advice());
@@ -72,7 +73,7 @@ fn headline(nodes: &[NodeReport], judgement: &Judgement) -> String {
     if let Some(standstill) = Standstill::of(nodes, judgement) {
         return text + &standstill.text(judgement);
     }
-    text += &condition(judgement);
+    text += &condition(nodes, judgement);
     if let (Some(voters), Some(needed)) = (judgement.voters, judgement.needed()) {
         let live = judgement.live;
         text += &format!("; {live} of {voters} servers are up, {needed} are needed");
@@ -81,10 +82,13 @@ fn headline(nodes: &[NodeReport], judgement: &Judgement) -> String {
 }
 
 /// The verdict in words, with the servers that only the caller cannot reach.
-fn condition(judgement: &Judgement) -> String {
+fn condition(nodes: &[NodeReport], judgement: &Judgement) -> String {
     let problems = judgement.reasons.iter().filter(|it| **it != Reason::UnreachableFromHere);
     let problems = problems.map(|reason| reason.code()).collect::<Vec<_>>().join(", ");
     let verdict = match judgement.verdict {
+        Verdict::Healthy if super::paging::has_gaps(nodes) => {
+            "working, but not everyone can be paged"
+        }
         Verdict::Healthy => "all is well",
         Verdict::Degraded => &format!("degraded ({problems})"),
         Verdict::Stalled => &format!("messages are not being committed ({problems})"),

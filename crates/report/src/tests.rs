@@ -11,8 +11,8 @@ use bytes::Bytes;
 use rustchat_chat::ids::{ClusterId, Format, LogIndex, NodeId, RaftId};
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::status::{
-    FailingHost, GatewayProblem, GatewayStatus, LinkView, MemberView, PeerView, PushStatus,
-    ShardStatus, Status, Undelivered,
+    FailingHost, GatewayProblem, GatewayStatus, LinkView, MemberView, PagingGap, PeerView,
+    PushStatus, ShardStatus, Status, Undelivered,
 };
 use std::time::Duration;
 
@@ -498,6 +498,7 @@ fn provoked(reason: Reason) -> Vec<NodeReport> {
             s.certificate_until_ms = Some((1 << 41) + 29 * 24 * 3_600_000);
         }),
         Reason::GatewayMissing => with_pages(["on", "on", "unset"]),
+        Reason::HookPagesNobody => with_push(|push| push.gaps.push(gap("webhook", true))),
         Reason::PushPaused => with_push(|push| push.is_paused = true),
         Reason::PushMissing => with_push(|push| push.is_on = false),
         Reason::PushFailing => with_push(|push| {
@@ -554,6 +555,28 @@ fn with_push(differ: fn(&mut PushStatus)) -> Vec<NodeReport> {
     let on = || PushStatus { is_on: true, ..PushStatus::default() };
     let second = change(up(2, "leader"), |s| s.push = Some(on()));
     vec![up(1, "follower"), second, change(up(3, "follower"), |s| differ(s.push.insert(on())))]
+}
+
+fn gap(kind: &str, pages_nobody: bool) -> PagingGap {
+    PagingGap { kind: kind.to_owned(), pages_nobody, ..PagingGap::default() }
+}
+
+#[test]
+fn only_a_webhook_that_pages_nobody_degrades_but_no_gap_reads_as_well() {
+    let rows = with_push(|push| push.gaps = vec![gap("team", true), gap("webhook", false)]);
+    assert_eq!(judge(&rows).verdict, Verdict::Healthy);
+    let text = shown(&rows);
+    assert!(text.contains("not everyone can be paged") && !text.contains("all is well"), "{text}");
+    assert!(text.contains("\npaging: 1 webhook, 1 team cannot page everyone"), "{text}");
+
+    let mut rows = provoked(Reason::HookPagesNobody);
+    assert_eq!(judge(&rows).verdict, Verdict::Degraded);
+    assert!(judge(&rows).allows_restart());
+    // A later state closes the gap, unless its server is too old to report gaps.
+    rows[1] = change(rows[1].clone(), |s| s.applied.0 += 1);
+    assert_eq!(judge(&rows).verdict, Verdict::Healthy);
+    rows[2] = change(rows[2].clone(), |s| s.known_format = Some(Format::CURRENT));
+    assert_eq!(judge(&rows).verdict, Verdict::Degraded);
 }
 
 #[test]

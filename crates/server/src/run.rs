@@ -490,6 +490,7 @@ impl Supervisor {
             link_statuses: federation.link_statuses.clone(),
             counts: Arc::clone(&counts),
             commit_progress: CommitProgress::default(),
+            gaps: Default::default(),
             last_backup: LastBackup::load(config.local_dir(), config.node_id),
             old_data: Arc::clone(&old_data),
             public_certificates: config.public_certificates(),

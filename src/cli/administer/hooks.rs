@@ -1,16 +1,19 @@
 //! `rustchat hook` and `rustchat bot`. Secrets are made here and shown once; the servers store only
 //! hashes. Only the secret goes to standard output, so that scripts can capture it.
 
+use super::hook_test;
 use super::print::{minute, print_list, print_secret, print_secrets};
 use crate::cli::connection::api::{ask, execute};
 use crate::cli::console::json::print;
 use crate::cli::console::output::warn;
-use crate::cli::outcome::{End, Outcome};
+use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::shared_args::CallArgs;
-use clap::Subcommand;
+use clap::builder::BoolishValueParser;
+use clap::{Args, Subcommand};
 use rand::distr::{Alphanumeric, SampleString};
 use rustchat_admin_api::hooks::{
-    AddRequest, CurrentLayout, HookAdded, HookEntry, HookRequest, LayoutName, ServerBase,
+    AddRequest, CurrentLayout, Fields, HookAdded, HookChanged, HookEntry, HookRequest, LayoutName,
+    ServerBase, SetRequest,
 };
 use rustchat_admin_api::{Answer, Empty, HOOKS, Request};
 use rustchat_chat::ids::DeviceId;
@@ -39,13 +42,44 @@ pub enum HookCommand {
         #[expect(rustdoc::bare_urls, reason = "the text is the help")]
         #[arg(long, value_name = "URL", value_parser = base)]
         base: Option<String>,
-        /// Comma-separated room members to mention in each post, or `all`. Posts about resolved
-        /// alerts do not mention them
+        /// Comma-separated room members and teams to mention in each post, or `all`. Posts about
+        /// resolved alerts do not mention them
         #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = mentioned)]
         mention: Vec<String>,
         /// Page the mentioned members repeatedly until they acknowledge or the alert is resolved
         #[arg(long, requires = "mention")]
         urgent: bool,
+        #[command(flatten)]
+        fields: FieldArgs,
+        #[command(flatten)]
+        call: CallArgs,
+    },
+    /// Change whom a webhook pages and how it reads alerts. Its URL stays the same
+    Set {
+        /// Name or ID of the webhook, as shown by `hook list`
+        hook: String,
+        /// Replace the recipients with these comma-separated room members and teams, or `all`
+        #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = mentioned)]
+        mention: Option<Vec<String>>,
+        /// Stop mentioning and paging anyone
+        #[arg(long, conflicts_with = "mention")]
+        no_mention: bool,
+        /// Page the recipients (on), or only mention them (off)
+        #[arg(long, value_name = "on|off", num_args = 0..=1, default_missing_value = "on")]
+        #[arg(value_parser = BoolishValueParser::new(), hide_possible_values = true)]
+        urgent: Option<bool>,
+        #[command(flatten)]
+        fields: FieldArgs,
+        #[command(flatten)]
+        call: CallArgs,
+    },
+    /// Dry run: show how a webhook would read the body on standard input, and whom it would page
+    Test {
+        /// Name or ID of the webhook, as shown by `hook list`
+        hook: String,
+        /// Content-Type header of the request [default: detected from the body]
+        #[arg(long, value_name = "TYPE")]
+        content_type: Option<String>,
         #[command(flatten)]
         call: CallArgs,
     },
@@ -68,6 +102,30 @@ pub enum HookCommand {
         #[command(flatten)]
         call: CallArgs,
     },
+}
+
+#[derive(Clone, Debug, Args)]
+pub struct FieldArgs {
+    /// Dotted path of the field that identifies an alert, such as incident.id. Separate several
+    /// paths with commas. Guessed if empty
+    #[arg(long, value_name = "PATH")]
+    id_field: Option<String>,
+    /// Dotted path of the field with an alert's state. Guessed if empty
+    #[arg(long, value_name = "PATH")]
+    state_field: Option<String>,
+    /// Dotted path of the field with an alert's title. Guessed if empty
+    #[arg(long, value_name = "PATH")]
+    title_field: Option<String>,
+    /// Comma-separated values of the state field that resolve an alert. Guessed if empty
+    #[arg(long, value_name = "VALUES", value_delimiter = ',', allow_negative_numbers = true)]
+    resolved_value: Option<Vec<String>>,
+}
+
+impl FieldArgs {
+    fn requested(&self) -> Fields {
+        let Self { id_field, state_field, title_field, resolved_value } = self.clone();
+        Fields { id: id_field, state: state_field, title: title_field, resolved: resolved_value }
+    }
 }
 
 #[derive(Clone, Debug, Subcommand)]
@@ -101,13 +159,14 @@ fn base(url: &str) -> Result<String, &'static str> {
 
 fn mentioned(name: &str) -> Result<String, &'static str> {
     let name = UserName::fold(name.trim().trim_start_matches('@'));
-    name.map(|name| name.to_string()).map_err(|_| "name users of this cluster, as in bob,carol")
+    name.map(|name| name.to_string())
+        .map_err(|_| "name users or teams of this cluster, as in bob,carol")
 }
 
 /// `rustchat hook`. Exits with 64 if there is no such room or hook.
 pub(crate) async fn hook(command: &HookCommand) -> Outcome {
     match command {
-        HookCommand::Add { room, name, base, mention, urgent, call } => {
+        HookCommand::Add { room, name, base, mention, urgent, fields, call } => {
             let (hook, path) = Credential::new(DeviceId(rand::random()), rand::random());
             let request = HookRequest::Add(AddRequest {
                 room: room.as_str().to_owned(),
@@ -117,9 +176,23 @@ pub(crate) async fn hook(command: &HookCommand) -> Outcome {
                 base: base.clone(),
                 mention: mention.clone(),
                 urgent: *urgent,
+                fields: fields.requested(),
             });
             let added = ask::<HookAdded>(&call.admin, &Request::post(HOOKS, &request)).await?;
             print_urls(call.json, &added, &path)
+        }
+        HookCommand::Set { hook, mention, no_mention, urgent, fields, call } => {
+            let request = SetRequest {
+                hook: without_secret(hook),
+                mention: if *no_mention { Some(Vec::new()) } else { mention.clone() },
+                urgent: *urgent,
+                fields: fields.requested(),
+            };
+            set(request, call).await
+        }
+        HookCommand::Test { hook, content_type, call } => {
+            hook_test::run(without_secret(hook), content_type.clone().unwrap_or_default(), call)
+                .await
         }
         HookCommand::List(call) => {
             let list = ask(&call.admin, &Request::get(HOOKS, &Empty {})).await?.fields;
@@ -135,6 +208,18 @@ pub(crate) async fn hook(command: &HookCommand) -> Outcome {
             execute(call, HOOKS, &HookRequest::Revoke { hook: without_secret(hook) }).await
         }
     }
+}
+
+async fn set(request: SetRequest, call: &CallArgs) -> Outcome {
+    if request.mention.is_none() && request.urgent.is_none() && request.fields.is_empty() {
+        return Err(Failure::usage("nothing to change: give an option such as --mention"));
+    }
+    let request = Request::post(HOOKS, &HookRequest::Set(request));
+    let answer = ask::<HookChanged>(&call.admin, &request).await?;
+    if let Some(warning) = answer.fields.hook.warning() {
+        warn(&warning);
+    }
+    print(call.json, &answer, &answer.text)
 }
 
 /// Reduces a webhook's URL to its ID, so that the secret does not reach the servers' logs.
@@ -189,9 +274,9 @@ fn state(hook: &HookEntry) -> String {
         names if calls.urgent => format!("calls {names} urgently"),
         names => format!("mentions {names}"),
     };
-    match calls.absent.as_slice() {
-        [] => format!("ok, {called}"),
-        absent => format!("{called}; cannot call {}", absent.join(", ")),
+    match calls.unreached_text().as_str() {
+        "" => format!("ok, {called}"),
+        unreached => format!("{called}; cannot call {unreached}"),
     }
 }
 

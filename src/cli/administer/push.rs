@@ -5,13 +5,13 @@ use crate::cli::console::json::print;
 use crate::cli::outcome::{End, Failure, Outcome};
 use crate::cli::shared_args::CallArgs;
 use clap::Subcommand;
-use rustchat_admin_api::push::{HostUsage, PauseRequest, PushOverview, ServerProbes};
+use rustchat_admin_api::push::{HostUsage, PauseRequest, PushOverview, Rejection, ServerProbes};
 use rustchat_admin_api::{Empty, PUSH, Request};
 use rustchat_report::columns::{Column, lay_out};
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum PushCommand {
-    /// Count the push subscriptions, and check that each server can reach the push services
+    /// Check that each server can send to the push services, and show who cannot be paged
     Status(CallArgs),
     /// Pause all push notifications, including urgent ones. Subscriptions are kept
     Pause(CallArgs),
@@ -34,7 +34,7 @@ pub(super) async fn overview(call: &CallArgs) -> Result<PushOverview, Failure> {
 
 async fn status(call: &CallArgs) -> Outcome {
     let overview = overview(call).await?;
-    let PushOverview { paused, people, subscribed, hosts, servers } = &overview;
+    let PushOverview { paused, people, subscribed, hosts, servers, rejected, paging } = &overview;
     let state = match (servers.iter().any(|server| server.push == Some(true)), paused) {
         (false, _) => "off: set push = true on every server, and restart them",
         (true, true) => "paused until you run `rustchat push resume`",
@@ -54,14 +54,22 @@ async fn status(call: &CallArgs) -> Outcome {
         lines.push(String::new());
     }
     lines.extend(servers.iter().flat_map(server_lines));
+    for Rejection { host, status, users } in rejected {
+        lines.push(format!("{host} rejects the pushes to {} (HTTP {status})", users.join(", ")));
+    }
+    lines.extend(paging.lines(usize::MAX));
     print(call.json, &overview, &lines.join("\n"))?;
     let works = |server: &ServerProbes| {
-        server.push == Some(true) && server.hosts.iter().all(|probe| probe.error.is_none())
+        server.push == Some(true)
+            && server.failing.is_empty()
+            && server.hosts.iter().all(|probe| probe.error.is_none())
     };
     Ok(if !paused && servers.iter().all(works) { End::Done } else { End::Degraded })
 }
 
-pub(super) fn server_lines(ServerProbes { node, push, hosts }: &ServerProbes) -> Vec<String> {
+pub(super) fn server_lines(
+    ServerProbes { node, push, hosts, failing }: &ServerProbes,
+) -> Vec<String> {
     let mut reached = Vec::new();
     let mut facts = Vec::new();
     for probe in hosts {
@@ -76,5 +84,6 @@ pub(super) fn server_lines(ServerProbes { node, push, hosts }: &ServerProbes) ->
         Some(true) if hosts.is_empty() => Some("has push on".to_owned()),
         Some(true) => (!reached.is_empty()).then(|| format!("reaches {}", reached.join(", "))),
     });
+    facts.extend(failing.iter().map(|it| format!("FAILS TO PUSH to {}: {}", it.host, it.why)));
     facts.iter().map(|fact| format!("server {node} {fact}")).collect()
 }

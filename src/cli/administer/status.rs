@@ -1,6 +1,7 @@
 //! `rustchat status`: asks every server and prints the state of the cluster: once, repeatedly, or
 //! when a condition is met. Works without a leader.
 
+use super::paging_names::PagingNames;
 use super::survey::ANSWER_TIMEOUT;
 use crate::cli::connection::targets::find_targets;
 use crate::cli::console::output::reader_closed;
@@ -17,6 +18,7 @@ use rustchat_os::clock::now_ms;
 use rustchat_report::NodeReport;
 use rustchat_report::document::document;
 use rustchat_report::judge::{Judgement, Verdict, judge};
+use rustchat_report::paging::{Gaps, has_gaps};
 use rustchat_report::shards::is_settled;
 use rustchat_report::table::table;
 use rustchat_wire::code::Role;
@@ -30,6 +32,8 @@ const WAIT_TIME: Duration = Duration::from_secs(60);
 const WATCH_INTERVAL: Duration = Duration::from_secs(1);
 /// Poll interval of `--wait`.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// Paging gaps in the text, and people in each. `rustchat push status` lists the others.
+const SHOWN_GAPS: usize = 20;
 /// Clears the terminal and moves the cursor to its top left corner.
 const CLEAR: &str = "\u{1b}[H\u{1b}[2J";
 
@@ -59,6 +63,10 @@ pub struct StatusArgs {
 }
 
 impl StatusArgs {
+    fn paging_names(&self) -> PagingNames<'_> {
+        PagingNames::new(&self.target, self.answer_time())
+    }
+
     fn answer_time(&self) -> Duration {
         let within = if self.wait.is_some() { None } else { self.within };
         self.timeout.or(within).unwrap_or(ANSWER_TIMEOUT)
@@ -101,7 +109,7 @@ pub(crate) async fn run(args: &StatusArgs) -> Outcome {
     }
     let rows = ask_and_confirm(targets, args.answer_time(), None, security).await;
     let judgement = judge(&rows);
-    print(args, &rows, &judgement)?;
+    print(args, &rows, &judgement, args.paging_names().fetch(&rows).await)?;
     Ok(end(judgement.verdict))
 }
 
@@ -113,13 +121,15 @@ async fn watch(args: &StatusArgs, targets: Vec<String>, security: Security) -> O
     let mut last = End::Done;
     let mut every = tokio::time::interval(WATCH_INTERVAL);
     let mut output_closed = pin!(reader_closed());
+    let mut names = args.paging_names();
     loop {
         let look = async {
             every.tick().await;
-            ask_and_confirm(targets.clone(), args.answer_time(), None, security).await
+            let rows = ask_and_confirm(targets.clone(), args.answer_time(), None, security).await;
+            (names.fetch(&rows).await, rows)
         };
-        let rows = tokio::select! {
-            rows = look => rows,
+        let (gaps, rows) = tokio::select! {
+            found = look => found,
             () = signals.next() => return Ok(last),
             () = &mut output_closed => return Ok(last),
         };
@@ -128,7 +138,7 @@ async fn watch(args: &StatusArgs, targets: Vec<String>, security: Security) -> O
         if clear {
             write!(io::stdout().lock(), "{CLEAR}")?;
         }
-        if !print(args, &rows, &judgement)? {
+        if !print(args, &rows, &judgement, gaps)? {
             return Ok(last);
         }
     }
@@ -144,11 +154,11 @@ async fn wait(args: &StatusArgs, targets: Vec<String>, security: Security, goal:
         let rows = ask_and_confirm(targets.clone(), time_limit, None, security).await;
         let judgement = judge(&rows);
         if is_reached(goal, &rows, &judgement) {
-            print(args, &rows, &judgement)?;
+            print(args, &rows, &judgement, args.paging_names().fetch(&rows).await)?;
             return Ok(End::Done);
         }
         if Instant::now() + POLL_INTERVAL >= until {
-            print(args, &rows, &judgement)?;
+            print(args, &rows, &judgement, args.paging_names().fetch(&rows).await)?;
             return Err(Failure::text(Kind::Again, missed(goal, within, &judgement)));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -193,12 +203,25 @@ fn is_reached(goal: Goal, rows: &[NodeReport], judgement: &Judgement) -> bool {
 }
 
 /// Prints the status. Returns `false` if the reader of standard output has closed it.
-fn print(args: &StatusArgs, rows: &[NodeReport], judgement: &Judgement) -> Result<bool, Failure> {
+fn print(
+    args: &StatusArgs,
+    rows: &[NodeReport],
+    judgement: &Judgement,
+    gaps: Option<Gaps>,
+) -> Result<bool, Failure> {
     let text = if args.json {
-        let document = document(rows, judgement, now_ms(), None);
+        let mut document = document(rows, judgement, now_ms(), None);
+        if let Some(gaps) = gaps {
+            document["paging"] = serde_json::json!(gaps);
+        }
         if args.watch { Ok(document.to_string()) } else { serde_json::to_string_pretty(&document) }
     } else {
-        Ok(table(rows, judgement))
+        let hint = "an administrator can see who cannot be paged with `rustchat push status`";
+        let names = match gaps {
+            Some(gaps) => gaps.lines(SHOWN_GAPS),
+            None => Vec::from_iter(has_gaps(rows).then(|| hint.to_owned())),
+        };
+        Ok([vec![table(rows, judgement)], names].concat().join("\n"))
     };
     let text = text.map_err(io::Error::from)?;
     let text = if args.json { printable_json(&text) } else { text.into() };

@@ -56,6 +56,9 @@ pub struct ChatArgs {
     /// recipients until they acknowledge it. In a room, it pages the users it mentions
     #[arg(long, requires = "send", conflicts_with_all = ["edit", "delete", "react", "tail"])]
     pub urgent: bool,
+    /// With --urgent: exit with code 1 if anyone cannot be paged. The message is still sent
+    #[arg(long, requires = "urgent")]
+    pub require_paged: bool,
     /// With --send: upload this file instead of sending lines of text (- for standard input)
     #[arg(long, value_name = "PATH", requires = "send")]
     #[arg(conflicts_with_all = ["whole", "edit", "delete", "react", "tail"])]

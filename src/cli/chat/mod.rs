@@ -17,3 +17,4 @@ pub(super) mod search;
 pub(super) mod send;
 mod session;
 pub(super) mod tail;
+pub(super) mod team;

@@ -6,6 +6,7 @@ use rustchat_chat::messages::Run;
 use rustchat_chat::text::time::rfc3339;
 use rustchat_chat::text::{colours, printable, printable_json};
 use rustchat_client_core::export::message_object::{FileObject, MessageObject, note_of, text_of};
+use rustchat_client_core::paging::is_outcome;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
@@ -34,6 +35,10 @@ pub(super) fn print(
     let at = rfc3339(run.at_ms);
     let conversation = run.conversation.to_string();
     for (offset, body) in (0..).zip(&run.bodies) {
+        // A script that waits for a reply would take this for one.
+        if is_outcome(run, body) {
+            continue;
+        }
         let note = note_of(body);
         // An edit or a reaction that was undone, or that the user may not see, is left out.
         let is_void = body.is_deleted() && body.is_change();

@@ -343,6 +343,11 @@ impl ScriptClient {
         }
     }
 
+    /// Whether a warning that was printed contains this text.
+    pub(super) fn has_warned_of(&self, text: &str) -> bool {
+        self.warned.iter().any(|warning| warning.contains(text))
+    }
+
     fn warn_once(&mut self, text: &str) {
         if self.warned.insert(text.to_owned()) {
             warn(&format!("warning: {text}"));
@@ -400,7 +405,10 @@ fn room_name(info: &ConversationInfo) -> Option<String> {
 fn options(args: &ChatArgs) -> StartOptions {
     let only_reads = args.tail.is_some() && !args.pipe;
     let follows_outbox = args.file.is_some() || args.delete.is_some();
-    let options = StartOptions::new().read_in_outage(only_reads).report_waiting(follows_outbox);
+    let options = StartOptions::new()
+        .read_in_outage(only_reads)
+        .report_waiting(follows_outbox)
+        .report_details(args.urgent);
     if !args.all {
         return options;
     }

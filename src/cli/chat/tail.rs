@@ -13,6 +13,7 @@ use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::RoomRole;
+use rustchat_client_core::paging::is_outcome;
 use rustchat_client_core::{Client, ClientError, ClientEvent};
 use rustchat_wire::message::ConversationInfo;
 use std::collections::BTreeMap;
@@ -254,12 +255,13 @@ async fn print_all(
     Ok(End::Done)
 }
 
-/// Truncates the run after `most` messages, and returns how many it keeps. Notes about a room do
+/// Truncates the run after `most` messages, and returns how many it keeps. System messages do
 /// not count, nor do edits, deletions and reactions.
 fn limit(run: &mut Run, most: u64) -> u64 {
     let mut count = 0;
     let next = run.bodies.iter().position(|body| {
-        count += u64::from(body.kind != BodyKind::Note && !body.is_change());
+        count +=
+            u64::from(body.kind != BodyKind::Note && !body.is_change() && !is_outcome(run, body));
         count > most
     });
     run.bodies.truncate(next.unwrap_or(usize::MAX));

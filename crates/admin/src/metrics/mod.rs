@@ -12,6 +12,7 @@ use rustchat_chat::limits;
 use rustchat_raft::NodeStatus;
 use rustchat_report::gateways::{has_port_for, is_unset};
 use rustchat_report::links::{self, LinkCondition};
+use rustchat_report::paging::GapKind;
 use rustchat_report::reason::Reason;
 use rustchat_server::administration::{AdminServices, AdminState, Recipients};
 use rustchat_wire::code::{GatewayFault, GatewayState, Role};
@@ -209,12 +210,20 @@ fn record_push(admin: &AdminServices) {
     let subscriptions = admin.server.state.read(|r| r.state.subscriptions().count());
     let counts = admin.push.counts();
     let failing = admin.push.failing().len();
+    let gaps = admin.recent_gaps();
+    let silent = gaps.iter().filter(|gap| gap.kind == GapKind::Webhook && gap.pages_nobody).count();
     for (name, value, text) in [
         ("rustchat_push_enabled", admin.push.config.is_on.into(), "Whether it has push on"),
         ("rustchat_push_paused", is_paused.into(), "Whether push is paused in the cluster"),
         ("rustchat_push_subscriptions", subscriptions as u64, "Devices that get push"),
         ("rustchat_push_waiting", counts.waiting, "Subscriptions for which a push is due"),
         ("rustchat_push_failing_hosts", failing as u64, "Push services at which it fails"),
+        ("rustchat_hooks_paging_nobody", silent as u64, "Urgent webhooks that can page nobody"),
+        (
+            "rustchat_paging_gaps",
+            gaps.len() as u64,
+            "Webhooks, teams and urgent messages that cannot page everyone",
+        ),
     ] {
         metrics::describe_gauge!(name, text);
         gauge!(name).set(float(value));

@@ -71,7 +71,7 @@ fn checked(
     links: Option<Validity>,
     is_dry_run: bool,
 ) -> Result<NewUser, AdminError> {
-    let name = new_name(&user.name)?;
+    let name = new_name(chat, &user.name)?;
     if chat.user_named(&name).is_some() {
         return Err(AdminError::refused(format!(
             "there is a user {name} already; `rustchat user reset-password {name}` gives them a \

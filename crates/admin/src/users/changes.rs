@@ -27,15 +27,23 @@ pub(crate) fn is_prefix(typed: &str, id: &str) -> bool {
 /// Finds a local user by name, ignoring case.
 pub(crate) fn named<'a>(chat: &'a Chat, name: &str) -> Result<&'a User, AdminError> {
     let name = UserName::fold(name).map_err(|why| AdminError::malformed(why.to_string()))?;
-    let text = || format!("there is no user {name}; `rustchat user list` shows all");
+    let text = || match chat.team(name.as_str()) {
+        Some(_) => format!("{name} is a team, not a user; `rustchat team list` shows its members"),
+        None => format!("there is no user {name}; `rustchat user list` shows all"),
+    };
     chat.user_named(&name).ok_or_else(|| AdminError::missing(text()))
 }
 
-pub(crate) fn new_name(name: &str) -> Result<UserName, AdminError> {
+pub(crate) fn new_name(chat: &Chat, name: &str) -> Result<UserName, AdminError> {
     let name = UserName::fold(name).map_err(|why| AdminError::malformed(why.to_string()))?;
     if name.is_reserved() {
         return Err(AdminError::refused(format!(
             "the name {name} is reserved: choose another one"
+        )));
+    }
+    if chat.team(name.as_str()).is_some() {
+        return Err(AdminError::refused(format!(
+            "a team has the name {name}: choose another one, or run `rustchat team delete {name}`"
         )));
     }
     Ok(name)
@@ -109,7 +117,7 @@ pub(crate) async fn add_token(server: &ServerHandle, add: AddToken) -> Result<()
 
 /// The bot with this name, which is added if there is none.
 pub(crate) async fn ensure_bot(server: &ServerHandle, name: &str) -> Result<UserId, AdminError> {
-    let name = new_name(name)?;
+    let name = server.state.read(|r| new_name(&r.state, name))?;
     for _ in 0..ADD_ATTEMPTS {
         let (existing, after) = server.state.read(|r| {
             let existing = r.state.user_named(&name).map(|user| (user.id, user.account.bot));

@@ -17,7 +17,7 @@ use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::{Registration, RoomRole, User};
 use rustchat_chat::state::State as Chat;
 use rustchat_os::clock::now_ms;
-use rustchat_server::administration::AdminState;
+use rustchat_server::administration::{AdminState, PagingCheck};
 use rustchat_wire::invitation;
 use std::collections::BTreeSet;
 
@@ -26,7 +26,8 @@ pub(crate) async fn disable(
     _: Operator,
     Json(request): Json<DisableRequest>,
 ) -> Reply<LeftBehind> {
-    let server = &current_node(&state).await?.server;
+    let admin = current_node(&state).await?;
+    let server = &admin.server;
     let orders = server.state.read(|r| orders(&r.state, &request.users))?;
     if !request.dry_run {
         let changes = orders.iter().cloned().map(AccountCommand::ChangeUser);
@@ -39,7 +40,7 @@ pub(crate) async fn disable(
         .await?;
     }
     let users: Vec<_> = orders.iter().map(|order| order.user).collect();
-    Ok(Answer::of(server.state.read(|r| left_behind(&r.state, &users))))
+    Ok(Answer::of(admin.check_paging(|check| left_behind(check, &users))))
 }
 
 fn orders(chat: &Chat, names: &[String]) -> Result<Vec<ChangeUser>, AdminError> {
@@ -62,7 +63,8 @@ fn orders(chat: &Chat, names: &[String]) -> Result<Vec<ChangeUser>, AdminError> 
 }
 
 /// The result is the same before and after the users are disabled.
-pub(crate) fn left_behind(chat: &Chat, users: &[UserId]) -> LeftBehind {
+pub(crate) fn left_behind(check: PagingCheck<'_>, users: &[UserId]) -> LeftBehind {
+    let chat = check.state;
     let mut accounts = users.iter().filter_map(|id| chat.user(*id)).map(|user| &user.account);
     let leavers = Leavers {
         chat,
@@ -77,7 +79,7 @@ pub(crate) fn left_behind(chat: &Chat, users: &[UserId]) -> LeftBehind {
         may_know.extend(chat.local_users().filter_map(|other| leavers.login_as(other)));
     }
     let ownerless = leavers.conversations.iter().filter_map(|id| leavers.ownerless(*id)).collect();
-    LeftBehind { may_know, ownerless }
+    LeftBehind { may_know, ownerless, pages_nobody: check.hooks_left_by(users) }
 }
 
 /// Anybody may have been given an invitation to pass on.

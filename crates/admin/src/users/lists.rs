@@ -88,6 +88,7 @@ fn user(chat: &Chat, user: &User, online: &BTreeSet<UserId>) -> UserEntry {
     let drill = user.account.drill;
     let outcome = DrillOutcome::new(drill.reach, drill.was_pushed);
     let has_push = !chat.meta().push.key.0.is_empty();
+    let rejected = chat.subscriptions_of(user.id).filter(|(_, it)| it.rejection != 0);
     UserEntry {
         awaits_password: user.awaits_password(),
         bot: user.account.bot,
@@ -105,6 +106,7 @@ fn user(chat: &Chat, user: &User, online: &BTreeSet<UserId>) -> UserEntry {
         operator: user.account.operator,
         quota: chat.quota_of(user.id),
         registered_at: time(user.registered_at_ms),
+        rejected_subscriptions: has_push.then(|| rejected.count()),
         seen_at: devices().map(|row| row.seen_at_ms).max().and_then(time),
         status: user.account.status.word().to_owned(),
         subscriptions: has_push.then(|| chat.subscriptions_of(user.id).count()),

@@ -41,7 +41,7 @@ pub(crate) async fn handle(
         Ok::<_, AdminError>((UserAction::Revoke(devices), text))
     };
     let mut left = None;
-    let find_left = || admin.server.state.read(|r| left_behind(&r.state, &[id]));
+    let find_left = || admin.check_paging(|check| left_behind(check, &[id]));
     let (action, text) = match request.order {
         Order::Disable {} => {
             let warning = left.insert(find_left()).ownerless_warning();
@@ -58,7 +58,7 @@ pub(crate) async fn handle(
             (UserAction::Delete, "is deleted, and the name is free".into())
         }
         Order::Rename { name: new } => {
-            let new = new_name(&new)?;
+            let new = admin.server.state.read(|r| new_name(&r.state, &new))?;
             let text = match new == name {
                 true => "has this name".to_owned(),
                 false => format!("is now called {new}, and must log in with that name{needs_link}"),

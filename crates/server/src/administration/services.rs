@@ -10,9 +10,11 @@ use crate::presence::{Presence, Recipients};
 use crate::push::Pusher;
 use crate::shards::Shards;
 use crate::status::last_backup::LastBackup;
+use crate::status::paging::PagingCheck;
 use crate::status::{self, StatusReporter};
 use rustchat_chat::ids::UserId;
 use rustchat_net::tls::PublicCertificate;
+use rustchat_report::paging::Gap;
 use rustchat_wire::files::{FilePart, FileRange};
 use rustchat_wire::status::{GatewayStatus, Status};
 use std::collections::BTreeSet;
@@ -45,6 +47,15 @@ impl AdminServices {
 
     pub fn gateways(&self) -> Vec<GatewayStatus> {
         self.reporter.gateways.statuses()
+    }
+
+    pub fn check_paging<T>(&self, read: impl FnOnce(PagingCheck<'_>) -> T) -> T {
+        self.reporter.check_paging(read)
+    }
+
+    /// All paging gaps, as the status counts them.
+    pub fn recent_gaps(&self) -> Arc<[Gap]> {
+        self.reporter.recent_gaps()
     }
 
     /// The statuses of the members that answer, this server's first.

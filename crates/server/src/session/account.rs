@@ -207,6 +207,11 @@ impl Session {
     pub(super) fn on_changed(&mut self, id: ChangeId, result: Result<(), Refusal>) {
         if let Some(change) = self.changes.remove(&id) {
             let request = change.request;
+            if let (Ok(()), Command::SetAttribute(set)) = (result, &change.command)
+                && let Attribute::TeamMembers { team, .. } = &set.attribute
+            {
+                self.warn_about_team(team);
+            }
             let answer = change.link.map_or(Reply::Done { request }, Reply::DeviceLink);
             self.settle(request, result.map(|()| answer));
         }

@@ -1,8 +1,10 @@
 //! Warns a client of messages that are committed, but do not reach those whom they are for.
 
 use super::Session;
+use crate::status::paging::PagingCheck;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::limits;
+use rustchat_chat::name::UserName;
 use rustchat_chat::push::{PagingWarning, Unpaged};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::UserStatus;
@@ -41,6 +43,27 @@ impl Session {
     pub(super) fn warn_about_paging(&mut self, warning: &PagingWarning) {
         if self.knows(ClientFeatures::WARNINGS) {
             self.send(Reply::Warning { cause: Refusal::NotAllowed, text: warning.to_string() });
+        }
+    }
+
+    /// Tells a user who has replaced a team's members which of them cannot be paged.
+    pub(super) fn warn_about_team(&mut self, name: &str) {
+        let Some(own) = self.phase.account().filter(|_| self.knows(ClientFeatures::WARNINGS))
+        else {
+            return;
+        };
+        let warnings = self.context.state.read(|r| {
+            let check = PagingCheck {
+                state: &r.state,
+                is_push_on: self.context.push.is_on,
+                // The change has just advanced the log's time.
+                now_ms: r.state.meta().last_at_ms,
+            };
+            let team = r.state.team(UserName::fold(name).ok()?.as_str())?;
+            Some(check.team_warnings(team, Some(own.user)))
+        });
+        for text in warnings.unwrap_or_default() {
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
         }
     }
 

@@ -1,8 +1,10 @@
 //! Builds this server's status, and the answer that names the leader.
 
 pub(crate) mod commits;
+mod gap_cache;
 pub(crate) mod last_backup;
 pub(crate) mod old_data;
+pub(crate) mod paging;
 mod process;
 pub(crate) mod readiness;
 
@@ -17,8 +19,10 @@ use crate::succession::is_copy;
 use crate::web::urls::WebUrls;
 use bytes::Bytes;
 use commits::CommitProgress;
+use gap_cache::GapCache;
 use last_backup::LastBackup;
 use old_data::OldData;
+use paging::{LISTED_GAPS, PagingCheck};
 use readiness::Readiness;
 use rustchat_chat::ids::{Format, LogIndex};
 use rustchat_chat::rows::Registration;
@@ -26,11 +30,12 @@ use rustchat_federation::LinkStatuses;
 use rustchat_net::tls::PublicCertificate;
 use rustchat_os::clock::now_ms;
 use rustchat_raft::{Founders, NodeStatus, TimingSummary};
+use rustchat_report::paging::Gap;
 use rustchat_report::reason::Reason;
 use rustchat_store::disk::{Disk, DiskSpace};
 use rustchat_wire::code::Role;
 use rustchat_wire::message::{Reply, Where};
-use rustchat_wire::status::{FailingHost, Load, PushStatus, Status};
+use rustchat_wire::status::{FailingHost, Load, PagingGap, PushStatus, Status};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -59,6 +64,19 @@ pub(crate) struct StatusReporter {
     pub founders: Founders,
     pub reload_failed: watch::Receiver<bool>,
     pub push: Arc<Pusher>,
+    pub gaps: GapCache,
+}
+
+impl StatusReporter {
+    pub(crate) fn check_paging<T>(&self, read: impl FnOnce(PagingCheck<'_>) -> T) -> T {
+        let is_push_on = self.push.config.is_on;
+        let now_ms = self.server.node.now_ms();
+        self.server.state.read(|r| read(PagingCheck { state: &r.state, is_push_on, now_ms }))
+    }
+
+    pub(crate) fn recent_gaps(&self) -> Arc<[Gap]> {
+        self.check_paging(|check| self.gaps.get(check))
+    }
 }
 
 /// Message counts since the node started.
@@ -212,11 +230,19 @@ fn rejected_key_file(reporter: &StatusReporter) -> Option<(Reason, String)> {
 
 fn push(reporter: &StatusReporter) -> PushStatus {
     let failing = reporter.push.failing().into_iter().take(FAILING_HOSTS);
+    let gaps = reporter.recent_gaps();
+    // A status needs no login, so it names no user, team, webhook or room.
+    let anonymous = |gap: &Gap| PagingGap {
+        kind: gap.kind.code().to_owned(),
+        pages_nobody: gap.pages_nobody,
+        ..PagingGap::default()
+    };
     PushStatus {
         is_on: reporter.push.config.is_on,
         is_paused: reporter.server.state.read(|r| r.state.meta().push.is_paused),
         failing: failing.map(|(host, why)| FailingHost { host: host.to_string(), why }).collect(),
-        ..PushStatus::default()
+        gaps: gaps.iter().take(LISTED_GAPS).map(anonymous).collect(),
+        more_gaps: u32::try_from(gaps.len().saturating_sub(LISTED_GAPS)).unwrap_or(u32::MAX),
     }
 }
 

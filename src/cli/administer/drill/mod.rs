@@ -18,8 +18,11 @@ use serde_json::json;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// An operator would have to log in again after a long pause.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// The report of more people than this is large, and is fetched less often.
+const LARGE_DRILL: usize = 100;
+/// An operator would have to log in again after a longer pause.
+const LARGE_POLL_INTERVAL: Duration = Duration::from_millis(1500);
 /// How long the start and the end wait for an election or a restart.
 const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -28,7 +31,7 @@ pub struct DrillArgs {
     /// Room to post the drill in
     #[arg(value_parser = RoomName::fold)]
     pub room: RoomName,
-    /// Page only these members [default: all people in the room who belong to this cluster]
+    /// Page only these users and teams [default: all people in the room who belong to this cluster]
     #[arg(value_name = "USER", value_parser = values::user, value_delimiter = ',')]
     pub people: Vec<UserName>,
     /// How long people have to acknowledge the drill
@@ -55,10 +58,10 @@ pub(crate) async fn run(args: &DrillArgs) -> Outcome {
     let missing: Vec<_> = report::missing(&drill).map(|person| &person.user).collect();
     let document = json!({
         "at": drill.at, "interrupted": is_interrupted, "missing": missing, "people": drill.people,
-        "room": args.room.to_string(), "servers": probes,
+        "proves_arrival": drill.proves_arrival, "room": args.room.to_string(), "servers": probes,
     });
     print(args.call.json, &document, &report::text(&drill, &probes))?;
-    Ok(if missing.is_empty() { End::Done } else { End::Degraded })
+    Ok(if report::has_passed(&drill) { End::Done } else { End::Degraded })
 }
 
 /// The last report, and whether a signal has ended the drill.
@@ -111,7 +114,8 @@ async fn follow(
         if !drill.open {
             return Ok(drill);
         }
-        sleep(POLL_INTERVAL).await;
+        sleep(if drill.people.len() > LARGE_DRILL { LARGE_POLL_INTERVAL } else { POLL_INTERVAL })
+            .await;
         before = drill.people;
         drill = servers.ask(&request, Duration::MAX).await?.fields;
     }

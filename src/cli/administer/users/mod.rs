@@ -50,6 +50,8 @@ struct Deletion {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     incomplete: bool,
     may_know: BTreeSet<Access>,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pages_nobody: BTreeSet<String>,
 }
 
 /// `rustchat user`. Exits with 64 if there is no such user or device.
@@ -137,7 +139,7 @@ fn list_absent(
     users.0.retain(is_absent);
     print_list(false, &users, user_table, "everybody has logged in")?;
     if let Some(table) = remark {
-        warn("without a push subscription, or missing in their last drill:");
+        warn("without a working push subscription, or missing in their last drill:");
         table.iter().for_each(|line| warn(line));
     }
     Ok(End::Done)
@@ -153,6 +155,7 @@ async fn show(who: &NamedArgs) -> Outcome {
 
 async fn disable(who: &NamedArgs) -> Outcome {
     let answer: Answer<LeftBehind> = send(who, Order::Disable {}).await?;
+    answer.fields.paging_warnings(who.name.as_str()).for_each(|text| warn(&text));
     print(who.call.json, &answer, &answer.text)?;
     if !who.call.json {
         known_secrets::report(who.name.as_str(), &answer.fields.may_know);
@@ -168,6 +171,8 @@ async fn delete(who: &NamedArgs, messages: bool, yes: bool) -> Outcome {
     }
     let mut deletion = if messages { erase(who).await? } else { Deletion::default() };
     let answer: Answer<LeftBehind> = send(who, Order::Delete {}).await?;
+    answer.fields.paging_warnings(who.name.as_str()).for_each(|text| warn(&text));
+    deletion.pages_nobody = answer.fields.pages_nobody;
     deletion.may_know = answer.fields.may_know;
     for recipient in &deletion.kept_in {
         warn(&format!(

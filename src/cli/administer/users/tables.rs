@@ -28,10 +28,12 @@ fn is_active_person(user: &UserEntry) -> bool {
     !user.bot && user.status == UserStatus::Active.word()
 }
 
-/// Whether push is used, and this person has no subscription or was missing in their last drill.
+/// Whether push is used, and this person has no subscription, has one whose pushes are rejected, or
+/// was missing in their last drill.
 pub(super) fn is_unreached(user: &UserEntry) -> bool {
     let was_missing = user.last_drill.as_ref().is_some_and(|drill| drill.outcome.missing);
-    is_active_person(user) && (user.subscriptions == Some(0) || was_missing)
+    is_active_person(user)
+        && (user.subscriptions == Some(0) || user.rejected_subscriptions > Some(0) || was_missing)
 }
 
 fn last_drill(user: &UserEntry) -> Option<String> {
@@ -41,7 +43,11 @@ fn last_drill(user: &UserEntry) -> Option<String> {
 
 pub(super) fn push_table(users: &[&UserEntry]) -> Vec<String> {
     let row = |user: &&UserEntry| {
-        let subscriptions = user.subscriptions.unwrap_or(0).to_string();
+        let count = user.subscriptions.unwrap_or(0);
+        let subscriptions = match user.rejected_subscriptions {
+            Some(rejected @ 1..) => format!("{count} ({rejected} rejected)"),
+            _ => count.to_string(),
+        };
         [user.name.clone(), subscriptions, or_dash(&last_drill(user).unwrap_or_default())]
     };
     lay_out(["USER", "SUBSCRIPTIONS", "LAST DRILL (UTC)"].map(Column::fit), users.iter().map(row))

@@ -1,4 +1,4 @@
-//! Commands for a user's account: devices, IRC tokens, ntfy, logout and password.
+//! Commands for a user's account: devices, IRC tokens, ntfy, off duty, logout and password.
 
 pub(crate) mod args;
 
@@ -8,6 +8,7 @@ mod irc_settings;
 mod link;
 pub(crate) mod logout;
 pub(crate) mod ntfy;
+pub(crate) mod off_duty;
 pub(crate) mod passwd;
 
 use super::connect::ask_password;

@@ -1,5 +1,6 @@
 //! The ways in which `--send` ends.
 
+use crate::cli::console::signals::Signals;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use std::time::Duration;
 
@@ -18,5 +19,13 @@ impl Ending {
             Self::TimeIsUp(time) => format!("not done within {time:?}"),
         };
         Err(Failure::text(Kind::Again, format!("{why}: {progress}")))
+    }
+}
+
+/// Resolves at a signal or at the time limit.
+pub(super) async fn stopped(signals: &mut Signals, time_is_up: impl Future<Output = Duration>) {
+    tokio::select! {
+        () = signals.next() => {}
+        _ = time_is_up => {}
     }
 }

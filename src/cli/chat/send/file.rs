@@ -1,9 +1,9 @@
 //! `rustchat chat --send TO --file PATH`: sends a file as one message. Succeeds only once a
 //! majority has both.
 
-use super::ending::Ending;
+use super::ending::{Ending, stopped};
 use super::receipt::Receipt;
-use super::urgent;
+use super::{unreached, urgent};
 use crate::cli::chat::args::ChatArgs;
 use crate::cli::chat::print::print_json;
 use crate::cli::chat::recipient::{full_name, recipient};
@@ -11,6 +11,7 @@ use crate::cli::chat::session::{self, ScriptClient};
 use crate::cli::console::output::output;
 use crate::cli::console::signals::Signals;
 use crate::cli::outcome::{Failure, Outcome};
+use rustchat_chat::ids::MessageId;
 use rustchat_chat::push::Urgency;
 use rustchat_client_core::export::message_object::{FileObject, MessageObject};
 use rustchat_client_core::{
@@ -32,6 +33,8 @@ struct FileSender<'a> {
     path: &'a Path,
     to: String,
     stage: Stage,
+    /// The session and the message, once that is committed.
+    committed: Option<(ScriptClient, MessageId)>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -48,14 +51,24 @@ enum Stage {
 /// if a signal or `--within` stops it before the message is committed.
 pub(crate) async fn run(args: &ChatArgs, path: &Path) -> Outcome {
     let to = full_name("--send", args.send.as_deref().unwrap_or_default())?;
-    let mut sending = FileSender { args, path, to, stage: Stage::Unread };
+    let mut sending = FileSender { args, path, to, stage: Stage::Unread, committed: None };
     sending.file().check()?;
     let mut signals = Signals::new()?;
     let mut started = None;
+    let mut time_is_up = std::pin::pin!(session::time_is_up(args.within));
     let ending = tokio::select! {
         result = sending.run(&mut started) => Ending::Finished(result),
         () = signals.next() => Ending::Signal,
-        time = session::time_is_up(args.within) => Ending::TimeIsUp(time),
+        time = &mut time_is_up => Ending::TimeIsUp(time),
+    };
+    let ending = match (ending, sending.committed.take()) {
+        (Ending::Finished(result), Some((mut session, message))) => {
+            let stop = stopped(&mut signals, time_is_up);
+            Ending::Finished(
+                unreached::report(args, &mut session, Some(message), result, stop).await,
+            )
+        }
+        (ending, _) => ending,
     };
     let mut saved = Ok(());
     if let Some(client) = &started {
@@ -122,6 +135,7 @@ impl FileSender<'_> {
             let event = session.next().await?;
             if let Some(receipt) = Receipt::all_in(&event).iter().find(is_own) {
                 self.report(&session.name, &written, receipt)?;
+                self.committed = Some((session, receipt.id));
                 return Ok(end);
             }
             if let ClientEvent::Waiting { files, .. } = event

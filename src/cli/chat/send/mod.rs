@@ -9,6 +9,7 @@ pub(crate) mod file;
 mod progress;
 mod receipt;
 mod texts;
+mod unreached;
 mod urgent;
 
 use super::args::ChatArgs;
@@ -20,7 +21,8 @@ use crate::cli::console::signals::Signals;
 use crate::cli::outcome::{Failure, Outcome};
 use bodies::{bodies, is_change};
 use earlier::{earlier_files, is_uploading};
-use ending::Ending;
+use ending::{Ending, stopped};
+use futures::future::{FusedFuture, FutureExt};
 use progress::Progress;
 use rustchat_client_core::Client;
 use std::io::Write;
@@ -37,7 +39,8 @@ const DRAIN_TIMEOUT: Duration = Duration::from_millis(100);
 ///
 /// Exits with 5 if a message is refused, with 64 if there is no such user or room, with 65 if lines
 /// were changed or split (after all are committed), and with 75 if a signal or `--within` stops it
-/// before everything is committed. Exits with 1 if the servers are too old for `--urgent`.
+/// before everything is committed. Exits with 1 if the servers are too old for `--urgent`, or if
+/// `--require-paged` is not met.
 pub(crate) async fn run(args: &ChatArgs) -> Outcome {
     // An edit, a reaction or an urgent message uses all of the input as one text.
     let args = &ChatArgs { whole: args.whole || args.urgent || is_change(args), ..args.clone() };
@@ -52,13 +55,16 @@ pub(crate) async fn run(args: &ChatArgs) -> Outcome {
         time = &mut time_is_up => Ending::TimeIsUp(time),
     };
     let result = match ending {
-        Ending::Finished(result) => {
-            if let (Ok(_), Some(TextSender { session, .. })) = (&result, &mut sending) {
-                let client = session.client.clone();
-                tokio::select! {
-                    _ = session.ignoring_events(earlier_files(&client)) => {}
-                    () = signals.next() => {}
-                    _ = time_is_up => {}
+        Ending::Finished(mut result) => {
+            if let Some(TextSender { session, first, .. }) = &mut sending {
+                let mut stop = std::pin::pin!(stopped(&mut signals, time_is_up).fuse());
+                result = unreached::report(args, session, *first, result, &mut stop).await;
+                if result.is_ok() && !stop.is_terminated() {
+                    let client = session.client.clone();
+                    tokio::select! {
+                        _ = session.ignoring_events(earlier_files(&client)) => {}
+                        () = stop => {}
+                    }
                 }
             }
             result

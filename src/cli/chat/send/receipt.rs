@@ -8,7 +8,7 @@ use rustchat_client_core::export::message_object::MessageObject;
 pub(super) struct Receipt {
     /// The send number.
     pub number: u64,
-    id: MessageId,
+    pub id: MessageId,
     conversation: ConversationId,
     /// `None` in a room of another cluster, which assigns it later.
     seq: Option<Seq>,

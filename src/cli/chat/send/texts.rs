@@ -12,6 +12,7 @@ use crate::cli::chat::recipient::recipient;
 use crate::cli::chat::session::ScriptClient;
 use crate::cli::console::output::{output, warn};
 use crate::cli::outcome::{Failure, Kind, Outcome};
+use rustchat_chat::ids::MessageId;
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::export::message_object::text_of;
 use rustchat_client_core::{ClientEvent, Outgoing};
@@ -42,6 +43,8 @@ pub(super) struct TextSender {
     pub reading: bool,
     /// A deletion is committed here, and the cluster that owns its room has yet to answer.
     pub awaits_owner: bool,
+    /// The first committed message of the input. With `--urgent`, it is the one that pages.
+    pub first: Option<MessageId>,
 }
 
 impl TextSender {
@@ -57,6 +60,7 @@ impl TextSender {
             changed: AlteredLines::default(),
             reading: false,
             awaits_owner: false,
+            first: None,
             session,
         }
     }
@@ -167,7 +171,9 @@ impl TextSender {
 
     fn confirm(&mut self, receipt: &Receipt) -> io::Result<()> {
         // Messages without an input line are from an earlier run or from the chat screen.
-        let is_printed = self.args.json && self.progress.line_of(receipt.number).is_some();
+        let is_input = self.progress.line_of(receipt.number).is_some();
+        let is_printed = self.args.json && is_input;
+        self.first = self.first.or(is_input.then_some(receipt.id));
         self.settle(receipt.number);
         if let Some(Outgoing { body, .. }) = self.waiting.remove(&receipt.number)
             && is_printed

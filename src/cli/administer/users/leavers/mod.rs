@@ -79,6 +79,7 @@ pub(super) async fn disable(args: &ImportArgs, plan: Plan) -> Result<Leavers, Fa
         let part: LeftBehind = answer?.fields;
         left.may_know.extend(part.may_know);
         left.ownerless.extend(part.ownerless);
+        left.pages_nobody.extend(part.pages_nobody);
     }
     // This is told at once, since adding the new users may still fail.
     report(&plan, &left, args.dry_run);
@@ -125,6 +126,7 @@ fn report(plan: &Plan, left: &LeftBehind, is_dry_run: bool) {
     if let Some(warning) = left.ownerless_warning() {
         warn(&warning);
     }
+    left.paging_warnings("the leavers").for_each(|text| warn(&text));
     known_secrets::report_all("the leavers", &left.may_know);
 }
 
