@@ -71,7 +71,7 @@ function readPush(event) {
 }
 
 /**
- * The servers do not know of a mute for a time. See model/bookmarks.js.
+ * Whether the conversation is muted in this browser only. See model/mutes.js.
  * @param {string} conversation
  */
 async function isMuted(conversation) {
@@ -106,12 +106,31 @@ async function sendReceipt(body) {
   }
 }
 
+/**
+ * Closes all notifications of a deleted message. Not every browser replaces one by its tag.
+ * @param {string} tag
+ */
+async function withdraw(tag) {
+  const all = await worker.registration.getNotifications();
+  const fragment = all.find((shown) => shown.tag === tag)?.data?.fragment;
+  for (const shown of all)
+    if (shown.tag === tag || (fragment && shown.data?.fragment === fragment)) shown.close();
+}
+
 /** An icon would make the browser wait for a dead server. @param {PushEvent} event */
 async function onPush(event) {
-  const { title, body, tag = "", navigate, requireInteraction, data } = readPush(event);
+  const {
+    title,
+    body,
+    tag = "",
+    navigate,
+    requireInteraction,
+    data,
+    silent: isWithdrawal,
+  } = readPush(event);
   const fragment = /#.*/.exec(navigate ?? "")?.[0] ?? "";
-  const lookup = isSilent(tag, fragment).catch(() => false);
-  const silent = Boolean(await Promise.race([lookup, pause(LOOKUP_MS)]));
+  const lookup = (isWithdrawal ? withdraw(tag) : isSilent(tag, fragment)).catch(() => false);
+  const silent = Boolean((await Promise.race([lookup, pause(LOOKUP_MS)])) || isWithdrawal);
   const options = {
     body,
     tag,
@@ -120,7 +139,7 @@ async function onPush(event) {
     renotify: tag !== "" && !silent,
     // A browser that has parsed the push itself also handles the tap, and needs the address.
     navigate: event.data ? undefined : navigate,
-    data: { fragment, pushMs: silent ? undefined : Date.now() },
+    data: { fragment, pushMs: silent ? undefined : Date.now(), confirm: data?.confirm },
   };
   await worker.registration.showNotification(title, options);
   if (data?.receipt) await sendReceipt(data.receipt);
@@ -159,5 +178,6 @@ worker.addEventListener("push", (event) => event.waitUntil(onPush(event)));
 worker.addEventListener("pushsubscriptionchange", (event) => event.waitUntil(onSubscriptionEnd()));
 worker.addEventListener("notificationclick", (event) => {
   event.notification.close();
-  event.waitUntil(open(event.notification));
+  const token = event.notification.data?.confirm;
+  event.waitUntil(Promise.allSettled([open(event.notification), token && sendReceipt(token)]));
 });

@@ -1,12 +1,14 @@
 /** @typedef {{group: number, upto: bigint, outcomes: Outcome[], expected: bigint, position?: Position}} Ack */
+/** @typedef {{seq: bigint, name: string, atMs: bigint, isTaken: boolean}} Acknowledgement */
+/** @typedef {{id: Uint8Array<ArrayBuffer>, isResolved: boolean}} AlertStatus */
 /** @typedef {{request: number}} AskDeviceNames */
 /** @typedef {{request: number}} AskIrcAccess */
 /** @typedef {{request: number}} AskIrcServers */
 /** @typedef {{request: number}} AskPush */
 /** @typedef {{request: number}} AskWebUrls */
-/** @typedef {{fullName?: string, away?: string, unreadMark?: UnreadMark, deviceName?: DeviceName, pin?: PinChange, openMentions?: OpenMentions, favourite?: Favourite, subscribe?: PushEndpoint, unsubscribe?: Uint8Array<ArrayBuffer>, testPush?: Uint8Array<ArrayBuffer>, acknowledge?: UrgentRef, endUrgent?: UrgentRef, irc?: IrcProfile}} Attribute */
+/** @typedef {{fullName?: string, away?: string, unreadMark?: UnreadMark, deviceName?: DeviceName, pin?: PinChange, openMentions?: OpenMentions, favourite?: Favourite, subscribe?: PushEndpoint, unsubscribe?: Uint8Array<ArrayBuffer>, testPush?: Uint8Array<ArrayBuffer>, acknowledge?: UrgentRef, endUrgent?: UrgentRef, take?: UrgentRef, confirmDrill?: number, mute?: Mute, awayUntilMs?: bigint, teamMembers?: TeamMembers, irc?: IrcProfile}} Attribute */
 /** @typedef {{user?: UserId, name: string, token: Uint8Array<ArrayBuffer>}} Authenticated */
-/** @typedef {{kind: number, data: Uint8Array<ArrayBuffer>, refersTo?: MessageId, mustPage?: boolean}} Body */
+/** @typedef {{kind: number, data: Uint8Array<ArrayBuffer>, refersTo?: MessageId, mustPage?: boolean, metadata?: Metadata}} Body */
 /** @typedef {{retryAfterMs: number}} Busy */
 /** @typedef {{id: Uint8Array<ArrayBuffer>}} CancelUpload */
 /** @typedef {{request: number, old: string, new: string, keepDevices: boolean}} ChangePassword */
@@ -17,7 +19,7 @@
 /** @typedef {{conversations: Conversation[]}} Conversations */
 /** @typedef {{name: string, topic: string, private: boolean}} CreateRoom */
 /** @typedef {{cluster: Uint8Array<ArrayBuffer>, generation: bigint, positions: Position[]}} Cursor */
-/** @typedef {{conversation: bigint, mentions: bigint[], pins: Pin[], unreadMark?: UnreadMark, openMentions: boolean, favourite: boolean, urgent: UrgentInfo[]}} Details */
+/** @typedef {{conversation: bigint, mentions: bigint[], pins: Pin[], unreadMark?: UnreadMark, openMentions: boolean, favourite: boolean, urgent: UrgentInfo[], mutedUntilMs?: bigint}} Details */
 /** @typedef {{id: Uint8Array<ArrayBuffer>, addedAtMs: bigint, seenAtMs: bigint, revoked: boolean, own: boolean}} DeviceInfo */
 /** @typedef {{request: number, link: string, device: Uint8Array<ArrayBuffer>, validMs: number, qrWidth: number, qr: Uint8Array<ArrayBuffer>}} DeviceLink */
 /** @typedef {{request: number, devices: DeviceInfo[]}} DeviceList */
@@ -53,13 +55,15 @@
 /** @typedef {{request: number, room: bigint, members: Member[], more: boolean, openTopic?: boolean, voiced: UserId[]}} MemberList */
 /** @typedef {{request: number, room: bigint, after?: UserId}} Members */
 /** @typedef {{origin: Uint8Array<ArrayBuffer>, device: Uint8Array<ArrayBuffer>, group: number, number: bigint}} MessageId */
+/** @typedef {{urgency?: number, acknowledge?: string, acknowledgeAll?: string, take?: string, drillCode?: number, acknowledgements: Acknowledgement[], isUnanswered: boolean, alerts: AlertStatus[], labels: StateLabel[]}} Metadata */
+/** @typedef {{conversation: bigint, untilMs: bigint}} Mute */
 /** @typedef {{request: number, url: string}} NewDeviceLink */
 /** @typedef {{request: number, device: Uint8Array<ArrayBuffer>, tokenHash: Uint8Array<ArrayBuffer>, label: string, noReplay: boolean}} NewToken */
 /** @typedef {{room: bigint, on: boolean, version: bigint}} OpenMentions */
 /** @typedef {{firstNumber: bigint, count: number, conversation: bigint, firstSeq: bigint, atMs: bigint, refusal: number}} Outcome */
 /** @typedef {{secret: Uint8Array<ArrayBuffer>, deviceKey: Uint8Array<ArrayBuffer>}} Pair */
 /** @typedef {{people: Person[], completeMs?: bigint}} People */
-/** @typedef {{user?: UserId, name: string, fullName: string, away: string, bot: boolean, disabled: boolean}} Person */
+/** @typedef {{user?: UserId, name: string, fullName: string, away: string, bot: boolean, disabled: boolean, awayUntilMs?: bigint}} Person */
 /** @typedef {{message?: MessageId, seq: bigint}} Pin */
 /** @typedef {{room: bigint, pin?: Pin, on: boolean}} PinChange */
 /** @typedef {{token: bigint}} Ping */
@@ -67,7 +71,7 @@
 /** @typedef {{group: number, index: bigint}} Position */
 /** @typedef {{online: UserNumbers[], offline: UserNumbers[], rooms: RoomPresence[], writing: Writer[]}} Presence */
 /** @typedef {{kind: number, url: string, publicKey: Uint8Array<ArrayBuffer>, auth: Uint8Array<ArrayBuffer>, page: string, withText: boolean}} PushEndpoint */
-/** @typedef {{request: number, state: number, key: Uint8Array<ArrayBuffer>, subscriptions: SubscriptionInfo[], hosts: string[]}} PushInfo */
+/** @typedef {{request: number, state: number, key: Uint8Array<ArrayBuffer>, subscriptions: SubscriptionInfo[], hosts: string[], teams: TeamInfo[]}} PushInfo */
 /** @typedef {{sends: SendState[], window: number, windowBytes: number, cursor?: Cursor}} Ready */
 /** @typedef {{to?: ServerAddress}} Redirect */
 /** @typedef {{request: number, code: number, text: string}} Refused */
@@ -92,16 +96,21 @@
 /** @typedef {{welcome?: Welcome, redirect?: Redirect, refused?: Refused, authenticated?: Authenticated, ready?: Ready, conversations?: Conversations, push?: Runs, ack?: Ack, marked?: Marked, history?: History, found?: Found, busy?: Busy, goAway?: GoAway, pong?: Pong, cluster?: Cluster, deviceList?: DeviceList, done?: Done, roomList?: RoomList, memberList?: MemberList, matches?: Matches, searched?: Searched, features?: Features, presence?: Presence, ircAccess?: IrcAccess, details?: Details, people?: People, deviceNames?: DeviceNames, uploaded?: Uploaded, uploadRefused?: UploadRefused, fetchedFile?: FetchedFile, ircServers?: IrcServers, webUrls?: WebUrls, deviceLink?: DeviceLink, pushInfo?: PushInfo}} ServerFrame */
 /** @typedef {{request: number, attribute?: Attribute}} SetAttribute */
 /** @typedef {{visible: boolean, others: boolean}} SetPresence */
+/** @typedef {{start: number, end: number, state: number}} StateLabel */
 /** @typedef {{request: number}} StopSearch */
 /** @typedef {{device: Uint8Array<ArrayBuffer>, kind: number, host: string, withText: boolean, sinceMs: bigint, testMs: bigint, acceptedMs: bigint, shownMs: bigint, rejection: number}} SubscriptionInfo */
 /** @typedef {{name: string}} SuggestDeviceName */
+/** @typedef {{name: string, members: string[], mayManage: boolean}} TeamInfo */
+/** @typedef {{team: string, members: string[]}} TeamMembers */
 /** @typedef {{name: string, token: Uint8Array<ArrayBuffer>, signature: Uint8Array<ArrayBuffer>}} Token */
 /** @typedef {{device: Uint8Array<ArrayBuffer>, label: string}} TokenLabel */
+/** @typedef {{acknowledged: number, unacknowledged: number, unreached: number}} Unlisted */
+/** @typedef {{name: string, cause: string, reason: string, untilMs?: bigint}} UnreachedInfo */
 /** @typedef {{conversation: bigint, first: bigint, count: bigint}} UnreadMark */
 /** @typedef {{request: number, id: Uint8Array<ArrayBuffer>, conversation?: bigint, user?: UserId, info?: FileInfo, offset: bigint, data: Uint8Array<ArrayBuffer>, pipelined: boolean}} Upload */
 /** @typedef {{request: number, code: number, limit: bigint, text: string}} UploadRefused */
 /** @typedef {{request: number, stored: bigint}} Uploaded */
-/** @typedef {{seq: bigint, isDrill: boolean, isOpen: boolean, recipients: UrgentRecipient[], message?: MessageId, sender: string}} UrgentInfo */
+/** @typedef {{seq: bigint, isDrill: boolean, isOpen: boolean, recipients: UrgentRecipient[], message?: MessageId, sender: string, unreached: UnreachedInfo[], takenBy: string, merged: bigint, needsCode: boolean, unlisted?: Unlisted}} UrgentInfo */
 /** @typedef {{user?: UserId, name: string, reach: number, round: number, acknowledgedMs: bigint, isAwaited: boolean}} UrgentRecipient */
 /** @typedef {{conversation: bigint, seq: bigint}} UrgentRef */
 /** @typedef {{cluster: Uint8Array<ArrayBuffer>, number: bigint}} UserId */
@@ -115,14 +124,16 @@
 /** @type {Record<string, ([string, string, ("optional" | "repeated")?] | undefined)[]>} */
 export const MESSAGES = {
   Ack: [undefined,["group","TYPE_UINT32"],["upto","TYPE_UINT64"],["outcomes","Outcome","repeated"],["expected","TYPE_UINT64"],["position","Position","optional"]],
+  Acknowledgement: [undefined,["seq","TYPE_UINT64"],["name","TYPE_STRING"],["atMs","TYPE_UINT64"],["isTaken","TYPE_BOOL"]],
+  AlertStatus: [undefined,["id","TYPE_BYTES"],["isResolved","TYPE_BOOL"]],
   AskDeviceNames: [undefined,["request","TYPE_UINT32"]],
   AskIrcAccess: [undefined,["request","TYPE_UINT32"]],
   AskIrcServers: [undefined,["request","TYPE_UINT32"]],
   AskPush: [undefined,["request","TYPE_UINT32"]],
   AskWebUrls: [undefined,["request","TYPE_UINT32"]],
-  Attribute: [undefined,["fullName","TYPE_STRING","optional"],["away","TYPE_STRING","optional"],["unreadMark","UnreadMark","optional"],["deviceName","DeviceName","optional"],["pin","PinChange","optional"],["openMentions","OpenMentions","optional"],["favourite","Favourite","optional"],["subscribe","PushEndpoint","optional"],["unsubscribe","TYPE_BYTES","optional"],["testPush","TYPE_BYTES","optional"],["acknowledge","UrgentRef","optional"],["endUrgent","UrgentRef","optional"],undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,["irc","IrcProfile","optional"]],
+  Attribute: [undefined,["fullName","TYPE_STRING","optional"],["away","TYPE_STRING","optional"],["unreadMark","UnreadMark","optional"],["deviceName","DeviceName","optional"],["pin","PinChange","optional"],["openMentions","OpenMentions","optional"],["favourite","Favourite","optional"],["subscribe","PushEndpoint","optional"],["unsubscribe","TYPE_BYTES","optional"],["testPush","TYPE_BYTES","optional"],["acknowledge","UrgentRef","optional"],["endUrgent","UrgentRef","optional"],["take","UrgentRef","optional"],["confirmDrill","TYPE_UINT32","optional"],["mute","Mute","optional"],["awayUntilMs","TYPE_UINT64","optional"],["teamMembers","TeamMembers","optional"],undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,["irc","IrcProfile","optional"]],
   Authenticated: [undefined,["user","UserId","optional"],["name","TYPE_STRING"],["token","TYPE_BYTES"]],
-  Body: [undefined,["kind","TYPE_UINT32"],["data","TYPE_BYTES"],["refersTo","MessageId","optional"],["mustPage","TYPE_BOOL","optional"]],
+  Body: [undefined,["kind","TYPE_UINT32"],["data","TYPE_BYTES"],["refersTo","MessageId","optional"],["mustPage","TYPE_BOOL","optional"],["metadata","Metadata","optional"]],
   Busy: [undefined,["retryAfterMs","TYPE_UINT32"]],
   CancelUpload: [undefined,["id","TYPE_BYTES"]],
   ChangePassword: [undefined,["request","TYPE_UINT32"],["old","TYPE_STRING"],["new","TYPE_STRING"],["keepDevices","TYPE_BOOL"]],
@@ -133,7 +144,7 @@ export const MESSAGES = {
   Conversations: [undefined,["conversations","Conversation","repeated"]],
   CreateRoom: [undefined,["name","TYPE_STRING"],["topic","TYPE_STRING"],["private","TYPE_BOOL"]],
   Cursor: [undefined,["cluster","TYPE_BYTES"],["generation","TYPE_UINT64"],["positions","Position","repeated"]],
-  Details: [undefined,["conversation","TYPE_UINT64"],["mentions","TYPE_UINT64","repeated"],["pins","Pin","repeated"],["unreadMark","UnreadMark","optional"],["openMentions","TYPE_BOOL"],["favourite","TYPE_BOOL"],["urgent","UrgentInfo","repeated"]],
+  Details: [undefined,["conversation","TYPE_UINT64"],["mentions","TYPE_UINT64","repeated"],["pins","Pin","repeated"],["unreadMark","UnreadMark","optional"],["openMentions","TYPE_BOOL"],["favourite","TYPE_BOOL"],["urgent","UrgentInfo","repeated"],["mutedUntilMs","TYPE_UINT64","optional"]],
   DeviceInfo: [undefined,["id","TYPE_BYTES"],["addedAtMs","TYPE_UINT64"],["seenAtMs","TYPE_UINT64"],["revoked","TYPE_BOOL"],["own","TYPE_BOOL"]],
   DeviceLink: [undefined,["request","TYPE_UINT32"],["link","TYPE_STRING"],["device","TYPE_BYTES"],["validMs","TYPE_UINT32"],["qrWidth","TYPE_UINT32"],["qr","TYPE_BYTES"]],
   DeviceList: [undefined,["request","TYPE_UINT32"],["devices","DeviceInfo","repeated"]],
@@ -169,13 +180,15 @@ export const MESSAGES = {
   MemberList: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"],["members","Member","repeated"],["more","TYPE_BOOL"],["openTopic","TYPE_BOOL","optional"],["voiced","UserId","repeated"]],
   Members: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"],["after","UserId","optional"]],
   MessageId: [undefined,["origin","TYPE_BYTES"],["device","TYPE_BYTES"],["group","TYPE_UINT32"],["number","TYPE_UINT64"]],
+  Metadata: [undefined,["urgency","TYPE_UINT32","optional"],["acknowledge","TYPE_STRING","optional"],["acknowledgeAll","TYPE_STRING","optional"],["take","TYPE_STRING","optional"],["drillCode","TYPE_UINT32","optional"],["acknowledgements","Acknowledgement","repeated"],["isUnanswered","TYPE_BOOL"],["alerts","AlertStatus","repeated"],["labels","StateLabel","repeated"]],
+  Mute: [undefined,["conversation","TYPE_UINT64"],["untilMs","TYPE_UINT64"]],
   NewDeviceLink: [undefined,["request","TYPE_UINT32"],["url","TYPE_STRING"]],
   NewToken: [undefined,["request","TYPE_UINT32"],["device","TYPE_BYTES"],["tokenHash","TYPE_BYTES"],["label","TYPE_STRING"],["noReplay","TYPE_BOOL"]],
   OpenMentions: [undefined,["room","TYPE_UINT64"],["on","TYPE_BOOL"],["version","TYPE_UINT64"]],
   Outcome: [undefined,["firstNumber","TYPE_UINT64"],["count","TYPE_UINT32"],["conversation","TYPE_UINT64"],["firstSeq","TYPE_UINT64"],["atMs","TYPE_UINT64"],["refusal","TYPE_UINT32"]],
   Pair: [undefined,["secret","TYPE_BYTES"],["deviceKey","TYPE_BYTES"]],
   People: [undefined,["people","Person","repeated"],["completeMs","TYPE_UINT64","optional"]],
-  Person: [undefined,["user","UserId","optional"],["name","TYPE_STRING"],["fullName","TYPE_STRING"],["away","TYPE_STRING"],["bot","TYPE_BOOL"],["disabled","TYPE_BOOL"]],
+  Person: [undefined,["user","UserId","optional"],["name","TYPE_STRING"],["fullName","TYPE_STRING"],["away","TYPE_STRING"],["bot","TYPE_BOOL"],["disabled","TYPE_BOOL"],["awayUntilMs","TYPE_UINT64","optional"]],
   Pin: [undefined,["message","MessageId","optional"],["seq","TYPE_UINT64"]],
   PinChange: [undefined,["room","TYPE_UINT64"],["pin","Pin","optional"],["on","TYPE_BOOL"]],
   Ping: [undefined,["token","TYPE_UINT64"]],
@@ -183,7 +196,7 @@ export const MESSAGES = {
   Position: [undefined,["group","TYPE_UINT32"],["index","TYPE_UINT64"]],
   Presence: [undefined,["online","UserNumbers","repeated"],["offline","UserNumbers","repeated"],["rooms","RoomPresence","repeated"],["writing","Writer","repeated"]],
   PushEndpoint: [undefined,["kind","TYPE_UINT32"],["url","TYPE_STRING"],["publicKey","TYPE_BYTES"],["auth","TYPE_BYTES"],["page","TYPE_STRING"],["withText","TYPE_BOOL"]],
-  PushInfo: [undefined,["request","TYPE_UINT32"],["state","TYPE_UINT32"],["key","TYPE_BYTES"],["subscriptions","SubscriptionInfo","repeated"],["hosts","TYPE_STRING","repeated"]],
+  PushInfo: [undefined,["request","TYPE_UINT32"],["state","TYPE_UINT32"],["key","TYPE_BYTES"],["subscriptions","SubscriptionInfo","repeated"],["hosts","TYPE_STRING","repeated"],["teams","TeamInfo","repeated"]],
   Ready: [undefined,["sends","SendState","repeated"],["window","TYPE_UINT32"],["windowBytes","TYPE_UINT32"],["cursor","Cursor","optional"]],
   Redirect: [undefined,["to","ServerAddress","optional"]],
   Refused: [undefined,["request","TYPE_UINT32"],["code","TYPE_UINT32"],["text","TYPE_STRING"]],
@@ -208,16 +221,21 @@ export const MESSAGES = {
   ServerFrame: [undefined,["welcome","Welcome","optional"],["redirect","Redirect","optional"],undefined,undefined,["refused","Refused","optional"],["authenticated","Authenticated","optional"],["ready","Ready","optional"],["conversations","Conversations","optional"],["push","Runs","optional"],["ack","Ack","optional"],["marked","Marked","optional"],["history","History","optional"],["found","Found","optional"],["busy","Busy","optional"],["goAway","GoAway","optional"],["pong","Pong","optional"],["cluster","Cluster","optional"],["deviceList","DeviceList","optional"],["done","Done","optional"],undefined,undefined,["roomList","RoomList","optional"],["memberList","MemberList","optional"],["matches","Matches","optional"],["searched","Searched","optional"],["features","Features","optional"],undefined,["presence","Presence","optional"],undefined,["ircAccess","IrcAccess","optional"],undefined,["details","Details","optional"],["people","People","optional"],["deviceNames","DeviceNames","optional"],undefined,["uploaded","Uploaded","optional"],["uploadRefused","UploadRefused","optional"],["fetchedFile","FetchedFile","optional"],undefined,["ircServers","IrcServers","optional"],["webUrls","WebUrls","optional"],undefined,["deviceLink","DeviceLink","optional"],["pushInfo","PushInfo","optional"]],
   SetAttribute: [undefined,["request","TYPE_UINT32"],["attribute","Attribute","optional"]],
   SetPresence: [undefined,["visible","TYPE_BOOL"],["others","TYPE_BOOL"]],
+  StateLabel: [undefined,["start","TYPE_UINT32"],["end","TYPE_UINT32"],["state","TYPE_UINT32"]],
   StopSearch: [undefined,["request","TYPE_UINT32"]],
   SubscriptionInfo: [undefined,["device","TYPE_BYTES"],["kind","TYPE_UINT32"],["host","TYPE_STRING"],["withText","TYPE_BOOL"],["sinceMs","TYPE_UINT64"],["testMs","TYPE_UINT64"],["acceptedMs","TYPE_UINT64"],["shownMs","TYPE_UINT64"],["rejection","TYPE_UINT32"]],
   SuggestDeviceName: [undefined,["name","TYPE_STRING"]],
+  TeamInfo: [undefined,["name","TYPE_STRING"],["members","TYPE_STRING","repeated"],["mayManage","TYPE_BOOL"]],
+  TeamMembers: [undefined,["team","TYPE_STRING"],["members","TYPE_STRING","repeated"]],
   Token: [undefined,["name","TYPE_STRING"],["token","TYPE_BYTES"],["signature","TYPE_BYTES"]],
   TokenLabel: [undefined,["device","TYPE_BYTES"],["label","TYPE_STRING"]],
+  Unlisted: [undefined,["acknowledged","TYPE_UINT32"],["unacknowledged","TYPE_UINT32"],["unreached","TYPE_UINT32"]],
+  UnreachedInfo: [undefined,["name","TYPE_STRING"],["cause","TYPE_STRING"],["reason","TYPE_STRING"],["untilMs","TYPE_UINT64","optional"]],
   UnreadMark: [undefined,["conversation","TYPE_UINT64"],["first","TYPE_UINT64"],["count","TYPE_UINT64"]],
   Upload: [undefined,["request","TYPE_UINT32"],["id","TYPE_BYTES"],["conversation","TYPE_UINT64","optional"],["user","UserId","optional"],["info","FileInfo","optional"],["offset","TYPE_UINT64"],["data","TYPE_BYTES"],["pipelined","TYPE_BOOL"]],
   UploadRefused: [undefined,["request","TYPE_UINT32"],["code","TYPE_UINT32"],["limit","TYPE_UINT64"],["text","TYPE_STRING"]],
   Uploaded: [undefined,["request","TYPE_UINT32"],["stored","TYPE_UINT64"]],
-  UrgentInfo: [undefined,["seq","TYPE_UINT64"],["isDrill","TYPE_BOOL"],["isOpen","TYPE_BOOL"],["recipients","UrgentRecipient","repeated"],["message","MessageId","optional"],["sender","TYPE_STRING"]],
+  UrgentInfo: [undefined,["seq","TYPE_UINT64"],["isDrill","TYPE_BOOL"],["isOpen","TYPE_BOOL"],["recipients","UrgentRecipient","repeated"],["message","MessageId","optional"],["sender","TYPE_STRING"],["unreached","UnreachedInfo","repeated"],["takenBy","TYPE_STRING"],["merged","TYPE_UINT64"],["needsCode","TYPE_BOOL"],["unlisted","Unlisted","optional"]],
   UrgentRecipient: [undefined,["user","UserId","optional"],["name","TYPE_STRING"],["reach","TYPE_UINT32"],["round","TYPE_UINT32"],["acknowledgedMs","TYPE_UINT64"],["isAwaited","TYPE_BOOL"]],
   UrgentRef: [undefined,["conversation","TYPE_UINT64"],["seq","TYPE_UINT64"]],
   UserId: [undefined,["cluster","TYPE_BYTES"],["number","TYPE_UINT64"]],
@@ -236,7 +254,7 @@ export const WARNING = 4294967295;
 export const ONLY_GROUP = 0;
 export const PLACEHOLDER_DEVICE = 18446744073709551615n;
 export const CLIENT_FEATURES = 1790n;
-export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n,FILE_PIECES:4096n,FAR_APART:8192n,EARLY_RESUME:16384n,FAVOURITES:32768n,PUSH:65536n};
+export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n,FILE_PIECES:4096n,FAR_APART:8192n,EARLY_RESUME:16384n,FAVOURITES:32768n,PUSH:65536n,PAGING:131072n};
 export const Kind = {TEXT:1,NOTE:2,EDIT:3,DELETION:4,REACTION:5,DELETED:6,FILE:1718185061};
 export const Role = {NONE:0,INVITED:1,MEMBER:2,MODERATOR:3,OWNER:4,BANNED:5};
 export const Notify = {MENTIONS:0,ALL:1,NOTHING:2};
@@ -246,7 +264,7 @@ export const Reach = {NO_SUBSCRIPTION:0,NOT_ACCEPTED:1,ACCEPTED:2,SHOWN:3,ACKNOW
 export const CODES = {NO_SUCH_USER:3,UNKNOWN_DEVICE:7,BAD_CREDENTIALS:8,DEVICE_TAKEN:9,OVERLOADED:10,INVITATION_NEEDED:16,UNREACHABLE:20,NO_SUCH_MESSAGE:31,NO_EDITS_YET:33,HISTORY_UNAVAILABLE:47};
 export const LIMITS = {bodyBytes:16384,favourites:100,fileChunk:65536,fileNameBytes:255,filePart:262144,marks:8,mentions:16,nearMarginMs:5,requests:8,searchBytes:4096,searchWords:16,smallRoom:20,socketMessage:16384,uploads:8,windowBytes:1048576,windowMessages:4096,writingIntervalMs:3000,writingMs:6000};
 /** @type {Record<string, string | undefined>} */
-export const REFUSALS = {1:"this name is taken",2:"a name starts with a–z, and has at most 32 of a–z, 0–9, '.', '_' and '-'",3:"there is no such user",4:"there is no such conversation",5:"you are not a member of this conversation",6:"a message has 1 byte to 16 KiB, a reaction at most 64 bytes",7:"this device is unknown here: log in with the password",8:"wrong name or password",9:"this device belongs to another user",10:"the server is overloaded: try again",11:"client and server have no protocol version in common",12:"this server belongs to another cluster",13:"protocol error: a message that is not allowed here",14:"another login of this device came first: try again",15:"you have no such device",16:"new users need an invitation here: register with --invite CODE",17:"this invitation is unknown, used or expired",18:"registration is closed",19:"this cluster is not linked to the one after the @",20:"the other cluster is not answering: try again later",21:"another room has this name",22:"a room's name starts with a–z or 0–9, and has at most 32 of these, '.', '_' and '-'",23:"only the room's owners or moderators may do this",24:"you are banned from this room: ask one of its moderators",25:"there are too many members or rooms (10,000 in a room; 5,000 rooms created by one user)",26:"a topic is one line of at most 400 bytes",27:"this room is archived: it can only be read",28:"somebody else changed the room just now: check it and try again",29:"only users of the room's own cluster may do this or be moderators",30:"rooms work once all servers are up and have this version",31:"this conversation has no such message, or it was deleted",32:"only its author may edit a message; moderators may delete it, too",33:"editing, deleting and reacting work once all servers are up and have this version",34:"the other cluster must be upgraded to support edits, deletions and reactions",35:"this room is no longer shared with your cluster",36:"the other cluster's servers are too old to share rooms",37:"too many searches are running on this server: try again",38:"to change a guest's message, all clusters in this room need version 0.4.0 or later",39:"this works once all servers are up and have this version",40:"this account is disabled: ask an administrator",41:"somebody else changed the account just now: check it and try again",42:"a linked cluster is too old for renamed and deleted users",43:"this name belongs to a person, not to a bot",44:"a label is one line of at most 64 bytes",45:"a user has at most 256 tokens: revoke one first",46:"your quota is used up: delete messages, or ask an administrator",47:"some messages are missing, because the servers that hold them are down or have damaged copies: try again later",48:"the servers that held this message have lost it: send it again",54:"too many urgent messages (3 open, 20 a day): call one off, or send a plain one",55:"an urgent message calls 1 to 100 other people who are here: name them with @",56:"urgent messages stay within one cluster: send a plain one"};
+export const REFUSALS = {1:"this name is taken",2:"a name starts with a–z, and has at most 32 of a–z, 0–9, '.', '_' and '-'",3:"there is no such user",4:"there is no such conversation",5:"you are not a member of this conversation",6:"a message has 1 byte to 16 KiB, a reaction at most 64 bytes",7:"this device is unknown here: log in with the password",8:"wrong name or password",9:"this device belongs to another user",10:"the server is overloaded: try again",11:"client and server have no protocol version in common",12:"this server belongs to another cluster",13:"protocol error: a message that is not allowed here",14:"another login of this device came first: try again",15:"you have no such device",16:"new users need an invitation here: register with --invite CODE",17:"this invitation is unknown, used or expired",18:"registration is closed",19:"this cluster is not linked to the one after the @",20:"the other cluster is not answering: try again later",21:"another room has this name",22:"a room's name starts with a–z or 0–9, and has at most 32 of these, '.', '_' and '-'",23:"only the room's owners or moderators may do this",24:"you are banned from this room: ask one of its moderators",25:"there are too many members or rooms (10,000 in a room; 5,000 rooms created by one user)",26:"a topic is one line of at most 400 bytes",27:"this room is archived: it can only be read",28:"somebody else changed the room just now: check it and try again",29:"only users of the room's own cluster may do this or be moderators",30:"rooms work once all servers are up and have this version",31:"this conversation has no such message, or it was deleted",32:"only its author may edit a message; moderators may delete it, too",33:"editing, deleting and reacting work once all servers are up and have this version",34:"the other cluster must be upgraded to support edits, deletions and reactions",35:"this room is no longer shared with your cluster",36:"the other cluster's servers are too old to share rooms",37:"too many searches are running on this server: try again",38:"to change a guest's message, all clusters in this room need version 0.4.0 or later",39:"this works once all servers are up and have this version",40:"this account is disabled: ask an administrator",41:"somebody else changed the account just now: check it and try again",42:"a linked cluster is too old for renamed and deleted users",43:"this name belongs to a person, not to a bot",44:"a label is one line of at most 64 bytes",45:"a user has at most 256 tokens: revoke one first",46:"your quota is used up: delete messages, or ask an administrator",47:"some messages are missing, because the servers that hold them are down or have damaged copies: try again later",48:"the servers that held this message have lost it: send it again",54:"too many urgent messages (3 open, 20 a day, 16 open in a room): cancel one, or send a plain one",55:"an urgent message pages 1 to 2,000 other people who are here: name them with @",56:"urgent messages stay within one cluster: send a plain one",57:"there is no such team: an administrator can add it",58:"you may not change this team: ask an administrator",59:"a name is unknown, disabled or a bot: check the list",60:"a team has at most 50 members, and a cluster 100 teams",61:"you have muted 500 conversations: unmute one first",62:"this is not the code in the drill's push notification"};
 /** @type {Record<string, string | undefined>} */
 export const SWITCHES = {"private on":"made the room private","private off":"made the room public","moderated on":"allowed only moderators to write","moderated off":"allowed everybody to write","shared-history on":"let new members read the history from here on","shared-history off":"hid earlier messages from new members","default on":"made this a default room for new users","default off":"stopped adding new users to this room","archived on":"archived the room","archived off":"reopened the room","open-topic on":"turned open-topic on","open-topic off":"turned open-topic off","mention-all on":"allowed every member to use @all","mention-all off":"limited @all to moderators, if there are more than 20 members"};
 export const ALERT_WORDS = {firing:["firing"],denial:["not"],negation:["no", "non", "never", "false", "partial", "partially", "closed", "deactivated", "gave", "giving"],ended:["resolved", "recovered", "cleared", "restored", "fixed"],good:["ok", "up", "recovery", "success", "successful", "succeeded", "passed", "passing", "healthy", "operational", "online", "responding", "🟢"],bad:["alerting", "alarm", "fired", "triggered", "down", "critical", "crit", "fatal", "emergency", "error", "errored", "fail", "failed", "failing", "failure", "broken", "crashed", "problem", "outage", "offline", "unhealthy", "unavailable", "unreachable", "open", "trigger", "unresolved", "timeout", "breached", "exceeded", "violation", "danger", "🔴"],warning:["warning", "warn", "degraded", "unstable", "trouble", "acknowledged", "investigating", "identified", "anomalous", "aborted", "expired", "expiring", "missed", "missing", "late", "insufficient", "🟠", "🟡"]};

@@ -170,6 +170,12 @@ async function compareExports({ cluster, alice }) {
     await alice.press("close");
   };
   await writeHistory({ cluster, alice });
+  const acknowledge = async (to) => {
+    await cluster.send("bob", to, ["[!urgent] @alice db1 is down"]);
+    await alice.press("Acknowledge", ".urgent-bar");
+    await becomes(() => alice.text(".urgent-bar"), "");
+  };
+  await acknowledge("#ops");
   for (const [format, file] of Object.entries({
     markdown: "a.md",
     text: "a.txt",
@@ -179,6 +185,7 @@ async function compareExports({ cluster, alice }) {
     await compare("#ops", format);
   }
   const [question] = await cluster.send("bob", "alice", ["/me asks"]);
+  await acknowledge("alice");
   await alice.say("/msg bob an answer");
   await becomes(async () => (await alice.messages()).at(-1), "an answer");
   await alice.press("menu", "main header");
@@ -195,7 +202,7 @@ async function compareExports({ cluster, alice }) {
     until.value = new Date(now - now.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
   });
   await alice.press("Export");
-  await becomes(() => alice.text(".export-status p"), /^2 messages/);
+  await becomes(() => alice.text(".export-status p"), /^4 messages/);
   await cluster.send("bob", "alice", [], "--delete", question.id);
   await eventually(async () => assert.doesNotMatch(await alice.text("main"), /asks/));
   await alice.press("Save again");
@@ -207,8 +214,7 @@ async function compareExports({ cluster, alice }) {
 async function muteRoom({ cluster, alice }) {
   await alice.say("/mute 2h");
   await alice.goTo("bob");
-  const stored = async ({ load }) => (await load("bookmarks")).mutes.size;
-  await becomes(() => alice.evaluateWith(["client/storage.js"], stored), 1);
+  await becomes(() => alice.count(".entry.muted"), 1);
   await cluster.send("bob", "#ops", ["@alice look"]);
   await alice.page.goto(cluster.url(1));
   await alice.server();

@@ -8,6 +8,8 @@ import { inspect } from "./support/inspect.js";
 import { becomes } from "./support/wait.js";
 
 const ROUNDS = 15;
+const NO_PUSH = "Cannot be paged: bob (no push), carol (no push)";
+const MISSED = "Could not be paged: bob (no push)";
 const BAR = ".urgent-bar";
 
 /** Returns the lines and buttons below the last urgent message. */
@@ -45,20 +47,17 @@ test("an urgent message awaits its answers", async (t) => {
     await carol.say("/notify none");
     await carol.goTo("bob");
     await alice.press("send");
-    await becomes(
-      () => answers(alice),
-      ["Waiting for: bob (no push), carol (no push)", "Call off"],
-    );
+    await becomes(() => answers(alice), [NO_PUSH, "Waiting for: bob, carol", "Call off"]);
     await becomes(() => carol.text(BAR), /^URGENT alice in #ops.*db1 is down/);
     assert.match(await carol.page.evaluate(() => document.title), /^URGENT/);
     await carol.reconnect();
     await carol.press("show-urgent");
-    await becomes(() => answers(carol), ["Waiting for: bob (no push), you", "Acknowledge"]);
+    await becomes(() => answers(carol), [NO_PUSH, "Waiting for: bob, you", "Acknowledge", "Take"]);
     await carol.press("Acknowledge", BAR);
     await becomes(() => carol.text(BAR), "");
     await becomes(
       () => answers(alice),
-      ["Answered: carol", "Waiting for: bob (no push)", "Call off"],
+      ["Cannot be paged: bob (no push)", "Answered: carol", "Waiting for: bob", "Call off"],
     );
   });
 
@@ -70,7 +69,7 @@ test("an urgent message awaits its answers", async (t) => {
     await becomes(() => carol.messages(), ["URGENT db2 is down (edited)"]);
     await becomes(() => cluster.storedTexts("alice"), ["[!urgent] db2 is down"]);
     await alice.press("Call off");
-    await becomes(() => answers(carol), ["Answered: you", "No answer: bob (no push)"]);
+    await becomes(() => answers(carol), [MISSED, "Answered: you", "No answer: bob"]);
   });
 
   await t.test("in a thread it rings the first message's sender", async () => {
@@ -91,7 +90,7 @@ test("an urgent message awaits its answers", async (t) => {
     await alice.press("Send as a plain message");
     await becomes(async () => (await carol.messages()).at(-1), "@bob call 4");
     await alice.say("/calloff");
-    await becomes(() => answers(alice), ["No answer: bob (no push)"]);
+    await becomes(() => answers(alice), [MISSED, "No answer: bob"]);
   });
 
   await t.test("a typed marker that pages nobody is an ordinary message", async () => {
@@ -181,4 +180,16 @@ test("each round notifies, and a note names who gave no answer", ONLY_CHROMIUM, 
   await becomes(() => alice.page.evaluate(shown), 0);
   await alice.press("Acknowledge", ".answers");
   await becomes(() => answers(alice), ["Answered: you"]);
+
+  await alice.say("/urgent @bob your turn");
+  await alice.goTo("bob");
+  await alice.say("/urgent are you there?");
+  await becomes(() => alice.text(BAR), /Nobody acknowledged your urgent message in #ops/);
+  await becomes(() => alice.text(".note"), /^alice got no answer from bob to “are you there/);
+  const reports = () => window.rung.filter((one) => one.startsWith("UNANSWERED")).length;
+  await becomes(() => alice.page.evaluate(reports), 2);
+  for (const left of [1, 0]) {
+    await alice.press("Dismiss", BAR);
+    await becomes(() => alice.count(`${BAR} p`), left);
+  }
 });

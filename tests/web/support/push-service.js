@@ -23,6 +23,8 @@ export class PushService {
   answers = [];
   /** Runs for each valid request. It may wait, and may return a status that refuses it. */
   onPush = () => {};
+  /** The messages that were posted to it as to an ntfy server. */
+  ntfy = [];
   #browser;
   #faults = [];
 
@@ -101,6 +103,10 @@ export class PushService {
     const { url, headers } = request;
     const body = await buffer(request);
     const channelID = url.split("?token=")[1];
+    if (!channelID && body.length > 0) {
+      this.ntfy.push(JSON.parse(body));
+      return (await this.onPush()) ?? 200;
+    }
     if (!this.channels.has(channelID)) return 410;
     await this.#checkSignature(headers.authorization, this.channels.get(channelID));
     assert(headers.ttl > 0 && body.length <= PAYLOAD_BYTES + ENCRYPTION_BYTES);

@@ -17,8 +17,15 @@ function startWorker({ pages = [], launched, fetch, setTimeout = () => {} } = {}
   const self = {
     addEventListener: (name, listener) => (listeners[name] = listener),
     registration: {
-      showNotification: async (title, options) => shown.push({ title, ...options, close() {} }),
-      getNotifications: async ({ tag }) => shown.filter((one) => one.tag === tag),
+      showNotification: async (title, options) =>
+        shown.push({
+          title,
+          ...options,
+          close() {
+            shown.splice(shown.indexOf(this), 1);
+          },
+        }),
+      getNotifications: async ({ tag } = {}) => shown.filter((one) => !tag || one.tag === tag),
     },
     clients: {
       matchAll: async () => pages,
@@ -59,6 +66,35 @@ test("the receipt follows the notification, and is repeated after a failure", as
   const { shown, push } = startWorker({ fetch, setTimeout: (run) => run() });
   await push({ ...PUSHED, data: { receipt: "token" } });
   assert.deepEqual(requests, Array(2).fill([1, "/push/receipt", "token"]));
+});
+
+test("only a tap confirms a drill", async () => {
+  const requests = [];
+  const fetch = async (url, { body }) => ({ ok: requests.push([url, body]) });
+  const { opened, push, tap } = startWorker({ fetch });
+  await push({
+    ...PUSHED,
+    navigate: "https://chat.example/push/confirm?token#message=1",
+    data: { confirm: "token" },
+  });
+  assert.deepEqual(requests, []);
+  await tap();
+  assert.deepEqual([requests, opened], [[["/push/receipt", "token"]], ["/#message=1"]]);
+});
+
+test("a deleted message leaves the notifications, even if the browser merges none", async () => {
+  const { shown, push } = startWorker();
+  for (const tag of ["urgent-7-1", "urgent-7-1", "room-7"])
+    await push({ ...PUSHED, tag, body: "a password" });
+  await push({ title: "bob", tag: "urgent-7-2", body: "another" });
+  await push({ title: "rustchat", tag: "urgent-7-1", body: "deleted", silent: true });
+  assert.deepEqual(
+    shown.map(({ body, silent, renotify }) => [body, silent, renotify]),
+    [
+      ["another", false, true],
+      ["deleted", true, false],
+    ],
+  );
 });
 
 test("a push is silent only as the twin of the page's notification, or while muted", async () => {

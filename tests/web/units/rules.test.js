@@ -108,7 +108,7 @@ const RULES = {
   },
   names: { folded: fold, matches, order },
   notes: {
-    notes: (text) => `ann ${noteInWords(text)}`,
+    notes: (text) => noteInWords(text, "ann"),
     runs: (notes) => notesInWords(notes.map(([by, text]) => ({ by, text }))),
   },
   passwords: {

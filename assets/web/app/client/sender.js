@@ -173,7 +173,14 @@ export class Sender {
       device: id,
       group: ONLY_GROUP,
       firstNumber: entry.number,
-      bodies: [{ kind: entry.kind, data: toUtf8(text), refersTo: entry.refersTo }],
+      bodies: [
+        {
+          kind: entry.kind,
+          data: toUtf8(text),
+          refersTo: entry.refersTo,
+          mustPage: entry.mustPage,
+        },
+      ],
     };
   }
 

@@ -22,7 +22,9 @@ import { isExact, rank } from "../text/names.js";
  * @property {(message: Message) => Promise<void>} confirmDeletion Ends the command if declined.
  * @property {() => void} showMentions
  * @property {(test: string) => void} showPush
- * @property {() => Promise<{ack: Run, calloff: Run}>} urgentCommands They load later.
+ * @property {() => Promise<Record<"ack" | "take" | "calloff" | "offduty" | "team", Run>>} urgentCommands
+ *   They load later.
+ * @property {import("../model/urgent-target.js").Shown} [shown] The urgent messages when typing began.
  * @property {(command: string) => string | void} showHelp
  */
 /** @typedef {{chat: Chat, model: Model, here: Conversation, screen: Screen}} Context */

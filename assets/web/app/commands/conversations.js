@@ -74,14 +74,14 @@ export async function close(context, name) {
 }
 
 /** @type {Run} */
-export function muteFor(context, name, time) {
+export async function muteFor(context, name, time) {
   const conversation = conversationNamed(context, name);
   if (time === "off") {
-    mute(conversation, 0);
-    return `${conversation.title} is no longer muted in this browser.`;
+    const where = await mute(context.chat, conversation, 0);
+    return `${conversation.title} is unmuted, ${where}.`;
   }
   const ms = time ? durationMs(time) : USUAL_MUTE_MS;
   if (!(ms > 0)) throw new Error("/mute [TIME]: write a time such as 30m, 1h or 2d, or off");
-  mute(conversation, ms);
-  return `${conversation.title} is muted for ${time || "an hour"}, in this browser.`;
+  const where = await mute(context.chat, conversation, ms);
+  return `${conversation.title} is muted for ${time || "an hour"}, ${where}. Urgent messages still page you.`;
 }

@@ -7,11 +7,12 @@ import { choicesOf, firstWord, parameterAfter } from "./parameters.js";
 import { commandIn } from "./parse.js";
 import { COMMANDS } from "./table.js";
 
-/** @typedef {{name: string, fullName?: string, isOutside?: boolean, recency?: number}} Candidate */
+/** @typedef {{name: string, fullName?: string, isOutside?: boolean, recency?: number, note?: string}} Candidate */
 /** @typedef {{text: string, label?: string, about?: string, person?: string, emoji?: string}} Offer */
 /**
  * @typedef {object} Sources
  * @property {() => Candidate[]} people
+ * @property {() => Candidate[]} [teams]
  * @property {() => Candidate[]} rooms
  * @property {(search: string) => {emoji: string, name: string}[]} emoji
  * @property {boolean} [isDirect]
@@ -64,10 +65,12 @@ export function bestNames(search, candidates, sign = "") {
         b.fit - a.fit,
     )
     .slice(0, MOST_NAMES)
-    .map(({ name, fullName, isOutside, fit }) => ({
+    .map(({ name, fullName, isOutside, note, fit }) => ({
       text: sign + name,
       label: fullName || name,
-      about: [fullName && `@${name}`, isOutside && "not a member"].filter(Boolean).join(" · "),
+      about: [fullName && `@${name}`, isOutside && "not a member", note]
+        .filter(Boolean)
+        .join(" · "),
       person: name.startsWith("#") ? undefined : name,
       fit,
     }));
@@ -127,7 +130,7 @@ function emojiOffers(word, find) {
  * @param {Sources} sources
  * @returns {Offers}
  */
-export function offersFor(before, isLiteral, { people, rooms, emoji, isDirect }) {
+export function offersFor(before, isLiteral, { people, teams = () => [], rooms, emoji, isDirect }) {
   const word = before.split(/[\s,]/).at(-1) ?? "";
   const begun = word.toLowerCase();
   const command = isLiteral ? undefined : commandIn(before);
@@ -148,13 +151,15 @@ export function offersFor(before, isLiteral, { people, rooms, emoji, isDirect })
     case "user":
     case "users":
       return { word, all: bestNames(word, people()) };
+    case "team":
+      return { word, all: bestNames(word, teams()) };
     case "room":
     case "other-room":
       return { word, all: bestNames(word, rooms()) };
   }
   if (endsInCode(before)) return { word, all: [] };
   const mention = MENTION.exec(before)?.[0];
-  if (mention) return mentions(mention, people(), isDirect);
+  if (mention) return mentions(mention, [...people(), ...(isDirect ? [] : teams())], isDirect);
   const name = EMOJI.exec(before)?.[0];
   if (name) return emojiOffers(name, emoji);
   const room = ROOM.exec(word)?.[0] ?? "";

@@ -4,7 +4,7 @@
  * A "name" is a user or a conversation. An "other-room" stands in place of the open one, and needs
  * its `#`. A "reason" does not begin like a name, which would be a misplaced argument.
  * @typedef {"name" | "user" | "users" | "room" | "other-room" | "command" | "choice" | "text"
- *   | "reason" | "word" | "number"} Kind
+ *   | "reason" | "word" | "number" | "team"} Kind
  */
 /** @typedef {{label: string, kind: Kind, isRequired?: boolean}} Parameter */
 

@@ -1,5 +1,6 @@
 // The commands for the directory: who somebody is, and what it says about the user.
 
+import { absenceOf, awayUntil } from "../model/away.js";
 import { findUser, isPresent, loadMembers } from "../model/members.js";
 import { userKey } from "../protocol/bytes.js";
 
@@ -22,7 +23,7 @@ export async function whois({ chat, model, here }, typed) {
     person?.fullName,
     person?.bot && "bot",
     person?.disabled && "disabled",
-    person?.away && `away: ${person.away}`,
+    absenceOf(person),
     (key === model.me || model.people.online.has(key)) && "online",
     shared.length > 0 && `in ${shared.sort().join(" ")}`,
   ];
@@ -40,5 +41,7 @@ export async function name({ chat, model }, text) {
 export async function away({ chat, model }, text) {
   const away = text || (model.people.byKey.get(model.me)?.away ? "" : "away");
   await chat.setAttribute({ away });
+  if (!away && awayUntil(model.people.byKey.get(model.me)))
+    return "Your away message is removed, but you are still not paged. /offduty off ends that.";
   return away ? "You are away. /away alone ends that." : "You are back.";
 }

@@ -84,19 +84,19 @@ export async function topic(context, name, text) {
 }
 
 /**
- * The servers store a level only for rooms.
- * @type {(conversation: Conversation, level: string) => string}
+ * The servers store a level only for rooms, so this mutes the conversation.
+ * @type {(context: Context, level: string) => Promise<string>}
  */
-function notifyDirect(conversation, level) {
+async function notifyDirect({ chat, here }, level) {
   if (level !== "all" && level !== "none")
     throw new Error("in a direct conversation, use /notify all or /notify none");
-  mute(conversation, level === "none" ? Infinity : 0);
-  return `${conversation.title} notifies this browser of ${LEVELS_IN_WORDS[LEVELS[level]]}.`;
+  const where = await mute(chat, here, level === "none" ? Infinity : 0);
+  return `${here.title} notifies you of ${LEVELS_IN_WORDS[LEVELS[level]]}, ${where}.`;
 }
 
 /** @type {Run} */
 export async function notify(context, name, level) {
-  if (!name && !context.here.isRoom) return notifyDirect(context.here, level);
+  if (!name && !context.here.isRoom) return notifyDirect(context, level);
   const { id, title, room } = roomNamed(context, name);
   if (level) await context.chat.changeRoom(id, { notify: LEVELS[level] });
   return `${title} notifies you of ${LEVELS_IN_WORDS[LEVELS[level] ?? room?.notify]}.`;

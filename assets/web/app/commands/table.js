@@ -60,15 +60,34 @@ export const COMMANDS = [
   },
   {
     names: ["ack"],
+    parameters: [optional("CODE", "number")],
+    help: "acknowledge an urgent message; CODE confirms a drill",
+    run: async (context, code) => (await context.screen.urgentCommands()).ack(context, code),
+  },
+  {
+    names: ["take"],
     parameters: [],
-    help: "acknowledge an urgent message",
-    run: async (context) => (await context.screen.urgentCommands()).ack(context),
+    help: "acknowledge an urgent message, and stop paging the others",
+    run: async (context) => (await context.screen.urgentCommands()).take(context),
   },
   {
     names: ["calloff"],
     parameters: [],
     help: "end your urgent message",
     run: async (context) => (await context.screen.urgentCommands()).calloff(context),
+  },
+  {
+    names: ["offduty"],
+    parameters: [optional("TIME|off", "word")],
+    help: "no pages or pushes for 8h or 3d, or until 17:00 or a date",
+    run: async (context, time) => (await context.screen.urgentCommands()).offduty(context, time),
+  },
+  {
+    names: ["team", "teams"],
+    parameters: [optional("TEAM", "team"), optional("NAME…", "users")],
+    help: "list the teams, or replace a team's members",
+    run: async (context, team, names) =>
+      (await context.screen.urgentCommands()).team(context, team, names),
   },
   {
     names: ["switch", "buffer"],

@@ -3,7 +3,7 @@
 import { transact } from "../client/database.js";
 import { checkOwner } from "../client/storage.js";
 import { hex } from "../protocol/bytes.js";
-import { MUTES_CHANNEL } from "./mutes.js";
+import { MUTES_CHANNEL, isMutedOnServers } from "./mutes.js";
 
 /** @import { Bookmarks } from "../client/storage.js" */
 /** @import { Chat } from "./chat.js" */
@@ -108,7 +108,8 @@ export function applyMutes(chat) {
   const { mutes } = valid(chat, chat.bookmarks);
   for (const conversation of chat.model?.conversations.values() ?? []) {
     const wasMuted = conversation.isMuted;
-    conversation.isMuted = (mutes?.get(conversation.key) ?? 0) > Date.now();
+    conversation.isMuted =
+      isMutedOnServers(conversation) || (mutes?.get(conversation.key) ?? 0) > Date.now();
     if (conversation.isMuted !== wasMuted) chat.onChange();
   }
 }
@@ -119,5 +120,6 @@ export function followMutes(chat) {
     setMutedUntil(chat, key, untilMs);
     applyMutes(chat);
   };
-  setInterval(() => applyMutes(chat), MUTE_CHECK_MS);
+  // No event reports the end of a mute or of an absence.
+  setInterval(() => chat.onChange(), MUTE_CHECK_MS);
 }

@@ -43,6 +43,10 @@ export class Conversation {
   /** The user has marked it as unread during this visit, so looking at it reads nothing. */
   isKeptUnread = false;
   isMuted = false;
+  /** The last report that nobody acknowledged the user's urgent message. @type {Message | undefined} */
+  unanswered;
+  /** Messages up to this seq were in view, but some stay unread until the user's next input. */
+  displayed = 0n;
   /** The user has seen these mentions, but not all that is before them. @type {bigint[]} */
   seenMentions = [];
   /** The keys of unread messages that were pushed, by seq. @type {Map<bigint, string>} */
@@ -207,6 +211,12 @@ export class Conversation {
       this.lastSeq = seq;
       if (message.kind === Kind.TEXT) this.lastAtMs = message.atMs;
     }
+    if (
+      message.metadata?.isUnanswered &&
+      message.senderKey === me &&
+      seq > (this.unanswered?.seq ?? 0)
+    )
+      this.unanswered = message;
     if (message.isPlaceholder) this.onRemoved(seq);
     if (message.isDeleted) this.#unreadKeys.delete(seq);
     if (message.kind === Kind.DELETION && message.refersTo) {

@@ -21,7 +21,7 @@ export class Message {
    * @param {number} index
    */
   constructor(run, index) {
-    const { kind, data, refersTo } = run.bodies[index];
+    const { kind, data, refersTo, metadata, mustPage } = run.bodies[index];
     const { origin, device, group } = run;
     /** @type {MessageId} */
     this.id = { origin, device, group, number: run.firstNumber + BigInt(index) };
@@ -35,6 +35,9 @@ export class Message {
     this.kind = kind;
     this.written = fromUtf8(data);
     this.refersTo = refersTo;
+    this.metadata = metadata;
+    /** This device sent it with /urgent. Such a local copy has no metadata. */
+    this.mustPage = mustPage;
     /** Stands for a message that retention has removed, with all before it. */
     this.isPlaceholder =
       group !== ONLY_GROUP &&
@@ -110,6 +113,7 @@ export class Message {
       if (target === this) {
         this.kind = Kind.DELETED;
         this.written = "";
+        this.metadata = undefined;
         this.changes.clear();
       }
     } else if (change.kind === Kind.DELETED) {

@@ -15,6 +15,8 @@ const keysOf = (groups) =>
 export class People {
   /** @type {Map<string, Person>} */
   byKey = new Map();
+  /** @type {import("../generated.js").TeamInfo[]} */
+  teams = [];
   /** @type {Set<string>} */
   online = new Set();
   /** Of the larger rooms: how many members are online. @type {Map<bigint, number>} */

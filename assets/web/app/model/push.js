@@ -152,6 +152,8 @@ export class Push {
 
   async refresh() {
     this.info = (await this.#chat.client.request({ askPush: {} })).pushInfo;
+    const { model } = this.#chat;
+    if (model) model.people.teams = this.info?.teams ?? [];
     this.#chat.onChange();
   }
 

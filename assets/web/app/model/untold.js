@@ -1,9 +1,11 @@
 // Finds those whom a message addresses in vain. The servers themselves warn of an ignored @all.
 
 import { LIMITS } from "../generated.js";
-import { Code, Role, explain, hasCode } from "../protocol/codes.js";
+import { Code, Feature, Role, explain, hasCode } from "../protocol/codes.js";
 import { allMentions, isForAll } from "../text/mentions.js";
+import { URGENT } from "../text/urgency.js";
 import { findUser, guestNames, isPresent, loadMembers, userName } from "./members.js";
+import { loadTeams, teamNamed } from "./teams.js";
 
 /** @import { Member } from "../generated.js" */
 /** @import { Chat } from "./chat.js" */
@@ -16,7 +18,8 @@ import { findUser, guestNames, isPresent, loadMembers, userName } from "./member
  * @param {string} text
  */
 export function mentioned(chat, text) {
-  const isKnown = (/** @type {string} */ name) => chat.model?.people.named(name);
+  const isKnown = (/** @type {string} */ name) =>
+    chat.model?.people.named(name) ?? teamNamed(chat, name);
   const names = allMentions(text).flatMap((mention) => {
     const { word, hasSign } = mention;
     if (isForAll(mention)) return "all";
@@ -60,7 +63,12 @@ export function addsMention(chat, before, after) {
 export async function findUntold(chat, conversation, text) {
   const { title, isRoom } = conversation;
   const all = mentioned(chat, text).filter((name) => name !== "all" && name !== title);
-  const names = all.slice(0, LIMITS.mentions);
+  if (all.some((name) => !chat.model?.people.named(name))) await loadTeams(chat);
+  // In their own rooms, the servers warn about team members and about those who cannot be paged.
+  const serversWarn = isRoom && !title.includes("@") && chat.model?.supports(Feature.PAGING);
+  const names = all
+    .slice(0, LIMITS.mentions)
+    .filter((name) => !(serversWarn && teamNamed(chat, name)));
   const hasAll = (/** @type {Member[]} */ members) =>
     names.every((name) => members.some((member) => member.name === name));
   const members = isRoom && names.length > 0 ? await loadMembers(chat, conversation, hasAll) : [];
@@ -73,7 +81,9 @@ export async function findUntold(chat, conversation, text) {
   for (const name of names) {
     const member = members.find((one) => one.name === name);
     const guest = guests.find((one) => one.startsWith(`${name}@`));
-    if (chat.model?.people.named(name)?.disabled) {
+    if (teamNamed(chat, name)) {
+      sentences.push(`@${name} notifies its members only in the rooms of this cluster.`);
+    } else if (chat.model?.people.named(name)?.disabled) {
       sentences.push(`The account of ${name} is disabled.`);
     } else if (member?.role === Role.INVITED) {
       sentences.push(`${name} is invited to ${title}, but has not joined.`);
@@ -95,6 +105,12 @@ export async function findUntold(chat, conversation, text) {
   if (all.length > LIMITS.mentions)
     sentences.push(`Only the first ${LIMITS.mentions} names are told.`);
   const mayInvite = isRoom && (conversation.isModerator || !conversation.room?.private);
+  const invitees = mayInvite ? outside : [];
+  if (serversWarn && text.startsWith(URGENT))
+    return {
+      text: invitees.length > 0 ? `Invite ${invitees.join(", ")} to ${title}?` : "",
+      invitees,
+    };
   if (outside.length > 0) {
     const verb = outside.length === 1 ? "is" : "are";
     const place = isRoom ? title : "this conversation";
@@ -103,5 +119,5 @@ export async function findUntold(chat, conversation, text) {
       `${outside.join(", ")} ${verb} not in ${place} and ${verb} not told.${advice}`,
     );
   }
-  return { text: sentences.join(" "), invitees: mayInvite ? outside : [] };
+  return { text: sentences.join(" "), invitees };
 }

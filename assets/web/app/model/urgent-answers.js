@@ -2,11 +2,11 @@
 // repeat does no harm, so each request is repeated until it is confirmed.
 
 import { pause } from "../client/time.js";
-import { Code, hasCode } from "../protocol/codes.js";
+import { Code, Feature, disconnected, hasCode } from "../protocol/codes.js";
 
 /** @import { Chat } from "./chat.js" */
 /** @import { Call } from "./urgent.js" */
-/** @typedef {"acknowledge" | "endUrgent"} Action */
+/** @typedef {"acknowledge" | "take" | "endUrgent"} Action */
 
 const RETRY_MS = 500;
 /** After this time without a confirmation, the user is told. */
@@ -58,3 +58,22 @@ export const acknowledge = (chat, call) => send(chat, call, "acknowledge");
 
 /** @type {(chat: Chat, call: Call) => Promise<unknown>} */
 export const callOff = (chat, call) => send(chat, call, "endUrgent");
+
+/** @type {(chat: Chat, call: Call) => Promise<unknown>} */
+export const takeOver = (chat, call) => send(chat, call, "take");
+
+/** Throws unless the server supports taking, drill codes, teams and "away until". @param {Chat} chat */
+export function requirePaging({ status, model }) {
+  if (!status.server) throw disconnected();
+  if (!model?.supports(Feature.PAGING))
+    throw new Error("this needs newer servers: ask your administrator to upgrade them");
+}
+
+/** Proves that a drill's push has arrived. @type {(chat: Chat, code: string) => Promise<string>} */
+export async function confirmDrill(chat, code) {
+  requirePaging(chat);
+  if (!/^\d{6}$/.test(code))
+    throw new Error("enter the six digits from the drill's push notification");
+  await chat.setAttribute({ confirmDrill: Number(code) });
+  return "You have confirmed the drill.";
+}

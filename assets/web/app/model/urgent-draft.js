@@ -2,6 +2,8 @@
 
 import { LIMITS } from "../generated.js";
 import { Feature } from "../protocol/codes.js";
+import { awayUntil } from "./away.js";
+import { teamNamed } from "./teams.js";
 import { mentioned } from "./untold.js";
 
 /** @import { Chat } from "./chat.js" */
@@ -22,7 +24,9 @@ export function whomItRings(chat, conversation, text, answered) {
     return { advice: "Urgent messages need newer servers, so this one will not repeat." };
   if (title.includes("@"))
     return { advice: "Urgent messages stay within one cluster: send a plain one.", isInVain: true };
-  const named = new Set(isRoom ? mentioned(chat, text).slice(0, LIMITS.mentions) : [title]);
+  const written = isRoom ? mentioned(chat, text).slice(0, LIMITS.mentions) : [title];
+  const named = new Set(written.flatMap((name) => teamNamed(chat, name)?.members ?? name));
+  const absence = (/** @type {string} */ name) => awayUntil(model?.people.named(name));
   const isSmall = (room?.members ?? 0) <= LIMITS.smallRoom;
   if (named.delete("all") && (isSmall || isModerator || details?.openMentions))
     return { advice: `Rings everybody in ${title} until they answer.` };
@@ -32,11 +36,20 @@ export function whomItRings(chat, conversation, text, answered) {
   const rung = [...named].filter((name) => {
     const person = model?.people.named(name);
     const isPerson = person ? !person.bot && !person.disabled : !model?.people.byKey.size;
-    return isPerson && name !== model?.myName && (!members || members.includes(name));
+    return (
+      isPerson && !absence(name) && name !== model?.myName && (!members || members.includes(name))
+    );
   });
-  const missed = [...named].filter((name) => !rung.includes(name) && name !== model?.myName);
+  const missed = [...named]
+    .filter((name) => !rung.includes(name) && name !== model?.myName)
+    .map((name) => (absence(name) ? `${name} (${absence(name)})` : name));
   const rest = missed.length > 0 ? ` It cannot ring ${missed.join(", ")} here.` : "";
   if (rung.length > 0) return { advice: `Rings ${rung.join(", ")} until they answer.${rest}` };
+  // A team may be new or changed, and an absent person may return in time.
+  const isUncertain = (/** @type {string} */ name) =>
+    name !== "all" && (absence(name) || !model?.people.named(name));
+  if (model?.supports(Feature.PAGING) && [...written, ...named].some(isUncertain))
+    return { advice: rest.trim() || "This team has nobody else to ring." };
   const advice = isRoom ? "Name with @ whom this should ring." : "This rings only other people.";
   return { advice: advice + rest, isInVain: named.size === 0 || chat.status.phase === "live" };
 }

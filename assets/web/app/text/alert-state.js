@@ -1,5 +1,5 @@
-// Finds the lines of a bot's text that give the state of an alert. The terminal has the same rule;
-// tests/shared/alerts.json tests both.
+// Finds the lines of a bot's text that give the state of an alert, for messages without metadata. The
+// server has the same rule; tests/shared/alerts.json tests both.
 
 import { ALERT_WORDS } from "../generated.js";
 
@@ -15,7 +15,7 @@ import { ALERT_WORDS } from "../generated.js";
  */
 
 const LEAD = /^(?:[ *#]|[^\p{ASCII}\p{Alphabetic}\p{N}]|\([^)]*\))*/u;
-const SIGN = /[🔴🟠🟡🟢🔵🟣⚪]/u;
+export const SIGN = /[🔴🟠🟡🟢🔵🟣⚪]/u;
 const TAGS = /^(?: ?\[[^[\]]{1,60}\](?!\())+/u;
 const UPPER_CASE_TAG = /^[^a-z\]]*[A-Z][^a-z\]]*\]/;
 /** A hook that calls people mentions them in a line before its text. */

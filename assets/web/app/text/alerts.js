@@ -40,7 +40,12 @@ function badgesOf({ state, label, sign, isItem }) {
       { state: "good", word: resolved },
     ];
   if (label === sign) return [{ state, word: WORDS[state] }];
-  return [{ state, word: isItem ? label.slice(2) : label.slice(1, -1).replace(/\] ?\[/g, " · ") }];
+  return [
+    {
+      state,
+      word: isItem ? label.slice(2) : label.replace(/^\[|\]$/g, "").replace(/\] ?\[/g, " · "),
+    },
+  ];
 }
 
 /** @type {(line: Line) => Row} */

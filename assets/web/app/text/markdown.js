@@ -13,6 +13,7 @@ import { findMentions } from "./mentions.js";
  * @property {"prose" | "code" | "language"} kind
  * @property {string} text
  * @property {Part[]} parts The same text, by its styles.
+ * @property {number} [number] The position of a line of prose in the text, from 0.
  * @property {number} [block] The lines of a block of code have the same number.
  * @property {string} [prefix] Indentation and `>` before the text, which the layout replaces.
  */
@@ -166,7 +167,7 @@ function codeLine(line, block) {
 
 /**
  * @param {string} written
- * @param {string} reader The name whose mentions are marked.
+ * @param {string | string[]} reader The names whose mentions are marked.
  */
 export function parse(written, reader) {
   const text = written.replaceAll("\r\n", "\n");
@@ -181,11 +182,11 @@ export function parse(written, reader) {
   const blocks = code.filter(({ info }) => info !== undefined);
   /** @type {Line[]} */
   const parsed = [];
-  for (const { start, line } of lines(text)) {
+  for (const [number, { start, line }] of [...lines(text)].entries()) {
     if (blocks.length > 0 && blocks[0].whole.end < start) blocks.shift();
     const block = blocks.at(0);
     if (!block || start < block.whole.start) {
-      parsed.push(prose(line, marks.subarray(start, start + line.length)));
+      parsed.push({ ...prose(line, marks.subarray(start, start + line.length)), number });
     } else if (start === block.whole.start) {
       const { info = "", content } = block;
       const isEmpty = content.start === content.end;

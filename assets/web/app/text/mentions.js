@@ -85,8 +85,11 @@ export const isForAll = ({ hasSign, name }) => hasSign && FOR_ALL.includes(name)
 
 /**
  * @param {string} text
- * @param {string} reader
+ * @param {string | string[]} reader The user's name, and those of their teams.
  * @returns {Span[]}
  */
 export const findMentions = (text, reader) =>
-  allMentions(text).filter((one) => isForAll(one) || [one.name, one.word].includes(reader));
+  allMentions(text).filter(
+    (one) =>
+      isForAll(one) || [reader].flat().some((name) => name === one.name || name === one.word),
+  );

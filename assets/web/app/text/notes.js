@@ -3,8 +3,11 @@
 
 import { SWITCHES } from "../generated.js";
 
-/** This note is too important to be folded with others. @param {{written: string}} note */
-export const isUnanswered = ({ written }) => written.startsWith("unanswered ");
+/**
+ * Whether a note gives the outcome of an urgent message. It quotes that message, so it is not folded.
+ * @param {string} note
+ */
+export const isOutcome = (note) => /^(unanswered|acknowledged|taken) /.test(note);
 
 /** A line has at most this many sentences, the newest. */
 const MOST_SENTENCES = 6;
@@ -58,6 +61,10 @@ export function sentenceOf(by, text, message = "a message") {
       return did(SWITCHES[rest] ?? `turned ${name} ${value}`);
     case "unanswered":
       return did(`got no answer from ${others.join(", ")} to ${message}`);
+    case "acknowledged":
+      return { ...did(""), before: `${others.join(", ")} acknowledged ${message}` };
+    case "taken":
+      return { ...did(""), before: `${rest} took ${message}` };
     case "pinned":
     case "unpinned":
       return did(`${word} ${message}`);
@@ -95,7 +102,8 @@ export function notesInWords(notes) {
 }
 
 /**
- * The words that follow the name of the note's sender.
- * @type {(text: string, message?: string) => string}
+ * One note as a sentence. Without `by`, the name of its sender is left out.
+ * @type {(text: string, by?: string, message?: string) => string}
  */
-export const noteInWords = (text, message) => inWords(sentenceOf("", text, message)).trimStart();
+export const noteInWords = (text, by = "", message) =>
+  inWords(sentenceOf(by, text, message)).trimStart();

@@ -70,3 +70,16 @@ export function pointInTime(typed, nowMs) {
   );
   return today <= nowMs ? today : yesterday;
 }
+
+/**
+ * The end of a period in Unix milliseconds, or NaN.
+ * @param {string} typed `8h` (from now), `17:00` (the next one), a local date or RFC 3339.
+ * @param {number} nowMs
+ */
+export function endOfPeriod(typed, nowMs) {
+  if (DURATION.test(typed)) return nowMs + durationMs(typed);
+  const time = new Date(pointInTime(typed, nowMs));
+  return DATE.test(typed.replace(ZONE_NAME, ""))
+    ? time.getTime()
+    : time.setDate(time.getDate() + 1);
+}

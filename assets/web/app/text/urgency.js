@@ -8,6 +8,15 @@ export function splitUrgency(text) {
   return { marker, word: word.toUpperCase(), rest: text.slice(marker.length) };
 }
 
+/** Whether a text only names its recipients, like the line before a webhook's alert. @param {string} text */
+export const isMentionLine = (text) => !/(?:^|\s)[^@\s]/.test(splitUrgency(text).rest);
+
+/** The part of a text with which a quote of it begins. @param {string} text */
+export function withoutMentionLine(text) {
+  const [first] = text.split("\n", 1);
+  return (isMentionLine(first) && text.slice(first.length).trimStart()) || text;
+}
+
 /** Matches the command or marker of a draft that will ring. */
 export const URGENT_DRAFT = /^(?:\/[Uu]rgent(?:\s+|$)|\n*\[!urgent\] )/;
 

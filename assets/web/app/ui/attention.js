@@ -7,6 +7,16 @@ import { openDialogs } from "./dom.js";
 let lastInputMs = Date.now();
 /** Alt is held while the user steps through conversations on the way to another one. */
 let isPassing = false;
+let inputs = 0;
+let isInputAwaited = false;
+
+/** Rises with each key, click, touch, scroll and pointer movement. */
+export const inputCount = () => inputs;
+
+/** Makes the next input count as the user's return. */
+export function awaitInput() {
+  isInputAwaited = true;
+}
 
 export const isWatched = () =>
   isSeen({
@@ -21,7 +31,9 @@ export function watchAttention(onReturn) {
   const options = { capture: true, passive: true };
   /** @param {Event} event */
   const onInput = (event) => {
-    const wasWatched = isWatched();
+    const wasWatched = isWatched() && !isInputAwaited;
+    isInputAwaited = false;
+    inputs++;
     lastInputMs = Date.now();
     isPassing = "altKey" in event && event.altKey === true;
     if (!wasWatched && isWatched()) onReturn();

@@ -270,6 +270,7 @@ export class Composer {
     const at = leaving ? current.text.length : (this.#changedAt ?? 0);
     const from = leaving ? at : (this.#changedAt ?? Infinity);
     const isAtStart = !text.slice(0, at).trim();
+    if (isAtStart) this.#submitter.onTypingBegan();
     const isLiteral = beginsWithSlash(text) && (isAtStart ? isPasted : current.isLiteral);
     this.#changedAt = undefined;
     const change = { from, to: input.selectionEnd, isTyped: origin === "typed" };

@@ -1,10 +1,11 @@
 // The rows of a timeline or a thread, and the selection of one of them by keyboard.
 
 import { ONLY_GROUP } from "../generated.js";
+import { noteOf } from "../model/outcomes.js";
 import { parentKeyOf } from "../model/replies.js";
 import { hex } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
-import { isUnanswered } from "../text/notes.js";
+import { isOutcome } from "../text/notes.js";
 import { h } from "./dom.js";
 import { ACTION_MODIFIER, isPinned, runAction } from "./message-actions.js";
 import { MessageRow } from "./message-row.js";
@@ -33,7 +34,7 @@ const PAGE_SHARE = 0.85;
 const dayOf = ({ atMs }) => new Date(atMs).toDateString();
 
 /** @param {Message} message */
-const isFoldable = (message) => message.kind === Kind.NOTE && !isUnanswered(message);
+const isFoldable = (message) => message.kind === Kind.NOTE && !isOutcome(message.written);
 
 /**
  * Each message alone, except that consecutive notes of one day are together.
@@ -167,7 +168,8 @@ export class MessageList {
         elements.push(fold.element);
         if (!fold.isUnfolded) return elements;
       }
-      const continues = elements.length === 0 && this.#continues(before, first);
+      const continues =
+        elements.length === 0 && !noteOf(before, "") && this.#continues(before, first);
       for (const message of run) {
         const row = this.#reuse(message.key, () => new MessageRow(this.#context, message));
         row.draw(model, message, continues);

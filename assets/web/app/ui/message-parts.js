@@ -5,7 +5,7 @@ import { printable } from "../text/printable.js";
 import { h, spoken } from "./dom.js";
 import { icon } from "./icons.js";
 import { namesOf, personName } from "./person.js";
-import { excerpt, excerptElement } from "./text.js";
+import { excerpt, excerptElement, urgencyOf } from "./text.js";
 import { avatar, foreign, time, timeInWords } from "./widgets.js";
 
 /** @import { Conversation } from "../model/conversation.js" */
@@ -31,12 +31,13 @@ export function withSubject(text, name) {
 /**
  * @param {object} props
  * @param {Names} props.names
+ * @param {string} props.away
  * @param {number} props.atMs
  * @param {boolean} props.isContinuation
  * @param {boolean} props.isPinned
  * @param {() => void} props.click
  */
-export function headView({ names, atMs, isContinuation, isPinned, click }) {
+export function headView({ names, away, atMs, isContinuation, isPinned, click }) {
   const clock = time(atMs, "clock");
   if (isContinuation) {
     // The margin has no room for AM and PM, which the head above has.
@@ -48,6 +49,7 @@ export function headView({ names, atMs, isContinuation, isPinned, click }) {
   return [
     h("button", attributes, avatar(names.login), personName(names)),
     names.isBot && h("span", { class: "tag" }, "bot"),
+    away && h("span", { class: "tag" }, away),
     clock,
     isPinned && h("span", { class: "tag" }, "pinned"),
   ];
@@ -65,7 +67,7 @@ export function quoteProps(model, context, reply, isContinuation) {
   const id = isImplied ? undefined : parentOf(reply);
   const quoted = id && context.find(id);
   const text = quoted
-    ? `${namesOf(model, context.conversation, quoted).login}: ${excerpt(quoted)}`
+    ? `${namesOf(model, context.conversation, quoted).login}: ${excerpt(quoted, !urgencyOf(context.conversation, quoted).word)}`
     : id && "an earlier message";
   return { text, click: () => quoted && context.jumpTo(quoted.seq) };
 }

@@ -1,9 +1,14 @@
 // One message in a list. Each part draws itself, so a reaction leaves a selection in the text alone.
 
+import { awayUntil } from "../model/away.js";
+import { continuationOf, noteOf } from "../model/outcomes.js";
+import { ownNames } from "../model/teams.js";
 import { rarePart } from "../parts.js";
 import { Kind } from "../protocol/codes.js";
+import { labelsIn } from "../text/alert-labels.js";
 import { fileLine } from "../text/file-line.js";
-import { isUnanswered, noteInWords } from "../text/notes.js";
+import { isOutcome, noteInWords } from "../text/notes.js";
+import { withoutColours } from "../text/printable.js";
 import { Attachment } from "./attachment.js";
 import { openRare } from "./dialogs/rare.js";
 import { arrange, h } from "./dom.js";
@@ -71,22 +76,23 @@ export class MessageRow {
     const context = this.#context;
     const { conversation } = context;
     const { classList } = this.element;
-    const { atMs, seq, kind } = (this.message = message);
+    const { atMs, seq, senderKey } = (this.message = message);
     const names = namesOf(model, conversation, message);
+    const note = noteOf(message, senderKey === model.me ? conversation.title : model.myName);
     classList.toggle("continuation", isContinuation);
-    classList.toggle("note", kind === Kind.NOTE);
+    classList.toggle("note", note !== undefined);
     classList.toggle(
       "mentions",
       !message.isDeleted && Boolean(conversation.details?.mentions.includes(seq)),
     );
-    if (kind === Kind.NOTE) {
-      const urgent = isUnanswered(message) && message.refersTo && context.find(message.refersTo);
-      const quoted = urgent ? `“${excerpt(urgent, false)}”` : undefined;
-      this.#drawNotice(`${names.login} ${noteInWords(message.text, quoted)}`, atMs);
+    if (note !== undefined) {
+      const quoted = isOutcome(note) ? this.#quoteSubject() : undefined;
+      this.#drawNotice(noteInWords(withoutColours(note), names.login, quoted), atMs);
       return arrange(this.element, [this.#notice]);
     }
     const head = {
       names,
+      away: awayUntil(model.people.byKey.get(message.senderKey)),
       atMs,
       isContinuation,
       isPinned: isPinned(conversation, message),
@@ -106,6 +112,16 @@ export class MessageRow {
       ...(isSeen ? [this.#seen] : []),
       this.#track,
     ]);
+  }
+
+  /** Quotes the urgent message that this system message is about, once that has loaded. */
+  #quoteSubject() {
+    const { refersTo } = this.message;
+    const urgent = refersTo && this.#context.find(refersTo);
+    if (!urgent) return undefined;
+    const id = continuationOf(urgent);
+    const rest = id && this.#context.find(id);
+    return `“${excerpt(rest?.atMs === urgent.atMs ? rest : urgent, false)}”`;
   }
 
   /**
@@ -135,7 +151,8 @@ export class MessageRow {
     if (file) this.attachment ??= new Attachment(this.#context.chat, id, file);
     this.#text.draw({
       ...withSubject(file?.caption ?? text, login),
-      reader: model.myName,
+      reader: ownNames(model),
+      labels: labelsIn(this.message),
       isBot,
       urgency,
       isEdited: lastEdit !== undefined,

@@ -1,10 +1,12 @@
 // Tells the user of messages while the page is open but not looked at.
 
 import { applyMutes, followMutes } from "../model/bookmarks.js";
+import { refreshTeams } from "../model/teams.js";
 import { rarePart } from "../parts.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { messageFragment } from "../text/message-link.js";
+import { isWatched } from "./attention.js";
 import { IS_IOS } from "./dom.js";
 import { announce } from "./notices.js";
 import { excerpt } from "./text.js";
@@ -17,6 +19,8 @@ import { excerpt } from "./text.js";
 const DELAY_MS = 500;
 /** A push of the same message within this time is a twin. The service worker has the same time. */
 const TWIN_MS = 45_000;
+/** Within this time after an alert has sounded, the conversation's next alerts replace it silently. */
+const STORM_MS = 30_000;
 const CONVERSATION_TAG = /^(room|user)-/;
 
 /**
@@ -39,7 +43,7 @@ export const notify = (title, link, options) =>
     const data = { fragment: messageFragment(link), pageMs: Date.now() };
     const last = (await registration.getNotifications({ tag: options.tag })).at(-1)?.data;
     if (last?.fragment === data.fragment && Math.abs(data.pageMs - last.pushMs) < TWIN_MS) return;
-    const all = { ...options, data, icon: "/icon.png", renotify: true };
+    const all = { ...options, data, icon: "/icon.png", renotify: !options.silent };
     await registration.showNotification(title, all);
   });
 
@@ -61,6 +65,8 @@ export class Notifications {
   #shown = new Map();
   /** The conversations that had alerts when pushes were last withdrawn. @type {string | undefined} */
   #alerted;
+  /** When an alert last sounded. @type {WeakMap<Conversation, number>} */
+  #soundedAt = new WeakMap();
 
   /** @param {Chat} chat */
   constructor(chat) {
@@ -82,6 +88,8 @@ export class Notifications {
     )
       void this.#close(conversation);
     if (message.kind !== Kind.TEXT || message.senderKey === this.#chat.model?.me) return;
+    // The user may have joined a team since the list was read.
+    if (conversation.details?.mentions.includes(message.seq)) refreshTeams(this.#chat);
     const isAlert = conversation.isAlert(message.seq);
     if (isAlert || conversation === this.#chat.open)
       announce(`${this.#title(conversation, message)}: ${excerpt(message)}`);
@@ -97,7 +105,6 @@ export class Notifications {
 
   /** Updates the title, and withdraws notifications of messages that are read or deleted. */
   draw() {
-    applyMutes(this.#chat);
     const { model, open } = this.#chat;
     const alerts = [...(model?.conversations.values() ?? [])].reduce(
       (sum, one) => sum + one.alerts,
@@ -153,10 +160,16 @@ export class Notifications {
     if (!message || !mayNotify(this.#chat) || !conversation.isAlert(message.seq)) return;
     if (this.#calls.some((call) => call.conversation === conversation && call.seq === message.seq))
       return;
+    if (message.seq <= conversation.displayed && isWatched()) return;
+    const { metadata } = message;
+    const mayBeStorm = Boolean(metadata?.alerts.length) || metadata?.urgency !== undefined;
+    const silent =
+      mayBeStorm && performance.now() - (this.#soundedAt.get(conversation) ?? -Infinity) < STORM_MS;
+    if (mayBeStorm && !silent) this.#soundedAt.set(conversation, performance.now());
     this.#shown.set(conversation, message);
     const title = this.#title(conversation, message);
     const link = { id: message.id, conversation: conversation.id };
-    await notify(title, link, { body: excerpt(message), tag: conversation.key });
+    await notify(title, link, { body: excerpt(message), tag: conversation.key, silent });
   }
 
   /** @param {Conversation} conversation */

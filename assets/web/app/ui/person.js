@@ -1,5 +1,6 @@
 // A person's names. Anybody can choose any full name, so the login always stands beside it.
 
+import { absenceOf } from "../model/away.js";
 import { h } from "./dom.js";
 import { foreign } from "./widgets.js";
 
@@ -32,8 +33,7 @@ export const personName = ({ login, fullName }) =>
  * @param {string} user
  */
 export function presenceOf({ people, me }, user) {
-  const { away, disabled } = people.byKey.get(user) ?? {};
-  if (disabled) return "disabled";
-  if (away) return `away: ${away}`;
-  return user === me || people.online.has(user) ? "online" : "offline";
+  const person = people.byKey.get(user);
+  if (person?.disabled) return "disabled";
+  return absenceOf(person) || (user === me || people.online.has(user) ? "online" : "offline");
 }

@@ -4,9 +4,9 @@
 import { keepPlace, keptPlace } from "../model/bookmarks.js";
 import { seeMentions } from "../model/marks.js";
 import { firstUnread } from "../model/unread.js";
-import { isWatched } from "./attention.js";
+import { awaitInput, inputCount, isWatched } from "./attention.js";
 import { Scroller } from "./scroller.js";
-import { isByKeyboard } from "./typing.js";
+import { isByKeyboard } from "./key-routing.js";
 
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Conversation } from "../model/conversation.js" */
@@ -47,6 +47,9 @@ export class ReadingPosition {
   #isMovePending = false;
   /** Only a mark from before this visit ends, once all its messages were seen. */
   #hasUnreadMark = false;
+  /** The user has opened the conversation or given input since the messages up to this seq arrived. */
+  #attendedTo = 0n;
+  #inputCount = 0;
 
   /**
    * @param {Chat} chat
@@ -128,8 +131,10 @@ export class ReadingPosition {
     const drawn = this.#drawn;
     scroller.follow();
     if (!this.#chat.canRead) return;
+    this.#followInput();
     this.#drawn = { lastSeq, read };
     if (!drawn) {
+      this.#attendedTo = lastSeq;
       this.newFrom = this.#unreadFrom;
       this.#hasUnreadMark = Boolean(details?.unreadMark);
       if (this.#hasJumped) this.isPastUnread = this.newFrom !== undefined;
@@ -271,14 +276,44 @@ export class ReadingPosition {
     // The timeline may have messages that are not drawn yet.
     const isAllSeen = last === all.at(-1) && last?.message === this.#timeline.messages.at(-1);
     const seen = isAllSeen ? this.#timeline.to : (last?.message.seq ?? 0n);
+    const held = this.#firstUnattended(seen);
     if (conversation.isKeptUnread) this.#hasUnreadMark = false;
-    else this.#markRead(lastAbove + 1n, seen);
+    else this.#markRead(lastAbove + 1n, held ? held - 1n : seen);
     this.#drawn.read = conversation.read;
+    conversation.displayed = seen;
+    if (held) return awaitInput();
     const mayFollow = scroller.isAtEnd ? scroller.hasLimit : scroller.pixelsBelow < 1;
     if (isAllSeen && mayFollow && !this.#timeline.hasNewer) {
       this.#hasJumped = false;
       scroller.followEnd();
     }
+  }
+
+  #followInput() {
+    if (this.#drawn && this.#inputCount !== inputCount()) this.#attendedTo = this.#drawn.lastSeq;
+    this.#inputCount = inputCount();
+  }
+
+  /**
+   * The first mention or direct message since the user's last input. Marking it as read would
+   * cancel its push, although the user may have left their desk.
+   * @param {bigint} to
+   */
+  #firstUnattended(to) {
+    this.#followInput();
+    const { isRoom, unseenMentions, read } = this.#conversation;
+    const from = (read > this.#attendedTo ? read : this.#attendedTo) + 1n;
+    const first = isRoom
+      ? unseenMentions.find((seq) => seq >= from && !this.#isOwn(seq))
+      : firstUnread(this.#timeline.messages, from, this.#chat.model?.me ?? "")?.seq;
+    return first && first <= to ? first : undefined;
+  }
+
+  /** The servers list the user's own `@all` among their mentions. @param {bigint} seq */
+  #isOwn(seq) {
+    return this.#timeline.messages.some(
+      (one) => one.seq === seq && one.senderKey === this.#chat.model?.me,
+    );
   }
 
   /**

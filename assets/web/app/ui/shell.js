@@ -1,5 +1,6 @@
 // The screen of a user who is logged in: the list, the open conversation, and the keys for both.
 
+import { applyMutes } from "../model/bookmarks.js";
 import { watchAttention } from "./attention.js";
 import { ConversationView } from "./conversation-view.js";
 import { closeDialogs } from "./dialogs/dialog.js";
@@ -10,7 +11,8 @@ import { followAddress, followClick } from "./jumps.js";
 import { warn } from "./notices.js";
 import { render } from "./render.js";
 import { Sidebar } from "./sidebar.js";
-import { restFocus, routeTyping } from "./typing.js";
+import { routeTyping } from "./key-routing.js";
+import { restFocus } from "./typing.js";
 import { button } from "./widgets.js";
 
 /** @import { Chat } from "../model/chat.js" */
@@ -97,6 +99,7 @@ export class Shell {
 
   /** @param {Model} model */
   draw(model) {
+    applyMutes(this.#chat);
     const chat = this.#chat;
     followAddress(chat, this.#navigation);
     // A link in the address waits for a server.

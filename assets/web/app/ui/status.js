@@ -1,6 +1,7 @@
 // Says how the connection is, and what that means for the user's messages.
 
 import { hasLeader, hasMajority } from "../client/servers.js";
+import { awayUntil } from "../model/away.js";
 import { QUIET_MS } from "../model/chat.js";
 import { showUnsent } from "./dialogs/unsent.js";
 import { h } from "./dom.js";
@@ -53,10 +54,12 @@ export class Banner {
       text = `${trouble(chat)} New messages wait here. Keep this page open to send them.`;
     else if (failed > 0) text = `${counted(failed, "message")} could not be sent.`;
     const unsent = text ? chat.outbox.length : 0;
-    const { copy } = chat;
+    const { copy, model } = chat;
     const props = {
       text,
       unsent,
+      away: awayUntil(model?.people.byKey.get(model.me)),
+      resume: () => attempt(() => chat.setAttribute({ awayUntilMs: 0n })),
       list: () => showUnsent(chat),
       upgrade: this.upgrade,
       choose:
@@ -64,7 +67,14 @@ export class Banner {
         text === "" &&
         ((/** @type {boolean} */ keeps) => attempt(() => copy.choose(keeps))),
     };
-    render(this.element, props, ({ text, unsent, list, upgrade, choose }) => [
+    render(this.element, props, ({ text, unsent, list, upgrade, choose, away, resume }) => [
+      away !== "" &&
+        h(
+          "p",
+          { class: "off-duty" },
+          `You are ${away}: you are not paged, and get no push notifications.`,
+          button("Resume paging", resume, { class: "link-button" }),
+        ),
       text !== "" &&
         h(
           "p",

@@ -1,12 +1,13 @@
 // The text of a message as elements.
 
 import { Kind } from "../protocol/codes.js";
+import { headsFor } from "../text/alert-labels.js";
 import { toCards } from "../text/alerts.js";
 import { flatten, toBlocks } from "../text/blocks.js";
 import { Mark, parse, slice } from "../text/markdown.js";
 import { noteInWords } from "../text/notes.js";
 import { printable, printableProse } from "../text/printable.js";
-import { splitUrgency } from "../text/urgency.js";
+import { splitUrgency, withoutMentionLine } from "../text/urgency.js";
 import { h } from "./dom.js";
 import { render } from "./render.js";
 import { rowElement } from "./text/alert.js";
@@ -16,7 +17,8 @@ import { inline } from "./text/inline.js";
 /**
  * @typedef {object} TextProps
  * @property {string} text
- * @property {string} [reader] The name whose mentions are marked.
+ * @property {string | string[]} [reader] The names whose mentions are marked.
+ * @property {import("../text/alert-labels.js").Label[]} [labels] The states of its alerts.
  * @property {string} [author] In a text of `bob@west`, or the topic of `#ops@west`, `#db` is west's.
  * @property {boolean} [isBot] Alerts become cards, and links are short.
  * @property {boolean} [isLine] There are no blocks, and links are short.
@@ -28,13 +30,15 @@ import { inline } from "./text/inline.js";
 /** Beyond this, a text is shown without styles, so that one message cannot stall its readers. */
 const MOST_PARTS = 2000;
 const MOST_ELEMENTS = 4000;
+/** The value of `urgency` in the metadata of a drill. */
+const DRILL = 1;
 const EXCERPT_LENGTH = 200;
 /** Excerpts stand in buttons, which cannot hold links. */
 const EXCERPT_MARKS = ~(Mark.LINK | Mark.ROOM);
 const RIGHT_TO_LEFT = /[\u0590-\u08ff]/;
 
 /** Missing if the text has too many styles. @param {TextProps} props */
-function styled({ text, reader = "", author = "", isBot = false, isLine = false }) {
+function styled({ text, reader = "", author = "", isBot = false, isLine = false, labels }) {
   const lines = parse(text, reader);
   const parts = lines.flatMap(({ parts }) => parts).length;
   const pipes = lines.flatMap(
@@ -49,7 +53,9 @@ function styled({ text, reader = "", author = "", isBot = false, isLine = false 
   if (isLine) return [h("bdi", {}, ...inline(lines, style))];
   const elements = [];
   let count = 0;
-  for (const row of isBot ? toCards(lines) : toBlocks(lines)) {
+  for (const row of isBot || labels?.length
+    ? toCards(lines, headsFor(lines, labels))
+    : toBlocks(lines)) {
     const element = rowElement(row, style);
     count += 1 + element.querySelectorAll("*").length;
     if (count > MOST_ELEMENTS) return undefined;
@@ -90,15 +96,20 @@ export class TextView {
 }
 
 /**
- * Splits off the marker of a message that the servers list as urgent. An ordinary message can start
+ * Splits off the marker of a message that has paged people. An ordinary message can start
  * with a marker, too. An edit neither adds a marker nor removes it.
  * @param {import("../model/conversation.js").Conversation} conversation
  * @param {Message} message
  */
-export function urgencyOf({ details }, { seq, written, text }) {
-  const isListed = (details?.urgent ?? []).some((info) => info.seq === seq);
-  const original = splitUrgency(isListed ? written : "");
-  return { ...original, rest: original.marker ? splitUrgency(text).rest : text };
+export function urgencyOf({ details }, { seq, written, text, metadata, mustPage }) {
+  const hasPaged = mustPage || details?.urgent?.some((info) => info.seq === seq);
+  const urgency = metadata?.urgency;
+  const { marker, word } = splitUrgency(hasPaged || urgency !== undefined ? written : "");
+  return {
+    marker,
+    word: urgency === undefined ? word : urgency === DRILL ? "DRILL" : "URGENT",
+    rest: marker ? splitUrgency(text).rest : text,
+  };
 }
 
 /**
@@ -107,7 +118,7 @@ export function urgencyOf({ details }, { seq, written, text }) {
  */
 export function excerpt(message, withMarker = true) {
   if (message.isDeleted) return "(deleted)";
-  const rest = withMarker ? message.text : splitUrgency(message.text).rest;
+  const rest = withMarker ? message.text : withoutMentionLine(splitUrgency(message.text).rest);
   const text = message.kind === Kind.NOTE ? noteInWords(rest) : rest;
   // Rules and the padding of columns can take most of the beginning.
   const flat = flatten(text.slice(0, 5 * EXCERPT_LENGTH)) || text;

@@ -1,11 +1,7 @@
-// Typing is text: wherever the focus is, typed and pasted text goes whole into a field. No key that
-// a sentence can contain is a command.
-//
-// The field is the conversation's input, or the one that the open dialog marks with `autofocus` or
-// `data-typing`. A dialog without such a field closes.
+// Finds and focuses the field that receives typed text: the conversation's input, or the one that the
+// open dialog marks with `autofocus` or `data-typing`. A dialog without such a field closes.
 
-import { isComposing, openDialogs, touch } from "./dom.js";
-import { warn } from "./notices.js";
+import { openDialogs, touch } from "./dom.js";
 
 /**
  * @typedef {object} Page
@@ -16,29 +12,12 @@ import { warn } from "./notices.js";
  */
 
 const TEXT_FIELD = "textarea, input:not([type=checkbox], [type=file])";
-const CONTROL = "a, button, input, select, summary";
-/** Keys with a name write nothing, unless they begin a composed letter. */
-const NAMED_KEY = /^(?!Dead|Process)[A-Z]\w+$/;
-const MIDDLE_BUTTON = 1;
 
-/** @type {Page | undefined} */
-let page;
-/** The last key that was pressed, or the pointer's button. @type {string | number} */
-let lastInput = "";
-/** @type {string | number} */
-let inputBefore = "";
-/** A click has placed the focus, and no key has moved it since. */
-let isClicked = false;
-/** The text in the input may have been meant for a dialog. */
-let hasClosedDialog = false;
-
-export const isByKeyboard = () => typeof lastInput === "string";
-
-/** @param {string | number} input */
-const movesFocus = (input) => /^(Tab|Arrow|Home|End)/.test(String(input));
-
-/** @param {string} selector */
-const isFocused = (selector) => Boolean(document.activeElement?.matches(selector));
+/**
+ * With `hasClosedDialog`, the text in the input may have been meant for a dialog.
+ * @type {{page?: Page, hasClosedDialog: boolean}}
+ */
+export const typing = { hasClosedDialog: false };
 
 /** A field keeps the focus for a moment after it is hidden. @param {Element} field */
 const isShown = (field) => field.getClientRects().length > 0;
@@ -48,13 +27,13 @@ export function currentField() {
   const dialog = openDialogs().at(-1);
   const focused = document.activeElement;
   const marked = dialog?.querySelectorAll("input:is([autofocus], [data-typing])");
-  let field = marked ? [...marked].find(isShown) : page?.input();
+  let field = marked ? [...marked].find(isShown) : typing.page?.input();
   if (focused?.matches(TEXT_FIELD) && isShown(focused)) field = focused;
   return /** @type {HTMLInputElement | HTMLTextAreaElement | undefined} */ (field);
 }
 
 /** Chromium returns the focus from a dialog without the caret, which a paste needs. */
-function restoreCaret() {
+export function restoreCaret() {
   const field = currentField();
   if (field === document.activeElement)
     field.setSelectionRange(field.selectionStart, field.selectionEnd);
@@ -65,14 +44,14 @@ export function restFocus() {
   if (!touch.matches) currentField()?.focus({ preventScroll: true });
 }
 
-function focusField() {
+export function focusField() {
   const dialogs = openDialogs().reverse();
   for (const dialog of dialogs) if (!currentField()) dialog.close();
-  if (!currentField()) page?.find();
+  if (!currentField()) typing.page?.find();
   const field = currentField();
   field?.focus();
   restoreCaret();
-  hasClosedDialog ||= dialogs.some(({ open }) => !open);
+  typing.hasClosedDialog ||= dialogs.some(({ open }) => !open);
   return field;
 }
 
@@ -80,102 +59,4 @@ function focusField() {
 export function insertText(text) {
   // Unlike setRangeText, this can be undone, and works in all kinds of fields.
   if (text && focusField()) document.execCommand("insertText", false, text);
-}
-
-/** @param {KeyboardEvent} event */
-function writes(event) {
-  const { key, ctrlKey, metaKey, altKey, shiftKey } = event;
-  // Windows reports AltGr as Ctrl and Alt.
-  if (metaKey || (ctrlKey && !altKey)) return key.toLowerCase() === "v";
-  // Alt with a plain letter belongs to the browser. A Mac reports the sign that Option makes.
-  if (altKey && !ctrlKey && /^[a-z\d ]$/i.test(key)) return false;
-  return !NAMED_KEY.test(key) || (shiftKey && key === "Insert");
-}
-
-/**
- * Whether Enter or a space is meant for the focused control.
- * @param {string} key
- */
-function presses(key) {
-  if (!isFocused(CONTROL)) return false;
-  if (isFocused("[autofocus]") && typeof inputBefore === "string") return true;
-  // On a checkbox, Enter submits the form.
-  if (key === "Enter") return !isClicked || isFocused("input");
-  return !isClicked && (movesFocus(inputBefore) || isFocused("input"));
-}
-
-/** @param {KeyboardEvent} event */
-function onKey(event) {
-  const { key } = event;
-  // Password managers make events without a key.
-  if (!key || event.defaultPrevented || !page?.isShown()) return;
-  if (currentField() === document.activeElement) return;
-  if ((key === "Enter" || key === " ") && presses(key)) return;
-  if (key === "Enter") {
-    event.preventDefault();
-    currentField()?.focus();
-  } else if (writes(event)) {
-    // The browser gives the key's text to the element that has the focus after this event.
-    focusField();
-  }
-}
-
-/**
- * The answer "y" to a question must not reach a room unnoticed.
- * @param {KeyboardEvent} event
- */
-function holdFirstEnter(event) {
-  if (!hasClosedDialog || event.key !== "Enter" || event.shiftKey || isComposing(event)) return;
-  hasClosedDialog = false;
-  event.preventDefault();
-  event.stopPropagation();
-  warn("Your typing closed a dialog. Nothing was sent yet: check the text first.");
-}
-
-/** @param {ClipboardEvent} event */
-function onPaste(event) {
-  const clipboard = event.clipboardData;
-  if (!clipboard || !page?.isShown() || event.target === page.input()) return;
-  const text = clipboard.getData("text/plain");
-  const isFiles = text === "" && clipboard.files.length > 0;
-  // On Linux, a middle click on a link also pastes.
-  if (lastInput === MIDDLE_BUTTON || (event.target === currentField() && !isFiles)) return;
-  event.preventDefault();
-  if (isFiles || focusField() === page.input()) page.paste(clipboard);
-  else insertText(text);
-}
-
-/** Input methods and dictation send no key first, so their field needs the focus beforehand. */
-function afterClick() {
-  const isSelecting = getSelection()?.type === "Range";
-  if (page?.isShown() && isClicked && !isSelecting && !isFocused("select, option")) restFocus();
-}
-
-/** @param {KeyboardEvent | PointerEvent} event */
-function record(event) {
-  inputBefore = lastInput;
-  if (event instanceof PointerEvent) {
-    lastInput = event.button;
-    isClicked = true;
-    hasClosedDialog = false;
-  } else {
-    lastInput = event.key;
-  }
-}
-
-/** @param {Page} shown */
-export function routeTyping(shown) {
-  page = shown;
-  const first = { capture: true };
-  addEventListener("pointerdown", record, first);
-  addEventListener("keydown", record, first);
-  addEventListener("keydown", holdFirstEnter, first);
-  addEventListener("keydown", onKey);
-  addEventListener("paste", onPaste);
-  addEventListener("focusin", () => (isClicked &&= !movesFocus(lastInput)));
-  addEventListener("focusout", () => (hasClosedDialog = false));
-  // A finger selects a message with a tap, also beside a mouse.
-  addEventListener("click", ({ pointerType }) => pointerType !== "touch" && afterClick());
-  addEventListener("close", afterClick, first);
-  addEventListener("close", restoreCaret, first);
 }

@@ -2,6 +2,7 @@
 
 import { messageKey, toUtf8 } from "../../protocol/bytes.js";
 import { Kind } from "../../protocol/codes.js";
+import { editedText } from "../../text/file-line.js";
 import { fold } from "../../text/names.js";
 import { messagesOf } from "../message.js";
 import { messageOf, subjectOf } from "./excerpt.js";
@@ -54,6 +55,19 @@ export function pageOf(kept, seq) {
   return range && { ...range, messages: messagesOf(range.runs), isEnd: !pin };
 }
 
+/** An edited message keeps its metadata, but has the edit's labels. @param {import("../message.js").Message} message */
+function currentBody({ kind, refersTo, written, metadata, mustPage, lastEdit }) {
+  const data = toUtf8(lastEdit ? editedText(written, lastEdit.written) : written);
+  const labels = (lastEdit ? lastEdit.metadata : metadata)?.labels ?? [];
+  return {
+    kind,
+    refersTo,
+    data,
+    mustPage,
+    metadata: metadata ? { ...metadata, labels } : lastEdit?.metadata,
+  };
+}
+
 /**
  * All matches, the newest first, each with its last text.
  * @param {Model} model
@@ -73,13 +87,14 @@ export function matchesOf(model, records, { words = [], author, place, afterMs =
       if (edit.kind === Kind.EDIT && edit.refersTo)
         byKey.get(messageKey(edit.refersTo))?.apply(edit, conversation.isRoom);
     }
-    for (const [index, { kind, text, refersTo, senderKey, senderName }] of messages.entries()) {
+    for (const [index, message] of messages.entries()) {
+      const { kind, text, senderKey, senderName } = message;
       const run = kept.runs[index];
       if (kind !== Kind.TEXT || run.atMs < afterMs || (beforeMs && run.atMs >= beforeMs)) continue;
       if (author && fold(author) !== model.nameOf(conversation, senderKey, senderName)) continue;
       const plain = fold(text);
       if (folded.every((word) => plain.includes(word)))
-        found.push({ ...run, bodies: [{ kind, refersTo, data: toUtf8(text) }] });
+        found.push({ ...run, bodies: [currentBody(message)] });
     }
   }
   return found.sort((a, b) => Number(b.atMs - a.atMs || b.firstSeq - a.firstSeq));

@@ -4,7 +4,10 @@ import { Kind } from "../../protocol/codes.js";
 
 /** @import { FileInfo } from "../../generated.js" */
 /** @import { Message } from "../message.js" */
-/** @typedef {{message: Message, author: string, file?: FileInfo}} Entry */
+/** @typedef {{message: Message, author: string, note?: string, file?: FileInfo}} Entry */
+
+/** An entry can refer to this many of the last messages. */
+export const REMEMBERED = 10_000;
 
 /** Formats a time as RFC 3339 in UTC. @param {number} ms */
 export const timestamp = (ms) => new Date(ms).toJSON() ?? "";

@@ -5,6 +5,7 @@ import { pacer } from "../../client/pace.js";
 import { concat, messageKey, toUtf8, userKey } from "../../protocol/bytes.js";
 import { Kind } from "../../protocol/codes.js";
 import { sizeInWords } from "../../text/file-line.js";
+import { noteOf } from "../outcomes.js";
 import { JsonLines } from "./json.js";
 import { ExportSource, localSource } from "./source.js";
 import { Transcript } from "./transcript.js";
@@ -78,7 +79,10 @@ export async function exportConversation(chat, conversation, { format, fromMs, t
   };
   /** @param {Message[]} messages */
   const entriesOf = async (messages) => {
-    const entries = messages.map((message) => ({ message, author: authorOf(message) }));
+    const entries = messages.map((message) => {
+      const author = authorOf(message);
+      return { message, author, note: noteOf(message, author === myName ? title : myName) };
+    });
     if (format === "json") await describeFiles(source, entries);
     return entries;
   };

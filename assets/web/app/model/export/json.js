@@ -5,12 +5,13 @@ import { hex } from "../../protocol/bytes.js";
 import { Kind } from "../../protocol/codes.js";
 import { formatMessageId } from "../../text/message-link.js";
 import { printable } from "../../text/printable.js";
-import { textOf, timestamp } from "./entry.js";
+import { REMEMBERED, textOf, timestamp } from "./entry.js";
 
 /** @import { FileInfo } from "../../generated.js" */
 /** @import { Entry } from "./entry.js" */
 
 const UNSEEN = /[\p{Cc}\p{Cf}\p{Mn}\p{Me}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]+/gu;
+const URGENCIES = ["urgent", "drill"];
 const REFERENCES = { [Kind.DELETION]: "deletes", [Kind.EDIT]: "edits", [Kind.REACTION]: "reacts" };
 
 /** @type {(character: string, marksBefore: number) => string} */
@@ -35,6 +36,8 @@ function fileObject({ name, sha256, size, width, height }) {
 export class JsonLines {
   #id;
   #title;
+  /** The IDs of the last messages, by seq. @type {Map<bigint, string>} */
+  #ids = new Map();
 
   /** @param {{id?: bigint, title: string}} conversation */
   constructor({ id = 0n, title }) {
@@ -55,18 +58,30 @@ export class JsonLines {
 
   /** @param {Entry} entry */
   add(entry) {
-    const { id, kind, isDeleted, refersTo } = entry.message;
+    const { id, kind, isDeleted, refersTo, seq, metadata } = entry.message;
     const reference = isDeleted
       ? { deletes: formatMessageId(id) }
       : { [REFERENCES[kind] ?? "reply_to"]: refersTo && formatMessageId(refersTo) };
-    return line(this.#object(entry, reference));
+    const acknowledgements = metadata?.acknowledgements.map((one) => ({
+      at: timestamp(Number(one.atMs)),
+      by: one.name,
+      id: this.#ids.get(one.seq) ?? null,
+      seq: Number(one.seq),
+      taken: one.isTaken,
+    }));
+    this.#ids.set(seq, formatMessageId(id)).delete(seq - BigInt(REMEMBERED));
+    return line({
+      acknowledgements: acknowledgements?.length ? acknowledgements : undefined,
+      ...this.#object(entry, reference),
+      urgency: metadata?.urgency === undefined ? undefined : URGENCIES[metadata.urgency],
+    });
   }
 
   /**
    * @param {Entry} entry
    * @param {Record<string, string | undefined>} reference
    */
-  #object({ message, author, file }, { deletes, edits, reacts, reply_to }) {
+  #object({ message, author, note, file }, { deletes, edits, reacts, reply_to }) {
     return {
       at: timestamp(message.atMs),
       conversation: this.#id,
@@ -75,12 +90,12 @@ export class JsonLines {
       file: file && fileObject(file),
       from: author,
       id: formatMessageId(message.id),
-      note: message.kind === Kind.NOTE ? message.written : undefined,
+      note: message.kind === Kind.NOTE ? message.written : note,
       reacts,
       reply_to,
       room: this.#title.startsWith("#") ? this.#title : undefined,
       seq: Number(message.seq),
-      text: textOf(message) ?? null,
+      text: note ? null : (textOf(message) ?? null),
       to: this.#title,
     };
   }

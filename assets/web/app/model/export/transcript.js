@@ -5,15 +5,15 @@ import { Kind } from "../../protocol/codes.js";
 import { findCode } from "../../text/code.js";
 import { sentenceOf } from "../../text/notes.js";
 import { withoutColours } from "../../text/printable.js";
-import { textOf, timestamp } from "./entry.js";
+import { withoutMentionLine } from "../../text/urgency.js";
+import { continuationOf } from "../outcomes.js";
+import { REMEMBERED, textOf, timestamp } from "./entry.js";
 import { escaped, listItem, printableLine } from "./markdown.js";
 
 /** @import { Sentence } from "../../text/notes.js" */
 /** @import { Message } from "../message.js" */
 /** @import { Entry } from "./entry.js" */
 
-/** Replies can quote this many of the last messages. */
-const REMEMBERED = 10_000;
 const QUOTED_CHARACTERS = 60;
 /** Like notes share an entry if they follow its first within this time. */
 const FOLDED_MS = 60_000;
@@ -24,7 +24,7 @@ function summary(message) {
   const written = textOf(message);
   if (written === undefined)
     return message.isDeleted && message.isChange ? "an edit or a reaction" : "a message";
-  const text = withoutColours(written);
+  const text = withoutMentionLine(withoutColours(written));
   const [code] = findCode(text);
   const start = code?.whole.start === 0 && code.info !== undefined ? code.content.start : 0;
   const [line] = text.slice(start).split(/\r?\n/, 1);
@@ -46,6 +46,10 @@ export class Transcript {
   /** @type {Map<string, {author: string, atMs: number, summary: string}>} */
   #quotable = new Map();
   #oldest = this.#quotable.keys();
+  /** The IDs of the last messages, by seq. @type {Map<bigint, Message["id"]>} */
+  #ids = new Map();
+  /** @type {Message | undefined} */
+  #previous;
   /** The next note may add a name to this entry. @type {{atMs: number, sentence: Sentence} | undefined} */
   #open;
 
@@ -79,14 +83,18 @@ export class Transcript {
   }
 
   /** @param {Entry} entry */
-  add({ message, author }) {
-    const text =
-      message.kind === Kind.NOTE
-        ? this.#note(message, author)
-        : this.finish() + this.#message(message, author);
+  add({ message, author, note = message.kind === Kind.NOTE ? message.written : undefined }) {
+    const acknowledged = this.#acknowledgements(message);
+    let text;
+    if (note === undefined) text = this.finish() + this.#message(message, author) + acknowledged;
+    else text = acknowledged ? this.finish() + acknowledged : this.#note(message, author, note);
     const subject = this.#subjectOf(message);
     const quoted = { author, atMs: message.atMs, summary: summary(message) };
     if (message.kind === Kind.EDIT && subject?.author === author) subject.summary = quoted.summary;
+    const heading = this.#headingOf(message);
+    if (heading) heading.summary = quoted.summary;
+    this.#previous = message;
+    this.#ids.set(message.seq, message.id).delete(message.seq - BigInt(REMEMBERED));
     this.#quotable.set(message.key, quoted);
     if (this.#quotable.size > REMEMBERED) this.#quotable.delete(this.#oldest.next().value ?? "");
     return text;
@@ -99,9 +107,27 @@ export class Transcript {
     return open ? this.#line(open.atMs, this.#plain(withAllNames(open.sentence))) : "";
   }
 
-  /** @type {(message: Message, author: string) => string} */
-  #note(message, author) {
-    const { written, atMs, refersTo } = message;
+  /** The quote of the previous message, if that is only this one's mention line. @param {Message} message */
+  #headingOf({ key, atMs }) {
+    const previous = this.#previous;
+    const next = previous?.atMs === atMs && continuationOf(previous);
+    return next && messageKey(next) === key ? this.#quotable.get(previous.key) : undefined;
+  }
+
+  /** One entry for each. Those of many recipients are recorded some time later. @param {Message} message */
+  #acknowledgements({ metadata, atMs }) {
+    const entries = (metadata?.acknowledgements ?? []).map((one) => {
+      const subject = this.#reference({ refersTo: this.#ids.get(one.seq) }) || `message ${one.seq}`;
+      const when = Number(one.atMs) === atMs ? "" : ` at ${timestamp(Number(one.atMs))}`;
+      const verb = one.isTaken ? "took" : "acknowledged";
+      return this.#line(atMs, this.#plain(`${one.name} ${verb} ${subject}${when}`));
+    });
+    return entries.join("");
+  }
+
+  /** @type {(message: Message, author: string, written: string) => string} */
+  #note(message, author, written) {
+    const { atMs, refersTo } = message;
     const sentence = sentenceOf(author || "an administrator", written, this.#reference(message));
     // Only a topic has code and links.
     if (written.startsWith("topic "))
@@ -135,12 +161,12 @@ export class Transcript {
     return this.#line(atMs, `${who} ${VERBS[kind] ?? "answered"} ${subject}: `, text);
   }
 
-  /** @param {Message} message */
+  /** @param {Pick<Message, "refersTo">} message */
   #subjectOf({ refersTo }) {
     return refersTo && this.#quotable.get(messageKey(refersTo));
   }
 
-  /** @param {Message} message */
+  /** @param {Pick<Message, "refersTo">} message */
   #reference(message) {
     const subject = this.#subjectOf(message);
     if (!subject) return message.refersTo ? "an earlier message" : "";

@@ -1,8 +1,10 @@
 // The list above the input that completes mentions, rooms, emoji, commands and their arguments.
 
 import { offersFor } from "../../commands/offers.js";
+import { awayUntil } from "../../model/away.js";
 import { guestNames, isPresent, loadMembers } from "../../model/members.js";
 import { rememberEmoji } from "../../model/recent-emoji.js";
+import { refreshTeams } from "../../model/teams.js";
 import { emojiPart } from "../../parts.js";
 import { Kind } from "../../protocol/codes.js";
 import { OfferList } from "../offer-list.js";
@@ -66,6 +68,7 @@ export class Completion {
     };
     const { word, all, isUnfinished } = offersFor(before, isLiteral, {
       people: () => this.#people(),
+      teams: () => this.#teams(),
       rooms: () => this.#rooms(),
       emoji,
       isDirect: !this.#conversation.isRoom,
@@ -83,6 +86,14 @@ export class Completion {
     return this.#input.value.slice(0, this.#input.selectionStart);
   }
 
+  #teams() {
+    refreshTeams(this.#chat);
+    return (this.#chat.model?.people.teams ?? []).map(({ name, members }) => ({
+      name,
+      note: `team: ${members.join(", ") || "no members"}`,
+    }));
+  }
+
   #rooms() {
     const all = [...(this.#chat.model?.conversations.values() ?? [])];
     return all
@@ -93,8 +104,14 @@ export class Completion {
   /** Users of linked clusters are members, but not in the directory. @returns {Candidate[]} */
   #people() {
     const members = new Set(this.#members());
-    const people = (this.#chat.model?.people.active ?? []).map(({ name, fullName }) => {
-      return { name, fullName, isOutside: members.size > 0 && !members.has(name) };
+    const people = (this.#chat.model?.people.active ?? []).map((person) => {
+      const { name, fullName } = person;
+      return {
+        name,
+        fullName,
+        isOutside: members.size > 0 && !members.has(name),
+        note: awayUntil(person),
+      };
     });
     const guests = guestNames(this.#conversation, members);
     const texts = this.#conversation.timeline?.messages.filter(({ kind }) => kind === Kind.TEXT);

@@ -41,6 +41,8 @@ export class Submitter {
   #opening;
   /** The pasted command that the user was warned of. */
   #warnedOf = "";
+  /** The urgent messages when the user began to type the draft. @type {Screen["shown"]} */
+  #shown;
 
   /**
    * @param {Chat} chat
@@ -55,6 +57,10 @@ export class Submitter {
     this.#drafts = drafts;
     this.#remarks = remarks;
     this.#thread = thread;
+  }
+
+  onTypingBegan() {
+    this.#shown = rarePart.exports?.shownNow();
   }
 
   async submit() {
@@ -83,7 +89,10 @@ export class Submitter {
       if (typeof meant === "string") await this.#send(draft, this.#here, meant);
       else await this.#run(draft, meant);
     } catch (error) {
-      if (draft) this.#restore(draft);
+      // The response must be typed again, so that a held Enter cannot repeat it.
+      const isOutdated = rarePart.exports && error instanceof rarePart.exports.TargetChanged;
+      if (draft && isOutdated && !draft.attached.length) drafts.discard(draft);
+      else if (draft) this.#restore(draft);
       if (error instanceof Cancelled) return;
       if (typeof meant === "string") warn(`Not sent. ${explain(error)}`);
       else this.#remarks.add("refusal", explain(error));
@@ -186,6 +195,7 @@ export class Submitter {
     }
     if (draft.isReading && !(await draft.waitForFiles())) throw new Cancelled();
     const bodies = draft.bodies(text, to === this.#here ? this.#thread?.root : undefined);
+    bodies[0].refersTo ??= rarePart.exports?.targetOfText(chat, to, this.#shown, text);
     if (mustPage) Object.assign(bodies[0], { mustPage });
     await this.#drafts.send(draft, (change) => chat.write(to, bodies, change));
     if (!draft.isEdit) {
@@ -238,6 +248,7 @@ export class Submitter {
           throw new Cancelled();
       },
       showHelp,
+      shown: this.#shown,
       urgentCommands: () => rarePart.load(),
     };
   }

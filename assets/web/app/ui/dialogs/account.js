@@ -2,6 +2,8 @@
 
 import { isReachable } from "../../client/servers.js";
 import * as storage from "../../client/storage.js";
+import { offduty } from "../../commands/duty.js";
+import { Feature } from "../../protocol/codes.js";
 import { preparedPassword } from "../../text/password.js";
 import { copyChoice } from "../copy-choice.js";
 import { h } from "../dom.js";
@@ -9,7 +11,7 @@ import { ACTION_MODIFIER } from "../message-actions.js";
 import { NewPassword } from "../new-password.js";
 import { showPush } from "../push/dialog.js";
 import { toast } from "../toast.js";
-import { button, field } from "../widgets.js";
+import { button, field, verbatimInput } from "../widgets.js";
 import { showAddPhone } from "./add-phone.js";
 import { listDevices } from "./devices.js";
 import { form, openDialog, openForm, submit } from "./dialog.js";
@@ -51,6 +53,17 @@ function changePassword(chat) {
     [field("Present password", old), ...fresh.fields, others, submit("Change password")],
     change,
   );
+}
+
+/** @type {(chat: Chat, model: import("../../model/model.js").Model) => void} */
+function goOffDuty(chat, model) {
+  const time = verbatimInput({ name: "until", required: true, autofocus: true });
+  const children = [
+    h("p", {}, "You get no pages and no push notifications on any device. Senders are told."),
+    field("Away until", time, "For example 8h, 3d, 17:00, or the day of your return as YYYY-MM-DD"),
+    submit("Stop paging me"),
+  ];
+  openForm("Go off duty", children, () => offduty({ chat, model }, time.value.trim()), toast);
 }
 
 /**
@@ -105,6 +118,7 @@ export function showAccount(chat) {
       field("Away message", away),
       submit("Save"),
     ),
+    model.supports(Feature.PAGING) && button("Go off duty…", () => goOffDuty(chat, model)),
     h("h3", {}, "Devices"),
     button("Add your phone", () => showAddPhone(chat, reloadDevices), { class: "button primary" }),
     devices,

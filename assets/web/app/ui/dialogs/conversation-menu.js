@@ -45,15 +45,15 @@ function itemsFor(chat, conversation, navigation) {
     return "Marked as unread.";
   };
   const muteBriefly = async () => {
-    mute(conversation, USUAL_MUTE_MS);
-    return `${title} is muted for an hour, in this browser.`;
+    const where = await mute(chat, conversation, USUAL_MUTE_MS);
+    return `${title} is muted for an hour, ${where}.`;
   };
   const muteRoom = async () => {
     await chat.changeRoom(id, { notify: Notify.NOTHING });
     return `${title} is muted on all your devices.`;
   };
   const unmute = async () => {
-    mute(conversation, 0);
+    if (conversation.isMuted) await mute(chat, conversation, 0);
     if (room?.notify === Notify.NOTHING) await chat.changeRoom(id, { notify: Notify.MENTIONS });
     return `${title} notifies you again.`;
   };

@@ -1,10 +1,11 @@
 // A message in a list, which leads to its place in the conversation.
 
+import { headsFor, labelsIn } from "../../text/alert-labels.js";
 import { toCards } from "../../text/alerts.js";
 import { parse } from "../../text/markdown.js";
 import { h, isComposing } from "../dom.js";
 import { namesOf, personName } from "../person.js";
-import { excerpt, excerptElement } from "../text.js";
+import { excerpt, excerptElement, urgencyOf } from "../text.js";
 import { badgeNodes } from "../text/alert.js";
 import { foreign, time } from "../widgets.js";
 
@@ -12,13 +13,17 @@ import { foreign, time } from "../widgets.js";
 /** @import { Message } from "../../model/message.js" */
 /** @import { Model } from "../../model/model.js" */
 
-/** The state of an alert is within this many characters. */
-const OPENING_LENGTH = 200;
+/** A line of mentions may precede the state of an alert. */
+const OPENING_LINES = 2;
 
-/** A snippet may begin after the state, so that is repeated above it. @param {string} opening */
-function stateElement(opening) {
-  const [row] = toCards(parse(opening, ""));
-  return row?.kind === "card" && h("span", { class: "text" }, ...badgeNodes(row.badges));
+/** A snippet may begin after the badges, so they are repeated above it. @param {ReturnType<typeof resultProps>} props */
+function badgesElement({ names, urgency, opening, labels }) {
+  const lines = names.isBot || labels?.length ? parse(opening, "") : [];
+  const card =
+    lines.length > 0 && toCards(lines, headsFor(lines, labels)).find((row) => row.kind === "card");
+  const nodes = card ? badgeNodes(card.badges) : [];
+  if (urgency) nodes.unshift(h("span", { class: "urgency", "data-word": urgency }, urgency), " ");
+  return nodes.length > 0 && h("span", { class: "text" }, ...nodes);
 }
 
 /**
@@ -33,14 +38,17 @@ export const resultProps = (model, conversation, message, click, pieces = [excer
   names: namesOf(model, conversation, message),
   place: conversation.isRoom ? conversation.title : `with ${conversation.title}`,
   atMs: message.atMs,
-  opening: message.text.slice(0, OPENING_LENGTH),
+  urgency: urgencyOf(conversation, message).word,
+  opening: urgencyOf(conversation, message).rest.split("\n", OPENING_LINES).join("\n"),
+  labels: labelsIn(message)?.slice(0, OPENING_LINES),
   isCurrent: false,
   pieces,
   click,
 });
 
 /** @param {ReturnType<typeof resultProps>} props */
-export function resultItem({ key, names, place, atMs, opening, isCurrent, pieces, click }) {
+export function resultItem(props) {
+  const { key, names, place, atMs, isCurrent, pieces, click } = props;
   const head = h(
     "span",
     { class: "head" },
@@ -48,7 +56,7 @@ export function resultItem({ key, names, place, atMs, opening, isCurrent, pieces
     foreign(place, "faint"),
     time(atMs, "date"),
   );
-  const state = names.isBot && stateElement(opening);
+  const state = badgesElement(props);
   const attributes = { type: "button", name: key, "aria-current": isCurrent && "true", click };
   return h("li", {}, h("button", attributes, head, state, excerptElement(...pieces)));
 }

@@ -1,5 +1,6 @@
 // Goes to a conversation, joins or makes a room, or begins to write to somebody.
 
+import { awayUntil } from "../../model/away.js";
 import { userKey } from "../../protocol/bytes.js";
 import { directKey, roomKey } from "../../model/conversation.js";
 import { fold, isExact, rank } from "../../text/names.js";
@@ -50,7 +51,7 @@ function allChoices(chat, model, rooms) {
       const person = byKey.get(userKey(other));
       return {
         title,
-        about: room?.topic ?? person?.away ?? "",
+        about: room?.topic ?? (awayUntil(person) || person?.away) ?? "",
         fullName: person?.fullName,
         topic: room?.topic,
         isOnline: online.has(userKey(other)),
@@ -69,7 +70,7 @@ function allChoices(chat, model, rooms) {
       if (!user || model.conversations.has(directKey(user))) return [];
       return {
         title: name,
-        about: away,
+        about: awayUntil(byKey.get(userKey(user))) || away,
         fullName,
         isStranger: true,
         isOnline: online.has(userKey(user)),

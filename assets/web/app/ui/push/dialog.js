@@ -55,7 +55,7 @@ function drawLevels(element, chat) {
     "Direct messages, mentions and replies that stay unread for a few seconds. ",
     all && foreign(`Every message in ${all}. `),
     nothing && foreign(`Nothing from ${nothing}. `),
-    "Urgent messages always. /notify changes a room's level.",
+    "Urgent messages always, unless you are off duty. /notify changes a room's level.",
   ]);
 }
 

@@ -84,7 +84,7 @@ export function aboutPanel(context) {
       mayEdit: maySetTopic(conversation, roster.isLoaded && roster.hasOpenTopic),
       kind: conversation.room?.private ? "Private room" : "Public room",
       rules: rulesInWords(conversation),
-      scope: `This holds on all your devices.${conversation.isMuted ? " In this browser, the room is muted for a while." : ""}`,
+      scope: `This holds on all your devices.${conversation.isMuted ? " The room is also muted for a while." : ""}`,
       isMember: !conversation.isInvitation,
     };
     render(element, props, ({ topic, mayEdit, edit, kind, rules, isMember, ...own }) => {

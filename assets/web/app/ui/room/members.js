@@ -1,5 +1,6 @@
 // Lists the members of a room, and those who are invited or banned.
 
+import { absenceOf } from "../../model/away.js";
 import { isPresent } from "../../model/members.js";
 import { mayInvite } from "../../model/room-rights.js";
 import { userKey } from "../../protocol/bytes.js";
@@ -56,7 +57,7 @@ function rowProps(context, member) {
     key === model.me && "you",
     person?.bot && "bot",
     person?.disabled && "disabled",
-    person?.away && `away: ${person.away}`,
+    absenceOf(person),
   ];
   const isVoiced = conversation.room?.moderated && roster.isVoiced(member);
   return {

@@ -1,19 +1,10 @@
 // Shows below an urgent message who has answered it, with the buttons that answer and end it.
 
-import { acknowledge, callOff } from "../../model/urgent-answers.js";
-import { answersTo, callsIn, mayAcknowledge, mayCallOff } from "../../model/urgent.js";
+import { answersTo, callsIn } from "../../model/urgent.js";
 import { h } from "../dom.js";
-import { attempt } from "../notices.js";
 import { render } from "../render.js";
-import { restFocus } from "../typing.js";
-import { button, foreign } from "../widgets.js";
-
-/** The button goes away, and would take the focus with it. @param {() => Promise<unknown>} action */
-export function answerBy(action) {
-  if (document.activeElement instanceof HTMLButtonElement) document.activeElement.blur();
-  restFocus();
-  return attempt(action);
-}
+import { foreign } from "../widgets.js";
+import { buttonProps, buttonsView } from "./buttons.js";
 
 /**
  * @param {HTMLElement} element
@@ -24,16 +15,19 @@ export function answerBy(action) {
 export function drawAnswers(element, model, { chat, conversation }, seq) {
   const call = callsIn(model, conversation).find((one) => one.seq === seq);
   const props = {
-    groups: call ? answersTo(call) : [],
-    kind: call?.own?.isAwaited ? "button primary" : "button",
-    answer: call && mayAcknowledge(call) && (() => answerBy(() => acknowledge(chat, call))),
-    end: call && mayCallOff(model, call) && (() => answerBy(() => callOff(chat, call))),
+    lines: call ? answersTo(model, call) : [],
+    isSender: call?.sender === model.myName,
+    buttons: buttonProps(chat, element, call),
   };
-  render(element, props, ({ groups, kind, answer, end }) => [
-    ...groups.map(({ label, names }) =>
-      h("p", {}, h("b", {}, `${label}: `), foreign(names.join(", "))),
+  render(element, props, ({ lines, isSender, buttons }) => [
+    ...lines.map(({ label, text, isFailure }) =>
+      h(
+        "p",
+        { class: isFailure && (isSender ? "unreached own" : "unreached") },
+        h("b", {}, `${label}: `),
+        foreign(text),
+      ),
     ),
-    answer && button("Acknowledge", answer, { class: kind }),
-    end && button("Call off", end),
+    ...buttonsView(buttons),
   ]);
 }

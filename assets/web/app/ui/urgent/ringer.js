@@ -2,6 +2,8 @@
 
 import { pause } from "../../client/time.js";
 import { fetchMessage } from "../../model/history.js";
+import { continuationOf } from "../../model/outcomes.js";
+import { RingSchedule } from "../../model/ring-schedule.js";
 import { senderAndPlace } from "../../model/urgent.js";
 import { isWatched } from "../attention.js";
 import { announce } from "../notices.js";
@@ -18,12 +20,27 @@ const LEADING_MENTIONS = /^(?:@\S+\s+)+/;
 const TEXT_WAIT_MS = 2000;
 
 /** Pushes have the same tag, so that each replaces the other. @param {Call} call */
-const tagOf = ({ conversation, seq }) => `${TAG}${conversation.id}-${seq}`;
+const tagOf = ({ key }) => TAG + key;
+
+/** Reads an urgent message, or the alert that follows its mention line. @type {typeof fetchMessage} */
+async function fetchText(request, conversation, id) {
+  const message = await fetchMessage(request, conversation, id);
+  const next = message && continuationOf(message);
+  const rest = next && (await fetchMessage(request, conversation, next).catch(() => undefined));
+  return rest?.atMs === message?.atMs ? rest : message;
+}
 
 export class Ringer {
   #chat;
-  /** The keys are tags. @type {Map<string, {round: number, message?: Message}>} */
-  #rung = new Map();
+  #schedule = new RingSchedule();
+  #timer = 0;
+  /** @type {Call[]} */
+  #calls = [];
+  /**
+   * The messages that await the user, by tag, and the round in which each was last read.
+   * @type {Map<string, {round?: number, message?: Message, reading?: Promise<unknown>}>}
+   */
+  #awaiting = new Map();
   /** Pushes may have left notifications while the page was closed. */
   #hasStale = true;
 
@@ -35,7 +52,8 @@ export class Ringer {
   /** The text is empty until the message has loaded. @param {Call} call */
   textOf(call) {
     const loaded = call.conversation.timeline?.messages.find(({ seq }) => seq === call.seq);
-    const message = loaded ?? this.#rung.get(tagOf(call))?.message;
+    const message =
+      loaded && !continuationOf(loaded) ? loaded : this.#awaiting.get(tagOf(call))?.message;
     return message ? excerpt(message, false).replace(LEADING_MENTIONS, "") : "";
   }
 
@@ -45,40 +63,53 @@ export class Ringer {
     // Without a server the list may be empty, although the calls are still open.
     if (model && !status.server) return;
     const tags = calls.map(tagOf);
-    for (const tag of this.#rung.keys()) {
+    for (const tag of this.#awaiting.keys()) {
       if (tags.includes(tag)) continue;
-      this.#rung.delete(tag);
+      this.#awaiting.delete(tag);
       this.#hasStale = true;
     }
-    for (const call of calls) void this.#ring(call);
+    for (const tag of tags) if (!this.#awaiting.has(tag)) this.#awaiting.set(tag, {});
+    if (calls.length > 0) void this.#read(calls[0]);
+    const { call, isNew, waitMs } = this.#schedule.next(calls, performance.now());
+    clearTimeout(this.#timer);
+    if (waitMs) this.#timer = setTimeout(() => this.#chat.onChange(), waitMs);
+    this.#calls = calls;
+    // Somebody who is looking sees the bar appear.
+    if (call) void this.#ring(call, Boolean(isNew) && isWatched());
     // A server that is cut off does not know of calls that the others have pushed.
     const isUpToDate = !model || troubleSince === undefined;
     if (this.#hasStale && isUpToDate) this.#withdraw().catch(console.warn);
   }
 
-  /** @param {Call} call */
-  async #ring(call) {
-    const chat = this.#chat;
-    const { conversation, message: id, own } = call;
-    const tag = tagOf(call);
-    const rung = this.#rung.get(tag) ?? { round: 0 };
-    if (!id || !own || own.round <= rung.round) return;
-    // Somebody who is looking sees the bar appear.
-    const isSeen = rung.round === 0 && isWatched();
-    rung.round = own.round;
-    this.#rung.set(tag, rung);
-    const read = fetchMessage(chat.read, conversation, id).then((message) => {
-      rung.message = message;
-      chat.onChange();
-    });
-    await Promise.race([read.catch(() => {}), pause(TEXT_WAIT_MS)]);
-    if (!this.#rung.has(tag)) return;
+  /** Reads the text once in each round, since it may be edited. @param {Call} call */
+  #read(call) {
+    const entry = this.#awaiting.get(tagOf(call));
+    if (entry && call.message && entry.round !== call.own?.round) {
+      entry.round = call.own?.round;
+      entry.reading = fetchText(this.#chat.read, call.conversation, call.message).then(
+        (message) => {
+          entry.message = message;
+          this.#chat.onChange();
+        },
+        () => {},
+      );
+    }
+    return entry?.reading;
+  }
+
+  /** @type {(due: Call, isSeen: boolean) => Promise<void>} */
+  async #ring(due, isSeen) {
+    await Promise.race([this.#read(due), pause(TEXT_WAIT_MS)]);
+    // It may have ended or been merged meanwhile, but this notification also stands for the others.
+    const call = this.#calls.find(({ key }) => key === due.key) ?? this.#calls.at(0);
+    if (!call?.message) return;
+    const others = this.#calls.reduce((sum, { merged }) => sum + 1 + Number(merged), -1);
     const title = `${call.word}: ${senderAndPlace(call)}`;
-    const body = this.textOf(call);
+    const body = (others > 0 ? `(+${others} more waiting) ` : "") + this.textOf(call);
     announce(`${title}: ${body}`);
-    if (isSeen || !mayNotify(chat)) return;
-    const link = { id, conversation: conversation.id };
-    await notify(title, link, { body, tag, requireInteraction: true });
+    if (isSeen || !mayNotify(this.#chat)) return;
+    const link = { id: call.message, conversation: call.conversation.id };
+    await notify(title, link, { body, tag: tagOf(call), requireInteraction: true });
   }
 
   async #withdraw() {
@@ -87,7 +118,7 @@ export class Ringer {
     if (!isAllowed && !this.#chat.push?.isWanted) return;
     await inTurn(async (registration) => {
       for (const shown of await registration.getNotifications())
-        if (shown.tag.startsWith(TAG) && !this.#rung.has(shown.tag)) shown.close();
+        if (shown.tag.startsWith(TAG) && !this.#awaiting.has(shown.tag)) shown.close();
     });
   }
 }
