@@ -94,6 +94,11 @@ const fn of_attribute(attribute: &Attribute) -> Cause {
         Attribute::TestPush { .. } => Cause::Push(PushOp::Test),
         Attribute::Acknowledge { .. } => Cause::Push(PushOp::Acknowledge),
         Attribute::EndUrgent { .. } => Cause::Push(PushOp::CallOff),
+        Attribute::Take { .. } => Cause::Push(PushOp::Take),
+        Attribute::ConfirmDrill { .. } => Cause::Push(PushOp::ConfirmDrill),
+        Attribute::Mute { .. } => Cause::Push(PushOp::Mute),
+        Attribute::AwayUntil { .. } => Cause::Push(PushOp::Away),
+        Attribute::TeamMembers { .. } => Cause::Push(PushOp::ChangeShift),
     }
 }
 
@@ -104,6 +109,7 @@ const fn of_push(command: &PushCommand) -> Cause {
         PushCommand::NextRound { .. } => Cause::Push(PushOp::Urgent),
         PushCommand::Pause { .. } => Cause::Admin(AdminOp::PausePush),
         PushCommand::Drill(_) | PushCommand::End { .. } => Cause::Admin(AdminOp::Drill),
+        PushCommand::Team(_) => Cause::Admin(AdminOp::SetTeam),
     }
 }
 
@@ -166,7 +172,8 @@ const fn of_account(command: &AccountCommand) -> Cause {
             UserAction::ResetPassword { .. } => AdminOp::ResetPassword,
             UserAction::Revoke(_) => AdminOp::RevokeDevices,
             UserAction::SetOperator(_) | UserAction::SetEmergency(_) => AdminOp::Operator,
-            UserAction::SetHookLayout { .. } | UserAction::SetHookCalls { .. } => AdminOp::AddHook,
+            UserAction::SetHookLayout { .. } => AdminOp::AddHook,
+            UserAction::SetHookCalls { .. } => AdminOp::AddMonitor,
         }),
     }
 }

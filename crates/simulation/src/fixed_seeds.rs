@@ -52,6 +52,17 @@ pub(crate) const FIXED_SEEDS: &[FixedSeed] = &[
     seed("core_push_outages", "push-outages", 13)
         .features(&[Push])
         .faults(&[PushOutage, PushLines]),
+    seed("core_alert_storms", "alert-storms", 1).faults(&[Kill]).events(&[
+        "alerts:Storm",
+        "alerts:Growth",
+        "alerts:PartialRecovery",
+        "alerts:Flapping",
+        "alerts:Handover",
+        "admin:SetTeam",
+        "push:Merged",
+        "push:Take",
+        "drill:Confirmed",
+    ]),
     seed("core_crowded_disks", "crowded-disks", 1).features(&[Push]).faults(&[CrowdedDisks]),
     seed("core_damage", "damage", 12).features(&[Files]).faults(&[Damage]),
     seed("core_isolation", "lasting-faults", 10).features(&[PasswordLinks]).faults(&[Isolation]),

@@ -5,7 +5,10 @@ mod password_links;
 mod push;
 
 use crate::causes::cause_of;
-use crate::model::{Account, Cut, Entry, Id, Kind, Limits, Message, Opened, Person, Site, Token};
+use crate::model::{
+    Account, Acknowledgement, Cut, Entry, Id, Kind, Limits, Message, Metadata, Opened, Person,
+    Site, Token,
+};
 use crate::world::World;
 use crate::{machines, trace};
 use rustchat_chat::command::{AccountCommand, Command, RoomAction};
@@ -205,7 +208,22 @@ pub(crate) fn messages(run: &Run) -> impl Iterator<Item = Message> {
         kind: kind(body),
         text: String::from_utf8_lossy(body.data()).into_owned(),
         refers_to: body.refers_to.map(model_id),
+        metadata: metadata(body),
     })
+}
+
+fn metadata(body: &Body) -> Metadata {
+    let metadata = body.metadata();
+    let acknowledgements = metadata.acknowledgements.iter().map(|it| Acknowledgement {
+        seq: it.seq.0,
+        person: Person::named(&it.name),
+        is_taken: it.is_taken,
+    });
+    Metadata {
+        is_urgent: metadata.urgency.is_some(),
+        is_unanswered: metadata.is_unanswered,
+        acknowledgements: acknowledgements.collect(),
+    }
 }
 
 pub(crate) fn token_of(body: &Body) -> Option<Token> {

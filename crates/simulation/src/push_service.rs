@@ -2,7 +2,7 @@
 //! are not encrypted, so the model can read them.
 
 use crate::machines::Machine;
-use crate::model::Topic;
+use crate::model::{ROUND, Topic};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -42,13 +42,13 @@ pub(crate) struct PushService {
     tls: tls::Server,
 }
 
-/// The servers' settings. The times are short, so that a run sees all rounds of an urgent message.
+/// The servers' settings.
 pub(crate) fn config() -> PushConfig {
     PushConfig {
         is_on: true,
         hosts: Hosts::parse([ADDRESS.to_string()]).unwrap(),
         delay: Duration::from_secs(1),
-        urgent_interval: Duration::from_secs(3),
+        urgent_interval: ROUND,
         roots: Some(CERTIFICATE_FILE.into()),
         ..PushConfig::default()
     }

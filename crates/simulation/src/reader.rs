@@ -217,8 +217,9 @@ fn difference(got: &Message, applied: &Message, sight: Sight) -> Option<&'static
     if got.id != applied.id {
         return Some("it is another message");
     }
-    let is_same =
-        (got.kind, &got.text, got.refers_to) == (applied.kind, &applied.text, applied.refers_to);
+    let is_same = (got.kind, &got.text, got.refers_to)
+        == (applied.kind, &applied.text, applied.refers_to)
+        && got.metadata == applied.metadata;
     match sight {
         Sight::Shown if !is_same => Some("they may see it"),
         _ if got.kind == Kind::Tombstone => None,

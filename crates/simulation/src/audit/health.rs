@@ -21,8 +21,8 @@ pub(crate) const HEALING: Duration = Duration::from_secs(240);
 /// The time until an administrator restarts a server.
 const PATIENCE: Duration = Duration::from_secs(15);
 const STATUS_TIME: Duration = Duration::from_millis(900);
-/// These reasons stay for 15 minutes after the event.
-const PAST_EVENTS: [Reason; 2] = [Reason::Flapping, Reason::LinkTurnedDown];
+/// The first two reasons stay for 15 minutes after the event. The last depends on the users.
+const LASTING: [Reason; 3] = [Reason::Flapping, Reason::LinkTurnedDown, Reason::HookPagesNobody];
 
 /// The answers that `rustchat status` gets, on a machine that reaches every server.
 pub(crate) async fn status(cluster: &Cluster) -> (Vec<NodeReport>, Judgement) {
@@ -56,7 +56,7 @@ pub(crate) async fn heal(world: &'static World) {
         link(world).await;
     }
     for cluster in &world.clusters {
-        until(HEALING, async || problem(cluster, &PAST_EVENTS).await).await;
+        until(HEALING, async || problem(cluster, &LASTING).await).await;
         let voters = u32::try_from(cluster.servers().len()).unwrap();
         cluster.margin.set(Margin { copies: u32::MAX, voters, lost_disks: 0 });
         for server in cluster.servers() {
@@ -126,7 +126,7 @@ async fn mend(cluster: &Cluster, may_restart: bool) -> Option<String> {
         return Some(format!("{} is still {:?}", server.machine.name, server.standing.get()));
     }
     let of_links = [Reason::LinkDown, Reason::LinkStopped];
-    problem_in(cluster, &rows, &judgement, &[&PAST_EVENTS[..], &of_links].concat())
+    problem_in(cluster, &rows, &judgement, &[&LASTING[..], &of_links].concat())
 }
 
 /// A server that has missed the admission of another one must find that in its `nodes.conf`.

@@ -59,6 +59,7 @@ pub(crate) async fn run(world: &'static World, auditor: &'static Machine) {
     })
     .await;
     for cluster in &world.clusters {
+        notifications::check_status(world, cluster).await;
         read_everything(world, cluster, auditor).await;
         let problem = || format!("{} cannot be verified", cluster.site);
         until(HEALING, async || (health::verify(cluster).await != Some(true)).then(problem)).await;

@@ -1,7 +1,7 @@
 //! Shows the model each request to the push service, together with the faults that may excuse it,
 //! and limits the wait for a push that is due.
 
-use super::health::HEALING;
+use super::health::{HEALING, status};
 use crate::cluster::{Cluster, Server};
 use crate::machines;
 use crate::model::{Floor, History, Notification, Subject, Topic};
@@ -11,6 +11,7 @@ use crate::trace;
 use crate::wait::until;
 use crate::world::World;
 use rustchat_chat::text::message_link::MessageLink;
+use rustchat_report::reason::Reason;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
@@ -81,12 +82,24 @@ pub(crate) async fn settle(world: &World) {
     let backlog = |cluster: &&Cluster| {
         let mut model = world.model.borrow_mut();
         let (history, arrivals) = model.with_arrivals(cluster.site);
-        if let Some(call) = history.push.calls.all.values().find(|call| call.record.is_open) {
-            return Some(format!("{:?} does not end: {:?}", call.message, call.record));
+        if let Some(page) = history.push.pages.all.values().find(|page| page.record.is_open) {
+            return Some(format!("{:?} does not end: {:?}", page.message, page.record));
         }
         arrivals.missing(history).first().map(|owed| format!("no push comes: {owed:?}"))
     };
     until(HEALING, async || world.clusters.iter().find_map(backlog)).await;
+}
+
+/// `status` reports an urgent webhook that can page none of its recipients.
+pub(super) async fn check_status(world: &World, cluster: &Cluster) {
+    until(HEALING, async || {
+        let room = world.model.borrow().at(cluster.site).room_of_unheard_hook()?;
+        let (_, judgement) = status(cluster).await;
+        let is_reported = judgement.reasons.contains(&Reason::HookPagesNobody);
+        (!is_reported)
+            .then(|| format!("a webhook in c{room} pages nobody, and status does not say so"))
+    })
+    .await;
 }
 
 impl Watch {
@@ -105,20 +118,27 @@ impl Watch {
         let mut model = self.world.model.borrow_mut();
         let (history, arrivals) = model.with_arrivals(self.cluster.site);
         let field = |name: &str| request[name].as_str().unwrap();
-        let subject = subject_of(history, field("sequence_id"), field("click"));
+        let subject = subject_of(history, field("sequence_id"), field("title"), field("click"));
         let notification = Notification {
             topic: Topic(field("topic").parse().unwrap()),
             id: field("sequence_id").to_owned(),
             subject: subject.unwrap_or_else(|| fail!("a push leads to no message: {request}")),
-            text: request.to_string(),
+            text: format!("{} {}", field("title"), field("message")),
+            is_merged: field("message").starts_with("(+"),
+            drill_code: field("message")
+                .rsplit_once("ack ")
+                .and_then(|(_, code)| code.get(..6)?.parse().ok()),
             server,
             floor,
         };
-        if let Err(why) = arrivals.check(history, &notification, is_late) {
+        if let Err(why) = arrivals.check(history, &notification, now, is_late) {
             fail!("notification: {why}: {notification:?}");
         }
         if !matches!(outage, Some(Outage::Unavailable | Outage::Throttling)) {
             trace::record_event("push:Delivered");
+            if notification.is_merged {
+                trace::record_event("push:Merged");
+            }
             arrivals.add(history, notification, now);
         }
         if is_late || outage == Some(Outage::Silent) || now < self.troubled_at.get() + IN_FLIGHT {
@@ -204,7 +224,7 @@ impl Watch {
     }
 }
 
-fn subject_of(history: &History, id: &str, click: &str) -> Option<Subject> {
+fn subject_of(history: &History, id: &str, title: &str, click: &str) -> Option<Subject> {
     let words = Vec::from_iter(id.split('-'));
     let place = || Some((words.get(1)?.parse().ok()?, words.get(2)?.parse().ok()?));
     let linked = || {
@@ -215,6 +235,8 @@ fn subject_of(history: &History, id: &str, click: &str) -> Option<Subject> {
     };
     match words[0] {
         "test" => Some(Subject::Test),
+        "unanswered" => place().map(Subject::Unanswered),
+        "urgent" if title.starts_with("DRILL") => place().map(Subject::Drill),
         "urgent" => linked().map(Subject::Urgent),
         _ if click.ends_with('/') => place().map(Subject::Unreadable),
         _ => linked().map(Subject::Unread),

@@ -32,7 +32,7 @@ pub(crate) struct Conversation {
     /// For each deleted message, the seq of its first deletion.
     deletions: BTreeMap<u64, u64>,
     mentions: Vec<(u64, Person)>,
-    /// Those in the entry that renames the person: it does not tell which came first.
+    /// Those in the entry that renames the person or changes a team, since their order is unknown.
     pub(super) unsure_mentions: BTreeSet<(u64, Person)>,
     /// The seqs that a deletion changed after the entry of a restored backup. It may have reached
     /// the backup while that was written.
@@ -75,10 +75,13 @@ impl Conversation {
 
     /// Whether a message is a direct one of this person, or mentions them while they are a member.
     pub(super) fn addresses(&self, seq: u64, person: Person) -> bool {
+        self.had_member(seq, person) && (self.room.is_none() || self.is_mentioned(seq, person))
+    }
+
+    pub(super) fn had_member(&self, seq: u64, person: Person) -> bool {
         let Some(room) = &self.room else { return self.has_member(person) };
         let mut stays = room.stays.iter().filter(|it| it.person == person && it.joined < seq);
-        self.is_mentioned(seq, person)
-            && stays.any(|stay| stay.ended.is_none_or(|(ended, _)| seq < ended))
+        stays.any(|stay| stay.ended.is_none_or(|(ended, _)| seq < ended))
     }
 
     pub(super) fn is_mentioned(&self, seq: u64, person: Person) -> bool {

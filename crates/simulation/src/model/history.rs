@@ -5,7 +5,7 @@ use super::losses::Losses;
 use super::message::{Id, Kind, Message};
 use super::names::{Person, Site, Token, room_number};
 use super::password_links::{LinkFacts, PasswordLinks};
-use super::push::{Facts, Push, Step};
+use super::push::{Facts, Push, Roster, Teams};
 use super::room::Room;
 use super::verdict::{Sight, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,6 +38,13 @@ pub(crate) struct Entry {
     /// `None` in a run without push.
     pub push: Option<Facts>,
     pub password_links: LinkFacts,
+}
+
+impl Entry {
+    /// All teams, if the entry changes one.
+    fn teams(&self) -> Option<&Teams> {
+        self.push.as_ref()?.teams.as_ref()
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -235,16 +242,16 @@ impl History {
             self.cut(index, cut, all_bytes.unwrap_or(0), entry.sets_limit)?;
         }
         if let Some(facts) = &entry.push {
-            let active = self.accounts.iter().filter(|(_, it)| it.is_active && !it.is_deleted);
-            let deleted = self.accounts.iter().filter(|(_, it)| it.is_deleted);
-            self.push.append(&Step {
-                deleted: deleted.map(|(person, _)| *person).collect(),
-                index,
-                messages: &entry.messages,
-                facts,
-                conversations: &self.conversations,
-                active: active.map(|(person, _)| *person).collect(),
-            })?;
+            let accounts = self.accounts.iter().filter(|(_, it)| !it.is_deleted);
+            let roster = Roster {
+                names: accounts.clone().map(|(person, it)| (*person, it.name.clone())).collect(),
+                active: accounts
+                    .filter(|(_, it)| it.is_active)
+                    .map(|(person, _)| *person)
+                    .collect(),
+                ..self.push.roster.clone()
+            };
+            self.push.append(index, facts, &entry.messages, &self.conversations, roster)?;
         }
         self.entries.insert(index, entry);
         Ok(())
@@ -300,7 +307,9 @@ impl History {
             }
             Opened::Direct(_) | Opened::Room { .. } => {}
         }
-        let unsure = mentioned.iter().filter(|person| renamed.contains_key(person));
+        let unsure = mentioned
+            .iter()
+            .filter(|person| renamed.contains_key(person) || entry.teams().is_some());
         conversation.unsure_mentions.extend(unsure.map(|person| (message.seq, *person)));
         conversation.append(message.clone(), mentioned, entry.is_sharded || is_imported)
     }
@@ -309,14 +318,39 @@ impl History {
         self.conversations.iter().filter_map(|(id, it)| Some((*id, it.room.as_ref()?)))
     }
 
+    /// The room of an urgent webhook that addresses no member with a subscription.
+    pub(crate) fn room_of_unheard_hook(&self) -> Option<u64> {
+        let roster = &self.push.roster;
+        let mut hooks = roster.hooks.values().filter(|_| self.push.paused.is_none());
+        hooks.find_map(|hook| {
+            let room = self.conversations.get(&hook.room)?.own_room()?;
+            let is_in_use = !room.is_archived && room.members().next().is_some();
+            let is_heard =
+                roster.subscribed.iter().any(|it| room.has(*it) && roster.includes(hook, *it));
+            (is_in_use && !is_heard).then_some(hook.room)
+        })
+    }
+
     fn mentioned(&self, message: &Message, entry: &Entry, renamed: &FormerNames) -> Vec<Person> {
         if message.kind != Kind::Text {
             return Vec::new();
         }
         let words = message.text.split_whitespace();
         let names = words.filter_map(|word| word.strip_prefix('@')?.split('@').next());
+        // Only a cluster's own users and bots can mention its teams.
+        let is_local = match message.sender {
+            Some(sender) => self.accounts.contains_key(&sender),
+            None => !matches!(entry.opened[&message.conversation], Opened::Copy { .. }),
+        };
+        let known = &self.push.roster.teams;
+        let may_be_in_team = |name: &str, person: &Person| match entry.teams() {
+            Some(teams) => teams.contains_key(name) || known.contains_key(name),
+            None => known.get(name).is_some_and(|team| team.contains(person)),
+        };
         let is_meant = |name: &str, person: &Person, account: &Account| {
-            let is_named = name == account.name || renamed.get(person).is_some_and(|it| it == name);
+            let is_named = name == account.name
+                || renamed.get(person).is_some_and(|it| it == name)
+                || (is_local && may_be_in_team(name, person));
             name == "all" || (is_named && Some(*person) != message.sender)
         };
         let meant = |name| self.accounts.iter().filter(move |(who, it)| is_meant(name, who, it));

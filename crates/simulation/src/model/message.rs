@@ -32,6 +32,22 @@ pub(crate) struct Message {
     pub kind: Kind,
     pub text: String,
     pub refers_to: Option<Id>,
+    pub metadata: Metadata,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Metadata {
+    /// Also true for a drill.
+    pub is_urgent: bool,
+    pub is_unanswered: bool,
+    pub acknowledgements: Vec<Acknowledgement>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Acknowledgement {
+    pub seq: u64,
+    pub person: Option<Person>,
+    pub is_taken: bool,
 }
 
 impl std::fmt::Debug for Message {
@@ -44,9 +60,17 @@ impl std::fmt::Debug for Message {
 }
 
 impl Message {
+    pub(crate) const fn place(&self) -> (u64, u64) {
+        (self.conversation, self.seq)
+    }
+
+    pub(super) const fn is_from_system(&self) -> bool {
+        self.id.group == u16::MAX
+    }
+
     /// Also true for the tombstone of a note.
     pub(super) fn is_note(&self) -> bool {
-        self.kind == Kind::Note || (self.kind == Kind::Tombstone && self.id.group == u16::MAX)
+        self.kind == Kind::Note || (self.kind == Kind::Tombstone && self.is_from_system())
     }
 
     /// Whether it changes another message.

@@ -17,10 +17,13 @@ mod verdict;
 pub(crate) use conversation::Conversation;
 pub(crate) use history::{Account, Cut, Entry, Floor, History, Limits, Opened};
 pub(crate) use losses::Loss;
-pub(crate) use message::{File, Id, Kind, Message};
+pub(crate) use message::{Acknowledgement, File, Id, Kind, Message, Metadata};
 pub(crate) use names::{Person, Site, Token, room_number};
-pub(crate) use notifications::{Arrivals, Notification, Subject};
-pub(crate) use push::{Change, Facts, Level, Marker, Record, Topic};
+pub(crate) use notifications::{Arrivals, Notification, ROUND, Subject};
+pub(crate) use push::{
+    Audience, Change, Cover, Facts, GroupReport, Level, Marker, Page, Record, Source, Topic,
+    WRONG_CODE,
+};
 pub(crate) use room::Room;
 pub(crate) use verdict::{Sight, Verdict};
 

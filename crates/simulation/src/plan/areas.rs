@@ -27,6 +27,7 @@ pub(crate) const AREAS: &[Area] = &[
     Area::new("offline-leader", 1, |seed| push(seed, Mix::none().with(Fault::OfflineLeader, 1))),
     Area::new("push-outages", 1, push_during_faults),
     Area::new("push-restores", 1, push_after_disasters),
+    Area::new("alert-storms", 2, alert_storms),
     Area::new("three-clusters", 8, three_clusters),
     Area::new("power-cuts", 3, power_cuts),
     Area::new("slow-follower", 4, slow_lines),
@@ -481,6 +482,28 @@ fn push_during_faults(seed: Stream) -> Plan {
     let faults =
         seed.mix("faults", &usual, 0.4, |_| 1).with(Fault::PushOutage, 6).with(Fault::PushLines, 4);
     push(seed, faults)
+}
+
+/// Monitors page a team whose members change, while servers and the push service sometimes fail.
+fn alert_storms(seed: Stream) -> Plan {
+    use Fault::{Kill, Partition, PushOutage, Transfer};
+    let plan = push(seed, seed.mix("faults", &[Kill, Partition, PushOutage, Transfer], 0.4, |_| 1));
+    Plan {
+        rounds: vec![Duration::from_secs(60)],
+        admin_pause: Duration::from_secs(2),
+        fault_pause: Duration::from_secs(12),
+        admin_ops: plan
+            .admin_ops
+            .plus(AdminOp::AddMonitor, 24)
+            .plus(AdminOp::SetTeam, 12)
+            .plus(AdminOp::RevokeHook, 1),
+        push_ops: plan
+            .push_ops
+            .with_all(seed.mix("responses", PushOp::ALL, 1.0, |_| 1))
+            .plus(PushOp::WriteAck, 8)
+            .plus(PushOp::ConfirmDrill, 8),
+        ..plan
+    }
 }
 
 fn push_after_disasters(seed: Stream) -> Plan {

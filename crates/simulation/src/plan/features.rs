@@ -127,7 +127,10 @@ impl Feature {
             Self::Push => {
                 plan.clusters.iter_mut().for_each(|cluster| cluster.has_push = true);
                 let pauses = seed.mix("admin_ops", &[AdminOp::PausePush], 0.3, |_| 1);
-                plan.admin_ops = plan.admin_ops.with_all(pauses).with(AdminOp::Drill, 8);
+                let on_call =
+                    seed.mix("admin_ops", &[AdminOp::SetTeam, AdminOp::AddMonitor], 0.6, |_| 4);
+                plan.admin_ops =
+                    plan.admin_ops.with_all(pauses).with_all(on_call).with(AdminOp::Drill, 8);
                 plan.user_ops = plan.user_ops.with(UserOp::Mark, 6);
                 let usual = seed.mix("push_ops", PushOp::ALL, 0.8, |_| 1);
                 plan.push_ops = usual.plus(PushOp::Subscribe, 30).plus(PushOp::Urgent, 6);

@@ -77,11 +77,19 @@ choices! {
         Unsubscribe,
         Test,
         Urgent,
+        Mute,
+        Away,
+        /// Replaces the members of the team.
+        ChangeShift,
+        ConfirmDrill,
         /// This and the following ones refer to an urgent message.
         Acknowledge,
         Reply,
         React,
+        /// Writes `ack`, `ack all` or `take`, with or without the sender's name.
         WriteAck,
+        Take,
+        EditRecipients,
         CallOff,
         Delete,
     }
@@ -146,6 +154,9 @@ choices! {
         Drill,
         /// Pauses push, and resumes it after a few seconds.
         PausePush,
+        SetTeam,
+        /// Adds an urgent webhook, and a monitor that reports alerts to it.
+        AddMonitor,
     }
 }
 
@@ -156,7 +167,11 @@ impl AdminOp {
             Self::AddHook | Self::Retention => 8,
             Self::CreateRoom | Self::Trust | Self::Verify => 3,
             // Only the seeds with their feature have these.
-            Self::Drill | Self::PausePush | Self::PasswordLink => 0,
+            Self::Drill
+            | Self::PausePush
+            | Self::SetTeam
+            | Self::AddMonitor
+            | Self::PasswordLink => 0,
             _ => 1,
         }
     }

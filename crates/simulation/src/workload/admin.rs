@@ -1,8 +1,10 @@
 //! An administrator's changes of rooms, users, limits and links. Changes of the servers are faults.
 
-use super::arguments::{PASSWORD, anybody, choose_privacy, name_at, new_room_name, other_name};
+use super::arguments::{
+    PASSWORD, TEAM, anybody, choose_privacy, name_at, new_room_name, other_name, some_names,
+};
 use super::device::INVITATION;
-use super::{hooks, password_links};
+use super::{alerts, hooks, password_links};
 use crate::audit::health;
 use crate::chance::{around, in_range, one_in, pick, random, scoped, seconds, weighted};
 use crate::cluster::Cluster;
@@ -141,6 +143,13 @@ async fn perform(world: &'static World, cluster: &'static Cluster, op: AdminOp) 
             world.last(seconds(1.0, 8.0)).await;
             ("/v1/push", json!({ "paused": false }))
         }
+        AdminOp::SetTeam => {
+            let members = if one_in(8) { Vec::new() } else { some_names(world, site) };
+            let set = json!({ "order": "set", "team": TEAM, "members": members, "empty_ok": true });
+            cluster.command("/v1/teams", set).await?;
+            ("/v1/teams", json!({ "order": "allow", "team": TEAM, "user": user }))
+        }
+        AdminOp::AddMonitor => return alerts::add(world, cluster, room?).await,
         AdminOp::Scrub => ("/v1/retention/scrub", json!({})),
         AdminOp::Verify => return health::verify(cluster).await.map(Value::Bool),
         AdminOp::AddHook => return hooks::add(world, cluster, room?).await,

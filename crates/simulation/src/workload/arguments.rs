@@ -10,6 +10,9 @@ pub(crate) const PASSWORD: &str = "correct horse";
 /// Each text has one of these, for searches.
 pub(crate) const WORDS: [&str; 2] = ["alpha", "bravo"];
 
+/// The name of each cluster's team.
+pub(super) const TEAM: &str = "oncall";
+
 /// Somebody's present name, as it is written in this cluster.
 pub(super) fn name_at(world: &World, site: Site, person: Person) -> String {
     let model = world.model.borrow();
@@ -23,6 +26,14 @@ pub(super) fn name_at(world: &World, site: Site, person: Person) -> String {
 pub(super) fn anybody(world: &World, site: Site) -> Person {
     let people = world.devices.iter().map(|device| device.person);
     pick(people.filter(|person| person.site() == site || world.is_linked.get())).unwrap()
+}
+
+/// The names of one or two people of this cluster.
+pub(super) fn some_names(world: &World, site: Site) -> Vec<String> {
+    let people = world.devices.iter().map(|it| it.person).filter(|it| it.site() == site);
+    let mut chosen = Vec::from_iter((0..in_range(1..3)).filter_map(|_| pick(people.clone())));
+    chosen.dedup();
+    chosen.into_iter().map(|person| name_at(world, site, person)).collect()
 }
 
 pub(super) fn new_room_name(world: &World, site: Site) -> String {

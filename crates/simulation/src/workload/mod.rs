@@ -1,6 +1,7 @@
 //! Everything that users, programs and administrators do.
 
 mod admin;
+mod alerts;
 mod arguments;
 mod device;
 mod files;

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The conversation and seq of a message.
 pub(crate) type Place = (u64, u64);
 pub(crate) type Device = [u8; 16];
+pub(crate) type Teams = BTreeMap<String, BTreeSet<Person>>;
 
 /// The number in an endpoint's URL. Each subscription has its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,12 +20,39 @@ pub(crate) struct Facts {
     /// A recovery raises it.
     pub generation: u64,
     pub at_ms: u64,
+    pub commands: usize,
     /// The granted requests of users, each with the ID by which a repeated one is recognised.
     pub requests: Vec<([u8; 16], Change)>,
     pub changes: Vec<Change>,
     pub markers: Vec<(Person, u64, Marker)>,
-    /// The servers' records, which the model judges.
+    /// All teams, if one has changed.
+    pub teams: Option<Teams>,
+    /// The settings of the urgent webhooks that may have changed.
+    pub hooks: BTreeMap<Device, Audience>,
+    /// The records that the entry wrote. The model checks this field and the next two.
     pub records: BTreeMap<Place, Record>,
+    /// All open records, each with the people whom it names as unreachable.
+    pub open: BTreeMap<Place, BTreeSet<Person>>,
+    /// For each of `hooks`, its firing alerts by number.
+    pub alerts: BTreeMap<Device, BTreeMap<u32, Cover>>,
+}
+
+/// Whom a webhook is set to page.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Audience {
+    pub room: u64,
+    pub is_everybody: bool,
+    pub people: BTreeSet<Person>,
+    pub teams: Vec<String>,
+}
+
+/// The seqs of a firing alert's messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Cover {
+    /// The message with which it started paging.
+    pub origin: u64,
+    /// The message that pages for it now. `None` once the origin is deleted, taken or cancelled.
+    pub page: Option<u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,12 +63,21 @@ pub(crate) enum Change {
         topic: Topic,
         with_text: bool,
     },
-    /// A logout has this effect, too.
+    Revoke(Device),
     Unsubscribe(Device),
     Test(Device),
     Pause(bool),
     Acknowledge(Place, Person),
-    CallOff(Place),
+    Take(Place, Person),
+    Cancel(Place),
+    /// With a drill's code.
+    Confirm(Person, u32),
+    /// The person mutes a conversation, or without one, is away.
+    Quiet {
+        person: Person,
+        conversation: Option<u64>,
+        until_ms: u64,
+    },
 }
 
 /// How far a person has got in a conversation, and what they want to be told of.
@@ -50,6 +87,7 @@ pub(crate) struct Marker {
     pub level: Level,
     /// Used only in copies of rooms, where users join and leave before the owner announces it.
     pub is_member: bool,
+    pub is_owner: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -63,10 +101,15 @@ pub(crate) enum Level {
 /// The state of an urgent message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Record {
+    pub sender: String,
+    pub began_ms: u64,
+    pub ended_ms: u64,
     pub is_open: bool,
     pub round: u32,
     pub last_round: u32,
-    /// How often each recipient was rung.
-    pub rings: BTreeMap<Person, u32>,
+    /// The last round of each recipient.
+    pub rounds: BTreeMap<Person, u32>,
     pub acknowledged: BTreeSet<Person>,
+    /// Those who have passed it, if it is a drill.
+    pub proven: BTreeSet<Person>,
 }

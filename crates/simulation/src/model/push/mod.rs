@@ -1,16 +1,31 @@
 //! The subscriptions and urgent messages of a cluster, as they follow from its log.
+//!
+//! Everyone whom an urgent message addresses is paged until they act on that message, or it ends.
+//! Anyone who cannot be paged is named. Load merges pages, and never drops one.
 
-mod calls;
+mod alerts;
 mod facts;
+mod page;
+mod pages;
+mod responses;
+mod step;
 
-pub(crate) use calls::Step;
-pub(crate) use facts::{Change, Facts, Level, Marker, Place, Record, Topic};
+pub(crate) use alerts::GroupReport;
+pub(crate) use facts::{
+    Audience, Change, Cover, Facts, Level, Marker, Place, Record, Teams, Topic,
+};
+pub(crate) use page::{Page, Source};
+pub(crate) use responses::WRONG_CODE;
+pub(super) use step::Roster;
 
+use super::conversation::Conversation;
+use super::message::Message;
 use super::names::Person;
 use super::verdict::Verdict;
-use calls::Calls;
 use facts::Device;
+use pages::Pages;
 use std::collections::{BTreeMap, BTreeSet};
+use step::Step;
 
 /// Its times are log indexes.
 #[derive(Clone, Debug)]
@@ -25,10 +40,20 @@ pub(crate) struct Subscription {
     pub is_renewed: bool,
 }
 
+/// The end of a mute or an absence, as one entry has set it.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Quiet {
+    pub index: u64,
+    pub until_ms: u64,
+}
+
 #[derive(Clone, Default)]
 pub(crate) struct Push {
     pub subscriptions: BTreeMap<Topic, Subscription>,
-    pub calls: Calls,
+    pub pages: Pages,
+    pub roster: Roster,
+    /// The log time of the last entry.
+    pub now_ms: u64,
     /// The entry since which push is paused.
     pub paused: Option<u64>,
     /// The entries of resumptions.
@@ -37,14 +62,25 @@ pub(crate) struct Push {
     pub(super) began: u64,
     /// By person and conversation, each with its entry.
     markers: BTreeMap<(Person, u64), Vec<(u64, Marker)>>,
+    /// By person and muted conversation. Absences have no conversation.
+    quiet: BTreeMap<(Person, Option<u64>), Vec<Quiet>>,
     granted: BTreeSet<[u8; 16]>,
     cluster: Option<[u8; 16]>,
     generation: u64,
 }
 
 impl Push {
-    pub(super) fn append(&mut self, step: &Step<'_>) -> Verdict {
-        let Step { index, facts, .. } = *step;
+    /// `roster` is the previous one with the accounts as they are after the entry.
+    pub(super) fn append(
+        &mut self,
+        index: u64,
+        facts: &Facts,
+        messages: &[Message],
+        conversations: &BTreeMap<u64, Conversation>,
+        roster: Roster,
+    ) -> Verdict {
+        let before = std::mem::replace(&mut self.roster, roster);
+        self.now_ms = facts.at_ms;
         let is_restored = self.cluster.replace(facts.cluster).is_some_and(|it| it != facts.cluster);
         if is_restored {
             self.change(index, Change::Pause(true));
@@ -52,7 +88,7 @@ impl Push {
         if is_restored || self.generation != facts.generation {
             self.generation = facts.generation;
             self.began = index;
-            self.calls.call_off_all();
+            self.pages.cancel_all();
         }
         let requests = facts.requests.iter().filter(|(id, _)| self.granted.insert(*id));
         let changes: Vec<_> = requests.map(|(_, it)| it).chain(&facts.changes).copied().collect();
@@ -61,11 +97,53 @@ impl Push {
             self.markers.entry((*person, *conversation)).or_default().push((index, *marker));
         }
         for disabled in
-            self.subscriptions.values_mut().filter(|it| !step.active.contains(&it.person))
+            self.subscriptions.values_mut().filter(|it| !self.roster.active.contains(&it.person))
         {
             disabled.ended.get_or_insert(index);
         }
-        self.calls.append(step, &changes)
+        self.update_roster(facts);
+        self.pages.append(&Step {
+            index,
+            messages,
+            facts,
+            changes: &changes,
+            conversations,
+            before: &before,
+            after: &self.roster,
+        })
+    }
+
+    fn update_roster(&mut self, facts: &Facts) {
+        let is_away = |person: &Person| {
+            self.quiet_since(*person, None, u64::MAX).any(|it| facts.at_ms < it.until_ms)
+        };
+        self.roster.away = self.roster.names.keys().copied().filter(is_away).collect();
+        let working =
+            self.subscriptions.values().filter(|it| it.ended.is_none() && self.paused.is_none());
+        self.roster.subscribed = working.map(|it| it.person).collect();
+        self.roster.hooks.extend(facts.hooks.clone());
+        if let Some(teams) = &facts.teams {
+            self.roster.teams.clone_from(teams);
+        }
+        for &(person, room, marker) in &facts.markers {
+            if marker.is_owner {
+                self.roster.owners.insert((room, person));
+            } else {
+                self.roster.owners.remove(&(room, person));
+            }
+        }
+    }
+
+    /// A person's mute or absence at this entry, and all later ones.
+    pub(super) fn quiet_since(
+        &self,
+        person: Person,
+        conversation: Option<u64>,
+        index: u64,
+    ) -> impl Iterator<Item = Quiet> {
+        let all = self.quiet.get(&(person, conversation)).map_or(&[][..], Vec::as_slice);
+        let (earlier, later) = all.split_at(all.partition_point(|it| it.index <= index));
+        [earlier.last().copied().unwrap_or_default()].into_iter().chain(later.iter().copied())
     }
 
     fn change(&mut self, index: u64, change: Change) {
@@ -97,7 +175,22 @@ impl Push {
                 self.paused = None;
                 self.resumed.push(index);
             }
-            Change::Acknowledge(..) | Change::CallOff(_) => {}
+            Change::Revoke(device) => {
+                self.roster.hooks.remove(&device);
+                self.change(index, Change::Unsubscribe(device));
+            }
+            Change::Quiet { person, conversation, mut until_ms } => {
+                let all = self.quiet.entry((person, conversation)).or_default();
+                // A time in the past ends the quiet period now.
+                if until_ms <= self.now_ms {
+                    until_ms = all.last().map_or(0, |it| it.until_ms.min(self.now_ms));
+                }
+                all.push(Quiet { index, until_ms });
+            }
+            Change::Acknowledge(..)
+            | Change::Take(..)
+            | Change::Cancel(_)
+            | Change::Confirm(..) => {}
         }
     }
 
