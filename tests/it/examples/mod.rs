@@ -91,7 +91,7 @@ fn chat(shell: &mut Shell) {
     shell.open("chat").wait_for(SOON, "the deploy is done");
     shell.set("4be1…-0-7", json(shell, "search trace.log")["id"].as_str().unwrap());
     shell.run("download, search, export, irc add, irc list, irc revoke, devices list");
-    shell.run("ntfy subscribe, ntfy test, ntfy show, ntfy off");
+    shell.run("ntfy subscribe, ntfy test, ntfy show, ntfy off, offduty");
     let other = "devices --user alice --state other";
     let devices = json(shell, other)["devices"].take();
     let own = devices.as_array().unwrap().iter().find(|device| device["this"] == true).unwrap();
@@ -101,7 +101,9 @@ fn chat(shell: &mut Shell) {
 
 fn rooms_and_limits(shell: &mut Shell) {
     shell.run("rooms list, rooms set, rooms members, rooms role, rooms archive, rooms unarchive");
-    shell.run("hook add, hook list, hook layout, hook revoke, bot add, bot token");
+    shell.run("hook add, hook set, hook test, hook list, hook layout, hook revoke");
+    shell.run("bot add, bot token");
+    shell.run("team set, team list, team allow, team disallow, team delete");
     shell.run("push status, push pause, push resume");
     // Nobody answers.
     shell.set("--within 10m", "--within 1s");

@@ -3,8 +3,6 @@
 use super::{ALERT, Hooked, deliver};
 use crate::harness::Cluster;
 use serde_json::{Value, json};
-use std::io::{Read, Write};
-use std::net::TcpStream;
 
 fn add<'a>(options: &[&'a str]) -> Vec<&'a str> {
     [&["hook", "add", "ops", "--name", "alerts"][..], options].concat()
@@ -20,8 +18,11 @@ fn an_alert_calls_once_until_it_is_resolved() {
     };
     let urgent = path_of(&["--mention", "@Alice,alice", "--urgent"]);
     let quiet = path_of(&["--mention", "all"]);
-    let grown = ALERT.replace("db2", "db3");
-    for body in [ALERT, ALERT, &grown, &ALERT.replace("firing", "resolved"), ALERT] {
+    let reworded = ALERT.replace("97%", "98%");
+    let grown = ALERT.replace(r#""resolved""#, r#""firing""#);
+    for body in
+        [ALERT, ALERT, &reworded, &grown, ALERT, &ALERT.replace("firing", "resolved"), ALERT]
+    {
         deliver(hooked.address(1), &urgent, "", body);
     }
     let part = |name: &str, content: &str| {
@@ -39,6 +40,8 @@ fn an_alert_calls_once_until_it_is_resolved() {
     let texts = hooked.texts(1);
     let rings = "[!urgent] @alice\n[FIRING";
     let beginnings = [
+        rings,
+        "@alice\n[FIRING",
         rings,
         "@alice\n[FIRING",
         "[RESOLVED",
@@ -75,7 +78,12 @@ fn somebody_whom_a_hook_cannot_call_is_refused_or_listed() {
     assert!(cluster.done(&["hook", "list"]).contains("calls alice urgently; cannot call bob"));
     let list: Value = serde_json::from_str(&cluster.done(&["hook", "list", "--json"])).unwrap();
     let calls: Vec<_> = list["hooks"].as_array().unwrap().iter().map(|it| &it["calls"]).collect();
-    let expected = json!({ "mention": ["alice"], "absent": ["bob"], "urgent": true });
+    let unreached = json!([
+        { "name": "bob", "cause": "disabled", "reason": "disabled" },
+        { "name": "alice", "cause": "no_subscription", "reason": "no push" },
+    ]);
+    let expected = json!({ "mention": ["alice"], "absent": ["bob"], "urgent": true,
+        "unreached": unreached, "more_unreached": 0 });
     assert_eq!(calls, [&Value::Null, &expected]);
 }
 
@@ -84,12 +92,6 @@ fn somebody_whom_a_hook_cannot_call_is_refused_or_listed() {
 fn an_urgent_marker_in_a_request_is_posted_with_a_warning() {
     let hooked = Hooked::start(Cluster::of(1));
     let text = "[!urgent] @alice";
-    let mut stream = TcpStream::connect(hooked.address(1)).unwrap();
-    stream.set_read_timeout(Some(super::SOON)).unwrap();
-    let headers = format!("Host: chat\r\nContent-Length: {}", text.len());
-    write!(stream, "POST {} HTTP/1.1\r\n{headers}\r\n\r\n{text}", hooked.path).unwrap();
-    let mut response = String::new();
-    stream.read_to_string(&mut response).unwrap();
-    assert!(response.contains("\nrustchat-warning: ") && response.ends_with("\nok"), "{response}");
+    assert!(hooked.warning(text).contains("--urgent"));
     assert_eq!(hooked.texts(1), [text]);
 }

@@ -6,12 +6,15 @@ mod calls;
 mod ports;
 mod posts;
 mod senders;
+mod settings;
 
 use crate::harness::{ChatProcess, Cluster, wait_until};
 use crate::rooms::create;
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
+
+pub use senders::daemon;
 
 const SOON: Duration = Duration::from_secs(15);
 const PORT: u16 = 7443;

@@ -95,7 +95,7 @@ fn slack_sdk_posts_texts_blocks_and_attachments() {
 }
 
 /// Runs a program with this configuration, in JSON, which is YAML too.
-fn daemon(home: &Path, name: &str, config: &serde_json::Value, options: &[&str]) -> Guard {
+pub fn daemon(home: &Path, name: &str, config: &serde_json::Value, options: &[&str]) -> Guard {
     let file = format!("{name}.yml");
     fs::write(home.join(&file), config.to_string()).unwrap();
     let log = File::create(home.join(format!("{name}.log"))).unwrap();

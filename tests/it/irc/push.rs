@@ -133,3 +133,21 @@ fn rounds_remind_until_a_note_names_who_has_not_answered() {
     assert!(reminders.len() > 1 && are_distinct, "{reminders:#?}");
     assert!(!eve.until(note).concat().contains("URGENT"));
 }
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_team_is_highlighted_and_paged_and_one_member_takes_the_message() {
+    let (cluster, _) = start(1);
+    let [mut bob, mut cho, mut eve] =
+        ["bob", "cho", "eve"].map(|nick| Irc::register(address(&cluster, 1), nick, ""));
+    for irc in [&mut bob, &mut cho, &mut eve] {
+        irc.ask("JOIN #ops", " 366 ");
+    }
+    cluster.done(&["team", "set", "oncall", "bob", "cho"]);
+    eve.send("PRIVMSG #ops :@oncall any news?");
+    bob.expect(" NOTICE #ops :bob: eve has mentioned your team @oncall");
+    eve.ask("PRIVMSG #ops :[!urgent] @oncall @dba help", "cannot page dba (no such user or team)");
+    bob.expect("bob: URGENT from eve");
+    bob.ask("PRIVMSG #ops :take", "You have acknowledged");
+    cho.expect(" NOTICE #ops :bob has taken the urgent message from eve");
+}

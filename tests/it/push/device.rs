@@ -84,13 +84,13 @@ impl Device {
             RoomAction::Create { name: name.to_owned(), topic: String::new(), private: false };
         self.change(ConversationId::default(), action);
         let room = crate::rooms::find(&mut self.raw, name);
-        for member in members {
-            member.change(
-                room,
-                RoomAction::SetRole { user: UserId::default(), role: RoomRole::Member },
-            );
-        }
+        members.iter_mut().for_each(|member| member.join(room));
         room
+    }
+
+    #[track_caller]
+    pub fn join(&mut self, room: ConversationId) {
+        self.change(room, RoomAction::SetRole { user: UserId::default(), role: RoomRole::Member });
     }
 
     #[track_caller]

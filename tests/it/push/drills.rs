@@ -1,6 +1,6 @@
 //! `rustchat drill`.
 
-use super::{Answer, Device, PushService, SOON, single};
+use super::{Answer, Device, Phone, PushService, SOON, single};
 use crate::harness::{Cluster, Guard, ends, signal, texts, wait_until};
 use rustchat_chat::command::Attribute;
 use serde_json::{Value, json};
@@ -50,6 +50,12 @@ fn column(rows: &Value, key: &str) -> Value {
     rows.as_array().unwrap().iter().map(|row| row[key].clone()).collect()
 }
 
+/// The message that the drill's push asks for, with its code.
+fn answer_from(phone: &Phone) -> String {
+    let push = phone.wait_for_text("send: ack ");
+    push.body().split_once("send: ").unwrap().1.to_owned()
+}
+
 /// Does what a browser's worker does once it has shown a push.
 fn send_receipt(cluster: &Cluster, token: &str) {
     let host = format!("{}:{WEB_PORT}", cluster.host(1));
@@ -76,15 +82,19 @@ fn a_drill_tells_how_far_it_got_with_each_person_and_ends_with_a_signal() {
         names.map(|name| Device::register(&cluster, 1, name));
     let ops =
         desk.create("ops", &mut [&mut asleep, &mut awake, &mut busy, &mut nophone, &mut refused]);
-    let [.., of_busy] = [&mut asleep, &mut awake, &mut busy].map(|it| working.subscribe_on(it));
+    let [_, of_awake, of_busy, _] =
+        [&mut asleep, &mut awake, &mut busy, &mut desk].map(|it| working.subscribe_on(it));
     rejecting.subscribe_on(&mut refused);
 
     let drill = RunningDrill::start(&cluster, &["#ops"]);
     let push = of_busy.wait_for_text("This is a drill");
     assert!(push.title().starts_with("DRILL: "), "{push:?}");
     send_receipt(&cluster, push.receipt().unwrap());
-    awake.say(ops, "ack");
+    awake.say(ops, &answer_from(&of_awake));
+    // A code proves nothing for the user of another device.
+    desk.say(ops, &answer_from(&of_busy));
     desk.say(ops, "ack");
+    drill.shows("acknowledged without proof", "desk");
     drill.shows("accepted", "asleep");
     drill.shows("acknowledged", "awake");
     drill.shows("shown", "busy");
@@ -97,6 +107,14 @@ fn a_drill_tells_how_far_it_got_with_each_person_and_ends_with_a_signal() {
     assert_eq!((column(people, "user"), column(people, "result")), (json!(names), json!(results)));
     assert_eq!(report["missing"], json!(["asleep", "busy", "desk", "nophone", "refused"]));
     assert_eq!(report["interrupted"], true);
+    let has_device = column(people, "device")
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(Value::is_object)
+        .collect::<Vec<_>>();
+    assert_eq!(has_device, [false, true, false, false, false, false]);
+    assert_eq!(people[1]["device"]["service"], working.host());
     let times = ["accepted_seconds", "shown_seconds", "acknowledged_seconds"];
     assert_eq!(times.map(|key| people[1][key].is_number()), [true, false, true]);
     assert_eq!(times.map(|key| people[2][key].is_number()), [true, true, false]);
@@ -130,12 +148,12 @@ fn a_drill_passes_although_the_leader_that_it_asks_is_killed() {
     cluster.make_leader(1);
     let [mut bob, mut eve] = ["bob", "eve"].map(|name| Device::register(&cluster, 3, name));
     bob.create("ops", &mut [&mut eve]);
-    let [_, not_called] = [&mut bob, &mut eve].map(|it| service.subscribe_on(it));
+    let [phone, not_called] = [&mut bob, &mut eve].map(|it| service.subscribe_on(it));
 
     let drill = RunningDrill::start(&cluster, &["ops", "@bob"]);
     drill.shows("accepted", "bob");
     cluster.kill(1);
-    cluster.person("bob").known().send("#ops", &["ack"]);
+    cluster.person("bob").known().send("#ops", &[&answer_from(&phone)]);
     let report = drill.ends(0);
     assert_eq!(column(&report["people"], "user"), json!(["bob"]));
     let reached = json!([{ "error": null, "host": service.host() }]);
@@ -158,7 +176,7 @@ fn a_drill_that_cannot_prove_anything_is_refused_and_one_without_answers_runs_ou
         (5, "drill ops bob,eve", "eve is not in #ops"),
         (5, "drill ops --name eve", "not a bot"),
         (0, "rooms add empty", ""),
-        (5, "drill empty", "1 to 100 people"),
+        (5, "drill empty", "1 to 2000 people"),
         (5, "drill ops drill", "a bot"),
         (1, "drill ops --within 1s", "bob: ask them to turn push on"),
         (0, "user show bob", "no subscription"),
@@ -169,4 +187,35 @@ fn a_drill_that_cannot_prove_anything_is_refused_and_one_without_answers_runs_ou
         let printed = ends(&cluster.rustchat(&words), code);
         assert!(printed.contains(part), "{line}: {printed}");
     }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_urgent_all_and_a_drill_reach_a_thousand_people() {
+    let service = PushService::start();
+    let cluster = single(service.serves(Cluster::setup()));
+    let mut owner = Device::register(&cluster, 1, "owner");
+    let ops = owner.create("ops", &mut []);
+    // Each member disconnects once they have subscribed.
+    let add_member = |number| {
+        let mut member = Device::register(&cluster, 1, &format!("member{number}"));
+        member.join(ops);
+        service.subscribe_on(&mut member)
+    };
+    let phones: Vec<_> = (0..1000).map(add_member).collect();
+
+    let seq = owner.say(ops, "[!urgent] @all the site is down");
+    for phone in &phones {
+        assert!(phone.wait_for_text("the site is down").title().starts_with("URGENT: "));
+    }
+    owner.set(Attribute::EndUrgent { conversation: ops, seq }).unwrap();
+
+    let drill = RunningDrill::start(&cluster, &["ops"]);
+    let answers: Vec<_> = phones.iter().map(answer_from).collect();
+    cluster.person("member999").known().send("#ops", &[&answers[999]]);
+    drill.shows("acknowledged", "member999");
+    signal(drill.process.0.id(), "INT");
+    let report = drill.ends(1);
+    let count = |key: &str| report[key].as_array().unwrap().len();
+    assert_eq!((count("people"), count("missing")), (1001, 1000));
 }

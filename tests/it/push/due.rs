@@ -2,11 +2,13 @@
 
 use super::service::PAGE;
 use super::{Answer, Device, PushService, SOON, single, stays_at};
-use crate::harness::{Cluster, ends, wait_until};
+use crate::harness::{Cluster, Guard, ends, wait_until};
+use crate::hooks::request;
 use rustchat_chat::command::RoomAction;
 use rustchat_chat::push::{Endpoint, PushKind};
 use rustchat_chat::rows::Notify;
 use rustchat_wire::message::{MarkEntry, Reply, Request};
+use std::process::Stdio;
 
 #[test]
 fn direct_messages_and_mentions_are_pushed_by_the_level_of_the_room() {
@@ -111,4 +113,46 @@ fn messages_from_a_linked_cluster_are_pushed_but_cannot_be_urgent() {
     });
     alice.send("#ops", &["@bob@east in a shared room"]);
     assert!(phone.wait_for_text("in a shared room").title().contains("#ops@west"));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_sender_gets_one_push_when_nobody_has_acknowledged() {
+    let service = PushService::start();
+    let cluster = single(service.serves(Cluster::setup()).option("--urgent-interval", "100ms"));
+    let [mut alice, bob] = ["alice", "bob"].map(|name| Device::register(&cluster, 1, name));
+    let phone = service.subscribe_on(&mut alice);
+    alice.tell(&bob, "[!urgent] the site is down");
+    assert_eq!(phone.wait_for(1)[0].title(), "UNANSWERED: bob");
+    stays_at(&[(&phone, 1)]);
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn the_button_of_a_drill_confirms_it_and_a_link_preview_does_not() {
+    let service = PushService::start();
+    let mut cluster = service.serves(Cluster::setup()).of(1);
+    let web = crate::web::serve_page(&mut cluster, 1, &[]);
+    cluster.newest_format();
+    let mut bob = Device::register(&cluster, 1, "bob");
+    bob.create("ops", &mut []);
+    let phone = service.phone(PushKind::Ntfy);
+    bob.subscribe(&Endpoint { page: PAGE.to_owned(), ..phone.endpoint.clone() }).unwrap();
+    let mut command = cluster.program();
+    command.args(["drill", "ops"]).env("RUSTCHAT_NODES", cluster.conf());
+    let mut drill = Guard(command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
+
+    let push = phone.wait_for_text("send: ack ").json;
+    let field = |path| push.pointer(path).unwrap().as_str().unwrap().trim_start_matches(PAGE);
+    let status = |line: String, body| request(web, &line, "Connection: close\r\n", body).unwrap().0;
+    let (link, _) = field("/click").split_once('#').unwrap();
+    assert_eq!(status(format!("GET {link}"), ""), 200);
+    assert_eq!(bob.push_info().subscriptions[0].shown_ms, 0);
+    for _ in ["tap", "second tap"] {
+        assert_eq!(
+            status(format!("POST {}", field("/actions/0/url")), field("/actions/0/body")),
+            204
+        );
+    }
+    assert!(wait_until(SOON, "the drill ends", || drill.0.try_wait().unwrap()).success());
 }

@@ -1,11 +1,12 @@
 //! Pushes survive what messages survive.
 
 use super::{Answer, Device, PushService, SOON, single, stays_at};
-use crate::harness::{Cluster, Stores, ends, over_every_store};
+use crate::harness::{Cluster, Stores, ends, over_every_store, wait_until};
 use crate::shards::Sharded;
 use crate::support::listener::{Listener, Port};
 use rustchat_chat::command::Attribute;
-use rustchat_wire::message::PushState;
+use rustchat_chat::push::Cause;
+use rustchat_wire::message::{PushState, Reply};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -126,6 +127,32 @@ fn a_push_has_no_text_while_its_holder_is_down() {
     cluster.up(3);
     let push = phone.wait_for(1).remove(0);
     assert!(!push.body().is_empty() && !push.text.contains("on one disk"), "{push:?}");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_sender_sees_a_hanging_page_and_status_names_a_rejecting_service() {
+    let service = PushService::start();
+    let cluster = single(service.serves(Cluster::setup()));
+    let [mut alice, mut bob] = ["alice", "bob"].map(|name| Device::register(&cluster, 1, name));
+    let phone = service.subscribe_on(&mut bob);
+    service.answers(Answer::Hang);
+    alice.tell(&bob, "[!urgent] the site is down");
+    alice.raw.until("the delay", |reply| {
+        let Reply::Details(details) = reply else { return None };
+        (details.urgent.first()?.unreached.first()?.cause == Cause::PushDelayed.code()).then_some(())
+    });
+
+    service.answers(Answer::Status(403));
+    bob.wait_for_subscriptions(|all| all[0].rejection == 403);
+    let problem = format!("{}: it answers 403 Forbidden", service.host());
+    let is_reported =
+        || String::from_utf8_lossy(&cluster.rustchat(&["status"]).stdout).contains(&problem);
+    wait_until(SOON, "status names the service", || is_reported().then_some(()));
+    service.answers(Answer::Accept);
+    alice.tell(&bob, "[!urgent] it is still down");
+    phone.wait_for_text("still down");
+    wait_until(SOON, "the service has recovered", || (!is_reported()).then_some(()));
 }
 
 fn a_restart_continues_and_a_restore_starts_paused(stores: Stores) {

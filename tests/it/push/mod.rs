@@ -1,13 +1,16 @@
 //! Pushes and urgent messages on real servers, with every service on loopback.
 
 mod administration;
+mod bad_night;
 mod device;
 mod drills;
 mod due;
 mod failures;
+mod ntfy_server;
 mod real_ntfy;
 mod service;
 mod services;
+mod teams;
 mod terminal;
 
 use crate::harness::{Cluster, Setup, watch};

@@ -1,51 +1,25 @@
 //! The server of the ntfy project receives pushes.
 
+use super::ntfy_server::Ntfy;
 use super::{SOON, single};
-use crate::harness::{Cluster, Guard, block_on, ends, wait_until};
-use crate::support::subnet::Subnet;
-use bytes::Bytes;
-use hyper::Request;
-use rustchat_net::https::{HttpsClient, RequestLimits};
+use crate::harness::{Cluster, block_on, ends, wait_until};
+use rustchat_chat::push::{Endpoint, PushKind, Secret};
+use rustchat_net::push::{NtfyButton, NtfyMessage, ntfy_request, post};
 use serde_json::Value;
-use std::net::TcpStream;
-use std::process::{Command, Stdio};
+
+const TOPIC: &str = "a-topic-that-only-bob-knows";
 
 #[test]
 #[ignore = "needs ntfy: tests/all"]
-fn ntfy_receives_a_message_without_its_text_and_an_urgent_one_with_the_highest_priority() {
-    let subnet = Subnet::take();
-    let ip = subnet.host(1);
-    let host = format!("{ip}:8443");
-    let home = tempfile::tempdir().unwrap();
-    let pem = home.path().join("ntfy.pem");
-    let own = rcgen::generate_simple_self_signed([ip.to_string()]).unwrap();
-    std::fs::write(&pem, own.cert.pem() + &own.signing_key.serialize_pem()).unwrap();
-    let settings = format!(
-        "listen-http: {ip}:8080\nlisten-https: {host}\ncert-file: ntfy.pem\nkey-file: ntfy.pem\n\
-         visitor-request-limit-burst: 10000\n"
-    );
-    std::fs::write(home.path().join("ntfy.yml"), settings).unwrap();
-    let mut ntfy = Command::new("ntfy");
-    ntfy.args(["serve", "--config", "ntfy.yml"]).current_dir(&home).stderr(Stdio::null());
-    let _ntfy = Guard(ntfy.spawn().unwrap());
-    wait_until(SOON, "ntfy listens", || TcpStream::connect(&host).ok());
-
-    let setup = Cluster::setup().variable("RUSTCHAT_PUSH", "true").option("--push-hosts", &host);
-    let cluster = single(
-        setup.option("--push-delay", "300ms").option("--https-roots", pem.to_str().unwrap()),
-    );
+fn ntfy_receives_each_kind_of_push_and_its_last_quota_is_left_for_pages() {
+    let ntfy = Ntfy::start("visitor-message-daily-limit: 10");
+    let cluster = single(ntfy.allow(Cluster::setup()));
     let [alice, bob] = ["alice", "bob"].map(|name| cluster.person(name));
-    let topic = format!("https://{host}/a-topic-that-only-bob-knows");
+    let topic = ntfy.url(TOPIC);
     bob.register();
     ends(&bob.command("ntfy", &["subscribe", &topic]), 0);
-    let client = HttpsClient::new(Some(&pem), None).unwrap();
     let received = |index| -> Value {
-        wait_until(SOON, "ntfy has the message", || {
-            let poll = Request::get(format!("{topic}/json?poll=1")).body(Bytes::new()).unwrap();
-            let limits = RequestLimits { time: SOON, answer_bytes: 1 << 16 };
-            let lines = block_on(client.send(poll, limits)).unwrap().into_body();
-            serde_json::from_slice(lines.split(|byte| *byte == b'\n').nth(index)?).ok()
-        })
+        wait_until(SOON, "ntfy has the message", || ntfy.messages(TOPIC).into_iter().nth(index))
     };
 
     alice.send("bob", &["the disk is full"]);
@@ -56,4 +30,32 @@ fn ntfy_receives_a_message_without_its_text_and_an_urgent_one_with_the_highest_p
     assert!(urgent["priority"] == 5 && urgent["sequence_id"].is_string(), "{urgent}");
     ends(&bob.command("ntfy", &["test"]), 0);
     assert_eq!(received(2)["title"], "rustchat test");
+
+    // Ordinary pushes stop at half of the quota.
+    for name in ["carol", "dave", "erin", "frank"] {
+        cluster.person(name).send("bob", &["hello"]);
+    }
+    let status_says = |text: &str| {
+        wait_until(SOON, text, || {
+            String::from_utf8_lossy(&cluster.rustchat(&["status"]).stdout)
+                .contains(text)
+                .then_some(())
+        });
+    };
+    status_says("daily quota is reserved");
+    ends(&alice.run(&["--send", "bob", "--urgent"], &["it is still down"]), 0);
+    assert!((3..8).any(|index| received(index)["priority"] == 5));
+
+    // Another sender at the same address uses the rest.
+    let endpoint =
+        Endpoint { kind: PushKind::Ntfy, url: Secret(topic.clone()), ..Endpoint::default() };
+    let [title, message, sequence_id, body] = ["t", "m", "s", "token"].map(str::to_owned);
+    let button = Some(NtfyButton { label: "Confirm", url: ntfy.url(""), body });
+    let drill = NtfyMessage { title, message, sequence_id, click: None, is_urgent: true, button };
+    for _ in 0..5 {
+        block_on(post(&ntfy.client, &endpoint, ntfy_request(&endpoint, &drill).unwrap()));
+    }
+    assert_eq!(received(9)["actions"][0]["body"], "token");
+    ends(&alice.run(&["--send", "bob", "--urgent"], &["and the database too"]), 0);
+    status_says("daily message quota reached");
 }

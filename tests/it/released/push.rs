@@ -1,7 +1,8 @@
 //! Push and urgent messages wait for the last server's upgrade, and need no new client.
 
-use super::{SOON, V0_3_0, replace};
-use crate::harness::{Cluster, PROGRAM, texts};
+use super::{SOON, V0_3_0, V0_4_0, replace};
+use crate::harness::{Cluster, PROGRAM, ends, texts};
+use crate::hooks::request;
 use crate::push::{Device, PushService};
 use rustchat_chat::push::PushKind;
 use rustchat_chat::refusal::Refusal;
@@ -39,5 +40,45 @@ fn push_begins_after_the_upgrade_and_an_old_client_acknowledges() {
     alice.send("bob", &["[!urgent] there is room again"]);
     phone.wait_for_text("there is room again");
     assert!(phone.pushes().iter().all(|push| !push.text.contains("only a text")));
+    cluster.same_state();
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn an_alert_keeps_paging_through_an_upgrade_from_v0_4_0() {
+    let old = V0_4_0.program();
+    let service = PushService::start();
+    let mut cluster = service.serves(Cluster::setup()).option("--urgent-interval", "4s").of(3);
+    let gateway = std::net::SocketAddr::from((cluster.host(1), 7443));
+    cluster.node(1).option("--hooks", &gateway.to_string());
+    cluster.node(3).runs_on(&old);
+    cluster.start_all();
+    cluster.make_leader(3);
+    let mut bob = Device::register(&cluster, 1, "bob");
+    bob.create("ops", &mut []);
+    let phone = service.subscribe_on(&mut bob);
+    let url = cluster.done(&["hook", "add", "ops", "--name", "am", "--mention", "bob", "--urgent"]);
+    let line = format!("POST {}", url[url.find("/hooks/").unwrap()..].trim());
+    let post = |text| assert_eq!(request(gateway, &line, "", text).unwrap().0, 200);
+    post("db1 is full");
+    phone.wait_for_text("db1 is full");
+    cluster.fails(75, &["team", "set", "oncall", "bob"]);
+    cluster.same_state();
+
+    replace(&mut cluster, 3, Path::new(PROGRAM));
+    cluster.newest_format();
+    let pushes = phone.wait_for(phone.pushes().len() + 1);
+    assert!(pushes.last().unwrap().text.contains("db1 is full"));
+    post("[RESOLVED] db1 is full");
+    cluster.done(&["team", "set", "oncall", "bob"]);
+
+    // The released client pages a team, and acknowledges.
+    let [alice, old_bob] = ["alice", "bob"].map(|name| cluster.person(name).with_program(&old));
+    ends(&alice.run(&["--send", "#ops", "--urgent"], &["@oncall db2 is down"]), 0);
+    let push = phone.wait_for_text("db2 is down");
+    assert!(!push.body().contains("more waiting"), "the first alert still pages: {push:?}");
+    old_bob.send("#ops", &["alice: ack"]);
+    let export = ends(&cluster.person("bob").command("export", &["#ops"]), 0);
+    assert!(export.contains("bob acknowledged"), "{export}");
     cluster.same_state();
 }
