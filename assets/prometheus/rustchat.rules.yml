@@ -165,6 +165,15 @@ groups:
           summary: "{{ $labels.instance }} gets no new certificate by ACME"
           action: "rustchat status has the error; correct its cause, and reload the server"
 
+      # Route this one outside rustchat: the broken webhook may be the one that would deliver it.
+      - alert: RustchatHookPagesNobody
+        expr: max by (job) (rustchat_hooks_paging_nobody) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "an urgent webhook of {{ $labels.job }} can page none of its recipients"
+          action: "rustchat push status names the webhook, its recipients and the causes"
+
       - alert: RustchatPushPaused
         expr: max by (job) (rustchat_push_paused * rustchat_push_enabled) == 1
         for: 30m
@@ -173,9 +182,10 @@ groups:
           summary: "push is paused in {{ $labels.job }}, so no phone is called"
           action: "run rustchat push resume"
 
+      # One temporary error can keep the gauge up for 15 minutes, so the rule waits a little longer.
       - alert: RustchatPushFailing
         expr: rustchat_push_failing_hosts > 0
-        for: 30m
+        for: 20m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} fails to send to a push service"

@@ -816,11 +816,11 @@ tests:
   - series: rustchat_push_failing_hosts{job="rustchat",instance="n1"}
     values: 1x40
   - series: rustchat_push_failing_hosts{job="rustchat",instance="n2"}
-    values: 0x40
+    values: 0x4 1x15 0x20
   alert_rule_test:
-  - eval_time: 29m
+  - eval_time: 19m
     alertname: RustchatPushFailing
-  - eval_time: 31m
+  - eval_time: 21m
     alertname: RustchatPushFailing
     exp_alerts:
     - exp_labels:
@@ -830,6 +830,30 @@ tests:
       exp_annotations:
         summary: n1 fails to send to a push service
         action: rustchat status names the service and the error
+- interval: 1m
+  input_series:
+  - series: rustchat_hooks_paging_nobody{job="rustchat",instance="n1"}
+    values: 2x9 0x10
+  - series: rustchat_hooks_paging_nobody{job="rustchat",instance="n2"}
+    values: 2x9 0x10
+  - series: rustchat_hooks_paging_nobody{job="rustchat",instance="n3"}
+    values: 0x20
+  - series: rustchat_hooks_paging_nobody{job="rustchat-east",instance="e1"}
+    values: 0x2 1x2 0x14
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: RustchatHookPagesNobody
+  - eval_time: 6m
+    alertname: RustchatHookPagesNobody
+    exp_alerts:
+    - exp_labels:
+        job: rustchat
+        severity: critical
+      exp_annotations:
+        summary: an urgent webhook of rustchat can page none of its recipients
+        action: rustchat push status names the webhook, its recipients and the causes
+  - eval_time: 11m
+    alertname: RustchatHookPagesNobody
 - interval: 1m
   input_series:
   - series: rustchat_push_paused{job="rustchat",instance="n1"}
