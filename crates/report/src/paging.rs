@@ -66,9 +66,15 @@ pub struct Gap {
     pub more_unreached: usize,
     /// The room's owners or moderators whom a webhook pages instead.
     pub fallback: Vec<String>,
+    /// Why a webhook rejects every request.
+    pub refused: Option<String>,
 }
 
 impl Gap {
+    pub fn is_silent_webhook(&self) -> bool {
+        self.kind == GapKind::Webhook && self.pages_nobody
+    }
+
     /// Describes the gap in one line, with at most `names` people.
     pub fn text(&self, names: usize) -> String {
         let name = self.name.as_deref().unwrap_or_default();
@@ -85,6 +91,7 @@ impl Gap {
             (true, _) => format!("{subject} pages nobody: {people}"),
             (false, _) => format!("{subject} cannot page {people}"),
         };
+        text.extend(self.refused.iter().map(|why| format!(": it cannot post ({why})")));
         if !self.fallback.is_empty() {
             text += &format!("; it falls back on {}", self.fallback.join(", "));
         }
@@ -164,7 +171,7 @@ pub(crate) fn document(rows: &[NodeReport]) -> Value {
     let gap = |gap: &PagingGap| {
         json!({
             "fallback": null, "kind": gap.kind, "more_unreached": null, "name": null,
-            "pages_nobody": gap.pages_nobody, "room": null, "unreached": null,
+            "pages_nobody": gap.pages_nobody, "refused": null, "room": null, "unreached": null,
         })
     };
     json!({ "gaps": push.gaps.iter().map(gap).collect::<Value>(), "more_gaps": push.more_gaps })

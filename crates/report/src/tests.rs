@@ -631,6 +631,7 @@ fn a_forgotten_gateway_is_reported_and_stops_no_rolling_restart() {
             reason,
             Reason::GatewayMissing
                 | Reason::OrderFailed
+                | Reason::HookPagesNobody
                 | Reason::PushPaused
                 | Reason::PushFailing
                 | Reason::PushMissing

@@ -144,6 +144,7 @@ pub(super) fn key(group: &Value) -> Option<Key> {
         hash: group["groupKey"].digest(&[]) as u16,
         firing: members(false),
         resolved: members(true),
+        is_truncated: truncated(group) > 0,
     };
     Some(Key::Alerts { subject: combine_unordered(names), key: combine_unordered(states), group })
 }
@@ -163,7 +164,7 @@ pub(super) fn reading(group: &Value) -> Option<Reading> {
     let mut alerts: Vec<_> = listed.iter().map(|alert| member(group, alert)).collect();
     alerts.sort_by_key(|alert| alert.is_resolved);
     let is_firing = is_firing(group, listed);
-    let left_out = group["truncatedAlerts"].peek().parse().unwrap_or(0);
+    let left_out = truncated(group);
     let unlisted = if is_firing { left_out } else { 0 };
     let colour = |is_resolved| if is_resolved { AlertState::Good } else { AlertState::Bad };
     let tag = counts(alerts.iter().map(|alert| alert.is_resolved), is_firing);
@@ -179,7 +180,7 @@ pub(super) fn reading(group: &Value) -> Option<Reading> {
         unlisted,
         // Without a key, nothing says which earlier alerts belong to this group.
         group: if group["groupKey"].peek().is_empty() { None } else { group_id(group) },
-        completeness: if unlisted == 0 { Completeness::Always } else { Completeness::Never },
+        completeness: if left_out == 0 { Completeness::Probably } else { Completeness::IfResolved },
         warnings: Vec::from_iter((unlisted > 0).then_some(Warning::Truncated(unlisted))),
         heading: String::new(),
     })
@@ -195,6 +196,11 @@ pub(super) fn member(group: &Value, alert: &Value) -> ReadAlert {
     };
     let source = if alert["status"].is_text() { "alerts.status" } else { "status" };
     ReadAlert { hash, is_resolved, id, state: Sourced::new(status(is_resolved), source), title }
+}
+
+/// The number of alerts that the sender has left out.
+fn truncated(group: &Value) -> u64 {
+    group["truncatedAlerts"].peek().parse().unwrap_or(0)
 }
 
 const fn status(is_resolved: bool) -> &'static str {

@@ -5,7 +5,7 @@ use super::labels::Mark;
 use super::texts::{join, shortened};
 use super::value::Value;
 use rustchat_chat::limits::FIRING_ALERTS;
-use rustchat_chat::push::{Alert, AlertReport};
+use rustchat_chat::push::{Alert, AlertReport, Omitted};
 use std::fmt;
 
 /// Bytes of a value that a dry run shows.
@@ -99,6 +99,8 @@ pub(crate) enum Completeness {
     #[default]
     Never,
     IfResolved,
+    /// See [`Omitted::Unknown`].
+    Probably,
     Always,
 }
 
@@ -130,15 +132,17 @@ impl Reading {
     pub(crate) fn finish(&mut self) -> AlertReport {
         self.add_placeholders();
         self.fit_to_limit();
-        let is_complete = match self.completeness {
-            Completeness::Never => false,
-            Completeness::IfResolved => !self.is_firing(),
-            Completeness::Always => true,
+        let omitted = match self.completeness {
+            _ if self.group.is_none() => Omitted::Unchanged,
+            Completeness::Never => Omitted::Unchanged,
+            Completeness::IfResolved if self.is_firing() => Omitted::Unchanged,
+            Completeness::Probably => Omitted::Unknown,
+            Completeness::IfResolved | Completeness::Always => Omitted::Resolved,
         };
         AlertReport {
             alerts: self.alerts.iter().map(ReadAlert::reported).collect(),
             group: self.group,
-            is_complete: is_complete && self.group.is_some(),
+            omitted,
         }
     }
 
@@ -159,6 +163,10 @@ impl Reading {
             return;
         }
         self.warnings.push(Warning::TooManyAlerts);
+        // The stand-in's ID is in no later request, and the resolved alerts may be cut off.
+        if self.completeness == Completeness::Probably {
+            self.completeness = Completeness::IfResolved;
+        }
         self.alerts.sort_by_key(|alert| (alert.is_resolved, alert.hash));
         if !self.alerts[FIRING_ALERTS].is_resolved {
             let rest = self.alerts.drain(FIRING_ALERTS - 1..).filter(|alert| !alert.is_resolved);

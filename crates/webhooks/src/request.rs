@@ -147,6 +147,8 @@ pub struct AlertGroup {
     pub firing: Option<u16>,
     /// The same for the resolved ones.
     pub resolved: Option<u16>,
+    /// The sender has left out alerts, so an identical request may stand for a new one.
+    pub is_truncated: bool,
 }
 
 impl AlertGroup {

@@ -140,7 +140,8 @@ fn a_sender_sees_a_hanging_page_and_status_names_a_rejecting_service() {
     alice.tell(&bob, "[!urgent] the site is down");
     alice.raw.until("the delay", |reply| {
         let Reply::Details(details) = reply else { return None };
-        (details.urgent.first()?.unreached.first()?.cause == Cause::PushDelayed.code()).then_some(())
+        (details.urgent.first()?.unreached.first()?.cause == Cause::PushDelayed.code())
+            .then_some(())
     });
 
     service.answers(Answer::Status(403));

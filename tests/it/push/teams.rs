@@ -84,9 +84,15 @@ fn a_webhook_that_can_page_nobody_pages_the_owner_and_is_reported() {
     let (status, _) = texts(&cluster.rustchat(&["status"]));
     assert!(status.contains("degraded (hook_pages_nobody)"), "{status}");
     assert!(status.contains("pages nobody: bob (disabled); it falls back on alice"), "{status}");
+    ends(&cluster.rustchat(&["push", "status"]), 1);
     request(web, &format!("POST {path}"), "Connection: close\r\n", "db1 is down").unwrap();
     assert!(owners_phone.wait_for_text("db1 is down").title().starts_with("URGENT: "));
 
     cluster.done(&words("team set oncall alice"));
+    wait_for_gauge(0);
+    cluster.done(&words("rooms archive ops"));
+    wait_for_gauge(1);
+    assert!(ends(&cluster.rustchat(&["status"]), 1).contains("pages nobody: it cannot post"));
+    cluster.done(&words("hook revoke pager"));
     wait_for_gauge(0);
 }

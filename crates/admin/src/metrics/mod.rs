@@ -12,9 +12,9 @@ use rustchat_chat::limits;
 use rustchat_raft::NodeStatus;
 use rustchat_report::gateways::{has_port_for, is_unset};
 use rustchat_report::links::{self, LinkCondition};
-use rustchat_report::paging::GapKind;
 use rustchat_report::reason::Reason;
 use rustchat_server::administration::{AdminServices, AdminState, Recipients};
+use rustchat_server::succession::is_copy;
 use rustchat_wire::code::{GatewayFault, GatewayState, Role};
 use rustchat_wire::status::Status;
 use std::collections::{BTreeMap, BTreeSet};
@@ -211,7 +211,9 @@ fn record_push(admin: &AdminServices) {
     let counts = admin.push.counts();
     let failing = admin.push.failing().len();
     let gaps = admin.recent_gaps();
-    let silent = gaps.iter().filter(|gap| gap.kind == GapKind::Webhook && gap.pages_nobody).count();
+    // A copy for inspection is meant to stay silent.
+    let is_live = !admin.server.state.read(|r| is_copy(r.state.meta().cluster));
+    let silent = gaps.iter().filter(|gap| is_live && gap.is_silent_webhook()).count();
     for (name, value, text) in [
         ("rustchat_push_enabled", admin.push.config.is_on.into(), "Whether it has push on"),
         ("rustchat_push_paused", is_paused.into(), "Whether push is paused in the cluster"),

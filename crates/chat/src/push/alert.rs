@@ -17,8 +17,18 @@ pub struct AlertReport {
     pub alerts: Vec<Alert>,
     /// The sender's group of alerts, if it has groups. An ID identifies an alert within its group.
     pub group: Option<u64>,
-    /// The request lists every firing alert of its group, so the group's other alerts have ended.
-    pub is_complete: bool,
+    pub omitted: Omitted,
+}
+
+/// What a report implies about the alerts of its group that it does not list.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Omitted {
+    #[default]
+    Unchanged,
+    /// They have ended or are silenced, unless they belong to another sender whose group has the
+    /// same key. So they keep paging, and are forgotten only afterwards.
+    Unknown,
+    Resolved,
 }
 
 impl AlertReport {

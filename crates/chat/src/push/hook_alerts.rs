@@ -8,7 +8,8 @@ use crate::ids::{ConversationId, DeviceId, MessageId, Seq, UserId};
 use crate::limits;
 use crate::messages::sends::fits;
 use crate::messages::{Body, BodyKind, Metadata};
-use crate::push::alert::{Alert, AlertReport, FiringAlert};
+use crate::push::alert::{Alert, AlertReport, FiringAlert, Omitted};
+use crate::push::audience::Coverage;
 use crate::push::urgency::Urgency;
 use crate::push::urgent::{HookCalls, Urgent, set_once};
 use crate::rows::Token;
@@ -59,13 +60,18 @@ impl State {
         let known: BTreeMap<_, _> = known.map(|alert| (alert.id, alert.page)).collect();
         let firing = report.firing();
         let ended = report.resolved();
-        let has_ended =
-            |id: &u64| !firing.contains(id) && (report.is_complete || ended.contains(id));
+        let open: BTreeSet<_> = self.open_pages(hook).map(|urgent| Some(urgent.seq)).collect();
+        let has_ended = |id: &u64| match report.omitted {
+            _ if firing.contains(id) => false,
+            _ if ended.contains(id) => true,
+            Omitted::Unchanged => false,
+            Omitted::Unknown => known.get(id).is_none_or(|page| !open.contains(page)),
+            Omitted::Resolved => true,
+        };
         let resolved: BTreeSet<_> = known.keys().copied().filter(has_ended).collect();
         let is_reminder = resolved.is_empty()
             && ended.is_empty()
             && firing.iter().all(|id| known.contains_key(id));
-        let open: BTreeSet<_> = self.open_pages(hook).map(|urgent| Some(urgent.seq)).collect();
         let is_urgent = self.token_of(hook).is_some_and(|token| token.calls.urgent);
         let pages = |id: &u64| {
             is_urgent && known.get(id).is_none_or(|page| is_reminder && !open.contains(page))
@@ -100,16 +106,14 @@ impl State {
             let audience = self.hook_audience(bot, room, &calls, self.meta.last_at_ms);
             let people: BTreeSet<_> =
                 audience.people.iter().chain(&audience.owners).copied().collect();
-            if !people.is_empty() {
-                let owners = self
-                    .mention_line(&HookCalls { people: audience.owners, ..HookCalls::default() });
-                line = Urgency::Urgent.mark(format!("{line} {owners}").trim());
-                page = Some(Urgent {
-                    cause,
-                    excluded: audience.excluded,
-                    ..self.new_urgent(room, people)
-                });
-            }
+            let owners =
+                self.mention_line(&HookCalls { people: audience.owners, ..HookCalls::default() });
+            line = Urgency::Urgent.mark(format!("{line} {owners}").trim());
+            page = Some(Urgent {
+                cause,
+                excluded: audience.excluded,
+                ..self.new_urgent(room, people)
+            });
         }
         // Only the webhook's settings make a message urgent, whatever its text says.
         let with_labels = |body: &Body| {
@@ -281,26 +285,37 @@ impl State {
                     set_once(&mut recipient.acknowledged_ms, before.acknowledged_ms);
                 }
                 recipient.is_unlogged = false;
+                // A push with an earlier push's round would replace that one silently.
+                recipient.round = recipient.round.saturating_add(1);
             }
             self.hand_over(changes, old.seq, &new);
             self.insert_urgent(changes, new);
         }
     }
 
-    /// Adds the room's owners to an unanswered alert whose recipients have become unreachable.
-    pub(crate) fn page_owners_if_needed(
-        &mut self,
-        changes: &mut Changes,
-        id: ConversationId,
-        seq: Seq,
-    ) {
+    /// Pages others for an unanswered alert whose recipients have become unreachable: the webhook's
+    /// current recipients, who differ after a shift change, or else the room's owners.
+    pub(crate) fn page_stand_ins(&mut self, changes: &mut Changes, id: ConversationId, seq: Seq) {
         let urgent = self.urgent(id, seq).filter(|it| self.is_alert(it) && self.is_live(it));
         let Some(urgent) = urgent.filter(|it| !it.is_acknowledged()) else { return };
         let now_ms = self.meta.last_at_ms;
-        let awaited = Vec::from_iter(self.awaited_by(urgent));
-        let mut owners = self.fallback_owners(id, self.coverage(&awaited, id, now_ms), now_ms);
-        owners.retain(|owner| self.may_see(*owner, urgent));
-        self.edit_urgent(changes, id, seq, |urgent, _| urgent.add_recipients(owners));
+        let mut coverage = self.coverage(&Vec::from_iter(self.awaited_by(urgent)), id, now_ms);
+        if coverage == Coverage::Phones {
+            return;
+        }
+        let hook = urgent.message.device;
+        let settings = self.owner(hook).zip(self.hook_calls(hook).filter(|calls| calls.urgent));
+        let current =
+            settings.map(|(bot, calls)| self.hook_audience(bot, id, calls, now_ms).people);
+        let mut added = current.unwrap_or_default();
+        added.retain(|user| {
+            self.may_see(*user, urgent) && self.coverage(&[*user], id, now_ms) > coverage
+        });
+        added.truncate(limits::URGENT_RECIPIENTS.saturating_sub(urgent.recipients.len()));
+        coverage = coverage.max(self.coverage(&added, id, now_ms));
+        let owners = self.fallback_owners(id, coverage, now_ms);
+        added.extend(owners.into_iter().filter(|owner| self.may_see(*owner, urgent)));
+        self.edit_urgent(changes, id, seq, |urgent, _| urgent.add_recipients(added));
     }
 
     /// Messages from before the upgrade have no tracked alerts, only the ID of their whole request.

@@ -32,7 +32,7 @@ mod unreached;
 pub(crate) mod urgency;
 mod urgent;
 
-pub use alert::{Alert, AlertFields, AlertReport, FiringAlert};
+pub use alert::{Alert, AlertFields, AlertReport, FiringAlert, Omitted};
 pub use audience::{Coverage, HookAudience};
 pub use command::{Drill, PushCommand, Report, Status};
 pub use due::Due;

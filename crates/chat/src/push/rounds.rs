@@ -56,7 +56,12 @@ impl State {
 
     /// Whether the message is open, but calls nobody. Its next round ends it.
     pub fn is_moot(&self, urgent: &Urgent) -> bool {
-        urgent.is_open() && !urgent.recipients.iter().any(|it| self.rings(urgent, it))
+        // A webhook cannot turn to somebody else, so its alert waits for a person to page.
+        let waits = self.supports(Feature::Paging)
+            && self.is_alert(urgent)
+            && self.is_live(urgent)
+            && !urgent.is_acknowledged();
+        urgent.is_open() && !waits && !urgent.recipients.iter().any(|it| self.rings(urgent, it))
     }
 
     pub fn reach(&self, recipient: &Recipient) -> Reach {
@@ -83,7 +88,7 @@ impl State {
             return self.next_round_in_format_7(changes, id, seq);
         }
         self.log_acknowledgements(changes, id, seq);
-        self.page_owners_if_needed(changes, id, seq);
+        self.page_stand_ins(changes, id, seq);
         let Some(urgent) = self.urgent(id, seq) else { return };
         if round < urgent.rounds && !self.is_moot(urgent) {
             return self.begin_round(changes, id, seq, &self.awaited_by(urgent));

@@ -58,7 +58,7 @@ impl State {
                 for (id, seq) in
                     failed.filter(|_| self.supports(Feature::Paging)).collect::<BTreeSet<_>>()
                 {
-                    self.page_owners_if_needed(changes, id, seq);
+                    self.page_stand_ins(changes, id, seq);
                 }
             }
             PushCommand::NextRound { conversation, seq, round } => {

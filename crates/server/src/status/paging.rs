@@ -24,7 +24,7 @@ pub struct PagingCheck<'a> {
     pub now_ms: u64,
 }
 
-/// An urgent webhook that may post. The sender of any other gets an HTTP error.
+/// An urgent webhook that may post.
 struct UrgentHook<'a> {
     row: &'a Device,
     room: ConversationId,
@@ -60,6 +60,7 @@ impl<'a> PagingCheck<'a> {
             gaps.push(Gap { name: Some(self.state.name_of(hook.row.user)), ..gap.clone() });
             checked.insert(key, gap);
         }
+        gaps.extend(self.of_blocked_hooks());
         // A drill has its own report.
         let messages = self.state.open_urgent().filter(|urgent| !urgent.is_drill);
         gaps.extend(messages.map(|urgent| shorten(self.of_message(urgent))));
@@ -159,6 +160,21 @@ impl<'a> PagingCheck<'a> {
         }
     }
 
+    /// Their senders get an HTTP error, but only log it.
+    fn of_blocked_hooks(self) -> impl Iterator<Item = Gap> {
+        self.state.hooks().filter_map(move |(row, room)| {
+            self.state.hook_calls(row.id).filter(|calls| calls.urgent)?;
+            let refusal = self.state.hook_room(row.id, row.token_hash).err()?;
+            Some(Gap {
+                name: Some(self.state.name_of(row.user)),
+                room: self.room_name(room).or_else(|| Some("a deleted room".to_owned())),
+                pages_nobody: true,
+                refused: Some(refusal.to_string()),
+                ..self.gap(GapKind::Webhook, &[])
+            })
+        })
+    }
+
     fn of_message(self, urgent: &Urgent) -> Gap {
         let mut unreached = self.state.unreached_by(urgent);
         // A name that matches no local user is a part of the message's text.
@@ -186,6 +202,7 @@ impl<'a> PagingCheck<'a> {
             unreached,
             more_unreached: 0,
             fallback: Vec::new(),
+            refused: None,
         }
     }
 

@@ -1,7 +1,7 @@
 //! The areas: named groups of faults, each with the settings that those faults need.
 
 use super::features::Feature;
-use super::{AdminOp, ClusterPlan, Fault, FileOp, IrcOp, Nuisance, Plan, UserOp};
+use super::{AdminOp, ClusterPlan, Fault, FileOp, IrcOp, Nuisance, Plan, PushOp, UserOp};
 use crate::distances::Distances;
 use crate::stream::{Mix, Stream};
 use rand::seq::SliceRandom;

@@ -3,7 +3,7 @@
 //! to the delivery.
 
 use super::chosen::Chosen;
-use super::conditions::{is_closure, is_state};
+use super::conditions::{INCIDENTS, is_closure, is_state};
 use super::fields::{self, Field};
 use super::roles::{self, PLACES};
 use crate::hashing::{combine, combine_unordered, hash};
@@ -12,7 +12,7 @@ use crate::value::Value;
 use crate::words::{self, Vocabulary};
 
 const IDS: Vocabulary = Vocabulary("id uuid uid guid key identifier number arn");
-const HOSTS: Vocabulary = Vocabulary(
+pub(crate) const HOSTS: Vocabulary = Vocabulary(
     "host fqdn instance node server device pod cluster namespace environment env service scope \
     mount mountpoint",
 );
@@ -227,6 +227,8 @@ impl Clues<'_> {
             };
             let mut words = words::split(token);
             words.retain(|word| !(is_own(word) || is_set_off && is_state(word)));
+            // `ALARM` is a state too, so the word would otherwise be missing only while it fires.
+            words.retain(|word| !INCIDENTS.has(word));
             let is_count = token.starts_with("[FIRING:") || token.starts_with("[RESOLVED:");
             kept.extend(words.into_iter().filter(|_| !is_count));
             previous = token;

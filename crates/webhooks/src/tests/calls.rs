@@ -35,8 +35,8 @@ fn good_news_resolves_its_own_alert_and_no_other() {
     };
     let slack = "FIRING:1>RESOLVED danger>good manager-1>manager-2 1840>3";
     let mut wrong = Vec::new();
-    // A body that fires, the changes that resolve it, and the word that names its alert.
-    for (firing, changes, name) in [
+    // A body that fires, the changes that resolve it, and the words that name its alert.
+    for (firing, changes, names) in [
         (file("alertmanager", "json"), "firing>resolved db2>db3", "DiskFull"),
         (file("grafana", "json"), "firing>resolved 2.75>0.1", "Slow checkout"),
         (file("slack-attachments", "json"), slack, "QueueLong"),
@@ -47,10 +47,10 @@ fn good_news_resolves_its_own_alert_and_no_other() {
         (monitor("incident.triggered"), "triggered>acknowledged", "17"),
         (monitor("Europe/Berlin"), "0,>1, 502>200", "Shop"),
         (unlisted("CloudWatch"), "OK>BEFORE ALARM>OK above>below", "orders-5xx"),
-        (unlisted("Azure Monitor"), "Fired>Resolved", "cpu-high"),
-        (unlisted("Google Cloud"), "open>closed", "checkout"),
-        (unlisted("Pingdom"), "DOWN>UP Timeout>Fine", "checkout"),
-        (unlisted("UptimeRobot"), "Down>Up Timeout>made", "Web"),
+        (unlisted("Azure Monitor"), "Fired>Resolved", "cpu-high|alerts/2"),
+        (unlisted("Google Cloud"), "open>closed", "checkout|i-1"),
+        (unlisted("Pingdom"), "DOWN>UP Timeout>Fine", r#"checkout|"check_id":1"#),
+        (unlisted("UptimeRobot"), "Down>Up Timeout>made", "Web|monitorID=7"),
         (unlisted("Datadog"), "Triggered>Recovered 14>1", "web3"),
         (unlisted("New Relic"), "open>closed", "Error rate"),
         ("status=down&title=disk&host=db1&message=full".to_owned(), "down>up full>free", "db1"),
@@ -60,12 +60,14 @@ fn good_news_resolves_its_own_alert_and_no_other() {
     ] {
         let changes = changes.split(' ').map(|change| change.split_once('>').unwrap());
         let resolved = changes.fold(firing.clone(), |body, (old, new)| body.replace(old, new));
+        let renamed = |body: String, name| body.replace(name, &format!("{name}9"));
+        let other = names.split('|').fold(resolved.clone(), renamed);
         let mut tracker = Tracker::default();
-        let steps = [&firing, &resolved.replace(name, "99"), &resolved].map(|it| tracker.send(it));
-        if steps != [(1, 0), (0, 0), (0, 1)] {
+        let steps = [&firing, &other, &resolved].map(|it| tracker.send(it));
+        if !matches!(steps, [(begun @ 1.., 0), (0, 0), (0, ended)] if begun == ended) {
             wrong.push(format!("{steps:?}: {firing}"));
         }
-        match [&firing, &resolved, &resolved.replace(name, "99")].map(|body| alert(body)) {
+        match [&firing, &resolved, &other].map(|body| alert(body)) {
             [Some(Alert::Firing(id)), Some(Alert::Resolved(own)), Some(Alert::Resolved(other))]
                 if id == own && id != other => {}
             found => wrong.push(format!("{found:?}: {:?}", post(resolved).texts)),

@@ -3,13 +3,13 @@
 use super::{file, post, request};
 use crate::{Post, Request, Warning, read};
 use rustchat_chat::limits::FIRING_ALERTS;
-use rustchat_chat::push::{Alert, AlertFields};
+use rustchat_chat::push::{Alert, AlertFields, Omitted};
 use rustchat_chat::text::alert_state::AlertState::{self, Bad, Good, Neutral};
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// The alerts that fire, by the contract of a report.
+/// The alerts that fire, by the contract of a report, if each page is acknowledged at once.
 #[derive(Default)]
 pub(super) struct Tracker {
     fields: AlertFields,
@@ -36,7 +36,8 @@ impl Tracker {
         let before = self.firing.clone();
         self.firing.retain(|(group, id)| {
             *group != report.group
-                || !(report.is_complete || report.alerts.contains(&Alert::Resolved(*id)))
+                || !(report.omitted != Omitted::Unchanged
+                    || report.alerts.contains(&Alert::Resolved(*id)))
         });
         for alert in report.alerts {
             if let Alert::Firing(id) = alert {
@@ -112,6 +113,24 @@ fn a_truncated_or_oversized_group_that_grows_has_a_new_alert() {
         assert_ne!(tracker.send(group(0..count, 0..0, 0)).0, 0);
     }
     assert_eq!(tracker.send(group(0..0, 0..FIRING_ALERTS + 2, 0)), (0, FIRING_ALERTS));
+}
+
+#[test]
+fn only_a_truncated_group_resolves_alerts_that_it_does_not_list() {
+    let omitted = |body| Tracker::default().read(body).report.omitted;
+    assert_eq!(omitted(group(0..1, 0..0, 0)), Omitted::Unknown);
+    assert_eq!(omitted(group(0..0, 0..1, 0)), Omitted::Unknown);
+    assert_eq!(omitted(group(0..0, 0..1, 3)), Omitted::Resolved);
+}
+
+#[test]
+fn a_host_below_the_title_tells_text_alerts_apart() {
+    let mut tracker = Tracker::default();
+    let text =
+        |state: &str, host| format!("[{state}] DiskFull\nHost: {host}\nused: {}%", state.len());
+    let [one, two, end] = [text("FIRING", "db1"), text("FIRING", "db2"), text("RESOLVED", "db1")];
+    let steps = [&one, &two, &end, "[RESOLVED] DiskFull"].map(|body| tracker.send(body));
+    assert_eq!(steps, [(1, 0), (1, 0), (0, 1), (0, 1)]);
 }
 
 #[test]

@@ -125,5 +125,5 @@ fn of_wording(document: &Value, wording: &str, place: Identity) -> Reading {
         alert.id = Sourced::joined(&[alert.id.clone(), rest.id]);
         reading.completeness = Completeness::Never;
     }
-    reading
+    text::by_host(reading, wording)
 }

@@ -25,7 +25,7 @@ pub(crate) fn of_document(document: &Value, request: &Request) -> Reading {
 pub(crate) fn of_text(text: &str, request: &Request) -> Reading {
     // Files without a text, or symbols without a word, would all be the same alert.
     let reading = if text.contains(char::is_alphanumeric) {
-        text::read(text, false)
+        text::by_host(text::read(text, false), text)
     } else {
         let is_resolved = text::alert(text, false).is_resolved;
         let digest = combine([hash([text]), request.unshown]);

@@ -1,23 +1,52 @@
 //! Guesses the alert in a text that its sender has worded.
 
-use crate::hashing::hash;
+use crate::hashing::{combine, hash};
 use crate::headline::conditions;
+use crate::headline::identity::HOSTS;
 use crate::reading::{Completeness, ReadAlert, Reading, Sourced};
 use crate::words;
 use rustchat_chat::limits;
 use rustchat_chat::text::alert_state::{self, AlertState, StateLabel};
+use std::collections::BTreeSet;
 
 /// A text that begins with `[FIRING:3]` stands for a group of three alerts.
 pub(super) fn read(text: &str, has_cards: bool) -> Reading {
     let alert = alert(text, has_cards);
-    let state = words::split(&alert.state.value);
-    let count = state.iter().skip_while(|word| *word != "firing").nth(1);
     Reading {
-        unlisted: count.and_then(|count| count.parse::<u64>().ok()?.checked_sub(1)).unwrap_or(0),
+        unlisted: count(&alert).unwrap_or(0).saturating_sub(1),
         group: Some(alert.hash),
         completeness: Completeness::Always,
         ..Reading::of(alert)
     }
+}
+
+/// Tells alerts with one title apart by a line such as `host: db1`. A text that counts its alerts
+/// stands for all of them, whichever hosts it names.
+pub(super) fn by_host(mut reading: Reading, text: &str) -> Reading {
+    let fields = text.lines().skip(1).filter_map(|line| line.split_once(':'));
+    let (names, places): (BTreeSet<_>, Vec<_>) = fields
+        .map(|(name, value)| (words::split(name), value.trim()))
+        .filter(|(name, _)| matches!(&name[..], [word] if HOSTS.has(word)))
+        .unzip();
+    let [whole] = &reading.alerts[..] else { return reading };
+    if places.is_empty() || whole.state.value.is_empty() || count(whole).is_some() {
+        return reading;
+    }
+    let id = Sourced::joined(&[whole.id.clone(), Sourced::new(&places.join(", "), "the text")]);
+    let own = ReadAlert { hash: combine([whole.hash, hash(&places)]), id, ..whole.clone() };
+    // The text that began the alert may have named no host, or counted its alerts.
+    reading.alerts.retain(|whole| whole.is_resolved);
+    reading.alerts.insert(0, own);
+    // A field that is repeated belongs to a list of alerts, which covers the whole group.
+    reading.completeness =
+        if names.len() < places.len() { Completeness::IfResolved } else { Completeness::Never };
+    reading
+}
+
+/// The number in a state such as `[FIRING:3]`.
+fn count(alert: &ReadAlert) -> Option<u64> {
+    let state = words::split(&alert.state.value);
+    state.iter().skip_while(|word| *word != "firing").nth(1)?.parse().ok()
 }
 
 /// A text resolves its alert if all its states are good news. One with cards, such as attachments

@@ -7,8 +7,9 @@ use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::push::{
     Alert, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill, DrillResult, Endpoint,
-    FiringAlert, HookCalls, Occasion, PushCommand, PushKind, Pushed, QueuedKind, QueuedPush, Reach,
-    Recipient, Report, Secret, Status, Subscription, Team, TeamAction, Teams, Unreached, Urgent,
+    FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKind, Pushed, QueuedKind,
+    QueuedPush, Reach, Recipient, Report, Secret, Status, Subscription, Team, TeamAction, Teams,
+    Unreached, Urgent,
 };
 
 conversion!(newtype Secret<String> = String);
@@ -128,7 +129,8 @@ conversion!(numbers Reach, "reach" {
 conversion!(struct DrillResult = pb::DrillResult { at_ms, reach: _, was_pushed });
 conversion!(struct QueuedPush = pb::QueuedPushRow { kind: _, conversation: _, seq: _ });
 conversion!(numbers QueuedKind, "kind of queued push" { Unanswered = 0, Withdrawn = 1 });
-conversion!(struct AlertReport = pb::AlertReport { alerts: _, group, is_complete });
+conversion!(struct AlertReport = pb::AlertReport { alerts: _, group, omitted: _ });
+conversion!(numbers Omitted, "state of omitted alerts" { Unchanged = 0, Unknown = 1, Resolved = 2 });
 conversion!(struct AlertFields = pb::AlertFields { id, state, title, resolved });
 conversion!(struct FiringAlert = pb::FiringAlertRow { id, group, seq: _, number, page: _ });
 conversion!(struct Unreached = pb::ExcludedRow { name, cause: _, until_ms });

@@ -8,9 +8,9 @@ use rustchat_chat::command::Attribute;
 use rustchat_chat::messages::{Acknowledgement, Metadata, Response};
 use rustchat_chat::push::{
     Alert, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill, DrillResult, Endpoint,
-    FiringAlert, HookCalls, Occasion, PushCommand, PushKind, Pushed, QueuedKind, QueuedPush, Reach,
-    Recipient, Report, Secret, Status, Subscription, Team, TeamAction, Teams, Unreached, Urgency,
-    Urgent,
+    FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKind, Pushed, QueuedKind,
+    QueuedPush, Reach, Recipient, Report, Secret, Status, Subscription, Team, TeamAction, Teams,
+    Unreached, Urgency, Urgent,
 };
 use rustchat_chat::text::alert_state::{AlertState, StateLabel};
 
@@ -215,7 +215,7 @@ pub(super) fn alert_report(rng: &mut StdRng) -> AlertReport {
     AlertReport {
         alerts: list(rng, 0, alert).into_iter().flatten().collect(),
         group: some(rng, |rng| rng.random()),
-        is_complete: rng.random(),
+        omitted: [Omitted::Unchanged, Omitted::Unknown, Omitted::Resolved][rng.random_range(0..3)],
     }
 }
 

@@ -9,7 +9,7 @@ use crate::ids::{Format, Seq};
 use crate::limits;
 use crate::messages::Body;
 use crate::push::Alert::{self, Firing, Resolved};
-use crate::push::{AlertReport, HookCalls, Occasion, Status, Urgency, Urgent};
+use crate::push::{AlertReport, HookCalls, Occasion, Omitted, Status, Urgency, Urgent};
 use crate::rows::RoomRole;
 use crate::scripts::{device, seeds, user};
 use rand::Rng;
@@ -64,7 +64,8 @@ impl World {
 
     /// Posts a whole group, and returns whether that pages.
     fn group(&mut self, alerts: &[Alert]) -> bool {
-        let report = AlertReport { alerts: alerts.to_vec(), group: Some(1), is_complete: true };
+        let report =
+            AlertReport { alerts: alerts.to_vec(), group: Some(1), omitted: Omitted::Unknown };
         self.post_report(report).metadata().urgency.is_some()
     }
 
@@ -98,6 +99,17 @@ fn a_new_alert_in_a_group_pages_and_a_partial_recovery_does_not() {
     assert!(!world.group(&[Firing(1), Firing(2), Resolved(3)]), "a copy of the recovery");
     assert!(!world.group(&[Firing(1)]), "a recovery that is not listed");
     assert!(world.group(&[Firing(1)]), "a reminder");
+}
+
+#[test]
+fn a_group_with_the_same_key_from_another_sender_ends_no_page() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    assert!(world.group(&[Firing(1)]));
+    assert!(world.group(&[Firing(2)]));
+    world.group(&[Resolved(2)]);
+    assert_eq!(world.rings(2), 1);
+    world.group(&[Resolved(1)]);
+    assert_eq!(world.rings(2), 0);
 }
 
 #[test]
@@ -195,6 +207,39 @@ fn the_owners_are_paged_if_no_recipient_can_be_before_or_after_the_alert() {
         assert_eq!(world.rings(1), 1);
         world.next_rounds();
         assert_eq!(world.rings(1), 2);
+    }
+}
+
+#[test]
+fn the_next_shift_inherits_an_unanswered_alert_when_the_last_one_goes_off_duty() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    world.ask(ALICE, topic("alice")).unwrap();
+    world.ask(CAROL, topic("carol")).unwrap();
+    world.single(Firing(1));
+    world.set_pager(paging(&[CAROL]));
+    world.next_rounds();
+    assert_eq!([1, 3].map(|device| world.rings(device)), [0, 0]);
+    world.ask(BOB, Attribute::AwayUntil { until_ms: 1 << 40 }).unwrap();
+    world.next_rounds();
+    assert_eq!([1, 3].map(|device| world.rings(device)), [0, 1], "the owner can sleep");
+}
+
+#[test]
+fn an_alert_that_can_page_nobody_waits_for_somebody() {
+    let away = |until_ms| Attribute::AwayUntil { until_ms };
+    for is_disabled in [false, true] {
+        let mut world = subscribed().with_pager(&[BOB]);
+        [ALICE, BOB].into_iter().for_each(|who| world.ask(who, away(1 << 40)).unwrap());
+        if is_disabled {
+            world.administer(BOB, UserAction::Disable);
+        }
+        world.single(Firing(1));
+        (0..3).for_each(|_| drop(world.next_rounds()));
+        assert!(!world.state.is_moot(&world.newest_open()));
+        world.ask(CAROL, topic("carol")).unwrap();
+        world.set_pager(paging(&[CAROL]));
+        world.next_rounds();
+        assert_eq!(world.rings(3), 1);
     }
 }
 

@@ -107,7 +107,8 @@ impl Chat {
         self.commit(Command::SetAttribute(SetAttribute { by, change, attribute })).await;
     }
 
-    async fn post(&mut self, to: Target, body: Body) -> MessageId {
+    async fn post(&mut self, to: Target, mut body: Body) -> MessageId {
+        body.interpret(false);
         let confirmed = self.sent;
         self.sent += 1;
         let device = device(1);

@@ -112,6 +112,8 @@ impl Client {
 /// Alice's urgent message to Bob and Carol.
 fn call(server: &mut Server) -> Seq {
     let epoch = epoch(server, ALICE);
+    let mut body = Body::text("[!urgent] @bob @carol the disk is full");
+    body.interpret(false);
     server.append(Command::Send(Send {
         device: device(ALICE),
         epoch,
@@ -119,7 +121,7 @@ fn call(server: &mut Server) -> Seq {
         first_number: 2,
         confirmed: 0,
         to: Target::Conversation(ROOM),
-        bodies: vec![Body::text("[!urgent] @bob @carol the disk is full")],
+        bodies: vec![body],
     }));
     server.state.read(|r| r.state.open_urgent().next().unwrap().seq)
 }

@@ -70,11 +70,17 @@ impl Alerts {
         let Some(GroupReport { group, firing, resolved }) = report.flatten() else { return Ok(()) };
         let known = self.0.entry(message.id.device).or_default();
         let count = known.len();
-        known.retain(|number, alert| alert.group != group || firing.contains(number));
+        let people = |alert: &Alert| alert.page().and_then(|place| awaited.get(&place));
+        // An alert whose recovery was lost on the way pages on, and is forgotten afterwards.
+        known.retain(|number, alert| {
+            let is_paging = people(alert).is_some_and(|it| !it.is_empty());
+            alert.group != group
+                || firing.contains(number)
+                || (is_paging && !resolved.contains(number))
+        });
         let is_reminder = known.len() == count
             && resolved.is_empty()
             && firing.iter().all(|it| known.contains_key(it));
-        let people = |alert: &Alert| alert.page().and_then(|place| awaited.get(&place));
         let pages =
             |number: &u32| known.get(number).is_none_or(|it| is_reminder && people(it).is_none());
         let paging = Vec::from_iter(firing.iter().copied().filter(pages));

@@ -157,7 +157,8 @@ impl Page {
         Ok(())
     }
 
-    /// Only an edit changes the recipients, except that a webhook may add the room's moderators.
+    /// Only an edit changes the recipients, except that a webhook may add stand-ins: those whom it
+    /// addresses by now, or the room's moderators.
     fn follow_recipients(&mut self, step: &Step<'_>, new: &Record) -> Verdict {
         let before = BTreeSet::from_iter(self.record.rounds.keys().copied());
         let after = BTreeSet::from_iter(new.rounds.keys().copied());
@@ -173,7 +174,8 @@ impl Page {
             None => {
                 let is_fallback = |person: &Person| {
                     self.source == Source::Webhook
-                        && room.is_some_and(|it| it.may_moderate(*person))
+                        && (room.is_some_and(|it| it.may_moderate(*person))
+                            || step.is_paged_by(self.message.id.device, *person))
                 };
                 before.is_subset(&after) && after.difference(&before).all(is_fallback)
             }
@@ -203,8 +205,10 @@ impl Page {
             && step.edit_of(&self.message).is_none()
             && step.hides(&self.message, person).is_none();
         let requests = [Change::Acknowledge(place, person), Change::Take(place, person)];
-        recipient.has_acted |=
-            is_logged || replies || requests.iter().any(|it| step.changes.contains(it));
+        recipient.has_acted |= is_recorded
+            || is_logged
+            || replies
+            || requests.iter().any(|it| step.changes.contains(it));
         Ok(())
     }
 

@@ -68,6 +68,14 @@ impl Step<'_> {
         [self.before, self.after].iter().any(|it| it.hooks.contains_key(&message.id.device))
     }
 
+    /// Whether the webhook may have addressed the person at some point of the entry.
+    pub(super) fn is_paged_by(&self, hook: Device, person: Person) -> bool {
+        let includes = |roster: &&Roster| {
+            roster.hooks.get(&hook).is_some_and(|it| roster.includes(it, person))
+        };
+        self.facts.teams.is_some() || [self.before, self.after].iter().any(includes)
+    }
+
     /// The active members whom a message or an edit addresses. A webhook that addresses none of
     /// them addresses the room's owners.
     pub(super) fn addressed(&self, message: &Message) -> Addressed {

@@ -58,9 +58,8 @@ pub(super) fn on_teams(
     match only {
         _ if !lines.is_empty() => answer_lines(model, lines),
         Some(name) => model.show_error(format!("No team @{name}. /team lists them")),
-        None => {
-            model.show_info("There are no teams. An administrator adds one with `rustchat team`")
-        }
+        None => model
+            .show_info("There are no teams. An administrator adds one with `rustchat team set`"),
     }
 }
 

@@ -116,7 +116,9 @@ fn a_focused_terminal_that_nobody_touches_reads_nothing_and_rings() {
     let mut b = in_ops(0);
     b.msg(Msg::Focus(true));
     mention(&mut b, 1, Body::text("hello"));
-    assert!(rings(&mut b).is_empty() && has_marked(&b));
+    assert!(rings(&mut b).is_empty() && !has_marked(&b));
+    b.keys("x");
+    assert!(has_marked(&b));
     b.effects.clear();
     b.after(90_000);
     mention(&mut b, 2, Body::text("are you there? urgent"));

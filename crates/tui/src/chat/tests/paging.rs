@@ -135,6 +135,7 @@ fn a_storm_rings_a_few_times_and_its_last_page_is_not_dropped() {
 #[test]
 fn a_mention_in_the_open_room_stays_unread_until_the_next_input() {
     let mut b = in_ops();
+    b.after(2_000);
     let read = |b: &Bench| b.model.chats.current().unwrap().read.upto;
     b.post(OPS, BOB, 1, vec![Body::text("good morning")]);
     assert_eq!(read(&b), Seq(1));

@@ -103,6 +103,7 @@ fn bare_view_at_120x40() {
     let link = format!("**see** https://example.org/{}", "0123456789".repeat(13));
     b.say(1, BOB, 1, &[&link]);
     b.say(1, ALICE, 2, &["thanks"]);
+    b.keys("end");
     let before = b.screen();
     b.keys("f5");
     let screen = b.screen();

@@ -91,6 +91,7 @@ fn a_narrow_screen_has_the_timeline_and_the_unread_count() {
     b.keys("alt+1");
     b.after(1_500);
     b.say(1, BOB, 1, &["a text that is longer than the line"]);
+    b.keys("end");
     expect(
         &b,
         "

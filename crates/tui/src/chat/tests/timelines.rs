@@ -165,7 +165,9 @@ fn read_is_reported_only_when_the_user_sees_the_end() {
     assert_eq!(marks(&b), [1, 2, 3]);
     let texts = vec!["word"; 40];
     b.say(1, BOB, 4, &texts);
-    assert_eq!(marks(&b), [1, 2, 3, 43], "at once, where somebody looks on");
+    assert_eq!(marks(&b), [1, 2, 3], "the user may have left");
+    b.keys("end");
+    assert_eq!(marks(&b), [1, 2, 3, 43], "at once with the next key");
     b.keys("pgup");
     b.say(1, BOB, 44, &["below"]);
     b.after(READ_AFTER_MS);
@@ -208,7 +210,7 @@ fn passing_by_is_not_reading() {
 }
 
 #[test]
-fn without_focus_events_a_recent_key_counts() {
+fn without_focus_events_only_a_key_after_a_direct_message_counts() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("ctrl+n");
     b.after(59_000);
@@ -216,12 +218,12 @@ fn without_focus_events_a_recent_key_counts() {
     // It rings first.
     b.after(500);
     b.after(250);
-    assert_eq!(marks(&b), [1]);
+    assert_eq!(marks(&b), [0u64; 0], "the user may have left");
     b.after(2_000);
     b.say(1, BOB, 2, &["two"]);
-    assert_eq!(marks(&b), [1], "nobody is there");
+    assert_eq!(marks(&b), [0u64; 0], "nobody is there");
     b.keys("x");
-    assert_eq!(marks(&b), [1, 2]);
+    assert_eq!(marks(&b), [2]);
 }
 
 #[test]
@@ -469,6 +471,7 @@ fn memory_stays_bounded_and_evicted_messages_are_reloaded() {
     }
     let loaded = b.model.chats.current().unwrap().messages.len();
     assert!(loaded <= 20_000, "{loaded}");
+    b.keys("end");
     assert_eq!(b.model.chats.unread(), 0);
     b.keys("ctrl+home");
     assert_eq!(history(&b).len(), 1, "{:?}", b.effects.last());

@@ -281,6 +281,7 @@ fn metadata_gives_the_badge_without_a_record() {
     let lines = Printer::default().lines(&mut b.model).join("\n");
     assert!(lines.contains("alice, URGENT: db1\nalice: [!urgent] db2"), "{lines}");
     b.tell(ClientEvent::Connection(Connection::Discovering));
+    (0..2).for_each(|_| b.after(60_000));
     b.keys("/search_db enter");
     shows(&b, "URGENT  db1");
     shows(&b, "[!urgent] db2");
