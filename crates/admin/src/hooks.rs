@@ -137,9 +137,14 @@ async fn set(server: &ServerHandle, request: SetRequest) -> Reply<HookChanged> {
         let settings = Change { mention: mention.as_deref(), urgent: *urgent, fields };
         hook_calls::changed(&r.state, row.hook().unwrap_or_default(), calls.clone(), &settings)
     })?;
+    let only_mentions = mention.is_some() && calls.names_anybody() && !calls.urgent;
     change(server, bot, UserAction::SetHookCalls { hook, calls: Box::new(calls) }).await?;
-    let text =
-        format!("the hook {name} is changed; alerts that are already paging keep their recipients");
+    let remark = if only_mentions {
+        "it mentions its recipients, but pages them only with --urgent"
+    } else {
+        "alerts that are already paging keep their recipients"
+    };
+    let text = format!("the hook {name} is changed; {remark}");
     Ok(Answer::done(text).with(HookChanged { hook: describe(server, hook)? }))
 }
 

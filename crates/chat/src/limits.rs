@@ -466,6 +466,8 @@ pub const ENDED_URGENT: usize = 8;
 pub const FIRING_ALERTS: usize = 2048;
 /// Open urgent messages of one webhook. Further alerts are merged into the newest.
 pub const OPEN_ALERTS: usize = 8;
+/// Open urgent messages up to which a response to a merged message separates it from the others.
+pub(crate) const SEPARATED_ALERTS: usize = 24;
 /// Length of a field's path, or of a state's value, in a webhook's settings.
 pub const ALERT_FIELD_BYTES: usize = 256;
 /// Values of a webhook's state field that end an alert.

@@ -24,15 +24,10 @@ pub fn outcome_note(body: &Body, other: &str) -> Note {
     }
 }
 
-/// Whether a text only says whom it addresses, like the line that a webhook puts before an alert.
-pub(crate) fn is_mention_line(text: &str) -> bool {
-    Urgency::split(text).1.split_whitespace().all(|word| word.starts_with('@'))
-}
-
 /// The part of a text with which a quote of it begins.
 pub fn without_mention_line(text: &str) -> &str {
     match text.split_once('\n') {
-        Some((first, rest)) if is_mention_line(first) && !rest.trim().is_empty() => {
+        Some((first, rest)) if Urgency::is_mention_line(first) && !rest.trim().is_empty() => {
             rest.trim_start()
         }
         _ => text,

@@ -180,8 +180,9 @@ pub(super) fn reading(group: &Value) -> Option<Reading> {
         unlisted,
         // Without a key, nothing says which earlier alerts belong to this group.
         group: if group["groupKey"].peek().is_empty() { None } else { group_id(group) },
-        completeness: if left_out == 0 { Completeness::Probably } else { Completeness::IfResolved },
-        warnings: Vec::from_iter((unlisted > 0).then_some(Warning::Truncated(unlisted))),
+        // Alertmanager derives the group's status from the listed alerts, so the others may fire.
+        completeness: if left_out == 0 { Completeness::Probably } else { Completeness::Never },
+        warnings: Vec::from_iter((left_out > 0).then_some(Warning::Truncated(left_out))),
         heading: String::new(),
     })
 }

@@ -164,7 +164,7 @@ impl Reading {
         }
         self.warnings.push(Warning::TooManyAlerts);
         // The stand-in's ID is in no later request, and the resolved alerts may be cut off.
-        if self.completeness == Completeness::Probably {
+        if self.completeness == Completeness::Probably && !self.is_firing() {
             self.completeness = Completeness::IfResolved;
         }
         self.alerts.sort_by_key(|alert| (alert.is_resolved, alert.hash));

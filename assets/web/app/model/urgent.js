@@ -99,6 +99,8 @@ export function answersTo(
       isFailure: false,
     };
   };
+  /** @param {UrgentRecipient} one */
+  const isListedAbove = (one) => isOpen && unreached.some(({ name }) => name === one.name);
   const silent = unlisted?.unacknowledged;
   return [
     {
@@ -122,7 +124,7 @@ export function answersTo(
     ),
     line(
       takenBy ? "No longer paged" : "No answer",
-      names((one) => one.acknowledgedMs === 0n && !one.isAwaited),
+      names((one) => one.acknowledgedMs === 0n && !one.isAwaited && !isListedAbove(one)),
       isOpen ? 0 : silent,
     ),
     line("Earlier messages merged into this one", merged ? [String(merged)] : []),

@@ -4,14 +4,14 @@
 use crate::changes::Changes;
 use crate::command::HookPost;
 use crate::feature::Feature;
-use crate::ids::{ConversationId, DeviceId, MessageId, Seq, UserId};
+use crate::ids::{ConversationId, DeviceId, MessageId, Seq};
 use crate::limits;
 use crate::messages::sends::fits;
 use crate::messages::{Body, BodyKind, Metadata};
 use crate::push::alert::{Alert, AlertReport, FiringAlert, Omitted};
 use crate::push::audience::Coverage;
 use crate::push::urgency::Urgency;
-use crate::push::urgent::{HookCalls, Urgent, set_once};
+use crate::push::urgent::{HookCalls, Urgent};
 use crate::rows::Token;
 use crate::state::State;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,11 +30,11 @@ impl State {
         self.device(hook)?.row.token.as_deref()
     }
 
-    fn firing(&self, hook: DeviceId) -> &[FiringAlert] {
+    pub(super) fn firing(&self, hook: DeviceId) -> &[FiringAlert] {
         self.token_of(hook).map_or(&[], |token| &token.firing)
     }
 
-    fn edit_firing(
+    pub(super) fn edit_firing(
         &mut self,
         changes: &mut Changes,
         hook: DeviceId,
@@ -47,7 +47,7 @@ impl State {
     }
 
     /// The webhook's open urgent messages, oldest first.
-    fn open_pages(&self, hook: DeviceId) -> impl Iterator<Item = &Urgent> {
+    pub(super) fn open_pages(&self, hook: DeviceId) -> impl Iterator<Item = &Urgent> {
         let room = self.token_of(hook).and_then(|token| token.hook);
         let open = room.into_iter().flat_map(|room| self.open_urgent_in(room));
         open.filter(move |urgent| urgent.message.device == hook && self.is_live(urgent))
@@ -143,37 +143,6 @@ impl State {
         }
     }
 
-    /// Lets a new message take over from the webhook's newest open one, if it has no room for both.
-    /// The older ones stay in place, so that people can acknowledge them during a storm.
-    fn merge_if_crowded(&mut self, changes: &mut Changes, bot: UserId, page: &mut Urgent) {
-        let hook = page.message.device;
-        let open = self.recent_urgent(bot).filter(|it| it.is_open());
-        let recipients: usize = open.map(|it| it.recipients.len()).sum();
-        let is_crowded = self.open_pages(hook).count() >= limits::OPEN_ALERTS
-            || recipients >= limits::URGENT_RECIPIENTS;
-        let Some(old) = self.open_pages(hook).last().filter(|_| is_crowded) else { return };
-        let waiting = old.recipients.iter().filter(|it| it.acknowledged_ms == 0);
-        page.add_recipients(waiting.map(|it| it.user).collect());
-        // The paging may return to the old message, whose rounds the devices still remember.
-        for recipient in &mut page.recipients {
-            recipient.round = old.recipient(recipient.user).map_or(1, |it| it.round);
-        }
-        page.merged = old.merged.saturating_add(1);
-        page.has_untracked = old.has_untracked || self.is_from_format_7(old);
-        self.hand_over(changes, old.seq, page);
-    }
-
-    /// Ends the message at `old`, whose alerts `new` pages for from now on.
-    fn hand_over(&mut self, changes: &mut Changes, old: Seq, new: &Urgent) {
-        self.end_urgent(changes, new.conversation, old);
-        self.edit_firing(changes, new.message.device, |firing| {
-            firing
-                .iter_mut()
-                .filter(|it| it.page == Some(old))
-                .for_each(|it| it.page = Some(new.seq));
-        });
-    }
-
     /// Adds alerts like `template` with these IDs. Forgetting others errs towards paging: they count
     /// as new when they are reported again, and their message no longer ends by being resolved.
     fn track(
@@ -245,54 +214,6 @@ impl State {
         }
     }
 
-    /// Updates the messages that have lost alerts. One without any ends. One that has only merged
-    /// alerts left hands over to the newest of their messages, so that a page quotes a firing alert.
-    fn follow_alerts(
-        &mut self,
-        changes: &mut Changes,
-        hook: DeviceId,
-        pages: &BTreeSet<Seq>,
-        detached: Option<MessageId>,
-    ) {
-        let affected = self.open_pages(hook).filter(|it| pages.contains(&it.seq));
-        for old in affected.cloned().collect::<Vec<_>>() {
-            let room = old.conversation;
-            let left = self.firing(hook).iter().filter(|it| it.page == Some(old.seq));
-            let mut messages: BTreeMap<_, _> = left.map(|it| (it.seq, *it)).collect();
-            let Some((seq, alert)) = messages.pop_last() else {
-                if !old.has_untracked {
-                    self.end_urgent(changes, room, old.seq);
-                }
-                continue;
-            };
-            let merged = messages.len() as u64;
-            let message = MessageId { number: alert.number, ..old.message };
-            let mut new = Urgent { seq, message, merged, cause: alert.id, ..old.clone() };
-            // Somebody who joined a private room in between cannot read the earlier message.
-            let hides = old
-                .recipients
-                .iter()
-                .any(|it| self.awaits(&old, it) && !self.may_see(it.user, &new));
-            if seq == old.seq || hides && detached != Some(old.message) {
-                self.edit_urgent(changes, room, old.seq, |urgent, _| {
-                    urgent.merged = merged + u64::from(hides)
-                });
-                continue;
-            }
-            let earlier = self.urgent(room, seq);
-            for recipient in &mut new.recipients {
-                if let Some(before) = earlier.and_then(|it| it.recipient(recipient.user)) {
-                    set_once(&mut recipient.acknowledged_ms, before.acknowledged_ms);
-                }
-                recipient.is_unlogged = false;
-                // A push with an earlier push's round would replace that one silently.
-                recipient.round = recipient.round.saturating_add(1);
-            }
-            self.hand_over(changes, old.seq, &new);
-            self.insert_urgent(changes, new);
-        }
-    }
-
     /// Pages others for an unanswered alert whose recipients have become unreachable: the webhook's
     /// current recipients, who differ after a shift change, or else the room's owners.
     pub(crate) fn page_stand_ins(&mut self, changes: &mut Changes, id: ConversationId, seq: Seq) {
@@ -332,7 +253,7 @@ impl State {
         resolved.into_iter().for_each(|seq| self.end_urgent(changes, room, seq));
     }
 
-    fn is_from_format_7(&self, urgent: &Urgent) -> bool {
+    pub(super) fn is_from_format_7(&self, urgent: &Urgent) -> bool {
         !urgent.has_untracked
             && !self.firing(urgent.message.device).iter().any(|it| it.page == Some(urgent.seq))
     }

@@ -18,6 +18,7 @@ mod due;
 mod format_7;
 mod hook_alerts;
 pub(crate) mod index;
+mod merges;
 mod occasion;
 mod outcomes;
 mod paging;

@@ -17,6 +17,8 @@ use crate::state::State;
 // conversations have no notes.
 const ACKNOWLEDGED: &str = "[rustchat] Acknowledged.";
 const UNANSWERED: &str = "[rustchat] This urgent message was not acknowledged.";
+/// Stands in for the names if a message has no recipients: "got no answer from anyone".
+const NOBODY: &str = "anyone";
 
 impl State {
     /// Runs after each command, when no message is halfway posted. While a message to many people is
@@ -98,12 +100,15 @@ impl State {
     /// sender gets a push, or for a bot's message the room's owners.
     pub(crate) fn report_unanswered(&mut self, changes: &mut Changes, urgent: &Urgent) {
         let Urgent { conversation: id, seq, message, .. } = *urgent;
-        let Some(sender) = self.owner(message.device).filter(|_| self.is_live(urgent)) else {
+        let Some(sender) = self.owner(message.device).filter(|_| self.is_wanted(urgent)) else {
             return;
         };
         let is_unanswered = !urgent.is_drill && !urgent.is_acknowledged();
         let silent = urgent.recipients.iter().filter(|it| is_unanswered || self.awaits(urgent, it));
-        let names: Vec<_> = silent.map(|it| self.name_of(it.user)).collect();
+        let mut names: Vec<_> = silent.map(|it| self.name_of(it.user)).collect();
+        if is_unanswered && names.is_empty() {
+            names.push(NOBODY.to_owned());
+        }
         for (index, names) in names.chunks(limits::NOTE_NAMES).enumerate() {
             let metadata =
                 Metadata { is_unanswered: is_unanswered && index == 0, ..Metadata::default() };

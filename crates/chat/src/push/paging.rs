@@ -123,6 +123,9 @@ impl State {
     ) {
         let urgent = self.urgent(id, seq).filter(|it| !it.is_drill && !self.is_alert(it));
         let (Some(urgent), Some(sender)) = (urgent, self.owner(device)) else { return };
+        if urgent.is_acknowledged() {
+            changes.warn(device, PagingWarning::EditedAfterAcknowledgement);
+        }
         let audience = self.audience_of(sender, device, id, edit, urgent.replied_to);
         let excluded = audience.excluded();
         let people: BTreeSet<_> =

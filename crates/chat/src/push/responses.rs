@@ -20,7 +20,22 @@ pub(crate) struct Responder {
 }
 
 impl State {
+    /// Acknowledges one message, but not those that were merged into it.
     pub(crate) fn acknowledge(
+        &mut self,
+        changes: &mut Changes,
+        by: Responder,
+        seq: Seq,
+    ) -> Result<(), Refusal> {
+        if self.urgent(by.conversation, seq).is_some_and(|it| self.is_paging(it, by.user))
+            && let count @ 1.. = self.separate(changes, by.conversation, seq)
+        {
+            changes.warn(by.device, PagingWarning::AlsoAcknowledged(count));
+        }
+        self.acknowledge_with_merged(changes, by, seq)
+    }
+
+    fn acknowledge_with_merged(
         &mut self,
         changes: &mut Changes,
         by: Responder,
@@ -125,8 +140,11 @@ impl State {
         seqs: Vec<Seq>,
     ) -> Vec<Acknowledgement> {
         let response = body.metadata().response.as_ref();
-        let act =
-            if let Some(Response::Take { .. }) = response { Self::take } else { Self::acknowledge };
+        let act = match response {
+            Some(Response::Take { .. }) => Self::take,
+            Some(Response::AcknowledgeAll { .. }) => Self::acknowledge_with_merged,
+            _ => Self::acknowledge,
+        };
         let mut made = Vec::new();
         for seq in seqs {
             // A reply from somebody who was not paged changes nothing.
@@ -134,12 +152,23 @@ impl State {
                 made.extend(self.take_unlogged(changes, by.conversation, seq, Some(by.user)));
             }
         }
-        if response.is_some()
-            && let count @ 1.. = self.awaiting(by).count()
-        {
-            changes.warn(by.device, PagingWarning::StillPaged(count));
+        if response.is_some() {
+            self.warn_if_still_paged(changes, by, 1);
         }
         made
+    }
+
+    /// A client's button responds to one message at a time, which takes too long in a storm.
+    pub(crate) fn warn_of_storm(&self, changes: &mut Changes, by: Responder) {
+        self.warn_if_still_paged(changes, by, limits::OPEN_ALERTS as u64 + 1);
+    }
+
+    fn warn_if_still_paged(&self, changes: &mut Changes, by: Responder, least: u64) {
+        let count =
+            self.awaiting(by).map(|it| it.merged.saturating_add(1)).fold(0, u64::saturating_add);
+        if count >= least && self.supports(Feature::Paging) {
+            changes.warn(by.device, PagingWarning::StillPaged(count));
+        }
     }
 
     /// The conversation's messages that page the user, oldest first.

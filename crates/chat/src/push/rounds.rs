@@ -12,8 +12,13 @@ use crate::state::State;
 use std::collections::BTreeSet;
 
 impl State {
-    /// Whether the message is open, and neither its sender nor its room has been shut down.
+    /// Whether the message is still wanted, and retention has not removed it.
     pub(crate) fn is_live(&self, urgent: &Urgent) -> bool {
+        self.is_wanted(urgent) && urgent.seq > self.removed_upto(urgent.conversation)
+    }
+
+    /// Whether the message is open, and neither its sender nor its room has been shut down.
+    pub(crate) fn is_wanted(&self, urgent: &Urgent) -> bool {
         let room = self.room(urgent.conversation);
         let Some(device) = self.device(urgent.message.device).map(|it| &it.row) else {
             return false;
@@ -26,7 +31,6 @@ impl State {
         });
         urgent.is_open()
             && is_of_this_history
-            && urgent.seq > self.removed_upto(urgent.conversation)
             && self.active_user(device.user).is_ok()
             && !(device.revoked && device.hook().is_some())
             && may_post

@@ -92,7 +92,11 @@ pub enum PagingWarning {
     /// An ordinary message mentions a team, but not all its members are notified.
     NotNotified(Vec<Unreached>),
     /// After an `ack`, this many urgent messages of the conversation still page its author.
-    StillPaged(usize),
+    StillPaged(u64),
+    /// A response also covered this many messages that were merged into its own.
+    AlsoAcknowledged(u64),
+    /// The author has edited an urgent message that somebody had acknowledged.
+    EditedAfterAcknowledgement,
     /// The user acknowledged a drill without proving that its push arrived.
     DrillNeedsCode,
     WrongDrillCode,
@@ -115,6 +119,15 @@ impl fmt::Display for PagingWarning {
                 f,
                 "{count} urgent messages here still page you: read them, then send `ack` for the \
                  oldest, or `ack all`"
+            ),
+            Self::AlsoAcknowledged(count) => write!(
+                f,
+                "too many alerts are open to page for each: your response also covers {count} \
+                 earlier messages of this webhook, so read them in the room"
+            ),
+            Self::EditedAfterAcknowledgement => f.write_str(
+                "those who have acknowledged this message are not paged for your edit: if they \
+                 must see it, send a new urgent message",
             ),
             Self::DrillNeedsCode => f.write_str(
                 "to pass the drill, tap its push notification, or send `ack` and the code from it",

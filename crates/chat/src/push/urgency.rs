@@ -27,6 +27,11 @@ impl Urgency {
         (urgency, urgency.and_then(|it| text.strip_prefix(it.marker())).unwrap_or(text))
     }
 
+    /// Whether a text only says whom it addresses, like the line that a webhook puts before an alert.
+    pub fn is_mention_line(text: &str) -> bool {
+        Self::split(text).1.split_whitespace().all(|word| word.starts_with('@'))
+    }
+
     pub fn of(text: &[u8]) -> Option<Self> {
         [Self::Urgent, Self::Drill].into_iter().find(|it| text.starts_with(it.marker().as_bytes()))
     }

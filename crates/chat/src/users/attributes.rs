@@ -147,7 +147,8 @@ impl State {
             Attribute::Unsubscribe { device } => self.unsubscribe(changes, user, *device)?,
             Attribute::TestPush { device } => self.request_test(changes, user, *device)?,
             Attribute::Acknowledge { conversation, seq } => {
-                self.acknowledge(changes, responder(*conversation), *seq)?
+                self.acknowledge(changes, responder(*conversation), *seq)?;
+                self.warn_of_storm(changes, responder(*conversation));
             }
             Attribute::Take { conversation, seq } => {
                 self.take(changes, responder(*conversation), *seq)?

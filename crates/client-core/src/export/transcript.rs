@@ -3,7 +3,7 @@
 
 use super::markdown::{self, escaped};
 use super::message_object::{FileObject, MessageObject, note_of, text_of};
-use crate::paging::{is_mention_line, is_outcome, outcome_note, without_mention_line};
+use crate::paging::{is_outcome, outcome_note, without_mention_line};
 use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::messages::{Acknowledgement, Body, BodyKind, Run};
 use rustchat_chat::push::Urgency;
@@ -191,8 +191,8 @@ impl Transcript {
             }
             let author = author.to_owned();
             // A long alert has its mention line as a message of its own.
-            let is_heading =
-                body.metadata().urgency.is_some() && text_of(body).is_some_and(is_mention_line);
+            let is_heading = body.metadata().urgency.is_some()
+                && text_of(body).is_some_and(Urgency::is_mention_line);
             let next = run.bodies.get(offset as usize + 1).filter(|_| is_heading);
             let quoted =
                 QuotedMessage { author, at_ms: run.at_ms, summary: summary(next.unwrap_or(body)) };

@@ -6,7 +6,7 @@ use crate::history::{History, HistoryError};
 use crate::state_reader::StateReader;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::{BodyKind, Run};
-use rustchat_chat::push::{Due, Occasion, Report, Status, Urgent};
+use rustchat_chat::push::{Due, Occasion, Report, Status, Urgency, Urgent};
 use rustchat_chat::state::State;
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -146,10 +146,12 @@ impl Notice {
                 return Ok(Content::NoText);
             }
             Occasion::Urgent { conversation, seq, .. } => {
-                let mut runs =
-                    self.visible(state, history, conversation, SeqRange::new(seq, seq)).await?;
-                runs.retain(|run| run.body_at(seq).is_some_and(|it| it.kind == BodyKind::Text));
-                return Ok(runs.pop().map_or(Content::NoText, Content::Message));
+                let mut quoted = self.text_at(state, history, conversation, seq).await?;
+                if quoted.as_ref().is_some_and(is_heading) {
+                    let alert = self.text_at(state, history, conversation, seq.next()).await?;
+                    quoted = alert.or(quoted);
+                }
+                return Ok(quoted.map_or(Content::NoText, Content::Message));
             }
             Occasion::Unread { conversation, upto } => (conversation, upto),
         };
@@ -176,6 +178,18 @@ impl Notice {
         Some(run.part(seq.since(run.first_seq) as usize, 1))
     }
 
+    async fn text_at(
+        &self,
+        state: &StateReader,
+        history: &History,
+        id: ConversationId,
+        seq: Seq,
+    ) -> Result<Option<Run>, HistoryError> {
+        let mut runs = self.visible(state, history, id, SeqRange::new(seq, seq)).await?;
+        runs.retain(|run| run.body_at(seq).is_some_and(|it| it.kind == BodyKind::Text));
+        Ok(runs.pop())
+    }
+
     async fn visible(
         &self,
         state: &StateReader,
@@ -193,6 +207,14 @@ impl Notice {
         }
         Ok(runs)
     }
+}
+
+/// Whether this is the mention line of a long alert, whose text is the next message.
+fn is_heading(message: &Run) -> bool {
+    message.bodies.first().is_some_and(|body| {
+        !body.metadata().alerts.is_empty()
+            && str::from_utf8(body.data()).is_ok_and(Urgency::is_mention_line)
+    })
 }
 
 /// The due pushes that the job stands for: all real pages, or else only its own.

@@ -104,7 +104,7 @@ fn a_truncated_or_oversized_group_that_grows_has_a_new_alert() {
     assert_eq!(tracker.send(group(0..2, 0..0, 1)), (3, 0));
     assert_eq!(tracker.send(group(0..2, 0..0, 3)), (2, 0));
     assert_eq!(tracker.send(group(1..2, 0..0, 2)), (0, 0));
-    assert_eq!(tracker.send(group(0..0, 0..2, 2)), (0, 5));
+    assert_eq!(tracker.send(group(0..0, 0..2, 2)), (0, 2), "the omitted alerts may fire");
     assert_eq!(tracker.read(group(0..2, 0..0, 7)).warnings, [Warning::Truncated(7)]);
     for count in 5000..5002 {
         assert_ne!(tracker.send(group(0..2, 0..0, count)).0, 0);
@@ -116,11 +116,11 @@ fn a_truncated_or_oversized_group_that_grows_has_a_new_alert() {
 }
 
 #[test]
-fn only_a_truncated_group_resolves_alerts_that_it_does_not_list() {
+fn a_group_resolves_no_alert_that_it_does_not_list() {
     let omitted = |body| Tracker::default().read(body).report.omitted;
     assert_eq!(omitted(group(0..1, 0..0, 0)), Omitted::Unknown);
     assert_eq!(omitted(group(0..0, 0..1, 0)), Omitted::Unknown);
-    assert_eq!(omitted(group(0..0, 0..1, 3)), Omitted::Resolved);
+    assert_eq!(omitted(group(0..0, 0..1, 3)), Omitted::Unchanged);
 }
 
 #[test]

@@ -176,7 +176,7 @@ fn an_alert_that_is_no_longer_tracked_keeps_paging() {
     assert!(world.group(&many));
     let token = world.state.device(device(99)).unwrap().row.token.as_ref().unwrap();
     assert_eq!(token.firing.len(), limits::FIRING_ALERTS);
-    world.group(&[]);
+    world.group(&Vec::from_iter((1..=limits::FIRING_ALERTS as u64).map(Resolved)));
     assert_eq!(world.rings(2), 1);
 }
 
@@ -284,4 +284,47 @@ fn paging_that_returns_to_a_merged_message_continues_where_it_was() {
     world.ask(CAROL, Attribute::Take { conversation: OPS, seq }).unwrap();
     world.single(Resolved(99));
     assert_eq!(world.rings(2), limits::OPEN_ALERTS - 1);
+}
+
+/// The seqs of the messages that page a user, each with the number merged into it.
+fn pages_of(world: &World, who: u64) -> Vec<(Seq, u64)> {
+    let paging = world.state.open_urgent().filter(|it| world.state.is_paging(it, user(who)));
+    paging.map(|it| (it.seq, it.merged)).collect()
+}
+
+#[test]
+fn a_response_to_a_merged_message_leaves_the_others_paging() {
+    let mut world = subscribed().with_pager(&[BOB, CAROL]);
+    let seqs = Vec::from_iter((0..12).map(|id| (world.single(Firing(id)), world.last()).1));
+    assert_eq!(pages_of(&world, BOB).pop(), Some((seqs[11], 4)));
+    world.ask(BOB, Attribute::Acknowledge { conversation: OPS, seq: seqs[11] }).unwrap();
+    assert_eq!(pages_of(&world, BOB).pop(), Some((seqs[10], 3)));
+    assert_eq!(pages_of(&world, CAROL)[7..], [(seqs[10], 3), (seqs[11], 0)]);
+    world.ask(BOB, Attribute::Take { conversation: OPS, seq: seqs[10] }).unwrap();
+    assert_eq!(pages_of(&world, CAROL)[7..], [(seqs[9], 2), (seqs[11], 0)]);
+    world.single(Resolved(9));
+    assert_eq!(pages_of(&world, BOB).pop(), Some((seqs[8], 1)));
+}
+
+#[test]
+fn responses_during_a_storm_keep_the_open_messages_bounded() {
+    let mut world = subscribed().with_pager(&[BOB, CAROL]);
+    (0..100).for_each(|id| drop(world.single(Firing(id))));
+    while let Some((seq, _)) = pages_of(&world, BOB).pop() {
+        world.ask(BOB, Attribute::Acknowledge { conversation: OPS, seq }).unwrap();
+    }
+    let pages = pages_of(&world, CAROL);
+    assert_eq!(pages.len(), limits::SEPARATED_ALERTS);
+    assert_eq!(pages.iter().map(|(_, merged)| 1 + merged).sum::<u64>(), 100);
+}
+
+#[test]
+fn the_owners_learn_of_an_unanswered_alert_that_retention_has_removed() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    world.ask(ALICE, topic("alice")).unwrap();
+    world.single(Firing(1));
+    let seq = world.last();
+    world.cut(seq);
+    world.next_rounds();
+    assert_eq!(world.occasions(1), [Occasion::Unanswered { conversation: OPS, seq }]);
 }

@@ -141,6 +141,10 @@ impl Chat {
     }
 
     async fn fire(&mut self, id: u64) {
+        self.fire_with(id, format!("alert {id}")).await;
+    }
+
+    async fn fire_with(&mut self, id: u64, text: String) {
         let post = HookPost {
             device: device(3),
             token_hash: [3; 32],
@@ -151,7 +155,7 @@ impl Chat {
             only_if_first: false,
             alert: None,
             report: Some(AlertReport { alerts: vec![Alert::Firing(id)], ..AlertReport::default() }),
-            bodies: vec![Body::text(format!("alert {id}"))],
+            bodies: vec![Body::text(text)],
         };
         self.commit(Command::Account(AccountCommand::HookPost(post))).await;
     }
@@ -371,6 +375,8 @@ async fn a_deleted_page_is_not_sent_or_else_is_replaced_silently() {
     assert!(chat.payload(draft).await.is_none());
 
     let page = chat.deliver(chat.draft(0).await).await;
+    // The servers cannot know that no push of the other message was on its way.
+    assert_eq!(chat.deliver(chat.draft(0).await).await["silent"], true);
     chat.post(IN_OPS, Body::deletion(sent)).await;
     let replacement = chat.deliver(chat.draft(0).await).await;
     assert_eq!(replacement["tag"], page["tag"]);
@@ -417,4 +423,13 @@ async fn every_kind_of_drill_push_has_the_code_and_links_have_a_token() {
             chat.record(vec![report]).await;
         }
     }
+}
+
+#[tokio::test]
+async fn the_page_for_a_long_alert_quotes_its_text() {
+    let mut chat = Chat::new(browser()).await;
+    chat.add_webhook().await;
+    chat.fire_with(1, format!("{:.<width$}", "DiskFull", width = limits::BODY_BYTES)).await;
+    let body = chat.deliver(chat.draft(0).await).await["body"].to_string();
+    assert!(body.contains("DiskFull"), "{body}");
 }

@@ -17,7 +17,8 @@ const ROUNDS: u32 = 15;
 /// The limits of one sender. No run lasts a day.
 const OPEN: usize = 3;
 const DAILY: usize = 20;
-const OPEN_PER_WEBHOOK: usize = 8;
+/// A webhook merges beyond 8 messages, and responses separate some again.
+const OPEN_PER_WEBHOOK: usize = 24;
 
 #[derive(Clone, Default)]
 pub(crate) struct Pages {
