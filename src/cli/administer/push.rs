@@ -8,7 +8,6 @@ use clap::Subcommand;
 use rustchat_admin_api::push::{HostUsage, PauseRequest, PushOverview, Rejection, ServerProbes};
 use rustchat_admin_api::{Empty, PUSH, Request};
 use rustchat_report::columns::{Column, lay_out};
-use rustchat_report::paging::Gap;
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum PushCommand {
@@ -65,12 +64,7 @@ async fn status(call: &CallArgs) -> Outcome {
             && server.failing.is_empty()
             && server.hosts.iter().all(|probe| probe.error.is_none())
     };
-    let has_silent_webhook = paging.gaps.iter().any(Gap::is_silent_webhook);
-    Ok(if !paused && !has_silent_webhook && servers.iter().all(works) {
-        End::Done
-    } else {
-        End::Degraded
-    })
+    Ok(if !paused && servers.iter().all(works) { End::Done } else { End::Degraded })
 }
 
 pub(super) fn server_lines(

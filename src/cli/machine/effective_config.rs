@@ -127,7 +127,6 @@ impl Effective {
         row("acme_email", list(acme_email.value.as_slice()), &acme_email.origin);
         row("https_roots", path(https_roots.as_ref()), &origin(https_roots.as_ref()));
         row("https_proxy", or_off(https_proxy.value.as_ref()), &https_proxy.origin);
-        row("no_proxy", list(settings.no_proxy.value.entries()), &settings.no_proxy.origin);
         push_rows(&settings.push, &mut row);
         row("audit_days", settings.audit_days.value.to_string(), &settings.audit_days.origin);
         row("links", list(&settings.links.value), &settings.links.origin);
@@ -149,6 +148,10 @@ impl Effective {
         row("log.format", log.format.value.name().to_owned(), &log.format.origin);
         row("log.dir", path(log.dir.as_ref()), &origin(log.dir.as_ref()));
         row("log.keep", log.keep.value.to_string(), &log.keep.origin);
+        // Newer settings come last, so that the others keep their lines.
+        row("no_proxy", list(settings.no_proxy.value.entries()), &settings.no_proxy.origin);
+        let unlimited = &settings.push.unlimited;
+        row("push_unlimited", list(&unlimited.value.entries()), &unlimited.origin);
         for row in &mut rows {
             match (row.key.as_str(), &self.store.value) {
                 ("store", StoreUrl::Mongo(url)) => row.whole.clone_from(url),
@@ -299,13 +302,12 @@ impl Effective {
 }
 
 fn push_rows(push: &PushSettings, mut row: impl FnMut(&str, String, &Origin)) {
-    let PushSettings { is_on, hosts, unlimited, contact, delay, urgent_interval } = push;
+    let PushSettings { is_on, hosts, unlimited: _, contact, delay, urgent_interval } = push;
     // The whole list would push the origins of all settings off the screen.
     let is_usual = hosts.value == Hosts::default();
     let listed = if is_usual { "default".to_owned() } else { list(&hosts.value.entries()) };
     row("push", is_on.value.to_string(), &is_on.origin);
     row("push_hosts", listed, &hosts.origin);
-    row("push_unlimited", list(&unlimited.value.entries()), &unlimited.origin);
     row("push_contact", contact.value.to_string(), &contact.origin);
     row("push_delay", units::show_duration(delay.value), &delay.origin);
     row("urgent_interval", units::show_duration(urgent_interval.value), &urgent_interval.origin);

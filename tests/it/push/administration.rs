@@ -86,8 +86,8 @@ fn no_report_has_an_endpoint_or_a_key_and_a_restore_says_that_push_is_paused() {
     alice.tell(&bob, "are you there?");
     wait_for_reason(&cluster, "push_failing", true);
 
-    let mut printed = String::new();
-    for line in ["push status --json", "user export bob", "backup create --out it", "events"] {
+    let mut printed = ends(&cluster.rustchat(&["push", "status", "--json"]), 1);
+    for line in ["user export bob", "backup create --out it", "events"] {
         printed += &cluster.done(&line.split(' ').collect::<Vec<_>>());
     }
     std::fs::write(cluster.home().join("log"), cluster.log(1)).unwrap();

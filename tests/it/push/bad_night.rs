@@ -150,7 +150,7 @@ impl Night {
             .messages()
             .into_iter()
             .rfind(|it| it.text.starts_with("[!urgent]") && it.text.contains(text));
-        ends(&person.run(&["--send", "#ops", "--reply", &page.unwrap().id], &[response]), 0);
+        ends(&person.run(&["--send", "#ops", "--reply-to", &page.unwrap().id], &[response]), 0);
     }
 
     fn flapping(&self) {

@@ -32,7 +32,7 @@ impl Device {
 
     #[track_caller]
     fn connect(cluster: &Cluster, node_id: u32, log_in: impl FnOnce(&mut Raw)) -> Self {
-        let features = ClientFeatures::ROOMS | ClientFeatures::PUSH;
+        let features = ClientFeatures::ROOMS | ClientFeatures::DETAILS | ClientFeatures::PUSH;
         let mut raw =
             Raw::connect_with(cluster.address(node_id), DeviceId(rand::random()), features);
         log_in(&mut raw);

@@ -35,7 +35,7 @@ fn a_bot_changes_the_shift_and_teams_and_absences_survive_a_restart(stores: Stor
     cluster.done(&words("team allow oncall rota"));
     let warning = ends(&set(&["bob", "carol"]), 0);
     assert!(warning.contains("cannot page carol (no push)"), "{warning}");
-    ends(&set(&["alice", "bobb"]), 5);
+    ends(&set(&["alice", "bobb"]), 64);
     let [alice, bob] = ["alice", "bob"].map(|name| cluster.person(name).known());
     ends(&bob.command("offduty", &["3d"]), 0);
 
@@ -84,7 +84,6 @@ fn a_webhook_that_can_page_nobody_pages_the_owner_and_is_reported() {
     let (status, _) = texts(&cluster.rustchat(&["status"]));
     assert!(status.contains("degraded (hook_pages_nobody)"), "{status}");
     assert!(status.contains("pages nobody: bob (disabled); it falls back on alice"), "{status}");
-    ends(&cluster.rustchat(&["push", "status"]), 1);
     request(web, &format!("POST {path}"), "Connection: close\r\n", "db1 is down").unwrap();
     assert!(owners_phone.wait_for_text("db1 is down").title().starts_with("URGENT: "));
 

@@ -121,7 +121,7 @@ fn a_message_that_pages_nobody_is_rejected_only_if_explicitly_urgent() {
     screen.keys("[!urgent] typed\r");
     screen.wait_for(SOON, "pages nobody");
     screen.keys("/urgent @all help\r");
-    screen.wait_for(SOON, "an urgent message calls");
+    screen.wait_for(SOON, "an urgent message pages");
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn good_news_resolves_its_own_alert_and_no_other() {
     let mut wrong = Vec::new();
     // A body that fires, the changes that resolve it, and the words that name its alert.
     for (firing, changes, names) in [
-        (file("alertmanager", "json"), "firing>resolved db2>db3", "DiskFull"),
+        (file("alertmanager", "json"), "firing>resolved 97%>40%", "DiskFull"),
         (file("grafana", "json"), "firing>resolved 2.75>0.1", "Slow checkout"),
         (file("slack-attachments", "json"), slack, "QueueLong"),
         (card("db1 is down", "timeout"), "danger>good down>up timeout>4ms", "db1"),

@@ -65,6 +65,8 @@ pub(super) fn changes(before: &[DrilledPerson], drill: &DrillReport) -> Vec<Stri
 }
 
 pub(super) fn text(drill: &DrillReport, servers: &[ServerProbes]) -> String {
+    let has_devices = drill.people.iter().any(|person| person.device.is_some());
+    let (device_title, no_device) = if has_devices { ("DEVICE", "-") } else { ("", "") };
     let row = |person: &DrilledPerson| {
         let away =
             person.away_until.as_deref().map(|at| format!("away until {} UTC", minute(Some(at))));
@@ -74,10 +76,10 @@ pub(super) fn text(drill: &DrillReport, servers: &[ServerProbes]) -> String {
             time(person.accepted_seconds),
             time(person.shown_seconds),
             time(person.acknowledged_seconds),
-            person.device.as_ref().map_or_else(|| "-".to_owned(), device),
+            person.device.as_ref().map_or_else(|| no_device.to_owned(), device),
         ]
     };
-    let titles = ["USER", "RESULT", "ACCEPTED", "SHOWN", "ACKNOWLEDGED", "DEVICE"];
+    let titles = ["USER", "RESULT", "ACCEPTED", "SHOWN", "ACKNOWLEDGED", device_title];
     let mut lines = lay_out(titles.map(Column::fit), drill.people.iter().map(row));
     lines.push(String::new());
     lines.extend(servers.iter().flat_map(server_lines));

@@ -11,7 +11,7 @@ use crate::limits;
 use crate::messages::Body;
 use crate::push::{
     Alert, Cause, ChangeTeam, Drill, HookCalls, PagingWarning, PushCommand, Status, Team,
-    TeamAction,
+    TeamAction, Unreached,
 };
 use crate::refusal::Refusal;
 use crate::rooms::Switch;
@@ -88,7 +88,9 @@ fn an_edit_changes_who_is_paged() {
     world.tell(ALICE, Body::edit("help, please", message));
     assert_eq!([2, 3].map(|it| world.rings(it)), [0, 1]);
     world.tell(CAROL, Body::text("ack"));
-    assert_eq!(world.unreached(Body::edit("@bob help", message)), ["bob ended"]);
+    let late = PagingWarning::NotPaged(vec![Unreached::new("bob", Cause::Ended)]);
+    let edited = world.tell(ALICE, Body::edit("@bob help", message));
+    assert_eq!(warnings(&edited), [PagingWarning::EditedAfterAcknowledgement, late]);
 }
 
 #[test]
