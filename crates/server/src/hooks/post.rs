@@ -25,8 +25,6 @@ use tokio::time::{Instant, timeout, timeout_at};
 const EVENT_WINDOW: Duration = Duration::from_secs(300);
 /// Deduplication window for other requests. A job that runs every minute is posted every time.
 const CONTENT_WINDOW: Duration = Duration::from_secs(50);
-/// Covers only the copies that a sender delivers to all servers at once.
-const TRUNCATED_WINDOW: Duration = Duration::from_secs(3);
 /// Outlasts an election, and is shorter than the timeouts of senders.
 const COMMIT_TIME: Duration = Duration::from_secs(5);
 /// Deadline of a quorum read. Shorter than a connection's deadline for showing a valid URL.
@@ -63,7 +61,8 @@ pub(super) async fn publish(
 ) -> Result<(), Rejection> {
     let file_bytes: u64 = post.attachments.iter().map(|file| file.size).sum();
     let window = window.unwrap_or(match post.key {
-        Key::Alerts { group, .. } if group.is_truncated => TRUNCATED_WINDOW,
+        // A later identical request may stand for another omitted alert.
+        Key::Alerts { group, .. } if group.is_truncated => CONTENT_WINDOW,
         Key::Event(_) | Key::Alerts { .. } => EVENT_WINDOW,
         // The upload may outlast the shorter window.
         Key::Content(_) if file_bytes > limits::FILE_BYTES => EVENT_WINDOW,
