@@ -4,6 +4,7 @@ use crate::device::Process;
 use crate::model::{History, Person};
 use crate::observer::message_id;
 use rustchat_chat::ids::ConversationId;
+use rustchat_wire::message::Details;
 use std::collections::BTreeSet;
 
 /// The first difference in the directory, or in the details of a person's conversations.
@@ -25,6 +26,8 @@ pub(crate) fn difference(history: &History, person: Person, process: &Process) -
             return None;
         }
         let Some(stay) = room.members().find(|stay| stay.person == person) else {
+            // A mute belongs to the user and outlasts their membership.
+            let told = Details { muted_until_ms: None, ..told };
             return (!told.is_empty()).then(|| format!("is not in c{id}, but has {told:?}"));
         };
         let mentions: Vec<u64> = told.mentions.iter().map(|seq| seq.0).collect();

@@ -337,6 +337,7 @@ impl History {
         }
         let words = message.text.split_whitespace();
         let names = words.filter_map(|word| word.strip_prefix('@')?.split('@').next());
+        let names = names.chain(message.text.split_once(": ").map(|(addressee, _)| addressee));
         // Only a cluster's own users and bots can mention its teams.
         let is_local = match message.sender {
             Some(sender) => self.accounts.contains_key(&sender),
