@@ -19,7 +19,27 @@ impl Device {
     /// With the password that [`Cluster::person`] gives this name.
     #[track_caller]
     pub fn register(cluster: &Cluster, node_id: u32, name: &str) -> Self {
-        Self::connect(cluster, node_id, |raw| {
+        Self::register_with(cluster, node_id, name, Self::features())
+    }
+
+    /// Like [`Self::register`], but the device also receives details and warnings.
+    #[track_caller]
+    pub fn register_with_details(cluster: &Cluster, node_id: u32, name: &str) -> Self {
+        Self::register_with(cluster, node_id, name, Self::features() | ClientFeatures::DETAILS)
+    }
+
+    fn features() -> ClientFeatures {
+        ClientFeatures::ROOMS | ClientFeatures::PUSH
+    }
+
+    #[track_caller]
+    fn register_with(
+        cluster: &Cluster,
+        node_id: u32,
+        name: &str,
+        features: ClientFeatures,
+    ) -> Self {
+        Self::connect(cluster, node_id, features, |raw| {
             raw.register(name, &format!("the password of {name}"))
         })
     }
@@ -27,14 +47,21 @@ impl Device {
     #[track_caller]
     pub fn log_in(cluster: &Cluster, node_id: u32, person: &Person) -> Self {
         let password = std::fs::read_to_string(person.home().join("password")).unwrap();
-        Self::connect(cluster, node_id, |raw| raw.login(&person.name, password.trim_end()))
+        Self::connect(cluster, node_id, Self::features(), |raw| {
+            raw.login(&person.name, password.trim_end())
+        })
     }
 
     #[track_caller]
-    fn connect(cluster: &Cluster, node_id: u32, log_in: impl FnOnce(&mut Raw)) -> Self {
-        let features = ClientFeatures::ROOMS | ClientFeatures::DETAILS | ClientFeatures::PUSH;
+    fn connect(
+        cluster: &Cluster,
+        node_id: u32,
+        features: ClientFeatures,
+        log_in: impl FnOnce(&mut Raw),
+    ) -> Self {
         let mut raw =
             Raw::connect_with(cluster.address(node_id), DeviceId(rand::random()), features);
+        raw.accepts_all_replies = features != Self::features();
         log_in(&mut raw);
         raw.resume(Vec::new());
         Self { raw, sent: 0 }

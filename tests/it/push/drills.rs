@@ -116,7 +116,8 @@ fn a_drill_tells_how_far_it_got_with_each_person_and_ends_with_a_signal() {
     assert_eq!(has_device, [false, true, true, false, false, false]);
     assert_eq!(people[1]["device"]["service"], working.host());
     let times = ["accepted_seconds", "shown_seconds", "acknowledged_seconds"];
-    assert_eq!(times.map(|key| people[1][key].is_number()), [true, false, true]);
+    // The code proves that the push was shown.
+    assert_eq!(times.map(|key| people[1][key].is_number()), [true, true, true]);
     assert_eq!(times.map(|key| people[2][key].is_number()), [true, true, false]);
 
     // Only an ended drill leaves its results in the accounts.

@@ -134,7 +134,8 @@ fn a_push_has_no_text_while_its_holder_is_down() {
 fn a_sender_sees_a_hanging_page_and_status_names_a_rejecting_service() {
     let service = PushService::start();
     let cluster = single(service.serves(Cluster::setup()));
-    let [mut alice, mut bob] = ["alice", "bob"].map(|name| Device::register(&cluster, 1, name));
+    let mut alice = Device::register_with_details(&cluster, 1, "alice");
+    let mut bob = Device::register(&cluster, 1, "bob");
     let phone = service.subscribe_on(&mut bob);
     service.answers(Answer::Hang);
     alice.tell(&bob, "[!urgent] the site is down");

@@ -34,10 +34,12 @@ fn good_news_resolves_its_own_alert_and_no_other() {
         json!({ "attachments": [{ "color": "danger", "title": title, "text": text }] }).to_string()
     };
     let slack = "FIRING:1>RESOLVED danger>good manager-1>manager-2 1840>3";
+    let complete =
+        file("alertmanager", "json").replace(r#""truncatedAlerts": 3"#, r#""truncatedAlerts": 0"#);
     let mut wrong = Vec::new();
     // A body that fires, the changes that resolve it, and the words that name its alert.
     for (firing, changes, names) in [
-        (file("alertmanager", "json"), "firing>resolved 97%>40%", "DiskFull"),
+        (complete, "firing>resolved 97%>40%", "DiskFull"),
         (file("grafana", "json"), "firing>resolved 2.75>0.1", "Slow checkout"),
         (file("slack-attachments", "json"), slack, "QueueLong"),
         (card("db1 is down", "timeout"), "danger>good down>up timeout>4ms", "db1"),
