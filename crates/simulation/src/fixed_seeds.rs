@@ -78,7 +78,8 @@ pub(crate) const FIXED_SEEDS: &[FixedSeed] = &[
     seed("slow_preferred_leader", "slow-preferred-leader", 1).faults(&[SlowPreferredDisk]),
     seed("core_flood", "floods", 1).faults(&[Flood]),
     seed("core_lossy_server", "lossy-server", 62).faults(&[PacketLoss]),
-    seed("migration", "general", 62).features(&[Files]).faults(&[Migration]),
+    // Its move rate lets a removal finish within a round.
+    seed("migration", "general", 60).features(&[Files]).faults(&[Migration]),
     seed("lost_disk", "general", 102).features(&[Push]).faults(&[LoseDisk]),
     seed("core_recovery", "general", 923).features(&[PasswordLinks]).faults(&[Recover, Outage]),
     seed("elections_of_five", "elections", 10),
