@@ -8,6 +8,8 @@ import { Feature } from "../protocol/codes.js";
 const FRESH_MS = 10_000;
 
 let refreshedAt = -Infinity;
+/** The newest mention for which the teams were read. */
+let lastMention = "";
 
 /** @param {Chat} chat */
 export async function loadTeams(chat) {
@@ -24,6 +26,21 @@ export function refreshTeams(chat) {
   if (performance.now() - refreshedAt < FRESH_MS) return;
   refreshedAt = performance.now();
   loadTeams(chat).catch(() => (refreshedAt = -Infinity));
+}
+
+/**
+ * A new mention in the open conversation may be for a team that the user has just joined. The
+ * servers may report the mention after its message.
+ *
+ * @param {Chat} chat
+ */
+export function refreshTeamsOnMention(chat) {
+  const seq = chat.open?.details?.mentions.at(-1);
+  const mention = `${chat.open?.id}#${seq}`;
+  if (seq === undefined || mention === lastMention) return;
+  if (performance.now() - refreshedAt < FRESH_MS) return;
+  lastMention = mention;
+  refreshTeams(chat);
 }
 
 /** @type {(chat: Chat, name: string) => import("../generated.js").TeamInfo | undefined} */

@@ -1,7 +1,7 @@
 // Tells the user of messages while the page is open but not looked at.
 
 import { applyMutes, followMutes } from "../model/bookmarks.js";
-import { refreshTeams } from "../model/teams.js";
+import { refreshTeamsOnMention } from "../model/teams.js";
 import { rarePart } from "../parts.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
@@ -88,8 +88,6 @@ export class Notifications {
     )
       void this.#close(conversation);
     if (message.kind !== Kind.TEXT || message.senderKey === this.#chat.model?.me) return;
-    // The user may have joined a team since the list was read.
-    if (conversation.details?.mentions.includes(message.seq)) refreshTeams(this.#chat);
     const isAlert = conversation.isAlert(message.seq);
     if (isAlert || conversation === this.#chat.open)
       announce(`${this.#title(conversation, message)}: ${excerpt(message)}`);
@@ -106,6 +104,7 @@ export class Notifications {
   /** Updates the title, and withdraws notifications of messages that are read or deleted. */
   draw() {
     const { model, open } = this.#chat;
+    refreshTeamsOnMention(this.#chat);
     const alerts = [...(model?.conversations.values() ?? [])].reduce(
       (sum, one) => sum + one.alerts,
       0,
