@@ -5,7 +5,10 @@ use super::commands::watched;
 use crate::testing::Database;
 use futures::TryStreamExt as _;
 use mongodb::bson::{Bson, Document, doc};
+use rustchat_chat::command::Command;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{Group, LogIndex, Seq};
+use rustchat_chat::push::{ChangeTeam, PushCommand, Team, TeamAction};
 use rustchat_chat::shards::Slots;
 use rustchat_store::prelude::*;
 use rustchat_store::samples::{EAST, Sample, append, device, seqs, shed_all, take, take_all};
@@ -87,6 +90,7 @@ async fn live(database: &Database) -> BTreeMap<String, Query> {
             take_all(&store, sample.send_file(&"a file".into(), 1)).await;
             store.persist().await.unwrap();
             take(&store, sample.rename_room("operations")).await.unwrap();
+            take(&store, sample.step(&add_team())).await.unwrap();
         }
         store.persist().await.unwrap();
         assert!(!store.exports(EAST, 2, 1000).await.unwrap().is_empty());
@@ -121,6 +125,12 @@ async fn live(database: &Database) -> BTreeMap<String, Query> {
         all.extend(found.map(|query| (query.shape(), query)));
     }
     all
+}
+
+fn add_team() -> [Command; 2] {
+    let team = Team { name: "oncall".to_owned(), ..Team::default() };
+    let change = ChangeTeam { version: 0, action: TeamAction::Set(team) };
+    [Command::SetFormat(Feature::Paging.since()), Command::Push(PushCommand::Team(change))]
 }
 
 /// Leaves an entry above the log's end, as a process does that ends while writing.
