@@ -21,11 +21,17 @@ export async function loadTeams(chat) {
   return model.people.teams;
 }
 
-/** Reads the teams in the background, unless that was done recently. @param {Chat} chat */
+/**
+ * Reads the teams in the background, unless that was done recently.
+ *
+ * @param {Chat} chat
+ * @returns {boolean} Whether a read has started.
+ */
 export function refreshTeams(chat) {
-  if (performance.now() - refreshedAt < FRESH_MS) return;
+  if (performance.now() - refreshedAt < FRESH_MS) return false;
   refreshedAt = performance.now();
   loadTeams(chat).catch(() => (refreshedAt = -Infinity));
+  return true;
 }
 
 /**
@@ -38,9 +44,7 @@ export function refreshTeamsOnMention(chat) {
   const seq = chat.open?.details?.mentions.at(-1);
   const mention = `${chat.open?.id}#${seq}`;
   if (seq === undefined || mention === lastMention) return;
-  if (performance.now() - refreshedAt < FRESH_MS) return;
-  lastMention = mention;
-  refreshTeams(chat);
+  if (refreshTeams(chat)) lastMention = mention;
 }
 
 /** @type {(chat: Chat, name: string) => import("../generated.js").TeamInfo | undefined} */
