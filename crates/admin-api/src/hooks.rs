@@ -95,7 +95,7 @@ pub struct TestRequest {
     pub content_type: String,
 }
 
-/// What a request to a webhook would do now.
+/// The result of a dry run of a webhook request.
 #[derive(Debug, Deserialize, Serialize)]
 pub struct TestResult {
     /// Without the line that mentions the recipients.
@@ -107,7 +107,7 @@ pub struct TestResult {
     pub pages: bool,
     /// The number of firing alerts that would end.
     pub resolves: usize,
-    /// Whom a new firing alert would mention or page.
+    /// The users that a new firing alert would mention or page.
     pub recipients: Vec<String>,
     /// The room's owners or moderators who would be paged as a fallback.
     pub owners: Vec<String>,

@@ -31,7 +31,7 @@ pub enum TeamRequest {
 
 #[derive(Debug, Default, Deserialize, Serialize)]
 pub struct TeamChanged {
-    /// Who cannot be paged after the change, for people to read.
+    /// Human-readable warnings about users who cannot be paged after the change.
     pub warnings: Vec<String>,
 }
 
@@ -48,7 +48,7 @@ impl Entry for TeamEntry {
     const LIST: &'static str = "teams";
 }
 
-/// The result of `team set`, whoever runs it.
+/// Formats the output of `team set`, for both administrators and team managers.
 pub fn members_text(team: &str, members: &[String]) -> String {
     match members {
         [] => format!("@{team} has no members"),

@@ -129,7 +129,7 @@ async fn authorize(
     allowed.map(|()| sender)
 }
 
-/// Who the caller is, and whether they are an administrator.
+/// Identifies the caller, and checks whether they are an administrator.
 async fn check(
     state: &AdminState,
     caller: &Caller,

@@ -1,4 +1,4 @@
-//! Who cannot be paged. Anybody may read a status, so a status only counts the gaps. Administrators
+//! Reports users who cannot be paged. A status is public, so it has only counts. Administrators
 //! get the names from the admin API, as [`Gaps`].
 
 use crate::gateways::{Line, LineKind};

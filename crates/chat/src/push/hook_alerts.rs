@@ -16,7 +16,7 @@ use crate::rows::Token;
 use crate::state::State;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What a report changes, by the IDs of its alerts.
+/// The changes that a report causes, as alert IDs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AlertPlan {
     /// These start paging.

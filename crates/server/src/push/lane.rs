@@ -51,7 +51,7 @@ pub(super) struct Lane {
     pub is_ntfy: bool,
     /// When the host last gave a final answer.
     pub progress_at: Option<Instant>,
-    /// Set from the answer that the quota is spent until the next accepted push or the next day.
+    /// The service reported an exhausted quota. Cleared by an accepted push, or on the next day.
     pub is_quota_spent: bool,
     /// When an error was last logged.
     logged_at: Option<Instant>,

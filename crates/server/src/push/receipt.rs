@@ -76,7 +76,7 @@ pub(crate) async fn take(
     response.body(Full::from(text)).unwrap_or_default()
 }
 
-/// Whether the report confirms a drill for which it can no longer count.
+/// Whether the report is a drill confirmation that arrived too late to count.
 fn is_too_late(state: &State, report: &Report) -> bool {
     let (Occasion::Urgent { conversation, seq, .. }, Status::Confirmed) =
         (report.occasion, report.status)

@@ -104,7 +104,7 @@ pub(super) fn has_lifecycle(state: &str) -> bool {
     is_closure(state) || words::split(state).iter().any(|it| is_state(it) || BEGINNINGS.has(it))
 }
 
-/// What is known about a document when its alert is identified.
+/// The inputs for identifying a document's alert.
 pub(super) struct Clues<'a> {
     pub document: &'a Value,
     pub chosen: &'a Chosen<'a>,

@@ -1,4 +1,4 @@
-//! Whom an urgent message addresses, who cannot be paged, teams, mute and "away until".
+//! Tests of urgent message recipients, unreachable users, teams, mute and "away until".
 
 use super::World;
 use super::push::{subscribed, topic};

@@ -1,4 +1,4 @@
-//! What a response acknowledges, and how the history records it.
+//! Tests of acknowledgements and their records in the history.
 
 use super::World;
 use super::attention::large;

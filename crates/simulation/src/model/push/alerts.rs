@@ -13,7 +13,7 @@ use std::fmt;
 /// The messages that were open before an entry or began in it, with the people whom they paged.
 type Awaited = BTreeMap<Place, BTreeSet<Person>>;
 
-/// What a monitor reports about one group of alerts. The monitor repeats it as a word in an
+/// A monitor's report on one group of alerts. The monitor repeats it as a word in an
 /// annotation, so the model does not depend on how a server reads the request.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct GroupReport {

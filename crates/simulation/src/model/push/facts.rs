@@ -37,7 +37,7 @@ pub(crate) struct Facts {
     pub alerts: BTreeMap<Device, BTreeMap<u32, Cover>>,
 }
 
-/// Whom a webhook is set to page.
+/// A webhook's configured recipients.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Audience {
     pub room: u64,
