@@ -50,6 +50,11 @@ fn a_bot_changes_the_shift_and_teams_and_absences_survive_a_restart(stores: Stor
     let warning = page("@oncall while you are away", 1);
     assert!(warning.contains("bob (away until "), "{warning}");
     assert!(warning.contains("carol (not in the room)"), "{warning}");
+    // A user who returns while the message is still open is paged for it.
+    wait_until(SOON, "the message has ended", || {
+        let (transcript, _) = texts(&alice.command("export", &["#ops"]));
+        transcript.contains("got no answer from bob").then_some(())
+    });
     ends(&bob.command("offduty", &["off"]), 0);
     page("@bob welcome back", 0);
     phone.wait_for_text("welcome back");
