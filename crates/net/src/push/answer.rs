@@ -12,7 +12,7 @@ use serde_json::Value;
 use std::time::Duration;
 
 /// ntfy's error code for an exhausted daily quota.
-const QUOTA_SPENT: u64 = 42908;
+const QUOTA_EXHAUSTED: u64 = 42908;
 pub(super) const LIMITS: RequestLimits =
     RequestLimits { time: Duration::from_secs(10), answer_bytes: 64 * 1024 };
 
@@ -33,7 +33,7 @@ pub enum Failure {
     /// The connection failed before the service learned the endpoint.
     Unreachable,
     /// The daily quota of this server's address is used up.
-    QuotaSpent,
+    QuotaExhausted,
     /// The cause may be the service or this one endpoint.
     Other,
 }
@@ -57,8 +57,8 @@ impl Reply {
             // A topic of ntfy never expires, so there these come from a wrong path or a proxy.
             404 | 410 if !is_topic => Answer::Final(Status::Gone),
             // ntfy may charge a UnifiedPush endpoint to the phone's quota instead of ours.
-            429 if json["code"] == QUOTA_SPENT => {
-                Answer::Failed(if is_topic { Failure::QuotaSpent } else { Failure::Other })
+            429 if json["code"] == QUOTA_EXHAUSTED => {
+                Answer::Failed(if is_topic { Failure::QuotaExhausted } else { Failure::Other })
             }
             // Microsoft throttles with 406.
             406 | 429 => Answer::Throttled(retry_after(response.headers())),

@@ -178,9 +178,9 @@ fn reply(kind: PushKind, status: u16, body: &str) -> Reply {
 }
 
 #[test]
-fn a_spent_quota_differs_from_throttling() {
-    let spent = reply(PushKind::Ntfy, 429, r#"{"code":42908,"http":429}"#);
-    assert_eq!(spent.answer, Answer::Failed(Failure::QuotaSpent));
+fn an_exhausted_quota_differs_from_throttling() {
+    let exhausted = reply(PushKind::Ntfy, 429, r#"{"code":42908,"http":429}"#);
+    assert_eq!(exhausted.answer, Answer::Failed(Failure::QuotaExhausted));
     let throttled = reply(PushKind::Irc, 429, r#"{"code":42901,"http":429}"#);
     assert_eq!(throttled.answer, Answer::Throttled(None));
     assert!(throttled.is_from_ntfy && !reply(PushKind::Ntfy, 200, "{}").is_from_ntfy);

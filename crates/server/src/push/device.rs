@@ -143,7 +143,7 @@ impl Device {
     ) -> Duration {
         let is_paged =
             self.waiting.iter().any(|it| matches!(it.due.occasion, Occasion::Urgent { .. }));
-        let will_last = matches!(answer, Answer::Absent | Answer::Failed(Failure::QuotaSpent));
+        let will_last = matches!(answer, Answer::Absent | Answer::Failed(Failure::QuotaExhausted));
         match (is_paged, will_last) {
             (true, true) => config.urgent_interval,
             (true, false) => SHORT_BACKOFF,

@@ -41,7 +41,7 @@ struct LastError {
 impl LastError {
     fn is_current(&self, now: Instant) -> bool {
         match self.reply.answer {
-            Answer::Final(_) | Answer::Failed(Failure::QuotaSpent) => true,
+            Answer::Final(_) | Answer::Failed(Failure::QuotaExhausted) => true,
             Answer::Absent => false,
             Answer::Throttled(_) | Answer::Failed(_) => now < self.at + MEMORY,
         }
@@ -49,7 +49,7 @@ impl LastError {
 
     /// Whether the endpoint cannot have been the cause.
     const fn is_conclusive(&self) -> bool {
-        matches!(self.reply.answer, Answer::Failed(Failure::Unreachable | Failure::QuotaSpent))
+        matches!(self.reply.answer, Answer::Failed(Failure::Unreachable | Failure::QuotaExhausted))
     }
 }
 
@@ -95,7 +95,9 @@ impl Health {
 
     pub(super) fn on_new_day(&mut self) {
         for record in self.0.values_mut() {
-            record.error.take_if(|error| error.reply.answer == Answer::Failed(Failure::QuotaSpent));
+            record
+                .error
+                .take_if(|error| error.reply.answer == Answer::Failed(Failure::QuotaExhausted));
         }
     }
 

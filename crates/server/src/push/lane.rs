@@ -28,7 +28,7 @@ const WIDENING_STEP: Duration = Duration::from_millis(500);
 pub(super) fn backoff(answer: Answer, failed_attempts: u32, longest: Duration) -> Duration {
     let first = match answer {
         Answer::Final(_) => Duration::ZERO,
-        Answer::Absent | Answer::Failed(Failure::QuotaSpent) => LASTING_ERROR_PAUSE,
+        Answer::Absent | Answer::Failed(Failure::QuotaExhausted) => LASTING_ERROR_PAUSE,
         Answer::Failed(_) => FAILURE_PAUSE,
         Answer::Throttled(None) => REFILL,
         Answer::Throttled(Some(asked)) => return asked.clamp(FAILURE_PAUSE, LONGEST_ASKED_PAUSE),
@@ -52,7 +52,7 @@ pub(super) struct Lane {
     /// When the host last gave a final answer.
     pub progress_at: Option<Instant>,
     /// The service reported an exhausted quota. Cleared by an accepted push, or on the next day.
-    pub is_quota_spent: bool,
+    pub is_quota_exhausted: bool,
     /// When an error was last logged.
     logged_at: Option<Instant>,
     /// Only urgent pushes start before this time.
@@ -140,11 +140,11 @@ impl Lane {
             Answer::Final(status) => {
                 self.trouble = None;
                 self.progress_at = Some(now);
-                self.is_quota_spent &= status != Status::Accepted;
+                self.is_quota_exhausted &= status != Status::Accepted;
             }
             Answer::Absent => {}
             Answer::Throttled(_) | Answer::Failed(_) => {
-                self.is_quota_spent |= answer == Answer::Failed(Failure::QuotaSpent);
+                self.is_quota_exhausted |= answer == Answer::Failed(Failure::QuotaExhausted);
                 self.on_trouble(to.user, is_retry, answer, now);
             }
         }

@@ -201,7 +201,7 @@ impl Schedule {
         asked.retain(|id| {
             let Some(device) = self.devices.get_mut(id) else { return false };
             let lane = self.lanes.get(&device.subscriber.host);
-            let is_down = lane.is_some_and(|lane| lane.is_down() || lane.is_quota_spent);
+            let is_down = lane.is_some_and(|lane| lane.is_down() || lane.is_quota_exhausted);
             let cedes = device.started_at.is_none()
                 && device.has_work()
                 && (is_down || device.has_failed || !device.is_listed);
@@ -236,7 +236,7 @@ impl Schedule {
             && let Some(budget) = &mut lane.budget
         {
             budget.on_quota(quota);
-            lane.is_quota_spent = quota.remaining == 0;
+            lane.is_quota_exhausted = quota.remaining == 0;
         }
     }
 
@@ -248,7 +248,7 @@ impl Schedule {
         if std::mem::replace(&mut self.day, day) < day {
             self.health.on_new_day();
             for lane in self.lanes.values_mut() {
-                lane.is_quota_spent = false;
+                lane.is_quota_exhausted = false;
                 lane.budget.iter_mut().for_each(Budget::on_new_day);
             }
         }
@@ -282,8 +282,9 @@ impl Schedule {
             }
         }
         for (host, lane) in &self.lanes {
-            let spent = lane.is_quota_spent.then_some("this server's daily quota there is spent");
-            failing.extend(self.health.fault(host, now).or(spent).map(|reason| (host, reason)));
+            let exhausted =
+                lane.is_quota_exhausted.then_some("this server's daily quota there is exhausted");
+            failing.extend(self.health.fault(host, now).or(exhausted).map(|reason| (host, reason)));
         }
         failing
     }

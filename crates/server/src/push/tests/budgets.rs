@@ -17,7 +17,7 @@ fn limits(mut quota: u32) -> impl FnMut(Request) -> (u64, Answer) {
         }
         full_ms = at_ms.max(full_ms) + 5000;
         let Some(rest) = quota.checked_sub(1) else {
-            return (0, Answer::Failed(Failure::QuotaSpent));
+            return (0, Answer::Failed(Failure::QuotaExhausted));
         };
         quota = rest;
         (0, ACCEPTED)
@@ -97,7 +97,7 @@ fn the_reserve_returns_after_a_large_drill_has_found_the_limit() {
 }
 
 #[test]
-fn a_server_whose_quota_is_spent_says_so_and_cedes() {
+fn a_server_whose_quota_is_exhausted_says_so_and_cedes() {
     let mut world = ntfy_at("ntfy.sh");
     let mut services = [0, 250, 250].map(limits);
     world.set(10..11, Some(urgent(1)));
