@@ -178,6 +178,7 @@ pub(super) fn reading(group: &Value) -> Option<Reading> {
         has_all_marks: true,
         alerts,
         unlisted,
+        truncated: left_out,
         // Without a key, nothing says which earlier alerts belong to this group.
         group: if group["groupKey"].peek().is_empty() { None } else { group_id(group) },
         // Alertmanager derives the group's status from the listed alerts, so the others may fire.

@@ -66,6 +66,8 @@ pub enum Warning {
     MissingTitle(String),
     /// The sender left out this many alerts.
     Truncated(u64),
+    /// The text gives the number of alerts in a group, but not the alerts.
+    Counted,
     TooManyAlerts,
     UrgentMarker,
 }
@@ -79,8 +81,12 @@ impl fmt::Display for Warning {
             Self::MissingTitle(path) => write!(f, "the title field {path} is missing"),
             Self::Truncated(count) => write!(
                 f,
-                "the sender left out {count} of the alerts, so only their number is tracked: raise \
-                 its max_alerts"
+                "the sender left out {count} of the alerts, and any of them may be new, so even a \
+                 partial recovery pages: raise its max_alerts"
+            ),
+            Self::Counted => f.write_str(
+                "the text only counts its alerts, so a new alert does not page if another one ends \
+                 at the same time: send Alertmanager's or Grafana's own webhook format",
             ),
             Self::TooManyAlerts => f.write_str(
                 "the request has too many alerts to track each one: send smaller groups",
@@ -99,6 +105,8 @@ pub(crate) enum Completeness {
     #[default]
     Never,
     IfResolved,
+    /// See [`Omitted::ResolvedIfUnmatched`].
+    IfUnmatched,
     /// See [`Omitted::Unknown`].
     Probably,
     Always,
@@ -109,6 +117,8 @@ pub(crate) struct Reading {
     pub alerts: Vec<ReadAlert>,
     /// Further firing alerts, which the sender only counts.
     pub unlisted: u64,
+    /// Alerts of any state that the sender has cut off its list.
+    pub truncated: u64,
     pub group: Option<u64>,
     pub completeness: Completeness,
     pub marks: Vec<Mark>,
@@ -129,13 +139,19 @@ impl Reading {
     }
 
     /// Makes `alerts` the list that the report has, and returns the report.
-    pub(crate) fn finish(&mut self) -> AlertReport {
+    pub(crate) fn finish(&mut self, nonce: u64) -> AlertReport {
+        // Even an identical request may stand for a new alert, which has replaced a truncated one.
+        if self.truncated > 0 && self.is_firing() {
+            let id = Sourced::new("any new alert among those left out", "the sender's count");
+            self.alerts.push(ReadAlert { hash: nonce, id, ..ReadAlert::default() });
+        }
         self.add_placeholders();
         self.fit_to_limit();
         let omitted = match self.completeness {
             _ if self.group.is_none() => Omitted::Unchanged,
             Completeness::Never => Omitted::Unchanged,
             Completeness::IfResolved if self.is_firing() => Omitted::Unchanged,
+            Completeness::IfUnmatched => Omitted::ResolvedIfUnmatched,
             Completeness::Probably => Omitted::Unknown,
             Completeness::IfResolved | Completeness::Always => Omitted::Resolved,
         };
@@ -148,8 +164,9 @@ impl Reading {
 
     /// Numbers the unlisted alerts, so that a rising count adds an ID and a falling one does not.
     fn add_placeholders(&mut self) {
-        let last = Some(self.unlisted).filter(|count| *count > PLACEHOLDERS);
-        let numbers = (1..=self.unlisted.min(PLACEHOLDERS)).chain(last);
+        let count = self.unlisted.max(self.truncated);
+        let last = (count > PLACEHOLDERS).then_some(count);
+        let numbers = (1..=count.min(PLACEHOLDERS)).chain(last);
         self.alerts.extend(numbers.map(|number| ReadAlert {
             hash: combine([hash(["unlisted"]), number]),
             id: Sourced::new(&format!("unlisted alert {number}"), "the sender's count"),

@@ -18,11 +18,15 @@ fn an_alert_calls_once_until_it_is_resolved() {
     };
     let urgent = path_of(&["--mention", "@Alice,alice", "--urgent"]);
     let quiet = path_of(&["--mention", "all"]);
-    let reworded = ALERT.replace("97%", "98%");
-    let grown = ALERT.replace(r#""resolved""#, r#""firing""#);
-    for body in
-        [ALERT, ALERT, &reworded, &grown, ALERT, &ALERT.replace("firing", "resolved"), ALERT]
-    {
+    let truncated = ALERT;
+    let whole = &truncated.replace(r#""truncatedAlerts": 3"#, r#""truncatedAlerts": 0"#);
+    let reworded = |body: &str| body.replace("97%", "98%");
+    let resolved = |body: &str| body.replace("firing", "resolved");
+    let grown = whole.replace(r#""resolved""#, r#""firing""#);
+    for body in [whole, whole, &reworded(whole), &grown, whole, &resolved(whole), whole] {
+        deliver(hooked.address(1), &urgent, "", body);
+    }
+    for body in [truncated, truncated, &reworded(truncated), &resolved(truncated)] {
         deliver(hooked.address(1), &urgent, "", body);
     }
     let part = |name: &str, content: &str| {
@@ -46,6 +50,10 @@ fn an_alert_calls_once_until_it_is_resolved() {
         "@alice\n[FIRING",
         "[RESOLVED",
         rings,
+        // Any notification of a truncated group may hide a new alert.
+        rings,
+        rings,
+        "@alice\n[RESOLVED",
         "[!urgent] @alice\ndisk full",
         "[file: df.log",
         "@all",

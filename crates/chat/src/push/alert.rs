@@ -29,6 +29,9 @@ pub enum Omitted {
     /// same key. So they keep paging, and are forgotten only afterwards.
     Unknown,
     Resolved,
+    /// The report's ID may belong to the request instead of the alert. So if the report resolves an
+    /// ID that is not firing, it resolves the whole group.
+    ResolvedIfUnmatched,
 }
 
 impl AlertReport {

@@ -61,12 +61,14 @@ impl State {
         let firing = report.firing();
         let ended = report.resolved();
         let open: BTreeSet<_> = self.open_pages(hook).map(|urgent| Some(urgent.seq)).collect();
+        let is_unmatched = ended.iter().any(|id| !known.contains_key(id));
         let has_ended = |id: &u64| match report.omitted {
             _ if firing.contains(id) => false,
             _ if ended.contains(id) => true,
             Omitted::Unchanged => false,
             Omitted::Unknown => known.get(id).is_none_or(|page| !open.contains(page)),
             Omitted::Resolved => true,
+            Omitted::ResolvedIfUnmatched => is_unmatched,
         };
         let resolved: BTreeSet<_> = known.keys().copied().filter(has_ended).collect();
         let is_reminder = resolved.is_empty()
@@ -250,7 +252,9 @@ impl State {
             self.is_from_format_7(it) && post.alert == Some(Alert::Resolved(it.cause))
         };
         let resolved = self.open_pages(post.device).find(is_resolved).map(|it| it.seq);
-        resolved.into_iter().for_each(|seq| self.end_urgent(changes, room, seq));
+        if let Some(seq) = resolved {
+            self.end_urgent(changes, room, seq);
+        }
     }
 
     pub(super) fn is_from_format_7(&self, urgent: &Urgent) -> bool {

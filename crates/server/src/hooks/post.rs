@@ -61,7 +61,7 @@ pub(super) async fn publish(
 ) -> Result<(), Rejection> {
     let file_bytes: u64 = post.attachments.iter().map(|file| file.size).sum();
     let window = window.unwrap_or(match post.key {
-        // A later identical request may stand for another omitted alert.
+        // Each post of a truncated group pages, so only requests this close share one page.
         Key::Alerts { group, .. } if group.is_truncated => CONTENT_WINDOW,
         Key::Event(_) | Key::Alerts { .. } => EVENT_WINDOW,
         // The upload may outlast the shorter window.

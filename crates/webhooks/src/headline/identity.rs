@@ -1,6 +1,6 @@
 //! Finds the fields that are the same in all requests about one alert, and differ for another. An
-//! ID counts only if its name says what it identifies: a bare `id` or an `event_id` usually belongs
-//! to the delivery.
+//! ID is trusted only if its name says what it identifies: an `event_id` usually belongs to the
+//! delivery, and a bare `id` may.
 
 use super::chosen::Chosen;
 use super::conditions::{INCIDENTS, is_closure, is_state};
@@ -63,12 +63,14 @@ pub(crate) struct Identity {
     pub completeness: Completeness,
     pub hash: u64,
     pub id: Sourced,
+    /// A field named only `id`, if there is no better ID. It is not part of `hash`.
+    pub bare_id: Option<Part>,
 }
 
 /// A part of an ID.
-struct Part {
-    hash: u64,
-    shown: Sourced,
+pub(crate) struct Part {
+    pub hash: u64,
+    pub shown: Sourced,
 }
 
 impl Part {
@@ -90,7 +92,7 @@ impl Identity {
         let group = (!subject.is_empty()).then(|| digest(&subject));
         let hash = combine([digest(&subject), digest(&scope)]);
         let shown: Vec<_> = subject.into_iter().chain(scope).map(|part| part.shown).collect();
-        Self { group, completeness, hash, id: Sourced::joined(&shown) }
+        Self { group, completeness, hash, id: Sourced::joined(&shown), bare_id: None }
     }
 }
 
@@ -128,7 +130,9 @@ impl Clues<'_> {
         let Some((kind, id)) = best else {
             let is_named = self.has_lifecycle && (self.has_state_field || self.title.is_some());
             let subject = if is_named { self.subject(&fields, &scope) } else { Vec::new() };
-            return Identity::new(subject, scope, Completeness::Never);
+            let named = Identity::new(subject, scope, Completeness::IfUnmatched);
+            let bare_id = bare_id(&fields).map(|id| Part::field(self.document, id));
+            return Identity { group: named.group.map(|_| named.hash), bare_id, ..named };
         };
         if scope.is_empty() && kind != Kind::Incident {
             scope.extend(self.names_in_title(&id.text));
@@ -194,8 +198,8 @@ impl Clues<'_> {
             .or_else(|| self.wording(sentence?.value));
         let mut parts = Vec::from_iter(wording);
         if parts.is_empty() && places.is_empty() {
-            let id = || fields.iter().find(|field| field.words == ["id"]);
-            let Some(reference) = self.chosen.reference.as_ref().or_else(id) else { return parts };
+            let reference = self.chosen.reference.as_ref().or_else(|| bare_id(fields));
+            let Some(reference) = reference else { return parts };
             parts.push(Part::field(self.document, reference));
         }
         // `backup.failed` and `deploy.failed` are different alerts on one host.
@@ -249,6 +253,10 @@ impl Clues<'_> {
         let source = self.document.path_to(title).unwrap_or_default();
         Part::words(&names.map(str::to_owned).collect::<Vec<_>>(), &source)
     }
+}
+
+fn bare_id<'a, 'b>(fields: &'a [Field<'b>]) -> Option<&'a Field<'b>> {
+    fields.iter().find(|field| field.words == ["id"])
 }
 
 fn tokens(title: &str) -> impl Iterator<Item = &str> {

@@ -14,6 +14,7 @@ use std::ops::Range;
 pub(super) struct Tracker {
     fields: AlertFields,
     firing: BTreeSet<(Option<u64>, u64)>,
+    requests: u64,
 }
 
 impl Tracker {
@@ -26,18 +27,25 @@ impl Tracker {
 
     fn read(&self, body: impl ToString) -> Post {
         let fields = self.fields.clone();
-        read(&Request { fields, is_dry_run: true, ..request(body.to_string()) }).unwrap()
+        let nonce = self.requests;
+        read(&Request { fields, nonce, is_dry_run: true, ..request(body.to_string()) }).unwrap()
     }
 
     /// Returns how many alerts begin, and how many end.
     pub(super) fn send(&mut self, body: impl ToString) -> (usize, usize) {
+        self.requests += 1;
         let report = self.read(body).report;
         assert!(report.alerts.len() <= FIRING_ALERTS);
         let before = self.firing.clone();
+        let ends_group = match report.omitted {
+            Omitted::Unchanged => false,
+            Omitted::Unknown | Omitted::Resolved => true,
+            Omitted::ResolvedIfUnmatched => report.alerts.iter().any(
+                |it| matches!(it, Alert::Resolved(id) if !before.contains(&(report.group, *id))),
+            ),
+        };
         self.firing.retain(|(group, id)| {
-            *group != report.group
-                || !(report.omitted != Omitted::Unchanged
-                    || report.alerts.contains(&Alert::Resolved(*id)))
+            *group != report.group || !(ends_group || report.alerts.contains(&Alert::Resolved(*id)))
         });
         for alert in report.alerts {
             if let Alert::Firing(id) = alert {
@@ -72,16 +80,33 @@ fn a_sender_ends_its_own_alert_and_no_other() {
             panic!("{paragraph}")
         };
         let other = firing.replace(label.split_once(": ").unwrap().1, "zz9");
-        let redelivered = firing.replace("delivery-1", "delivery-3");
         let mut tracker = Tracker::default();
-        let steps =
-            [firing, &redelivered, &other, resolved, &other, firing].map(|it| tracker.send(it));
+        let steps = [firing, firing, &other, resolved, &other, firing].map(|it| tracker.send(it));
         if steps != [(1, 0), (0, 0), (1, 0), (0, 1), (0, 0), (1, 0)] {
             let read = [firing, resolved].map(|body| tracker.read(body).explanation);
             wrong.push(format!("{label} {steps:?} {read:?}"));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn a_bare_id_tells_alerts_apart_unless_the_recovery_has_another() {
+    let shapes = [
+        r#"{"id":"ID","title":"Disk full","status":"STATE"}"#,
+        r#"{"id":"ID","title":"Disk full","host":"db1","status":"STATE"}"#,
+        r#"{"id":"ID","text":"[STATE] Disk full"}"#,
+    ];
+    for shape in shapes {
+        let mut tracker = Tracker::default();
+        let mut send = |id, state| tracker.send(shape.replace("ID", id).replace("STATE", state));
+        let steps = ["a", "b", "c", "a"].map(|id| send(id, "FIRING"));
+        assert_eq!(steps, [(1, 0), (1, 0), (1, 0), (0, 0)], "{shape}");
+        assert_eq!(["a", "x"].map(|id| send(id, "RESOLVED")), [(0, 1), (0, 2)], "{shape}");
+    }
+    let mut tracker = Tracker::default();
+    let named = |id| json!({ "id": id, "alert_id": 7, "title": "Disk full", "status": "firing" });
+    assert_eq!([1, 2].map(|id| tracker.send(named(id))), [(1, 0), (0, 0)]);
 }
 
 #[test]
@@ -96,19 +121,23 @@ fn the_alerts_of_a_group_begin_and_end_individually() {
     let counted = ["FIRING:1", "FIRING:3", "FIRING:2", "RESOLVED"];
     let steps = counted.map(|tag| tracker.send(json!({ "text": format!("[{tag}] HostDown") })));
     assert_eq!(steps, [(1, 0), (2, 0), (0, 1), (0, 2)]);
+    assert_eq!(tracker.read("[FIRING:2] HostDown").warnings, [Warning::Counted]);
 }
 
 #[test]
-fn a_truncated_or_oversized_group_that_grows_has_a_new_alert() {
+fn a_truncated_group_has_a_new_alert_whenever_it_fires_or_grows() {
     let mut tracker = Tracker::default();
-    assert_eq!(tracker.send(group(0..2, 0..0, 1)), (3, 0));
-    assert_eq!(tracker.send(group(0..2, 0..0, 3)), (2, 0));
-    assert_eq!(tracker.send(group(1..2, 0..0, 2)), (0, 0));
-    assert_eq!(tracker.send(group(0..0, 0..2, 2)), (0, 2), "the omitted alerts may fire");
+    assert_eq!(tracker.send(group(0..2, 0..0, 3)), (6, 0));
+    assert_eq!(tracker.send(group(0..2, 0..0, 3)), (1, 0), "one omitted alert replaces another");
+    assert_eq!(tracker.send(group(1..2, 0..1, 2)), (1, 1), "and a listed one recovers");
+    assert_eq!(tracker.send(group(0..0, 0..2, 3)), (0, 1), "the omitted alerts may fire");
+    assert_eq!(tracker.send(group(0..0, 2..4, 4)), (1, 0));
     assert_eq!(tracker.read(group(0..2, 0..0, 7)).warnings, [Warning::Truncated(7)]);
-    for count in 5000..5002 {
-        assert_ne!(tracker.send(group(0..2, 0..0, count)).0, 0);
-    }
+}
+
+#[test]
+fn an_oversized_group_that_grows_has_a_new_alert() {
+    let mut tracker = Tracker::default();
     for count in FIRING_ALERTS..FIRING_ALERTS + 3 {
         assert_ne!(tracker.send(group(0..count, 0..0, 0)).0, 0);
     }

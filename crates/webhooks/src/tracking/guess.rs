@@ -2,7 +2,7 @@
 
 use super::text;
 use crate::hashing::{combine, hash};
-use crate::headline::identity::Identity;
+use crate::headline::identity::{Identity, Part};
 use crate::headline::{Assessment, Named, conditions};
 use crate::labels::Mark;
 use crate::reading::{Completeness, ReadAlert, Reading, Sourced, Warning};
@@ -70,10 +70,9 @@ fn single(document: &Value, request: &Request, named: Named<'_>) -> Reading {
     let (wording, is_laid_out) = render::wording(document);
     if is_laid_out || wording.len() > limits::BODY_BYTES {
         let identity = Assessment::of(document, "", "").identity("", Named::default());
-        if identity.group.is_some() {
-            return identified(text::alert(&wording, has_cards(document)), identity);
-        }
-        return of_wording(document, &wording, identity);
+        return identify(document, &wording, identity, || {
+            text::alert(&wording, has_cards(document))
+        });
     }
     let assessment = Assessment::of(document, &request.topic, &wording);
     let Assessment { tag, colour, title, .. } = &assessment;
@@ -92,10 +91,7 @@ fn single(document: &Value, request: &Request, named: Named<'_>) -> Reading {
         mark = mark.filter(|mark| mark.state == AlertState::Good && is_resolved);
     }
     let identity = assessment.identity(&state.value, named);
-    let mut reading = match identity.group {
-        None => of_wording(document, &wording, identity),
-        Some(_) => identified(ReadAlert::default(), identity),
-    };
+    let mut reading = identify(document, &wording, identity, ReadAlert::default);
     for alert in &mut reading.alerts {
         alert.is_resolved = is_resolved;
         alert.state = state.clone();
@@ -104,9 +100,39 @@ fn single(document: &Value, request: &Request, named: Named<'_>) -> Reading {
     Reading { marks: Vec::from_iter(mark), ..reading }
 }
 
-fn identified(alert: ReadAlert, identity: Identity) -> Reading {
-    let Identity { group, completeness, hash, id } = identity;
-    Reading { group, completeness, ..Reading::of(ReadAlert { hash, id, ..alert }) }
+/// Gives `alert` the identity from the document's fields, or else reads the wording.
+fn identify(
+    document: &Value,
+    wording: &str,
+    mut identity: Identity,
+    alert: impl FnOnce() -> ReadAlert,
+) -> Reading {
+    let bare_id = identity.bare_id.take();
+    let mut reading = match identity {
+        Identity { group: None, .. } => of_wording(document, wording, identity),
+        Identity { group, completeness, hash, id, .. } => {
+            Reading { group, completeness, ..Reading::of(ReadAlert { hash, id, ..alert() }) }
+        }
+    };
+    if let Some(id) = bare_id {
+        add_bare_id(&mut reading, id);
+    }
+    reading
+}
+
+/// Tells alerts with one name apart by their `id`. If that belongs to the delivery instead, a
+/// resolving request matches none of them, and ends all.
+fn add_bare_id(reading: &mut Reading, id: Part) {
+    let [alert] = &mut reading.alerts[..] else { return };
+    let is_whole_group =
+        matches!(reading.completeness, Completeness::IfUnmatched | Completeness::Always);
+    if is_whole_group && text::count(alert).is_none() {
+        alert.hash = combine([alert.hash, id.hash]);
+        if alert.id != id.shown {
+            alert.id = Sourced::joined(&[alert.id.clone(), id.shown]);
+        }
+        reading.completeness = Completeness::IfUnmatched;
+    }
 }
 
 /// Reads a document whose fields do not identify its alert. Those with the same wording and `place`

@@ -3,7 +3,7 @@
 use crate::hashing::{combine, hash};
 use crate::headline::conditions;
 use crate::headline::identity::HOSTS;
-use crate::reading::{Completeness, ReadAlert, Reading, Sourced};
+use crate::reading::{Completeness, ReadAlert, Reading, Sourced, Warning};
 use crate::words;
 use rustchat_chat::limits;
 use rustchat_chat::text::alert_state::{self, AlertState, StateLabel};
@@ -12,8 +12,10 @@ use std::collections::BTreeSet;
 /// A text that begins with `[FIRING:3]` stands for a group of three alerts.
 pub(super) fn read(text: &str, has_cards: bool) -> Reading {
     let alert = alert(text, has_cards);
+    let count = count(&alert);
     Reading {
-        unlisted: count(&alert).unwrap_or(0).saturating_sub(1),
+        unlisted: count.unwrap_or(0).saturating_sub(1),
+        warnings: Vec::from_iter(count.map(|_| Warning::Counted)),
         group: Some(alert.hash),
         completeness: Completeness::Always,
         ..Reading::of(alert)
@@ -44,7 +46,7 @@ pub(super) fn by_host(mut reading: Reading, text: &str) -> Reading {
 }
 
 /// The number in a state such as `[FIRING:3]`.
-fn count(alert: &ReadAlert) -> Option<u64> {
+pub(super) fn count(alert: &ReadAlert) -> Option<u64> {
     let state = words::split(&alert.state.value);
     state.iter().skip_while(|word| *word != "firing").nth(1)?.parse().ok()
 }

@@ -215,7 +215,12 @@ pub(super) fn alert_report(rng: &mut StdRng) -> AlertReport {
     AlertReport {
         alerts: list(rng, 0, alert).into_iter().flatten().collect(),
         group: some(rng, |rng| rng.random()),
-        omitted: [Omitted::Unchanged, Omitted::Unknown, Omitted::Resolved][rng.random_range(0..3)],
+        omitted: [
+            Omitted::Unchanged,
+            Omitted::Unknown,
+            Omitted::Resolved,
+            Omitted::ResolvedIfUnmatched,
+        ][rng.random_range(0..4)],
     }
 }
 

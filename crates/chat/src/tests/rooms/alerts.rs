@@ -113,6 +113,19 @@ fn a_group_with_the_same_key_from_another_sender_ends_no_page() {
 }
 
 #[test]
+fn a_recovery_with_an_unknown_id_ends_the_alerts_with_its_name() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    let mut rings_after = |group, alert| {
+        let omitted = Omitted::ResolvedIfUnmatched;
+        world.post_report(AlertReport { alerts: vec![alert], group: Some(group), omitted });
+        world.rings(2)
+    };
+    assert_eq!([1, 2, 3].map(|id| rings_after(1, Firing(id))), [1, 2, 3]);
+    assert_eq!(rings_after(2, Resolved(9)), 3);
+    assert_eq!([1, 9].map(|id| rings_after(1, Resolved(id))), [2, 0]);
+}
+
+#[test]
 fn flapping_uses_up_nobodys_limits() {
     let mut world = subscribed().with_pager(&[BOB]);
     for _ in 0..5 * limits::DAILY_URGENT {
