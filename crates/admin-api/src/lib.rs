@@ -119,6 +119,9 @@ pub struct Answer<T = Empty> {
     /// With `confirm`: the key to compare.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fingerprint: Option<String>,
+    /// A side effect of a command that is done, which its caller may not expect.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
     #[serde(flatten)]
     pub fields: T,
 }
@@ -133,8 +136,8 @@ impl Answer {
     }
 
     pub fn with<T>(self, fields: T) -> Answer<T> {
-        let Self { result, text, moving, fingerprint, .. } = self;
-        Answer { result, text, moving, fingerprint, fields }
+        let Self { result, text, moving, fingerprint, warning, .. } = self;
+        Answer { result, text, moving, fingerprint, warning, fields }
     }
 }
 

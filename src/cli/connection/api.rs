@@ -6,6 +6,7 @@ use super::login;
 use super::selection::{Need, select};
 use super::tunnel::Tunnel;
 use crate::cli::console::json::print_done;
+use crate::cli::console::output::warn;
 use crate::cli::machine::installed::Machine;
 use crate::cli::outcome::{Failure, Kind, Outcome};
 use crate::cli::shared_args::{AdminArgs, CallArgs};
@@ -38,7 +39,11 @@ pub(crate) async fn ask<T: DeserializeOwned>(
     admin: &AdminArgs,
     request: &Request,
 ) -> Result<Answer<T>, Failure> {
-    done(&fetch(admin, request, http::ANSWER).await?)
+    let answer = done(&fetch(admin, request, http::ANSWER).await?)?;
+    if let Some(warning) = &answer.warning {
+        warn(&format!("warning: {warning}"));
+    }
+    Ok(answer)
 }
 
 /// The entries of all pages of a list. `request` gets the position after which a page begins.

@@ -5,6 +5,7 @@ use crate::harness::{Cluster, ends, wait_until};
 use rustchat::stores::survey;
 use rustchat_backup::recovery::rollback::latest_state;
 use rustchat_store::check::DataLocation;
+use rustchat_wire::message::{Reply, Request};
 use std::process::Command;
 
 #[track_caller]
@@ -112,4 +113,38 @@ fn no_report_has_an_endpoint_or_a_key_and_a_restore_says_that_push_is_paused() {
     let backup = cluster.home().join("it");
     let restored = ends(&cluster.node(1).restore(backup, &["--move-aside", "--successor"]), 0);
     assert!(restored.contains("push is paused") && restored.contains("`rustchat push resume`"));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn whoever_logs_out_a_device_with_a_subscription_is_warned() {
+    let service = PushService::start();
+    let cluster = single(service.serves(Cluster::setup()));
+    for line in [
+        "user rename ann anna",
+        "user reset-password ben",
+        "user reset-password cyd --link",
+        "user revoke dan --all",
+    ] {
+        let args: Vec<_> = line.split(' ').collect();
+        service.subscribe_on(&mut Device::register(&cluster, 1, args[2]));
+        let warning = ends(&cluster.rustchat(&args), 0);
+        assert!(warning.contains("pages may not reach them"), "{line}: {warning}");
+    }
+    assert!(!ends(&cluster.rustchat(&["user", "rename", "anna", "ann"]), 0).contains("warning"));
+
+    let mut laptop = Device::register_with_details(&cluster, 1, "eve");
+    let eve = cluster.person("eve");
+    let [first, second] = [(); 2].map(|()| {
+        let mut phone = Device::log_in(&cluster, 1, &eve);
+        service.subscribe_on(&mut phone);
+        phone.raw.device
+    });
+    let warning = ends(&eve.known().command("devices", &["revoke", &first.to_string()]), 0);
+    assert!(warning.contains("received your push notifications"), "{warning}");
+    laptop.raw.send(&Request::Revoke { request: 1, device: second });
+    laptop.raw.until("the warning", |reply| match reply {
+        Reply::Warning { text, .. } => text.contains("your push notifications").then_some(()),
+        _ => None,
+    });
 }

@@ -25,7 +25,8 @@ impl Device {
     /// Like [`Self::register`], but the device also receives details and warnings.
     #[track_caller]
     pub fn register_with_details(cluster: &Cluster, node_id: u32, name: &str) -> Self {
-        Self::register_with(cluster, node_id, name, Self::features() | ClientFeatures::DETAILS)
+        let features = Self::features() | ClientFeatures::DETAILS | ClientFeatures::WARNINGS;
+        Self::register_with(cluster, node_id, name, features)
     }
 
     fn features() -> ClientFeatures {

@@ -4,7 +4,7 @@ use crate::propose::commit;
 use crate::reply::AdminError;
 use rustchat_chat::command::{AccountCommand, AddToken, ChangeUser, Command, UserAction};
 use rustchat_chat::feature::Feature;
-use rustchat_chat::ids::UserId;
+use rustchat_chat::ids::{DeviceId, UserId};
 use rustchat_chat::name::UserName;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::User;
@@ -96,6 +96,34 @@ pub(crate) async fn change(
         chat.user_change_outcome(&order)
     })
     .await
+}
+
+/// The push subscriptions of some users before a change that may log their devices out.
+pub(crate) struct Subscribed(Vec<(UserId, DeviceId)>);
+
+impl Subscribed {
+    pub(crate) fn of(server: &ServerHandle, users: impl Iterator<Item = UserId>) -> Self {
+        server.state.read(|r| {
+            let all = users.flat_map(|user| r.state.subscriptions_of(user));
+            Self(all.map(|(row, _)| (row.user, row.id)).collect())
+        })
+    }
+
+    /// Names the active users who have lost a subscription since.
+    pub(crate) fn warning(&self, chat: &Chat) -> Option<String> {
+        let lost = self.0.iter().filter(|(user, device)| {
+            chat.subscription(*device).is_none() && chat.user(*user).is_some_and(User::is_active)
+        });
+        let mut names: Vec<_> = lost.map(|(user, _)| chat.name_of(*user)).collect();
+        names.dedup();
+        (!names.is_empty()).then(|| {
+            format!(
+                "a device of {} that received push notifications was logged out, so pages may not \
+                 reach them: ask them to log in, and to turn push or `rustchat ntfy` on again",
+                names.join(", ")
+            )
+        })
+    }
 }
 
 pub(crate) async fn set_password(

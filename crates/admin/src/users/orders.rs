@@ -1,6 +1,6 @@
 //! Changes users on administrators' commands.
 
-use super::changes::{change, is_prefix, named, new_name, set_password, version};
+use super::changes::{Subscribed, change, is_prefix, named, new_name, set_password, version};
 use super::leavers::left_behind;
 use super::messages;
 use crate::caller::Operator;
@@ -40,6 +40,11 @@ pub(crate) async fn handle(
         };
         Ok::<_, AdminError>((UserAction::Revoke(devices), text))
     };
+    let subscribed = Subscribed::of(&admin.server, [id].into_iter());
+    let done = |text: String| Answer {
+        warning: admin.server.state.read(|r| subscribed.warning(&r.state)),
+        ..Answer::done(text)
+    };
     let mut left = None;
     let find_left = || admin.check_paging(|check| left_behind(check, &[id]));
     let (action, text) = match request.order {
@@ -69,7 +74,7 @@ pub(crate) async fn handle(
             set_password(&admin, id, password, keep_devices).await?;
             let devices = if keep_devices { "stay logged in" } else { "are logged out" };
             let text = format!("{name} has a new password{but_disabled}; all devices {devices}");
-            return Ok(Answer::done(text).into_response());
+            return Ok(done(text).into_response());
         }
         Order::Revoke { device } => revoke(Some(&device))?,
         Order::RevokeAll {} => revoke(None)?,
@@ -104,7 +109,7 @@ pub(crate) async fn handle(
     let is_unchanged = admin.server.state.read(|r| r.state.user_change_outcome(&order)).is_some();
     change(&admin.server, id, order.action).await?;
     let text = noting_no_change(format!("{name} {text}"), is_unchanged);
-    Ok(Answer::done(text).with(left).into_response())
+    Ok(done(text).with(left).into_response())
 }
 
 /// The user's valid device with this label or ID prefix; all valid devices if `typed` is `None`.

@@ -1,6 +1,6 @@
 //! Gives users links with which they choose their passwords. Servers get only the hashes.
 
-use super::changes::{expiry, named, refused};
+use super::changes::{Subscribed, expiry, named, refused};
 use crate::caller::Operator;
 use crate::propose::{commit, current_node};
 use crate::reply::{AdminError, Reply};
@@ -76,6 +76,7 @@ pub(crate) async fn make(
         return Ok(Answer::done("nothing was changed").with(linked));
     }
     let proposed = || changes.iter().flatten();
+    let subscribed = Subscribed::of(server, proposed().map(|change| change.user));
     let commands: Vec<_> =
         proposed().cloned().map(AccountCommand::ChangeUser).map(Command::Account).collect();
     let outcome = |chat: &Chat| {
@@ -90,7 +91,8 @@ pub(crate) async fn make(
                 _ => linked.left_out.push(new.name.clone()),
             }
         }
-        Ok(Answer::done("the links are valid").with(linked))
+        let warning = subscribed.warning(&r.state);
+        Ok(Answer { warning, ..Answer::done("the links are valid") }.with(linked))
     })
 }
 

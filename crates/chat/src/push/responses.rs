@@ -109,9 +109,9 @@ impl State {
         match (body.kind, &body.metadata().response, body.refers_to) {
             (BodyKind::Deletion, _, Some(message)) => self.follow_deletion(changes, id, message),
             (BodyKind::Edit, ..) => {
-                referred
-                    .into_iter()
-                    .for_each(|seq| self.follow_edit(changes, by.device, id, seq, body));
+                if let Some(seq) = referred {
+                    self.follow_edit(changes, by.device, id, seq, body);
+                }
             }
             (BodyKind::Text, Some(Response::DrillCode(code)), _)
                 if self.drills_of(by.user).next().is_some() =>
@@ -122,7 +122,9 @@ impl State {
                 }
             }
             (BodyKind::Text, ..) if referred.is_none() => {
-                return self.respond(changes, by, body, self.meant_by(by, body));
+                let meant = self.meant_by(by, body);
+                self.warn_if_unread(changes, by, &meant);
+                return self.respond(changes, by, body, meant);
             }
             (BodyKind::Text | BodyKind::Reaction, ..) => {
                 return self.respond(changes, by, body, Vec::from_iter(referred));
@@ -156,6 +158,18 @@ impl State {
             self.warn_if_still_paged(changes, by, 1);
         }
         made
+    }
+
+    /// A script may acknowledge a message within milliseconds, so a response to a new one counts. A
+    /// person may have written it before that message appeared, so its author is told.
+    fn warn_if_unread(&self, changes: &mut Changes, by: Responder, meant: &[Seq]) {
+        let read = self.markers(by.user, by.conversation).map_or(Seq::ZERO, |it| it.read);
+        let unread = self.awaiting(by).find(|it| {
+            meant.contains(&it.seq) && it.seq > read && self.is_too_new(it) && !it.is_drill
+        });
+        if let Some(sender) = unread.and_then(|it| self.owner(it.message.device)) {
+            changes.warn(by.device, PagingWarning::AcknowledgedUnread(self.name_of(sender)));
+        }
     }
 
     /// A client's button responds to one message at a time, which takes too long in a storm.

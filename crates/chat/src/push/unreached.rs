@@ -85,7 +85,7 @@ impl fmt::Display for Unreached {
     }
 }
 
-/// Tells a user that their message or acknowledgement did less than they may expect.
+/// Tells a user that their action has an effect on paging that they may not expect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PagingWarning {
     NotPaged(Vec<Unreached>),
@@ -95,11 +95,15 @@ pub enum PagingWarning {
     StillPaged(u64),
     /// A response also covered this many messages that were merged into its own.
     AlsoAcknowledged(u64),
+    /// A response that names no message applied to one from this sender that had only just arrived.
+    AcknowledgedUnread(String),
     /// The author has edited an urgent message that somebody had acknowledged.
     EditedAfterAcknowledgement,
     /// The user acknowledged a drill without proving that its push arrived.
     DrillNeedsCode,
     WrongDrillCode,
+    /// The user has logged out another device, which had a push subscription.
+    SubscriptionEnded,
 }
 
 impl fmt::Display for PagingWarning {
@@ -125,6 +129,11 @@ impl fmt::Display for PagingWarning {
                 "too many alerts are open to page for each: your response also covers {count} \
                  earlier messages of this webhook, so read them in the room"
             ),
+            Self::AcknowledgedUnread(sender) => write!(
+                f,
+                "you have acknowledged an urgent message from {sender} that had only just arrived: \
+                 make sure that you have read it"
+            ),
             Self::EditedAfterAcknowledgement => f.write_str(
                 "those who have acknowledged this message are not paged for your edit: if they \
                  must see it, send a new urgent message",
@@ -134,6 +143,10 @@ impl fmt::Display for PagingWarning {
             ),
             Self::WrongDrillCode => f.write_str(
                 "this is not the code in the drill's push notification: check it and send it again",
+            ),
+            Self::SubscriptionEnded => f.write_str(
+                "a device that you logged out received your push notifications: to be paged, turn \
+                 push or `rustchat ntfy` on again",
             ),
         }
     }

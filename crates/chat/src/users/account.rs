@@ -6,6 +6,7 @@ use crate::changes::Changes;
 use crate::command::{RemoveDevice, SessionRef, SetPassword};
 use crate::event::Event;
 use crate::ids::{ChangeId, DeviceId, LoginId, UserId};
+use crate::push::PagingWarning;
 use crate::refusal::Refusal;
 use crate::state::State;
 
@@ -27,8 +28,17 @@ impl State {
         };
         emit_change_result(changes, by, change, result);
         if result.is_ok() {
-            self.revoke(changes, device);
+            self.revoke_own(changes, by, &[device]);
         }
+    }
+
+    /// Tells a user who logs out other devices if that ends a push subscription. They may not know
+    /// which device holds it.
+    fn revoke_own(&mut self, changes: &mut Changes, by: SessionRef, devices: &[DeviceId]) {
+        if devices.iter().any(|id| *id != by.device && self.subscription(*id).is_some()) {
+            changes.warn(by.device, PagingWarning::SubscriptionEnded);
+        }
+        devices.iter().for_each(|id| self.revoke(changes, *id));
     }
 
     pub(crate) fn set_password(&mut self, changes: &mut Changes, set: &SetPassword) {
@@ -40,10 +50,9 @@ impl State {
         // A repeated command must not revoke devices that were added since it was first applied.
         if result == Ok(true) && !set.keep_devices {
             let owned = self.valid_devices(set.user).filter(|row| row.hook().is_none());
-            let owned: Vec<_> = owned.map(|row| row.id).collect();
-            for other in owned.into_iter().filter(|id| *id != set.by.device) {
-                self.revoke(changes, other);
-            }
+            let others: Vec<_> =
+                owned.map(|row| row.id).filter(|id| *id != set.by.device).collect();
+            self.revoke_own(changes, set.by, &others);
         }
     }
 
@@ -84,10 +93,12 @@ impl State {
     /// Invalidates the device's token and its sessions.
     pub(crate) fn revoke(&mut self, changes: &mut Changes, device: DeviceId) {
         self.end_session(changes, device);
+        if self.subscription(device).is_some() {
+            self.set_subscription(changes, device, None);
+        }
         self.edit_device(device, |row| {
             row.revoked = true;
             row.token_hash = [0; 32];
-            row.push = None;
         });
     }
 

@@ -66,6 +66,22 @@ fn a_late_ack_does_not_silence_the_next_alert() {
 }
 
 #[test]
+fn ack_warns_if_it_covers_a_message_that_has_only_just_arrived() {
+    for (age_ms, is_read) in [(0, false), (0, true), (limits::REACTION_TIME_MS, false)] {
+        let mut world = subscribed();
+        let seq = world.calls(ALICE, "@bob").unwrap().seq;
+        world.wait(age_ms);
+        if is_read {
+            world.reads(BOB, OPS, seq);
+        }
+        let expected = PagingWarning::AcknowledgedUnread("alice".into());
+        let expected = Vec::from_iter((age_ms == 0 && !is_read).then_some(expected));
+        assert_eq!(warnings(&world.tell(BOB, Body::text("ack"))), expected);
+        assert_eq!(world.rings(2), 0);
+    }
+}
+
+#[test]
 fn ack_all_leaves_out_what_has_just_arrived() {
     let mut world = subscribed();
     let seen = [ALICE, CAROL].map(|by| world.calls(by, "@bob").unwrap().seq);
