@@ -242,9 +242,19 @@ impl Cluster {
         what: &str,
         ready: impl FnMut(&NodeStatus) -> bool,
     ) {
+        self.until_within(DEADLINE, node_id, what, ready).await;
+    }
+
+    pub(super) async fn until_within(
+        &self,
+        deadline: Duration,
+        node_id: NodeId,
+        what: &str,
+        ready: impl FnMut(&NodeStatus) -> bool,
+    ) {
         let mut status = self.node(node_id).status();
         let last = status.clone();
-        let wait = tokio::time::timeout(DEADLINE, status.wait_for(ready)).await;
+        let wait = tokio::time::timeout(deadline, status.wait_for(ready)).await;
         assert!(
             matches!(wait, Ok(Ok(_))),
             "node {node_id}: {what} did not happen: {:?}\n{:#?}",

@@ -1,6 +1,6 @@
 //! When there is an election, and when there is none.
 
-use super::cluster::{Backend, Cluster, poll_pause};
+use super::cluster::{Backend, Cluster, DEADLINE, poll_pause};
 use crate::config::RaftConfig;
 use crate::leader_transfer::transfer_to;
 use rustchat_chat::ids::{NodeId, RaftId};
@@ -158,7 +158,8 @@ async fn a_preferred_server_gets_the_leadership_unless_it_is_drained() {
         let config = cluster.config(node_id, false);
         cluster.start_as(RaftConfig { preferred_leader: true, draining, ..config }).await;
     }
-    cluster.until(NodeId(4), "leadership", |s| s.leads_with_quorum).await;
+    // On a busy machine a trial commit may be slow, which restarts the probation of five seconds.
+    cluster.until_within(6 * DEADLINE, NodeId(4), "leadership", |s| s.leads_with_quorum).await;
     assert_eq!(cluster.status(NodeId(5)).elections.won, 0);
     cluster.commit_text(NodeId(1), "after").await;
 }
