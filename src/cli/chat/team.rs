@@ -49,16 +49,17 @@ async fn set_and_collect_warnings(
     let mut request = pin!(request(&client, team, members));
     let text = |event| if let ClientEvent::Warning(text) = event { Some(text) } else { None };
     let mut warnings = Vec::new();
-    loop {
+    let result = loop {
         tokio::select! {
-            result = &mut request => break result?,
+            result = &mut request => break result,
             event = session.next() => warnings.extend(text(event?)),
         }
-    }
+    };
     while let Some(event) = session.try_next()? {
         warnings.extend(text(event));
     }
     session.close().await;
+    result?;
     Ok(warnings)
 }
 

@@ -35,7 +35,8 @@ fn a_bot_changes_the_shift_and_teams_and_absences_survive_a_restart(stores: Stor
     cluster.done(&words("team allow oncall rota"));
     let warning = ends(&set(&["bob", "carol"]), 0);
     assert!(warning.contains("cannot page carol (no push)"), "{warning}");
-    ends(&set(&["alice", "bobb"]), 64);
+    let error = ends(&set(&["alice", "bobb"]), 64);
+    assert!(error.contains("bobb is unknown"), "{error}");
     let [alice, bob] = ["alice", "bob"].map(|name| cluster.person(name).known());
     ends(&bob.command("offduty", &["3d"]), 0);
 

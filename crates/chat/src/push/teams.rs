@@ -2,7 +2,7 @@
 
 use crate::changes::Changes;
 use crate::feature::Feature;
-use crate::ids::UserId;
+use crate::ids::{DeviceId, UserId};
 use crate::limits;
 use crate::messages::{Body, Run};
 use crate::name::UserName;
@@ -69,6 +69,7 @@ impl State {
         &mut self,
         changes: &mut Changes,
         by: UserId,
+        device: DeviceId,
         name: &str,
         members: &[String],
     ) -> Result<(), Refusal> {
@@ -80,7 +81,10 @@ impl State {
         let mut team = Team { members: Vec::new(), ..old.clone() };
         for name in members {
             let user = UserName::fold(name).ok().and_then(|name| self.user_named(&name));
-            let user = user.filter(|user| user.is_active()).ok_or(Refusal::TeamMemberInvalid)?;
+            let Some(user) = user.filter(|user| user.is_active() && !user.account.bot) else {
+                changes.warn(device, PagingWarning::InvalidMember(name.clone()));
+                return Err(Refusal::TeamMemberInvalid);
+            };
             if !team.members.contains(&user.id) {
                 team.members.push(user.id);
             }

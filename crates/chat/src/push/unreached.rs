@@ -104,6 +104,8 @@ pub enum PagingWarning {
     WrongDrillCode,
     /// The user has logged out another device, which had a push subscription.
     SubscriptionEnded,
+    /// The name for which a team's new members were rejected.
+    InvalidMember(String),
 }
 
 impl fmt::Display for PagingWarning {
@@ -144,6 +146,9 @@ impl fmt::Display for PagingWarning {
             Self::WrongDrillCode => f.write_str(
                 "this is not the code in the drill's push notification: check it and send it again",
             ),
+            Self::InvalidMember(name) => {
+                write!(f, "{name} is unknown, disabled or a bot, so the team is unchanged")
+            }
             Self::SubscriptionEnded => f.write_str(
                 "a device that you logged out received your push notifications: to be paged, turn \
                  push or `rustchat ntfy` on again",

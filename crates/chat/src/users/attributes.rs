@@ -159,7 +159,7 @@ impl State {
             }
             Attribute::AwayUntil { until_ms } => self.set_away_until(changes, user, *until_ms),
             Attribute::TeamMembers { team, members } => {
-                self.set_team_members(changes, user, team, members)?
+                self.set_team_members(changes, user, own_device, team, members)?
             }
             Attribute::EndUrgent { conversation, seq } => {
                 self.call_off(changes, user, *conversation, *seq)?
