@@ -299,6 +299,8 @@ pub struct Token {
     pub posts: Vec<RecentPost>,
     pub calls: HookCalls,
     pub firing: Vec<FiringAlert>,
+    /// A recovery has had the `id` of its alert. See [`crate::push::Omitted::ResolvedIfUnmatched`].
+    pub has_stable_ids: bool,
     /// Read it through [`crate::state::State::hook_layout`], which also covers older formats.
     pub layout: HookLayout,
 }

@@ -30,7 +30,8 @@ pub enum Omitted {
     Unknown,
     Resolved,
     /// The report's ID may belong to the request instead of the alert. So if the report resolves an
-    /// ID that is not firing, it resolves the whole group.
+    /// ID that is not firing, it resolves the whole group, unless such an ID has ever matched for
+    /// this webhook.
     ResolvedIfUnmatched,
 }
 

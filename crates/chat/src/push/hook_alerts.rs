@@ -34,16 +34,20 @@ impl State {
         self.token_of(hook).map_or(&[], |token| &token.firing)
     }
 
+    fn edit_token(&mut self, changes: &mut Changes, hook: DeviceId, edit: impl FnOnce(&mut Token)) {
+        if let Some(token) = self.devices.get_mut(&hook).and_then(|it| it.row.token.as_mut()) {
+            edit(token);
+            changes.devices.insert(hook);
+        }
+    }
+
     pub(super) fn edit_firing(
         &mut self,
         changes: &mut Changes,
         hook: DeviceId,
         edit: impl FnOnce(&mut Vec<FiringAlert>),
     ) {
-        if let Some(token) = self.devices.get_mut(&hook).and_then(|it| it.row.token.as_mut()) {
-            edit(&mut token.firing);
-            changes.devices.insert(hook);
-        }
+        self.edit_token(changes, hook, |token| edit(&mut token.firing));
     }
 
     /// The webhook's open urgent messages, oldest first.
@@ -61,14 +65,15 @@ impl State {
         let firing = report.firing();
         let ended = report.resolved();
         let open: BTreeSet<_> = self.open_pages(hook).map(|urgent| Some(urgent.seq)).collect();
-        let is_unmatched = ended.iter().any(|id| !known.contains_key(id));
+        let is_matched = ended.iter().any(|id| known.contains_key(id));
+        let has_stable_ids = self.token_of(hook).is_some_and(|token| token.has_stable_ids);
         let has_ended = |id: &u64| match report.omitted {
             _ if firing.contains(id) => false,
             _ if ended.contains(id) => true,
             Omitted::Unchanged => false,
             Omitted::Unknown => known.get(id).is_none_or(|page| !open.contains(page)),
             Omitted::Resolved => true,
-            Omitted::ResolvedIfUnmatched => is_unmatched,
+            Omitted::ResolvedIfUnmatched => !(ended.is_empty() || is_matched || has_stable_ids),
         };
         let resolved: BTreeSet<_> = known.keys().copied().filter(has_ended).collect();
         let is_reminder = resolved.is_empty()
@@ -100,6 +105,11 @@ impl State {
         let plan = self.plan_alerts(hook, &report);
         self.resolve_format_7_alert(changes, room, post);
         self.resolve_alerts(changes, hook, report.group, &plan.resolved);
+        if report.omitted == Omitted::ResolvedIfUnmatched
+            && !plan.resolved.is_disjoint(&report.resolved())
+        {
+            self.edit_token(changes, hook, |token| token.has_stable_ids = true);
+        }
 
         let mut line =
             if report.firing().is_empty() { String::new() } else { self.mention_line(&calls) };

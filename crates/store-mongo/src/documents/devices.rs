@@ -32,7 +32,16 @@ document!(IrcDevice { gaps, ended_epoch });
 
 document!(ReplayGap { conversation, first });
 
-document!(Token { label, no_replay, hook, posts, calls: Sparse, firing: Sparse, layout: Sparse });
+document!(Token {
+    label,
+    no_replay,
+    hook,
+    posts,
+    calls: Sparse,
+    firing: Sparse,
+    has_stable_ids: Sparse,
+    layout: Sparse
+});
 
 words!(HookLayout { "headline": Headline, "list": List, "json": Json });
 

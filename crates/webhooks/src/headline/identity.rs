@@ -130,7 +130,7 @@ impl Clues<'_> {
         let Some((kind, id)) = best else {
             let is_named = self.has_lifecycle && (self.has_state_field || self.title.is_some());
             let subject = if is_named { self.subject(&fields, &scope) } else { Vec::new() };
-            let named = Identity::new(subject, scope, Completeness::IfUnmatched);
+            let named = Identity::new(subject, scope, Completeness::IfResolved);
             let bare_id = bare_id(&fields).map(|id| Part::field(self.document, id));
             return Identity { group: named.group.map(|_| named.hash), bare_id, ..named };
         };

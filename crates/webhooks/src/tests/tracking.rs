@@ -103,6 +103,9 @@ fn a_bare_id_tells_alerts_apart_unless_the_recovery_has_another() {
         let steps = ["a", "b", "c", "a"].map(|id| send(id, "FIRING"));
         assert_eq!(steps, [(1, 0), (1, 0), (1, 0), (0, 0)], "{shape}");
         assert_eq!(["a", "x"].map(|id| send(id, "RESOLVED")), [(0, 1), (0, 2)], "{shape}");
+        send("d", "FIRING");
+        let without_id = shape.replace(r#""id":"ID","#, "").replace("STATE", "RESOLVED");
+        assert_eq!(tracker.send(without_id), (0, 1), "{shape}");
     }
     let mut tracker = Tracker::default();
     let named = |id| json!({ "id": id, "alert_id": 7, "title": "Disk full", "status": "firing" });

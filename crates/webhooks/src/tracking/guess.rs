@@ -125,7 +125,7 @@ fn identify(
 fn add_bare_id(reading: &mut Reading, id: Part) {
     let [alert] = &mut reading.alerts[..] else { return };
     let is_whole_group =
-        matches!(reading.completeness, Completeness::IfUnmatched | Completeness::Always);
+        matches!(reading.completeness, Completeness::IfResolved | Completeness::Always);
     if is_whole_group && text::count(alert).is_none() {
         alert.hash = combine([alert.hash, id.hash]);
         if alert.id != id.shown {

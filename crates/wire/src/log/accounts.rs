@@ -131,6 +131,7 @@ conversion!(struct Token = pb::TokenRow {
     hook: _,
     posts: _,
     firing: _,
+    has_stable_ids,
     calls: unless_default,
     layout: _,
 });

@@ -355,6 +355,7 @@ fn device_row(rng: &mut StdRng) -> rows::Device {
         hook: some(rng, conversation),
         posts: list(rng, 0, post),
         firing: list(rng, 0, push_log::firing),
+        has_stable_ids: rng.random(),
         calls: push_log::calls(rng),
         layout: hook_layout(rng),
     };

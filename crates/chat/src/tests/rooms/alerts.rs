@@ -113,7 +113,7 @@ fn a_group_with_the_same_key_from_another_sender_ends_no_page() {
 }
 
 #[test]
-fn a_recovery_with_an_unknown_id_ends_the_alerts_with_its_name() {
+fn a_recovery_with_an_unknown_id_ends_its_group_until_an_id_has_matched() {
     let mut world = subscribed().with_pager(&[BOB]);
     let mut rings_after = |group, alert| {
         let omitted = Omitted::ResolvedIfUnmatched;
@@ -122,7 +122,9 @@ fn a_recovery_with_an_unknown_id_ends_the_alerts_with_its_name() {
     };
     assert_eq!([1, 2, 3].map(|id| rings_after(1, Firing(id))), [1, 2, 3]);
     assert_eq!(rings_after(2, Resolved(9)), 3);
-    assert_eq!([1, 9].map(|id| rings_after(1, Resolved(id))), [2, 0]);
+    assert_eq!(rings_after(1, Resolved(9)), 0);
+    assert_eq!([4, 5].map(|id| rings_after(1, Firing(id))), [1, 2]);
+    assert_eq!([4, 4, 9, 5].map(|id| rings_after(1, Resolved(id))), [1, 1, 1, 0]);
 }
 
 #[test]
