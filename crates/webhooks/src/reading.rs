@@ -159,6 +159,7 @@ impl Reading {
             alerts: self.alerts.iter().map(ReadAlert::reported).collect(),
             group: self.group,
             omitted,
+            has_unlisted: self.truncated > 0 || self.warnings.contains(&Warning::Counted),
         }
     }
 

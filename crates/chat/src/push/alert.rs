@@ -18,6 +18,8 @@ pub struct AlertReport {
     /// The sender's group of alerts, if it has groups. An ID identifies an alert within its group.
     pub group: Option<u64>,
     pub omitted: Omitted,
+    /// The sender only counts some of its alerts, so a new one may look like a known one.
+    pub has_unlisted: bool,
 }
 
 /// What a report implies about the alerts of its group that it does not list.

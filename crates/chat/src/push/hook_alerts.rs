@@ -103,6 +103,7 @@ impl State {
             || AlertReport { alerts: Vec::from_iter(post.alert), ..AlertReport::default() };
         let report = post.report.clone().unwrap_or_else(single);
         let plan = self.plan_alerts(hook, &report);
+        let caution = self.caution(hook, &report, &plan);
         self.resolve_format_7_alert(changes, room, post);
         self.resolve_alerts(changes, hook, report.group, &plan.resolved);
         if report.omitted == Omitted::ResolvedIfUnmatched
@@ -140,6 +141,7 @@ impl State {
                 metadata.alerts.clone_from(&report.alerts);
             });
         }
+        bodies.extend(caution);
         self.post_as(changes, hook, room, &bodies);
         if let Some(mut page) = page.and_then(|page| self.with_message(hook, page)) {
             self.merge_if_crowded(changes, bot, &mut page);

@@ -12,6 +12,7 @@
 pub(crate) mod alert;
 mod audience;
 mod availability;
+mod cautions;
 mod command;
 mod drills;
 mod due;

@@ -156,6 +156,13 @@ fn a_group_resolves_no_alert_that_it_does_not_list() {
 }
 
 #[test]
+fn a_report_says_whether_its_sender_only_counts_alerts() {
+    let has_unlisted = |body: &str| Tracker::default().read(body).report.has_unlisted;
+    assert!([&group(0..0, 0..1, 3), "[FIRING:1] Down"].into_iter().all(has_unlisted));
+    assert!(![&group(0..2, 0..0, 0), "[RESOLVED] Down"].into_iter().any(has_unlisted));
+}
+
+#[test]
 fn a_host_below_the_title_tells_text_alerts_apart() {
     let mut tracker = Tracker::default();
     let text =

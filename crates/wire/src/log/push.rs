@@ -129,7 +129,7 @@ conversion!(numbers Reach, "reach" {
 conversion!(struct DrillResult = pb::DrillResult { at_ms, reach: _, was_pushed });
 conversion!(struct QueuedPush = pb::QueuedPushRow { kind: _, conversation: _, seq: _ });
 conversion!(numbers QueuedKind, "kind of queued push" { Unanswered = 0, Withdrawn = 1 });
-conversion!(struct AlertReport = pb::AlertReport { alerts: _, group, omitted: _ });
+conversion!(struct AlertReport = pb::AlertReport { alerts: _, group, omitted: _, has_unlisted });
 conversion!(numbers Omitted, "state of omitted alerts" { Unchanged = 0, Unknown = 1, Resolved = 2, ResolvedIfUnmatched = 3 });
 conversion!(struct AlertFields = pb::AlertFields { id, state, title, resolved });
 conversion!(struct FiringAlert = pb::FiringAlertRow { id, group, seq: _, number, page: _ });

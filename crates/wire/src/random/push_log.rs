@@ -221,6 +221,7 @@ pub(super) fn alert_report(rng: &mut StdRng) -> AlertReport {
             Omitted::Resolved,
             Omitted::ResolvedIfUnmatched,
         ][rng.random_range(0..4)],
+        has_unlisted: rng.random(),
     }
 }
 

@@ -25,6 +25,10 @@ fn paging(people: &[u64]) -> HookCalls {
     }
 }
 
+fn report(group: u64, alerts: &[Alert], omitted: Omitted) -> AlertReport {
+    AlertReport { alerts: alerts.to_vec(), group: Some(group), omitted, has_unlisted: false }
+}
+
 impl World {
     pub(super) fn with_pager(mut self, people: &[u64]) -> Self {
         self.has_no_model = true;
@@ -38,6 +42,15 @@ impl World {
     }
 
     fn post_report(&mut self, report: AlertReport) -> Body {
+        self.messages_of(report).remove(0)
+    }
+
+    /// Posts a report, and returns the text that follows its message.
+    fn caution_after(&mut self, report: AlertReport) -> Option<String> {
+        Some(String::from_utf8_lossy(self.messages_of(report).get(1)?.data()).into_owned())
+    }
+
+    fn messages_of(&mut self, report: AlertReport) -> Vec<Body> {
         let id = self.state.meta().last_at_ms;
         let mut body = Body::text("[FIRING] disk");
         body.interpret(true);
@@ -54,7 +67,6 @@ impl World {
             bodies: vec![body],
         };
         bodies(self.state.apply(0, &[Command::Account(AccountCommand::HookPost(post))]).events)
-            .remove(0)
     }
 
     /// Posts an alert without a group, and returns its message.
@@ -64,9 +76,7 @@ impl World {
 
     /// Posts a whole group, and returns whether that pages.
     fn group(&mut self, alerts: &[Alert]) -> bool {
-        let report =
-            AlertReport { alerts: alerts.to_vec(), group: Some(1), omitted: Omitted::Unknown };
-        self.post_report(report).metadata().urgency.is_some()
+        self.post_report(report(1, alerts, Omitted::Unknown)).metadata().urgency.is_some()
     }
 
     pub(super) fn newest_open(&self) -> Urgent {
@@ -116,8 +126,7 @@ fn a_group_with_the_same_key_from_another_sender_ends_no_page() {
 fn a_recovery_with_an_unknown_id_ends_its_group_until_an_id_has_matched() {
     let mut world = subscribed().with_pager(&[BOB]);
     let mut rings_after = |group, alert| {
-        let omitted = Omitted::ResolvedIfUnmatched;
-        world.post_report(AlertReport { alerts: vec![alert], group: Some(group), omitted });
+        world.post_report(report(group, &[alert], Omitted::ResolvedIfUnmatched));
         world.rings(2)
     };
     assert_eq!([1, 2, 3].map(|id| rings_after(1, Firing(id))), [1, 2, 3]);
@@ -125,6 +134,33 @@ fn a_recovery_with_an_unknown_id_ends_its_group_until_an_id_has_matched() {
     assert_eq!(rings_after(1, Resolved(9)), 0);
     assert_eq!([4, 5].map(|id| rings_after(1, Firing(id))), [1, 2]);
     assert_eq!([4, 4, 9, 5].map(|id| rings_after(1, Resolved(id))), [1, 1, 1, 0]);
+}
+
+#[test]
+fn the_recipients_are_told_when_a_guess_ends_their_page() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    let mut send = |alert| world.caution_after(report(1, &[alert], Omitted::ResolvedIfUnmatched));
+    assert_eq!([Resolved(9), Firing(1)].map(&mut send), [None, None]);
+    let caution = send(Resolved(9)).unwrap();
+    assert!(caution.starts_with("@bob\n") && caution.contains("unknown ID"), "{caution}");
+    assert_eq!([Firing(2), Resolved(2)].map(send), [None, None]);
+}
+
+#[test]
+fn the_recipients_are_told_when_an_unlisted_alert_may_not_have_paged() {
+    let counted = |count| {
+        let alerts = Vec::from_iter((0..count).map(Firing));
+        AlertReport { has_unlisted: true, ..report(1, &alerts, Omitted::Resolved) }
+    };
+    let mut world = subscribed().with_pager(&[BOB, CAROL]);
+    assert_eq!([4, 3].map(|count| world.caution_after(counted(count))), [None, None]);
+    for user in [BOB, CAROL] {
+        world.say(user, OPS, "ack").unwrap();
+        let caution = world.caution_after(counted(if user == BOB { 3 } else { 2 })).unwrap();
+        assert!(caution.starts_with("@bob @carol\n") && caution.contains("not list"), "{caution}");
+    }
+    assert_eq!(world.caution_after(report(1, &[Firing(0)], Omitted::Resolved)), None);
+    assert_eq!((world.caution_after(counted(2)), world.rings(2)), (None, 1));
 }
 
 #[test]
