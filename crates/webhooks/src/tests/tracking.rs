@@ -80,8 +80,14 @@ fn a_sender_ends_its_own_alert_and_no_other() {
             panic!("{paragraph}")
         };
         let other = firing.replace(label.split_once(": ").unwrap().1, "zz9");
+        let mut redelivered = firing.replace("delivery-1", "delivery-3");
         let mut tracker = Tracker::default();
-        let steps = [firing, firing, &other, resolved, &other, firing].map(|it| tracker.send(it));
+        // Without a better ID, another `id` is another alert.
+        if tracker.read(firing).report.omitted == Omitted::ResolvedIfUnmatched {
+            redelivered = firing.to_owned();
+        }
+        let steps =
+            [firing, &redelivered, &other, resolved, &other, firing].map(|it| tracker.send(it));
         if steps != [(1, 0), (0, 0), (1, 0), (0, 1), (0, 0), (1, 0)] {
             let read = [firing, resolved].map(|body| tracker.read(body).explanation);
             wrong.push(format!("{label} {steps:?} {read:?}"));
@@ -141,6 +147,9 @@ fn a_truncated_group_has_a_new_alert_whenever_it_fires_or_grows() {
 #[test]
 fn an_oversized_group_that_grows_has_a_new_alert() {
     let mut tracker = Tracker::default();
+    for count in 5000..5002 {
+        assert_ne!(tracker.send(format!("[FIRING:{count}] HostDown")).0, 0);
+    }
     for count in FIRING_ALERTS..FIRING_ALERTS + 3 {
         assert_ne!(tracker.send(group(0..count, 0..0, 0)).0, 0);
     }
