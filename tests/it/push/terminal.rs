@@ -51,7 +51,8 @@ fn ntfy_works_beside_an_open_chat_until_the_logout() {
     subscribe(&service, &bob, &[]);
     screen.keys("/quit\r");
     screen.ended(SOON);
-    ends(&bob.command("logout", &[]), 0);
+    let warning = ends(&bob.command("logout", &[]), 0);
+    assert!(warning.contains("received your push notifications"), "{warning}");
     assert_eq!(ntfy(&bob, &["show"])["subscription"], Value::Null);
 }
 

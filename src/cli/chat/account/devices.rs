@@ -1,14 +1,13 @@
 //! `rustchat devices`: lists the devices of a user, or adds, renames or revokes one.
 
 use super::args::{DevicesArgs, DevicesCommand};
-use super::log_in;
+use super::{log_in, revoke_device};
 use crate::cli::chat::connect::client_config;
 use crate::cli::console::json::print_done;
 use crate::cli::console::output::{print_lines, warn};
 use crate::cli::outcome::{End, Failure, Outcome};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::DeviceId;
-use rustchat_chat::push::PagingWarning;
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::text::printable;
 use rustchat_chat::text::time::rfc3339;
@@ -67,11 +66,7 @@ async fn revoke(client: &Client, device: &DeviceInfo) -> Result<String, Failure>
     if device.revoked {
         return Ok(format!("{} is revoked already", short(device)));
     }
-    let subscriptions = client.push_info().await.map(|info| info.subscriptions).unwrap_or_default();
-    client.revoke(device.id).await?;
-    if subscriptions.iter().any(|it| it.device == device.id) {
-        warn(&PagingWarning::SubscriptionEnded.to_string());
-    }
+    revoke_device(client.clone(), device.id).await?;
     Ok(format!("{} is revoked", short(device)))
 }
 

@@ -3,7 +3,7 @@
 use super::args::IrcCommand;
 use super::devices::{row, table};
 use super::irc_settings::{IrcSettings, fingerprint};
-use super::log_in;
+use super::{log_in, revoke_device};
 use crate::cli::chat::connect::client_config;
 use crate::cli::console::output::print_lines;
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
@@ -133,7 +133,7 @@ async fn revoke(client: &Client, name: &str) -> Result<IrcOutput, Failure> {
     // Not quoted: it may be the token itself.
     let unknown = || Failure::usage("you have no token of this name: see `rustchat irc list`");
     let (device, _) = tokens.iter().find(|(_, label)| label == name).ok_or_else(unknown)?;
-    client.revoke(*device).await?;
+    revoke_device(client.clone(), *device).await?;
     let document = json!({ "revoked": name, "schema": 1 });
     Ok(IrcOutput { text: format!("{name} is revoked"), document })
 }

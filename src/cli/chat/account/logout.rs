@@ -1,7 +1,7 @@
 //! `rustchat logout`: logs a user out on this machine.
 
 use super::args::LogoutArgs;
-use super::log_in_once;
+use super::{log_in_once, revoke_device};
 use crate::cli::chat::connect::{client_config, state_dir};
 use crate::cli::console::output::{print_lines, warn};
 use crate::cli::outcome::{End, Failure, Kind, Outcome};
@@ -31,7 +31,10 @@ pub(crate) async fn run(args: &LogoutArgs) -> Outcome {
             break;
         }
         match log_in_once(config.clone()).await? {
-            Ok(client) => client.log_out().await?,
+            Ok(client) => {
+                let device = client.device();
+                revoke_device(client, device).await?;
+            }
             // The device was revoked already, so its token is gone.
             Err(ClientError::PasswordNeeded) => {}
             Err(error) => return Err(error.into()),

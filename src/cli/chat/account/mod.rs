@@ -13,8 +13,11 @@ pub(crate) mod passwd;
 
 use super::connect::ask_password;
 use super::login_notice::LoginNotice;
+use crate::cli::console::output::warn;
 use crate::cli::outcome::{Failure, Kind};
 use crate::cli::shared_args::ConnectArgs;
+use rustchat_chat::ids::DeviceId;
+use rustchat_chat::push::PagingWarning;
 use rustchat_client_core::{
     Client, ClientConfig, ClientError, ClientEvent, Connection, StartOptions,
 };
@@ -23,6 +26,26 @@ use tokio::time::timeout;
 
 /// Time limit for a login.
 const LOGIN_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The user's devices that have a push subscription. Servers before 0.4.0 report none.
+async fn subscribed(client: &Client) -> Vec<DeviceId> {
+    let subscriptions = client.push_info().await.map(|info| info.subscriptions).unwrap_or_default();
+    subscriptions.iter().map(|subscription| subscription.device).collect()
+}
+
+/// Revokes a device, which may be the client's own, and warns if that ends a push subscription.
+async fn revoke_device(client: Client, device: DeviceId) -> Result<(), ClientError> {
+    let ends_push = subscribed(&client).await.contains(&device);
+    if device == client.device() {
+        client.log_out().await?;
+    } else {
+        client.revoke(device).await?;
+    }
+    if ends_push {
+        warn(&PagingWarning::SubscriptionEnded.to_string());
+    }
+    Ok(())
+}
 
 /// Logs in. If a password is needed, asks for it as `asks` describes, or fails if that is `None`.
 /// Messages that arrive are left unread.

@@ -1,7 +1,7 @@
 //! `rustchat passwd`: changes a user's password.
 
 use super::args::PasswdArgs;
-use super::log_in;
+use super::{log_in, subscribed};
 use crate::cli::chat::connect::client_config;
 use crate::cli::console::output::{print_lines, warn};
 use crate::cli::console::prompt::{ask, ask_new, new_password_from};
@@ -28,9 +28,8 @@ pub(crate) async fn run(args: &PasswdArgs) -> Outcome {
     let client = log_in(config, None).await?;
     let what = if new == old { "is the same as before" } else { "is changed" };
     let request = NewPassword { old, new, keep_devices: args.keep_devices };
-    let subscriptions = client.push_info().await.map(|info| info.subscriptions).unwrap_or_default();
     let ends_push =
-        !args.keep_devices && subscriptions.iter().any(|it| it.device != client.device());
+        !args.keep_devices && subscribed(&client).await.iter().any(|it| *it != client.device());
     let result = client.change_password(request).await;
     client.close().await;
     match result {
