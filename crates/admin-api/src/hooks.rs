@@ -122,6 +122,8 @@ pub struct TestedAlert {
     pub id: Option<Found>,
     pub state: Option<Found>,
     pub title: Option<Found>,
+    /// The words that tell the alert from others with the same ID.
+    pub description: Option<Found>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]

@@ -69,7 +69,7 @@ fn result(chat: &Chat, hook: DeviceId, post: Post, now_ms: u64) -> Result<TestRe
     let room = chat
         .hook_room(hook, row.token_hash)
         .map_err(|why| AdminError::refused(format!("this hook may not post: {why}")))?;
-    let plan = chat.plan_alerts(hook, &post.report);
+    let plan = chat.plan_alerts(hook, &post.report, now_ms);
     let audience = chat.hook_audience(row.user, room, calls, now_ms);
     let is_available = |user: &&UserId| chat.away_until(**user, now_ms).is_none();
     let names = |users: &[UserId]| -> Vec<_> {
@@ -83,6 +83,7 @@ fn result(chat: &Chat, hook: DeviceId, post: Post, now_ms: u64) -> Result<TestRe
     let more_alerts = alerts.len().saturating_sub(ALERTS);
     alerts.truncate(ALERTS);
     let has_anybody = !recipients.is_empty() || !owners.is_empty();
+    let caution = plan.caution.map(|it| format!("the room would be told: {}", it.text()));
     Ok(TestResult {
         messages: post.texts,
         files: post.attachments.into_iter().map(|file| file.name).collect(),
@@ -94,15 +95,15 @@ fn result(chat: &Chat, hook: DeviceId, post: Post, now_ms: u64) -> Result<TestRe
         recipients,
         owners,
         unreached: hook_calls::unreached(&audience, calls),
-        warnings: post.warnings.iter().map(ToString::to_string).collect(),
+        warnings: post.warnings.iter().map(ToString::to_string).chain(caution).collect(),
     })
 }
 
 fn tested(alert: ReadAlert, calls: &HookCalls, plan: &AlertPlan) -> TestedAlert {
     let found = |Sourced { value, source }| (!value.is_empty()).then_some(Found { value, source });
     let effect = match alert.is_resolved {
-        true if plan.resolved.contains(&alert.hash) => Effect::Resolves,
-        false if plan.paging.contains(&alert.hash) => Effect::Pages,
+        true if plan.resolved.iter().any(|key| key.id == alert.hash) => Effect::Resolves,
+        false if plan.paging.contains(&alert.key()) => Effect::Pages,
         false if calls.urgent => Effect::AlreadyPaged,
         false if calls.names_anybody() => Effect::Mentions,
         _ => Effect::None,
@@ -113,5 +114,6 @@ fn tested(alert: ReadAlert, calls: &HookCalls, plan: &AlertPlan) -> TestedAlert 
         id: found(alert.id),
         state: found(alert.state),
         title: found(alert.title),
+        description: found(alert.description),
     }
 }

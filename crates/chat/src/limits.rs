@@ -464,6 +464,11 @@ pub const ROOM_URGENT: usize = 16;
 pub const ENDED_URGENT: usize = 8;
 /// Firing alerts that one webhook tracks. Each request rewrites the row that holds them.
 pub const FIRING_ALERTS: usize = 2048;
+/// A falling count, as in `[FIRING:2]`, is a partial recovery for this long after its group has paged.
+/// Later it pages: a sender that reports no recoveries may have begun a new incident.
+pub const COUNTED_RECOVERY_MS: u64 = 3_600_000;
+/// A recovery with unlisted alerts is deduplicated for this long, which covers a retry in a failover.
+pub const RECOVERY_COPY_MS: u64 = 10_000;
 /// Open urgent messages of one webhook. Further alerts are merged into the newest.
 pub const OPEN_ALERTS: usize = 8;
 /// Open urgent messages up to which a response to a merged message separates it from the others.

@@ -3,11 +3,12 @@
 
 use super::hashing::{combine, combine_unordered, hash};
 use super::labels::Mark;
-use super::reading::{Completeness, ReadAlert, Reading, Sourced, Warning};
+use super::reading::{Completeness, ReadAlert, Reading, Sourced};
 use super::request::{AlertGroup, Key};
 use super::texts::{adds_to, join};
 use super::value::Value;
 use jiff::Timestamp;
+use rustchat_chat::push::UnlistedKind;
 use rustchat_chat::text::alert_state::AlertState;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -144,7 +145,6 @@ pub(super) fn key(group: &Value) -> Option<Key> {
         hash: group["groupKey"].digest(&[]) as u16,
         firing: members(false),
         resolved: members(true),
-        is_truncated: truncated(group) > 0,
     };
     Some(Key::Alerts { subject: combine_unordered(names), key: combine_unordered(states), group })
 }
@@ -165,7 +165,7 @@ pub(super) fn reading(group: &Value) -> Option<Reading> {
     alerts.sort_by_key(|alert| alert.is_resolved);
     let is_firing = is_firing(group, listed);
     let left_out = truncated(group);
-    let unlisted = if is_firing { left_out } else { 0 };
+    let kind = if is_firing { UnlistedKind::Truncated } else { UnlistedKind::TruncatedRecovery };
     let colour = |is_resolved| if is_resolved { AlertState::Good } else { AlertState::Bad };
     let tag = counts(alerts.iter().map(|alert| alert.is_resolved), is_firing);
     let items = alerts.iter().filter(|_| alerts.len() > 1).map(|alert| Mark {
@@ -177,14 +177,12 @@ pub(super) fn reading(group: &Value) -> Option<Reading> {
         marks: Mark::tag(tag, colour(!is_firing)).into_iter().chain(items).collect(),
         has_all_marks: true,
         alerts,
-        unlisted,
-        truncated: left_out,
+        unlisted: (left_out > 0).then_some((kind, left_out)),
         // Without a key, nothing says which earlier alerts belong to this group.
         group: if group["groupKey"].peek().is_empty() { None } else { group_id(group) },
         // Alertmanager derives the group's status from the listed alerts, so the others may fire.
         completeness: if left_out == 0 { Completeness::Probably } else { Completeness::Never },
-        warnings: Vec::from_iter((left_out > 0).then_some(Warning::Truncated(left_out))),
-        heading: String::new(),
+        ..Reading::default()
     })
 }
 
@@ -197,7 +195,14 @@ pub(super) fn member(group: &Value, alert: &Value) -> ReadAlert {
         fingerprint => (hash([fingerprint]), Sourced::new(fingerprint, "alerts.fingerprint")),
     };
     let source = if alert["status"].is_text() { "alerts.status" } else { "status" };
-    ReadAlert { hash, is_resolved, id, state: Sourced::new(status(is_resolved), source), title }
+    ReadAlert {
+        hash,
+        is_resolved,
+        id,
+        state: Sourced::new(status(is_resolved), source),
+        title,
+        ..ReadAlert::default()
+    }
 }
 
 /// The number of alerts that the sender has left out.
@@ -211,9 +216,8 @@ const fn status(is_resolved: bool) -> &'static str {
 
 fn is_firing(group: &Value, alerts: &[Value]) -> bool {
     let status = group["status"].peek();
-    let has_more = group["truncatedAlerts"].peek().parse::<u64>().is_ok_and(|more| more > 0);
     alerts.iter().any(|alert| !is_resolved(alert, status == "resolved"))
-        || has_more && status == "firing"
+        || truncated(group) > 0 && status == "firing"
 }
 
 fn is_resolved(alert: &Value, all_resolved: bool) -> bool {

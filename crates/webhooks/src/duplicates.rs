@@ -85,6 +85,19 @@ pub fn identify(key: Key, posts: &[RecentPost], now_ms: u64) -> Option<Identity>
     }
 }
 
+/// The identity with which a copy is posted after all, and the time of the post that it repeats.
+/// `None` for an event, whose sender says that it is the same.
+pub fn repost(key: Key, posts: &[RecentPost]) -> Option<(Identity, u64)> {
+    let subject = subject(key);
+    let last = last_about(posts, subject)?;
+    let key = match key {
+        Key::Event(_) => return None,
+        Key::Alerts { .. } => last.key.wrapping_add(1),
+        Key::Content(_) => combine([subject, last.key]),
+    };
+    Some((Identity { subject, key }, last.at_ms))
+}
+
 /// The identity of the attachment with this index, once the post with `subject` is among `posts`.
 /// All copies of a request get the same one, and a later event with the same content another. Like
 /// a group of alerts, an attachment does not count as the post that was shown last.

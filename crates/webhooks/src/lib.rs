@@ -102,7 +102,7 @@ fn read_separated(request: &Request) -> Result<Post, Unreadable> {
     }
     Ok(Post {
         labels: labels::locate(&texts, &reading.marks, reading.has_all_marks),
-        report: reading.finish(request.nonce),
+        report: reading.finish(),
         explanation: if request.is_dry_run { reading.alerts } else { Vec::new() },
         warnings: reading.warnings,
         contents: Vec::new(),

@@ -1,17 +1,17 @@
 //! The alerts of a request in readable form, and their reduction to the report that is replicated.
 
-use super::hashing::{combine, combine_unordered, hash};
+use super::hashing::{combine_unordered, hash};
 use super::labels::Mark;
 use super::texts::{join, shortened};
 use super::value::Value;
 use rustchat_chat::limits::FIRING_ALERTS;
-use rustchat_chat::push::{Alert, AlertReport, Omitted};
+use rustchat_chat::push::{
+    Alert, AlertDetails, AlertKey, AlertReport, Omitted, Unlisted, UnlistedKind,
+};
 use std::fmt;
 
 /// Bytes of a value that a dry run shows.
 const SHOWN_BYTES: usize = 200;
-/// Alerts that get a placeholder each if the sender only counts them.
-const PLACEHOLDERS: u64 = 256;
 
 /// A value, and the part of the request that it comes from. Both are empty if there is none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -44,6 +44,9 @@ pub struct ReadAlert {
     pub id: Sourced,
     pub state: Sourced,
     pub title: Sourced,
+    pub details: AlertDetails,
+    /// The words and numbers that `details` has hashed.
+    pub description: Sourced,
 }
 
 impl ReadAlert {
@@ -51,6 +54,10 @@ impl ReadAlert {
     pub(crate) fn unidentified(digest: u64) -> Self {
         let id = Sourced::new(&format!("{digest:016x}"), "a hash of the content");
         Self { hash: digest, id, ..Self::default() }
+    }
+
+    pub const fn key(&self) -> AlertKey {
+        AlertKey { id: self.hash, details: self.details }
     }
 
     const fn reported(&self) -> Alert {
@@ -85,7 +92,7 @@ impl fmt::Display for Warning {
                  partial recovery pages: raise its max_alerts"
             ),
             Self::Counted => f.write_str(
-                "the text only counts its alerts, so a new alert does not page if another one ends \
+                "the text only counts its alerts, so a new alert does not page if two others end \
                  at the same time: send Alertmanager's or Grafana's own webhook format",
             ),
             Self::TooManyAlerts => f.write_str(
@@ -109,16 +116,13 @@ pub(crate) enum Completeness {
     IfUnmatched,
     /// See [`Omitted::Unknown`].
     Probably,
-    Always,
 }
 
 #[derive(Default)]
 pub(crate) struct Reading {
     pub alerts: Vec<ReadAlert>,
-    /// Further firing alerts, which the sender only counts.
-    pub unlisted: u64,
-    /// Alerts of any state that the sender has cut off its list.
-    pub truncated: u64,
+    /// The kind and number of the alerts that the sender only counts.
+    pub unlisted: Option<(UnlistedKind, u64)>,
     pub group: Option<u64>,
     pub completeness: Completeness,
     pub marks: Vec<Mark>,
@@ -135,49 +139,53 @@ impl Reading {
     }
 
     pub(crate) fn is_firing(&self) -> bool {
-        self.unlisted > 0 || self.alerts.iter().any(|alert| !alert.is_resolved)
+        matches!(self.unlisted, Some((UnlistedKind::Truncated, _)))
+            || self.alerts.iter().any(|alert| !alert.is_resolved)
     }
 
     /// Makes `alerts` the list that the report has, and returns the report.
-    pub(crate) fn finish(&mut self, nonce: u64) -> AlertReport {
-        // Even an identical request may stand for a new alert, which has replaced a truncated one.
-        if self.truncated > 0 && self.is_firing() {
-            let id = Sourced::new("any new alert among those left out", "the sender's count");
-            self.alerts.push(ReadAlert { hash: nonce, id, ..ReadAlert::default() });
-        }
-        self.add_placeholders();
-        self.fit_to_limit();
+    pub(crate) fn finish(&mut self) -> AlertReport {
+        self.fit_to_limit(FIRING_ALERTS - usize::from(self.unlisted.is_some()));
+        let unlisted = self.add_unlisted();
         let omitted = match self.completeness {
             _ if self.group.is_none() => Omitted::Unchanged,
             Completeness::Never => Omitted::Unchanged,
             Completeness::IfResolved if self.is_firing() => Omitted::Unchanged,
             Completeness::IfUnmatched => Omitted::ResolvedIfUnmatched,
             Completeness::Probably => Omitted::Unknown,
-            Completeness::IfResolved | Completeness::Always => Omitted::Resolved,
+            Completeness::IfResolved => Omitted::Resolved,
         };
+        let mut details: Vec<_> = self.alerts.iter().map(|alert| alert.details).collect();
+        if details.iter().all(|it| *it == AlertDetails::default()) {
+            details.clear();
+        }
         AlertReport {
             alerts: self.alerts.iter().map(ReadAlert::reported).collect(),
             group: self.group,
             omitted,
-            has_unlisted: self.truncated > 0 || self.warnings.contains(&Warning::Counted),
+            details,
+            unlisted,
         }
     }
 
-    /// Numbers the unlisted alerts, so that a rising count adds an ID and a falling one does not.
-    fn add_placeholders(&mut self) {
-        let count = self.unlisted.max(self.truncated);
-        let last = (count > PLACEHOLDERS).then_some(count);
-        let numbers = (1..=count.min(PLACEHOLDERS)).chain(last);
-        self.alerts.extend(numbers.map(|number| ReadAlert {
-            hash: combine([hash(["unlisted"]), number]),
-            id: Sourced::new(&format!("unlisted alert {number}"), "the sender's count"),
-            ..ReadAlert::default()
-        }));
+    /// Chooses or adds the firing alert that stands for the unlisted ones, and warns the sender.
+    fn add_unlisted(&mut self) -> Option<Unlisted> {
+        let (kind, count) = self.unlisted?;
+        if kind == UnlistedKind::Counted {
+            let id = self.alerts.iter().find(|alert| !alert.is_resolved)?.hash;
+            self.warnings.insert(0, Warning::Counted);
+            return Some(Unlisted { id, count, kind });
+        }
+        let id = hash(["unlisted"]);
+        let shown = Sourced::new("the alerts that were left out", "truncatedAlerts");
+        self.alerts.push(ReadAlert { hash: id, id: shown, ..ReadAlert::default() });
+        self.warnings.insert(0, Warning::Truncated(count));
+        Some(Unlisted { id, count, kind })
     }
 
     /// Replaces the firing alerts beyond the limit with one whose ID changes with any of theirs.
-    fn fit_to_limit(&mut self) {
-        if self.alerts.len() <= FIRING_ALERTS {
+    fn fit_to_limit(&mut self, limit: usize) {
+        if self.alerts.len() <= limit {
             return;
         }
         self.warnings.push(Warning::TooManyAlerts);
@@ -186,11 +194,11 @@ impl Reading {
             self.completeness = Completeness::IfResolved;
         }
         self.alerts.sort_by_key(|alert| (alert.is_resolved, alert.hash));
-        if !self.alerts[FIRING_ALERTS].is_resolved {
-            let rest = self.alerts.drain(FIRING_ALERTS - 1..).filter(|alert| !alert.is_resolved);
+        if !self.alerts[limit].is_resolved {
+            let rest = self.alerts.drain(limit - 1..).filter(|alert| !alert.is_resolved);
             let digest = combine_unordered(rest.map(|alert| alert.hash));
             self.alerts.push(ReadAlert::unidentified(digest));
         }
-        self.alerts.truncate(FIRING_ALERTS);
+        self.alerts.truncate(limit);
     }
 }

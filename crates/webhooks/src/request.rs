@@ -29,8 +29,6 @@ pub struct Request {
     pub is_partly_unpacked: bool,
     /// A hash of the query and of the body's missing part, which are not shown.
     pub unshown: u64,
-    /// A random number, which becomes the ID of an alert that must count as new.
-    pub nonce: u64,
     pub content_type: String,
     /// The header that names the kind of event, as `name: value`; empty if there is none.
     pub event: String,
@@ -149,8 +147,6 @@ pub struct AlertGroup {
     pub firing: Option<u16>,
     /// The same for the resolved ones.
     pub resolved: Option<u16>,
-    /// The sender has left out alerts, so a later identical request may stand for a new one.
-    pub is_truncated: bool,
 }
 
 impl AlertGroup {

@@ -55,7 +55,7 @@ fn lines(result: &TestResult) -> Vec<String> {
     lines
 }
 
-fn alert_lines(alert: &TestedAlert) -> [String; 4] {
+fn alert_lines(alert: &TestedAlert) -> Vec<String> {
     let state = if alert.firing { "firing" } else { "resolved" };
     let effect = match alert.effect {
         Effect::Pages => ", starts paging",
@@ -67,12 +67,14 @@ fn alert_lines(alert: &TestedAlert) -> [String; 4] {
         Some(Found { value, source }) => format!("  {name:<7}{value} (from {source})"),
         None => format!("  {name:<7}not found"),
     };
-    [
+    let mut lines = vec![
         format!("alert: {state}{effect}"),
         line("ID:", alert.id.as_ref()),
         line("state:", alert.state.as_ref()),
         line("title:", alert.title.as_ref()),
-    ]
+    ];
+    lines.extend(alert.description.iter().map(|it| format!("  told apart by: {}", it.value)));
+    lines
 }
 
 fn verdict(result: &TestResult) -> String {

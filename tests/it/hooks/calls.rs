@@ -54,6 +54,7 @@ fn an_alert_calls_once_until_it_is_resolved() {
         rings,
         rings,
         "@alice\n[RESOLVED",
+        "[rustchat] This recovery may not cover every alert",
         "[!urgent] @alice\ndisk full",
         "[file: df.log",
         "@all",

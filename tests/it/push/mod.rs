@@ -1,6 +1,7 @@
 //! Pushes and urgent messages on real servers, with every service on loopback.
 
 mod administration;
+mod alerts;
 mod bad_night;
 mod device;
 mod drills;

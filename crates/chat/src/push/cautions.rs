@@ -1,40 +1,52 @@
-//! Tells a webhook's recipients when a guess keeps an alert from paging them. The response warns the
-//! sender too, but monitoring systems ignore that.
+//! Tells a webhook's recipients when paging rests on a guess. The response warns the sender too, but
+//! monitoring systems ignore that.
 
-use crate::ids::DeviceId;
+use crate::ids::MessageId;
 use crate::messages::Body;
-use crate::push::alert::{AlertReport, Omitted};
-use crate::push::hook_alerts::AlertPlan;
+use crate::push::urgent::HookCalls;
 use crate::state::State;
 
-// Apply writes these texts, so they can change only with the format of the state.
-const UNLISTED: &str = "[rustchat] The notification above does not list all of its alerts, and did \
-                        not page. Check at its source whether one of them is new.";
-const UNMATCHED: &str = "[rustchat] The recovery above has an unknown ID, so paging has stopped for \
-                         all alerts with its name. Check that they have ended. An administrator can \
-                         prevent this with `hook set --id-field`.";
+/// A message that follows a request's own. If several apply, the greatest is posted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Caution {
+    StillPaging,
+    Unlisted,
+    GuessedRecovery,
+}
+
+impl Caution {
+    /// Apply writes these texts, so they can change only with the format of the state.
+    pub const fn text(self) -> &'static str {
+        match self {
+            Self::StillPaging => {
+                "This recovery may not cover every alert of its group, so paging continues until \
+                 you acknowledge."
+            }
+            Self::Unlisted => {
+                "This notification does not list all of its alerts, and did not page. Check at its \
+                 source whether one of them is new."
+            }
+            Self::GuessedRecovery => {
+                "This recovery stopped paging for an alert with the same title, but with another ID \
+                 or description. Check that the alert has ended."
+            }
+        }
+    }
+}
 
 impl State {
-    /// The message that follows a request's own, if any. Call this before carrying out the plan.
-    pub(super) fn caution(
+    /// A caution replies to its request instead of quoting it, so it keeps no text of a deleted alert.
+    pub(super) fn caution_body(
         &self,
-        hook: DeviceId,
-        report: &AlertReport,
-        plan: &AlertPlan,
-    ) -> Option<Body> {
-        let calls = self.hook_calls(hook).filter(|calls| calls.urgent && plan.paging.is_empty())?;
-        let alerts = || self.firing(hook).iter().filter(|alert| alert.group == report.group);
-        let mut pages =
-            self.open_pages(hook).filter(|page| alerts().any(|it| it.page == Some(page.seq)));
-        let is_guessed = report.omitted == Omitted::ResolvedIfUnmatched
-            && !plan.resolved.is_empty()
-            && plan.resolved.is_disjoint(&report.resolved());
-        let text = if is_guessed {
-            pages.next().map(|_| UNMATCHED)
-        } else {
-            // While nobody has acknowledged, the group is paging everyone anyway.
-            (report.has_unlisted && pages.all(|page| page.is_acknowledged())).then_some(UNLISTED)
-        }?;
-        Some(Body::text(format!("{}\n{text}", self.mention_line(calls))))
+        caution: Caution,
+        calls: &HookCalls,
+        request: MessageId,
+    ) -> Body {
+        let mentions = match caution {
+            Caution::StillPaging => String::new(),
+            Caution::Unlisted | Caution::GuessedRecovery => self.mention_line(calls),
+        };
+        let text = format!("{mentions}\n[rustchat] {}", caution.text());
+        Body::reply(text.trim_start(), request)
     }
 }

@@ -8,7 +8,7 @@ use crate::ids::{ConversationId, DeviceId, MessageId, Seq};
 use crate::limits;
 use crate::messages::sends::fits;
 use crate::messages::{Body, BodyKind, Metadata};
-use crate::push::alert::{Alert, AlertReport, FiringAlert, Omitted};
+use crate::push::alert::{Alert, AlertKey, AlertReport, FiringAlert, Omitted, Tally};
 use crate::push::audience::Coverage;
 use crate::push::urgency::Urgency;
 use crate::push::urgent::{HookCalls, Urgent};
@@ -16,22 +16,39 @@ use crate::rows::Token;
 use crate::state::State;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The changes that a report causes, as alert IDs.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct AlertPlan {
-    /// These start paging.
-    pub paging: BTreeSet<u64>,
-    /// These were firing, and have ended.
-    pub resolved: BTreeSet<u64>,
+/// The row of a report's alert that starts paging with this message.
+fn tracked(key: AlertKey, report: &AlertReport, page: &Urgent) -> FiringAlert {
+    let unlisted = report.unlisted.filter(|unlisted| unlisted.id == key.id);
+    FiringAlert {
+        id: key.id,
+        group: report.group,
+        seq: page.seq,
+        number: page.message.number,
+        page: Some(page.seq),
+        details: key.details,
+        tally: unlisted.map(|it| Tally {
+            count: it.count,
+            paged_ms: page.at_ms,
+            has_changed: false,
+        }),
+    }
 }
 
 impl State {
-    fn token_of(&self, hook: DeviceId) -> Option<&Token> {
+    pub(super) fn token_of(&self, hook: DeviceId) -> Option<&Token> {
         self.device(hook)?.row.token.as_deref()
     }
 
     pub(super) fn firing(&self, hook: DeviceId) -> &[FiringAlert] {
         self.token_of(hook).map_or(&[], |token| &token.firing)
+    }
+
+    pub(super) fn firing_in(
+        &self,
+        hook: DeviceId,
+        group: Option<u64>,
+    ) -> impl Iterator<Item = &FiringAlert> {
+        self.firing(hook).iter().filter(move |alert| alert.group == group)
     }
 
     fn edit_token(&mut self, changes: &mut Changes, hook: DeviceId, edit: impl FnOnce(&mut Token)) {
@@ -57,35 +74,6 @@ impl State {
         open.filter(move |urgent| urgent.message.device == hook && self.is_live(urgent))
     }
 
-    /// A new alert pages. A known one pages again only if its paging has ended and the report is a
-    /// reminder, in which nothing else has changed.
-    pub fn plan_alerts(&self, hook: DeviceId, report: &AlertReport) -> AlertPlan {
-        let known = self.firing(hook).iter().filter(|alert| alert.group == report.group);
-        let known: BTreeMap<_, _> = known.map(|alert| (alert.id, alert.page)).collect();
-        let firing = report.firing();
-        let ended = report.resolved();
-        let open: BTreeSet<_> = self.open_pages(hook).map(|urgent| Some(urgent.seq)).collect();
-        let is_matched = ended.iter().any(|id| known.contains_key(id));
-        let has_stable_ids = self.token_of(hook).is_some_and(|token| token.has_stable_ids);
-        let has_ended = |id: &u64| match report.omitted {
-            _ if firing.contains(id) => false,
-            _ if ended.contains(id) => true,
-            Omitted::Unchanged => false,
-            Omitted::Unknown => known.get(id).is_none_or(|page| !open.contains(page)),
-            Omitted::Resolved => true,
-            Omitted::ResolvedIfUnmatched => !(ended.is_empty() || is_matched || has_stable_ids),
-        };
-        let resolved: BTreeSet<_> = known.keys().copied().filter(has_ended).collect();
-        let is_reminder = resolved.is_empty()
-            && ended.is_empty()
-            && firing.iter().all(|id| known.contains_key(id));
-        let is_urgent = self.token_of(hook).is_some_and(|token| token.calls.urgent);
-        let pages = |id: &u64| {
-            is_urgent && known.get(id).is_none_or(|page| is_reminder && !open.contains(page))
-        };
-        AlertPlan { paging: firing.into_iter().filter(pages).collect(), resolved }
-    }
-
     /// Posts a webhook's request, and starts and stops paging for its alerts.
     pub(crate) fn post_alert(
         &mut self,
@@ -102,10 +90,10 @@ impl State {
         let single =
             || AlertReport { alerts: Vec::from_iter(post.alert), ..AlertReport::default() };
         let report = post.report.clone().unwrap_or_else(single);
-        let plan = self.plan_alerts(hook, &report);
-        let caution = self.caution(hook, &report, &plan);
+        let plan = self.plan_alerts(hook, &report, self.meta.last_at_ms);
         self.resolve_format_7_alert(changes, room, post);
         self.resolve_alerts(changes, hook, report.group, &plan.resolved);
+        self.update_tallies(changes, hook, &report);
         if report.omitted == Omitted::ResolvedIfUnmatched
             && !plan.resolved.is_disjoint(&report.resolved())
         {
@@ -115,7 +103,7 @@ impl State {
         let mut line =
             if report.firing().is_empty() { String::new() } else { self.mention_line(&calls) };
         let mut page = None;
-        if let Some(&cause) = plan.paging.first() {
+        if let Some(&AlertKey { id: cause, .. }) = plan.paging.first() {
             let audience = self.hook_audience(bot, room, &calls, self.meta.last_at_ms);
             let people: BTreeSet<_> =
                 audience.people.iter().chain(&audience.owners).copied().collect();
@@ -141,39 +129,35 @@ impl State {
                 metadata.alerts.clone_from(&report.alerts);
             });
         }
-        bodies.extend(caution);
+        let first_seq = self.last_seq(room).unwrap_or_default().next();
         self.post_as(changes, hook, room, &bodies);
-        if let Some(mut page) = page.and_then(|page| self.with_message(hook, page)) {
+        let Some(message) = self.posted_at(hook, room, first_seq) else { return };
+        if let Some(caution) = plan.caution {
+            self.post_as(changes, hook, room, &[self.caution_body(caution, &calls, message)]);
+        }
+        if let Some(mut page) = page {
+            page.message = message;
             self.merge_if_crowded(changes, bot, &mut page);
-            let first = FiringAlert {
-                id: 0,
-                group: report.group,
-                seq: page.seq,
-                number: page.message.number,
-                page: Some(page.seq),
-            };
+            let alerts = plan.paging.iter().map(|key| tracked(*key, &report, &page)).collect();
             self.insert_urgent(changes, page);
-            self.track(changes, hook, first, &plan.paging);
+            self.track(changes, hook, alerts);
         }
     }
 
-    /// Adds alerts like `template` with these IDs. Forgetting others errs towards paging: they count
-    /// as new when they are reported again, and their message no longer ends by being resolved.
-    fn track(
-        &mut self,
-        changes: &mut Changes,
-        hook: DeviceId,
-        template: FiringAlert,
-        ids: &BTreeSet<u64>,
-    ) {
+    /// Adds alerts that have started paging. Forgetting others errs towards paging: they count as new
+    /// when they are reported again, and their message no longer ends by being resolved.
+    fn track(&mut self, changes: &mut Changes, hook: DeviceId, alerts: Vec<FiringAlert>) {
         let open: BTreeMap<_, _> =
             self.open_pages(hook).map(|it| (it.seq, it.conversation)).collect();
         let mut forgotten = BTreeSet::new();
+        let is_paging = |it: &FiringAlert| it.page.is_some_and(|page| open.contains_key(&page));
+        let added: BTreeSet<_> = alerts.iter().map(|it| (it.group, it.key())).collect();
         self.edit_firing(changes, hook, |firing| {
-            firing.retain(|it| it.group != template.group || !ids.contains(&it.id));
-            firing.extend(ids.iter().map(|id| FiringAlert { id: *id, ..template }));
+            // Unlisted alerts can have several open messages, which their recovery must all end.
+            firing.retain(|it| is_paging(it) || !added.contains(&(it.group, it.key())));
+            firing.extend(alerts);
             // The sort is stable, so the oldest alerts that no longer page go first.
-            firing.sort_by_key(|it| it.page.is_some_and(|page| open.contains_key(&page)));
+            firing.sort_by_key(is_paging);
             let excess = firing.len().saturating_sub(limits::FIRING_ALERTS);
             forgotten.extend(firing.drain(..excess).filter_map(|it| it.page));
         });
@@ -187,11 +171,12 @@ impl State {
         changes: &mut Changes,
         hook: DeviceId,
         group: Option<u64>,
-        ids: &BTreeSet<u64>,
+        keys: &BTreeSet<AlertKey>,
     ) {
         let mut pages = BTreeSet::new();
         self.edit_firing(changes, hook, |firing| {
-            let resolved = firing.extract_if(.., |it| it.group == group && ids.contains(&it.id));
+            let resolved =
+                firing.extract_if(.., |it| it.group == group && keys.contains(&it.key()));
             pages.extend(resolved.filter_map(|it| it.page));
         });
         self.follow_alerts(changes, hook, &pages, None);

@@ -10,6 +10,7 @@
 //! [`State::due`]: crate::state::State::due
 
 pub(crate) mod alert;
+mod alert_plan;
 mod audience;
 mod availability;
 mod cautions;
@@ -24,21 +25,27 @@ mod occasion;
 mod outcomes;
 mod paging;
 mod records;
+mod recoveries;
 mod responses;
 mod rounds;
 mod subscription;
 mod subscriptions;
 mod team;
 mod teams;
+mod unlisted;
 mod unreached;
 pub(crate) mod urgency;
 mod urgent;
 
-pub use alert::{Alert, AlertFields, AlertReport, FiringAlert, Omitted};
+pub use alert::{
+    Alert, AlertDetails, AlertFields, AlertKey, AlertReport, FiringAlert, Omitted, Tally, Unlisted,
+    UnlistedKind,
+};
+pub use alert_plan::AlertPlan;
 pub use audience::{Coverage, HookAudience};
+pub use cautions::Caution;
 pub use command::{Drill, PushCommand, Report, Status};
 pub use due::Due;
-pub use hook_alerts::AlertPlan;
 pub use occasion::{Occasion, QueuedKind, QueuedPush};
 pub(crate) use responses::Responder;
 pub use subscription::{ClusterPush, Endpoint, PushKind, Pushed, Secret, Subscription};

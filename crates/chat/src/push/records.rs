@@ -104,18 +104,22 @@ impl State {
         }
     }
 
-    /// Completes a record from [`Self::new_urgent`]. Since then, only this device has posted there.
-    pub(crate) fn with_message(&self, device: DeviceId, urgent: Urgent) -> Option<Urgent> {
-        let later = self.last_seq(urgent.conversation)?.next().since(urgent.seq).checked_sub(1)?;
+    /// The ID of the message at `seq`, if it exists. Only this device may have posted there since.
+    pub(super) fn posted_at(
+        &self,
+        device: DeviceId,
+        id: ConversationId,
+        seq: Seq,
+    ) -> Option<MessageId> {
+        let later = self.last_seq(id)?.next().since(seq).checked_sub(1)?;
         let number = self.sent(device, ONLY_GROUP)?.last_number.saturating_sub(later);
-        let message = MessageId { origin: self.meta.cluster, device, group: ONLY_GROUP, number };
-        Some(Urgent { message, ..urgent })
+        Some(MessageId { origin: self.meta.cluster, device, group: ONLY_GROUP, number })
     }
 
     /// Starts paging for a record from [`Self::new_urgent`], if its message was posted.
     pub(crate) fn start_paging(&mut self, changes: &mut Changes, device: DeviceId, urgent: Urgent) {
-        if let Some(urgent) = self.with_message(device, urgent) {
-            self.insert_urgent(changes, urgent);
+        if let Some(message) = self.posted_at(device, urgent.conversation, urgent.seq) {
+            self.insert_urgent(changes, Urgent { message, ..urgent });
         }
     }
 

@@ -1,6 +1,7 @@
 //! Rooms: after every command of many random logs, roles and counts are compared with what the
 //! history says.
 
+mod alert_guesses;
 mod alerts;
 mod attention;
 mod audiences;

@@ -61,8 +61,6 @@ pub(super) async fn publish(
 ) -> Result<(), Rejection> {
     let file_bytes: u64 = post.attachments.iter().map(|file| file.size).sum();
     let window = window.unwrap_or(match post.key {
-        // Each post of a truncated group pages, so only requests this close share one page.
-        Key::Alerts { group, .. } if group.is_truncated => CONTENT_WINDOW,
         Key::Event(_) | Key::Alerts { .. } => EVENT_WINDOW,
         // The upload may outlast the shorter window.
         Key::Content(_) if file_bytes > limits::FILE_BYTES => EVENT_WINDOW,
@@ -222,8 +220,15 @@ async fn command(
     // Another server may have acknowledged a post that this one has not applied yet.
     server.node.read_barrier().await.map_err(|_| Rejection::NoMajority)?;
     let now_ms = server.node.now_ms();
-    let identity =
-        server.state.read(|r| identify(post.key, r.state.recent_posts(hook.device), now_ms));
+    let identity = server.state.read(|r| {
+        let posts = r.state.recent_posts(hook.device);
+        identify(post.key, posts, now_ms).or_else(|| {
+            let (identity, posted_ms) = duplicates::repost(post.key, posts)?;
+            r.state
+                .may_hide_new_alert(hook.device, &post.report, posted_ms, now_ms)
+                .then_some(identity)
+        })
+    });
     Ok(identity.map(command_with))
 }
 

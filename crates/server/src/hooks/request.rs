@@ -164,7 +164,6 @@ fn without_body(
         file_bytes: largest_file.min(limits::FILE_BYTES) as usize,
         largest_file,
         file_name: file_name(head),
-        nonce: rand::random(),
         shows_all_fields: query.contains(&"fields=all"),
         as_json: query.iter().copied().find_map(AsJson::of_parameter),
         layout: if query.contains(&"layout=0.3") { Layout::List } else { layout },

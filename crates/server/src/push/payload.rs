@@ -3,7 +3,7 @@
 use super::job::Job;
 use super::notice::{Content, LIFETIME, Notice};
 use super::receipt;
-use super::words::{Words, others_waiting};
+use super::words::{Words, lead_in};
 use rustchat_chat::feature::Feature;
 use rustchat_chat::messages::Body;
 use rustchat_chat::push::{Endpoint, Occasion, PushKind, Status, Urgency};
@@ -71,7 +71,7 @@ pub(super) fn compose(
         }),
         // An app may drop a push whose message ID it knows, so a drill's code goes into a notice.
         (PushKind::Irc, Some(run)) if push.confirmation.is_none() => {
-            let body = with_prefix(run.bodies.first()?, &others_waiting(state, notice));
+            let body = with_prefix(run.bodies.first()?, &lead_in(state, notice));
             irc::message(state, notice.user, run, run.first_seq, &body)
         }
         (PushKind::Irc, _) => {

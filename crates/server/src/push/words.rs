@@ -10,6 +10,8 @@ use rustchat_chat::text::{markup, printable_lines};
 
 /// A locked screen shows less.
 const EXCERPT_BYTES: usize = 600;
+/// Leaves room for the caution that follows an alert's excerpt.
+const ALERT_BYTES: usize = 150;
 
 pub(super) struct Words {
     pub title: String,
@@ -30,8 +32,11 @@ impl Words {
             let named = with_names.then(|| place(state, id, sender)).flatten();
             named.unwrap_or_else(|| "rustchat".to_owned())
         };
-        let body =
-            |otherwise: &str| quoted.and_then(excerpt).unwrap_or_else(|| otherwise.to_owned());
+        let body = |otherwise: &str| {
+            quoted
+                .and_then(|run| excerpt(run, EXCERPT_BYTES))
+                .unwrap_or_else(|| otherwise.to_owned())
+        };
         Some(match notice.due.occasion {
             Occasion::Test { .. } => Self {
                 title: "rustchat test".to_owned(),
@@ -98,7 +103,8 @@ impl Words {
                 };
                 Self {
                     title: title(conversation, sender),
-                    body: body("You have a new message."),
+                    body: quoted.map_or_else(String::new, |_| lead_in(state, notice))
+                        + &body("You have a new message."),
                     link,
                     tag,
                 }
@@ -107,9 +113,15 @@ impl Words {
     }
 }
 
+/// The text that a push shows before the message that it quotes.
+pub(super) fn lead_in(state: &State, notice: &Notice) -> String {
+    let alert = notice.alert.as_ref().and_then(|alert| excerpt(alert, ALERT_BYTES));
+    alert.map_or_else(|| others_waiting(state, notice), |alert| format!("{alert} · "))
+}
+
 /// Says how many other urgent messages await the user, including those merged into a record.
 /// Empty if there are none, or if the push is not a real page.
-pub(super) fn others_waiting(state: &State, notice: &Notice) -> String {
+fn others_waiting(state: &State, notice: &Notice) -> String {
     if notice.page.is_none_or(|page| page.is_drill) {
         return String::new();
     }
@@ -145,11 +157,11 @@ fn place(state: &State, id: ConversationId, sender: Option<String>) -> Option<St
 }
 
 /// The beginning of the text, in one line; `None` if that is empty.
-fn excerpt(message: &Run) -> Option<String> {
+fn excerpt(message: &Run, bytes: usize) -> Option<String> {
     let text = String::from_utf8_lossy(message.bodies.first()?.data());
     let (_, text) = Urgency::split(&text);
     let text = markup::action(text).unwrap_or(text).trim();
-    let (start, rest) = text.split_at(text.floor_char_boundary(EXCERPT_BYTES));
+    let (start, rest) = text.split_at(text.floor_char_boundary(bytes));
     let lines: Vec<_> = printable_lines(start).filter(|line| !line.is_empty()).collect();
     let ellipsis = if rest.is_empty() { "" } else { "…" };
     (!lines.is_empty()).then(|| lines.join(" ") + ellipsis)

@@ -7,9 +7,9 @@ use bytes::Bytes;
 use mongodb::bson::Bson;
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::push::{
-    AlertFields, Cause, ClusterPush, DrillResult, Endpoint, FiringAlert, HookCalls, PushKind,
-    Pushed, QueuedKind, QueuedPush, Reach, Recipient, Secret, Subscription, Team, Teams, Unreached,
-    Urgent,
+    AlertDetails, AlertFields, Cause, ClusterPush, DrillResult, Endpoint, FiringAlert, HookCalls,
+    PushKind, Pushed, QueuedKind, QueuedPush, Reach, Recipient, Secret, Subscription, Tally, Team,
+    Teams, Unreached, Urgent,
 };
 
 document!(ClusterPush { key, is_paused as "paused", since_ms as "since": Sparse<Date> });
@@ -67,7 +67,9 @@ document!(DrillResult { at_ms as "at": Date, reach, was_pushed as "pushed" });
 
 document!(HookCalls { people, all, urgent, teams: Sparse, fields: Sparse });
 document!(AlertFields { id, state, title, resolved });
-document!(FiringAlert { id, group, seq, number, page });
+document!(FiringAlert { id, group, seq, number, page, details: Sparse, tally: Sparse });
+document!(AlertDetails { words, numbers, has_host });
+document!(Tally { count, paged_ms, has_changed });
 document!(Unreached { name, cause, until_ms: Sparse });
 document!(Teams { +_id = "teams", version, teams });
 document!(Team { name, members, managers });

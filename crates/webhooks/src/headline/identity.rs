@@ -8,6 +8,7 @@ use super::fields::{self, Field};
 use super::roles::{self, PLACES};
 use crate::hashing::{combine, combine_unordered, hash};
 use crate::reading::{Completeness, Sourced};
+use crate::texts::join;
 use crate::value::Value;
 use crate::words::{self, Vocabulary};
 
@@ -16,6 +17,13 @@ pub(crate) const HOSTS: Vocabulary = Vocabulary(
     "host fqdn instance node server device pod cluster namespace environment env service scope \
     mount mountpoint",
 );
+/// The [`HOSTS`] that name one machine.
+const MACHINES: Vocabulary = Vocabulary("host fqdn instance node server device pod");
+/// The IDs of these differ for each request.
+const DELIVERIES: Vocabulary =
+    Vocabulary("event delivery message notification request trace correlation");
+/// The fields with these names change while an alert fires.
+const READINGS: Vocabulary = Vocabulary("value count attempt duration time timestamp date at");
 /// These begin an alert that a later request may end.
 const BEGINNINGS: Vocabulary =
     Vocabulary("start started active create created new raised reopened");
@@ -56,8 +64,18 @@ impl Kind {
     }
 }
 
+/// The source of an alert's ID.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Basis {
+    #[default]
+    SendersId,
+    TitleAndHost,
+    Title,
+}
+
 #[derive(Default)]
 pub(crate) struct Identity {
+    pub basis: Basis,
     /// `None` if the fields only say where the alert is, and not which one it is.
     pub group: Option<u64>,
     pub completeness: Completeness,
@@ -92,13 +110,27 @@ impl Identity {
         let group = (!subject.is_empty()).then(|| digest(&subject));
         let hash = combine([digest(&subject), digest(&scope)]);
         let shown: Vec<_> = subject.into_iter().chain(scope).map(|part| part.shown).collect();
-        Self { group, completeness, hash, id: Sourced::joined(&shown), bare_id: None }
+        Self { group, completeness, hash, id: Sourced::joined(&shown), ..Self::default() }
     }
 }
 
 /// Whether the field is the ID of an alert or of its rule.
 pub(super) fn is_id(field: &Field<'_>) -> bool {
     Kind::of(field).is_some()
+}
+
+/// The values of the remaining fields that may tell an alert from another one with its title.
+pub(crate) fn descriptive_text(document: &Value, state: Option<&Value>) -> String {
+    let mut fields = fields::of(document);
+    fields.retain(|field| {
+        let is_state = state.is_some_and(|state| std::ptr::eq(state, field.value));
+        let is_reading = field.words.last().is_some_and(|word| READINGS.has(word));
+        let is_delivery =
+            IDS.has(&field.noun) && (field.owner.is_empty() || DELIVERIES.has(&field.owner));
+        field.value.has_rest() && !(is_state || is_reading || is_delivery)
+    });
+    fields.sort_by(|a, b| a.words.cmp(&b.words));
+    join(fields.iter().map(|field| field.value.peek()), "\n")
 }
 
 /// Whether a sender that reports this state is likely to report both ends of an alert.
@@ -130,9 +162,11 @@ impl Clues<'_> {
         let Some((kind, id)) = best else {
             let is_named = self.has_lifecycle && (self.has_state_field || self.title.is_some());
             let subject = if is_named { self.subject(&fields, &scope) } else { Vec::new() };
+            let has_host = fields.iter().any(|it| MACHINES.has(&it.noun) && it.distance <= NEAR);
+            let basis = if has_host { Basis::TitleAndHost } else { Basis::Title };
             let named = Identity::new(subject, scope, Completeness::IfResolved);
             let bare_id = bare_id(&fields).map(|id| Part::field(self.document, id));
-            return Identity { group: named.group.map(|_| named.hash), bare_id, ..named };
+            return Identity { group: named.group.map(|_| named.hash), basis, bare_id, ..named };
         };
         if scope.is_empty() && kind != Kind::Incident {
             scope.extend(self.names_in_title(&id.text));

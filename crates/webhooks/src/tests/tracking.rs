@@ -3,7 +3,7 @@
 use super::{file, post, request};
 use crate::{Post, Request, Warning, read};
 use rustchat_chat::limits::FIRING_ALERTS;
-use rustchat_chat::push::{Alert, AlertFields, Omitted};
+use rustchat_chat::push::{Alert, AlertFields, Omitted, UnlistedKind};
 use rustchat_chat::text::alert_state::AlertState::{self, Bad, Good, Neutral};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -14,7 +14,6 @@ use std::ops::Range;
 pub(super) struct Tracker {
     fields: AlertFields,
     firing: BTreeSet<(Option<u64>, u64)>,
-    requests: u64,
 }
 
 impl Tracker {
@@ -27,13 +26,11 @@ impl Tracker {
 
     fn read(&self, body: impl ToString) -> Post {
         let fields = self.fields.clone();
-        let nonce = self.requests;
-        read(&Request { fields, nonce, is_dry_run: true, ..request(body.to_string()) }).unwrap()
+        read(&Request { fields, is_dry_run: true, ..request(body.to_string()) }).unwrap()
     }
 
     /// Returns how many alerts begin, and how many end.
     pub(super) fn send(&mut self, body: impl ToString) -> (usize, usize) {
-        self.requests += 1;
         let report = self.read(body).report;
         assert!(report.alerts.len() <= FIRING_ALERTS);
         let before = self.firing.clone();
@@ -127,29 +124,11 @@ fn the_alerts_of_a_group_begin_and_end_individually() {
     assert_eq!(tracker.send(group(2..3, 0..0, 0)), (0, 1));
     let without_key = |hosts| group(hosts, 0..0, 0).replace("groupKey", "other");
     assert_eq!([0..1, 1..2].map(|hosts| tracker.send(without_key(hosts))), [(1, 0); 2]);
-    let counted = ["FIRING:1", "FIRING:3", "FIRING:2", "RESOLVED"];
-    let steps = counted.map(|tag| tracker.send(json!({ "text": format!("[{tag}] HostDown") })));
-    assert_eq!(steps, [(1, 0), (2, 0), (0, 1), (0, 2)]);
-    assert_eq!(tracker.read("[FIRING:2] HostDown").warnings, [Warning::Counted]);
-}
-
-#[test]
-fn a_truncated_group_has_a_new_alert_whenever_it_fires_or_grows() {
-    let mut tracker = Tracker::default();
-    assert_eq!(tracker.send(group(0..2, 0..0, 3)), (6, 0));
-    assert_eq!(tracker.send(group(0..2, 0..0, 3)), (1, 0), "one omitted alert replaces another");
-    assert_eq!(tracker.send(group(1..2, 0..1, 2)), (1, 1), "and a listed one recovers");
-    assert_eq!(tracker.send(group(0..0, 0..2, 3)), (0, 1), "the omitted alerts may fire");
-    assert_eq!(tracker.send(group(0..0, 2..4, 4)), (1, 0));
-    assert_eq!(tracker.read(group(0..2, 0..0, 7)).warnings, [Warning::Truncated(7)]);
 }
 
 #[test]
 fn an_oversized_group_that_grows_has_a_new_alert() {
     let mut tracker = Tracker::default();
-    for count in 5000..5002 {
-        assert_ne!(tracker.send(format!("[FIRING:{count}] HostDown")).0, 0);
-    }
     for count in FIRING_ALERTS..FIRING_ALERTS + 3 {
         assert_ne!(tracker.send(group(0..count, 0..0, 0)).0, 0);
     }
@@ -166,9 +145,74 @@ fn a_group_resolves_no_alert_that_it_does_not_list() {
 
 #[test]
 fn a_report_says_whether_its_sender_only_counts_alerts() {
-    let has_unlisted = |body: &str| Tracker::default().read(body).report.has_unlisted;
-    assert!([&group(0..0, 0..1, 3), "[FIRING:1] Down"].into_iter().all(has_unlisted));
-    assert!(![&group(0..2, 0..0, 0), "[RESOLVED] Down"].into_iter().any(has_unlisted));
+    let unlisted = |body: &str| {
+        let post = Tracker::default().read(body);
+        let unlisted = post.report.unlisted?;
+        assert!(post.report.alerts.contains(&Alert::Firing(unlisted.id)));
+        assert!(post.report.alerts.len() <= FIRING_ALERTS);
+        Some((unlisted.kind, unlisted.count, post.warnings[0].clone()))
+    };
+    for body in [
+        "[FIRING:5001] Down",
+        r#"{"text":"[FIRING:5001] Down"}"#,
+        r#"{"title":"[FIRING:5001] Down","message":"db1"}"#,
+    ] {
+        assert_eq!(unlisted(body), Some((UnlistedKind::Counted, 5001, Warning::Counted)), "{body}");
+    }
+    for (firing, kind) in
+        [(FIRING_ALERTS, UnlistedKind::Truncated), (0, UnlistedKind::TruncatedRecovery)]
+    {
+        assert_eq!(
+            unlisted(&group(0..firing, 9000..9001, 7)),
+            Some((kind, 7, Warning::Truncated(7)))
+        );
+    }
+    assert_eq!([&group(0..2, 0..0, 0), "[RESOLVED] Down"].map(unlisted), [None, None]);
+}
+
+#[test]
+fn a_description_tells_alerts_with_one_title_apart() {
+    let shapes = [
+        "[STATE] Trouble\nTEXT",
+        r#"{"text":"[STATE] Trouble\nTEXT"}"#,
+        r#"{"attachments":[{"title":"[STATE] Trouble","text":"TEXT"}]}"#,
+        r#"{"embeds":[{"title":"[STATE] Trouble","description":"TEXT"}]}"#,
+        r#"{"title":"Trouble","status":"STATE","message":"TEXT"}"#,
+        r#"{"title":"Trouble","status":"STATE","wo":"TEXT","event_id":"of STATEs"}"#,
+        r#"[{"title":"Trouble","status":"STATE","message":"TEXT"}]"#,
+    ];
+    // An alert, its recovery, and another alert.
+    let texts = [
+        ["db1 is down", "db1 is back up", "db2 is down"],
+        ["Paris: 97.5% for 5 min", "Paris: 4% for 1h2m", "Oslo: 97.5% for 5 min"],
+        [
+            "10.0.0.1:9100 at 09:14",
+            "10.0.0.1:9100 at 2030-01-01T09:20:00Z",
+            "10.0.0.2:9100 at 09:14",
+        ],
+        ["shard 3 lag=90s", "shard 3 lag=0s", "shard 4 lag=90s"],
+        ["https://a.example/?t=1", "https://a.example/?t=2", "https://b.example/?t=1"],
+    ];
+    for shape in shapes {
+        let key = |state, text| {
+            let post = Tracker::default().read(shape.replace("STATE", state).replace("TEXT", text));
+            assert_eq!(post.report.details[0], post.explanation[0].details);
+            post.explanation[0].key()
+        };
+        for [firing, recovery, other] in texts {
+            assert_eq!(key("FIRING", firing), key("RESOLVED", recovery), "{shape} {firing}");
+            assert_ne!(key("FIRING", firing), key("FIRING", other), "{shape} {firing}");
+        }
+    }
+}
+
+#[test]
+fn an_alert_with_an_id_needs_no_description() {
+    let body = |id: &str| json!({ id: 7, "title": "Disk", "status": "firing", "message": "db1" });
+    for id in ["alert_id", "id"] {
+        assert_eq!(Tracker::default().read(body(id)).report.details, []);
+    }
+    assert_eq!(Tracker::naming(["nr", "", ""], &[]).read(body("nr")).report.details, []);
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! Reads the alerts of a document without being told its fields.
 
-use super::text;
+use super::{details, text};
 use crate::hashing::{combine, hash};
-use crate::headline::identity::{Identity, Part};
+use crate::headline::identity::{self, Basis, Identity, Part};
 use crate::headline::{Assessment, Named, conditions};
 use crate::labels::Mark;
 use crate::reading::{Completeness, ReadAlert, Reading, Sourced, Warning};
@@ -56,7 +56,7 @@ fn of_batch(document: &Value, items: &[Value], request: &Request) -> Reading {
     }
     let mut alerts: Vec<_> = items.iter().map(|it| item(it, request, Named::default())).collect();
     let mut seen = BTreeSet::new();
-    alerts.retain(|alert| seen.insert((alert.hash, alert.is_resolved)));
+    alerts.retain(|alert| seen.insert((alert.key(), alert.is_resolved)));
     Reading { alerts, ..Reading::default() }
 }
 
@@ -70,10 +70,10 @@ fn single(document: &Value, request: &Request, named: Named<'_>) -> Reading {
     let (wording, is_laid_out) = render::wording(document);
     if is_laid_out || wording.len() > limits::BODY_BYTES {
         let identity = Assessment::of(document, "", "").identity("", Named::default());
-        return identify(document, &wording, identity, || {
-            text::alert(&wording, has_cards(document))
-        });
+        let alert = text::alert(&wording, has_cards(document));
+        return identify(document, &wording, "", identity, alert, request);
     }
+    let other_fields = identity::descriptive_text(document, named.state);
     let assessment = Assessment::of(document, &request.topic, &wording);
     let Assessment { tag, colour, title, .. } = &assessment;
     let wording = join([&title.value, &wording], "\n");
@@ -91,7 +91,8 @@ fn single(document: &Value, request: &Request, named: Named<'_>) -> Reading {
         mark = mark.filter(|mark| mark.state == AlertState::Good && is_resolved);
     }
     let identity = assessment.identity(&state.value, named);
-    let mut reading = identify(document, &wording, identity, ReadAlert::default);
+    let alert = ReadAlert { state: state.clone(), ..ReadAlert::default() };
+    let mut reading = identify(document, &wording, &other_fields, identity, alert, request);
     for alert in &mut reading.alerts {
         alert.is_resolved = is_resolved;
         alert.state = state.clone();
@@ -104,29 +105,39 @@ fn single(document: &Value, request: &Request, named: Named<'_>) -> Reading {
 fn identify(
     document: &Value,
     wording: &str,
+    other_fields: &str,
     mut identity: Identity,
-    alert: impl FnOnce() -> ReadAlert,
+    alert: ReadAlert,
+    request: &Request,
 ) -> Reading {
     let bare_id = identity.bare_id.take();
+    let basis = identity.basis;
     let mut reading = match identity {
         Identity { group: None, .. } => of_wording(document, wording, identity),
-        Identity { group, completeness, hash, id, .. } => {
-            Reading { group, completeness, ..Reading::of(ReadAlert { hash, id, ..alert() }) }
-        }
+        Identity { group, completeness, hash, id, .. } => Reading {
+            group,
+            completeness,
+            unlisted: text::counted(&text::alert(wording, has_cards(document))),
+            ..Reading::of(ReadAlert { hash, id, ..alert })
+        },
     };
     if let Some(id) = bare_id {
         add_bare_id(&mut reading, id);
     }
-    reading
+    if basis == Basis::SendersId || reading.completeness == Completeness::IfUnmatched {
+        return reading;
+    }
+    for alert in &mut reading.alerts {
+        alert.details.has_host |= basis == Basis::TitleAndHost;
+    }
+    details::add(reading, &join([wording, other_fields], "\n"), request)
 }
 
 /// Tells alerts with one name apart by their `id`. If that belongs to the delivery instead, a
 /// resolving request matches none of them, and ends all.
 fn add_bare_id(reading: &mut Reading, id: Part) {
     let [alert] = &mut reading.alerts[..] else { return };
-    let is_whole_group =
-        matches!(reading.completeness, Completeness::IfResolved | Completeness::Always);
-    if is_whole_group && text::count(alert).is_none() {
+    if reading.completeness == Completeness::IfResolved && reading.unlisted.is_none() {
         alert.hash = combine([alert.hash, id.hash]);
         if alert.id != id.shown {
             alert.id = Sourced::joined(&[alert.id.clone(), id.shown]);

@@ -1,6 +1,7 @@
 //! Reads which alerts a request begins or ends. In doubt an alert fires, and has an ID of its own:
 //! a page that goes on is better than one that ends by mistake.
 
+mod details;
 pub(crate) mod format_7;
 mod guess;
 pub(crate) mod named;
@@ -25,7 +26,7 @@ pub(crate) fn of_document(document: &Value, request: &Request) -> Reading {
 pub(crate) fn of_text(text: &str, request: &Request) -> Reading {
     // Files without a text, or symbols without a word, would all be the same alert.
     let reading = if text.contains(char::is_alphanumeric) {
-        text::by_host(text::read(text, false), text)
+        details::add(text::by_host(text::read(text, false), text), text, request)
     } else {
         let is_resolved = text::alert(text, false).is_resolved;
         let digest = combine([hash([text]), request.unshown]);

@@ -11,7 +11,7 @@ use crate::styles::without_mention_of_all;
 use crate::texts::join;
 use crate::value::Value;
 use crate::{alerts, secret};
-use rustchat_chat::push::AlertFields;
+use rustchat_chat::push::{AlertDetails, AlertFields};
 use rustchat_chat::text::alert_state::AlertState;
 use std::collections::BTreeSet;
 
@@ -54,7 +54,7 @@ pub(super) fn read(document: &Value, request: &Request) -> Reading {
     let is_group = alerts::group_id(document).is_some();
     if !is_group && (views.is_some() || !fields.id.is_empty()) {
         reading.group = None;
-        reading.unlisted = 0;
+        reading.unlisted = None;
     }
     let mut warnings = BTreeSet::new();
     let summary = summary(&reading, document);
@@ -129,6 +129,8 @@ fn apply(
         alert = ReadAlert { state: alert.state, title: alert.title, ..unidentified };
     } else if !id.is_empty() {
         alert.hash = hash(&id);
+        alert.details = AlertDetails::default();
+        alert.description = Sourced::default();
         alert.id = Sourced::joined(&Vec::from_iter(id_paths(fields).map(|it| shown_at(view, it))));
     }
     for path in required(fields).filter(|path| view.find(path).is_empty()) {

@@ -3,21 +3,20 @@
 use crate::hashing::{combine, hash};
 use crate::headline::conditions;
 use crate::headline::identity::HOSTS;
-use crate::reading::{Completeness, ReadAlert, Reading, Sourced, Warning};
+use crate::reading::{Completeness, ReadAlert, Reading, Sourced};
 use crate::words;
 use rustchat_chat::limits;
+use rustchat_chat::push::UnlistedKind;
 use rustchat_chat::text::alert_state::{self, AlertState, StateLabel};
 use std::collections::BTreeSet;
 
 /// A text that begins with `[FIRING:3]` stands for a group of three alerts.
 pub(super) fn read(text: &str, has_cards: bool) -> Reading {
     let alert = alert(text, has_cards);
-    let count = count(&alert);
     Reading {
-        unlisted: count.unwrap_or(0).saturating_sub(1),
-        warnings: Vec::from_iter(count.map(|_| Warning::Counted)),
+        unlisted: counted(&alert),
         group: Some(alert.hash),
-        completeness: Completeness::Always,
+        completeness: Completeness::IfResolved,
         ..Reading::of(alert)
     }
 }
@@ -31,11 +30,12 @@ pub(super) fn by_host(mut reading: Reading, text: &str) -> Reading {
         .filter(|(name, _)| matches!(&name[..], [word] if HOSTS.has(word)))
         .unzip();
     let [whole] = &reading.alerts[..] else { return reading };
-    if places.is_empty() || whole.state.value.is_empty() || count(whole).is_some() {
+    if places.is_empty() || whole.state.value.is_empty() || reading.unlisted.is_some() {
         return reading;
     }
     let id = Sourced::joined(&[whole.id.clone(), Sourced::new(&places.join(", "), "the text")]);
-    let own = ReadAlert { hash: combine([whole.hash, hash(&places)]), id, ..whole.clone() };
+    let mut own = ReadAlert { hash: combine([whole.hash, hash(&places)]), id, ..whole.clone() };
+    own.details.has_host = true;
     // The text that began the alert may have named no host, or counted its alerts.
     reading.alerts.retain(|whole| whole.is_resolved);
     reading.alerts.insert(0, own);
@@ -46,9 +46,10 @@ pub(super) fn by_host(mut reading: Reading, text: &str) -> Reading {
 }
 
 /// The number in a state such as `[FIRING:3]`.
-pub(super) fn count(alert: &ReadAlert) -> Option<u64> {
+pub(super) fn counted(alert: &ReadAlert) -> Option<(UnlistedKind, u64)> {
     let state = words::split(&alert.state.value);
-    state.iter().skip_while(|word| *word != "firing").nth(1)?.parse().ok()
+    let count = state.iter().skip_while(|word| *word != "firing").nth(1)?.parse().ok()?;
+    Some((UnlistedKind::Counted, count))
 }
 
 /// A text resolves its alert if all its states are good news. One with cards, such as attachments
@@ -79,6 +80,7 @@ pub(super) fn alert(text: &str, has_cards: bool) -> ReadAlert {
         id: Sourced::new(&id.join(" "), source),
         state: Sourced::new(head.map_or("", |head| &text[head.range.clone()]), "the text"),
         title,
+        ..ReadAlert::default()
     }
 }
 

@@ -6,10 +6,10 @@ use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::push::{
-    Alert, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill, DrillResult, Endpoint,
-    FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKind, Pushed, QueuedKind,
-    QueuedPush, Reach, Recipient, Report, Secret, Status, Subscription, Team, TeamAction, Teams,
-    Unreached, Urgent,
+    Alert, AlertDetails, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill,
+    DrillResult, Endpoint, FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKind,
+    Pushed, QueuedKind, QueuedPush, Reach, Recipient, Report, Secret, Status, Subscription, Tally,
+    Team, TeamAction, Teams, Unlisted, UnlistedKind, Unreached, Urgent,
 };
 
 conversion!(newtype Secret<String> = String);
@@ -129,10 +129,14 @@ conversion!(numbers Reach, "reach" {
 conversion!(struct DrillResult = pb::DrillResult { at_ms, reach: _, was_pushed });
 conversion!(struct QueuedPush = pb::QueuedPushRow { kind: _, conversation: _, seq: _ });
 conversion!(numbers QueuedKind, "kind of queued push" { Unanswered = 0, Withdrawn = 1 });
-conversion!(struct AlertReport = pb::AlertReport { alerts: _, group, omitted: _, has_unlisted });
+conversion!(struct AlertReport = pb::AlertReport { alerts: _, group, omitted: _, details: _, unlisted: _ });
+conversion!(struct AlertDetails = pb::AlertDetails { words, numbers, has_host });
+conversion!(struct Unlisted = pb::UnlistedAlerts { id, count, kind: _ });
+conversion!(numbers UnlistedKind, "kind of unlisted alerts" { Counted = 0, Truncated = 1, TruncatedRecovery = 2 });
+conversion!(struct Tally = pb::TallyRow { count, paged_ms, has_changed });
 conversion!(numbers Omitted, "state of omitted alerts" { Unchanged = 0, Unknown = 1, Resolved = 2, ResolvedIfUnmatched = 3 });
 conversion!(struct AlertFields = pb::AlertFields { id, state, title, resolved });
-conversion!(struct FiringAlert = pb::FiringAlertRow { id, group, seq: _, number, page: _ });
+conversion!(struct FiringAlert = pb::FiringAlertRow { id, group, seq: _, number, page: _, details: unless_default, tally: _ });
 conversion!(struct Unreached = pb::ExcludedRow { name, cause: _, until_ms });
 conversion!(numbers Cause, "cause" {
     NoSubscription = 0,

@@ -7,10 +7,10 @@ use rand::rngs::StdRng;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::messages::{Acknowledgement, Metadata, Response};
 use rustchat_chat::push::{
-    Alert, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill, DrillResult, Endpoint,
-    FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKind, Pushed, QueuedKind,
-    QueuedPush, Reach, Recipient, Report, Secret, Status, Subscription, Team, TeamAction, Teams,
-    Unreached, Urgency, Urgent,
+    Alert, AlertDetails, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill,
+    DrillResult, Endpoint, FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKind,
+    Pushed, QueuedKind, QueuedPush, Reach, Recipient, Report, Secret, Status, Subscription, Tally,
+    Team, TeamAction, Teams, Unlisted, UnlistedKind, Unreached, Urgency, Urgent,
 };
 use rustchat_chat::text::alert_state::{AlertState, StateLabel};
 
@@ -221,8 +221,23 @@ pub(super) fn alert_report(rng: &mut StdRng) -> AlertReport {
             Omitted::Resolved,
             Omitted::ResolvedIfUnmatched,
         ][rng.random_range(0..4)],
-        has_unlisted: rng.random(),
+        details: list(rng, 0, alert_details),
+        unlisted: some(rng, unlisted),
     }
+}
+
+fn alert_details(rng: &mut StdRng) -> AlertDetails {
+    AlertDetails {
+        words: some(rng, |rng| rng.random()),
+        numbers: some(rng, |rng| rng.random()),
+        has_host: rng.random(),
+    }
+}
+
+fn unlisted(rng: &mut StdRng) -> Unlisted {
+    use UnlistedKind::{Counted, Truncated, TruncatedRecovery};
+    let kind = [Counted, Truncated, TruncatedRecovery][rng.random_range(0..3)];
+    Unlisted { id: rng.random(), count: rng.random(), kind }
 }
 
 pub(super) fn firing(rng: &mut StdRng) -> FiringAlert {
@@ -232,6 +247,12 @@ pub(super) fn firing(rng: &mut StdRng) -> FiringAlert {
         seq: seq(rng),
         number: rng.random(),
         page: some(rng, seq),
+        details: alert_details(rng),
+        tally: some(rng, |rng| Tally {
+            count: rng.random(),
+            paged_ms: rng.random(),
+            has_changed: rng.random(),
+        }),
     }
 }
 

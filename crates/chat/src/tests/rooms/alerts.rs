@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 
 const BOT: u64 = 6;
 
-fn paging(people: &[u64]) -> HookCalls {
+pub(super) fn paging(people: &[u64]) -> HookCalls {
     HookCalls {
         people: people.iter().map(|it| user(*it)).collect(),
         urgent: true,
@@ -25,8 +25,8 @@ fn paging(people: &[u64]) -> HookCalls {
     }
 }
 
-fn report(group: u64, alerts: &[Alert], omitted: Omitted) -> AlertReport {
-    AlertReport { alerts: alerts.to_vec(), group: Some(group), omitted, has_unlisted: false }
+pub(super) fn report(group: u64, alerts: &[Alert], omitted: Omitted) -> AlertReport {
+    AlertReport { alerts: alerts.to_vec(), group: Some(group), omitted, ..AlertReport::default() }
 }
 
 impl World {
@@ -41,12 +41,12 @@ impl World {
         self.administer(BOT, UserAction::SetHookCalls { hook: device(99), calls: Box::new(calls) });
     }
 
-    fn post_report(&mut self, report: AlertReport) -> Body {
+    pub(super) fn post_report(&mut self, report: AlertReport) -> Body {
         self.messages_of(report).remove(0)
     }
 
     /// Posts a report, and returns the text that follows its message.
-    fn caution_after(&mut self, report: AlertReport) -> Option<String> {
+    pub(super) fn caution_after(&mut self, report: AlertReport) -> Option<String> {
         Some(String::from_utf8_lossy(self.messages_of(report).get(1)?.data()).into_owned())
     }
 
@@ -142,25 +142,8 @@ fn the_recipients_are_told_when_a_guess_ends_their_page() {
     let mut send = |alert| world.caution_after(report(1, &[alert], Omitted::ResolvedIfUnmatched));
     assert_eq!([Resolved(9), Firing(1)].map(&mut send), [None, None]);
     let caution = send(Resolved(9)).unwrap();
-    assert!(caution.starts_with("@bob\n") && caution.contains("unknown ID"), "{caution}");
+    assert!(caution.starts_with("@bob\n") && caution.contains("another ID"), "{caution}");
     assert_eq!([Firing(2), Resolved(2)].map(send), [None, None]);
-}
-
-#[test]
-fn the_recipients_are_told_when_an_unlisted_alert_may_not_have_paged() {
-    let counted = |count| {
-        let alerts = Vec::from_iter((0..count).map(Firing));
-        AlertReport { has_unlisted: true, ..report(1, &alerts, Omitted::Resolved) }
-    };
-    let mut world = subscribed().with_pager(&[BOB, CAROL]);
-    assert_eq!([4, 3].map(|count| world.caution_after(counted(count))), [None, None]);
-    for user in [BOB, CAROL] {
-        world.say(user, OPS, "ack").unwrap();
-        let caution = world.caution_after(counted(if user == BOB { 3 } else { 2 })).unwrap();
-        assert!(caution.starts_with("@bob @carol\n") && caution.contains("not list"), "{caution}");
-    }
-    assert_eq!(world.caution_after(report(1, &[Firing(0)], Omitted::Resolved)), None);
-    assert_eq!((world.caution_after(counted(2)), world.rings(2)), (None, 1));
 }
 
 #[test]

@@ -1,0 +1,95 @@
+//! Decides which alerts of a webhook's request start paging, and which ones end.
+
+use crate::ids::DeviceId;
+use crate::push::alert::{AlertKey, AlertReport, FiringAlert, Omitted};
+use crate::push::cautions::Caution;
+use crate::push::recoveries::{Confidence, match_recovery};
+use crate::push::unlisted::UnlistedPlan;
+use crate::state::State;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The changes that a report causes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AlertPlan {
+    /// These start paging.
+    pub paging: BTreeSet<AlertKey>,
+    /// These were firing, and have ended.
+    pub resolved: BTreeSet<AlertKey>,
+    pub caution: Option<Caution>,
+}
+
+impl State {
+    /// A new alert pages. A known one pages again only if its paging has ended and the report is a
+    /// reminder, in which nothing else has changed.
+    pub fn plan_alerts(&self, hook: DeviceId, report: &AlertReport, now_ms: u64) -> AlertPlan {
+        let open: BTreeSet<_> = self.open_pages(hook).map(|urgent| Some(urgent.seq)).collect();
+        let mut known = BTreeMap::<_, bool>::new();
+        for alert in self.firing_in(hook, report.group) {
+            *known.entry(alert.key()).or_default() |= open.contains(&alert.page);
+        }
+        let mut plan = AlertPlan::default();
+        for (key, confidence) in self.recoveries(hook, report) {
+            let is_paging = known.get(&key) == Some(&true);
+            if !is_paging || confidence >= Confidence::Likely {
+                plan.resolved.insert(key);
+            }
+            if is_paging {
+                plan.caution = plan.caution.max(confidence.caution());
+            }
+        }
+        if !self.hook_calls(hook).is_some_and(|calls| calls.urgent) {
+            return plan;
+        }
+        let firing = report.firing();
+        let is_reminder = plan.resolved.is_empty()
+            && report.resolved().is_empty()
+            && firing.iter().all(|key| known.contains_key(key));
+        let pages = |key: &AlertKey| {
+            let is_listed = report.unlisted.is_none_or(|unlisted| unlisted.id != key.id);
+            is_listed && known.get(key).is_none_or(|is_paging| is_reminder && !is_paging)
+        };
+        plan.paging = firing.into_iter().filter(pages).collect();
+        match self.plan_unlisted(hook, report, now_ms) {
+            UnlistedPlan::Page(key) => plan.paging.extend([key]),
+            UnlistedPlan::Warn(caution) => plan.caution = plan.caution.max(Some(caution)),
+            UnlistedPlan::Nothing => {}
+        }
+        plan
+    }
+
+    /// The tracked alerts that the report may have ended.
+    fn recoveries(&self, hook: DeviceId, report: &AlertReport) -> BTreeMap<AlertKey, Confidence> {
+        let mut by_id = BTreeMap::<_, Vec<&FiringAlert>>::new();
+        for alert in self.firing_in(hook, report.group) {
+            by_id.entry(alert.id).or_default().push(alert);
+        }
+        let firing = report.firing();
+        let ended = report.resolved();
+        let mut found = BTreeMap::new();
+        for recovery in &ended {
+            let namesakes = by_id.get(&recovery.id).map_or(&[][..], Vec::as_slice);
+            for (key, confidence) in match_recovery(recovery.details, namesakes) {
+                let best = found.entry(key).or_insert(confidence);
+                *best = confidence.max(*best);
+            }
+        }
+        let has_stable_ids = self.token_of(hook).is_some_and(|token| token.has_stable_ids);
+        let is_unmatched = !ended.is_empty() && found.is_empty() && !has_stable_ids;
+        let omitted = |alert: &FiringAlert| match report.omitted {
+            Omitted::Unchanged => None,
+            // The group that was truncated may be another sender's.
+            Omitted::Unknown if alert.tally.is_some() && firing.is_empty() => {
+                Some(Confidence::Ambiguous)
+            }
+            Omitted::Unknown => Some(Confidence::Omitted),
+            Omitted::Resolved => Some(Confidence::Certain),
+            Omitted::ResolvedIfUnmatched => is_unmatched.then_some(Confidence::Likely),
+        };
+        for listed in firing.iter().chain(&ended) {
+            by_id.remove(&listed.id);
+        }
+        found.extend(by_id.values().flatten().filter_map(|it| Some((it.key(), omitted(it)?))));
+        found.retain(|key, _| !firing.contains(key));
+        found
+    }
+}

@@ -1,0 +1,100 @@
+//! Paging for alerts that their sender does not identify.
+
+use super::{Device, Phone, PushService};
+use crate::harness::{Cluster, Stores, over_every_store, texts};
+use crate::hooks::deliver;
+use rustchat_chat::command::Attribute;
+use rustchat_chat::ids::ConversationId;
+use serde_json::json;
+use std::net::SocketAddr;
+
+over_every_store!(
+    #[ignore = "slow: tests/all"]
+    a_recovery_ends_only_the_page_with_its_description
+);
+
+/// A webhook with a long deduplication window that pages Bob.
+struct Pager {
+    bob: Device,
+    phone: Phone,
+    room: ConversationId,
+    path: String,
+    gateways: Vec<SocketAddr>,
+    cluster: Cluster,
+    _service: PushService,
+}
+
+impl Pager {
+    fn start(stores: Stores, servers: u32) -> Self {
+        let service = PushService::start();
+        let mut cluster = service.serves(stores.setup()).of(servers);
+        let gateways =
+            (1..=servers).map(|id| crate::web::serve_page(&mut cluster, id, &[])).collect();
+        cluster.newest_format();
+        let mut bob = Device::register(&cluster, 1, "bob");
+        let room = bob.create("ops", &mut []);
+        let phone = service.subscribe_on(&mut bob);
+        let url = cluster.done(&[
+            "hook",
+            "add",
+            "ops",
+            "--name",
+            "pager",
+            "--mention",
+            "bob",
+            "--urgent",
+        ]);
+        let path = format!("{}?window=14000", url[url.find("/hooks/").unwrap()..].trim());
+        Self { bob, phone, room, path, gateways, cluster, _service: service }
+    }
+
+    /// Sends the body to all servers at once, and then a late copy.
+    fn post(&self, body: &str) {
+        let path = &self.path;
+        std::thread::scope(|scope| {
+            for gateway in &self.gateways {
+                scope.spawn(move || deliver(*gateway, path, "", body));
+            }
+        });
+        deliver(self.gateways[0], path, "", body);
+    }
+
+    fn transcript(&self) -> String {
+        texts(&self.cluster.person("bob").known().command("export", &["#ops"])).0
+    }
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_identical_request_with_unlisted_alerts_pages_once_after_each_acknowledgement() {
+    let mut pager = Pager::start(Stores::Embedded, 3);
+    let alert =
+        json!({ "labels": { "alertname": "HostDown" }, "startsAt": "2030-01-01T00:00:00Z" });
+    let truncated =
+        json!({ "groupKey": "g", "status": "firing", "alerts": [alert], "truncatedAlerts": 4 })
+            .to_string();
+    let counted = "[FIRING:3] HostDown";
+    let conversation = pager.room;
+    for (pages, body) in (1..).zip([&truncated, &truncated, &truncated, counted, counted]) {
+        let seq = pager.bob.say(conversation, "watching").next();
+        pager.post(body);
+        assert!(pager.phone.wait_for(pages)[pages - 1].title().starts_with("URGENT"));
+        pager.bob.set(Attribute::Acknowledge { conversation, seq }).unwrap();
+    }
+    let transcript = pager.transcript();
+    assert_eq!(transcript.matches("**pager**").count(), 5, "{transcript}");
+}
+
+fn a_recovery_ends_only_the_page_with_its_description(stores: Stores) {
+    let pager = Pager::start(stores, 1);
+    for host in ["db1", "db2"] {
+        pager.post(&format!("[FIRING:1] HostDown\n{host} down"));
+        assert!(pager.phone.wait_for_text(host).title().starts_with("URGENT"));
+    }
+    pager.post("[RESOLVED] HostDown\ndb1 down");
+    assert!(!pager.transcript().contains("[rustchat]"));
+    // Only a page that is still open is stopped with a caution.
+    pager.post("[RESOLVED] HostDown\nreplies to pings");
+    let push = pager.phone.wait_for_text("stopped paging");
+    assert!(push.body().starts_with("[RESOLVED] HostDown replies to pings"), "{push:?}");
+}
