@@ -243,6 +243,9 @@ pub struct Profile {
     pub away_until_ms: Option<u64>,
     /// Conversations whose ordinary messages are not pushed, each until a time that may have passed.
     pub mutes: Vec<(ConversationId, u64)>,
+    /// An administrator or a push service has ended the user's last subscription, and the user has not
+    /// turned push on or off since.
+    pub has_lost_push: bool,
 }
 
 /// Messages that their reader has marked as unread. Read markers never move back, since others see

@@ -133,6 +133,13 @@ fn whoever_logs_out_a_device_with_a_subscription_is_warned() {
     }
     assert!(!ends(&cluster.rustchat(&["user", "rename", "anna", "ann"]), 0).contains("warning"));
 
+    let dan = cluster.person("dan").known();
+    let is_warned =
+        || ends(&dan.run(&["--send", "ann"], &["hi"]), 0).contains("subscription has ended");
+    assert!(is_warned());
+    ends(&dan.command("ntfy", &["off"]), 0);
+    assert!(!is_warned());
+
     let mut laptop = Device::register_with_details(&cluster, 1, "eve");
     let eve = cluster.person("eve");
     let [first, second] = [(); 2].map(|()| {

@@ -8,9 +8,10 @@ use crate::push::command::{PushCommand, Report, Status};
 use crate::push::occasion::Occasion;
 use crate::push::responses::Responder;
 use crate::push::subscription::{Endpoint, Pushed, Subscription};
+use crate::push::unreached::PagingWarning;
 use crate::push::urgent::set_once;
 use crate::refusal::Refusal;
-use crate::rows::Device;
+use crate::rows::{Device, User};
 use crate::state::State;
 use std::collections::BTreeSet;
 
@@ -99,6 +100,7 @@ impl State {
             new.rung.clear();
         }
         new.endpoint.clone_from(endpoint);
+        self.forget_lost_push(changes, user);
         self.set_subscription(changes, device, Some(new));
         Ok(())
     }
@@ -112,8 +114,29 @@ impl State {
         if self.owner(device) != Some(user) {
             return Err(Refusal::NoSuchDevice);
         }
+        self.forget_lost_push(changes, user);
         self.set_subscription(changes, device, None);
         Ok(())
+    }
+
+    pub fn has_lost_push(&self, user: UserId) -> bool {
+        self.user(user).is_some_and(|user| user.profile.has_lost_push)
+    }
+
+    /// Tells a user, now and at each login, if someone else has ended their last subscription.
+    pub(crate) fn warn_if_push_is_lost(&mut self, changes: &mut Changes, user: UserId) {
+        let exists = self.user(user).is_some_and(User::has_name);
+        if exists && self.supports(Feature::Paging) && self.subscriptions_of(user).next().is_none()
+        {
+            self.edit_profile(changes, user, |profile| profile.has_lost_push = true);
+            self.valid_devices(user).for_each(|row| changes.warn(row.id, PagingWarning::PushLost));
+        }
+    }
+
+    fn forget_lost_push(&mut self, changes: &mut Changes, user: UserId) {
+        if self.has_lost_push(user) {
+            self.edit_profile(changes, user, |profile| profile.has_lost_push = false);
+        }
     }
 
     pub(crate) fn request_test(
@@ -193,7 +216,10 @@ impl State {
         let mut new = old.clone();
         let now_ms = self.meta.last_at_ms;
         match status {
-            Status::Gone => return self.set_subscription(changes, device, None),
+            Status::Gone => {
+                self.set_subscription(changes, device, None);
+                return self.warn_if_push_is_lost(changes, user);
+            }
             Status::Rejected(status) => new.rejection = status,
             Status::Delayed => {
                 // Another server may have got through in the meantime.

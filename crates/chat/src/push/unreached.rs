@@ -104,6 +104,8 @@ pub enum PagingWarning {
     WrongDrillCode,
     /// The user has logged out another device, which had a push subscription.
     SubscriptionEnded,
+    /// See [`crate::rows::Profile::has_lost_push`].
+    PushLost,
     /// The name for which a team's new members were rejected.
     InvalidMember(String),
 }
@@ -149,6 +151,10 @@ impl fmt::Display for PagingWarning {
             Self::InvalidMember(name) => {
                 write!(f, "{name} is unknown, disabled or a bot, so the team is unchanged")
             }
+            Self::PushLost => f.write_str(
+                "your push subscription has ended, so pages do not reach your phone: turn push on \
+                 again, or run `rustchat ntfy subscribe`",
+            ),
             Self::SubscriptionEnded => f.write_str(
                 "a device that you logged out received your push notifications: to be paged, turn \
                  push or `rustchat ntfy` on again",

@@ -189,6 +189,7 @@ impl State {
         }
         let Some(mut user) = self.user(request.user).cloned() else { return };
         let id = user.id;
+        let was_subscribed = self.subscriptions_of(id).next().is_some();
         match &request.action {
             UserAction::Disable => {
                 user.account.status = UserStatus::Disabled;
@@ -244,6 +245,9 @@ impl State {
         }
         user.account.version = request.version.saturating_add(1);
         self.put_user(changes, user);
+        if was_subscribed {
+            self.warn_if_push_is_lost(changes, id);
+        }
     }
 
     /// Ends the user's password and link.

@@ -115,6 +115,7 @@ impl Session {
             window_bytes: limits::WINDOW_BYTES,
             cursor,
         }));
+        self.warn_of_lost_push(account.user);
         self.begin_presence(now);
     }
 

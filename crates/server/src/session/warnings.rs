@@ -3,6 +3,7 @@
 use super::Session;
 use crate::status::paging::PagingCheck;
 use rustchat_chat::event::Outcome;
+use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_chat::name::UserName;
 use rustchat_chat::push::{PagingWarning, Unpaged};
@@ -43,6 +44,12 @@ impl Session {
     pub(super) fn warn_about_paging(&mut self, warning: &PagingWarning) {
         if self.knows(ClientFeatures::WARNINGS) {
             self.send(Reply::Warning { cause: Refusal::NotAllowed, text: warning.to_string() });
+        }
+    }
+
+    pub(super) fn warn_of_lost_push(&mut self, user: UserId) {
+        if self.context.state.read(|r| r.state.has_lost_push(user)) {
+            self.warn_about_paging(&PagingWarning::PushLost);
         }
     }
 

@@ -51,6 +51,7 @@ document!(Profile {
     changes,
     irc: Nullable,
     away_until_ms: Sparse,
+    has_lost_push: Sparse,
     mutes: Sparse,
 });
 

@@ -27,6 +27,7 @@ pub(super) fn profile(rng: &mut StdRng) -> Profile {
         unread_marks: list(rng, 0, unread_mark),
         favourites: list(rng, 0, conversation),
         away_until_ms: some(rng, |rng| rng.random()),
+        has_lost_push: rng.random(),
         mutes: list(rng, 0, |rng| (conversation(rng), rng.random())),
         changes: list(rng, 0, |rng| ChangeId(rng.random())),
         irc: some(rng, irc_profile).unwrap_or_default(),

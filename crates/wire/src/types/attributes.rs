@@ -51,6 +51,7 @@ conversion!(struct Profile = pb::ProfileRow {
     changes: _,
     irc: unless_default,
     away_until_ms,
+    has_lost_push,
     mutes: _,
 });
 conversion!(struct (ConversationId, u64) = pb::Mute (conversation: _, until_ms));

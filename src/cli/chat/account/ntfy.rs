@@ -71,6 +71,10 @@ async fn execute(client: &Client, args: &NtfyArgs) -> Outcome {
         None | Some(NtfyCommand::Show) => show(&info, args.json),
         Some(NtfyCommand::Off) => {
             unsubscribe(client, info.subscriptions.iter()).await?;
+            if info.subscriptions.is_empty() {
+                // This ends the warnings about a lost subscription.
+                client.set_attribute(Attribute::Unsubscribe { device: client.device() }).await?;
+            }
             print_done(args.json, "Nothing is sent to ntfy for you")
         }
     }

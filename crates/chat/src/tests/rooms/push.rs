@@ -219,3 +219,18 @@ fn format_6_has_no_push_and_reads_the_marker_as_text() {
     assert_eq!(world.state.open_urgent().count(), 0);
     assert_eq!(world.state.meta().push, Default::default());
 }
+
+#[test]
+fn a_subscription_that_someone_else_ends_is_lost_until_the_user_subscribes_again() {
+    let mut world = subscribed();
+    world.administer(BOB, UserAction::SetOperator(true));
+    assert!(!world.state.has_lost_push(user(BOB)));
+    world.says("@bob hello");
+    world.report(2, Status::Gone);
+    assert!(world.state.has_lost_push(user(BOB)));
+    world.ask(BOB, topic("new")).unwrap();
+    assert!(!world.state.has_lost_push(user(BOB)));
+    world.administer(BOB, UserAction::Disable);
+    world.administer(BOB, UserAction::Enable);
+    assert!(world.state.has_lost_push(user(BOB)));
+}
