@@ -69,6 +69,7 @@ pub enum Omitted {
     /// They have ended or are silenced, unless they belong to another sender whose group has the
     /// same key. So they keep paging, and are forgotten only afterwards.
     Unknown,
+    /// The report's recovery is about them too, as far as their details match.
     Resolved,
     /// The report's ID may belong to the request instead of the alert. So if the report resolves an
     /// ID that is not firing, it resolves the whole group, unless such an ID has ever matched for

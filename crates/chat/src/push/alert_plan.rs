@@ -73,22 +73,31 @@ impl State {
                 *best = confidence.max(*best);
             }
         }
-        let has_stable_ids = self.token_of(hook).is_some_and(|token| token.has_stable_ids);
-        let is_unmatched = !ended.is_empty() && found.is_empty() && !has_stable_ids;
-        let omitted = |alert: &FiringAlert| match report.omitted {
-            Omitted::Unchanged => None,
-            // The group that was truncated may be another sender's.
-            Omitted::Unknown if alert.tally.is_some() && firing.is_empty() => {
-                Some(Confidence::Ambiguous)
-            }
-            Omitted::Unknown => Some(Confidence::Omitted),
-            Omitted::Resolved => Some(Confidence::Certain),
-            Omitted::ResolvedIfUnmatched => is_unmatched.then_some(Confidence::Likely),
-        };
         for listed in firing.iter().chain(&ended) {
             by_id.remove(&listed.id);
         }
-        found.extend(by_id.values().flatten().filter_map(|it| Some((it.key(), omitted(it)?))));
+        let omitted: Vec<_> = by_id.into_values().flatten().collect();
+        match report.omitted {
+            Omitted::Unchanged => {}
+            Omitted::Unknown => found.extend(omitted.iter().map(|alert| {
+                // Alerts that were cut off have ended too, unless they are another sender's.
+                let may_have_ended = alert.tally.is_some() && firing.is_empty();
+                (
+                    alert.key(),
+                    if may_have_ended { Confidence::Ambiguous } else { Confidence::Omitted },
+                )
+            })),
+            Omitted::Resolved => {
+                let details = ended.first().map(|key| key.details).unwrap_or_default();
+                found.extend(match_recovery(details, &omitted));
+            }
+            Omitted::ResolvedIfUnmatched => {
+                let has_stable_ids = self.token_of(hook).is_some_and(|token| token.has_stable_ids);
+                if !ended.is_empty() && found.is_empty() && !has_stable_ids {
+                    found.extend(omitted.iter().map(|alert| (alert.key(), Confidence::Likely)));
+                }
+            }
+        }
         found.retain(|key, _| !firing.contains(key));
         found
     }

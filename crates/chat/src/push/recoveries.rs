@@ -1,4 +1,4 @@
-//! Matches a recovery to one of the firing alerts that share its ID.
+//! Matches a recovery to one of the firing alerts that share its title.
 
 use crate::push::alert::{AlertDetails, AlertKey, FiringAlert};
 use crate::push::cautions::Caution;
@@ -33,14 +33,16 @@ pub(super) fn match_recovery(
     namesakes: &[&FiringAlert],
 ) -> impl Iterator<Item = (AlertKey, Confidence)> {
     let all = || namesakes.iter().map(|alert| alert.details);
-    let has_same_details = all().any(|it| it == recovery);
+    let is_same =
+        move |it: AlertDetails| it.words == recovery.words && it.numbers == recovery.numbers;
+    let has_same_details = all().any(is_same);
     let has_same_words = all().any(|it| it.words == recovery.words);
     let are_several = all().zip(all().skip(1)).any(|(one, next)| one.words != next.words);
     namesakes.iter().filter_map(move |alert| {
         let words = alert.details.words;
         let is_contradicted = words.is_some() && recovery.words.is_some() && !recovery.has_host;
         let confidence = match (are_several, is_contradicted) {
-            _ if alert.details == recovery => Confidence::Certain,
+            _ if is_same(alert.details) => Confidence::Certain,
             _ if alert.tally.is_some_and(|tally| tally.has_changed) => Confidence::Likely,
             _ if has_same_details => return None,
             _ if words == recovery.words => Confidence::Likely,

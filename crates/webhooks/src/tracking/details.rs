@@ -101,5 +101,7 @@ fn is_quantity(token: &str) -> bool {
 
 /// Accepts `db1`, but not `p99` or `5xx`.
 fn is_host_name(word: &str) -> bool {
-    word.find(char::is_numeric).is_some_and(|start| start > 1) && word.ends_with(char::is_numeric)
+    !words::is_opaque(word)
+        && word.find(char::is_numeric).is_some_and(|start| start > 1)
+        && word.ends_with(char::is_numeric)
 }

@@ -144,3 +144,16 @@ fn a_recovery_with_other_details_ends_a_page_only_if_it_is_likely_to_match() {
         assert_eq!(world.after(described(Resolved, recovery)), expected, "{firing:?} {recovery:?}");
     }
 }
+
+#[test]
+fn the_recovery_of_a_whole_group_spares_alerts_with_other_details() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    let mut send = |alert, hash, omitted| {
+        world.after(AlertReport { details: vec![words(hash)], ..report(1, &[alert], omitted) })
+    };
+    assert_eq!([1, 2].map(|id| send(Firing(id), id, Omitted::Unchanged).0), [1, 2]);
+    assert_eq!(
+        [1, 2].map(|hash| send(Resolved(9), hash, Omitted::Resolved)),
+        [(1, None), (0, None)]
+    );
+}
