@@ -464,6 +464,10 @@ pub const ROOM_URGENT: usize = 16;
 pub const ENDED_URGENT: usize = 8;
 /// Firing alerts that one webhook tracks. Each request rewrites the row that holds them.
 pub const FIRING_ALERTS: usize = 2048;
+/// Terms of one alert's description that are compared. Enough for a list of 200 hosts.
+pub const ALERT_TERMS: usize = 256;
+/// Terms of all descriptions in one request or one webhook's row, which each post writes.
+pub const FIRING_TERMS: usize = 32_768;
 /// A falling count, as in `[FIRING:2]`, is a partial recovery for this long after its group has paged.
 /// Later it pages: a sender that reports no recoveries may have begun a new incident.
 pub const COUNTED_RECOVERY_MS: u64 = 3_600_000;

@@ -4,7 +4,7 @@ use super::hashing::{combine_unordered, hash};
 use super::labels::Mark;
 use super::texts::{join, shortened};
 use super::value::Value;
-use rustchat_chat::limits::FIRING_ALERTS;
+use rustchat_chat::limits::{ALERT_TERMS, FIRING_ALERTS, FIRING_TERMS};
 use rustchat_chat::push::{
     Alert, AlertDetails, AlertKey, AlertReport, Omitted, Unlisted, UnlistedKind,
 };
@@ -45,7 +45,7 @@ pub struct ReadAlert {
     pub state: Sourced,
     pub title: Sourced,
     pub details: AlertDetails,
-    /// The words and numbers that `details` has hashed.
+    /// The terms that `details` has hashed.
     pub description: Sourced,
 }
 
@@ -57,7 +57,7 @@ impl ReadAlert {
     }
 
     pub const fn key(&self) -> AlertKey {
-        AlertKey { id: self.hash, details: self.details }
+        AlertKey { id: self.hash, digest: self.details.digest }
     }
 
     const fn reported(&self) -> Alert {
@@ -92,7 +92,7 @@ impl fmt::Display for Warning {
                  partial recovery pages: raise its max_alerts"
             ),
             Self::Counted => f.write_str(
-                "the text only counts its alerts, so a new alert does not page if two others end \
+                "the text only counts its alerts, so a new alert may not page if two others end \
                  at the same time: send Alertmanager's or Grafana's own webhook format",
             ),
             Self::TooManyAlerts => f.write_str(
@@ -155,10 +155,12 @@ impl Reading {
             Completeness::Probably => Omitted::Unknown,
             Completeness::IfResolved => Omitted::Resolved,
         };
-        let mut details: Vec<_> = self.alerts.iter().map(|alert| alert.details).collect();
+        let mut details: Vec<_> = self.alerts.iter().map(|alert| alert.details.clone()).collect();
         if details.iter().all(|it| *it == AlertDetails::default()) {
             details.clear();
         }
+        let limit = ALERT_TERMS.min(FIRING_TERMS / details.len().max(1));
+        details.iter_mut().for_each(|it| it.truncate(limit));
         AlertReport {
             alerts: self.alerts.iter().map(ReadAlert::reported).collect(),
             group: self.group,

@@ -27,7 +27,8 @@ struct Pager {
 impl Pager {
     fn start(stores: Stores, servers: u32) -> Self {
         let service = PushService::start();
-        let mut cluster = service.serves(stores.setup()).of(servers);
+        let mut cluster =
+            service.serves(stores.setup()).option("--urgent-interval", "20s").of(servers);
         let gateways =
             (1..=servers).map(|id| crate::web::serve_page(&mut cluster, id, &[])).collect();
         cluster.newest_format();
@@ -92,9 +93,9 @@ fn a_recovery_ends_only_the_page_with_its_description(stores: Stores) {
         assert!(pager.phone.wait_for_text(host).title().starts_with("URGENT"));
     }
     pager.post("[RESOLVED] HostDown\ndb1 down");
-    assert!(!pager.transcript().contains("[rustchat]"));
+    assert!(!pager.transcript().contains("recovery"));
     // Only a page that is still open is stopped with a caution.
     pager.post("[RESOLVED] HostDown\nreplies to pings");
-    let push = pager.phone.wait_for_text("stopped paging");
-    assert!(push.body().starts_with("[RESOLVED] HostDown replies to pings"), "{push:?}");
+    let push = pager.phone.wait_for_text("without paging you");
+    assert!(push.title().starts_with("CHECK") && push.body().ends_with("db2 down"), "{push:?}");
 }

@@ -1,7 +1,8 @@
 //! What a webhook request says about its sender's alerts.
 
 use crate::ids::Seq;
-use std::collections::BTreeSet;
+use crate::push::alert_details::AlertDetails;
+use std::collections::BTreeMap;
 
 /// The state that a request reports for the alert with this ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,23 +24,12 @@ pub struct AlertReport {
     pub unlisted: Option<Unlisted>,
 }
 
-/// Hashes of an alert's description, for an alert whose ID is only its title. They tell apart the
-/// alerts that share a title, but a recovery need not repeat them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct AlertDetails {
-    /// `None` if the description adds nothing to the ID.
-    pub words: Option<u64>,
-    /// The numbers without a unit, which may be names or measurements.
-    pub numbers: Option<u64>,
-    /// The ID names a host, so different alerts rarely share it.
-    pub has_host: bool,
-}
-
 /// Identifies a tracked alert within its group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AlertKey {
     pub id: u64,
-    pub details: AlertDetails,
+    /// See [`AlertDetails::digest`].
+    pub digest: Option<u64>,
 }
 
 /// Alerts that the sender only counts. A new one can replace another without changing the request.
@@ -78,26 +68,26 @@ pub enum Omitted {
 }
 
 impl AlertReport {
-    pub(crate) fn firing(&self) -> BTreeSet<AlertKey> {
+    pub(crate) fn firing(&self) -> BTreeMap<AlertKey, &AlertDetails> {
         self.keys(Alert::Firing)
     }
 
-    pub(crate) fn resolved(&self) -> BTreeSet<AlertKey> {
+    pub(crate) fn resolved(&self) -> BTreeMap<AlertKey, &AlertDetails> {
         self.keys(Alert::Resolved)
     }
 
-    fn keys(&self, with_state: fn(u64) -> Alert) -> BTreeSet<AlertKey> {
+    fn keys(&self, with_state: fn(u64) -> Alert) -> BTreeMap<AlertKey, &AlertDetails> {
         let keys = self.alerts.iter().enumerate().filter_map(|(index, alert)| {
             let (Alert::Firing(id) | Alert::Resolved(id)) = *alert;
-            let details = self.details.get(index).copied().unwrap_or_default();
-            (*alert == with_state(id)).then_some(AlertKey { id, details })
+            let details = self.details.get(index).unwrap_or(AlertDetails::NONE);
+            (*alert == with_state(id)).then_some((AlertKey { id, digest: details.digest }, details))
         });
         keys.collect()
     }
 }
 
 /// An alert that has paged and is not resolved yet. Stored in its webhook's row.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FiringAlert {
     pub id: u64,
     pub group: Option<u64>,
@@ -115,7 +105,7 @@ pub struct FiringAlert {
 
 impl FiringAlert {
     pub(crate) const fn key(&self) -> AlertKey {
-        AlertKey { id: self.id, details: self.details }
+        AlertKey { id: self.id, digest: self.details.digest }
     }
 }
 
@@ -125,8 +115,15 @@ pub struct Tally {
     /// The last reported count.
     pub count: u64,
     pub paged_ms: u64,
-    /// The count has changed, so later requests describe the group with other details.
-    pub has_changed: bool,
+}
+
+/// A message that follows a request when paging rests on a guess.
+/// If several apply, the greatest is posted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Caution {
+    StillPaging,
+    Unlisted,
+    GuessedRecovery,
 }
 
 /// Paths of the fields that describe an alert in a webhook's requests. An empty one is guessed.

@@ -1,8 +1,8 @@
 //! Decides which alerts of a webhook's request start paging, and which ones end.
 
 use crate::ids::DeviceId;
-use crate::push::alert::{AlertKey, AlertReport, FiringAlert, Omitted};
-use crate::push::cautions::Caution;
+use crate::push::alert::{AlertKey, AlertReport, Caution, FiringAlert, Omitted};
+use crate::push::alert_details::AlertDetails;
 use crate::push::recoveries::{Confidence, match_recovery};
 use crate::push::unlisted::UnlistedPlan;
 use crate::state::State;
@@ -15,7 +15,15 @@ pub struct AlertPlan {
     pub paging: BTreeSet<AlertKey>,
     /// These were firing, and have ended.
     pub resolved: BTreeSet<AlertKey>,
+    /// Those of `resolved` that were paging, and may not be the ones that the report means.
+    pub guessed: BTreeSet<AlertKey>,
     pub caution: Option<Caution>,
+}
+
+impl AlertPlan {
+    fn warn(&mut self, caution: Caution) {
+        self.caution = self.caution.max(Some(caution));
+    }
 }
 
 impl State {
@@ -23,19 +31,30 @@ impl State {
     /// reminder, in which nothing else has changed.
     pub fn plan_alerts(&self, hook: DeviceId, report: &AlertReport, now_ms: u64) -> AlertPlan {
         let open: BTreeSet<_> = self.open_pages(hook).map(|urgent| Some(urgent.seq)).collect();
+        let recoveries = self.recoveries(hook, report);
         let mut known = BTreeMap::<_, bool>::new();
+        let mut plan = AlertPlan::default();
         for alert in self.firing_in(hook, report.group) {
             *known.entry(alert.key()).or_default() |= open.contains(&alert.page);
         }
-        let mut plan = AlertPlan::default();
-        for (key, confidence) in self.recoveries(hook, report) {
+        for (key, confidence) in recoveries {
             let is_paging = known.get(&key) == Some(&true);
-            if !is_paging || confidence >= Confidence::Likely {
-                plan.resolved.insert(key);
+            match (confidence, is_paging) {
+                (Confidence::Unlikely, false) | (Confidence::Omitted, true) => continue,
+                (Confidence::Unlikely, true) => {
+                    plan.warn(Caution::StillPaging);
+                    continue;
+                }
+                (Confidence::Likely, true) => {
+                    plan.warn(Caution::GuessedRecovery);
+                    plan.guessed.insert(key);
+                }
+                (Confidence::Omitted | Confidence::Likely, false) | (Confidence::Certain, _) => {}
             }
-            if is_paging {
-                plan.caution = plan.caution.max(confidence.caution());
-            }
+            plan.resolved.insert(key);
+        }
+        if self.leaves_only_untracked(hook, report.group, &plan.resolved) {
+            plan.warn(Caution::StillPaging);
         }
         if !self.hook_calls(hook).is_some_and(|calls| calls.urgent) {
             return plan;
@@ -43,18 +62,33 @@ impl State {
         let firing = report.firing();
         let is_reminder = plan.resolved.is_empty()
             && report.resolved().is_empty()
-            && firing.iter().all(|key| known.contains_key(key));
+            && firing.keys().all(|key| known.contains_key(key));
         let pages = |key: &AlertKey| {
             let is_listed = report.unlisted.is_none_or(|unlisted| unlisted.id != key.id);
             is_listed && known.get(key).is_none_or(|is_paging| is_reminder && !is_paging)
         };
-        plan.paging = firing.into_iter().filter(pages).collect();
+        plan.paging = firing.into_keys().filter(pages).collect();
         match self.plan_unlisted(hook, report, now_ms) {
             UnlistedPlan::Page(key) => plan.paging.extend([key]),
-            UnlistedPlan::Warn(caution) => plan.caution = plan.caution.max(Some(caution)),
+            UnlistedPlan::Warn(caution) => plan.warn(caution),
             UnlistedPlan::Nothing => {}
         }
         plan
+    }
+
+    /// Whether a message loses its last tracked alerts, but pages on for forgotten ones.
+    fn leaves_only_untracked(
+        &self,
+        hook: DeviceId,
+        group: Option<u64>,
+        resolved: &BTreeSet<AlertKey>,
+    ) -> bool {
+        self.open_pages(hook).filter(|page| page.has_untracked).any(|page| {
+            let mut alerts =
+                self.firing(hook).iter().filter(|it| it.page == Some(page.seq)).peekable();
+            alerts.peek().is_some()
+                && alerts.all(|it| it.group == group && resolved.contains(&it.key()))
+        })
     }
 
     /// The tracked alerts that the report may have ended.
@@ -66,14 +100,14 @@ impl State {
         let firing = report.firing();
         let ended = report.resolved();
         let mut found = BTreeMap::new();
-        for recovery in &ended {
+        for (recovery, details) in &ended {
             let namesakes = by_id.get(&recovery.id).map_or(&[][..], Vec::as_slice);
-            for (key, confidence) in match_recovery(recovery.details, namesakes) {
+            for (key, confidence) in match_recovery(details, namesakes) {
                 let best = found.entry(key).or_insert(confidence);
                 *best = confidence.max(*best);
             }
         }
-        for listed in firing.iter().chain(&ended) {
+        for listed in firing.keys().chain(ended.keys()) {
             by_id.remove(&listed.id);
         }
         let omitted: Vec<_> = by_id.into_values().flatten().collect();
@@ -82,13 +116,10 @@ impl State {
             Omitted::Unknown => found.extend(omitted.iter().map(|alert| {
                 // Alerts that were cut off have ended too, unless they are another sender's.
                 let may_have_ended = alert.tally.is_some() && firing.is_empty();
-                (
-                    alert.key(),
-                    if may_have_ended { Confidence::Ambiguous } else { Confidence::Omitted },
-                )
+                (alert.key(), if may_have_ended { Confidence::Likely } else { Confidence::Omitted })
             })),
             Omitted::Resolved => {
-                let details = ended.first().map(|key| key.details).unwrap_or_default();
+                let details = ended.values().next().unwrap_or(&AlertDetails::NONE);
                 found.extend(match_recovery(details, &omitted));
             }
             Omitted::ResolvedIfUnmatched => {
@@ -98,7 +129,7 @@ impl State {
                 }
             }
         }
-        found.retain(|key, _| !firing.contains(key));
+        found.retain(|key, _| !firing.contains_key(key));
         found
     }
 }

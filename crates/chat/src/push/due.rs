@@ -128,5 +128,7 @@ impl State {
             && seq > due.after
             && due.only.as_ref().is_none_or(|only| only.contains(&seq))
             && !is_rung
+            // A caution has a push of its own.
+ && !self.is_caution(run, body)
     }
 }

@@ -16,22 +16,32 @@ use crate::rows::Token;
 use crate::state::State;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The row of a report's alert that starts paging with this message.
-fn tracked(key: AlertKey, report: &AlertReport, page: &Urgent) -> FiringAlert {
-    let unlisted = report.unlisted.filter(|unlisted| unlisted.id == key.id);
-    FiringAlert {
-        id: key.id,
-        group: report.group,
-        seq: page.seq,
-        number: page.message.number,
-        page: Some(page.seq),
-        details: key.details,
-        tally: unlisted.map(|it| Tally {
-            count: it.count,
-            paged_ms: page.at_ms,
-            has_changed: false,
-        }),
-    }
+/// The rows of a report's alerts that start paging with this message.
+fn tracked(keys: &BTreeSet<AlertKey>, report: &AlertReport, page: &Urgent) -> Vec<FiringAlert> {
+    let paging = report.firing().into_iter().filter(|(key, _)| keys.contains(key));
+    let rows = paging.map(|(key, details)| {
+        let unlisted = report.unlisted.filter(|unlisted| unlisted.id == key.id);
+        FiringAlert {
+            id: key.id,
+            group: report.group,
+            seq: page.seq,
+            number: page.message.number,
+            page: Some(page.seq),
+            details: details.clone(),
+            tally: unlisted.map(|it| Tally { count: it.count, paged_ms: page.at_ms }),
+        }
+    });
+    rows.collect()
+}
+
+/// The number of alerts at the start of the list that exceed a webhook's limits.
+fn excess(alerts: &[FiringAlert]) -> usize {
+    let mut terms = 0;
+    let kept = alerts.iter().rev().take(limits::FIRING_ALERTS).take_while(|alert| {
+        terms += alert.details.terms();
+        terms <= limits::FIRING_TERMS
+    });
+    alerts.len() - kept.count()
 }
 
 impl State {
@@ -91,11 +101,12 @@ impl State {
             || AlertReport { alerts: Vec::from_iter(post.alert), ..AlertReport::default() };
         let report = post.report.clone().unwrap_or_else(single);
         let plan = self.plan_alerts(hook, &report, self.meta.last_at_ms);
+        let caution = self.draft_caution(hook, room, report.group, &plan);
         self.resolve_format_7_alert(changes, room, post);
         self.resolve_alerts(changes, hook, report.group, &plan.resolved);
         self.update_tallies(changes, hook, &report);
         if report.omitted == Omitted::ResolvedIfUnmatched
-            && !plan.resolved.is_disjoint(&report.resolved())
+            && report.resolved().keys().any(|key| plan.resolved.contains(key))
         {
             self.edit_token(changes, hook, |token| token.has_stable_ids = true);
         }
@@ -132,13 +143,13 @@ impl State {
         let first_seq = self.last_seq(room).unwrap_or_default().next();
         self.post_as(changes, hook, room, &bodies);
         let Some(message) = self.posted_at(hook, room, first_seq) else { return };
-        if let Some(caution) = plan.caution {
-            self.post_as(changes, hook, room, &[self.caution_body(caution, &calls, message)]);
+        if let Some(caution) = caution {
+            self.post_caution(changes, room, message, first_seq, caution);
         }
         if let Some(mut page) = page {
             page.message = message;
             self.merge_if_crowded(changes, bot, &mut page);
-            let alerts = plan.paging.iter().map(|key| tracked(*key, &report, &page)).collect();
+            let alerts = tracked(&plan.paging, &report, &page);
             self.insert_urgent(changes, page);
             self.track(changes, hook, alerts);
         }
@@ -158,7 +169,7 @@ impl State {
             firing.extend(alerts);
             // The sort is stable, so the oldest alerts that no longer page go first.
             firing.sort_by_key(is_paging);
-            let excess = firing.len().saturating_sub(limits::FIRING_ALERTS);
+            let excess = excess(firing);
             forgotten.extend(firing.drain(..excess).filter_map(|it| it.page));
         });
         for (seq, room) in open.into_iter().filter(|(seq, _)| forgotten.contains(seq)) {

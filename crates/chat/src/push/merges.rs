@@ -55,13 +55,13 @@ impl State {
     }
 
     /// The messages whose alerts this one pages for, each with one of those alerts.
-    fn covered_by(&self, page: &Urgent) -> BTreeMap<Seq, FiringAlert> {
+    fn covered_by(&self, page: &Urgent) -> BTreeMap<Seq, &FiringAlert> {
         let alerts = self.firing(page.message.device).iter();
-        alerts.filter(|it| it.page == Some(page.seq)).map(|it| (it.seq, *it)).collect()
+        alerts.filter(|it| it.page == Some(page.seq)).map(|it| (it.seq, it)).collect()
     }
 
     /// The record with which the message of a merged alert continues the paging of `page`.
-    fn reopened(&self, page: &Urgent, alert: FiringAlert, merged: u64) -> Urgent {
+    fn reopened(&self, page: &Urgent, alert: &FiringAlert, merged: u64) -> Urgent {
         let message = MessageId { number: alert.number, ..page.message };
         let mut new = Urgent { seq: alert.seq, message, merged, cause: alert.id, ..page.clone() };
         let earlier = self.urgent(page.conversation, alert.seq);

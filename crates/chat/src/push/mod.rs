@@ -10,6 +10,7 @@
 //! [`State::due`]: crate::state::State::due
 
 pub(crate) mod alert;
+mod alert_details;
 mod alert_plan;
 mod audience;
 mod availability;
@@ -38,12 +39,12 @@ pub(crate) mod urgency;
 mod urgent;
 
 pub use alert::{
-    Alert, AlertDetails, AlertFields, AlertKey, AlertReport, FiringAlert, Omitted, Tally, Unlisted,
+    Alert, AlertFields, AlertKey, AlertReport, Caution, FiringAlert, Omitted, Tally, Unlisted,
     UnlistedKind,
 };
+pub use alert_details::AlertDetails;
 pub use alert_plan::AlertPlan;
 pub use audience::{Coverage, HookAudience};
-pub use cautions::Caution;
 pub use command::{Drill, PushCommand, Report, Status};
 pub use due::Due;
 pub use occasion::{Occasion, QueuedKind, QueuedPush};

@@ -20,6 +20,11 @@ pub enum Occasion {
         conversation: ConversationId,
         seq: Seq,
     },
+    /// A guess keeps this webhook message from paging the user.
+    Caution {
+        conversation: ConversationId,
+        seq: Seq,
+    },
     Test {
         at_ms: u64,
     },
@@ -42,6 +47,7 @@ pub struct QueuedPush {
 pub enum QueuedKind {
     Unanswered,
     Withdrawn,
+    Caution,
 }
 
 impl QueuedPush {
@@ -49,12 +55,13 @@ impl QueuedPush {
         let Self { kind, conversation, seq } = self;
         match kind {
             QueuedKind::Unanswered => Occasion::Unanswered { conversation, seq },
+            QueuedKind::Caution => Occasion::Caution { conversation, seq },
             QueuedKind::Withdrawn => Occasion::Withdrawn { conversation, seq },
         }
     }
 
-    /// One push per conversation is enough to say that pages go unanswered there.
+    /// One push per conversation is enough to make the user look there.
     pub(crate) fn replaces(self, older: Self) -> bool {
-        self.kind == QueuedKind::Unanswered && Self { seq: older.seq, ..self } == older
+        self.kind != QueuedKind::Withdrawn && Self { seq: older.seq, ..self } == older
     }
 }

@@ -186,7 +186,7 @@ impl State {
         self.add_note_body(changes, author, id, note.referring_to(Some(message)));
     }
 
-    fn queue_push(
+    pub(super) fn queue_push(
         &mut self,
         changes: &mut Changes,
         user: UserId,

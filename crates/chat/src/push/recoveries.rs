@@ -1,56 +1,50 @@
-//! Matches a recovery to one of the firing alerts that share its title.
+//! Matches a recovery to the firing alerts that share its title.
 
-use crate::push::alert::{AlertDetails, AlertKey, FiringAlert};
-use crate::push::cautions::Caution;
+use crate::push::alert::{AlertKey, FiringAlert};
+use crate::push::alert_details::AlertDetails;
 
-/// How sure it is that an alert has ended. At every level, an alert that is not paging is forgotten,
-/// so that it counts as new if it is reported again.
+/// How sure it is that an alert has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Confidence {
-    /// Its group does not list it. It keeps paging.
+    /// The recovery is probably another alert's. This one keeps paging, and the room is told.
+    Unlikely,
+    /// Its group does not list it. It keeps paging, and is forgotten afterwards.
     Omitted,
-    /// The recovery may just as well be another alert's. It keeps paging.
-    Ambiguous,
     /// It stops paging, and its recipients are told that this was a guess.
     Likely,
     Certain,
 }
 
-impl Confidence {
-    pub(super) const fn caution(self) -> Option<Caution> {
-        match self {
-            Self::Omitted | Self::Certain => None,
-            Self::Ambiguous => Some(Caution::StillPaging),
-            Self::Likely => Some(Caution::GuessedRecovery),
-        }
-    }
-}
-
-/// The alerts that a recovery may be about: those with its details, or else with its words, or else
-/// all of them.
+/// Rates each alert. Leaves out those on another host, if the recovery has an alert of its own.
 pub(super) fn match_recovery(
-    recovery: AlertDetails,
+    recovery: &AlertDetails,
     namesakes: &[&FiringAlert],
-) -> impl Iterator<Item = (AlertKey, Confidence)> {
-    let all = || namesakes.iter().map(|alert| alert.details);
-    let is_same =
-        move |it: AlertDetails| it.words == recovery.words && it.numbers == recovery.numbers;
-    let has_same_details = all().any(is_same);
-    let has_same_words = all().any(|it| it.words == recovery.words);
-    let are_several = all().zip(all().skip(1)).any(|(one, next)| one.words != next.words);
-    namesakes.iter().filter_map(move |alert| {
-        let words = alert.details.words;
-        let is_contradicted = words.is_some() && recovery.words.is_some() && !recovery.has_host;
-        let confidence = match (are_several, is_contradicted) {
-            _ if is_same(alert.details) => Confidence::Certain,
-            _ if alert.tally.is_some_and(|tally| tally.has_changed) => Confidence::Likely,
-            _ if has_same_details => return None,
-            _ if words == recovery.words => Confidence::Likely,
-            _ if has_same_words => return None,
-            (true, true) => Confidence::Ambiguous,
-            (true, false) | (false, true) => Confidence::Likely,
-            (false, false) => Confidence::Certain,
-        };
-        Some((alert.key(), confidence))
-    })
+) -> Vec<(AlertKey, Confidence)> {
+    let score = |alert: &FiringAlert| {
+        (alert.details.digest == recovery.digest, alert.details.overlap(recovery))
+    };
+    let candidates = || namesakes.iter().filter(|it| !it.details.contradicts(recovery));
+    let Some(best) = candidates().map(|it| score(it)).max() else {
+        return namesakes.iter().map(|it| (it.key(), Confidence::Unlikely)).collect();
+    };
+    let is_unique = candidates().zip(candidates().skip(1)).all(|(a, b)| a.key() == b.key());
+    let confidence = |alert: &FiringAlert| {
+        let details = &alert.details;
+        let are_comparable = details.digest.is_some() && recovery.digest.is_some();
+        let has_same_names = !recovery.names.is_empty() && recovery.names == details.names;
+        // A group's recovery lists only those of its alerts that were the last to end.
+        let is_of_group = alert.tally.is_some() && recovery.is_part_of(details);
+        // Other words may mean another service on the same host.
+        let is_on_host = (recovery.has_specific_id || has_same_names)
+            && (recovery.is_part_of(details) || details.is_part_of(recovery));
+        let is_plausible = !are_comparable || is_on_host || is_of_group;
+        if details.digest == recovery.digest || is_unique && is_plausible {
+            Confidence::Certain
+        } else if are_comparable && score(alert) < best {
+            Confidence::Unlikely
+        } else {
+            Confidence::Likely
+        }
+    };
+    candidates().map(|alert| (alert.key(), confidence(alert))).collect()
 }

@@ -239,7 +239,7 @@ impl State {
         match occasion {
             Occasion::Test { at_ms } if at_ms == new.test_ms => new.test_ms = 0,
             Occasion::Test { .. } => {}
-            Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } => {
+            Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } | Occasion::Caution { .. } => {
                 new.queued.retain(|queued| queued.occasion() != occasion)
             }
             Occasion::Urgent { conversation, seq, round } => {

@@ -5,10 +5,11 @@ use crate::changes::Changes;
 use crate::feature::Feature;
 use crate::ids::DeviceId;
 use crate::limits;
-use crate::push::alert::{AlertKey, AlertReport, FiringAlert, Unlisted, UnlistedKind};
-use crate::push::cautions::Caution;
+use crate::push::alert::{AlertKey, AlertReport, Caution, FiringAlert, Omitted, UnlistedKind};
+use crate::push::alert_details::AlertDetails;
 use crate::push::urgent::Urgent;
 use crate::state::State;
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
 pub(super) enum UnlistedPlan {
@@ -17,15 +18,32 @@ pub(super) enum UnlistedPlan {
     Nothing,
 }
 
-/// The report's unlisted alerts, and the key under which they are tracked.
-fn unlisted_of(report: &AlertReport) -> Option<(Unlisted, AlertKey)> {
-    let unlisted = report.unlisted?;
-    Some((unlisted, report.firing().into_iter().find(|key| key.id == unlisted.id)?))
+/// A group of unlisted alerts, as one report describes it.
+struct Group<'a> {
+    key: AlertKey,
+    details: &'a AlertDetails,
+    count: u64,
+    kind: UnlistedKind,
 }
 
-/// Whether the tracked alert is an earlier state of the group with this key.
-fn is_same_group(alert: &FiringAlert, key: AlertKey) -> bool {
-    alert.key() == key || alert.id == key.id && alert.tally.is_some_and(|it| it.has_changed)
+impl<'a> Group<'a> {
+    fn of(report: &'a AlertReport) -> Option<Self> {
+        let unlisted = report.unlisted?;
+        let (key, details) = report.firing().into_iter().find(|(key, _)| key.id == unlisted.id)?;
+        Some(Self { key, details, count: unlisted.count, kind: unlisted.kind })
+    }
+
+    /// Whether the alert is an earlier state of this group, and not another group with its title. A
+    /// group's description grows and shrinks with its count.
+    fn continues(&self, alert: &FiringAlert) -> bool {
+        let Some(tally) = alert.tally else { return false };
+        alert.id == self.key.id
+            && match self.count.cmp(&tally.count) {
+                Ordering::Less => self.details.is_part_of(&alert.details),
+                Ordering::Equal => self.key == alert.key(),
+                Ordering::Greater => alert.details.is_part_of(self.details),
+            }
+    }
 }
 
 impl State {
@@ -46,11 +64,11 @@ impl State {
         report: &AlertReport,
         now_ms: u64,
     ) -> UnlistedPlan {
-        let Some((Unlisted { id, count, kind }, key)) = unlisted_of(report) else {
-            return UnlistedPlan::Nothing;
-        };
-        let namesakes = || self.firing_in(hook, report.group).filter(|alert| alert.id == id);
-        let Some(last) = namesakes().filter_map(|it| it.tally).max_by_key(|it| it.paged_ms) else {
+        let Some(group) = Group::of(report) else { return UnlistedPlan::Nothing };
+        let Group { key, count, kind, .. } = group;
+        let earlier = || self.firing_in(hook, report.group).filter(|it| group.continues(it));
+        let pages_everyone = self.pages_everyone(hook, earlier());
+        let Some(last) = earlier().filter_map(|it| it.tally).max_by_key(|it| it.paged_ms) else {
             return UnlistedPlan::Page(key);
         };
         let pages = match kind {
@@ -60,13 +78,11 @@ impl State {
             UnlistedKind::Counted if count < last.count => {
                 now_ms.abs_diff(last.paged_ms) >= limits::COUNTED_RECOVERY_MS
             }
-            UnlistedKind::Counted => {
-                !self.pages_everyone(hook, namesakes().filter(|it| is_same_group(it, key)))
-            }
+            UnlistedKind::Counted => !pages_everyone,
         };
         if pages {
             UnlistedPlan::Page(key)
-        } else if !self.pages_everyone(hook, namesakes()) {
+        } else if !pages_everyone {
             UnlistedPlan::Warn(Caution::Unlisted)
         } else if kind == UnlistedKind::TruncatedRecovery {
             UnlistedPlan::Warn(Caution::StillPaging)
@@ -88,8 +104,8 @@ impl State {
         if !is_urgent || !self.supports(Feature::Paging) {
             return false;
         }
-        let Some((_, key)) = unlisted_of(report) else { return false };
-        let alerts = || self.firing_in(hook, report.group).filter(|it| is_same_group(it, key));
+        let Some(group) = Group::of(report) else { return false };
+        let alerts = || self.firing_in(hook, report.group).filter(|it| group.continues(it));
         if self.pages_everyone(hook, alerts()) {
             return false;
         }
@@ -103,22 +119,28 @@ impl State {
             || alerts().filter_map(|it| self.urgent(room?, it.seq)).any(has_response)
     }
 
-    /// Records a report's count. After a recovery, the next count must not look like a falling one.
+    /// Records a group's new count and description.
     pub(super) fn update_tallies(
         &mut self,
         changes: &mut Changes,
         hook: DeviceId,
         report: &AlertReport,
     ) {
-        let ended: BTreeSet<_> = report.resolved().iter().map(|key| key.id).collect();
+        let group = Group::of(report);
         self.edit_firing(changes, hook, |firing| {
-            for alert in firing.iter_mut().filter(|it| it.group == report.group) {
+            for alert in firing {
+                let is_in_group = alert.group == report.group;
+                let current = group.as_ref().filter(|it| is_in_group && it.continues(alert));
                 let Some(tally) = &mut alert.tally else { continue };
-                if ended.contains(&alert.id) {
+                if let Some(current) = current {
+                    tally.count = current.count;
+                    alert.details.clone_from(current.details);
+                } else if report.omitted == Omitted::Resolved
+                    && (is_in_group || alert.details.names.is_empty())
+                {
+                    // Alertmanager's default title changes as a group shrinks, so this recovery may be
+                    // the alert's own. The count of its next incident must not look like a falling one.
                     tally.count = 1;
-                } else if let Some(unlisted) = report.unlisted.filter(|it| it.id == alert.id) {
-                    tally.has_changed |= tally.count != unlisted.count;
-                    tally.count = unlisted.count;
                 }
             }
         });

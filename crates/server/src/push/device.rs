@@ -103,6 +103,9 @@ impl Device {
             if let Occasion::Unread { .. } = due.occasion {
                 let gap_ms = due.gap_ms.saturating_sub(now_ms.saturating_sub(due.last_ms));
                 ready_at += config.delay.max(Duration::from_millis(gap_ms));
+            } else if let Occasion::Caution { .. } = due.occasion {
+                // The cautions of a storm share one push.
+                ready_at += config.urgent_interval / 4;
             } else {
                 self.retry_at = self.retry_at.min(now.max(self.earliest_retry));
             }
@@ -178,6 +181,9 @@ impl Device {
                 self.pace.on_paged(self.started_at.unwrap_or(now));
                 // Pages that are still due afterwards queue behind those of other devices.
                 self.waiting.retain(|waiting| !waiting.priority.is_page());
+            } else if let Occasion::Caution { .. } = job.due.occasion {
+                // One that has arrived in the meantime starts a new wait.
+                self.waiting.retain(|waiting| !continues(&job.due, &waiting.due));
             }
         }
     }

@@ -58,11 +58,12 @@ impl Job {
 /// Whether the wait for `old` also counts for `new`. It does not once the user has read the
 /// messages that began it, so nothing is pushed to somebody who follows a busy conversation.
 pub(super) fn continues(old: &Due, new: &Due) -> bool {
-    use Occasion::{Test, Unread, Urgent};
+    use Occasion::{Caution, Test, Unread, Urgent};
     match (old.occasion, new.occasion) {
         (Urgent { conversation, seq, .. }, Urgent { conversation: id, seq: new_seq, .. }) => {
             conversation == id && seq == new_seq
         }
+        (Caution { conversation, .. }, Caution { conversation: id, .. }) => conversation == id,
         (Test { .. }, Test { .. }) => true,
         (Unread { conversation, upto }, Unread { conversation: id, .. }) => {
             conversation == id

@@ -54,8 +54,6 @@ pub(super) struct Notice {
     /// The other pages that this push covers.
     merged: Vec<Due>,
     pub content: Content,
-    /// If the content is a webhook's caution: the alert that it is about.
-    pub alert: Option<Run>,
 }
 
 impl Notice {
@@ -74,7 +72,7 @@ impl Notice {
             seq: it.seq,
             is_drill: it.is_drill,
         });
-        Some(Self { user: row.user, due, page, merged, content: Content::NoText, alert: None })
+        Some(Self { user: row.user, due, page, merged, content: Content::NoText })
     }
 
     pub(super) fn reports(&self, job: &Job, status: Status) -> Vec<Report> {
@@ -87,12 +85,6 @@ impl Notice {
         let oldest_ms = now_ms.saturating_sub(LIFETIME.as_secs() * 1000);
         let read = timeout(READ_TIME, Box::pin(self.read(state, history, oldest_ms))).await;
         self.content = read.ok().and_then(Result::ok).unwrap_or(Content::NoText);
-        if let Content::Message(message) = &self.content
-            && let Some(seq) = state.read(|r| cautioned_seq(&r.state, message))
-        {
-            let alert = Box::pin(self.quoted_at(state, history, message.conversation, seq));
-            self.alert = timeout(READ_TIME, alert).await.ok().and_then(Result::ok).flatten();
-        }
     }
 
     /// Follows edits and deletions. `None` if the draft is outdated.
@@ -107,9 +99,6 @@ impl Notice {
                 Ok(message) => Content::Message(message?),
                 Err(_) => Content::NoText,
             };
-        }
-        if let Some(alert) = self.alert {
-            self.alert = Box::pin(history.as_it_is_now(alert)).await.unwrap_or_default();
         }
         state.read(|r| {
             let mut current = covered_by(&r.state, job);
@@ -156,8 +145,13 @@ impl Notice {
             Occasion::Test { .. } | Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } => {
                 return Ok(Content::NoText);
             }
-            Occasion::Urgent { conversation, seq, .. } => {
-                let quoted = self.quoted_at(state, history, conversation, seq).await?;
+            Occasion::Urgent { conversation, seq, .. }
+            | Occasion::Caution { conversation, seq } => {
+                let mut quoted = self.text_at(state, history, conversation, seq).await?;
+                if quoted.as_ref().is_some_and(is_heading) {
+                    let alert = self.text_at(state, history, conversation, seq.next()).await?;
+                    quoted = alert.or(quoted);
+                }
                 return Ok(quoted.map_or(Content::NoText, Content::Message));
             }
             Occasion::Unread { conversation, upto } => (conversation, upto),
@@ -183,21 +177,6 @@ impl Notice {
             .messages()
             .rfind(|(seq, body)| state.is_worth_a_push(self.user, due, run, *seq, body))?;
         Some(run.part(seq.since(run.first_seq) as usize, 1))
-    }
-
-    /// The text at `seq`, or the next one if that is only the mention line of an alert.
-    async fn quoted_at(
-        &self,
-        state: &StateReader,
-        history: &History,
-        id: ConversationId,
-        seq: Seq,
-    ) -> Result<Option<Run>, HistoryError> {
-        let quoted = self.text_at(state, history, id, seq).await?;
-        if quoted.as_ref().is_some_and(is_heading) {
-            return Ok(self.text_at(state, history, id, seq.next()).await?.or(quoted));
-        }
-        Ok(quoted)
     }
 
     async fn text_at(
@@ -237,14 +216,6 @@ fn is_heading(message: &Run) -> bool {
         !body.metadata().alerts.is_empty()
             && str::from_utf8(body.data()).is_ok_and(Urgency::is_mention_line)
     })
-}
-
-/// The position of the alert that a caution replies to. A webhook posts no other replies, and nothing
-/// comes between the two, so their send numbers are as far apart as their positions.
-fn cautioned_seq(state: &State, message: &Run) -> Option<Seq> {
-    state.device(message.device)?.row.hook()?;
-    let alert = message.bodies.first()?.refers_to?;
-    Some(message.first_seq.saturating_sub(message.id(0).number.checked_sub(alert.number)?))
 }
 
 /// The due pushes that the job stands for: all real pages, or else only its own.

@@ -3,7 +3,7 @@
 use super::job::Job;
 use super::notice::{Content, LIFETIME, Notice};
 use super::receipt;
-use super::words::{Words, lead_in};
+use super::words::{Words, others_waiting};
 use rustchat_chat::feature::Feature;
 use rustchat_chat::messages::Body;
 use rustchat_chat::push::{Endpoint, Occasion, PushKind, Status, Urgency};
@@ -59,7 +59,10 @@ pub(super) fn compose(
             subscription.rung_round(conversation, seq) == 0
         }
         Occasion::Test { .. } => false,
-        Occasion::Unread { .. } | Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } => true,
+        Occasion::Unread { .. }
+        | Occasion::Unanswered { .. }
+        | Occasion::Withdrawn { .. }
+        | Occasion::Caution { .. } => true,
     };
     let plaintext = match (endpoint.kind, quoted) {
         (PushKind::Ntfy, _) => return Some((endpoint.clone(), Payload::Ntfy(push.for_ntfy()))),
@@ -70,8 +73,11 @@ pub(super) fn compose(
             _ => None,
         }),
         // An app may drop a push whose message ID it knows, so a drill's code goes into a notice.
-        (PushKind::Irc, Some(run)) if push.confirmation.is_none() => {
-            let body = with_prefix(run.bodies.first()?, &lead_in(state, notice));
+        // So does a caution.
+        (PushKind::Irc, Some(run))
+            if push.confirmation.is_none() && !matches!(occasion, Occasion::Caution { .. }) =>
+        {
+            let body = with_prefix(run.bodies.first()?, &others_waiting(state, notice));
             irc::message(state, notice.user, run, run.first_seq, &body)
         }
         (PushKind::Irc, _) => {
@@ -164,7 +170,9 @@ impl Notification<'_> {
         // Only a repeated request replaces its twin, since a replacement may be silent.
         let sequence_id = match self.occasion {
             Occasion::Urgent { round, .. } => format!("{}-{round}", self.words.tag),
-            Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } => self.words.tag.clone(),
+            Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } | Occasion::Caution { .. } => {
+                self.words.tag.clone()
+            }
             Occasion::Test { at_ms } => format!("test-{at_ms}"),
             Occasion::Unread { conversation, upto } => {
                 format!("unread-{}-{}", conversation.0, upto.0)

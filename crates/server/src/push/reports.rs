@@ -62,9 +62,10 @@ pub(super) fn is_recorded(state: &State, report: &Report) -> bool {
         (occasion, Status::Delayed) => {
             subscription.is_delayed || !state.is_pending(subscription, occasion)
         }
-        (Occasion::Unanswered { .. } | Occasion::Withdrawn { .. }, _) => {
-            subscription.queued.iter().all(|queued| queued.occasion() != report.occasion)
-        }
+        (
+            Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } | Occasion::Caution { .. },
+            _,
+        ) => subscription.queued.iter().all(|queued| queued.occasion() != report.occasion),
         (Occasion::Test { at_ms }, Status::Shown) => subscription.shown_ms >= at_ms,
         (Occasion::Test { at_ms }, _) => subscription.test_ms != at_ms,
         (Occasion::Unread { conversation, upto }, _) => {

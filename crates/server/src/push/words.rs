@@ -10,8 +10,6 @@ use rustchat_chat::text::{markup, printable_lines};
 
 /// A locked screen shows less.
 const EXCERPT_BYTES: usize = 600;
-/// Leaves room for the caution that follows an alert's excerpt.
-const ALERT_BYTES: usize = 150;
 
 pub(super) struct Words {
     pub title: String,
@@ -32,10 +30,13 @@ impl Words {
             let named = with_names.then(|| place(state, id, sender)).flatten();
             named.unwrap_or_else(|| "rustchat".to_owned())
         };
-        let body = |otherwise: &str| {
-            quoted
-                .and_then(|run| excerpt(run, EXCERPT_BYTES))
-                .unwrap_or_else(|| otherwise.to_owned())
+        let body =
+            |otherwise: &str| quoted.and_then(excerpt).unwrap_or_else(|| otherwise.to_owned());
+        let link = match &notice.content {
+            Content::Message(run) => {
+                Some(MessageLink { message: run.id(0), conversation: Some(run.conversation) })
+            }
+            Content::NoText | Content::Nothing => None,
         };
         Some(match notice.due.occasion {
             Occasion::Test { .. } => Self {
@@ -78,6 +79,15 @@ impl Words {
                     tag: format!("unanswered-{}-{}", conversation.0, seq.0),
                 }
             }
+            Occasion::Caution { conversation, seq } => Self {
+                title: format!("CHECK: {}", title(conversation, None)),
+                body: format!(
+                    "An alert may be firing without paging you. {}",
+                    body("Open the chat.")
+                ),
+                link,
+                tag: format!("caution-{}-{}", conversation.0, seq.0),
+            },
             // Browsers end a subscription whose pushes show nothing.
             Occasion::Withdrawn { conversation, seq } => Self {
                 title: "rustchat".to_owned(),
@@ -91,20 +101,13 @@ impl Words {
                     Some(other) => Some(state.name_of(other)),
                     None => quoted.map(|run| sender_name(state, run)),
                 };
-                let link = match &notice.content {
-                    Content::Message(run) => {
-                        Some(MessageLink { message: run.id(0), conversation: Some(conversation) })
-                    }
-                    Content::NoText | Content::Nothing => None,
-                };
                 let tag = match other {
                     Some(other) => format!("user-{}-{}", other.cluster, other.number),
                     None => format!("room-{}", conversation.0),
                 };
                 Self {
                     title: title(conversation, sender),
-                    body: quoted.map_or_else(String::new, |_| lead_in(state, notice))
-                        + &body("You have a new message."),
+                    body: body("You have a new message."),
                     link,
                     tag,
                 }
@@ -113,15 +116,9 @@ impl Words {
     }
 }
 
-/// The text that a push shows before the message that it quotes.
-pub(super) fn lead_in(state: &State, notice: &Notice) -> String {
-    let alert = notice.alert.as_ref().and_then(|alert| excerpt(alert, ALERT_BYTES));
-    alert.map_or_else(|| others_waiting(state, notice), |alert| format!("{alert} · "))
-}
-
 /// Says how many other urgent messages await the user, including those merged into a record.
 /// Empty if there are none, or if the push is not a real page.
-fn others_waiting(state: &State, notice: &Notice) -> String {
+pub(super) fn others_waiting(state: &State, notice: &Notice) -> String {
     if notice.page.is_none_or(|page| page.is_drill) {
         return String::new();
     }
@@ -157,11 +154,11 @@ fn place(state: &State, id: ConversationId, sender: Option<String>) -> Option<St
 }
 
 /// The beginning of the text, in one line; `None` if that is empty.
-fn excerpt(message: &Run, bytes: usize) -> Option<String> {
+fn excerpt(message: &Run) -> Option<String> {
     let text = String::from_utf8_lossy(message.bodies.first()?.data());
     let (_, text) = Urgency::split(&text);
     let text = markup::action(text).unwrap_or(text).trim();
-    let (start, rest) = text.split_at(text.floor_char_boundary(bytes));
+    let (start, rest) = text.split_at(text.floor_char_boundary(EXCERPT_BYTES));
     let lines: Vec<_> = printable_lines(start).filter(|line| !line.is_empty()).collect();
     let ellipsis = if rest.is_empty() { "" } else { "…" };
     (!lines.is_empty()).then(|| lines.join(" ") + ellipsis)

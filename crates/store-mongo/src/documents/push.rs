@@ -68,15 +68,15 @@ document!(DrillResult { at_ms as "at": Date, reach, was_pushed as "pushed" });
 document!(HookCalls { people, all, urgent, teams: Sparse, fields: Sparse });
 document!(AlertFields { id, state, title, resolved });
 document!(FiringAlert { id, group, seq, number, page, details: Sparse, tally: Sparse });
-document!(AlertDetails { words, numbers, has_host });
-document!(Tally { count, paged_ms, has_changed });
+document!(AlertDetails { digest, names, words, has_specific_id });
+document!(Tally { count, paged_ms });
 document!(Unreached { name, cause, until_ms: Sparse });
 document!(Teams { +_id = "teams", version, teams });
 document!(Team { name, members, managers });
 
 document!(QueuedPush { kind, conversation, seq });
 
-words!(QueuedKind { "unanswered": Unanswered, "withdrawn": Withdrawn });
+words!(QueuedKind { "unanswered": Unanswered, "withdrawn": Withdrawn, "caution": Caution });
 
 words!(Cause {
     "no_subscription": NoSubscription,

@@ -69,6 +69,7 @@ impl Kind {
 pub(crate) enum Basis {
     #[default]
     SendersId,
+    Rule,
     TitleAndHost,
     Title,
 }
@@ -121,7 +122,7 @@ pub(super) fn is_id(field: &Field<'_>) -> bool {
 
 /// The values of the remaining fields that may tell an alert from another one with its title.
 pub(crate) fn descriptive_text(document: &Value, state: Option<&Value>) -> String {
-    let mut fields = fields::of(document);
+    let mut fields = fields::with_opaque(document);
     fields.retain(|field| {
         let is_state = state.is_some_and(|state| std::ptr::eq(state, field.value));
         let is_reading = field.words.last().is_some_and(|word| READINGS.has(word));
@@ -130,7 +131,12 @@ pub(crate) fn descriptive_text(document: &Value, state: Option<&Value>) -> Strin
         field.value.has_rest() && !(is_state || is_reading || is_delivery)
     });
     fields.sort_by(|a, b| a.words.cmp(&b.words));
-    join(fields.iter().map(|field| field.value.peek()), "\n")
+    let line = |field: &Field<'_>| match field.text.parse::<u64>() {
+        // Only its name says whether a number is a measurement.
+        Ok(number) => format!("{}:{number}", field.noun),
+        Err(_) => field.value.peek().to_owned(),
+    };
+    join(fields.iter().map(line), "\n")
 }
 
 /// Whether a sender that reports this state is likely to report both ends of an alert.
@@ -174,7 +180,11 @@ impl Clues<'_> {
         // The request that ends an alert often has nothing but its ID.
         let ends_all = kind == Kind::Incident || scope.is_empty();
         let completeness = if ends_all { Completeness::IfResolved } else { Completeness::Never };
-        Identity::new(vec![Part::field(self.document, id)], scope, completeness)
+        let basis = if kind == Kind::Rule { Basis::Rule } else { Basis::SendersId };
+        Identity {
+            basis,
+            ..Identity::new(vec![Part::field(self.document, id)], scope, completeness)
+        }
     }
 
     /// Beside a check's ID, a region is where the check ran, which varies. So does the list of the

@@ -2,7 +2,7 @@
 
 use super::{file, post, request};
 use crate::{Post, Request, Warning, read};
-use rustchat_chat::limits::FIRING_ALERTS;
+use rustchat_chat::limits::{ALERT_TERMS, FIRING_ALERTS};
 use rustchat_chat::push::{Alert, AlertFields, Omitted, UnlistedKind};
 use rustchat_chat::text::alert_state::AlertState::{self, Bad, Good, Neutral};
 use serde_json::json;
@@ -179,6 +179,8 @@ fn a_description_tells_alerts_with_one_title_apart() {
         r#"{"embeds":[{"title":"[STATE] Trouble","description":"TEXT"}]}"#,
         r#"{"title":"Trouble","status":"STATE","message":"TEXT"}"#,
         r#"{"title":"Trouble","status":"STATE","wo":"TEXT","event_id":"of STATEs"}"#,
+        r#"{"title":"Trouble","status":"STATE","message":"TEXT","host":"west"}"#,
+        r#"{"title":"Trouble","status":"STATE","message":"TEXT","rule_id":7}"#,
         r#"[{"title":"Trouble","status":"STATE","message":"TEXT"}]"#,
     ];
     // An alert, its recovery, and another alert.
@@ -191,7 +193,11 @@ fn a_description_tells_alerts_with_one_title_apart() {
             "10.0.0.2:9100 at 09:14",
         ],
         ["shard 3 lag=90s", "shard 3 lag=0s", "shard 4 lag=90s"],
-        ["https://a.example/?t=1", "https://a.example/?t=2", "https://b.example/?t=1"],
+        ["https://a.example/?site=eu", "https://a.example/?site=eu", "https://a.example/?site=us"],
+        ["mail has 1200 messages", "mail has 3 messages", "jobs has 1200 messages"],
+        ["db1:5432 down", "db1:5432 up", "db1:6432 down"],
+        ["0123456789abcdef", "0123456789abcdef", "fedcba9876543210"],
+        ["db1 to db2", "db1 to db2", "db2 to db1"],
     ];
     for shape in shapes {
         let key = |state, text| {
@@ -204,6 +210,23 @@ fn a_description_tells_alerts_with_one_title_apart() {
             assert_ne!(key("FIRING", firing), key("FIRING", other), "{shape} {firing}");
         }
     }
+}
+
+#[test]
+fn on_a_known_host_only_the_number_of_a_part_tells_alerts_apart() {
+    let key = |slot: u8, used: u8| {
+        let body = json!({ "title": "RAID", "status": "firing", "host": "db1", "slot": slot, "used": used });
+        Tracker::default().read(body).explanation[0].key()
+    };
+    assert_eq!(key(3, 90), key(3, 95));
+    assert_ne!(key(3, 90), key(5, 90));
+}
+
+#[test]
+fn a_long_description_is_bounded() {
+    let hosts = Vec::from_iter((0..1000).map(|number| format!("db{number}"))).join(" ");
+    let report = Tracker::default().read(format!("[FIRING] Down hosts\n{hosts}")).report;
+    assert_eq!(report.details[0].terms(), ALERT_TERMS);
 }
 
 #[test]

@@ -3,10 +3,13 @@
 
 use crate::hashing::hash;
 use crate::headline::conditions;
+use crate::headline::identity::HOSTS;
 use crate::reading::{ReadAlert, Reading, Sourced};
 use crate::request::Request;
 use crate::words::{self, Vocabulary};
 use rustchat_chat::limits;
+use rustchat_chat::push::AlertDetails;
+use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 
 /// These make a number a measurement or a time. Timestamps have `t` and `z`.
@@ -14,6 +17,8 @@ const UNITS: Vocabulary = Vocabulary(
     "% percent ns us µs ms s sec second m min minute h hour d day b byte k kb kib mb mib g gb gib \
     tb tib bps rps c x e am pm t z",
 );
+/// A number after one of these names a part of a host or of a cluster.
+const PARTS: Vocabulary = Vocabulary("port slot bay drive shard partition replica vlan rack unit");
 /// These come and go with the state, as in `db1 is back up`.
 const FILLERS: Vocabulary = Vocabulary("is are was were has have now still back again");
 /// A link with one of these leads to the monitor, and differs within a high-availability pair.
@@ -24,73 +29,118 @@ const TIME_DIGITS: usize = 10;
 /// Sets the details of the alerts that `text` describes. Only paging uses them.
 pub(super) fn add(mut reading: Reading, text: &str, request: &Request) -> Reading {
     if request.calls_people || request.is_dry_run {
-        let description = Description::of(&text[..text.floor_char_boundary(limits::BODY_BYTES)]);
-        reading.alerts.iter_mut().for_each(|alert| description.clone().assign_to(alert));
+        let text = &text[..text.floor_char_boundary(limits::BODY_BYTES)];
+        // Grafana's default text has a line with the current values.
+        let lines = text.lines().filter(|line| !line.starts_with("Value:"));
+        let terms: Vec<_> = lines.flat_map(terms_in).collect();
+        reading.alerts.iter_mut().for_each(|alert| describe(alert, &terms));
     }
     reading
 }
 
-#[derive(Clone, Default)]
-struct Description {
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Name,
+    Word,
+    /// A number that may be a name or a measurement.
+    Number,
+}
+
+struct Term {
+    kind: Kind,
+    /// Without states and fillers.
     words: Vec<String>,
-    /// Those without a unit.
-    numbers: Vec<String>,
 }
 
-impl Description {
-    fn of(text: &str) -> Self {
-        let mut description = Self::default();
-        let mut tokens = tokens(text).peekable();
-        while let Some(token) = tokens.next() {
-            let is_address = token.parse::<IpAddr>().is_ok() || token.parse::<SocketAddr>().is_ok();
-            let (name, value) = match token.split_once(':') {
-                Some(pair) if token.starts_with(char::is_alphabetic) => pair,
-                _ => ("", token),
-            };
-            if is_address {
-                description.words.push(token.to_owned());
-            } else if !is_quantity(value) {
-                description.words.extend(words::split(token));
-            } else {
-                description.words.extend(words::split(name));
-                let has_unit = tokens.next_if(|next| UNITS.has(&next.to_lowercase())).is_some();
-                // The count in `FIRING:2` belongs to the state.
-                let may_be_name = !has_unit && !conditions::is_state(name);
-                if may_be_name && value.len() < TIME_DIGITS && value.parse::<u64>().is_ok() {
-                    description.numbers.push(value.to_owned());
-                }
-            }
-        }
-        description.words.retain(|word| !conditions::is_state(word) && !FILLERS.has(word));
-        description
+impl Term {
+    fn new(kind: Kind, text: &str) -> Self {
+        let mut words = words::split(text);
+        words.retain(|word| !conditions::is_state(word) && !FILLERS.has(word));
+        Self { kind, words }
     }
 
-    fn assign_to(mut self, alert: &mut ReadAlert) {
-        let id = words::split(&alert.id.value);
-        let state = words::split(&alert.state.value);
-        let has_host = alert.details.has_host || id.iter().any(|word| is_host_name(word));
-        self.words.retain(|word| !id.contains(word) && !state.contains(word));
-        // Once the check and its host are known, a number is a measurement.
-        self.numbers.retain(|number| !has_host && !id.contains(number));
-        let all = [&self.words[..], &self.numbers].concat();
-        alert.details.has_host = has_host;
-        alert.details.words = (!all.is_empty()).then(|| hash(&self.words));
-        alert.details.numbers = (!self.numbers.is_empty()).then(|| hash(&self.numbers));
-        alert.description = Sourced::new(&all.join(" "), "the rest of the request");
+    fn text(&self) -> String {
+        self.words.join("-")
     }
 }
 
-/// Splits a text at spaces and punctuation, and leaves out hashes and the queries of links.
-fn tokens(text: &str) -> impl Iterator<Item = &str> {
-    let pieces = text.split_whitespace().filter_map(|piece| match piece.contains("://") {
-        true if MONITOR_PATHS.iter().any(|path| piece.contains(path)) => None,
-        true => piece.split('?').next(),
-        false => Some(piece),
-    });
-    pieces
-        .flat_map(|piece| piece.split(|c| "=;|()[]{}*`\"".contains(c)))
-        .map(|token| token.trim_matches(|c: char| !c.is_alphanumeric() && c != '%'))
-        .filter(|token| !token.is_empty() && !words::is_opaque(token))
+fn terms_in(line: &str) -> Vec<Term> {
+    let tokens: Vec<_> = tokens(line).collect();
+    let token = |index: usize| tokens.get(index).copied().unwrap_or_default();
+    (0..tokens.len())
+        .filter_map(|at| term(token(at.wrapping_sub(1)), token(at), token(at + 1)))
+        .collect()
+}
+
+/// `None` for a measurement, a time or a unit.
+fn term(previous: &str, token: &str, next: &str) -> Option<Term> {
+    if token.parse::<IpAddr>().is_ok() || token.parse::<SocketAddr>().is_ok() {
+        return Some(Term::new(Kind::Name, token));
+    }
+    if words::is_opaque(token) {
+        return Some(Term::new(Kind::Word, token));
+    }
+    let (label, value) = match token.rsplit_once(':') {
+        Some(pair) if token.starts_with(char::is_alphabetic) => pair,
+        _ => (previous, token),
+    };
+    if !is_quantity(value) {
+        let is_unit = is_quantity(previous) && UNITS.has(&token.to_lowercase());
+        let kind = if is_name(token) { Kind::Name } else { Kind::Word };
+        return (!is_unit).then(|| Term::new(kind, token));
+    }
+    let label = label.to_lowercase();
+    let is_integer = value.len() < TIME_DIGITS && value.parse::<u64>().is_ok();
+    let is_host_and_port = value != token && is_name(&label);
+    if is_integer && (PARTS.has(&label) || HOSTS.has(&label) || is_host_and_port) {
+        return Some(Term::new(Kind::Name, &format!("{label} {value}")));
+    }
+    // A plural counts as a unit, as in `1200 messages`. The count in `FIRING:2` is part of the state.
+    let is_plural = next.len() > 3 && next.ends_with('s') && !conditions::is_state(next);
+    let has_unit = is_plural || UNITS.has(&next.to_lowercase());
+    let is_count = matches!(label.as_str(), "firing" | "resolved") && value != token;
+    if is_integer && !has_unit && !is_count {
+        return Some(Term::new(Kind::Number, token));
+    }
+    is_host_and_port.then(|| Term::new(Kind::Name, &label))
+}
+
+fn describe(alert: &mut ReadAlert, terms: &[Term]) {
+    let id = words::split(&alert.id.value);
+    let state = words::split(&alert.state.value);
+    let has_specific_id = alert.details.has_specific_id || id.iter().any(|it| is_host_name(it));
+    let is_kept = |term: &&Term| {
+        // Once the check and its host are known, a number is most likely a measurement.
+        !(has_specific_id && term.kind == Kind::Number)
+            && term.words.iter().any(|word| !id.contains(word) && !state.contains(word))
+    };
+    let kept = || terms.iter().filter(is_kept);
+    let hashes = |of_names: bool| {
+        let chosen = kept().filter(|term| (term.kind == Kind::Name) == of_names);
+        Vec::from_iter(chosen.map(|term| hash(&term.words) as u32).collect::<BTreeSet<_>>())
+    };
+    let all: Vec<_> = kept().map(Term::text).collect();
+    alert.details = AlertDetails {
+        digest: (!all.is_empty()).then(|| hash(&all)),
+        names: hashes(true),
+        words: hashes(false),
+        has_specific_id,
+    };
+    alert.description = Sourced::new(&all.join(" "), "the rest of the request");
+}
+
+/// Splits a line at spaces and punctuation, and leaves out links to the monitor.
+fn tokens(line: &str) -> impl Iterator<Item = &str> {
+    line.split_whitespace()
+        .filter(|it| !(it.contains("://") && MONITOR_PATHS.iter().any(|path| it.contains(path))))
+        .flat_map(|piece| piece.split(|c| "=;|?&()[]{}*`\"".contains(c)))
+        .map(|token| token.trim_matches(|c: char| !c.is_alphanumeric() && !"%/".contains(c)))
+        .filter(|token| !token.is_empty())
+}
+
+/// Accepts `db1`, `web-3`, `shop.example` and `/var`.
+fn is_name(token: &str) -> bool {
+    token.starts_with('/') || token.contains(|c: char| c.is_numeric() || c == '.')
 }
 
 /// Whether the token has only digits, punctuation and units, as in `97%`, `1h12m` and `09:14`.

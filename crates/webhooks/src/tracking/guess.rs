@@ -128,7 +128,7 @@ fn identify(
         return reading;
     }
     for alert in &mut reading.alerts {
-        alert.details.has_host |= basis == Basis::TitleAndHost;
+        alert.details.has_specific_id |= basis != Basis::Title;
     }
     details::add(reading, &join([wording, other_fields], "\n"), request)
 }

@@ -35,7 +35,7 @@ pub(super) fn by_host(mut reading: Reading, text: &str) -> Reading {
     }
     let id = Sourced::joined(&[whole.id.clone(), Sourced::new(&places.join(", "), "the text")]);
     let mut own = ReadAlert { hash: combine([whole.hash, hash(&places)]), id, ..whole.clone() };
-    own.details.has_host = true;
+    own.details.has_specific_id = true;
     // The text that began the alert may have named no host, or counted its alerts.
     reading.alerts.retain(|whole| whole.is_resolved);
     reading.alerts.insert(0, own);

@@ -46,6 +46,7 @@ conversion!(enum Occasion = pb::push_report::Occasion {
     Unread { conversation: _, upto: _ } = Unread(pb::UnreadUpto),
     Unanswered { conversation: _, seq: _ } = Unanswered(pb::UrgentRef),
     Withdrawn { conversation: _, seq: _ } = Withdrawn(pb::UrgentRef),
+    Caution { conversation: _, seq: _ } = Caution(pb::UrgentRef),
 });
 conversion!(enum Status = pb::push_report::Status {
     Skipped {} = Skipped(pb::PushFlag),
@@ -128,12 +129,12 @@ conversion!(numbers Reach, "reach" {
 });
 conversion!(struct DrillResult = pb::DrillResult { at_ms, reach: _, was_pushed });
 conversion!(struct QueuedPush = pb::QueuedPushRow { kind: _, conversation: _, seq: _ });
-conversion!(numbers QueuedKind, "kind of queued push" { Unanswered = 0, Withdrawn = 1 });
+conversion!(numbers QueuedKind, "kind of queued push" { Unanswered = 0, Withdrawn = 1, Caution = 2 });
 conversion!(struct AlertReport = pb::AlertReport { alerts: _, group, omitted: _, details: _, unlisted: _ });
-conversion!(struct AlertDetails = pb::AlertDetails { words, numbers, has_host });
+conversion!(struct AlertDetails = pb::AlertDetails { digest, names, words, has_specific_id });
 conversion!(struct Unlisted = pb::UnlistedAlerts { id, count, kind: _ });
 conversion!(numbers UnlistedKind, "kind of unlisted alerts" { Counted = 0, Truncated = 1, TruncatedRecovery = 2 });
-conversion!(struct Tally = pb::TallyRow { count, paged_ms, has_changed });
+conversion!(struct Tally = pb::TallyRow { count, paged_ms });
 conversion!(numbers Omitted, "state of omitted alerts" { Unchanged = 0, Unknown = 1, Resolved = 2, ResolvedIfUnmatched = 3 });
 conversion!(struct AlertFields = pb::AlertFields { id, state, title, resolved });
 conversion!(struct FiringAlert = pb::FiringAlertRow { id, group, seq: _, number, page: _, details: unless_default, tally: _ });

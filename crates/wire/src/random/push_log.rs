@@ -60,12 +60,13 @@ fn report(rng: &mut StdRng) -> Report {
         Occasion::Test { at_ms: rng.random() },
         Occasion::Unread { conversation: conversation(rng), upto: seq(rng) },
         Occasion::Unanswered { conversation: conversation(rng), seq: seq(rng) },
+        Occasion::Caution { conversation: conversation(rng), seq: seq(rng) },
         Occasion::Withdrawn { conversation: conversation(rng), seq: seq(rng) },
     ];
     Report {
         device: device(rng),
         since_ms: rng.random(),
-        occasion: occasions[rng.random_range(0..5)],
+        occasion: occasions[rng.random_range(0..occasions.len())],
         status: [Skipped, Accepted, Shown, Rejected(rng.random()), Gone, Delayed, Confirmed]
             [rng.random_range(0..7)],
     }
@@ -146,7 +147,8 @@ pub(super) fn subscription(rng: &mut StdRng) -> Subscription {
         rejection,
         is_delayed: rng.random(),
         queued: list(rng, 0, |rng| QueuedPush {
-            kind: if rng.random() { QueuedKind::Unanswered } else { QueuedKind::Withdrawn },
+            kind: [QueuedKind::Unanswered, QueuedKind::Withdrawn, QueuedKind::Caution]
+                [rng.random_range(0..3)],
             conversation: conversation(rng),
             seq: seq(rng),
         }),
@@ -228,9 +230,10 @@ pub(super) fn alert_report(rng: &mut StdRng) -> AlertReport {
 
 fn alert_details(rng: &mut StdRng) -> AlertDetails {
     AlertDetails {
-        words: some(rng, |rng| rng.random()),
-        numbers: some(rng, |rng| rng.random()),
-        has_host: rng.random(),
+        digest: some(rng, |rng| rng.random()),
+        names: list(rng, 0, |rng| rng.random()),
+        words: list(rng, 0, |rng| rng.random()),
+        has_specific_id: rng.random(),
     }
 }
 
@@ -248,11 +251,7 @@ pub(super) fn firing(rng: &mut StdRng) -> FiringAlert {
         number: rng.random(),
         page: some(rng, seq),
         details: alert_details(rng),
-        tally: some(rng, |rng| Tally {
-            count: rng.random(),
-            paged_ms: rng.random(),
-            has_changed: rng.random(),
-        }),
+        tally: some(rng, |rng| Tally { count: rng.random(), paged_ms: rng.random() }),
     }
 }
 

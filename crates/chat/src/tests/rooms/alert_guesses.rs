@@ -4,10 +4,13 @@ use super::World;
 use super::alerts::{paging, report};
 use super::push::subscribed;
 use super::rules::{BOB, CAROL, OPS};
+use crate::command::Attribute;
 use crate::limits;
 use crate::push::Alert::{self, Firing, Resolved};
 use crate::push::UnlistedKind::{self, Counted, Truncated, TruncatedRecovery};
-use crate::push::{AlertDetails, AlertReport, Caution, HookCalls, Omitted, Status, Unlisted};
+use crate::push::{
+    AlertDetails, AlertReport, Caution, HookCalls, Occasion, Omitted, Status, Unlisted,
+};
 use crate::scripts::{device, seeds};
 use rand::Rng;
 use std::collections::BTreeSet;
@@ -17,12 +20,24 @@ fn unlisted(kind: UnlistedKind, count: u64) -> AlertReport {
     AlertReport { unlisted, ..report(1, &[Firing(1)], Omitted::Unchanged) }
 }
 
-fn words(hash: u64) -> AlertDetails {
-    AlertDetails { words: Some(hash), ..AlertDetails::default() }
+/// Each character is a term: a digit is a name, and a letter is a word. `!` marks a specific ID.
+fn details(terms: &str) -> AlertDetails {
+    let of = |kind: fn(&u8) -> bool| terms.bytes().filter(kind).map(u32::from).collect();
+    AlertDetails {
+        digest: terms.bytes().map(u64::from).reduce(|all, next| all << 8 | next),
+        names: of(u8::is_ascii_digit),
+        words: of(u8::is_ascii_alphabetic),
+        has_specific_id: terms.contains('!'),
+    }
 }
 
-fn described(state: fn(u64) -> Alert, details: AlertDetails) -> AlertReport {
-    AlertReport { details: vec![details], ..report(1, &[state(1)], Omitted::Unchanged) }
+fn described(state: fn(u64) -> Alert, terms: &str) -> AlertReport {
+    AlertReport { details: vec![details(terms)], ..report(1, &[state(1)], Omitted::Unchanged) }
+}
+
+/// A counted group whose text lists these hosts.
+fn listing(hosts: &str) -> AlertReport {
+    AlertReport { details: vec![details(hosts)], ..unlisted(Counted, hosts.len() as u64) }
 }
 
 impl World {
@@ -53,7 +68,7 @@ fn a_copy_with_unlisted_alerts_pages_once_anybody_has_responded() {
             assert!(world.reposts(&report, posted_ms, 1));
             assert_eq!(world.after(report.clone()), (1, None));
             assert!(!world.reposts(&report, posted_ms, 1));
-            world.after(described(Resolved, AlertDetails::default()));
+            world.after(described(Resolved, ""));
             assert_eq!(world.state.open_urgent().count(), 0);
             world.set_pager(HookCalls { urgent: false, ..paging(&[BOB]) });
             assert!(!world.reposts(&report, posted_ms, 600_000));
@@ -90,70 +105,110 @@ fn a_truncated_group_pages_whenever_it_fires_or_grows() {
     assert_eq!(world.after(unlisted(TruncatedRecovery, 2)), (3, Some(Caution::StillPaging)));
     assert_eq!(world.after(unlisted(TruncatedRecovery, 3)), (4, None));
     let complete = report(1, &[Resolved(2)], Omitted::Unknown);
-    assert_eq!(world.after(complete), (4, Some(Caution::StillPaging)));
+    assert_eq!(world.after(complete), (0, Some(Caution::GuessedRecovery)));
 }
 
 #[test]
-fn the_recovery_of_a_counted_group_ends_the_pages_of_its_earlier_states() {
+fn counted_groups_with_one_title_grow_shrink_and_end_separately() {
     let mut world = subscribed().with_pager(&[BOB]);
-    for count in [1, 2] {
-        world.after(AlertReport { details: vec![words(count)], ..unlisted(Counted, count) });
-    }
-    assert_eq!(world.after(described(Resolved, words(2))), (0, Some(Caution::GuessedRecovery)));
+    let pages = ["1", "123", "9", "23"].map(|hosts| world.after(listing(hosts)).0);
+    assert_eq!(pages, [1, 2, 3, 3]);
+    assert_eq!(["3", "9"].map(|it| world.after(described(Resolved, it))), [(1, None), (0, None)]);
 }
 
 #[test]
-fn alerts_with_one_title_fire_and_end_by_their_details() {
+fn a_lower_count_pages_after_a_recovery_with_another_title() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    world.after(unlisted(Counted, 4));
+    world.say(BOB, OPS, "ack").unwrap();
+    world.after(report(7, &[Resolved(7)], Omitted::Resolved));
+    assert_eq!(world.after(unlisted(Counted, 2)), (1, None));
+}
+
+#[test]
+fn alerts_with_one_title_fire_and_end_by_their_hosts() {
     seeds(20, |rng| {
         let mut world = subscribed().with_pager(&[BOB]);
-        let count = unlisted(Counted, 1).unlisted.filter(|_| rng.random());
+        let is_counted: bool = rng.random();
         let mut firing = BTreeSet::new();
         for _ in 0..100 {
-            let numbers = Some(rng.random_range(0..2));
-            let details = AlertDetails { numbers, ..words(rng.random_range(0..3)) };
-            let report = if rng.random() && firing.remove(&details) {
-                described(Resolved, details)
+            let host = rng.random_range(0..6).to_string();
+            let report = if rng.random() {
+                firing.remove(&host);
+                described(Resolved, &format!("{host}z"))
             } else {
-                firing.insert(details);
-                AlertReport { unlisted: count, ..described(Firing, details) }
+                firing.insert(host.clone());
+                if is_counted { listing(&host) } else { described(Firing, &host) }
             };
-            assert_eq!(world.after(report), (firing.len(), None));
+            let (pages, caution) = world.after(report);
+            assert_eq!(pages, firing.len());
+            assert!(caution <= Some(Caution::StillPaging));
         }
     });
 }
 
 #[test]
-fn a_recovery_with_other_details_ends_a_page_only_if_it_is_likely_to_match() {
-    let on_host = |hash| AlertDetails { has_host: true, ..words(hash) };
-    let measured = |number| AlertDetails { numbers: Some(number), ..words(1) };
-    let none = AlertDetails::default();
+fn a_recovery_with_other_details_ends_the_pages_that_match_best() {
     let guessed = Some(Caution::GuessedRecovery);
+    let continues = Some(Caution::StillPaging);
     for (firing, recovery, expected) in [
-        (vec![words(1)], none, (0, None)),
-        (vec![on_host(1)], on_host(9), (0, None)),
-        (vec![words(1)], words(9), (0, guessed)),
-        (vec![words(1), words(2)], none, (0, guessed)),
-        (vec![on_host(1), on_host(2)], on_host(9), (0, guessed)),
-        (vec![measured(1), measured(2), words(2)], measured(9), (1, guessed)),
-        (vec![words(1), words(2)], words(9), (2, Some(Caution::StillPaging))),
+        ("a", "", (0, None)),
+        ("a!", "az!", (0, None)),
+        ("a!", "z!", (0, guessed)),
+        ("a", "z", (0, guessed)),
+        ("a b", "", (0, guessed)),
+        ("a! b!", "z!", (0, guessed)),
+        ("ac bc", "az", (1, guessed)),
+        ("a ab", "a", (1, continues)),
+        ("1a!", "2a!", (1, continues)),
     ] {
         let mut world = subscribed().with_pager(&[BOB]);
-        for details in &firing {
-            world.after(described(Firing, *details));
+        for terms in firing.split(' ') {
+            world.after(described(Firing, terms));
         }
-        assert_eq!(world.after(described(Resolved, recovery)), expected, "{firing:?} {recovery:?}");
+        assert_eq!(world.after(described(Resolved, recovery)), expected, "{firing}, {recovery}");
     }
 }
 
 #[test]
 fn the_recovery_of_a_whole_group_spares_alerts_with_other_details() {
     let mut world = subscribed().with_pager(&[BOB]);
-    let mut send = |alert, hash, omitted| {
-        world.after(AlertReport { details: vec![words(hash)], ..report(1, &[alert], omitted) })
+    let mut send = |alert, host: u64, omitted| {
+        let details = vec![details(&host.to_string())];
+        world.after(AlertReport { details, ..report(1, &[alert], omitted) })
     };
     assert_eq!([1, 2].map(|id| send(Firing(id), id, Omitted::Unchanged).0), [1, 2]);
     assert_eq!(
-        [1, 2].map(|hash| send(Resolved(9), hash, Omitted::Resolved)),
+        [1, 2].map(|host| send(Resolved(9), host, Omitted::Resolved)),
         [(1, None), (0, None)]
     );
+}
+
+#[test]
+fn cautions_share_one_push_that_a_mute_does_not_stop() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    world.ask(BOB, Attribute::Mute { conversation: OPS, until_ms: limits::FOREVER_MS }).unwrap();
+    for _ in 0..3 {
+        world.after(described(Firing, "a"));
+        let seq = world.last();
+        world.after(described(Resolved, "z"));
+        assert_eq!(world.occasions(2), [Occasion::Caution { conversation: OPS, seq }]);
+    }
+    world.report(2, Status::Accepted);
+    assert_eq!(world.occasions(2), []);
+}
+
+#[test]
+fn the_room_is_told_when_only_forgotten_alerts_still_page() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    let long = AlertDetails { words: (0..).take(limits::ALERT_TERMS).collect(), ..details("a") };
+    let count = limits::FIRING_TERMS / limits::ALERT_TERMS + 1;
+    let mut send = |state: fn(u64) -> Alert| {
+        let alerts = Vec::from_iter((0..).take(count).map(state));
+        world.after(AlertReport {
+            details: vec![long.clone(); count],
+            ..report(1, &alerts, Omitted::Unchanged)
+        })
+    };
+    assert_eq!([send(Firing), send(Resolved)], [(1, None), (1, Some(Caution::StillPaging))]);
 }

@@ -5,8 +5,8 @@ use crate::push::job::Priority;
 use crate::push::lane::WIDTH;
 use crate::push::takeover::servers_before;
 use rand::Rng;
-use rustchat_chat::ids::NodeId;
-use rustchat_chat::push::{Due, Status};
+use rustchat_chat::ids::{ConversationId, NodeId, Seq};
+use rustchat_chat::push::{Due, Occasion, Status};
 use rustchat_chat::scripts::seeds;
 use rustchat_net::push::Answer;
 use std::time::Duration;
@@ -186,6 +186,17 @@ fn a_storm_is_paced_and_its_last_page_is_sent_by_a_server_that_can() {
         world.run(45, service);
         assert!(world.accepted.contains_key(&10));
     }
+}
+
+#[test]
+fn a_storm_of_cautions_is_neither_a_flood_nor_postponed() {
+    let mut world = World::new();
+    for seq in (1..=100).map(Seq) {
+        let occasion = Occasion::Caution { conversation: ConversationId(1), seq };
+        world.set(10..11, Some(Due { occasion, ..unread(0, 0) }));
+        world.run(1, |_| (0, ACCEPTED));
+    }
+    assert_eq!(world.requests.len(), 3);
 }
 
 #[test]

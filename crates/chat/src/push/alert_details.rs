@@ -1,0 +1,53 @@
+//! The description of an alert whose ID is only a title or a rule. It tells apart the alerts that
+//! share that ID, but a recovery need not repeat it.
+
+/// The hashed terms of a description. Both lists are sorted.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AlertDetails {
+    /// A hash of all terms in their order. `None` if the description adds nothing to the ID.
+    pub digest: Option<u64>,
+    /// The terms that look like hosts, addresses or paths.
+    pub names: Vec<u32>,
+    pub words: Vec<u32>,
+    /// The ID names a host or a rule, so different alerts rarely share it.
+    pub has_specific_id: bool,
+}
+
+fn shared(one: &[u32], other: &[u32]) -> usize {
+    one.iter().filter(|term| other.binary_search(term).is_ok()).count()
+}
+
+impl AlertDetails {
+    pub(super) const NONE: &Self =
+        &Self { digest: None, names: Vec::new(), words: Vec::new(), has_specific_id: false };
+
+    pub const fn terms(&self) -> usize {
+        self.names.len() + self.words.len()
+    }
+
+    /// Keeps at most `limit` terms. The digest stands in for the others, so that the description is
+    /// not taken for a part of another one.
+    pub fn truncate(&mut self, limit: usize) {
+        if self.terms() > limit {
+            let kept = limit.saturating_sub(1);
+            self.names.truncate(kept);
+            self.words.truncate(kept.saturating_sub(self.names.len()));
+            self.words.extend(self.digest.map(|digest| (digest >> 32) as u32));
+            self.words.sort_unstable();
+        }
+    }
+
+    /// The numbers of shared names and of shared words. A greater pair is a better match.
+    pub(super) fn overlap(&self, other: &Self) -> (usize, usize) {
+        (shared(&self.names, &other.names), shared(&self.words, &other.words))
+    }
+
+    pub(super) fn is_part_of(&self, other: &Self) -> bool {
+        self.overlap(other) == (self.names.len(), self.words.len())
+    }
+
+    /// Whether both have names, but none in common.
+    pub(super) fn contradicts(&self, other: &Self) -> bool {
+        !self.names.is_empty() && !other.names.is_empty() && shared(&self.names, &other.names) == 0
+    }
+}
