@@ -521,3 +521,18 @@ fn a_warning_precedes_its_messages_and_is_shown_once_below_them() {
     assert_eq!(screen.matches("bob is disabled").count(), 1, "{screen}");
     assert!(screen.find("second").unwrap() < screen.find("disabled").unwrap(), "{screen}");
 }
+
+#[test]
+fn a_warning_is_shown_to_a_user_who_has_scrolled_up() {
+    let mut b = Bench::new(80, 24, 0);
+    b.keys("ctrl+n");
+    for number in 1..=100 {
+        b.queue(1, number, "text");
+        b.commit(1, number, number);
+    }
+    b.screen();
+    b.keys("pgup pgup");
+    b.tell(ClientEvent::Warning("your push subscription has ended".into()));
+    let screen = b.screen();
+    assert_eq!(screen.matches("subscription has ended").count(), 1, "{screen}");
+}

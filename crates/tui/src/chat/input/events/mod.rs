@@ -61,6 +61,10 @@ fn on_warning(model: &mut Model, text: String) {
     if !chat.notices.iter().any(|it| it.at_ms == model.now_ms && it.parts.contains(&text)) {
         notice(chat, model.now_ms, &text, false);
     }
+    // The user may not be looking at the end of the conversation, for example just after a login.
+    if chat.own.pending.is_empty() {
+        model.show_error(text);
+    }
 }
 
 fn on_connection(model: &mut Model, connection: Connection) {
