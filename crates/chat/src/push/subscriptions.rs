@@ -8,7 +8,7 @@ use crate::push::command::{PushCommand, Report, Status};
 use crate::push::occasion::Occasion;
 use crate::push::responses::Responder;
 use crate::push::subscription::{Endpoint, Pushed, Subscription};
-use crate::push::unreached::PagingWarning;
+use crate::push::unreached::{Cause, PagingWarning};
 use crate::push::urgent::set_once;
 use crate::refusal::Refusal;
 use crate::rows::{Device, User};
@@ -119,7 +119,15 @@ impl State {
         Ok(())
     }
 
-    pub fn has_lost_push(&self, user: UserId) -> bool {
+    /// The warning for a user who has turned push on, but whom it does not reach.
+    pub fn login_warning(&self, user: UserId) -> Option<PagingWarning> {
+        match self.push_problem(user)? {
+            Cause::PushRejected => Some(PagingWarning::PushRejected),
+            _ => self.has_lost_push(user).then_some(PagingWarning::PushLost),
+        }
+    }
+
+    fn has_lost_push(&self, user: UserId) -> bool {
         self.user(user).is_some_and(|user| user.profile.has_lost_push)
     }
 

@@ -106,6 +106,8 @@ pub enum PagingWarning {
     SubscriptionEnded,
     /// See [`crate::rows::Profile::has_lost_push`].
     PushLost,
+    /// The push services reject all of the user's subscriptions.
+    PushRejected,
     /// The name for which a team's new members were rejected.
     InvalidMember(String),
 }
@@ -153,7 +155,11 @@ impl fmt::Display for PagingWarning {
             }
             Self::PushLost => f.write_str(
                 "your push subscription has ended, so pages do not reach your phone: turn push on \
-                 again, or run `rustchat ntfy subscribe`",
+                 again, in a browser or with ntfy",
+            ),
+            Self::PushRejected => f.write_str(
+                "your push service rejects notifications, so pages do not reach your phone: \
+                 subscribe again, and send a test",
             ),
             Self::SubscriptionEnded => f.write_str(
                 "a device that you logged out received your push notifications: to be paged, turn \

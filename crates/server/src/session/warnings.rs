@@ -48,8 +48,8 @@ impl Session {
     }
 
     pub(super) fn warn_of_lost_push(&mut self, user: UserId) {
-        if self.context.state.read(|r| r.state.has_lost_push(user)) {
-            self.warn_about_paging(&PagingWarning::PushLost);
+        if let Some(warning) = self.context.state.read(|r| r.state.login_warning(user)) {
+            self.warn_about_paging(&warning);
         }
     }
 

@@ -8,7 +8,9 @@ use crate::command::{
 };
 use crate::ids::{ChangeId, ConversationId, Format, Seq};
 use crate::limits;
-use crate::push::{Endpoint, HookCalls, Occasion, PushCommand, PushKind, Report, Secret, Status};
+use crate::push::{
+    Endpoint, HookCalls, Occasion, PagingWarning, PushCommand, PushKind, Report, Secret, Status,
+};
 use crate::refusal::Refusal;
 use crate::rows::{Notify, RoomRole};
 use crate::scripts::{device, user};
@@ -224,13 +226,16 @@ fn format_6_has_no_push_and_reads_the_marker_as_text() {
 fn a_subscription_that_someone_else_ends_is_lost_until_the_user_subscribes_again() {
     let mut world = subscribed();
     world.administer(BOB, UserAction::SetOperator(true));
-    assert!(!world.state.has_lost_push(user(BOB)));
+    assert_eq!(world.state.login_warning(user(BOB)), None);
     world.says("@bob hello");
+    world.report(2, Status::Rejected(403));
+    assert_eq!(world.state.login_warning(user(BOB)), Some(PagingWarning::PushRejected));
+    world.says("@bob hello again");
     world.report(2, Status::Gone);
-    assert!(world.state.has_lost_push(user(BOB)));
+    assert_eq!(world.state.login_warning(user(BOB)), Some(PagingWarning::PushLost));
     world.ask(BOB, topic("new")).unwrap();
-    assert!(!world.state.has_lost_push(user(BOB)));
+    assert_eq!(world.state.login_warning(user(BOB)), None);
     world.administer(BOB, UserAction::Disable);
     world.administer(BOB, UserAction::Enable);
-    assert!(world.state.has_lost_push(user(BOB)));
+    assert_eq!(world.state.login_warning(user(BOB)), Some(PagingWarning::PushLost));
 }
