@@ -104,6 +104,12 @@ pub struct FiringAlert {
 }
 
 impl FiringAlert {
+    /// Two urgent messages with the same cause are about the same alert, so one `ack` may stand for
+    /// either. Each page for unlisted alerts may be about another one.
+    pub(super) fn cause(&self) -> u64 {
+        self.id ^ self.details.digest.unwrap_or(0) ^ self.tally.map_or(0, |_| self.seq.0)
+    }
+
     pub(crate) const fn key(&self) -> AlertKey {
         AlertKey { id: self.id, digest: self.details.digest }
     }

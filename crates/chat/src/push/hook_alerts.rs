@@ -114,18 +114,14 @@ impl State {
         let mut line =
             if report.firing().is_empty() { String::new() } else { self.mention_line(&calls) };
         let mut page = None;
-        if let Some(&AlertKey { id: cause, .. }) = plan.paging.first() {
+        if !plan.paging.is_empty() {
             let audience = self.hook_audience(bot, room, &calls, self.meta.last_at_ms);
             let people: BTreeSet<_> =
                 audience.people.iter().chain(&audience.owners).copied().collect();
             let owners =
                 self.mention_line(&HookCalls { people: audience.owners, ..HookCalls::default() });
             line = Urgency::Urgent.mark(format!("{line} {owners}").trim());
-            page = Some(Urgent {
-                cause,
-                excluded: audience.excluded,
-                ..self.new_urgent(room, people)
-            });
+            page = Some(Urgent { excluded: audience.excluded, ..self.new_urgent(room, people) });
         }
         // Only the webhook's settings make a message urgent, whatever its text says.
         let with_labels = |body: &Body| {
@@ -150,6 +146,7 @@ impl State {
             page.message = message;
             self.merge_if_crowded(changes, bot, &mut page);
             let alerts = tracked(&plan.paging, &report, &page);
+            page.cause = alerts.first().map_or(0, FiringAlert::cause);
             self.insert_urgent(changes, page);
             self.track(changes, hook, alerts);
         }

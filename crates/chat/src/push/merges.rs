@@ -63,7 +63,8 @@ impl State {
     /// The record with which the message of a merged alert continues the paging of `page`.
     fn reopened(&self, page: &Urgent, alert: &FiringAlert, merged: u64) -> Urgent {
         let message = MessageId { number: alert.number, ..page.message };
-        let mut new = Urgent { seq: alert.seq, message, merged, cause: alert.id, ..page.clone() };
+        let mut new =
+            Urgent { seq: alert.seq, message, merged, cause: alert.cause(), ..page.clone() };
         let earlier = self.urgent(page.conversation, alert.seq);
         for recipient in &mut new.recipients {
             if let Some(before) = earlier.and_then(|it| it.recipient(recipient.user)) {

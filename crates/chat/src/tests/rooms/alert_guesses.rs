@@ -212,3 +212,16 @@ fn the_room_is_told_when_only_forgotten_alerts_still_page() {
     };
     assert_eq!([send(Firing), send(Resolved)], [(1, None), (1, Some(Caution::StillPaging))]);
 }
+
+#[test]
+fn a_late_ack_does_not_silence_another_alert_with_the_same_title() {
+    let hosts = ["1", "2"].map(|host| described(Firing, host));
+    for [first, second] in [hosts, [3, 3].map(|count| unlisted(Truncated, count))] {
+        let mut world = subscribed().with_pager(&[BOB]);
+        world.after(first);
+        world.say(BOB, OPS, "ack").unwrap();
+        world.after(second);
+        world.say(BOB, OPS, "ack").unwrap();
+        assert_eq!(world.rings(2), 1);
+    }
+}
