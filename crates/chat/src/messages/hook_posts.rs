@@ -25,6 +25,11 @@ impl State {
         valid.filter_map(|row| Some((row, row.hook()?)))
     }
 
+    pub(crate) fn hooks_in(&self, room: ConversationId) -> Vec<DeviceId> {
+        let all = (room, DeviceId([0; 16]))..=(room, DeviceId([u8::MAX; 16]));
+        self.room_hooks.range(all).map(|(_, hook)| *hook).collect()
+    }
+
     /// The room into which the hook with this token may post now.
     pub fn hook_room(&self, id: DeviceId, token_hash: [u8; 32]) -> Result<ConversationId, Refusal> {
         // `blake3::Hash` compares in constant time.

@@ -212,6 +212,25 @@ impl State {
         self.follow_alerts(changes, hook, &pages, Some(message));
     }
 
+    /// Drops the terms of alerts whose message is deleted or has expired, since short hashes would
+    /// reveal its words. A recovery with the same description still matches by its digest.
+    pub(crate) fn erase_terms(
+        &mut self,
+        changes: &mut Changes,
+        hook: DeviceId,
+        is_removed: impl Fn(&FiringAlert) -> bool,
+    ) {
+        let is_affected = |alert: &FiringAlert| alert.details.terms() > 1 && is_removed(alert);
+        if self.firing(hook).iter().any(is_affected) {
+            self.edit_firing(changes, hook, |firing| {
+                firing
+                    .iter_mut()
+                    .filter(|it| is_affected(it))
+                    .for_each(|it| it.details.truncate(1));
+            });
+        }
+    }
+
     /// Ends a message that somebody has taken or cancelled. If it was merged into a later one in the
     /// meantime, that one stops paging for it.
     pub(crate) fn stop_paging(&mut self, changes: &mut Changes, id: ConversationId, seq: Seq) {

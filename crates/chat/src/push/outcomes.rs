@@ -153,6 +153,10 @@ impl State {
         message: MessageId,
     ) {
         self.detach_alerts(changes, id, message);
+        // A counted group has the description of its latest message.
+        self.erase_terms(changes, message.device, |alert| {
+            alert.number == message.number || alert.tally.is_some() && alert.number < message.number
+        });
         let Some(urgent) = self.urgent_seq(id, message).and_then(|seq| self.urgent(id, seq)) else {
             return;
         };

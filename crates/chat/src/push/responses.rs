@@ -88,7 +88,7 @@ impl State {
         let by = Responder { user: run.sender, device: run.device, conversation: run.conversation };
         let has_urgent = self.all_urgent_in(by.conversation).next().is_some();
         for body in &mut run.bodies {
-            if has_urgent || body.metadata().response.is_some() {
+            if has_urgent || body.kind == BodyKind::Deletion || body.metadata().response.is_some() {
                 let acknowledgements = self.follow_body(changes, by, body);
                 body.edit_metadata(|metadata| {
                     metadata.response = None;

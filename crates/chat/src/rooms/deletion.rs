@@ -3,7 +3,7 @@
 
 use crate::changes::Changes;
 use crate::feature::Feature;
-use crate::ids::{ChangeId, ConversationId, DeviceId};
+use crate::ids::{ChangeId, ConversationId};
 use crate::limits;
 use crate::links::{LinkFeatures, RoomUpdate, SharedSettings};
 use crate::refusal::Refusal;
@@ -51,8 +51,7 @@ impl State {
         }
         let present = room.members().iter().filter(|member| member.role.is_present());
         let present: Vec<_> = present.cloned().collect();
-        let hooks = self.room_hooks.range((id, DeviceId([0; 16]))..=(id, DeviceId([u8::MAX; 16])));
-        for hook in hooks.map(|(_, hook)| *hook).collect::<Vec<_>>() {
+        for hook in self.hooks_in(id) {
             self.revoke(changes, hook);
         }
         let author = Author { user: None, change: ChangeId::default() };

@@ -174,6 +174,9 @@ impl State {
     fn adjust_history(&mut self, changes: &mut Changes, change: &HistoryAdjustment) {
         let id = change.conversation;
         let upto = change.remove_upto.min(self.last_seq(id).unwrap_or_default());
+        for hook in self.hooks_in(id) {
+            self.erase_terms(changes, hook, |alert| alert.seq <= upto);
+        }
         let space = if let Some(room) = self.rooms.get_mut(&id) {
             changes.rooms.insert(id);
             if upto > room.row.space.removed_upto {

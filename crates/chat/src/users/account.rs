@@ -93,6 +93,7 @@ impl State {
     /// Invalidates the device's token and its sessions.
     pub(crate) fn revoke(&mut self, changes: &mut Changes, device: DeviceId) {
         self.end_session(changes, device);
+        self.erase_terms(changes, device, |_| true);
         if self.subscription(device).is_some() {
             self.set_subscription(changes, device, None);
         }

@@ -3,9 +3,10 @@
 use super::World;
 use super::alerts::{paging, report};
 use super::push::subscribed;
-use super::rules::{BOB, CAROL, OPS};
+use super::rules::{ALICE, BOB, CAROL, OPS};
 use crate::command::Attribute;
 use crate::limits;
+use crate::messages::Body;
 use crate::push::Alert::{self, Firing, Resolved};
 use crate::push::UnlistedKind::{self, Counted, Truncated, TruncatedRecovery};
 use crate::push::{
@@ -224,4 +225,19 @@ fn a_late_ack_does_not_silence_another_alert_with_the_same_title() {
         world.say(BOB, OPS, "ack").unwrap();
         assert_eq!(world.rings(2), 1);
     }
+}
+
+#[test]
+fn the_terms_of_an_alert_do_not_outlive_its_message() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    let [expired, deleted, _] = ["1a", "2b", "3c"].map(|terms| {
+        world.after(described(Firing, terms));
+        world.newest_open()
+    });
+    world.tell(ALICE, Body::deletion(deleted.message));
+    world.cut(expired.seq);
+    let firing = &world.state.device(device(99)).unwrap().row.token.as_ref().unwrap().firing;
+    let terms = firing.iter().flat_map(|it| it.details.names.iter().chain(&it.details.words));
+    let readable = terms.filter_map(|it| char::from_u32(*it)).filter(char::is_ascii_alphanumeric);
+    assert_eq!(readable.collect::<String>(), "3c");
 }
