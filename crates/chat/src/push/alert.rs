@@ -101,6 +101,8 @@ pub struct FiringAlert {
     pub details: AlertDetails,
     /// Set if it stands for [`Unlisted`] alerts.
     pub tally: Option<Tally>,
+    /// It was repeated with other measurements, which may have been the name of a second alert.
+    pub has_varied: bool,
 }
 
 impl FiringAlert {

@@ -9,6 +9,8 @@ pub struct AlertDetails {
     /// The terms that look like hosts, addresses or paths.
     pub names: Vec<u32>,
     pub words: Vec<u32>,
+    /// A hash of the numbers that are not among the terms, because they look like measurements.
+    pub measurements: Option<u64>,
     /// The ID names a host or a rule, so different alerts rarely share it.
     pub has_specific_id: bool,
 }
@@ -18,8 +20,13 @@ fn shared(one: &[u32], other: &[u32]) -> usize {
 }
 
 impl AlertDetails {
-    pub(super) const NONE: &Self =
-        &Self { digest: None, names: Vec::new(), words: Vec::new(), has_specific_id: false };
+    pub(super) const NONE: &Self = &Self {
+        digest: None,
+        names: Vec::new(),
+        words: Vec::new(),
+        measurements: None,
+        has_specific_id: false,
+    };
 
     pub const fn terms(&self) -> usize {
         self.names.len() + self.words.len()

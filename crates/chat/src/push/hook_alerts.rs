@@ -28,6 +28,7 @@ fn tracked(keys: &BTreeSet<AlertKey>, report: &AlertReport, page: &Urgent) -> Ve
             number: page.message.number,
             page: Some(page.seq),
             details: details.clone(),
+            has_varied: false,
             tally: unlisted.map(|it| Tally { count: it.count, paged_ms: page.at_ms }),
         }
     });
@@ -104,6 +105,7 @@ impl State {
         let caution = self.draft_caution(hook, room, report.group, &plan);
         self.resolve_format_7_alert(changes, room, post);
         self.resolve_alerts(changes, hook, report.group, &plan.resolved);
+        self.mark_varied(changes, hook, &report);
         self.update_tallies(changes, hook, &report);
         if report.omitted == Omitted::ResolvedIfUnmatched
             && report.resolved().keys().any(|key| plan.resolved.contains(key))
@@ -174,6 +176,17 @@ impl State {
         }
     }
 
+    fn mark_varied(&mut self, changes: &mut Changes, hook: DeviceId, report: &AlertReport) {
+        let reported = report.firing();
+        self.edit_firing(changes, hook, |firing| {
+            for alert in firing.iter_mut().filter(|it| it.group == report.group) {
+                let repeat = reported.get(&alert.key());
+                alert.has_varied |=
+                    repeat.is_some_and(|it| it.measurements != alert.details.measurements);
+            }
+        });
+    }
+
     fn resolve_alerts(
         &mut self,
         changes: &mut Changes,
@@ -220,13 +233,15 @@ impl State {
         hook: DeviceId,
         is_removed: impl Fn(&FiringAlert) -> bool,
     ) {
-        let is_affected = |alert: &FiringAlert| alert.details.terms() > 1 && is_removed(alert);
+        let is_affected = |alert: &FiringAlert| {
+            (alert.details.terms() > 1 || alert.details.measurements.is_some()) && is_removed(alert)
+        };
         if self.firing(hook).iter().any(is_affected) {
             self.edit_firing(changes, hook, |firing| {
-                firing
-                    .iter_mut()
-                    .filter(|it| is_affected(it))
-                    .for_each(|it| it.details.truncate(1));
+                for alert in firing.iter_mut().filter(|it| is_affected(it)) {
+                    alert.details.truncate(1);
+                    alert.details.measurements = None;
+                }
             });
         }
     }

@@ -39,7 +39,7 @@ pub(super) fn match_recovery(
             && (recovery.is_part_of(details) || details.is_part_of(recovery));
         let is_plausible = !are_comparable || is_on_host || is_of_group;
         if details.digest == recovery.digest || is_unique && is_plausible {
-            Confidence::Certain
+            if alert.has_varied { Confidence::Likely } else { Confidence::Certain }
         } else if are_comparable && score(alert) < best {
             Confidence::Unlikely
         } else {

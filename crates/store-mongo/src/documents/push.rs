@@ -67,8 +67,17 @@ document!(DrillResult { at_ms as "at": Date, reach, was_pushed as "pushed" });
 
 document!(HookCalls { people, all, urgent, teams: Sparse, fields: Sparse });
 document!(AlertFields { id, state, title, resolved });
-document!(FiringAlert { id, group, seq, number, page, details: Sparse, tally: Sparse });
-document!(AlertDetails { digest, names, words, has_specific_id });
+document!(FiringAlert {
+    id,
+    group,
+    seq,
+    number,
+    page,
+    details: Sparse,
+    tally: Sparse,
+    has_varied: Sparse
+});
+document!(AlertDetails { digest, names, words, measurements, has_specific_id });
 document!(Tally { count, paged_ms });
 document!(Unreached { name, cause, until_ms: Sparse });
 document!(Teams { +_id = "teams", version, teams });

@@ -223,6 +223,17 @@ fn on_a_known_host_only_the_number_of_a_part_tells_alerts_apart() {
 }
 
 #[test]
+fn the_numbers_that_a_description_ignores_are_still_reported() {
+    for text in ["[FIRING] Crash\nversion 1.", "[FIRING] Hot\nhost: db1\nfan "] {
+        let [one, two] = ["1", "2"].map(|number| {
+            Tracker::default().read(format!("{text}{number}")).report.details.remove(0)
+        });
+        assert_eq!(one.digest, two.digest, "{text}");
+        assert_ne!(one.measurements, two.measurements, "{text}");
+    }
+}
+
+#[test]
 fn a_long_description_is_bounded() {
     let hosts = Vec::from_iter((0..1000).map(|number| format!("db{number}"))).join(" ");
     let report = Tracker::default().read(format!("[FIRING] Down hosts\n{hosts}")).report;

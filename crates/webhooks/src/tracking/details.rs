@@ -44,6 +44,7 @@ enum Kind {
     Word,
     /// A number that may be a name or a measurement.
     Number,
+    Measurement,
 }
 
 struct Term {
@@ -72,7 +73,7 @@ fn terms_in(line: &str) -> Vec<Term> {
         .collect()
 }
 
-/// `None` for a measurement, a time or a unit.
+/// `None` for a time, a unit or the count of a group.
 fn term(previous: &str, token: &str, next: &str) -> Option<Term> {
     if token.parse::<IpAddr>().is_ok() || token.parse::<SocketAddr>().is_ok() {
         return Some(Term::new(Kind::Name, token));
@@ -102,16 +103,24 @@ fn term(previous: &str, token: &str, next: &str) -> Option<Term> {
     if is_integer && !has_unit && !is_count {
         return Some(Term::new(Kind::Number, token));
     }
-    is_host_and_port.then(|| Term::new(Kind::Name, &label))
+    if is_host_and_port {
+        return Some(Term::new(Kind::Name, &label));
+    }
+    let is_time = value.contains(':');
+    (!is_time && !is_count).then(|| Term::new(Kind::Measurement, value))
 }
 
 fn describe(alert: &mut ReadAlert, terms: &[Term]) {
     let id = words::split(&alert.id.value);
     let state = words::split(&alert.state.value);
     let has_specific_id = alert.details.has_specific_id || id.iter().any(|it| is_host_name(it));
+    // Once the check and its host are known, a number is most likely a measurement.
+    let is_measurement = |term: &&Term| {
+        term.kind == Kind::Measurement || has_specific_id && term.kind == Kind::Number
+    };
+    let measurements: Vec<_> = terms.iter().filter(is_measurement).map(Term::text).collect();
     let is_kept = |term: &&Term| {
-        // Once the check and its host are known, a number is most likely a measurement.
-        !(has_specific_id && term.kind == Kind::Number)
+        !is_measurement(term)
             && term.words.iter().any(|word| !id.contains(word) && !state.contains(word))
     };
     let kept = || terms.iter().filter(is_kept);
@@ -124,6 +133,7 @@ fn describe(alert: &mut ReadAlert, terms: &[Term]) {
         digest: (!all.is_empty()).then(|| hash(&all)),
         names: hashes(true),
         words: hashes(false),
+        measurements: (!measurements.is_empty()).then(|| hash(&measurements)),
         has_specific_id,
     };
     alert.description = Sourced::new(&all.join(" "), "the rest of the request");

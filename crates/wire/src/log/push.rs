@@ -131,13 +131,13 @@ conversion!(struct DrillResult = pb::DrillResult { at_ms, reach: _, was_pushed }
 conversion!(struct QueuedPush = pb::QueuedPushRow { kind: _, conversation: _, seq: _ });
 conversion!(numbers QueuedKind, "kind of queued push" { Unanswered = 0, Withdrawn = 1, Caution = 2 });
 conversion!(struct AlertReport = pb::AlertReport { alerts: _, group, omitted: _, details: _, unlisted: _ });
-conversion!(struct AlertDetails = pb::AlertDetails { digest, names, words, has_specific_id });
+conversion!(struct AlertDetails = pb::AlertDetails { digest, names, words, measurements, has_specific_id });
 conversion!(struct Unlisted = pb::UnlistedAlerts { id, count, kind: _ });
 conversion!(numbers UnlistedKind, "kind of unlisted alerts" { Counted = 0, Truncated = 1, TruncatedRecovery = 2 });
 conversion!(struct Tally = pb::TallyRow { count, paged_ms });
 conversion!(numbers Omitted, "state of omitted alerts" { Unchanged = 0, Unknown = 1, Resolved = 2, ResolvedIfUnmatched = 3 });
 conversion!(struct AlertFields = pb::AlertFields { id, state, title, resolved });
-conversion!(struct FiringAlert = pb::FiringAlertRow { id, group, seq: _, number, page: _, details: unless_default, tally: _ });
+conversion!(struct FiringAlert = pb::FiringAlertRow { id, group, seq: _, number, page: _, details: unless_default, tally: _, has_varied });
 conversion!(struct Unreached = pb::ExcludedRow { name, cause: _, until_ms });
 conversion!(numbers Cause, "cause" {
     NoSubscription = 0,

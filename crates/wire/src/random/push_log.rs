@@ -233,6 +233,7 @@ fn alert_details(rng: &mut StdRng) -> AlertDetails {
         digest: some(rng, |rng| rng.random()),
         names: list(rng, 0, |rng| rng.random()),
         words: list(rng, 0, |rng| rng.random()),
+        measurements: some(rng, |rng| rng.random()),
         has_specific_id: rng.random(),
     }
 }
@@ -251,6 +252,7 @@ pub(super) fn firing(rng: &mut StdRng) -> FiringAlert {
         number: rng.random(),
         page: some(rng, seq),
         details: alert_details(rng),
+        has_varied: rng.random(),
         tally: some(rng, |rng| Tally { count: rng.random(), paged_ms: rng.random() }),
     }
 }

@@ -28,6 +28,7 @@ fn details(terms: &str) -> AlertDetails {
         digest: terms.bytes().map(u64::from).reduce(|all, next| all << 8 | next),
         names: of(u8::is_ascii_digit),
         words: of(u8::is_ascii_alphabetic),
+        measurements: None,
         has_specific_id: terms.contains('!'),
     }
 }
@@ -240,4 +241,18 @@ fn the_terms_of_an_alert_do_not_outlive_its_message() {
     let terms = firing.iter().flat_map(|it| it.details.names.iter().chain(&it.details.words));
     let readable = terms.filter_map(|it| char::from_u32(*it)).filter(char::is_ascii_alphanumeric);
     assert_eq!(readable.collect::<String>(), "3c");
+}
+
+#[test]
+fn a_recovery_is_a_guess_if_its_alert_has_fired_with_different_numbers() {
+    for (repeat, caution) in [(1, None), (2, Some(Caution::GuessedRecovery))] {
+        let mut world = subscribed().with_pager(&[BOB]);
+        let mut send = |state: fn(u64) -> Alert, number| {
+            let mut report = described(state, "a");
+            report.details[0].measurements = Some(number);
+            world.after(report)
+        };
+        assert_eq!([send(Firing, 1), send(Firing, repeat)], [(1, None); 2]);
+        assert_eq!(send(Resolved, 9), (0, caution));
+    }
 }
