@@ -224,6 +224,18 @@ impl Raw {
         panic!("{what} did not come within {ANSWER:?}")
     }
 
+    /// Like [`Self::until`], but returns `None` if the server tells the client to use another one.
+    pub fn until_sent_away<T>(
+        &mut self,
+        what: &str,
+        mut pick: impl FnMut(Reply) -> Option<T>,
+    ) -> Option<T> {
+        self.until(what, |message| match message {
+            Reply::GoAway { .. } => Some(None),
+            other => pick(other).map(Some),
+        })
+    }
+
     pub fn send(&mut self, message: &Request) {
         self.try_send(message).unwrap();
     }
