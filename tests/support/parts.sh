@@ -28,6 +28,18 @@ choose_parts() {
 # try COMMAND...: its failure fails the run, but all other commands still run.
 try() { "$@" || failures+=("$part: $*"); }
 
+# keep_report PATTERN COMMAND...: if the command fails, adds its output after the first line with
+# PATTERN to `reports`. Print that at the end, since a CI service may show only the last lines.
+keep_report() {
+    local output status
+    output=$(mktemp) || return
+    "${@:2}" | tee "$output"
+    status=${PIPESTATUS[0]}
+    [ "$status" = 0 ] || reports+=$(sed "1,/$1/d" "$output" | cut -c1-300)$'\n'
+    rm "$output"
+    return "$status"
+}
+
 # Runs the parts, and prints their times and what has failed.
 run_parts() {
     local part since times=''
@@ -44,6 +56,7 @@ run_parts() {
 minutes() { printf '%3d:%02d  %s' $(($1 / 60)) $(($1 % 60)) "$2"; }
 
 failures=()
+reports=''
 script=$(realpath "$0")
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit
 PATH=$PWD/target/tools/bin:$PATH
