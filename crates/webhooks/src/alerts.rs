@@ -8,7 +8,7 @@ use super::request::{AlertGroup, Key};
 use super::texts::{adds_to, join};
 use super::value::Value;
 use jiff::Timestamp;
-use rustchat_chat::push::UnlistedKind;
+use rustchat_chat::push::{AlertDetails, UnlistedKind};
 use rustchat_chat::text::alert_state::AlertState;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -195,12 +195,15 @@ pub(super) fn member(group: &Value, alert: &Value) -> ReadAlert {
         fingerprint => (hash([fingerprint]), Sourced::new(fingerprint, "alerts.fingerprint")),
     };
     let source = if alert["status"].is_text() { "alerts.status" } else { "status" };
+    let at = time(&alert[if is_resolved { "endsAt" } else { "startsAt" }]);
+    let at_ms = at.and_then(|at| u64::try_from(at.as_millisecond()).ok());
     ReadAlert {
         hash,
         is_resolved,
         id,
         state: Sourced::new(status(is_resolved), source),
         title,
+        details: AlertDetails { at_ms, ..AlertDetails::default() },
         ..ReadAlert::default()
     }
 }

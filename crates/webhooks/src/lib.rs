@@ -18,6 +18,7 @@ mod render;
 mod request;
 pub mod secret;
 mod senders;
+mod severity;
 mod slack;
 pub mod split;
 mod styles;

@@ -2,11 +2,12 @@
 
 use super::hashing::{combine_unordered, hash};
 use super::labels::Mark;
+use super::severity;
 use super::texts::{join, shortened};
 use super::value::Value;
 use rustchat_chat::limits::{ALERT_TERMS, FIRING_ALERTS, FIRING_TERMS};
 use rustchat_chat::push::{
-    Alert, AlertDetails, AlertKey, AlertReport, Omitted, Unlisted, UnlistedKind,
+    Alert, AlertDetails, AlertKey, AlertReport, Omitted, Severity, Unlisted, UnlistedKind,
 };
 use std::fmt;
 
@@ -47,6 +48,8 @@ pub struct ReadAlert {
     pub details: AlertDetails,
     /// The terms that `details` has hashed.
     pub description: Sourced,
+    /// The severity in a field of its own. One that `state` names takes precedence.
+    pub severity: Option<Severity>,
 }
 
 impl ReadAlert {
@@ -58,6 +61,11 @@ impl ReadAlert {
 
     pub const fn key(&self) -> AlertKey {
         AlertKey { id: self.hash, digest: self.details.digest }
+    }
+
+    fn reported_details(&self) -> AlertDetails {
+        let severity = severity::named_by(&self.state.value).or(self.severity).unwrap_or_default();
+        AlertDetails { severity, ..self.details.clone() }
     }
 
     const fn reported(&self) -> Alert {
@@ -155,7 +163,7 @@ impl Reading {
             Completeness::Probably => Omitted::Unknown,
             Completeness::IfResolved => Omitted::Resolved,
         };
-        let mut details: Vec<_> = self.alerts.iter().map(|alert| alert.details.clone()).collect();
+        let mut details: Vec<_> = self.alerts.iter().map(ReadAlert::reported_details).collect();
         if details.iter().all(|it| *it == AlertDetails::default()) {
             details.clear();
         }

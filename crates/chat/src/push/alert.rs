@@ -101,15 +101,18 @@ pub struct FiringAlert {
     pub details: AlertDetails,
     /// Set if it stands for [`Unlisted`] alerts.
     pub tally: Option<Tally>,
-    /// It was repeated with other measurements, which may have been the name of a second alert.
+    /// It was repeated with other measurements or another start, so its ID may stand for two alerts.
     pub has_varied: bool,
 }
 
 impl FiringAlert {
     /// Two urgent messages with the same cause are about the same alert, so one `ack` may stand for
-    /// either. Each page for unlisted alerts may be about another one.
+    /// either. Each page for unlisted alerts may be about another one, and an `ack` for a warning
+    /// does not cover its escalation.
     pub(super) fn cause(&self) -> u64 {
-        self.id ^ self.details.digest.unwrap_or(0) ^ self.tally.map_or(0, |_| self.seq.0)
+        let details = &self.details;
+        let variant = self.tally.map_or(details.severity as u64, |_| self.seq.0);
+        self.id ^ details.digest.unwrap_or(0) ^ variant
     }
 
     pub(crate) const fn key(&self) -> AlertKey {

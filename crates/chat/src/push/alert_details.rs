@@ -1,7 +1,16 @@
-//! The description of an alert whose ID is only a title or a rule. It tells apart the alerts that
-//! share that ID, but a recovery need not repeat it.
+//! What a request says about an alert besides its ID and state. This tells apart the alerts that
+//! share an ID, but a recovery need not repeat it.
 
-/// The hashed terms of a description. Both lists are sorted.
+/// An alert pages again when its severity rises.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Severity {
+    Warning,
+    #[default]
+    Normal,
+    Critical,
+}
+
+/// An alert's severity, its time, and the hashed terms of its description. Both lists are sorted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AlertDetails {
     /// A hash of all terms in their order. `None` if the description adds nothing to the ID.
@@ -13,6 +22,9 @@ pub struct AlertDetails {
     pub measurements: Option<u64>,
     /// The ID names a host or a rule, so different alerts rarely share it.
     pub has_specific_id: bool,
+    pub severity: Severity,
+    /// When the alert started or, in a recovery, when it ended, by the sender's clock.
+    pub at_ms: Option<u64>,
 }
 
 fn shared(one: &[u32], other: &[u32]) -> usize {
@@ -26,6 +38,8 @@ impl AlertDetails {
         words: Vec::new(),
         measurements: None,
         has_specific_id: false,
+        severity: Severity::Normal,
+        at_ms: None,
     };
 
     pub const fn terms(&self) -> usize {
@@ -53,8 +67,10 @@ impl AlertDetails {
         self.overlap(other) == (self.names.len(), self.words.len())
     }
 
-    /// Whether both have names, but none in common.
-    pub(super) fn contradicts(&self, other: &Self) -> bool {
-        !self.names.is_empty() && !other.names.is_empty() && shared(&self.names, &other.names) == 0
+    /// Whether the recovery is about other hosts, or is a delayed one from before this alert started.
+    pub(super) fn rules_out(&self, recovery: &Self) -> bool {
+        let both_have_names = !self.names.is_empty() && !recovery.names.is_empty();
+        let is_stale = self.at_ms.zip(recovery.at_ms).is_some_and(|(start, end)| end < start);
+        is_stale || both_have_names && shared(&self.names, &recovery.names) == 0
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::ids::DeviceId;
 use crate::push::alert::{AlertKey, AlertReport, Caution, FiringAlert, Omitted};
-use crate::push::alert_details::AlertDetails;
+use crate::push::alert_details::{AlertDetails, Severity};
 use crate::push::recoveries::{Confidence, match_recovery};
 use crate::push::unlisted::UnlistedPlan;
 use crate::state::State;
@@ -26,19 +26,28 @@ impl AlertPlan {
     }
 }
 
+/// The combined state of the tracked alerts that have one key.
+struct Known {
+    is_paging: bool,
+    severity: Severity,
+}
+
 impl State {
-    /// A new alert pages. A known one pages again only if its paging has ended and the report is a
-    /// reminder, in which nothing else has changed.
+    /// A new alert pages. A known one pages again if its severity has risen, or if its paging has
+    /// ended and the report is a reminder, in which nothing else has changed.
     pub fn plan_alerts(&self, hook: DeviceId, report: &AlertReport, now_ms: u64) -> AlertPlan {
         let open: BTreeSet<_> = self.open_pages(hook).map(|urgent| Some(urgent.seq)).collect();
         let recoveries = self.recoveries(hook, report);
-        let mut known = BTreeMap::<_, bool>::new();
+        let mut known = BTreeMap::new();
         let mut plan = AlertPlan::default();
         for alert in self.firing_in(hook, report.group) {
-            *known.entry(alert.key()).or_default() |= open.contains(&alert.page);
+            let severity = alert.details.severity;
+            let entry = known.entry(alert.key()).or_insert(Known { is_paging: false, severity });
+            entry.is_paging |= open.contains(&alert.page);
+            entry.severity = entry.severity.max(severity);
         }
         for (key, confidence) in recoveries {
-            let is_paging = known.get(&key) == Some(&true);
+            let is_paging = known.get(&key).is_some_and(|it| it.is_paging);
             match (confidence, is_paging) {
                 (Confidence::Unlikely, false) | (Confidence::Omitted, true) => continue,
                 (Confidence::Unlikely, true) => {
@@ -63,11 +72,13 @@ impl State {
         let is_reminder = plan.resolved.is_empty()
             && report.resolved().is_empty()
             && firing.keys().all(|key| known.contains_key(key));
-        let pages = |key: &AlertKey| {
+        let pages = |(key, details): &(AlertKey, &AlertDetails)| {
             let is_listed = report.unlisted.is_none_or(|unlisted| unlisted.id != key.id);
-            is_listed && known.get(key).is_none_or(|is_paging| is_reminder && !is_paging)
+            let pages_again =
+                |it: &Known| details.severity > it.severity || is_reminder && !it.is_paging;
+            is_listed && known.get(key).is_none_or(pages_again)
         };
-        plan.paging = firing.into_keys().filter(pages).collect();
+        plan.paging = firing.into_iter().filter(pages).map(|(key, _)| key).collect();
         match self.plan_unlisted(hook, report, now_ms) {
             UnlistedPlan::Page(key) => plan.paging.extend([key]),
             UnlistedPlan::Warn(caution) => plan.warn(caution),

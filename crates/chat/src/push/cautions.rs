@@ -23,8 +23,8 @@ impl Caution {
                  source whether one of them is new."
             }
             Self::GuessedRecovery => {
-                "A recovery stopped paging for this alert, although its ID or description differs. \
-                 Check that the alert has ended."
+                "A recovery stopped paging for this alert, but may belong to another one. Check \
+                 that the alert has ended."
             }
         }
     }

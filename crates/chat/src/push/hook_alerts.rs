@@ -105,7 +105,7 @@ impl State {
         let caution = self.draft_caution(hook, room, report.group, &plan);
         self.resolve_format_7_alert(changes, room, post);
         self.resolve_alerts(changes, hook, report.group, &plan.resolved);
-        self.mark_varied(changes, hook, &report);
+        self.record_repeats(changes, hook, &report, &plan.paging);
         self.update_tallies(changes, hook, &report);
         if report.omitted == Omitted::ResolvedIfUnmatched
             && report.resolved().keys().any(|key| plan.resolved.contains(key))
@@ -156,14 +156,21 @@ impl State {
 
     /// Adds alerts that have started paging. Forgetting others errs towards paging: they count as new
     /// when they are reported again, and their message no longer ends by being resolved.
-    fn track(&mut self, changes: &mut Changes, hook: DeviceId, alerts: Vec<FiringAlert>) {
+    fn track(&mut self, changes: &mut Changes, hook: DeviceId, mut alerts: Vec<FiringAlert>) {
         let open: BTreeMap<_, _> =
             self.open_pages(hook).map(|it| (it.seq, it.conversation)).collect();
         let mut forgotten = BTreeSet::new();
         let is_paging = |it: &FiringAlert| it.page.is_some_and(|page| open.contains_key(&page));
+        let starts = self.firing(hook).iter().map(|it| ((it.group, it.key()), it.details.at_ms));
+        let starts: BTreeMap<_, _> = starts.collect();
+        for alert in &mut alerts {
+            let earlier = starts.get(&(alert.group, alert.key()));
+            alert.has_varied = earlier.is_some_and(|at_ms| *at_ms != alert.details.at_ms);
+        }
         let added: BTreeSet<_> = alerts.iter().map(|it| (it.group, it.key())).collect();
         self.edit_firing(changes, hook, |firing| {
-            // Unlisted alerts can have several open messages, which their recovery must all end.
+            // An alert that has escalated or is unlisted can have several open messages, which its
+            // recovery must all end.
             firing.retain(|it| is_paging(it) || !added.contains(&(it.group, it.key())));
             firing.extend(alerts);
             // The sort is stable, so the oldest alerts that no longer page go first.
@@ -176,13 +183,22 @@ impl State {
         }
     }
 
-    fn mark_varied(&mut self, changes: &mut Changes, hook: DeviceId, report: &AlertReport) {
-        let reported = report.firing();
+    /// Records how the alerts that do not page again differ from their earlier reports.
+    fn record_repeats(
+        &mut self,
+        changes: &mut Changes,
+        hook: DeviceId,
+        report: &AlertReport,
+        paging: &BTreeSet<AlertKey>,
+    ) {
+        let mut reported = report.firing();
+        reported.retain(|key, _| !paging.contains(key));
         self.edit_firing(changes, hook, |firing| {
             for alert in firing.iter_mut().filter(|it| it.group == report.group) {
-                let repeat = reported.get(&alert.key());
-                alert.has_varied |=
-                    repeat.is_some_and(|it| it.measurements != alert.details.measurements);
+                let Some(repeat) = reported.get(&alert.key()) else { continue };
+                alert.has_varied |= repeat.measurements != alert.details.measurements
+                    || repeat.at_ms != alert.details.at_ms;
+                alert.details.at_ms = alert.details.at_ms.max(repeat.at_ms);
             }
         });
     }

@@ -42,7 +42,7 @@ pub use alert::{
     Alert, AlertFields, AlertKey, AlertReport, Caution, FiringAlert, Omitted, Tally, Unlisted,
     UnlistedKind,
 };
-pub use alert_details::AlertDetails;
+pub use alert_details::{AlertDetails, Severity};
 pub use alert_plan::AlertPlan;
 pub use audience::{Coverage, HookAudience};
 pub use command::{Drill, PushCommand, Report, Status};

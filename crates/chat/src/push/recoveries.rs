@@ -23,7 +23,7 @@ pub(super) fn match_recovery(
     let score = |alert: &FiringAlert| {
         (alert.details.digest == recovery.digest, alert.details.overlap(recovery))
     };
-    let candidates = || namesakes.iter().filter(|it| !it.details.contradicts(recovery));
+    let candidates = || namesakes.iter().filter(|it| !it.details.rules_out(recovery));
     let Some(best) = candidates().map(|it| score(it)).max() else {
         return namesakes.iter().map(|it| (it.key(), Confidence::Unlikely)).collect();
     };

@@ -8,8 +8,8 @@ use mongodb::bson::Bson;
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::push::{
     AlertDetails, AlertFields, Cause, ClusterPush, DrillResult, Endpoint, FiringAlert, HookCalls,
-    PushKind, Pushed, QueuedKind, QueuedPush, Reach, Recipient, Secret, Subscription, Tally, Team,
-    Teams, Unreached, Urgent,
+    PushKind, Pushed, QueuedKind, QueuedPush, Reach, Recipient, Secret, Severity, Subscription,
+    Tally, Team, Teams, Unreached, Urgent,
 };
 
 document!(ClusterPush { key, is_paused as "paused", since_ms as "since": Sparse<Date> });
@@ -77,7 +77,15 @@ document!(FiringAlert {
     tally: Sparse,
     has_varied: Sparse
 });
-document!(AlertDetails { digest, names, words, measurements, has_specific_id });
+document!(AlertDetails {
+    digest: Sparse,
+    names: Sparse,
+    words: Sparse,
+    measurements: Sparse,
+    has_specific_id: Sparse,
+    severity: Sparse,
+    at_ms: Sparse,
+});
 document!(Tally { count, paged_ms });
 document!(Unreached { name, cause, until_ms: Sparse });
 document!(Teams { +_id = "teams", version, teams });
@@ -86,6 +94,8 @@ document!(Team { name, members, managers });
 document!(QueuedPush { kind, conversation, seq });
 
 words!(QueuedKind { "unanswered": Unanswered, "withdrawn": Withdrawn, "caution": Caution });
+
+words!(Severity { "warning": Warning, "normal": Normal, "critical": Critical });
 
 words!(Cause {
     "no_subscription": NoSubscription,

@@ -3,7 +3,7 @@
 use super::{file, post, request};
 use crate::{Post, Request, Warning, read};
 use rustchat_chat::limits::{ALERT_TERMS, FIRING_ALERTS};
-use rustchat_chat::push::{Alert, AlertFields, Omitted, UnlistedKind};
+use rustchat_chat::push::{Alert, AlertFields, Omitted, Severity, UnlistedKind};
 use rustchat_chat::text::alert_state::AlertState::{self, Bad, Good, Neutral};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -231,6 +231,38 @@ fn the_numbers_that_a_description_ignores_are_still_reported() {
         assert_eq!(one.digest, two.digest, "{text}");
         assert_ne!(one.measurements, two.measurements, "{text}");
     }
+}
+
+#[test]
+fn a_rising_severity_is_reported_for_the_same_alert() {
+    for body in [
+        "[LEVEL] Disk db1\n85% used",
+        "[FIRING] Disk db1\nseverity: LEVEL",
+        r#"{"attachments": [{"title": "[LEVEL] Disk db1"}]}"#,
+        r#"{"alert_id": "7", "title": "Disk", "state": "LEVEL"}"#,
+        r#"{"alert_id": "7", "title": "Disk", "status": "firing", "severity": "LEVEL"}"#,
+    ] {
+        let read = |level| Tracker::default().read(body.replace("LEVEL", level)).report;
+        let [warning, critical] = ["warning", "CRITICAL"].map(read);
+        assert_eq!(warning.alerts, critical.alerts, "{body}");
+        let severities = [warning, critical].map(|report| report.details[0].severity);
+        assert_eq!(severities, [Severity::Warning, Severity::Critical], "{body}");
+    }
+}
+
+#[test]
+fn an_alert_of_a_group_has_the_time_at_which_its_state_began() {
+    let alert = |status| {
+        json!({
+            "status": status,
+            "labels": { "host": status },
+            "startsAt": "1970-01-01T00:00:01Z",
+            "endsAt": "1970-01-01T00:00:02Z",
+        })
+    };
+    let body = json!({ "status": "firing", "alerts": [alert("firing"), alert("resolved")] });
+    let times = Tracker::default().read(body).report.details.into_iter().map(|it| it.at_ms);
+    assert_eq!(Vec::from_iter(times), [Some(1000), Some(2000)]);
 }
 
 #[test]

@@ -135,6 +135,7 @@ fn describe(alert: &mut ReadAlert, terms: &[Term]) {
         words: hashes(false),
         measurements: (!measurements.is_empty()).then(|| hash(&measurements)),
         has_specific_id,
+        ..AlertDetails::default()
     };
     alert.description = Sourced::new(&all.join(" "), "the rest of the request");
 }

@@ -10,7 +10,7 @@ use crate::request::Request;
 use crate::texts::join;
 use crate::value::Value;
 use crate::words::Vocabulary;
-use crate::{alerts, render, senders};
+use crate::{alerts, render, senders, severity};
 use rustchat_chat::limits;
 use rustchat_chat::text::alert_state::{self, AlertState};
 use std::collections::BTreeSet;
@@ -121,6 +121,8 @@ fn identify(
             ..Reading::of(ReadAlert { hash, id, ..alert })
         },
     };
+    let severity = severity::of_document(document);
+    reading.alerts.iter_mut().for_each(|alert| alert.severity = severity.or(alert.severity));
     if let Some(id) = bare_id {
         add_bare_id(&mut reading, id);
     }

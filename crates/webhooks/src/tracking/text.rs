@@ -4,7 +4,7 @@ use crate::hashing::{combine, hash};
 use crate::headline::conditions;
 use crate::headline::identity::HOSTS;
 use crate::reading::{Completeness, ReadAlert, Reading, Sourced};
-use crate::words;
+use crate::{severity, words};
 use rustchat_chat::limits;
 use rustchat_chat::push::UnlistedKind;
 use rustchat_chat::text::alert_state::{self, AlertState, StateLabel};
@@ -80,6 +80,7 @@ pub(super) fn alert(text: &str, has_cards: bool) -> ReadAlert {
         id: Sourced::new(&id.join(" "), source),
         state: Sourced::new(head.map_or("", |head| &text[head.range.clone()]), "the text"),
         title,
+        severity: severity::of_text(text),
         ..ReadAlert::default()
     }
 }

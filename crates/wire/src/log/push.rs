@@ -8,8 +8,8 @@ use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::push::{
     Alert, AlertDetails, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill,
     DrillResult, Endpoint, FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKind,
-    Pushed, QueuedKind, QueuedPush, Reach, Recipient, Report, Secret, Status, Subscription, Tally,
-    Team, TeamAction, Teams, Unlisted, UnlistedKind, Unreached, Urgent,
+    Pushed, QueuedKind, QueuedPush, Reach, Recipient, Report, Secret, Severity, Status,
+    Subscription, Tally, Team, TeamAction, Teams, Unlisted, UnlistedKind, Unreached, Urgent,
 };
 
 conversion!(newtype Secret<String> = String);
@@ -131,7 +131,8 @@ conversion!(struct DrillResult = pb::DrillResult { at_ms, reach: _, was_pushed }
 conversion!(struct QueuedPush = pb::QueuedPushRow { kind: _, conversation: _, seq: _ });
 conversion!(numbers QueuedKind, "kind of queued push" { Unanswered = 0, Withdrawn = 1, Caution = 2 });
 conversion!(struct AlertReport = pb::AlertReport { alerts: _, group, omitted: _, details: _, unlisted: _ });
-conversion!(struct AlertDetails = pb::AlertDetails { digest, names, words, measurements, has_specific_id });
+conversion!(struct AlertDetails = pb::AlertDetails { digest, names, words, measurements, has_specific_id, severity: _, at_ms });
+conversion!(numbers Severity, "severity" { Normal = 0, Warning = 1, Critical = 2 });
 conversion!(struct Unlisted = pb::UnlistedAlerts { id, count, kind: _ });
 conversion!(numbers UnlistedKind, "kind of unlisted alerts" { Counted = 0, Truncated = 1, TruncatedRecovery = 2 });
 conversion!(struct Tally = pb::TallyRow { count, paged_ms });

@@ -9,8 +9,9 @@ use rustchat_chat::messages::{Acknowledgement, Metadata, Response};
 use rustchat_chat::push::{
     Alert, AlertDetails, AlertFields, AlertReport, Cause, ChangeTeam, ClusterPush, Drill,
     DrillResult, Endpoint, FiringAlert, HookCalls, Occasion, Omitted, PushCommand, PushKind,
-    Pushed, QueuedKind, QueuedPush, Reach, Recipient, Report, Secret, Status, Subscription, Tally,
-    Team, TeamAction, Teams, Unlisted, UnlistedKind, Unreached, Urgency, Urgent,
+    Pushed, QueuedKind, QueuedPush, Reach, Recipient, Report, Secret, Severity, Status,
+    Subscription, Tally, Team, TeamAction, Teams, Unlisted, UnlistedKind, Unreached, Urgency,
+    Urgent,
 };
 use rustchat_chat::text::alert_state::{AlertState, StateLabel};
 
@@ -235,6 +236,8 @@ fn alert_details(rng: &mut StdRng) -> AlertDetails {
         words: list(rng, 0, |rng| rng.random()),
         measurements: some(rng, |rng| rng.random()),
         has_specific_id: rng.random(),
+        severity: [Severity::Warning, Severity::Normal, Severity::Critical][rng.random_range(0..3)],
+        at_ms: some(rng, |rng| rng.random()),
     }
 }
 

@@ -10,7 +10,7 @@ use crate::messages::Body;
 use crate::push::Alert::{self, Firing, Resolved};
 use crate::push::UnlistedKind::{self, Counted, Truncated, TruncatedRecovery};
 use crate::push::{
-    AlertDetails, AlertReport, Caution, HookCalls, Occasion, Omitted, Status, Unlisted,
+    AlertDetails, AlertReport, Caution, HookCalls, Occasion, Omitted, Severity, Status, Unlisted,
 };
 use crate::scripts::{device, seeds};
 use rand::Rng;
@@ -28,8 +28,8 @@ fn details(terms: &str) -> AlertDetails {
         digest: terms.bytes().map(u64::from).reduce(|all, next| all << 8 | next),
         names: of(u8::is_ascii_digit),
         words: of(u8::is_ascii_alphabetic),
-        measurements: None,
         has_specific_id: terms.contains('!'),
+        ..AlertDetails::default()
     }
 }
 
@@ -255,4 +255,49 @@ fn a_recovery_is_a_guess_if_its_alert_has_fired_with_different_numbers() {
         assert_eq!([send(Firing, 1), send(Firing, repeat)], [(1, None); 2]);
         assert_eq!(send(Resolved, 9), (0, caution));
     }
+}
+
+fn timed(state: fn(u64) -> Alert, at_ms: u64) -> AlertReport {
+    let mut report = described(state, "");
+    report.details[0].at_ms = Some(at_ms);
+    report
+}
+
+#[test]
+fn a_recovery_from_before_an_alert_started_does_not_end_it() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    world.after(timed(Firing, 30));
+    assert_eq!(world.after(timed(Resolved, 20)), (1, Some(Caution::StillPaging)));
+    assert_eq!(world.after(timed(Resolved, 30)), (0, None));
+}
+
+#[test]
+fn a_recovery_is_a_guess_if_its_alert_has_fired_with_two_starts() {
+    for (second, caution) in [(10, None), (30, Some(Caution::GuessedRecovery))] {
+        for response in ["looking", "ack"] {
+            let mut world = subscribed().with_pager(&[BOB]);
+            world.after(timed(Firing, 10));
+            world.say(BOB, OPS, response).unwrap();
+            assert_eq!(world.after(timed(Firing, second)), (1, None));
+            assert_eq!(world.after(timed(Resolved, second - 1)).0, 1);
+            assert_eq!(world.after(timed(Resolved, 40)), (0, caution), "{response}");
+        }
+    }
+}
+
+#[test]
+fn an_alert_pages_again_when_its_severity_rises() {
+    use Severity::{Critical, Normal, Warning};
+    let firing = |severity| {
+        let mut report = described(Firing, "");
+        report.details[0].severity = severity;
+        report
+    };
+    let mut world = subscribed().with_pager(&[BOB, CAROL]);
+    world.after(firing(Warning));
+    world.say(BOB, OPS, "ack").unwrap();
+    let rings = [Warning, Critical, Warning, Normal, Critical].map(|it| world.after(firing(it)).0);
+    assert_eq!(rings, [0, 1, 1, 1, 1]);
+    assert_eq!(world.after(described(Resolved, "")), (0, None));
+    assert_eq!(world.state.open_urgent().count(), 0);
 }

@@ -142,7 +142,7 @@ fn the_recipients_are_told_when_a_guess_ends_their_page() {
     let mut send = |alert| world.caution_after(report(1, &[alert], Omitted::ResolvedIfUnmatched));
     assert_eq!([Resolved(9), Firing(1)].map(&mut send), [None, None]);
     let caution = send(Resolved(9)).unwrap();
-    assert!(caution.starts_with("@bob\n") && caution.contains("its ID"), "{caution}");
+    assert!(caution.starts_with("@bob\n") && caution.contains("another one"), "{caution}");
     assert_eq!([Firing(2), Resolved(2)].map(send), [None, None]);
 }
 
