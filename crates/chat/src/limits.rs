@@ -502,6 +502,8 @@ pub(crate) const PROMPT_ACKNOWLEDGEMENTS: usize = 20;
 pub(crate) const ACKNOWLEDGED_AT_ONCE: usize = 32;
 /// Nobody reads a page and types a response to it in less time.
 pub(crate) const REACTION_TIME_MS: u64 = 3_000;
+/// For this long after a page has ended, a user who is typing a response may not have noticed.
+pub(crate) const CROSSED_RESPONSE_MS: u64 = 10_000;
 /// For this long after a page has ended, a response may still be meant for it.
 pub(crate) const LATE_RESPONSE_MS: u64 = 120_000;
 /// Pushes that wait in a subscription's row. Pages are not among them.

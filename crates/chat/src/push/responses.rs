@@ -19,6 +19,10 @@ pub(crate) struct Responder {
     pub conversation: ConversationId,
 }
 
+const fn is_same_alert(one: &Urgent, other: &Urgent) -> bool {
+    one.cause != 0 && one.cause == other.cause
+}
+
 impl State {
     /// Acknowledges one message, but not those that were merged into it.
     pub(crate) fn acknowledge(
@@ -220,7 +224,12 @@ impl State {
                         || is_take && previous.is_open())
                         && self.was_overtaken(previous, next, markers.read)
                 };
-                vec![previous.filter(is_likelier).unwrap_or(next)]
+                let crossed = || {
+                    let mut earlier =
+                        self.addressed(by, body, to).take_while(|it| it.seq < next.seq);
+                    earlier.find(|it| self.ended_during_response(by.user, it, next))
+                };
+                vec![previous.filter(is_likelier).or_else(crossed).unwrap_or(next)]
             }
             _ if self.room(by.conversation).is_some() => Vec::new(),
             // A direct message may have waited in an outbox, so it covers only what its author read.
@@ -252,11 +261,21 @@ impl State {
 
     /// Whether a response was probably written for `previous`, and `next` arrived in the meantime.
     fn was_overtaken(&self, previous: &Urgent, next: &Urgent, read: Seq) -> bool {
-        let is_same_alert = next.cause != 0 && next.cause == previous.cause;
         let was_just_open = previous.is_open()
             || self.meta.last_at_ms.abs_diff(previous.ended_ms) < limits::LATE_RESPONSE_MS;
         let has_read_only_previous = (previous.seq..next.seq).contains(&read);
-        !is_same_alert && (has_read_only_previous || was_just_open && self.is_too_new(next))
+        !is_same_alert(previous, next)
+            && (has_read_only_previous || was_just_open && self.is_too_new(next))
+    }
+
+    /// Whether `earlier` was paging the user together with `next`, and has only just been taken or
+    /// resolved. The user may have written the response while it was still the oldest.
+    fn ended_during_response(&self, user: UserId, earlier: &Urgent, next: &Urgent) -> bool {
+        earlier.ended_ms > next.at_ms
+            && self.meta.last_at_ms.abs_diff(earlier.ended_ms) < limits::CROSSED_RESPONSE_MS
+            && earlier.recipient(user).is_some_and(|it| it.acknowledged_ms == 0)
+            && self.may_see(user, earlier)
+            && !is_same_alert(earlier, next)
     }
 
     const fn is_too_new(&self, urgent: &Urgent) -> bool {

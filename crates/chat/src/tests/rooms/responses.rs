@@ -66,6 +66,29 @@ fn a_late_ack_does_not_silence_the_next_alert() {
 }
 
 #[test]
+fn a_response_that_crosses_the_end_of_its_alert_does_not_silence_the_next_one() {
+    let ends: [fn(&mut World); 2] =
+        [|world| world.say(CAROL, OPS, "take").unwrap(), |world| drop(world.single(Resolved(1)))];
+    for (end, text) in ends.into_iter().flat_map(|end| [(end, "ack"), (end, "take")]) {
+        for delay_ms in [0, limits::CROSSED_RESPONSE_MS] {
+            let mut world = subscribed().with_pager(&[BOB, CAROL]);
+            let [first, second] = [1, 2].map(|id| {
+                world.single(Firing(id));
+                world.last()
+            });
+            world.report(2, Status::Accepted);
+            world.wait(limits::LATE_RESPONSE_MS);
+            end(&mut world);
+            world.wait(delay_ms);
+            if delay_ms == 0 {
+                assert_eq!(world.acknowledged_by(text), [first], "{text}");
+            }
+            assert_eq!(world.acknowledged_by(text), [second], "{text} after {delay_ms} ms");
+        }
+    }
+}
+
+#[test]
 fn ack_warns_if_it_covers_a_message_that_has_only_just_arrived() {
     for (age_ms, is_read) in [(0, false), (0, true), (limits::REACTION_TIME_MS, false)] {
         let mut world = subscribed();
