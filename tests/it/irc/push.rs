@@ -150,4 +150,8 @@ fn a_team_is_highlighted_and_paged_and_one_member_takes_the_message() {
     bob.expect("bob: URGENT from eve");
     bob.ask("PRIVMSG #ops :take", "You have acknowledged");
     cho.expect(" NOTICE #ops :bob has taken the urgent message from eve");
+
+    eve.ask("PRIVMSG #ops :[!urgent] @oncall again", "cannot page bob (no push)");
+    cluster.done(&["user", "disable", "cho"]);
+    eve.expect("eve: cannot page cho (disabled)");
 }

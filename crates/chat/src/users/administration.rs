@@ -198,6 +198,7 @@ impl State {
                 // Tokens outlast the logout, but their subscriptions must end.
                 let tokens: Vec<_> = self.subscriptions_of(id).map(|(row, _)| row.id).collect();
                 tokens.into_iter().for_each(|token| self.set_subscription(changes, token, None));
+                self.announce_availability(changes, id);
             }
             UserAction::Enable => user.account.status = UserStatus::Active,
             UserAction::Delete => {

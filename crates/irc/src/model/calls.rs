@@ -1,6 +1,7 @@
 //! The unanswered urgent messages that the user has sent or received.
 
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
+use rustchat_chat::push::Cause;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An urgent message and one of its recipients.
@@ -16,8 +17,8 @@ pub(crate) struct Call {
 pub(crate) struct Calls {
     /// The last known round of each call. A different one causes a reminder.
     pub rounds: BTreeMap<Call, u32>,
-    /// The user's own calls whose recipient is known to be out of reach of pushes.
-    pub unreached: BTreeSet<Call>,
+    /// The user's own calls whose recipient is known to be unreachable, each with the cause.
+    pub unreached: BTreeSet<(Call, Cause)>,
     /// Nothing has happened since `rounds` was compared with the state.
     pub is_current: bool,
 }

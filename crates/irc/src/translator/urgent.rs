@@ -33,10 +33,12 @@ impl Translator {
             } else if let Some(unreached) =
                 state.unreached(call.recipient, call.conversation, state.meta().last_at_ms)
             {
-                self.calls.unreached.insert(call);
-                // A missing subscription was in the warning that followed the message.
-                let is_news = last_round.is_some() || unreached.cause != Cause::NoSubscription;
-                if is_news && !known.contains(&call) {
+                self.calls.unreached.insert((call, unreached.cause));
+                // The other causes were in the warning that followed the message.
+                let is_failure =
+                    unreached.cause.is_about_push() && unreached.cause != Cause::NoSubscription;
+                let is_news = last_round.is_some() || is_failure;
+                if is_news && !known.contains(&(call, unreached.cause)) {
                     let warning = PagingWarning::NotPaged(vec![unreached]);
                     self.write_about(urgent, &format!("{}: {warning}", self.nick));
                 }
@@ -60,7 +62,9 @@ impl Translator {
             let Urgent { conversation, seq, .. } = *urgent;
             let own = urgent.recipient(self.user).map_or(&[][..], std::slice::from_ref);
             for recipient in if sender == self.user { &urgent.recipients } else { own } {
-                if state.awaits(urgent, recipient) {
+                // A sender also follows those who have dropped out, and is told of them.
+                let is_followed = sender == self.user && recipient.acknowledged_ms == 0;
+                if is_followed || state.awaits(urgent, recipient) {
                     let call = Call { conversation, seq, sender, recipient: recipient.user };
                     calls.insert(call, (urgent, recipient.round));
                 }
