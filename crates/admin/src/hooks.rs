@@ -207,8 +207,15 @@ async fn addresses(admin: &AdminServices) -> Result<HookAdded, AdminError> {
 
 async fn revoke(server: &ServerHandle, hook: &str) -> Reply {
     let (user, device) = server.state.read(|r| find(&r.state, hook))?;
+    let was_paging =
+        server.state.read(|r| r.state.open_urgent().any(|it| it.message.device == device));
     change(server, user, UserAction::Revoke(vec![device])).await?;
-    Ok(Answer::done(format!("the hook {hook} is revoked")))
+    let warning = was_paging.then(|| {
+        "its open alerts have stopped paging, although they may still be firing: check them in \
+         the room"
+            .to_owned()
+    });
+    Ok(Answer { warning, ..Answer::done(format!("the hook {hook} is revoked")) })
 }
 
 async fn layout(

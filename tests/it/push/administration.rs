@@ -87,6 +87,8 @@ fn no_report_has_an_endpoint_or_a_key_and_a_restore_says_that_push_is_paused() {
     alice.tell(&bob, "are you there?");
     wait_for_reason(&cluster, "push_failing", true);
 
+    alice.tell(&bob, "[!urgent] still open");
+
     let mut printed = ends(&cluster.rustchat(&["push", "status", "--json"]), 1);
     for line in ["user export bob", "backup create --out it", "events"] {
         printed += &cluster.done(&line.split(' ').collect::<Vec<_>>());
@@ -113,6 +115,7 @@ fn no_report_has_an_endpoint_or_a_key_and_a_restore_says_that_push_is_paused() {
     let backup = cluster.home().join("it");
     let restored = ends(&cluster.node(1).restore(backup, &["--move-aside", "--successor"]), 0);
     assert!(restored.contains("push is paused") && restored.contains("`rustchat push resume`"));
+    assert!(restored.contains("urgent messages from alice were paging"), "{restored}");
 }
 
 #[test]

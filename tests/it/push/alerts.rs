@@ -99,3 +99,16 @@ fn a_recovery_ends_only_the_page_with_its_description(stores: Stores) {
     let push = pager.phone.wait_for_text("without paging you");
     assert!(push.title().starts_with("CHECK") && push.body().ends_with("db2 down"), "{push:?}");
 }
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_escalation_pages_and_revoking_its_webhook_tells_the_administrator_and_the_owner() {
+    let pager = Pager::start(Stores::Embedded, 1);
+    for level in ["WARNING", "CRITICAL"] {
+        pager.post(&format!("[{level}] Disk db1"));
+        assert!(pager.phone.wait_for_text(level).title().starts_with("URGENT"));
+    }
+    let (_, warning) = texts(&pager.cluster.rustchat(&["hook", "revoke", "pager"]));
+    assert!(warning.contains("have stopped paging"), "{warning}");
+    assert!(pager.phone.wait_for_text("Nobody has acknowledged").title().starts_with("UNANSWERED"));
+}

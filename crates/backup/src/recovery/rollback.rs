@@ -10,6 +10,7 @@ use rustchat_chat::rooms::note::role_word;
 use rustchat_chat::rows::{Device, Room, RoomMember, RoomRole, User, Write};
 use rustchat_chat::state::State;
 use rustchat_store::check::Survey;
+use std::collections::BTreeSet;
 
 /// Names in one line. `rustchat user list` has all of them.
 const NAMES: usize = 50;
@@ -46,6 +47,16 @@ pub fn access(state: &State, at: &str) -> Vec<String> {
         lines.push(format!(
             "without a password: {}. Their links have ended: `rustchat user links` makes new ones",
             names(active().filter(|user| user.awaits_password()))
+        ));
+    }
+    let paged = state.open_urgent().filter(|urgent| !urgent.is_drill);
+    let senders: BTreeSet<_> =
+        paged.filter_map(|urgent| Some(state.device(urgent.message.device)?.row.user)).collect();
+    if !senders.is_empty() {
+        lines.push(format!(
+            "warning: urgent messages from {} were paging at {at}, and will not page again. Check \
+             whether they still need a response",
+            names(senders.into_iter().filter_map(|sender| state.user(sender)))
         ));
     }
     for team in &state.teams().teams {

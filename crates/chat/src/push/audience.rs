@@ -193,13 +193,22 @@ impl State {
         coverage: Coverage,
         now_ms: u64,
     ) -> Vec<UserId> {
-        let Some(room) = self.room(id).filter(|_| coverage < Coverage::Phones) else {
+        if coverage == Coverage::Phones {
             return Vec::new();
-        };
+        }
+        self.owners_or_moderators(id, |user| self.coverage(&[user], id, now_ms) > coverage)
+    }
+
+    /// The room's owners who qualify; if there are none, its moderators who do.
+    pub(super) fn owners_or_moderators(
+        &self,
+        id: ConversationId,
+        qualifies: impl Fn(UserId) -> bool,
+    ) -> Vec<UserId> {
+        let Some(room) = self.room(id) else { return Vec::new() };
         let with_role = |role| -> Vec<_> {
             let users = room.members().iter().filter(|it| it.role == role).map(|it| it.user);
-            let better = users.filter(|user| self.coverage(&[*user], id, now_ms) > coverage);
-            better.take(limits::FALLBACK_OWNERS).collect()
+            users.filter(|user| qualifies(*user)).take(limits::FALLBACK_OWNERS).collect()
         };
         Some(with_role(RoomRole::Owner))
             .filter(|it| !it.is_empty())

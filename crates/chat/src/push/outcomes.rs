@@ -96,13 +96,15 @@ impl State {
         all
     }
 
-    /// Names those who have not acknowledged a message that is about to end. If nobody has, its
-    /// sender gets a push, or for a bot's message the room's owners.
+    /// Names those who have not acknowledged a message that is about to end, after its last round
+    /// or through a side effect of something else, such as a revoked webhook or a restore. If nobody
+    /// has, its sender gets a push, or for a bot's message the room's owners.
     pub(crate) fn report_unanswered(&mut self, changes: &mut Changes, urgent: &Urgent) {
         let Urgent { conversation: id, seq, message, .. } = *urgent;
-        let Some(sender) = self.owner(message.device).filter(|_| self.is_wanted(urgent)) else {
+        let Some(sender) = self.owner(message.device) else { return };
+        if self.room(id).is_some_and(|room| room.row.name.is_none()) {
             return;
-        };
+        }
         let is_unanswered = !urgent.is_drill && !urgent.is_acknowledged();
         let silent = urgent.recipients.iter().filter(|it| is_unanswered || self.awaits(urgent, it));
         let mut names: Vec<_> = silent.map(|it| self.name_of(it.user)).collect();
@@ -133,7 +135,13 @@ impl State {
         }
         let mut told = vec![sender];
         if self.is_bot(sender) {
-            told.extend(self.fallback_owners(id, Coverage::OpenClients, self.meta.last_at_ms));
+            let reachable = self.fallback_owners(id, Coverage::OpenClients, self.meta.last_at_ms);
+            // A queued push waits until its user is back on duty and their push service works.
+            let is_subscribed = |user| self.subscriptions_of(user).next().is_some();
+            told.extend(match reachable.is_empty() {
+                true => self.owners_or_moderators(id, is_subscribed),
+                false => reachable,
+            });
         }
         for user in told {
             self.queue_push(

@@ -4,21 +4,19 @@
 use crate::changes::Changes;
 use crate::feature::Feature;
 use crate::ids::{ConversationId, Seq, UserId};
+use crate::limits;
+use crate::name::UserName;
+use crate::push::unreached::{Cause, Unreached};
 use crate::push::urgent::{Reach, Recipient, Urgent};
 use crate::refusal::Refusal;
 use crate::rooms::Switch;
 use crate::rows::RoomRole;
 use crate::state::State;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 impl State {
-    /// Whether the message is still wanted, and retention has not removed it.
+    /// Whether the message is open and stored, and neither its sender nor its room has been shut down.
     pub(crate) fn is_live(&self, urgent: &Urgent) -> bool {
-        self.is_wanted(urgent) && urgent.seq > self.removed_upto(urgent.conversation)
-    }
-
-    /// Whether the message is open, and neither its sender nor its room has been shut down.
-    pub(crate) fn is_wanted(&self, urgent: &Urgent) -> bool {
         let room = self.room(urgent.conversation);
         let Some(device) = self.device(urgent.message.device).map(|it| &it.row) else {
             return false;
@@ -30,6 +28,7 @@ impl State {
             !room.row.is(Switch::Archived) && room.role(device.user) != RoomRole::Banned
         });
         urgent.is_open()
+            && urgent.seq > self.removed_upto(urgent.conversation)
             && is_of_this_history
             && self.active_user(device.user).is_ok()
             && !(device.revoked && device.hook().is_some())
@@ -92,6 +91,7 @@ impl State {
             return self.next_round_in_format_7(changes, id, seq);
         }
         self.log_acknowledgements(changes, id, seq);
+        self.page_newcomers(changes, id, seq);
         self.page_stand_ins(changes, id, seq);
         let Some(urgent) = self.urgent(id, seq) else { return };
         if round < urgent.rounds && !self.is_moot(urgent) {
@@ -99,6 +99,26 @@ impl State {
         }
         self.report_unanswered(changes, &urgent.clone());
         self.end_urgent(changes, id, seq);
+    }
+
+    /// Pages those whom the message addresses, and who have joined its room since it was sent.
+    fn page_newcomers(&mut self, changes: &mut Changes, id: ConversationId, seq: Seq) {
+        let urgent = self.urgent(id, seq).filter(|it| !it.is_drill && self.is_live(it));
+        let Some(urgent) = urgent else { return };
+        let newcomer = |excluded: &Unreached| {
+            let user = self.user_named(&UserName::fold(&excluded.name).ok()?)?.id;
+            let has_joined = excluded.cause == Cause::NotInRoom
+                && self.why_excluded(user, id).is_none()
+                && self.may_see(user, urgent);
+            has_joined.then(|| (excluded.name.clone(), user))
+        };
+        let room_left = limits::URGENT_RECIPIENTS.saturating_sub(urgent.recipients.len());
+        let newcomers: BTreeMap<_, _> =
+            urgent.excluded.iter().filter_map(newcomer).take(room_left).collect();
+        self.edit_urgent(changes, id, seq, |urgent, _| {
+            urgent.excluded.retain(|it| !newcomers.contains_key(&it.name));
+            urgent.add_recipients(newcomers.into_values().collect());
+        });
     }
 
     pub(super) fn awaited_by(&self, urgent: &Urgent) -> BTreeSet<UserId> {

@@ -15,6 +15,7 @@ use crate::push::{
 };
 use crate::refusal::Refusal;
 use crate::rooms::Switch;
+use crate::rows::RoomRole;
 use crate::scripts::{device, user};
 
 impl World {
@@ -209,5 +210,24 @@ fn mute_stops_ordinary_pushes_and_away_stops_pages_too_until_they_end() {
         assert_eq!((world.rings(2), world.occasions(2).len()), (1, 1));
         world.tell(ALICE, Body::text("@bob dinner?"));
         assert_eq!(world.occasions(2).len(), 2);
+    }
+}
+
+#[test]
+fn somebody_who_joins_the_room_is_paged_unless_the_message_is_hidden_from_them() {
+    for is_private in [false, true] {
+        let mut world = subscribed();
+        if is_private {
+            world.set(ALICE, OPS, RoomSetting::Switch(Switch::Private, true)).unwrap();
+        }
+        world.calls(ALICE, "@bob @dave").unwrap();
+        world.next_rounds();
+        assert_eq!(world.newest_open().excluded.len(), 1);
+        world.role(ALICE, OPS, DAVE, RoomRole::Invited).unwrap();
+        world.role(DAVE, OPS, DAVE, RoomRole::Member).unwrap();
+        world.next_rounds();
+        let urgent = world.newest_open();
+        assert_eq!(world.state.is_paging(&urgent, user(DAVE)), !is_private);
+        assert_eq!(urgent.excluded.len(), usize::from(is_private));
     }
 }

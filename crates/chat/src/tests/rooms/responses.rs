@@ -5,13 +5,14 @@ use super::attention::large;
 use super::push::{subscribed, topic};
 use super::rules::{ALICE, BOB, CAROL, OPS};
 use super::urgent::{bodies, in_format_7, texts, warnings};
-use crate::command::Attribute;
+use crate::command::{Attribute, RoomSetting, UserAction};
 use crate::ids::Seq;
 use crate::limits;
 use crate::messages::{Body, Metadata};
 use crate::push::Alert::{Firing, Resolved};
 use crate::push::{Drill, Occasion, PagingWarning, PushCommand, Status, Urgency};
 use crate::refusal::Refusal;
+use crate::rooms::Switch;
 use crate::scripts::{device, user};
 
 impl World {
@@ -86,6 +87,41 @@ fn a_response_that_crosses_the_end_of_its_alert_does_not_silence_the_next_one() 
             assert_eq!(world.acknowledged_by(text), [second], "{text} after {delay_ms} ms");
         }
     }
+}
+
+#[test]
+fn a_page_that_ends_as_a_side_effect_is_reported_as_unanswered() {
+    let ends: [fn(&mut World); 3] = [
+        |world| {
+            let bot = world.state.owner(device(99)).unwrap().number;
+            world.administer(bot, UserAction::Revoke(vec![device(99)]));
+        },
+        |world| world.set(ALICE, OPS, RoomSetting::Switch(Switch::Archived, true)).unwrap(),
+        |world| world.state.meta.began_ms = world.state.meta.last_at_ms + 1,
+    ];
+    for (index, end) in ends.iter().enumerate() {
+        let mut world = subscribed().with_pager(&[BOB]);
+        world.ask(ALICE, topic("alice")).unwrap();
+        world.single(Firing(1));
+        let seq = world.last();
+        end(&mut world);
+        assert_eq!(world.next_rounds(), ["unanswered bob"], "end {index}");
+        let occasion = Occasion::Unanswered { conversation: OPS, seq };
+        assert!(world.occasions(1).contains(&occasion), "end {index}");
+    }
+}
+
+#[test]
+fn an_owner_who_is_away_hears_of_an_unanswered_alert_after_returning() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    world.ask(ALICE, topic("alice")).unwrap();
+    world.ask(ALICE, Attribute::AwayUntil { until_ms: limits::FOREVER_MS }).unwrap();
+    world.single(Firing(1));
+    let occasion = Occasion::Unanswered { conversation: OPS, seq: world.last() };
+    (0..limits::URGENT_ROUNDS).for_each(|_| drop(world.next_rounds()));
+    assert_eq!(world.occasions(1), []);
+    world.ask(ALICE, Attribute::AwayUntil { until_ms: 0 }).unwrap();
+    assert_eq!(world.occasions(1), [occasion]);
 }
 
 #[test]

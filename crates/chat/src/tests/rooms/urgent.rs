@@ -192,8 +192,10 @@ fn each_of_these_stops_it_at_once() {
         assert_eq!((by_member, world.rings(2)), (Err(Refusal::NotAllowed), 1));
         end(&mut world, &urgent);
         assert_eq!(world.rings(2), 0, "end {index}");
-        let has_left = !world.state.can_be_called(user(BOB), OPS);
-        assert_eq!(world.next_rounds(), Vec::from_iter(has_left.then_some("unanswered bob")));
+        // These ends are no response to the message, so nobody may know that it has stopped paging.
+        let is_side_effect = world.state.open_urgent().count() > 0;
+        assert_eq!(is_side_effect, (ends.len() - 5..ends.len() - 1).contains(&index), "{index}");
+        assert_eq!(world.next_rounds(), Vec::from_iter(is_side_effect.then_some("unanswered bob")));
         assert_eq!((world.state.open_urgent().count(), world.state.check()), (0, Ok(())));
     }
 }

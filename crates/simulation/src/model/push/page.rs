@@ -30,6 +30,8 @@ pub(crate) struct Page {
     pub(super) end: Option<&'static str>,
     /// The entry that closed its record.
     closed: Option<u64>,
+    /// Everybody whom it has named as unreachable.
+    named: BTreeSet<Person>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -56,6 +58,7 @@ impl Page {
             unanswered: Vec::new(),
             end: None,
             closed: None,
+            named: BTreeSet::new(),
         };
         page.open(message.index, record);
         page
@@ -138,6 +141,7 @@ impl Page {
         }
         self.closed = self.closed.or((!is_open).then_some(step.index));
         self.record = new;
+        self.named.extend(step.facts.open.get(&place).into_iter().flatten());
         self.check_unreached(step)
     }
 
@@ -157,8 +161,8 @@ impl Page {
         Ok(())
     }
 
-    /// Only an edit changes the recipients, except that a webhook may add stand-ins: those whom it
-    /// addresses by now, or the room's moderators.
+    /// Only an edit changes the recipients, except that somebody who could not be paged may join the
+    /// room, and a webhook may add stand-ins: those whom it addresses by now, or the room's moderators.
     fn follow_recipients(&mut self, step: &Step<'_>, new: &Record) -> Verdict {
         let before = BTreeSet::from_iter(self.record.rounds.keys().copied());
         let after = BTreeSet::from_iter(new.rounds.keys().copied());
@@ -177,7 +181,9 @@ impl Page {
                         && (room.is_some_and(|it| it.may_moderate(*person))
                             || step.is_paged_by(self.message.id.device, *person))
                 };
-                before.is_subset(&after) && after.difference(&before).all(is_fallback)
+                let mut added = after.difference(&before);
+                before.is_subset(&after)
+                    && added.all(|it| self.named.contains(it) || is_fallback(it))
             }
         };
         if is_right {
