@@ -39,6 +39,7 @@ choices! {
 pub(crate) struct PushService {
     pub machine: &'static Machine,
     pub outage: Cell<Option<Outage>>,
+    pub has_rejected: Cell<bool>,
     tls: tls::Server,
 }
 
@@ -80,6 +81,7 @@ impl PushService {
         Self {
             machine: Machine::new("push".to_owned(), ADDRESS.octets()).await,
             outage: Cell::new(None),
+            has_rejected: Cell::new(false),
             tls: tls::Server::public(Arc::new(certificate)).unwrap(),
         }
     }
@@ -116,7 +118,10 @@ impl PushService {
             None => Response::builder(),
             Some(Outage::Unavailable) => Response::builder().status(503),
             Some(Outage::Throttling) => Response::builder().status(429).header("retry-after", "2"),
-            Some(Outage::Rejecting) => Response::builder().status(400),
+            Some(Outage::Rejecting) => {
+                self.has_rejected.set(true);
+                Response::builder().status(400)
+            }
             Some(Outage::Silent) => std::future::pending().await,
         };
         Ok(response.body(String::new()).unwrap())

@@ -55,8 +55,11 @@ pub(crate) async fn heal(world: &'static World) {
     if world.is_linked.get() {
         link(world).await;
     }
+    // Rejected pushes stay reported until one is accepted, and none may be due any more.
+    let has_rejected = world.push_service.as_ref().is_some_and(|it| it.has_rejected.get());
+    let excused = [&LASTING[..], has_rejected.then_some(Reason::PushFailing).as_slice()].concat();
     for cluster in &world.clusters {
-        until(HEALING, async || problem(cluster, &LASTING).await).await;
+        until(HEALING, async || problem(cluster, &excused).await).await;
         let voters = u32::try_from(cluster.servers().len()).unwrap();
         cluster.margin.set(Margin { copies: u32::MAX, voters, lost_disks: 0 });
         for server in cluster.servers() {
@@ -125,8 +128,8 @@ async fn mend(cluster: &Cluster, may_restart: bool) -> Option<String> {
     if let Some(server) = cluster.servers().iter().find(|it| !it.is_member()) {
         return Some(format!("{} is still {:?}", server.machine.name, server.standing.get()));
     }
-    let of_links = [Reason::LinkDown, Reason::LinkStopped];
-    problem_in(cluster, &rows, &judgement, &[&LASTING[..], &of_links].concat())
+    let checked_later = [Reason::LinkDown, Reason::LinkStopped, Reason::PushFailing];
+    problem_in(cluster, &rows, &judgement, &[&LASTING[..], &checked_later].concat())
 }
 
 /// A server that has missed the admission of another one must find that in its `nodes.conf`.
