@@ -60,25 +60,37 @@ impl State {
         alerts.filter(|it| it.page == Some(page.seq)).map(|it| (it.seq, it)).collect()
     }
 
-    /// The record with which the message of a merged alert continues the paging of `page`.
-    fn reopened(&self, page: &Urgent, alert: &FiringAlert, merged: u64) -> Urgent {
+    /// The record with which one of these merged messages continues the paging of `page` for all of
+    /// them. It is the newest that nobody has acknowledged, if there is such a message.
+    fn reopened(&self, page: &Urgent, messages: &BTreeMap<Seq, &FiringAlert>) -> Option<Urgent> {
+        let record = |seq: Seq| self.urgent(page.conversation, seq);
+        let newest_first = || messages.values().rev();
+        let unanswered =
+            newest_first().find(|it| !record(it.seq).is_some_and(Urgent::is_acknowledged));
+        let alert = unanswered.or_else(|| newest_first().next())?;
         let message = MessageId { number: alert.number, ..page.message };
+        let merged = messages.len() as u64 - 1;
         let mut new =
             Urgent { seq: alert.seq, message, merged, cause: alert.cause(), ..page.clone() };
-        let earlier = self.urgent(page.conversation, alert.seq);
         for recipient in &mut new.recipients {
-            if let Some(before) = earlier.and_then(|it| it.recipient(recipient.user)) {
-                set_once(&mut recipient.acknowledged_ms, before.acknowledged_ms);
+            // An acknowledgement of one message must not silence the others.
+            let acknowledged_ms = |seq: &Seq| {
+                Some(record(*seq)?.recipient(recipient.user)?.acknowledged_ms).filter(|ms| *ms > 0)
+            };
+            if messages.keys().all(|seq| acknowledged_ms(seq).is_some())
+                && let Some(at_ms) = acknowledged_ms(&alert.seq)
+            {
+                set_once(&mut recipient.acknowledged_ms, at_ms);
             }
             recipient.is_unlogged = false;
             // A push with an earlier push's round would replace that one silently.
             recipient.round = recipient.round.saturating_add(1);
         }
-        new
+        Some(new)
     }
 
     /// Updates the messages that have lost alerts. One without any ends. One that has only merged
-    /// alerts left hands over to the newest of their messages, so that a page quotes a firing alert.
+    /// alerts left hands over to one of their messages, so that a page quotes a firing alert.
     pub(super) fn follow_alerts(
         &mut self,
         changes: &mut Changes,
@@ -89,23 +101,22 @@ impl State {
         let affected = self.open_pages(hook).filter(|it| pages.contains(&it.seq));
         for old in affected.cloned().collect::<Vec<_>>() {
             let room = old.conversation;
-            let mut messages = self.covered_by(&old);
-            let Some((seq, alert)) = messages.pop_last() else {
+            let messages = self.covered_by(&old);
+            let Some(new) = self.reopened(&old, &messages) else {
                 if !old.has_untracked {
                     self.end_urgent(changes, room, old.seq);
                 }
                 continue;
             };
-            let merged = messages.len() as u64;
-            let new = self.reopened(&old, alert, merged);
+            let has_own_alerts = messages.contains_key(&old.seq);
             // Somebody who joined a private room in between cannot read the earlier message.
             let hides = old
                 .recipients
                 .iter()
                 .any(|it| self.awaits(&old, it) && !self.may_see(it.user, &new));
-            if seq == old.seq || hides && detached != Some(old.message) {
+            if has_own_alerts || hides && detached != Some(old.message) {
                 self.edit_urgent(changes, room, old.seq, |urgent, _| {
-                    urgent.merged = merged + u64::from(hides)
+                    urgent.merged = new.merged + u64::from(!has_own_alerts)
                 });
                 continue;
             }
@@ -127,8 +138,8 @@ impl State {
                 .is_some_and(|bot| self.open_recipients(bot) < 2 * limits::URGENT_RECIPIENTS);
         let mut others = self.covered_by(page);
         others.remove(&seq);
-        let Some((_, alert)) = others.pop_last().filter(|_| has_room) else { return page.merged };
-        let rest = self.reopened(page, alert, others.len() as u64);
+        let rest = if has_room { self.reopened(page, &others) } else { None };
+        let Some(rest) = rest else { return page.merged };
         self.move_alerts(changes, &rest, |alert| alert.page == Some(seq) && alert.seq != seq);
         self.edit_urgent(changes, id, seq, |urgent, _| urgent.merged = 0);
         self.insert_urgent(changes, rest);

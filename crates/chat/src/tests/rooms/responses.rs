@@ -90,6 +90,29 @@ fn a_response_that_crosses_the_end_of_its_alert_does_not_silence_the_next_one() 
 }
 
 #[test]
+fn acknowledging_a_merged_message_does_not_silence_the_earlier_ones_when_paging_returns() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    let last = limits::OPEN_ALERTS as u64 + 2;
+    let seqs = Vec::from_iter((1..=last).map(|id| {
+        world.single(Firing(id));
+        world.last()
+    }));
+    let [.., unseen, seen, _] = seqs[..] else { unreachable!() };
+    let acknowledge = |world: &mut World, seq| {
+        let request = world.request(BOB, Attribute::Acknowledge { conversation: OPS, seq });
+        world.unchecked(request);
+    };
+    let pages = |world: &World, seq| {
+        world.state.urgent(OPS, seq).is_some_and(|it| world.state.is_paging(it, user(BOB)))
+    };
+    acknowledge(&mut world, seen);
+    world.single(Resolved(last));
+    assert_eq!([unseen, seen].map(|seq| pages(&world, seq)), [true, false]);
+    acknowledge(&mut world, unseen);
+    assert_eq!([unseen, seen].map(|seq| pages(&world, seq)), [false, false]);
+}
+
+#[test]
 fn a_page_that_ends_as_a_side_effect_is_reported_as_unanswered() {
     let ends: [fn(&mut World); 3] = [
         |world| {
