@@ -73,9 +73,10 @@ pub(super) fn compose(
             _ => None,
         }),
         // An app may drop a push whose message ID it knows, so a drill's code goes into a notice.
-        // So does a caution.
+        // So does a report about an earlier message.
         (PushKind::Irc, Some(run))
-            if push.confirmation.is_none() && !matches!(occasion, Occasion::Caution { .. }) =>
+            if push.confirmation.is_none()
+                && !matches!(occasion, Occasion::Caution { .. } | Occasion::Unanswered { .. }) =>
         {
             let body = with_prefix(run.bodies.first()?, &others_waiting(state, notice));
             irc::message(state, notice.user, run, run.first_seq, &body)

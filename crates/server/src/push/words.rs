@@ -71,7 +71,10 @@ impl Words {
                         "UNANSWERED: {}",
                         title(conversation, other.map(|it| state.name_of(it)))
                     ),
-                    body: "Nobody has acknowledged an urgent message.".to_owned(),
+                    body: format!(
+                        "Nobody has acknowledged an urgent message. {}",
+                        body("Open the chat.")
+                    ),
                     link: state.urgent(conversation, seq).map(|urgent| MessageLink {
                         message: urgent.message,
                         conversation: Some(conversation),
