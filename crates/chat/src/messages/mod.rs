@@ -11,5 +11,6 @@ pub(crate) mod sends;
 pub mod visibility;
 
 pub use body::{Body, BodyKind};
+pub use marks::Markers;
 pub use metadata::{Acknowledgement, Metadata, Response};
 pub use run::Run;

@@ -4,7 +4,7 @@ use crate::changes::Changes;
 use crate::feature::Feature;
 use crate::ids::{ConversationId, DeviceId, Seq, UserId};
 use crate::limits;
-use crate::messages::{Acknowledgement, Body, BodyKind, Response, Run};
+use crate::messages::{Acknowledgement, Body, BodyKind, Markers, Response, Run};
 use crate::name::UserName;
 use crate::push::unreached::PagingWarning;
 use crate::push::urgent::{Urgent, set_once};
@@ -21,6 +21,10 @@ pub(crate) struct Responder {
 
 const fn is_same_alert(one: &Urgent, other: &Urgent) -> bool {
     one.cause != 0 && one.cause == other.cause
+}
+
+fn has_arrived(urgent: &Urgent, user: UserId, markers: Markers) -> bool {
+    urgent.seq <= markers.delivered || urgent.recipient(user).is_some_and(|it| it.accepted_ms > 0)
 }
 
 impl State {
@@ -199,43 +203,46 @@ impl State {
     fn meant_by(&self, by: Responder, body: &Body) -> Vec<Seq> {
         let Some(markers) = self.markers(by.user, by.conversation) else { return Vec::new() };
         let open = |to| self.addressed(by, body, to).filter(|it| self.is_paging(it, by.user));
-        let has_arrived = |urgent: &Urgent| {
-            urgent.seq <= markers.delivered
-                || urgent.recipient(by.user).is_some_and(|it| it.accepted_ms > 0)
-        };
         let meant: Vec<&Urgent> = match &body.metadata().response {
-            Some(Response::AcknowledgeAll { to }) => {
-                open(to).filter(|it| has_arrived(it) && !self.is_too_new(it)).collect()
-            }
+            Some(Response::AcknowledgeAll { to }) => open(to)
+                .filter(|it| has_arrived(it, by.user, markers) && !self.is_too_new(it))
+                .collect(),
             Some(response @ (Response::Acknowledge { to } | Response::Take { to })) => {
                 // A user may take a message that they have acknowledged before.
                 let is_take = matches!(response, Response::Take { .. });
                 let acknowledged =
                     || self.addressed(by, body, to).filter(|it| is_take && it.is_open()).last();
                 let Some(next) = open(to).next().or_else(acknowledged) else { return Vec::new() };
-                let previous =
-                    self.addressed(by, body, to).take_while(|it| it.seq < next.seq).last();
-                let is_likelier = |previous: &&Urgent| {
-                    let is_unanswered =
-                        previous.recipient(by.user).is_some_and(|it| it.acknowledged_ms == 0);
-                    // A repeated `ack` must not silence a message that has not even arrived.
-                    (is_unanswered
-                        || !has_arrived(next) && self.is_too_new(next)
-                        || is_take && previous.is_open())
-                        && self.was_overtaken(previous, next, markers.read)
-                };
-                let crossed = || {
-                    let mut earlier =
-                        self.addressed(by, body, to).take_while(|it| it.seq < next.seq);
-                    earlier.find(|it| self.ended_during_response(by.user, it, next))
-                };
-                vec![previous.filter(is_likelier).or_else(crossed).unwrap_or(next)]
+                let earlier = self.addressed(by, body, to).take_while(|it| it.seq < next.seq);
+                let earlier: Vec<_> = earlier.collect();
+                vec![self.likelier_than(next, &earlier, by.user, markers, is_take).unwrap_or(next)]
             }
             _ if self.room(by.conversation).is_some() => Vec::new(),
             // A direct message may have waited in an outbox, so it covers only what its author read.
             _ => self.awaiting(by).filter(|it| it.seq <= markers.read).collect(),
         };
         meant.iter().take(limits::ACKNOWLEDGED_AT_ONCE).map(|urgent| urgent.seq).collect()
+    }
+
+    /// The earlier message for which the user has probably written a response, if it is not `next`.
+    fn likelier_than<'a>(
+        &self,
+        next: &Urgent,
+        earlier: &[&'a Urgent],
+        user: UserId,
+        markers: Markers,
+        is_take: bool,
+    ) -> Option<&'a Urgent> {
+        let overtaken = earlier.last().filter(|previous| {
+            let is_unanswered = previous.recipient(user).is_some_and(|it| it.acknowledged_ms == 0);
+            // A repeated `ack` must not silence a message that has not even arrived.
+            (is_unanswered
+                || !has_arrived(next, user, markers) && self.is_too_new(next)
+                || is_take && previous.is_open())
+                && self.was_overtaken(previous, next, markers.read)
+        });
+        let crossed = || earlier.iter().find(|it| self.ended_during_response(user, it, next));
+        overtaken.or_else(crossed).copied()
     }
 
     /// The urgent messages to the user, oldest first. If their response names a user or replies to
