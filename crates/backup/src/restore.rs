@@ -68,6 +68,9 @@ pub fn restore(
     for row in state.iter_mut().filter(|row| row.table == Table::Shelves) {
         rewrite(row, |write| checked.head.restored(write))?;
     }
+    for row in state.iter_mut().filter(|row| row.table == Table::Devices) {
+        rewrite(row, without_alerts)?;
+    }
     collapse(&mut state, checked.head.slots())?;
     let meta = rename(&mut state, new)?;
     // The state differs from that of the old cluster at this index, and so must the hash.
@@ -101,6 +104,13 @@ fn without_retention(mut write: Write) -> Write {
         }
         Write::Room(room) => room.space.retention = Retention::default(),
         _ => {}
+    }
+    write
+}
+
+fn without_alerts(mut write: Write) -> Write {
+    if let Write::Device(device) = &mut write {
+        device.forget_alerts();
     }
     write
 }

@@ -137,7 +137,9 @@ impl State {
                 Command::AddFormerIds { cluster, former } => {
                     self.add_former_ids(&mut changes, *cluster, former);
                 }
-                Command::Recover { generation, skip } => self.recover(at_ms, *generation, *skip),
+                Command::Recover { generation, skip } => {
+                    self.recover(&mut changes, at_ms, *generation, *skip)
+                }
             }
             self.log_new_acknowledgements(&mut changes);
         }
@@ -390,9 +392,12 @@ impl State {
         }
     }
 
-    fn recover(&mut self, at_ms: u64, generation: u64, skip: u64) {
+    fn recover(&mut self, changes: &mut Changes, at_ms: u64, generation: u64, skip: u64) {
         if generation > self.meta.generation {
             self.meta.begin(generation, at_ms, skip);
+            if self.supports(Feature::Paging) {
+                self.forget_all_alerts(changes);
+            }
         }
     }
 

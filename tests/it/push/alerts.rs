@@ -1,7 +1,7 @@
 //! Paging for alerts that their sender does not identify.
 
-use super::{Device, Phone, PushService};
-use crate::harness::{Cluster, Stores, over_every_store, texts};
+use super::{Device, Phone, PushService, SOON};
+use crate::harness::{Cluster, Stores, ends, over_every_store, texts, wait_until};
 use crate::hooks::deliver;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::ConversationId;
@@ -10,7 +10,9 @@ use std::net::SocketAddr;
 
 over_every_store!(
     #[ignore = "slow: tests/all"]
-    a_recovery_ends_only_the_page_with_its_description
+    a_recovery_ends_only_the_page_with_its_description,
+    #[ignore = "slow: tests/all"]
+    a_copy_of_an_alert_pages_once_more_after_a_restore
 );
 
 /// A webhook with a long deduplication window that pages Bob.
@@ -100,6 +102,27 @@ fn a_recovery_ends_only_the_page_with_its_description(stores: Stores) {
     assert!(push.title().starts_with("CHECK") && push.body().ends_with("db2 down"), "{push:?}");
 }
 
+fn a_copy_of_an_alert_pages_once_more_after_a_restore(stores: Stores) {
+    let mut pager = Pager::start(stores, 1);
+    pager.post("[FIRING] db1 is full");
+    pager.phone.wait_for_text("db1 is full");
+    let cluster = &mut pager.cluster;
+    cluster.done(&["backup", "create", "--out", "paging.backup"]);
+    cluster.kill(1);
+    ends(&cluster.node(1).restore("paging.backup", &["--move-aside", "--successor"]), 0);
+    crate::web::serve_page(cluster, 1, &[]);
+    cluster.leader();
+    cluster.done(&["push", "resume"]);
+    let before = pager.phone.pushes().len();
+    pager.post("[FIRING] db1 is full");
+    wait_until(SOON, "the alert pages again", || {
+        let pushes = pager.phone.pushes();
+        pushes[before..].iter().any(|push| push.title().starts_with("URGENT")).then_some(())
+    });
+    let transcript = pager.transcript();
+    assert_eq!(transcript.matches("**pager**").count(), 2, "{transcript}");
+}
+
 #[test]
 #[ignore = "slow: tests/all"]
 fn an_escalation_pages_and_revoking_its_webhook_tells_the_administrator_and_the_owner() {
@@ -110,5 +133,9 @@ fn an_escalation_pages_and_revoking_its_webhook_tells_the_administrator_and_the_
     }
     let (_, warning) = texts(&pager.cluster.rustchat(&["hook", "revoke", "pager"]));
     assert!(warning.contains("have stopped paging"), "{warning}");
-    assert!(pager.phone.wait_for_text("Nobody has acknowledged").title().starts_with("UNANSWERED"));
+    let push = pager.phone.wait_for_text("Nobody has acknowledged");
+    assert!(
+        push.title().starts_with("UNANSWERED") && push.body().ends_with("Disk db1"),
+        "{push:?}"
+    );
 }

@@ -51,7 +51,7 @@ pub fn access(state: &State, at: &str) -> Vec<String> {
     }
     let paged = state.open_urgent().filter(|urgent| !urgent.is_drill);
     let senders: BTreeSet<_> =
-        paged.filter_map(|urgent| Some(state.device(urgent.message.device)?.row.user)).collect();
+        paged.filter_map(|urgent| state.owner(urgent.message.device)).collect();
     if !senders.is_empty() {
         lines.push(format!(
             "warning: urgent messages from {} were paging at {at}, and will not page again. Check \

@@ -89,7 +89,7 @@ impl State {
         members.iter().find(|member| !self.is_local(**member)).copied()
     }
 
-    pub(crate) fn owner(&self, device: DeviceId) -> Option<UserId> {
+    pub fn owner(&self, device: DeviceId) -> Option<UserId> {
         self.devices.get(&device).map(|device| device.row.user)
     }
 

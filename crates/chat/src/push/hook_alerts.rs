@@ -12,7 +12,7 @@ use crate::push::alert::{Alert, AlertKey, AlertReport, FiringAlert, Omitted, Tal
 use crate::push::audience::Coverage;
 use crate::push::urgency::Urgency;
 use crate::push::urgent::{HookCalls, Urgent};
-use crate::rows::Token;
+use crate::rows::{Device, Token};
 use crate::state::State;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,7 +45,27 @@ fn excess(alerts: &[FiringAlert]) -> usize {
     alerts.len() - kept.count()
 }
 
+impl Device {
+    /// Makes every alert of an urgent webhook new again, even in a copy of its last request. A restore
+    /// or a recovery ends all pages, and may have lost the end of any alert.
+    pub fn forget_alerts(&mut self) {
+        if let Some(token) = self.token.as_mut().filter(|token| token.calls.urgent) {
+            token.firing.clear();
+            token.posts.iter_mut().for_each(|post| post.until_ms = 0);
+        }
+    }
+}
+
 impl State {
+    pub(crate) fn forget_all_alerts(&mut self, changes: &mut Changes) {
+        for (_, hook) in &self.room_hooks {
+            if let Some(device) = self.devices.get_mut(hook) {
+                device.row.forget_alerts();
+                changes.devices.insert(*hook);
+            }
+        }
+    }
+
     pub(super) fn token_of(&self, hook: DeviceId) -> Option<&Token> {
         self.device(hook)?.row.token.as_deref()
     }
@@ -156,23 +176,23 @@ impl State {
 
     /// Adds alerts that have started paging. Forgetting others errs towards paging: they count as new
     /// when they are reported again, and their message no longer ends by being resolved.
-    fn track(&mut self, changes: &mut Changes, hook: DeviceId, mut alerts: Vec<FiringAlert>) {
+    fn track(&mut self, changes: &mut Changes, hook: DeviceId, alerts: Vec<FiringAlert>) {
         let open: BTreeMap<_, _> =
             self.open_pages(hook).map(|it| (it.seq, it.conversation)).collect();
         let mut forgotten = BTreeSet::new();
         let is_paging = |it: &FiringAlert| it.page.is_some_and(|page| open.contains_key(&page));
-        let starts = self.firing(hook).iter().map(|it| ((it.group, it.key()), it.details.at_ms));
-        let starts: BTreeMap<_, _> = starts.collect();
-        for alert in &mut alerts {
-            let earlier = starts.get(&(alert.group, alert.key()));
-            alert.has_varied = earlier.is_some_and(|at_ms| *at_ms != alert.details.at_ms);
+        let mut added: BTreeMap<_, _> =
+            alerts.into_iter().map(|it| ((it.group, it.key()), it)).collect();
+        for earlier in self.firing(hook) {
+            if let Some(alert) = added.get_mut(&(earlier.group, earlier.key())) {
+                alert.has_varied = earlier.details.at_ms != alert.details.at_ms;
+            }
         }
-        let added: BTreeSet<_> = alerts.iter().map(|it| (it.group, it.key())).collect();
         self.edit_firing(changes, hook, |firing| {
             // An alert that has escalated or is unlisted can have several open messages, which its
             // recovery must all end.
-            firing.retain(|it| is_paging(it) || !added.contains(&(it.group, it.key())));
-            firing.extend(alerts);
+            firing.retain(|it| is_paging(it) || !added.contains_key(&(it.group, it.key())));
+            firing.extend(added.into_values());
             // The sort is stable, so the oldest alerts that no longer page go first.
             firing.sort_by_key(is_paging);
             let excess = excess(firing);
