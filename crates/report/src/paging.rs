@@ -11,6 +11,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::fmt;
 
+/// Explains [`Gap::at_old_limit`].
+pub const OLD_LIMIT: &str =
+    "it has reached a limit of version 0.4.0, so new alerts only mention: finish the upgrade";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum GapKind {
@@ -68,6 +72,8 @@ pub struct Gap {
     pub fallback: Vec<String>,
     /// Why a webhook rejects every request.
     pub refused: Option<String>,
+    /// A webhook cannot page for another alert while the cluster has data format 7.
+    pub at_old_limit: bool,
 }
 
 impl Gap {
@@ -92,6 +98,9 @@ impl Gap {
             (false, _) => format!("{subject} cannot page {people}"),
         };
         text.extend(self.refused.iter().map(|why| format!(": it cannot post ({why})")));
+        if self.at_old_limit {
+            text += &format!("; {OLD_LIMIT}");
+        }
         if !self.fallback.is_empty() {
             text += &format!("; it falls back on {}", self.fallback.join(", "));
         }
@@ -170,8 +179,9 @@ pub(crate) fn document(rows: &[NodeReport]) -> Value {
     let Some(push) = reported(rows) else { return Value::Null };
     let gap = |gap: &PagingGap| {
         json!({
-            "fallback": null, "kind": gap.kind, "more_unreached": null, "name": null,
-            "pages_nobody": gap.pages_nobody, "refused": null, "room": null, "unreached": null,
+            "at_old_limit": null, "fallback": null, "kind": gap.kind, "more_unreached": null,
+            "name": null, "pages_nobody": gap.pages_nobody, "refused": null, "room": null,
+            "unreached": null,
         })
     };
     json!({ "gaps": push.gaps.iter().map(gap).collect::<Value>(), "more_gaps": push.more_gaps })

@@ -98,6 +98,18 @@ pub fn request(
     Ok((head[9..12].parse().unwrap(), body.to_owned()))
 }
 
+/// Posts a body, and returns the response's warning.
+pub fn warning(to: SocketAddr, path: &str, body: &str) -> String {
+    let mut stream = TcpStream::connect(to).unwrap();
+    stream.set_read_timeout(Some(SOON)).unwrap();
+    let headers = format!("Host: chat\r\nContent-Length: {}", body.len());
+    write!(stream, "POST {path} HTTP/1.1\r\n{headers}\r\n\r\n{body}").unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).unwrap();
+    assert!(response.ends_with("\nok"), "{response}");
+    response.lines().filter_map(|line| line.strip_prefix("rustchat-warning: ")).collect()
+}
+
 /// Repeats a request as Alertmanager does: after a 503 or a lost connection.
 pub fn deliver(to: SocketAddr, path: &str, headers: &str, body: &str) {
     let answer = wait_until(SOON, "the post is taken", || {

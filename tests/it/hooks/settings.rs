@@ -1,10 +1,9 @@
 //! `hook set`, `hook test`, named fields, and what a webhook's sender is told.
 
-use super::{Hooked, SOON, deliver, request};
+use super::{Hooked, deliver, request, warning};
 use crate::harness::{Cluster, texts};
 use serde_json::{Value, json};
-use std::io::{Read, Write};
-use std::net::TcpStream;
+use std::io::Write;
 use std::process::Stdio;
 
 impl Hooked {
@@ -31,14 +30,7 @@ impl Hooked {
 
     /// Posts a body, and returns the response's warning.
     pub(super) fn warning(&self, body: &str) -> String {
-        let mut stream = TcpStream::connect(self.address(1)).unwrap();
-        stream.set_read_timeout(Some(SOON)).unwrap();
-        let headers = format!("Host: chat\r\nContent-Length: {}", body.len());
-        write!(stream, "POST {} HTTP/1.1\r\n{headers}\r\n\r\n{body}", self.path).unwrap();
-        let mut response = String::new();
-        stream.read_to_string(&mut response).unwrap();
-        assert!(response.ends_with("\nok"), "{response}");
-        response.lines().filter_map(|line| line.strip_prefix("rustchat-warning: ")).collect()
+        warning(self.address(1), &self.path, body)
     }
 }
 

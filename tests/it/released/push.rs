@@ -1,8 +1,8 @@
 //! Push and urgent messages wait for the last server's upgrade, and need no new client.
 
 use super::{SOON, V0_3_0, V0_4_0, replace};
-use crate::harness::{Cluster, PROGRAM, ends, texts};
-use crate::hooks::request;
+use crate::harness::{Cluster, PROGRAM, ends, texts, wait_until};
+use crate::hooks::warning;
 use crate::push::{Device, PushService};
 use rustchat_chat::push::PushKind;
 use rustchat_chat::refusal::Refusal;
@@ -58,11 +58,20 @@ fn an_alert_keeps_paging_through_an_upgrade_from_v0_4_0() {
     bob.create("ops", &mut []);
     let phone = service.subscribe_on(&mut bob);
     let url = cluster.done(&["hook", "add", "ops", "--name", "am", "--mention", "bob", "--urgent"]);
-    let line = format!("POST {}", url[url.find("/hooks/").unwrap()..].trim());
-    let post = |text| assert_eq!(request(gateway, &line, "", text).unwrap().0, 200);
+    let post = |text| warning(gateway, url[url.find("/hooks/").unwrap()..].trim(), text);
     post("db1 is full");
     phone.wait_for_text("db1 is full");
     cluster.fails(75, &["team", "set", "oncall", "bob"]);
+
+    // Until the upgrade, a fourth alert does not page. Its sender and `status` say so.
+    assert_eq!([post("web1 is slow"), post("web2 is slow")], ["", ""]);
+    assert!(post("web3 is slow").contains("paged nobody"));
+    let is_reported = || cluster.status_json()["reasons"].to_string().contains("hook_pages_nobody");
+    wait_until(SOON, "status reports the webhook", || is_reported().then_some(()));
+    let (report, _) = texts(&cluster.rustchat(&["push", "status"]));
+    assert!(report.contains("am in #ops pages nobody; it has reached a limit"), "{report}");
+    assert_eq!([post("[RESOLVED] web1 is slow"), post("[RESOLVED] web2 is slow")], ["", ""]);
+    wait_until(SOON, "the webhook can page again", || (!is_reported()).then_some(()));
     cluster.same_state();
 
     replace(&mut cluster, 3, Path::new(PROGRAM));

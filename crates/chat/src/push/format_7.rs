@@ -82,6 +82,24 @@ impl State {
         Ok(self.new_urgent(conversation, people))
     }
 
+    /// Whether a limit of this format keeps an urgent webhook from paging for another alert.
+    pub fn is_at_format_7_limit(&self, hook: DeviceId) -> bool {
+        let check = || {
+            let row = &self.device(hook)?.row;
+            let room = row.hook()?;
+            let people = self.named_by(self.hook_calls(hook).filter(|calls| calls.urgent)?, room);
+            let is_refused = self.page_in_format_7(row.user, room, people).is_err();
+            Some(is_refused && people.iter().any(|user| self.can_be_called(*user, room)))
+        };
+        !self.supports(Feature::Paging) && check() == Some(true)
+    }
+
+    /// Whether a limit of this format has kept a posted alert from paging.
+    pub fn is_unpaged_in_format_7(&self, hook: DeviceId, alert: Option<Alert>) -> bool {
+        let Some(Alert::Firing(cause)) = alert else { return false };
+        self.is_at_format_7_limit(hook) && self.open_pages(hook).all(|page| page.cause != cause)
+    }
+
     pub(super) fn drop_old_record_in_format_7(records: &mut Vec<Urgent>) {
         if records.len() >= limits::DAILY_URGENT
             && let Some(oldest) = records.iter().position(|urgent| !urgent.is_open())

@@ -55,7 +55,7 @@ pub(super) async fn authorize(server: &ServerHandle, hook: Credential) -> Result
 pub(super) async fn publish(
     hooks: &Hooks,
     hook: Credential,
-    post: Post,
+    post: &mut Post,
     attachments: Attachments<'_>,
     window: Option<Duration>,
 ) -> Result<(), Rejection> {
@@ -67,7 +67,7 @@ pub(super) async fn publish(
         Key::Content(_) => CONTENT_WINDOW,
     });
     let deadline = Instant::now() + COMMIT_TIME;
-    let command = timeout_at(deadline, command(hooks, hook, &post, window));
+    let command = timeout_at(deadline, command(hooks, hook, post, window));
     let command = command.await.map_err(|_| Rejection::NoMajority)??;
     let subject = command.as_ref().map_or(duplicates::subject(post.key), |it| it.subject);
     let mut files = post.attachments.iter().enumerate();
@@ -75,7 +75,7 @@ pub(super) async fn publish(
     if let Some(command) = command {
         if let Some((_, file)) = in_place_of_text {
             post_attachment(hooks, command, file, &attachments).await?;
-        } else if let Some(long_text) = post.long_text {
+        } else if let Some(long_text) = post.long_text.take() {
             post_long_text(hooks, command, long_text).await?;
         } else {
             commit_by(deadline, hooks, &command).await?;

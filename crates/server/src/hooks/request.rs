@@ -80,13 +80,13 @@ async fn execute(
     } else {
         "ok".into_response()
     };
+    Box::pin(publish(hooks, credential, &mut post, Attachments { spool, token }, window)).await?;
     let now_ms = hooks.server.node.now_ms();
     let warning =
         hooks.server.state.read(|r| warnings::header(&r.state, credential.device, &post, now_ms));
     if let Some(warning) = warning {
         response.headers_mut().insert(warnings::NAME, warning);
     }
-    Box::pin(publish(hooks, credential, post, Attachments { spool, token }, window)).await?;
     Ok(response)
 }
 

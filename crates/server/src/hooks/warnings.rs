@@ -5,12 +5,14 @@ use axum::http::HeaderValue;
 use rustchat_chat::ids::DeviceId;
 use rustchat_chat::push::{Alert, PagingWarning};
 use rustchat_chat::state::State;
+use rustchat_report::paging::OLD_LIMIT;
 use rustchat_webhooks::Post;
 
 pub(super) const NAME: &str = "rustchat-warning";
 /// Reverse proxies reject a response with more than 4 KiB of headers.
 const BYTES: usize = 2000;
 
+/// Call this after the post was applied, since concurrent requests compete for the limits of format 7.
 pub(super) fn header(
     chat: &State,
     hook: DeviceId,
@@ -19,8 +21,11 @@ pub(super) fn header(
 ) -> Option<HeaderValue> {
     let fires = post.report.alerts.iter().any(|alert| matches!(alert, Alert::Firing(_)));
     let unreached = if fires { unreached(chat, hook, now_ms) } else { None };
-    let of_request = post.warnings.iter().map(ToString::to_string);
-    let warnings: Vec<_> = of_request.chain(unreached.map(|it| it.to_string())).collect();
+    let mut warnings: Vec<_> = post.warnings.iter().map(ToString::to_string).collect();
+    if chat.is_unpaged_in_format_7(hook, post.alert) {
+        warnings.push(format!("this webhook paged nobody; {OLD_LIMIT}"));
+    }
+    warnings.extend(unreached.map(|it| it.to_string()));
     if warnings.is_empty() { None } else { value(&warnings.join("; ")) }
 }
 

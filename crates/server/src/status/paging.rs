@@ -57,7 +57,13 @@ impl<'a> PagingCheck<'a> {
         for hook in self.urgent_hooks() {
             let key = (hook.room, hook.calls.all, &hook.calls.people, &hook.calls.teams);
             let gap = shorten(checked.remove(&key).unwrap_or_else(|| self.of_hook(&hook)));
-            gaps.push(Gap { name: Some(self.state.name_of(hook.row.user)), ..gap.clone() });
+            let at_old_limit = self.state.is_at_format_7_limit(hook.row.id);
+            gaps.push(Gap {
+                name: Some(self.state.name_of(hook.row.user)),
+                pages_nobody: gap.pages_nobody || at_old_limit,
+                at_old_limit,
+                ..gap.clone()
+            });
             checked.insert(key, gap);
         }
         gaps.extend(self.of_blocked_hooks());
@@ -203,6 +209,7 @@ impl<'a> PagingCheck<'a> {
             more_unreached: 0,
             fallback: Vec::new(),
             refused: None,
+            at_old_limit: false,
         }
     }
 

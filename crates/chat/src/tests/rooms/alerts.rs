@@ -301,6 +301,39 @@ fn an_alert_from_before_the_upgrade_can_be_resolved() {
 }
 
 #[test]
+fn the_limits_of_format_7_are_reported_until_the_upgrade() {
+    let mut world = in_format_7().with_pager(&[BOB]);
+    let hook = device(99);
+    // Three alerts are open at once, and then they flap until the daily limit.
+    for (count, flaps) in [(limits::OPEN_URGENT, false), (limits::DAILY_URGENT - 3, true)] {
+        for id in 1..=count as u64 {
+            assert!(!world.state.is_at_format_7_limit(hook), "alert {id}");
+            world.single(Firing(id));
+            assert!(!world.state.is_unpaged_in_format_7(hook, Some(Firing(id))), "alert {id}");
+            if flaps {
+                world.single(Resolved(id));
+            }
+        }
+        assert!(!world.single(Firing(99)).data().starts_with(b"[!urgent]"));
+        assert!(world.state.is_at_format_7_limit(hook));
+        assert!(world.state.is_unpaged_in_format_7(hook, Some(Firing(99))));
+        assert!(!world.state.is_unpaged_in_format_7(hook, Some(Resolved(99))));
+        (1..=3).for_each(|id| drop(world.single(Resolved(id))));
+    }
+    world.unchecked(Command::SetFormat(Format::CURRENT));
+    assert!(!world.state.is_at_format_7_limit(hook));
+}
+
+#[test]
+fn an_alert_that_still_fires_after_a_recovery_of_the_cluster_pages_again() {
+    let mut world = subscribed().with_pager(&[BOB]);
+    assert!(world.group(&[Firing(1), Firing(2)]));
+    world.unchecked(Command::Recover { generation: 2, skip: 0 });
+    assert!(world.group(&[Firing(1), Resolved(2)]));
+    assert!(!world.group(&[Firing(1)]));
+}
+
+#[test]
 fn paging_that_returns_to_a_merged_message_continues_where_it_was() {
     let mut world = subscribed().with_pager(&[BOB, CAROL]);
     (0..limits::OPEN_ALERTS as u64).for_each(|id| drop(world.single(Firing(id))));
