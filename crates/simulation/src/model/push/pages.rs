@@ -27,7 +27,9 @@ pub(crate) struct Pages {
 }
 
 impl Pages {
+    /// After a restore or a recovery, each alert that still fires must page again.
     pub(super) fn cancel_all(&mut self) {
+        self.alerts = Alerts::default();
         self.all.values_mut().for_each(|page| page.end = Some("its cluster was restored"));
     }
 
