@@ -16,7 +16,7 @@ use rustchat_net::tls::{self, PublicCertificate};
 use rustchat_os::clock::system_time;
 use rustchat_server::push::PushConfig;
 use serde_json::Value;
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::Duration;
@@ -39,7 +39,8 @@ choices! {
 pub(crate) struct PushService {
     pub machine: &'static Machine,
     pub outage: Cell<Option<Outage>>,
-    pub has_rejected: Cell<bool>,
+    /// Each server's last push and whether it was accepted, oldest first.
+    last_pushes: RefCell<Vec<(IpAddr, bool)>>,
     tls: tls::Server,
 }
 
@@ -81,7 +82,7 @@ impl PushService {
         Self {
             machine: Machine::new("push".to_owned(), ADDRESS.octets()).await,
             outage: Cell::new(None),
-            has_rejected: Cell::new(false),
+            last_pushes: RefCell::default(),
             tls: tls::Server::public(Arc::new(certificate)).unwrap(),
         }
     }
@@ -94,8 +95,22 @@ impl PushService {
         let listener = socket::listen((ADDRESS, 443).into()).unwrap();
         loop {
             let (stream, from) = listener.accept().await.unwrap();
-            tokio::task::spawn_local(self.serve(stream, on_connection(from.ip())));
+            let server = from.ip();
+            let on_request = on_connection(server);
+            tokio::task::spawn_local(self.serve(stream, move |request| {
+                let mut pushes = self.last_pushes.borrow_mut();
+                pushes.retain(|(other, _)| *other != server);
+                pushes.push((server, self.outage.get().is_none()));
+                on_request(request);
+            }));
         }
+    }
+
+    /// Whether the last push from any of these servers has failed.
+    pub(crate) fn has_failed_last(&self, servers: &[IpAddr]) -> bool {
+        let pushes = self.last_pushes.borrow();
+        let last = pushes.iter().rfind(|(server, _)| servers.contains(server));
+        last.is_some_and(|(_, is_accepted)| !is_accepted)
     }
 
     async fn serve(&self, stream: TcpStream, on_request: impl Fn(&Value)) -> Option<()> {
@@ -118,10 +133,7 @@ impl PushService {
             None => Response::builder(),
             Some(Outage::Unavailable) => Response::builder().status(503),
             Some(Outage::Throttling) => Response::builder().status(429).header("retry-after", "2"),
-            Some(Outage::Rejecting) => {
-                self.has_rejected.set(true);
-                Response::builder().status(400)
-            }
+            Some(Outage::Rejecting) => Response::builder().status(400),
             Some(Outage::Silent) => std::future::pending().await,
         };
         Ok(response.body(String::new()).unwrap())

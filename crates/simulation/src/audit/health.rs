@@ -55,11 +55,8 @@ pub(crate) async fn heal(world: &'static World) {
     if world.is_linked.get() {
         link(world).await;
     }
-    // Rejected pushes stay reported until one is accepted, and none may be due any more.
-    let has_rejected = world.push_service.as_ref().is_some_and(|it| it.has_rejected.get());
-    let excused = [&LASTING[..], has_rejected.then_some(Reason::PushFailing).as_slice()].concat();
     for cluster in &world.clusters {
-        until(HEALING, async || problem(cluster, &excused).await).await;
+        until(HEALING, async || problem(cluster, &lasting_in(world, cluster)).await).await;
         let voters = u32::try_from(cluster.servers().len()).unwrap();
         cluster.margin.set(Margin { copies: u32::MAX, voters, lost_disks: 0 });
         for server in cluster.servers() {
@@ -130,6 +127,13 @@ async fn mend(cluster: &Cluster, may_restart: bool) -> Option<String> {
     }
     let checked_later = [Reason::LinkDown, Reason::LinkStopped, Reason::PushFailing];
     problem_in(cluster, &rows, &judgement, &[&LASTING[..], &checked_later].concat())
+}
+
+/// A failing push service stays reported until it accepts a push, and none may be due any more.
+fn lasting_in(world: &World, cluster: &Cluster) -> Vec<Reason> {
+    let servers = Vec::from_iter(cluster.servers().iter().map(|server| server.machine.ip));
+    let has_failed = world.push_service.as_ref().is_some_and(|it| it.has_failed_last(&servers));
+    LASTING.into_iter().chain(has_failed.then_some(Reason::PushFailing)).collect()
 }
 
 /// A server that has missed the admission of another one must find that in its `nodes.conf`.
