@@ -134,8 +134,6 @@ fn an_escalation_pages_and_revoking_its_webhook_tells_the_administrator_and_the_
     let (_, warning) = texts(&pager.cluster.rustchat(&["hook", "revoke", "pager"]));
     assert!(warning.contains("have stopped paging"), "{warning}");
     let push = pager.phone.wait_for_text("Nobody has acknowledged");
-    assert!(
-        push.title().starts_with("UNANSWERED") && push.body().ends_with("Disk db1"),
-        "{push:?}"
-    );
+    // Deleting the message would not withdraw a quote from this notification.
+    assert!(push.title().starts_with("UNANSWERED") && !push.text.contains("db1"), "{push:?}");
 }

@@ -142,11 +142,10 @@ impl Notice {
     ) -> Result<Content, HistoryError> {
         let (id, upto) = match self.due.occasion {
             Occasion::Test { at_ms } if at_ms < oldest_ms => return Ok(Content::Nothing),
-            Occasion::Test { .. } | Occasion::Withdrawn { .. } => {
+            Occasion::Test { .. } | Occasion::Unanswered { .. } | Occasion::Withdrawn { .. } => {
                 return Ok(Content::NoText);
             }
             Occasion::Urgent { conversation, seq, .. }
-            | Occasion::Unanswered { conversation, seq }
             | Occasion::Caution { conversation, seq } => {
                 let mut quoted = self.text_at(state, history, conversation, seq).await?;
                 if quoted.as_ref().is_some_and(is_heading) {

@@ -73,10 +73,9 @@ pub(super) fn compose(
             _ => None,
         }),
         // An app may drop a push whose message ID it knows, so a drill's code goes into a notice.
-        // So does a report about an earlier message.
+        // So does a caution.
         (PushKind::Irc, Some(run))
-            if push.confirmation.is_none()
-                && !matches!(occasion, Occasion::Caution { .. } | Occasion::Unanswered { .. }) =>
+            if push.confirmation.is_none() && !matches!(occasion, Occasion::Caution { .. }) =>
         {
             let body = with_prefix(run.bodies.first()?, &others_waiting(state, notice));
             irc::message(state, notice.user, run, run.first_seq, &body)

@@ -71,10 +71,7 @@ impl Words {
                         "UNANSWERED: {}",
                         title(conversation, other.map(|it| state.name_of(it)))
                     ),
-                    body: format!(
-                        "Nobody has acknowledged an urgent message. {}",
-                        body("Open the chat.")
-                    ),
+                    body: "Nobody has acknowledged an urgent message.".to_owned(),
                     link: state.urgent(conversation, seq).map(|urgent| MessageLink {
                         message: urgent.message,
                         conversation: Some(conversation),
