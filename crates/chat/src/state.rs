@@ -380,6 +380,10 @@ impl State {
         // A server stops before it applies a format that it does not know.
         if format > self.meta.format {
             let was_strict = self.supports(Feature::StrictRooms);
+            if format.supports(Feature::Paging) && !self.supports(Feature::Paging) {
+                // Format 7 may have posted an alert without paging for it.
+                self.forget_all_alerts(changes);
+            }
             self.begin_counting(format);
             self.keep_hook_layouts(changes, format);
             self.meta.upgraded_from_0_3 =

@@ -6,6 +6,7 @@ use crate::hooks::warning;
 use crate::push::{Device, PushService};
 use rustchat_chat::push::PushKind;
 use rustchat_chat::refusal::Refusal;
+use serde_json::json;
 use std::path::Path;
 
 #[test]
@@ -58,14 +59,19 @@ fn an_alert_keeps_paging_through_an_upgrade_from_v0_4_0() {
     bob.create("ops", &mut []);
     let phone = service.subscribe_on(&mut bob);
     let url = cluster.done(&["hook", "add", "ops", "--name", "am", "--mention", "bob", "--urgent"]);
-    let post = |text| warning(gateway, url[url.find("/hooks/").unwrap()..].trim(), text);
+    let post = |text: &str| warning(gateway, url[url.find("/hooks/").unwrap()..].trim(), text);
     post("db1 is full");
     phone.wait_for_text("db1 is full");
     cluster.fails(75, &["team", "set", "oncall", "bob"]);
 
     // Until the upgrade, a fourth alert does not page. Its sender and `status` say so.
     assert_eq!([post("web1 is slow"), post("web2 is slow")], ["", ""]);
-    assert!(post("web3 is slow").contains("paged nobody"));
+    let fourth = |status| {
+        let alert = json!({ "status": status, "labels": { "alertname": "Web3Slow" } });
+        json!({ "groupKey": "g", "status": status, "alerts": [alert] }).to_string()
+    };
+    let [firing, resolved] = ["firing", "resolved"].map(fourth);
+    assert!(post(&firing).contains("paged nobody"));
     let is_reported = || cluster.status_json()["reasons"].to_string().contains("hook_pages_nobody");
     wait_until(SOON, "status reports the webhook", || is_reported().then_some(()));
     let (report, _) = texts(&cluster.rustchat(&["push", "status"]));
@@ -79,6 +85,13 @@ fn an_alert_keeps_paging_through_an_upgrade_from_v0_4_0() {
     let pushes = phone.wait_for(phone.pushes().len() + 1);
     assert!(pushes.last().unwrap().text.contains("db1 is full"));
     post("[RESOLVED] db1 is full");
+    // A copy of the fourth alert pages now, although its deduplication window has not ended.
+    post(&firing);
+    wait_until(SOON, "the fourth alert pages", || {
+        let mut pushes = phone.pushes().into_iter();
+        pushes.find(|it| it.title().starts_with("URGENT") && it.text.contains("Web3Slow"))
+    });
+    post(&resolved);
     cluster.done(&["team", "set", "oncall", "bob"]);
 
     // The released client pages a team, and acknowledges.

@@ -46,8 +46,8 @@ fn excess(alerts: &[FiringAlert]) -> usize {
 }
 
 impl Device {
-    /// Makes every alert of an urgent webhook new again, even in a copy of its last request. A restore
-    /// or a recovery ends all pages, and may have lost the end of any alert.
+    /// Makes every alert of an urgent webhook new again, even in a copy of its last request. This
+    /// follows events after which a known alert may fire without a page, such as a restore.
     pub fn forget_alerts(&mut self) {
         if let Some(token) = self.token.as_mut().filter(|token| token.calls.urgent) {
             token.firing.clear();
