@@ -59,7 +59,9 @@ impl Device {
 impl State {
     pub(crate) fn forget_all_alerts(&mut self, changes: &mut Changes) {
         for (_, hook) in &self.room_hooks {
-            if let Some(device) = self.devices.get_mut(hook) {
+            if self.hook_calls(*hook).is_some_and(|calls| calls.urgent)
+                && let Some(device) = self.devices.get_mut(hook)
+            {
                 device.row.forget_alerts();
                 changes.devices.insert(*hook);
             }
