@@ -92,6 +92,47 @@ fn the_manager_is_notified_of_leaders_reloads_and_shutdown() {
     assert_eq!(cluster.node(1).ended(SOON).code(), Some(0));
 }
 
+const CUT_SHORT: &str = "second signal, stopping at once";
+
+/// Starts three servers and freezes the followers, so that the leader's shutdown has to wait for a
+/// successor. Returns the leader.
+fn leader_without_a_successor(cluster: &mut Cluster) -> u32 {
+    for node_id in cluster.node_ids() {
+        cluster.up(node_id);
+    }
+    let leader = cluster.healthy().node_id;
+    for follower in cluster.node_ids().into_iter().filter(|node_id| *node_id != leader) {
+        cluster.signal(follower, "STOP");
+    }
+    leader
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_first_signal_lets_a_shutdown_in_progress_finish() {
+    let mut manager = Manager::new();
+    let mut cluster = manager.cluster(3);
+    let leader = leader_without_a_successor(&mut cluster);
+    cluster.node(leader).close_stdin();
+    manager.wait_for("STOPPING=1", 1, SOON);
+    cluster.signal(leader, "TERM");
+    assert_eq!(cluster.node(leader).ended(SOON).code(), Some(0));
+    assert!(cluster.logged(leader, CUT_SHORT).is_empty());
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_second_signal_cuts_a_shutdown_short() {
+    let mut cluster = Cluster::setup().of(3);
+    let leader = leader_without_a_successor(&mut cluster);
+    // Both signals are pending when the server continues.
+    for signal in ["STOP", "TERM", "INT", "CONT"] {
+        cluster.signal(leader, signal);
+    }
+    assert_eq!(cluster.node(leader).ended(SOON).code(), Some(0));
+    assert_eq!(cluster.logged(leader, CUT_SHORT).len(), 1);
+}
+
 /// The values of a directive in the service unit.
 fn unit(key: &str) -> Vec<&'static str> {
     let lines = include_str!("../../assets/rustchat.service").lines();

@@ -195,6 +195,11 @@ impl Node {
         self.child.as_ref().map(Child::id).unwrap_or_else(|| panic!("{} is down", self.node_id))
     }
 
+    /// Closes the server's standard input, which starts its shutdown.
+    pub fn close_stdin(&mut self) {
+        drop(self.child.as_mut().and_then(|child| child.stdin.take()));
+    }
+
     /// Kills the server with SIGKILL, and waits for its end.
     pub fn kill(&mut self) {
         if let Some(mut child) = self.child.take() {

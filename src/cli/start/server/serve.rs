@@ -249,6 +249,7 @@ impl ServerLoop<'_> {
         mut announcement: impl Future<Output = ()> + Unpin,
     ) -> Outcome {
         let mut announced = false;
+        let mut signalled = false;
         let mut reading: Option<JoinHandle<_>> = None;
         let mut deadline = None;
         loop {
@@ -273,7 +274,8 @@ impl ServerLoop<'_> {
                     self.manager.reloaded();
                 }
                 () = self.signals.next() => {
-                    if self.stop.is_cancelled() {
+                    // `stop` has other causes too, so it does not show that a signal came before.
+                    if std::mem::replace(&mut signalled, true) {
                         tracing::warn!("second signal, stopping at once");
                         return Ok(End::Done);
                     }
