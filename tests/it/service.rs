@@ -97,9 +97,7 @@ const CUT_SHORT: &str = "second signal, stopping at once";
 /// Starts three servers and freezes the followers, so that the leader's shutdown has to wait for a
 /// successor. Returns the leader.
 fn leader_without_a_successor(cluster: &mut Cluster) -> u32 {
-    for node_id in cluster.node_ids() {
-        cluster.up(node_id);
-    }
+    cluster.start_all();
     let leader = cluster.healthy().node_id;
     for follower in cluster.node_ids().into_iter().filter(|node_id| *node_id != leader) {
         cluster.signal(follower, "STOP");
@@ -123,7 +121,7 @@ fn a_first_signal_lets_a_shutdown_in_progress_finish() {
 #[test]
 #[ignore = "slow: tests/all"]
 fn a_second_signal_cuts_a_shutdown_short() {
-    let mut cluster = Cluster::setup().of(3);
+    let mut cluster = Cluster::of(3);
     let leader = leader_without_a_successor(&mut cluster);
     // Both signals are pending when the server continues.
     for signal in ["STOP", "TERM", "INT", "CONT"] {
