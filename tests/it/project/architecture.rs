@@ -173,3 +173,14 @@ fn files_say_what_they_are_and_nothing_is_left_open_asleep_or_skipped() {
     }
     none("left open, asleep or skipped", broken);
 }
+
+/// The macro's test on MongoDB declares no other need, so `tests/all` would not provide one.
+#[test]
+fn scenarios_over_every_store_need_no_other_program() {
+    let has_need = |file: &File| {
+        let mut calls = file.text.split(concat!("over_every_store", "!")).skip(1);
+        calls.any(|call| call.split(';').next().unwrap().contains("\"needs "))
+    };
+    let broken = sources().into_iter().filter(has_need).map(|file| file.name);
+    none("write one test per store, each with all its needs", broken.collect());
+}

@@ -1,9 +1,7 @@
 //! A bad night on call, with the real Alertmanager and the real ntfy.
 
 use super::ntfy_server::Ntfy;
-use crate::harness::{
-    ChatProcess, Cluster, Guard, Person, Stores, ends, over_every_store, texts, wait_until, watch,
-};
+use crate::harness::{ChatProcess, Cluster, Guard, Person, Stores, ends, texts, wait_until, watch};
 use crate::hooks::{create_ops, daemon, request};
 use serde_json::{Value, json};
 use std::net::{SocketAddr, TcpStream};
@@ -18,10 +16,18 @@ enum State {
     Resolved,
 }
 
-over_every_store!(
-    #[ignore = "needs Alertmanager and ntfy: tests/all"]
-    every_alert_reaches_a_person
-);
+#[test]
+#[ignore = "needs Alertmanager and ntfy: tests/all"]
+fn on_the_embedded_store() {
+    every_alert_reaches_a_person(Stores::Embedded);
+}
+
+#[cfg(feature = "mongodb")]
+#[test]
+#[ignore = "needs a MongoDB server and Alertmanager and ntfy: tests/all"]
+fn on_mongodb() {
+    every_alert_reaches_a_person(Stores::Mongo);
+}
 
 /// Alice owns `#ops`, whose webhook pages `@oncall`. Each person's topic is their name.
 struct Night {
