@@ -19,6 +19,7 @@ const NO_OP: Advance = Advance {
     conversation: ConversationId(1),
     delivered: Seq::ZERO,
     read: Seq::ZERO,
+    notes: None,
 };
 
 /// Succeeds if the server has a leader, and has applied everything that is committed.

@@ -236,6 +236,8 @@ pub enum RoomAction {
     Remove { user: UserId, reason: String },
     /// Lets a member write although the room is moderated.
     SetVoice { user: UserId, on: bool },
+    /// Creates a group conversation of the requester and these users, unless they have one.
+    CreateGroup(Vec<UserId>),
 }
 
 impl RoomAction {
@@ -244,6 +246,7 @@ impl RoomAction {
         match self {
             Self::Remove { .. } | Self::SetVoice { .. } => Feature::Moderation,
             Self::Set { setting: RoomSetting::Switch(switch, _), .. } => switch.feature(),
+            Self::CreateGroup(_) => Feature::Groups,
             _ => Feature::Rooms,
         }
     }
@@ -331,6 +334,17 @@ pub enum Attribute {
         team: String,
         members: Vec<String>,
     },
+    /// These mentions have been on the screen, or were dismissed.
+    SeeMentions {
+        conversation: ConversationId,
+        seqs: Vec<Seq>,
+    },
+    /// Follows or unfollows a thread in a room.
+    FollowThread {
+        conversation: ConversationId,
+        root: MessageId,
+        on: bool,
+    },
 }
 
 /// The leader has looked up the messages that a room's deletions refer to.
@@ -415,6 +429,8 @@ pub struct Advance {
     pub delivered: Seq,
     /// Highest seq that the user has read.
     pub read: Seq,
+    /// The number of notes up to `read`, if the room's row cannot tell and the history could.
+    pub notes: Option<u64>,
 }
 
 /// Commands about users and their devices. Proposed from [`Feature::Administration`] on.

@@ -3,7 +3,7 @@
 
 use crate::ids::{ChangeId, ConversationId, DeviceId, Group, LoginId, Seq, UserId};
 use crate::links::LinkNumber;
-use crate::messages::Run;
+use crate::messages::{Run, Unnotified};
 use crate::push::{PagingWarning, Unpaged};
 use crate::refusal::Refusal;
 
@@ -104,6 +104,12 @@ pub enum Event {
     UrgentIgnored {
         device: DeviceId,
         why: Unpaged,
+    },
+    /// Messages of this device have mentions that notified nobody.
+    Unnotified {
+        device: DeviceId,
+        conversation: ConversationId,
+        names: Vec<Unnotified>,
     },
     PagingWarning {
         device: DeviceId,

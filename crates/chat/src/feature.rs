@@ -71,6 +71,14 @@ pub enum Feature {
     Paging,
     /// The state records a direct upgrade from 0.3.0.
     UpgradeOrigin,
+    /// A reply stores the root of its thread, and notifies the thread's followers.
+    Threads,
+    /// An invitee reads the room, and can be mentioned and paged.
+    ReadingInvitees,
+    /// Mentions are resolved in metadata, and stay unread until they are seen. Reading never raises
+    /// an unread count.
+    SeenMentions,
+    Groups,
 }
 
 impl Feature {
@@ -87,7 +95,8 @@ impl Feature {
             | PairingLinks | IrcState | SkippedSendNumbers | RecordedLosses | FieldLists => 6,
             FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push
             | Headlines => 7,
-            HookLayouts | Paging | UpgradeOrigin => 8,
+            HookLayouts | Paging | UpgradeOrigin | Threads | ReadingInvitees | SeenMentions
+            | Groups => 8,
         })
     }
 }

@@ -417,6 +417,21 @@ pub const ROOM_MENTIONS: usize = 16;
 /// Mentions of a member that their row remembers, also read ones, and as many of everybody in the
 /// room's row. Each read marker writes the member's row.
 pub const KEPT_MENTIONS: usize = 50;
+/// The row remembers up to this many mentions while they are unread.
+pub const UNREAD_MENTIONS: usize = 500;
+/// Mentions that a message's metadata lists.
+pub const MENTION_SPANS: usize = 64;
+/// Threads that a member's row lists as followed, and as many unfollowed ones.
+pub const FOLLOWED_THREADS: usize = 128;
+/// Earlier writers in a thread that a reply names, the most recent ones.
+pub const THREAD_WRITERS: usize = 200;
+/// Replies that one request reads, in one thread or in all that it counts.
+pub const THREAD_REPLIES: usize = 50_000;
+/// An invitation includes the mentions of the invitee within this time before it. It is short,
+/// because the invitee can then read the later messages too.
+pub const INVITATION_PROMPT_MS: u64 = 15 * 60 * 1000;
+/// A message that reaches the log this long after it was written stores both times.
+pub const DELAYED_MS: u64 = 60 * 1000;
 /// Ranges of deleted messages that a room's row remembers. Older ones count as unread again.
 pub const ROOM_DELETED: usize = 64;
 /// Conversations in which a client looks for the message of a link. Each costs a request.

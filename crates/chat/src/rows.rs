@@ -11,7 +11,7 @@ use crate::messages::Run;
 use crate::name::{RoomName, UserName};
 use crate::push::{ClusterPush, DrillResult, FiringAlert, HookCalls, Subscription, Teams, Urgent};
 use crate::refusal::Refusal;
-use crate::rooms::{Switch, Switches};
+use crate::rooms::{Attention, MissedMention, Switch, Switches};
 use crate::shards::ShardMap;
 use crate::space::{ClusterSpace, DeviceSpace, HistorySpace, UserSpace};
 use crate::users::irc::{IrcDevice, IrcProfile};
@@ -444,6 +444,10 @@ pub struct Room {
     pub topic_set: Option<(UserId, u64)>,
     /// Seq of the note that has the topic; 0 if there is none, or it is from an earlier format.
     pub topic_seq: Seq,
+    /// The room was created as a group conversation, and has stayed private and kept its name.
+    pub is_group: bool,
+    /// Oldest first; at most [`crate::limits::ROOM_MENTIONS`].
+    pub missed_mentions: Vec<MissedMention>,
     pub space: HistorySpace,
 }
 
@@ -505,8 +509,8 @@ pub struct RoomMember {
     pub read: Seq,
     /// Notes up to `read`.
     pub notes_read: u64,
-    /// Seqs of the last messages that mention them, at most [`crate::limits::KEPT_MENTIONS`].
-    /// Before [`crate::feature::Feature::StrictMentions`], only unread ones.
+    /// Seqs of the last messages that mention them, at most [`crate::limits::KEPT_MENTIONS`] unless
+    /// they are unread. Before [`crate::feature::Feature::StrictMentions`], only unread ones.
     pub mentions: Box<[Seq]>,
     /// The last two changes of their role, the latest first, so that a delayed duplicate of one
     /// cannot undo the other. All zero: none.
@@ -516,6 +520,8 @@ pub struct RoomMember {
     pub added_by: u32,
     /// In a copy: the user has joined without an invitation, and the owner has not answered yet.
     pub is_unconfirmed: bool,
+    /// `None` in place of the default. Read it through [`RoomMember::attention`].
+    pub attention: Option<Box<Attention>>,
 }
 
 /// How far a member has got in a conversation.

@@ -388,6 +388,9 @@ impl State {
             self.keep_hook_layouts(changes, format);
             self.meta.upgraded_from_0_3 =
                 self.is_from_0_3() && format.supports(Feature::UpgradeOrigin);
+            if format.supports(Feature::Groups) && !self.supports(Feature::Groups) {
+                self.adopt_groups(changes);
+            }
             self.meta.format = format;
             self.meta.format_since_ms = at_ms;
             if self.supports(Feature::StrictRooms) && !was_strict {

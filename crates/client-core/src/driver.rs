@@ -446,6 +446,7 @@ impl<E> Driver<E> {
     fn act(&mut self) -> Result<(), ClientError> {
         if self.session.is_live() {
             self.shared.has_paging.store(self.session.has_paging(), Ordering::Relaxed);
+            self.shared.has_threads.store(self.session.has_threads(), Ordering::Relaxed);
         }
         while let Some(output) = self.session.pop() {
             match output {

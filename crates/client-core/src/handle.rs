@@ -14,6 +14,7 @@ mod rooms;
 mod saved;
 mod search;
 mod start;
+mod threads;
 mod uploads;
 mod writing;
 

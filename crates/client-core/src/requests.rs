@@ -11,9 +11,9 @@ use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::files::{FilePart, FileRange, UploadPart};
 use rustchat_wire::message::{
-    ChangePassword, ConversationInfo, DeviceCertificate, DeviceInfo, Fetch, IrcAccess, IrcServer,
-    Matches, Member, NewToken, PushInfo, Reply, Request, Search, ServerFeatures,
-    next_request_number,
+    ChangePassword, ConversationInfo, CountReplies, DeviceCertificate, DeviceInfo, Fetch,
+    FetchThread, IrcAccess, IrcServer, Matches, Member, NewToken, PushInfo, Reply, ReplyCounts,
+    Request, Search, ServerFeatures, Thread, next_request_number,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -72,6 +72,17 @@ pub enum Question {
         /// Whether the later changes of these messages follow them.
         with_changes: bool,
     },
+    /// A page of the thread of a message.
+    Thread {
+        conversation: ConversationId,
+        message: MessageId,
+        after: Seq,
+    },
+    /// The sizes of the threads that begin at these seqs.
+    ReplyCounts {
+        conversation: ConversationId,
+        seqs: SeqRange,
+    },
     /// Searches messages. Has several answers.
     Search(SearchQuery),
     SetAttribute(Attribute),
@@ -123,6 +134,8 @@ pub enum Answer {
     IrcAccess(IrcAccess),
     WebUrls(Vec<String>),
     PushInfo(PushInfo),
+    Thread(Thread),
+    ReplyCounts(ReplyCounts),
     IrcServers {
         servers: Vec<IrcServer>,
         unknown: Vec<String>,
@@ -365,6 +378,8 @@ impl Requests {
             }
             Reply::WebUrls { request, urls, .. } => (request, Answer::WebUrls(urls)),
             Reply::PushInfo(info) => (info.request, Answer::PushInfo(info)),
+            Reply::Thread(thread) => (thread.request, Answer::Thread(thread)),
+            Reply::ReplyCounts(counts) => (counts.request, Answer::ReplyCounts(counts)),
             Reply::RoomList { request, rooms, more } => (request, Answer::Rooms { rooms, more }),
             Reply::MemberList { request, members, more, .. } => {
                 (request, Answer::Members { members, more })
@@ -468,6 +483,12 @@ fn frame(request: u32, question: &Question) -> Request {
         Question::IrcServers => Request::IrcServers { request },
         Question::WebUrls => Request::WebUrls { request },
         Question::PushInfo => Request::PushInfo { request },
+        &Question::Thread { conversation, message, after } => {
+            Request::FetchThread(FetchThread { request, conversation, message, after })
+        }
+        &Question::ReplyCounts { conversation, seqs: SeqRange { from, to } } => {
+            Request::CountReplies(CountReplies { request, conversation, from, to })
+        }
         Question::Upload(part) => Request::Upload(UploadPart { request, ..(**part).clone() }),
         Question::File(range) => Request::File { request, range: *range },
         Question::Lookup(name) => Request::Lookup { request, name: name.clone() },

@@ -218,6 +218,10 @@ impl Session {
         self.features.contains(ServerFeatures::PAGING)
     }
 
+    pub(crate) const fn has_threads(&self) -> bool {
+        self.features.contains(ServerFeatures::THREADS)
+    }
+
     /// Sets whether messages are waiting that have no send number yet.
     pub const fn hold(&mut self, holds: bool) {
         self.holds = holds;

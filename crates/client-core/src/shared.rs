@@ -46,6 +46,8 @@ pub(super) struct ClientShared {
     pub wants_people: AtomicBool,
     /// See [`crate::Client::has_paging`].
     pub has_paging: AtomicBool,
+    /// See [`crate::Client::has_threads`].
+    pub has_threads: AtomicBool,
     /// The server of the last connection; `None` for a guest.
     pub server: Mutex<Option<OwnServer>>,
     /// Why the client ended.

@@ -77,6 +77,7 @@ impl ReadMarkers {
                 conversation: *conversation,
                 delivered: mark.delivered,
                 read: mark.read,
+                notes: None,
             });
         }
         if !all.is_empty() {
@@ -149,7 +150,13 @@ mod tests {
     }
 
     fn to(read: u64) -> [Advance; 1] {
-        [Advance { user: BOB, conversation: ROOM, delivered: Seq(read), read: Seq(read) }]
+        [Advance {
+            user: BOB,
+            conversation: ROOM,
+            delivered: Seq(read),
+            read: Seq(read),
+            notes: None,
+        }]
     }
 
     #[test]

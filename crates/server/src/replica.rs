@@ -297,7 +297,7 @@ fn decode(
 fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audience, SessionEvent)>) {
     let members = |conversation: ConversationId| {
         Audience::Users(match state.room(conversation) {
-            Some(room) => Arc::clone(room.present()),
+            Some(room) => Arc::clone(room.readers()),
             None => {
                 let direct = state.conversation(conversation);
                 Arc::new(direct.map_or_else(Vec::new, |direct| direct.row.members.clone()))
@@ -307,8 +307,8 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
     // In large rooms only the users themselves are told of their markers and roles.
     let concerned = |conversation: ConversationId, user: UserId| match state.room(conversation) {
         Some(room) if !room.shares_markers() => Audience::Users(Arc::new(vec![user])),
-        Some(room) if !room.role(user).is_present() => {
-            let mut users = room.present().as_ref().clone();
+        Some(room) if room.reader(user).is_none() => {
+            let mut users = room.readers().as_ref().clone();
             users.push(user);
             users.sort_unstable();
             Audience::Users(Arc::new(users))
@@ -338,6 +338,7 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
             | Event::AllIgnored { device }
             | Event::UrgentIgnored { device, .. }
             | Event::PagingWarning { device, .. }
+            | Event::Unnotified { device, .. }
             | Event::Expected { device, .. } => Audience::Device(*device),
             Event::Opened { conversation }
             | Event::Posted { conversation, .. }
@@ -352,8 +353,8 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
                 first_seq: runs.first().map_or(Seq::ZERO, |run| run.first_seq),
                 last_seq: runs.last().map_or(Seq::ZERO, Run::last_seq),
                 // In a copy of a room, the client learns the seqs of its own messages from the
-                // push.
-                only: if state.is_copy(conversation) {
+                // push. Anywhere, it learns their threads and mentions from it.
+                only: if state.is_copy(conversation) || runs.iter().any(is_news_to_sender) {
                     None
                 } else {
                     only_device(runs.iter().map(|run| run.device))
@@ -365,6 +366,10 @@ fn audiences(state: &State, events: Vec<Event>, notifications: &mut Vec<(Audienc
         };
         notifications.push((audience, notification));
     }
+}
+
+fn is_news_to_sender(run: &Run) -> bool {
+    run.bodies.iter().any(|body| body.metadata().is_news_to_sender())
 }
 
 fn only_device(mut devices: impl Iterator<Item = DeviceId>) -> Option<DeviceId> {

@@ -602,7 +602,7 @@ impl Supervisor {
             tasks.spawn(web::accept(web, chat, web_urls, hooks, on_page, listener, tasks.clone()));
         }
         tasks.spawn(links::pull_all(Arc::clone(&federation), tasks.clone()));
-        tasks.spawn(server.until_stop(watchers::marks(server.clone(), markers)));
+        tasks.spawn(server.until_stop(watchers::marks(server.clone(), history.clone(), markers)));
         tasks.spawn(retention::run(server.clone(), history.clone()));
         tasks.spawn(shards::run(Arc::clone(&shards), history.clone()));
         tasks.spawn(repair::run(server.clone(), history.clone()));

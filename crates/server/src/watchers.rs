@@ -5,6 +5,7 @@ use super::handle::{ServerHandle, cluster_state};
 use super::placement::Dismissal;
 use super::read_markers::MarkerQueue;
 use super::status::{self, StatusReporter};
+use crate::history::History;
 use crate::succession::is_copy;
 use rustchat_chat::command::Command;
 use rustchat_chat::limits;
@@ -25,13 +26,21 @@ const DISK_RECOVERED_AFTER: Duration = Duration::from_secs(30);
 /// The reasons that concern the disk.
 const DISK_REASONS: [Reason; 3] = [Reason::DiskFull, Reason::DiskLow, Reason::SlowDisk];
 
+/// Markers do not wait longer for an exact unread count. Apply then estimates it.
+const COUNTING_TIME: Duration = Duration::from_millis(500);
+
 /// Submits markers when they are due. It pauses after each time, so that later ones go together.
-pub(super) async fn marks(server: ServerHandle, markers: Arc<MarkerQueue>) {
+pub(super) async fn marks(server: ServerHandle, history: History, markers: Arc<MarkerQueue>) {
     let MarkerQueue { pending, wake } = &*markers;
     loop {
         let due = pending.lock().due(Instant::now(), &server.state);
         let submitted = !due.is_empty();
-        for advances in due {
+        for mut advances in due {
+            let counts = advances.iter_mut().map(async |advance| {
+                let counted = tokio::time::timeout(COUNTING_TIME, history.notes_upto(*advance));
+                advance.notes = counted.await.ok().flatten();
+            });
+            futures::future::join_all(counts).await;
             if let Err(error) = server.submit(&Command::Marks(advances)) {
                 tracing::debug!(%error, "read markers will be submitted again");
             }

@@ -98,6 +98,8 @@ const fn of_attribute(attribute: &Attribute) -> Cause {
         Attribute::ConfirmDrill { .. } => Cause::Push(PushOp::ConfirmDrill),
         Attribute::Mute { .. } => Cause::Push(PushOp::Mute),
         Attribute::AwayUntil { .. } => Cause::Push(PushOp::Away),
+        Attribute::SeeMentions { .. } => Cause::Routine("SeeMentions"),
+        Attribute::FollowThread { .. } => Cause::Routine("FollowThread"),
         Attribute::TeamMembers { .. } => Cause::Push(PushOp::ChangeShift),
     }
 }
@@ -115,7 +117,7 @@ const fn of_push(command: &PushCommand) -> Cause {
 
 const fn of_room(action: &RoomAction) -> Cause {
     match action {
-        RoomAction::Create { .. } => Cause::User(UserOp::CreateRoom),
+        RoomAction::Create { .. } | RoomAction::CreateGroup(_) => Cause::User(UserOp::CreateRoom),
         RoomAction::SetRole { .. } => Cause::User(UserOp::SetRole),
         RoomAction::SetNotify(_) => Cause::User(UserOp::Notify),
         RoomAction::Remove { .. } => Cause::User(UserOp::Kick),

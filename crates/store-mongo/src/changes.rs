@@ -5,7 +5,7 @@ use super::db::Db;
 use super::documents::exports::{self, WRITTEN_IDS};
 use super::documents::{FieldReader, messages};
 use super::fence::PORTION;
-use super::fields::{CHUNK, EXPORTS, MESSAGES, int, ints};
+use super::fields::{CHUNK, EXPORTS, MESSAGES, THREAD, int, ints};
 use super::validity::ValidRange;
 use bytes::Bytes;
 use mongodb::bson::{Document, doc};
@@ -25,9 +25,29 @@ pub(super) struct Changes<'a> {
     pub(super) valid: ValidRange,
 }
 
-/// The order of the index `changes`, ascending (1) or descending (-1).
-fn order(direction: i32) -> Document {
-    doc! { "refers_to": direction, "kind": direction, "_id": direction }
+/// An index of the messages that refer to others.
+#[derive(Clone, Copy)]
+enum Index {
+    Changes,
+    Threads,
+}
+
+impl Index {
+    /// The field with the ID of the other message.
+    const fn field(self) -> &'static str {
+        match self {
+            Self::Changes => "refers_to",
+            Self::Threads => THREAD,
+        }
+    }
+
+    /// Its order, ascending (1) or descending (-1).
+    fn order(self, direction: i32) -> Document {
+        match self {
+            Self::Changes => doc! { "refers_to": direction, "kind": direction, "_id": direction },
+            Self::Threads => doc! { THREAD: direction, "_id": direction },
+        }
+    }
 }
 
 fn names<'a>(ids: impl IntoIterator<Item = &'a MessageId>) -> Vec<String> {
@@ -53,21 +73,29 @@ impl Changes<'_> {
             Lookup::DeletionBefore(changes) => self.last_deletions(changes).await,
             Lookup::Written(ids) => self.written(ids).await,
             Lookup::Reactions(ids) => self.of_kind(BodyKind::Reaction, ids, None).await,
+            Lookup::Replies(ids) => {
+                let mut all = self.referring(Index::Threads, doc! {}, ids, None).await?;
+                // A text has no field `kind`.
+                let without_root = doc! { "kind": null, THREAD: { "$exists": false } };
+                all.extend(self.referring(Index::Changes, without_root, ids, None).await?);
+                Ok(all)
+            }
         }
     }
 
     /// The first `count` changes that `filter` matches.
     async fn some(
         self,
+        index: Index,
         filter: Document,
         direction: i32,
         count: u32,
     ) -> Result<Vec<ChangePosition>, StoreError> {
         let filter = self.valid.only(filter);
-        let order = order(direction);
-        let fields = doc! { "_id": 0, "refers_to": 1, "conversation": 1, "seq": 1 };
+        let order = index.order(direction);
+        let fields = doc! { "_id": 0, index.field(): 1, "conversation": 1, "seq": 1 };
         let found = self.db.some(MESSAGES, &filter, Some(&order), &fields, count).await?;
-        found.iter().map(|document| position_of(document, "refers_to")).collect()
+        found.iter().map(|document| position_of(document, index.field())).collect()
     }
 
     /// All bodies of one kind that refer to these messages, in one conversation or in any.
@@ -77,7 +105,17 @@ impl Changes<'_> {
         ids: &[MessageId],
         within: Option<ConversationId>,
     ) -> Result<Vec<ChangePosition>, StoreError> {
-        let kind = int(kind.code().into());
+        self.referring(Index::Changes, doc! { "kind": int(kind.code().into()) }, ids, within).await
+    }
+
+    /// All messages that an index has under these messages, and that meet a condition.
+    async fn referring(
+        self,
+        index: Index,
+        condition: Document,
+        ids: &[MessageId],
+        within: Option<ConversationId>,
+    ) -> Result<Vec<ChangePosition>, StoreError> {
         let start = messages::key(within.unwrap_or(ConversationId(0)), Seq::ZERO);
         let end = messages::key(within.unwrap_or(ConversationId(u64::MAX)), Seq::MAX);
         let mut names = names(ids);
@@ -91,11 +129,11 @@ impl Changes<'_> {
             let count = if resume.is_some() { 1 } else { rest.len().min(IDS_PER_QUERY) };
             let (asked, later) = rest.split_at(count);
             let after = resume.take().unwrap_or_else(|| start.clone());
-            let filter = doc! {
-                "refers_to": { "$in": asked.to_vec() }, "kind": kind.clone(),
-                "_id": { "$gt": after, "$lte": &end },
+            let mut filter = doc! {
+                index.field(): { "$in": asked.to_vec() }, "_id": { "$gt": after, "$lte": &end },
             };
-            let mut found = self.some(filter, 1, PORTION).await?;
+            filter.extend(condition.clone());
+            let mut found = self.some(index, filter, 1, PORTION).await?;
             match found.last() {
                 Some(last) if found.len() == PORTION as usize => {
                     let name = last.message.to_string();
@@ -139,7 +177,7 @@ impl Changes<'_> {
             let filter =
                 doc! { "refers_to": { "$in": ids }, "kind": kind.clone(), "_id": { "$lt": end } };
             let most = u32::try_from(changes.len() + 1).unwrap_or(u32::MAX);
-            let mut found = self.some(filter, 1, most).await?;
+            let mut found = self.some(Index::Changes, filter, 1, most).await?;
             if found.len() <= changes.len() {
                 all.append(&mut found);
                 continue;
@@ -149,7 +187,7 @@ impl Changes<'_> {
                     "refers_to": message.to_string(), "kind": kind.clone(),
                     "_id": messages::keys(conversation, SeqRange::new(Seq::ZERO, seq.previous())),
                 };
-                all.extend(self.some(filter, -1, 1).await?);
+                all.extend(self.some(Index::Changes, filter, -1, 1).await?);
             }
         }
         Ok(all)

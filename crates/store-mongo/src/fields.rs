@@ -64,6 +64,8 @@ pub(super) const WRITTEN: &str = "written";
 /// In the document of a chunk: its bytes, and their number.
 pub(super) const CHUNK: &str = "chunk";
 pub(super) const CHUNK_SIZE: &str = "chunk_size";
+/// The root of a message's thread. It is outside `metadata`, so that an index can cover it.
+pub(super) const THREAD: &str = "thread";
 
 /// The server's code for a duplicate `_id` or other unique key.
 pub(super) const DUPLICATE: u64 = 11000;

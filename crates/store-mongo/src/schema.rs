@@ -2,7 +2,7 @@
 
 use super::db::Db;
 use super::documents::exports::WRITTEN_IDS;
-use super::fields::{EXPORTS, MESSAGES};
+use super::fields::{EXPORTS, MESSAGES, THREAD};
 use mongodb::bson::{Document, doc};
 use rustchat_store::StoreError;
 use std::time::Duration;
@@ -72,6 +72,11 @@ fn all() -> Vec<(&'static str, Document)> {
         "partialFilterExpression": { "refers_to": { "$exists": true } },
     };
     all.push((MESSAGES, references));
+    let threads = doc! {
+        "name": "threads", "key": { THREAD: 1, "_id": 1 },
+        "partialFilterExpression": { THREAD: { "$exists": true } },
+    };
+    all.push((MESSAGES, threads));
     // Finds what was written for rooms of other clusters.
     let written = doc! { "name": "message_ids", "key": { WRITTEN_IDS: 1 }, "sparse": true };
     all.push((EXPORTS, written));

@@ -1,8 +1,9 @@
-//! The indexes by which table-based stores find edits, deletions and reactions, and the lookups in
-//! them.
+//! The indexes by which table-based stores find edits, deletions, reactions and replies, and the
+//! lookups in them.
 //!
 //! [`Table::Edits`] has everything that refers to a message under one prefix. Version 0.2.0 reads
-//! only that table, so it also gets the deletions. Reactions are only in [`Table::Changes`].
+//! only that table, so it also gets the deletions. Reactions and replies are only in
+//! [`Table::Changes`].
 
 use super::changes::{self, Change, ChangeKind};
 use super::history_row::HistoryRow;
@@ -17,10 +18,12 @@ use rustchat_chat::rows::{SentIndex, Write};
 use rustchat_wire::{history_filter, stored};
 use std::ops::{Bound, ControlFlow};
 
-/// The kind of an index row, and its value: an edit or an export, a deletion, or a reaction.
+/// The kind of an index row, and its value: an edit or an export, a deletion, a reaction or a
+/// reply.
 pub(super) const EDIT: &[u8] = &[1];
 pub(super) const DELETION: &[u8] = &[2];
 const REACTION: &[u8] = &[3];
+const REPLY: &[u8] = &[4];
 
 /// Bytes of the position at the end of a key.
 const POSITION_BYTES: usize = 16;
@@ -39,6 +42,7 @@ const EDITS_AND_EXPORTS: ChangeIndex = ChangeIndex { table: Table::Edits, kind: 
 const EDITS: ChangeIndex = ChangeIndex { table: Table::Changes, kind: EDIT };
 const DELETIONS: ChangeIndex = ChangeIndex { table: Table::Changes, kind: DELETION };
 const REACTIONS: ChangeIndex = ChangeIndex { table: Table::Changes, kind: REACTION };
+const REPLIES: ChangeIndex = ChangeIndex { table: Table::Changes, kind: REPLY };
 
 impl ChangeIndex {
     fn key(self, message: &MessageId, position: HistoryPosition) -> Bytes {
@@ -46,6 +50,14 @@ impl ChangeIndex {
         match self.table {
             Table::Edits => key,
             _ => [self.kind, &message.origin.0[..], &key[..]].concat().into(),
+        }
+    }
+
+    fn row(self, message: &MessageId, position: HistoryPosition) -> Row {
+        Row {
+            table: self.table,
+            key: self.key(message, position),
+            value: Bytes::from_static(self.kind),
         }
     }
 
@@ -100,38 +112,28 @@ pub(super) fn rows(
     message: &MessageId,
     position: HistoryPosition,
 ) -> [Row; 2] {
-    [Table::Edits, Table::Changes].map(|table| Row {
-        table,
-        key: ChangeIndex { table, kind }.key(message, position),
-        value: Bytes::from_static(kind),
-    })
+    [Table::Edits, Table::Changes].map(|table| ChangeIndex { table, kind }.row(message, position))
 }
 
-/// The index row of a reaction to `message`.
-pub(super) fn reaction_row(message: &MessageId, position: HistoryPosition) -> Row {
-    let key = REACTIONS.key(message, position);
-    Row { table: REACTIONS.table, key, value: Bytes::from_static(REACTION) }
-}
-
-/// The index rows of the reactions in these runs.
-pub(super) fn reaction_rows(runs: &[Run]) -> impl Iterator<Item = Row> + '_ {
+/// The index rows of the reactions and replies in these runs.
+pub(super) fn reference_rows(runs: &[Run]) -> impl Iterator<Item = Row> + '_ {
     runs.iter().flat_map(|run| {
-        let reactions = run.messages().filter(|(_, body)| body.kind == BodyKind::Reaction);
-        reactions.filter_map(move |(seq, body)| {
-            Some(reaction_row(
-                &body.refers_to?,
-                HistoryPosition { conversation: run.conversation, seq },
-            ))
+        run.messages().filter_map(|(seq, body)| {
+            let position = HistoryPosition { conversation: run.conversation, seq };
+            Some(match body.kind {
+                BodyKind::Reaction => REACTIONS.row(&body.refers_to?, position),
+                _ => REPLIES.row(&body.thread_parent()?, position),
+            })
         })
     })
 }
 
-/// Like [`reaction_rows`], for encoded rows of history.
-pub(super) fn reactions_in_rows(rows: &[Row]) -> Result<Vec<Row>, StoreError> {
+/// Like [`reference_rows`], for encoded rows of history.
+pub(super) fn references_in_rows(rows: &[Row]) -> Result<Vec<Row>, StoreError> {
     let mut all = Vec::new();
     for row in rows {
-        if row.table == Table::History && history_filter::may_have_subjects(&row.value) {
-            all.extend(reaction_rows(&HistoryRow::decode(row.value.clone())?.runs));
+        if row.table == Table::History && history_filter::may_have_references(&row.value) {
+            all.extend(reference_rows(&HistoryRow::decode(row.value.clone())?.runs));
         }
     }
     Ok(all)
@@ -162,6 +164,7 @@ pub(super) fn look_up(
     match lookup {
         Lookup::Messages(ids) => return messages(tables, ids),
         Lookup::Reactions(ids) => return REACTIONS.all(tables, ids),
+        Lookup::Replies(ids) => return REPLIES.all(tables, ids),
         Lookup::EditsAfter(positions) => {
             for &ChangePosition { message, conversation, seq } in positions {
                 let from = HistoryPosition { conversation, seq: seq.next() };
@@ -305,12 +308,13 @@ impl HistoryRow {
                 let rows = rows(kind, &message, position);
                 keys.extend(rows.map(|row| (row.table, row.key)));
                 // A tombstone may have been a reaction.
-                if body.kind == BodyKind::Reaction || body.is_deleted() {
-                    let row = reaction_row(&message, position);
+                if body.is_deleted() {
+                    let row = REACTIONS.row(&message, position);
                     keys.push((row.table, row.key));
                 }
             }
         }
+        keys.extend(reference_rows(&self.runs).map(|row| (row.table, row.key)));
         keys
     }
 
@@ -319,7 +323,7 @@ impl HistoryRow {
     pub(super) fn encode(self) -> Vec<Row> {
         let Self { index, conversation, runs, .. } = self;
         let mut rows: Vec<Row> = index_rows(&changes::changes(&runs)).collect();
-        rows.extend(reaction_rows(&runs));
+        rows.extend(reference_rows(&runs));
         for run in &runs {
             rows.extend(stored::rows(index, &Write::SentIndex(SentIndex::of(run))));
         }

@@ -137,7 +137,7 @@ pub(super) async fn table_rows(
             Write::Exports { link, first, items, .. } => {
                 rows.append(&mut change_index::written_rows(*link, *first, items));
             }
-            Write::History { runs, .. } => rows.extend(change_index::reaction_rows(runs)),
+            Write::History { runs, .. } => rows.extend(change_index::reference_rows(runs)),
             _ => {}
         }
     }

@@ -126,13 +126,38 @@ pub async fn reactions(
     range: SeqRange,
     messages: &[MessageId],
 ) -> Result<Vec<Run>, StoreError> {
-    let reactions = store.look_up(Lookup::Reactions(messages.to_vec())).await?.into_iter();
-    let here = reactions
-        .filter(|reaction| reaction.conversation == conversation)
-        .map(|reaction| reaction.seq);
-    let mut seqs: Vec<Seq> = here.filter(|seq| range.contains(*seq)).collect();
+    let seqs =
+        indexed_seqs(store, conversation, range, Lookup::Reactions(messages.to_vec())).await?;
+    let newest = seqs.split_at(seqs.len().saturating_sub(limits::PAGE_REACTIONS)).1;
+    let mut all = messages_at(store, conversation, newest).await?;
+    // Deleted reactions are tombstones, and version 0.1.0 accepted bodies of any length.
+    let is_reaction = |body: &Body| {
+        body.kind == BodyKind::Reaction && body.data().len() <= limits::REACTION_BYTES
+    };
+    all.retain(|run| run.bodies.iter().all(is_reaction));
+    Ok(all)
+}
+
+/// The ascending seqs in `range` that a lookup finds.
+pub(super) async fn indexed_seqs(
+    store: &dyn HistoryStore,
+    conversation: ConversationId,
+    range: SeqRange,
+    lookup: Lookup,
+) -> Result<Vec<Seq>, StoreError> {
+    let here =
+        store.look_up(lookup).await?.into_iter().filter(|it| it.conversation == conversation);
+    let mut seqs: Vec<Seq> = here.map(|it| it.seq).filter(|seq| range.contains(*seq)).collect();
     seqs.sort_unstable();
-    let mut seqs = seqs.split_at(seqs.len().saturating_sub(limits::PAGE_REACTIONS)).1;
+    Ok(seqs)
+}
+
+/// The stored messages at these ascending seqs, each as a run of its own.
+async fn messages_at(
+    store: &dyn HistoryStore,
+    conversation: ConversationId,
+    mut seqs: &[Seq],
+) -> Result<Vec<Run>, StoreError> {
     let mut all = Vec::new();
     while let Some((&first, later)) = seqs.split_first() {
         let last = later.iter().copied().take_while(|seq| *seq < first + NEARBY).last();
@@ -143,11 +168,6 @@ pub async fn reactions(
         all.extend(read.iter().filter_map(|seq| alone(&runs, *seq)));
         seqs = rest;
     }
-    // Deleted reactions are tombstones, and version 0.1.0 accepted bodies of any length.
-    let is_reaction = |body: &Body| {
-        body.kind == BodyKind::Reaction && body.data().len() <= limits::REACTION_BYTES
-    };
-    all.retain(|run| run.bodies.iter().all(is_reaction));
     Ok(all)
 }
 

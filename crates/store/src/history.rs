@@ -61,6 +61,8 @@ pub enum Lookup {
     Written(Vec<MessageId>),
     /// The reactions to these messages. Those that were deleted may be left out.
     Reactions(Vec<MessageId>),
+    /// The messages whose `Body::thread_parent` is one of these, or was before their deletion.
+    Replies(Vec<MessageId>),
 }
 
 /// Reads the rows that grow with the number of messages, up to the checkpoint.

@@ -32,6 +32,7 @@ mod pages;
 mod poller;
 pub mod received;
 pub mod repair;
+mod replies;
 mod retention;
 #[cfg(any(test, feature = "testing"))]
 pub mod samples;
@@ -53,6 +54,7 @@ pub use lifecycle::Lifecycle;
 pub use location::NO_MONGODB;
 pub use log::{LogStore, OnDurable, follows};
 pub use pages::{readable_page, reliable_page};
+pub use replies::{REPLIES_PER_READ, replies};
 pub use retention::{Removals, Sweeper};
 pub use rustchat_wire::record;
 pub use snapshots::{SnapshotPage, SnapshotStore};

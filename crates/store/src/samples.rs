@@ -201,7 +201,7 @@ impl Sample {
         after.apply(0, &[Command::Import(import.clone())]);
         let conversation = after.direct(user(1), CAROL).expect("they talk");
         let seq = after.conversation(conversation).map_or(Seq::ZERO, |direct| direct.row.last_seq);
-        let read = Advance { conversation, user: user(1), delivered: seq, read: seq };
+        let read = Advance { conversation, user: user(1), delivered: seq, read: seq, notes: None };
         self.step(&[Command::Import(import), Command::Marks(vec![read])])
     }
 
@@ -216,7 +216,13 @@ impl Sample {
     }
 
     fn bob_reads(&mut self, conversation: ConversationId, seq: u64) -> SampleEntry {
-        let read = Advance { conversation, user: user(2), delivered: Seq(seq), read: Seq(seq) };
+        let read = Advance {
+            conversation,
+            user: user(2),
+            delivered: Seq(seq),
+            read: Seq(seq),
+            notes: None,
+        };
         self.step(&[Command::Marks(vec![read])])
     }
 

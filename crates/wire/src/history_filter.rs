@@ -21,6 +21,8 @@ mod field {
     pub(super) const DATA: u32 = 2;
     /// `Body.refers_to`.
     pub(super) const REFERS_TO: u32 = 3;
+    /// `Body.metadata`.
+    pub(super) const METADATA: u32 = 5;
 }
 
 /// The conditions of a search in the history. Only texts match, also those of edits.
@@ -125,18 +127,35 @@ impl HistoryFilter {
 
 /// False if an encoded `Runs` has neither an edit nor a reaction.
 pub fn may_have_subjects(runs: &[u8]) -> bool {
-    let is_kind = |kind| matches!(kind_of(kind), BodyKind::Edit | BodyKind::Reaction);
-    has_kind(runs, &[field::RUNS, field::BODIES], &is_kind) != Some(false)
+    may_have_field(runs, &|number, value| match (number, value) {
+        (field::KIND, Value::Number(kind)) => {
+            matches!(kind_of(kind), BodyKind::Edit | BodyKind::Reaction)
+        }
+        _ => false,
+    })
 }
 
-/// Whether a body at the end of this path of fields has such a kind; `None` if it is unreadable.
-fn has_kind(mut message: &[u8], path: &[u32], is_kind: &impl Fn(u64) -> bool) -> Option<bool> {
+/// False if no message in an encoded `Runs` refers to another one or belongs to a thread.
+pub fn may_have_references(runs: &[u8]) -> bool {
+    may_have_field(runs, &|number, _| matches!(number, field::REFERS_TO | field::METADATA))
+}
+
+fn may_have_field(runs: &[u8], is_wanted: &impl Fn(u32, Value<'_>) -> bool) -> bool {
+    has_field(runs, &[field::RUNS, field::BODIES], is_wanted) != Some(false)
+}
+
+/// Whether a body at the end of this path of fields has such a field; `None` if it is unreadable.
+fn has_field(
+    mut message: &[u8],
+    path: &[u32],
+    is_wanted: &impl Fn(u32, Value<'_>) -> bool,
+) -> Option<bool> {
     while message.has_remaining() {
         let is_found = match (next(&mut message)?, path.split_first()) {
             ((number, Value::Bytes(inner)), Some((field, rest))) if number == *field => {
-                has_kind(inner, rest, is_kind)?
+                has_field(inner, rest, is_wanted)?
             }
-            ((field::KIND, Value::Number(kind)), None) => is_kind(kind),
+            ((number, value), None) => is_wanted(number, value),
             _ => false,
         };
         if is_found {

@@ -19,7 +19,8 @@ const PAGE_FEATURES: ClientFeatures = ClientFeatures::ROOMS
     .union(ClientFeatures::READ_ONLY)
     .union(ClientFeatures::DETAILS)
     .union(ClientFeatures::PUSH)
-    .union(ClientFeatures::MUST_PAGE);
+    .union(ClientFeatures::MUST_PAGE)
+    .union(ClientFeatures::INVITATIONS);
 
 // To keep the page small, these lists have only the values that it names.
 const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
@@ -30,7 +31,8 @@ const FEATURES: ServerFeatures = ServerFeatures::SUCCEEDS
     .union(ServerFeatures::EARLY_RESUME)
     .union(ServerFeatures::FAVOURITES)
     .union(ServerFeatures::PUSH)
-    .union(ServerFeatures::PAGING);
+    .union(ServerFeatures::PAGING)
+    .union(ServerFeatures::THREADS);
 const KINDS: &[BodyKind] = {
     use BodyKind::*;
     &[Text, Note, Edit, Deletion, Reaction, Deleted, File]

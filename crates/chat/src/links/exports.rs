@@ -80,7 +80,8 @@ impl State {
         link.exported.hash = chain_hash(&before.hash, &export);
         changes.link(number);
         let pending = changes.exports.entry(number);
-        pending.or_insert_with(|| (before, Vec::new())).1.push(export.without_metadata());
+        let export = export.with_portable_metadata(self.meta.format);
+        pending.or_insert_with(|| (before, Vec::new())).1.push(export);
     }
 
     /// The member of a direct conversation who belongs to another cluster, if any.
@@ -176,7 +177,7 @@ fn portions(bodies: &[Body]) -> impl Iterator<Item = &[Body]> {
     std::iter::from_fn(move || {
         let mut bytes = 0;
         let fits = |body: &&Body| {
-            bytes += body.data().len();
+            bytes += body.size();
             bytes <= limits::EXPORT_BYTES
         };
         let count = rest.iter().take(limits::EXPORT_MESSAGES).take_while(fits).count().max(1);

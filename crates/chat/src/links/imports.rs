@@ -67,7 +67,7 @@ impl State {
             return;
         }
         for item in &import.items {
-            let item = &item.clone().without_metadata();
+            let item = &item.clone().with_portable_metadata(self.meta.format);
             let result = match item {
                 Export::Messages(messages) | Export::Deleted { messages, .. } => {
                     self.import_messages(changes, number, at_ms, messages).map_err(|refusal| {
@@ -200,7 +200,10 @@ impl State {
         };
         let delivered = seq_of(marks.delivered).unwrap_or_default();
         let read = seq_of(marks.read).unwrap_or_default();
-        self.advance(changes, &[Advance { user: marks.reader, conversation, delivered, read }]);
+        self.advance(
+            changes,
+            &[Advance { user: marks.reader, conversation, delivered, read, notes: None }],
+        );
         Ok(())
     }
 

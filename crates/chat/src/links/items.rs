@@ -1,7 +1,8 @@
 //! The items that a cluster exports to another one.
 
 use super::{ChainHash, LinkFeatures};
-use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Seq, UserId};
+use crate::feature::Feature;
+use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Format, Seq, UserId};
 use crate::messages::{Body, Run};
 use crate::refusal::Refusal;
 use crate::rooms::role::RoomRole;
@@ -27,8 +28,9 @@ pub enum Export {
 }
 
 impl Export {
-    /// Metadata refers to local seqs and is not part of the chain's hash, so it never crosses a link.
-    pub(crate) fn without_metadata(mut self) -> Self {
+    /// Removes the metadata that has a meaning only in one cluster, or that this format cannot
+    /// store. Metadata is not part of the chain's hash, since older clusters drop it.
+    pub(crate) fn with_portable_metadata(mut self, format: Format) -> Self {
         let bodies = match &mut self {
             Self::Messages(messages) | Self::Deleted { messages, .. } => Some(&mut messages.bodies),
             Self::Room(room) | Self::DeletedInRoom { room, .. } => {
@@ -36,7 +38,13 @@ impl Export {
             }
             Self::Marks(_) => None,
         };
-        bodies.into_iter().flatten().for_each(Body::remove_metadata);
+        for body in bodies.into_iter().flatten().filter(|body| body.has_metadata()) {
+            if format.supports(Feature::Threads) {
+                body.edit_metadata(|metadata| *metadata = metadata.portable());
+            } else {
+                body.remove_metadata();
+            }
+        }
         self
     }
 

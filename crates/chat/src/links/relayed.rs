@@ -64,6 +64,9 @@ impl State {
     pub(crate) fn translate_references(&self, owner: LinkNumber, bodies: &mut [Body]) {
         for body in bodies {
             body.refers_to = body.refers_to.map(|message| self.translated(owner, message));
+            if let Some(root) = body.metadata().thread {
+                body.edit_metadata(|metadata| metadata.thread = Some(self.translated(owner, root)));
+            }
         }
     }
 

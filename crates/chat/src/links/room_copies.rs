@@ -249,6 +249,7 @@ impl State {
         self.refer_to_copied_notes(&mut run, received.first_seq);
         self.resolve_seqs(&mut run, received.first_seq);
         let is_allowed = may_mention_all && self.supports(Feature::StrictMentions);
+        self.name_inviter(changes, &run);
         self.append_with_right(changes, run, is_allowed);
         // An older owner says it only by this note.
         if is_note && received.bodies.contains(&Note::Deleted.body()) {
@@ -376,6 +377,8 @@ impl State {
         }
         let changed = if role.is_present() {
             self.join(changes, id, user, role, false)
+        } else if role == RoomRole::Invited {
+            self.invite_to_room(changes, id, user, None)
         } else {
             self.change_member(changes, id, user, role)
         };

@@ -2,8 +2,10 @@
 
 use crate::files::Attachment;
 use crate::ids::MessageId;
+use crate::messages::mention_spans::with_logins;
 use crate::messages::metadata::Metadata;
 use bytes::Bytes;
+use std::borrow::Cow;
 use std::sync::Arc;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -61,6 +63,12 @@ static NO_METADATA: Metadata = Metadata {
     is_unanswered: false,
     alerts: Vec::new(),
     labels: Vec::new(),
+    thread: None,
+    is_unquoted: false,
+    thread_writers: Vec::new(),
+    waited_ms: None,
+    written_at_ms: None,
+    mentions: Vec::new(),
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -103,7 +111,7 @@ impl Body {
         }
     }
 
-    /// Empty for messages of other clusters, and for those from before format 8.
+    /// Empty for messages from before format 8.
     pub fn metadata(&self) -> &Metadata {
         self.metadata.as_deref().unwrap_or(&NO_METADATA)
     }
@@ -128,8 +136,8 @@ impl Body {
         self.metadata = None;
     }
 
-    /// Replaces the metadata with what the text says. A server calls this where a message enters, so
-    /// a client cannot forge metadata.
+    /// Replaces the metadata with what the text says, except for the fields that a client sets. A
+    /// server calls this where a message enters, so a client cannot forge metadata.
     pub fn interpret(&mut self, is_from_bot: bool) {
         let found = match self.kind {
             BodyKind::Text => Metadata::of_text(&self.data, is_from_bot),
@@ -139,7 +147,9 @@ impl Body {
                 .map(|(_, text)| Metadata::of_text(text.data(), is_from_bot))
                 .unwrap_or_default(),
         };
-        self.edit_metadata(|metadata| *metadata = found);
+        let is_unquoted = self.metadata().is_unquoted && self.is_reply();
+        let waited_ms = self.metadata().waited_ms;
+        self.edit_metadata(|metadata| *metadata = Metadata { is_unquoted, waited_ms, ..found });
     }
 
     pub fn with_must_page(self, must_page: bool) -> Self {
@@ -154,6 +164,11 @@ impl Body {
     #[inline]
     pub const fn data(&self) -> &Bytes {
         &self.data
+    }
+
+    /// About the bytes that the data and the metadata of format 8 take when they are encoded.
+    pub fn size(&self) -> usize {
+        self.data.len() + self.metadata().portable_bytes()
     }
 
     pub fn file(&self) -> Option<&Attachment> {
@@ -177,7 +192,10 @@ impl Body {
             (Some(file), Ok(caption)) => self.with_data(file.text_with(caption)),
             _ => self.with_data(edit.data.clone()),
         };
-        self.edit_metadata(|metadata| metadata.labels.clone_from(&edit.metadata().labels));
+        self.edit_metadata(|metadata| {
+            metadata.labels.clone_from(&edit.metadata().labels);
+            metadata.mentions.clone_from(&edit.metadata().mentions);
+        });
     }
 
     pub fn text(text: impl Into<String>) -> Self {
@@ -187,6 +205,39 @@ impl Body {
     /// A reply to another message.
     pub fn reply(text: impl Into<String>, to: MessageId) -> Self {
         Self { refers_to: Some(to), ..Self::text(text) }
+    }
+
+    /// Turns this into a message in the thread of `root` that quotes nothing.
+    pub fn in_thread(mut self, root: MessageId) -> Self {
+        self.refers_to = Some(root);
+        self.edit_metadata(|metadata| metadata.is_unquoted = true);
+        self
+    }
+
+    /// Whether this is a text or an upload that refers to another message.
+    pub const fn is_reply(&self) -> bool {
+        matches!(self.kind, BodyKind::Text | BodyKind::File) && self.refers_to.is_some()
+    }
+
+    /// The message that this reply quotes.
+    pub fn quoted(&self) -> Option<MessageId> {
+        self.refers_to.filter(|_| self.is_reply() && !self.metadata().is_unquoted)
+    }
+
+    /// The message under which the stores index this one: the root of its thread. A reply that
+    /// stores no root, such as one from before format 8, is indexed under the message it answers.
+    pub fn thread_parent(&self) -> Option<MessageId> {
+        self.metadata().thread.or(self.refers_to.filter(|_| self.kind == BodyKind::Text))
+    }
+
+    /// Like [`Self::thread_parent`], but `None` for tombstones and deletions.
+    pub fn thread_of_text(&self) -> Option<MessageId> {
+        self.thread_parent().filter(|_| self.kind == BodyKind::Text)
+    }
+
+    /// The text in which mentions are found: displayed names are replaced with logins.
+    pub(crate) fn text_with_logins(&self) -> Option<Cow<'_, str>> {
+        Some(with_logins(str::from_utf8(&self.data).ok()?, &self.metadata().mentions))
     }
 
     /// The new text of a message.
@@ -221,8 +272,14 @@ impl Body {
     }
 
     /// The tombstone of this body. The tombstone of a change keeps `refers_to`, so that it is not
-    /// shown as a deleted message.
+    /// shown as a deleted message. That of a reply keeps its place in the thread.
     pub fn deleted(&self) -> Self {
+        let thread = self.metadata().thread;
+        self.hidden().with_metadata(Metadata { thread, ..Metadata::default() })
+    }
+
+    /// The tombstone for a reader who may not see this body.
+    pub fn hidden(&self) -> Self {
         Self::new(BodyKind::Deleted, DELETED, self.changed())
     }
 

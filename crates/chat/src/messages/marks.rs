@@ -3,8 +3,10 @@
 use crate::changes::Changes;
 use crate::command::Advance;
 use crate::event::Event;
+use crate::feature::Feature;
 use crate::ids::{ConversationId, Seq, UserId};
-use crate::rows::MarkerPair;
+use crate::rooms::RoomState;
+use crate::rows::{MarkerPair, RoomMember};
 use crate::state::State;
 
 /// Maximum number of read times per user. They are in the user's row, which each update rewrites.
@@ -21,11 +23,25 @@ pub struct Markers {
     pub is_shared: bool,
 }
 
+impl RoomState {
+    /// The number of notes up to a member's new read marker. Each note too many would count as an
+    /// unread message, so an estimate is limited to what keeps the unread count from rising.
+    fn notes_read_at(&self, member: &RoomMember, read: Seq, counted: Option<u64>) -> u64 {
+        let estimate = self.notes_upto(read);
+        if self.knows_notes_upto(read) {
+            return estimate;
+        }
+        let notes_read = counted.unwrap_or(estimate).min(estimate);
+        let moved = RoomMember { read, notes_read, ..member.clone() };
+        notes_read.saturating_sub(self.unread(&moved).saturating_sub(self.unread(member)))
+    }
+}
+
 impl State {
     /// The markers of a member of a conversation or room; `None` for anybody else.
     pub fn markers(&self, user: UserId, id: ConversationId) -> Option<Markers> {
         if let Some(room) = self.rooms.get(&id) {
-            let member = room.present_member(user)?;
+            let member = room.reader(user)?;
             let delivered = member.delivered;
             let read = member.read;
             let last = room.row.last_seq;
@@ -96,9 +112,12 @@ impl State {
         let Some(room) = self.rooms.get_mut(&advance.conversation) else { return };
         let last = room.row.last_seq;
         let read = advance.read.min(last);
-        let notes_read = room.notes_upto(read);
-        let member = room.member_mut(advance.user).filter(|member| member.role.is_present());
-        let Some(member) = member else { return };
+        let Some(member) = room.reader(advance.user) else { return };
+        let notes_read = match self.meta.format.supports(Feature::SeenMentions) {
+            true => room.notes_read_at(member, read, advance.notes),
+            false => room.notes_upto(read),
+        };
+        let Some(member) = room.member_mut(advance.user) else { return };
         let before = (member.delivered, member.read);
         if read > member.read {
             member.read = read;

@@ -1,11 +1,12 @@
 //! The typed metadata of a message. The server that receives a text interprets it once, and apply
-//! and the clients read the fields. Metadata is stored from [`Feature::Paging`] on, and never leaves
-//! its cluster.
+//! and the clients read the fields. Metadata is stored from [`Feature::Paging`] on. Only
+//! [`Metadata::portable`] fields reach other clusters.
 //!
 //! [`Feature::Paging`]: crate::feature::Feature::Paging
 
-use crate::ids::Seq;
+use crate::ids::{MessageId, Seq, UserId};
 use crate::limits;
+use crate::messages::mention_spans::MentionSpan;
 use crate::push::alert::Alert;
 use crate::push::urgency::Urgency;
 use crate::text::alert_state::{self, StateLabel};
@@ -24,6 +25,18 @@ pub struct Metadata {
     pub alerts: Vec<Alert>,
     /// The parts of a bot's text that name the state of an alert, in order.
     pub labels: Vec<StateLabel>,
+    /// The root of the thread of a reply, of its tombstone, or of the reply that a deletion removes.
+    pub thread: Option<MessageId>,
+    /// The reply quotes nothing. It refers to the root only for readers that know no threads.
+    pub is_unquoted: bool,
+    /// Only in the log: those who wrote in the thread before.
+    pub thread_writers: Vec<UserId>,
+    /// Only from a client: how long ago the message was written.
+    pub waited_ms: Option<u64>,
+    /// When a delayed message was written, in milliseconds of UNIX time.
+    pub written_at_ms: Option<u64>,
+    /// The mentions in a person's text, in order.
+    pub mentions: Vec<MentionSpan>,
 }
 
 /// A text that responds to a page. `to` is the name before it, or empty.
@@ -60,6 +73,32 @@ impl Metadata {
     pub(super) fn of_edit(text: &[u8], is_from_bot: bool) -> Self {
         let text = if is_from_bot { str::from_utf8(text).ok() } else { None };
         Self { labels: text.map(alert_state::find).unwrap_or_default(), ..Self::default() }
+    }
+
+    /// The fields that mean the same in every cluster.
+    pub(crate) fn portable(&self) -> Self {
+        Self {
+            thread: self.thread,
+            is_unquoted: self.is_unquoted,
+            written_at_ms: self.written_at_ms,
+            mentions: self.mentions.iter().take(limits::MENTION_SPANS).cloned().collect(),
+            ..Self::default()
+        }
+    }
+
+    /// An upper bound of the encoded size of the root and the mentions.
+    pub(super) fn portable_bytes(&self) -> usize {
+        const ID_BYTES: usize = 56;
+        const SPAN_BYTES: usize = 14;
+        let names = self.mentions.iter().filter_map(|span| span.name.as_ref());
+        self.thread.map_or(0, |_| ID_BYTES)
+            + self.mentions.len() * SPAN_BYTES
+            + names.map(|name| name.as_str().len()).sum::<usize>()
+    }
+
+    /// Whether the sender's client lacks something that the servers have added.
+    pub const fn is_news_to_sender(&self) -> bool {
+        self.thread.is_some() || self.written_at_ms.is_some() || !self.mentions.is_empty()
     }
 
     /// Frames and pages of history are filled by the size of their texts, so metadata must stay in

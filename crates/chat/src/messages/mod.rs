@@ -1,9 +1,12 @@
 //! Messages: their bodies, sending them exactly once, changing them, and who may see them.
 
+mod addressees;
 mod body;
+mod displayed_names;
 pub(crate) mod edits;
 pub(crate) mod hook_posts;
 mod marks;
+mod mention_spans;
 mod metadata;
 mod run;
 pub mod send_numbers;
@@ -11,6 +14,8 @@ pub(crate) mod sends;
 pub mod visibility;
 
 pub use body::{Body, BodyKind};
+pub use displayed_names::NameResolver;
 pub use marks::Markers;
+pub use mention_spans::{MentionOutcome, MentionSpan, Unnotified};
 pub use metadata::{Acknowledgement, Metadata, Response};
 pub use run::Run;

@@ -9,6 +9,7 @@ use crate::feature::Feature;
 use crate::ids::{ConversationId, DeviceId, ONLY_GROUP, SYSTEM_GROUP, Seq, UserId};
 use crate::limits;
 use crate::links::Link;
+use crate::messages::addressees::Post;
 use crate::messages::edits::Sender;
 use crate::messages::{Body, BodyKind, Run};
 use crate::push::{Paging, Unpaged};
@@ -167,11 +168,40 @@ impl State {
 
     /// Commits messages, or forwards them to their room's owner. Returns how many have an outcome.
     fn post_batch(&mut self, changes: &mut Changes, send: &Send, batch: Batch<'_>) -> u64 {
+        let bodies = &*self.settle_metadata(changes, send.device, batch);
+        let batch = Batch { bodies, ..batch };
         if self.is_copy(batch.conversation) {
             return self.forward(changes, send, batch);
         }
         self.commit(changes, send, batch);
         batch.bodies.len() as u64
+    }
+
+    /// Acts on the metadata that the sender's server has added, and returns the bodies to store.
+    fn settle_metadata<'a>(
+        &mut self,
+        changes: &mut Changes,
+        device: DeviceId,
+        batch: Batch<'a>,
+    ) -> Cow<'a, [Body]> {
+        let Batch { conversation, sender, at_ms, .. } = batch;
+        if !self.supports(Feature::Threads) || !batch.bodies.iter().any(Body::has_metadata) {
+            return Cow::Borrowed(batch.bodies);
+        }
+        let mut bodies = batch.bodies.to_vec();
+        let is_delayed = |written_ms: &u64| at_ms.saturating_sub(*written_ms) >= limits::DELAYED_MS;
+        for body in bodies.iter_mut().filter(|body| body.has_metadata()) {
+            body.edit_metadata(|metadata| {
+                let writers = std::mem::take(&mut metadata.thread_writers);
+                if let Some(root) = metadata.thread {
+                    self.add_thread_writers(changes, conversation, root, &writers);
+                }
+                metadata.waited_ms = None;
+                metadata.written_at_ms = metadata.written_at_ms.filter(is_delayed);
+            });
+        }
+        self.settle_mentions(changes, Post { conversation, sender, device }, &mut bodies);
+        Cow::Owned(bodies)
     }
 
     /// Checks a body and returns its conversation. `resolved` is the result of resolving `to`,

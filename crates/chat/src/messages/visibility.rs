@@ -73,7 +73,7 @@ impl Visibility {
                 let is_shown = self.reaches(Subject::At(seq))
                     && body.subject().is_none_or(|id| self.shows_changes_of(id, subjects));
                 if !is_shown {
-                    *body = body.deleted();
+                    *body = body.hidden();
                     is_changed = true;
                 }
             }
@@ -94,7 +94,7 @@ impl Visibility {
 }
 
 impl Listed<'_> {
-    /// The part that the user sees while they are a member.
+    /// The part that the user sees while they are a member or invited.
     pub fn visibility(&self) -> Visibility {
         match self {
             // A copy lacks what was written before the room was shared.
@@ -117,7 +117,7 @@ impl State {
         };
         let is_member = match listed {
             Listed::Direct(direct) => direct.row.members.binary_search(&user).is_ok(),
-            Listed::Room(own) => own.member.role.is_present(),
+            Listed::Room(own) => own.member.is_reader(),
         };
         if is_member { Ok(listed.visibility()) } else { Err(Refusal::NotMember) }
     }

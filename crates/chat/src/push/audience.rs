@@ -7,10 +7,12 @@ use crate::name::UserName;
 use crate::push::unreached::{Cause, Unreached};
 use crate::push::urgency::Urgency;
 use crate::push::urgent::HookCalls;
+use crate::rooms::RoomState;
 use crate::rows::RoomRole;
 use crate::state::State;
 use crate::text::mentions::{self, Mention};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 pub(crate) struct Audience<'a> {
     state: &'a State,
@@ -54,9 +56,9 @@ impl<'a> Audience<'a> {
         }
     }
 
-    fn add_room(&mut self) {
+    fn add_room(&mut self, users: fn(&RoomState) -> &Arc<Vec<UserId>>) {
         let Some(room) = self.state.room(self.conversation) else { return };
-        room.present().iter().for_each(|user| self.add_implied(*user));
+        users(room).iter().for_each(|user| self.add_implied(*user));
     }
 
     /// Returns whether the team exists.
@@ -72,7 +74,8 @@ impl<'a> Audience<'a> {
 
     pub(crate) fn add_calls(&mut self, calls: &HookCalls) {
         if calls.all {
-            self.add_room();
+            // An invitation that was never accepted must not put somebody on call.
+            self.add_room(RoomState::present);
         }
         calls.people.iter().for_each(|user| self.add_user(*user));
         for team in &calls.teams {
@@ -83,12 +86,12 @@ impl<'a> Audience<'a> {
     }
 
     /// Adds everybody whom a text mentions, however many names it has.
-    pub(crate) fn add_mentions(&mut self, text: &[u8], may_mention_all: bool) {
-        let (_, text) = Urgency::split(str::from_utf8(text).unwrap_or_default());
+    pub(crate) fn add_mentions(&mut self, text: &str, may_mention_all: bool) {
+        let (_, text) = Urgency::split(text);
         let (all, names): (Vec<_>, Vec<_>) =
             mentions::find(text).into_iter().partition(Mention::is_for_all);
         if may_mention_all && !all.is_empty() {
-            self.add_room();
+            self.add_room(RoomState::readers);
         }
         for mention in &names {
             let written =

@@ -1,14 +1,14 @@
 //! Derives which pushes a subscription has not had. Presence plays no part, since an idle desktop
 //! would swallow them.
 
-use crate::ids::{DeviceId, Seq, UserId};
+use crate::ids::{ConversationId, DeviceId, Seq, UserId};
 use crate::limits;
 use crate::messages::{Body, BodyKind, Run};
 use crate::push::occasion::{Occasion, QueuedKind};
 use crate::push::subscription::Subscription;
 use crate::push::urgent::{Reach, Urgent};
 use crate::rooms::ListedRoom;
-use crate::rows::Notify;
+use crate::rows::{Notify, RoomMember};
 use crate::state::{Listed, State};
 use std::ops::Bound;
 
@@ -83,12 +83,18 @@ impl State {
         let last_at_ms = match listed {
             Listed::Direct(direct) => direct.row.last_at_ms,
             Listed::Room(ListedRoom { room, member }) => {
+                let invitation = member.open_invitation();
                 match member.notify {
+                    Notify::Nothing if invitation.is_none() => return None,
                     Notify::All if room.unread(member) > 0 => {}
-                    Notify::All | Notify::Nothing => return None,
-                    Notify::Mentions => only = Some(room.mentioned(member)),
+                    Notify::All | Notify::Nothing => only = Some(Vec::new()),
+                    Notify::Mentions => only = Some(room.unread_mentions(member)),
                 }
-                room.row.last_at_ms
+                if let Some((seqs, invitation)) = only.as_mut().zip(invitation) {
+                    seqs.insert(seqs.partition_point(|seq| *seq < invitation.seq), invitation.seq);
+                }
+                // The room's time ignores system messages.
+                if invitation.is_some() { self.meta.last_at_ms } else { room.row.last_at_ms }
             }
         };
         let mut upto = markers.last;
@@ -122,13 +128,19 @@ impl State {
                 .recipient(user)
                 .is_some_and(|it| urgent.is_open() || self.reach(it) >= Reach::Accepted)
         });
-        body.kind == BodyKind::Text
+        (body.kind == BodyKind::Text || self.is_invitation_of(user, run.conversation, seq))
             && run.sender != user
             && run.at_ms >= due.since_ms
             && seq > due.after
             && due.only.as_ref().is_none_or(|only| only.contains(&seq))
             && !is_rung
             // A caution has a push of its own.
- && !self.is_caution(run, body)
+            && !self.is_caution(run, body)
+    }
+
+    /// Whether this is the system message about the user's open invitation.
+    pub fn is_invitation_of(&self, user: UserId, id: ConversationId, seq: Seq) -> bool {
+        let member = self.room(id).and_then(|room| room.member(user));
+        member.and_then(RoomMember::open_invitation).is_some_and(|it| it.seq == seq)
     }
 }

@@ -81,7 +81,7 @@ impl State {
         if let Some(room) = self.room(id) {
             let may_mention_all =
                 room.shares_markers() || self.has_right_to_all(id, sender, device);
-            audience.add_mentions(body.data(), may_mention_all);
+            audience.add_mentions(&body.text_with_logins().unwrap_or_default(), may_mention_all);
             replied_to.into_iter().for_each(|author| audience.add_implied(author));
         } else if let Some(direct) = self.conversation(id) {
             direct.row.members.iter().for_each(|member| audience.add_user(*member));

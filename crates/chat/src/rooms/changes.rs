@@ -62,6 +62,9 @@ impl State {
         let room = self.rooms.get(&request.room);
         match &request.action {
             RoomAction::Create { name, .. } => self.has_created(request.change, name),
+            RoomAction::CreateGroup(others) => {
+                user.is_some_and(|user| self.group_of(user, others).is_some())
+            }
             RoomAction::Set { setting, .. } => room.is_some_and(|room| is_set(&room.row, setting)),
             RoomAction::SetRole { user, role } => room.is_some_and(|room| {
                 // A user who joins an empty room becomes its owner instead.
@@ -98,6 +101,7 @@ impl State {
             RoomAction::Create { name, topic, private } => {
                 self.create_room(changes, author, name, topic, *private)
             }
+            RoomAction::CreateGroup(others) => self.create_group(changes, author, others),
             RoomAction::Set { setting, version } => {
                 self.set_in_room(changes, author, room, setting, *version)
             }
@@ -112,7 +116,7 @@ impl State {
             RoomAction::SetNotify(notify) => {
                 let user = author.user.ok_or(Refusal::NotMember)?;
                 let existing = self.visible_room(author, room)?;
-                let member = existing.present_member(user).ok_or(Refusal::NotMember)?;
+                let member = existing.reader(user).ok_or(Refusal::NotMember)?;
                 let row = RoomMember { notify: *notify, ..member.clone() };
                 self.put_member(changes, row);
                 Ok(())
@@ -120,7 +124,7 @@ impl State {
         }
     }
 
-    fn create_room(
+    pub(super) fn create_room(
         &mut self,
         changes: &mut Changes,
         author: Author,
@@ -305,6 +309,7 @@ impl State {
             row.topic_set = stamp.or(row.topic_set);
             set(row, setting, is_strict)
         });
+        self.hide_history_from_invitees(changes, id);
         // A copy learns with each message whether its sender may mention everybody.
         if !matches!(setting, RoomSetting::Switch(Switch::MentionAll, _)) {
             self.export_settings(changes, id);
@@ -428,6 +433,9 @@ pub(crate) fn is_set(row: &Room, setting: &RoomSetting) -> bool {
 /// consequences as at the room's creation.
 pub(crate) fn set(row: &mut Room, setting: &RoomSetting, is_strict: bool) -> Vec<Note> {
     let mut implied = None;
+    if matches!(setting, RoomSetting::Name(_) | RoomSetting::Switch(Switch::Private, false)) {
+        row.is_group = false;
+    }
     match setting {
         RoomSetting::Name(_) if is_strict => {
             row.former_names.extend(row.name.clone());

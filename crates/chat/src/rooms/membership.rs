@@ -35,8 +35,10 @@ impl State {
             return self.set_role_in_copy(changes, author, id, user, role);
         }
         let before = room.role(user);
-        let is_unchanged =
-            self.has_role(room, user, role) || (role == RoomRole::Invited && before > role);
+        let is_unchanged = match role {
+            RoomRole::Invited => before >= role && !self.has_old_invitation(room, user),
+            _ => self.has_role(room, user, role),
+        };
         if is_unchanged && of_self {
             return Ok(());
         }
@@ -61,6 +63,8 @@ impl State {
         let note = note(self.name_of(user), of_self, before, role);
         if role.is_present() && !before.is_present() {
             self.join(changes, id, user, role, of_self)?;
+        } else if role == RoomRole::Invited {
+            self.invite_to_room(changes, id, user, author.user)?;
         } else {
             self.change_member(changes, id, user, role)?;
         }
@@ -176,10 +180,17 @@ impl State {
         let is_first = of_self && !self.has_other_local_member(room, user);
         let last = room.row.last_seq;
         let next = room.row.last_seq.next();
+        let role = if is_first { RoomRole::Owner } else { role };
+        if let Some(invitee) = earlier.filter(|earlier| earlier.open_invitation().is_some()) {
+            // What they could read and had not read carries over.
+            let row = RoomMember { role, since: next, added_by: 0, ..invitee.clone() };
+            self.put_member(changes, row);
+            return Ok(());
+        }
         let row = RoomMember {
             room: id,
             user,
-            role: if is_first { RoomRole::Owner } else { role },
+            role,
             notify: earlier.map_or_else(Default::default, |earlier| earlier.notify),
             voiced: false,
             since: next,
@@ -191,12 +202,26 @@ impl State {
             changes: earlier.map_or_else(Default::default, |earlier| earlier.changes),
             added_by: 0,
             is_unconfirmed: false,
+            attention: None,
         };
         self.put_member(changes, row);
         Ok(())
     }
 
-    /// Changes a user's role, for all changes other than a join.
+    /// Invites a local user.
+    pub(crate) fn invite_to_room(
+        &mut self,
+        changes: &mut Changes,
+        id: ConversationId,
+        user: UserId,
+        inviter: Option<UserId>,
+    ) -> Result<(), Refusal> {
+        let row = self.row_with_role(id, user, RoomRole::Invited)?;
+        self.put_member(changes, self.invitee(row, inviter));
+        Ok(())
+    }
+
+    /// Changes a user's role, for all changes other than a join or a local invitation.
     pub(crate) fn change_member(
         &mut self,
         changes: &mut Changes,
@@ -204,6 +229,16 @@ impl State {
         user: UserId,
         role: RoomRole,
     ) -> Result<(), Refusal> {
+        self.put_member(changes, self.row_with_role(id, user, role)?);
+        Ok(())
+    }
+
+    fn row_with_role(
+        &self,
+        id: ConversationId,
+        user: UserId,
+        role: RoomRole,
+    ) -> Result<RoomMember, Refusal> {
         let room = self.rooms.get(&id).ok_or(Refusal::NoSuchConversation)?;
         let earlier = room.member(user).cloned();
         if earlier.is_none() && self.member_rows() >= limits::ROOM_ROWS {
@@ -212,17 +247,17 @@ impl State {
         let fresh = || RoomMember { room: id, user, ..RoomMember::default() };
         let row = earlier.unwrap_or_else(fresh);
         let voiced = row.voiced && role.is_present();
-        self.put_member(changes, RoomMember { role, voiced, is_unconfirmed: false, ..row });
-        Ok(())
+        Ok(RoomMember { role, voiced, is_unconfirmed: false, ..row })
     }
 
     /// Writes a member's row and keeps the indexes up to date.
-    pub(crate) fn put_member(&mut self, changes: &mut Changes, row: RoomMember) {
+    pub(crate) fn put_member(&mut self, changes: &mut Changes, mut row: RoomMember) {
         let room = row.room;
         let user = row.user;
         let before = self.rooms.get(&room).map_or(RoomRole::None, |room| room.role(user));
         let concerns_user = before.max(row.role) > RoomRole::None;
-        if !row.role.is_present() {
+        if !row.is_reader() {
+            row.attention = None;
             self.remove_favourite(changes, user, room);
         }
         self.index_member(row);

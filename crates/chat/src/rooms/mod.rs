@@ -1,10 +1,13 @@
 //! Rooms: their settings, members, notes and pins.
 
+mod attention;
 pub(crate) mod changes;
 pub mod checks;
 pub mod deleted;
 pub(crate) mod deletion;
+mod groups;
 mod index;
+mod invitations;
 pub(crate) mod membership;
 pub mod note;
 pub mod note_text;
@@ -13,6 +16,9 @@ mod posts;
 pub(crate) mod role;
 mod room_state;
 mod switch;
+mod threads;
 
+pub use attention::{Attention, RoomInvitation, ThreadKey};
+pub use invitations::MissedMention;
 pub use room_state::{ListedRoom, RoomState};
 pub use switch::{Switch, Switches};

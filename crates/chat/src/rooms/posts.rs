@@ -79,6 +79,7 @@ impl State {
         changes.index.push(SentIndex::of(&run));
         for (seq, body) in run.messages() {
             self.mention(changes, &run, seq, body, has_right);
+            self.notify_followers(changes, &run, seq, body);
             self.follow_reference(changes, id, seq, body);
         }
         self.export_posted(changes, &run, has_right);
@@ -121,7 +122,9 @@ impl State {
     /// The local users whom a body names, and the author of the message that it answers.
     pub(crate) fn named_in(&self, mentions: &Mentions, sender: UserId, body: &Body) -> Vec<UserId> {
         let is_reply = self.supports(Feature::StrictMentions) && body.kind == BodyKind::Text;
-        let answered = if is_reply { body.refers_to } else { None };
+        // Before format 8, every reply quotes.
+        let quoted = if self.supports(Feature::Threads) { body.quoted() } else { body.refers_to };
+        let answered = quoted.filter(|_| is_reply);
         let author = answered.and_then(|message| self.owner(message.device));
         let author = author.filter(|author| self.is_local(*author));
         let names = mentions.names_in(&self.meta.name, self.is_local(sender));
@@ -146,7 +149,10 @@ impl State {
         let is_local = self.is_local(run.sender);
         let named = self.named_in(&mentions, run.sender, body);
         self.warn_of_absent_members(changes, run, body, &mentions);
+        let keeps_unread = self.supports(Feature::SeenMentions);
+        let at_ms = self.meta.last_at_ms;
         let Some(room) = self.rooms.get_mut(&id) else { return };
+        room.row.missed_mentions.retain(|missed| missed.is_recent(at_ms));
         if mentions.all && (has_right || room.shares_markers()) {
             limits::push(&mut room.row.all_mentions, seq, kept);
             changes.details.insert((id, None));
@@ -154,9 +160,16 @@ impl State {
             changes.events.push(Event::AllIgnored { device: run.device });
         }
         for user in named {
-            let member = room.member_mut(user).filter(|member| member.role.is_present());
-            if let Some(member) = member.filter(|member| member.mentions.last() != Some(&seq)) {
+            let Some(member) = room.member_mut(user).filter(|member| member.is_reader()) else {
+                if keeps_unread {
+                    room.add_missed_mention(user, run.sender, seq, at_ms);
+                }
+                continue;
+            };
+            if member.mentions.last() != Some(&seq) {
                 let mut mentions = std::mem::take(&mut member.mentions).into_vec();
+                let unread = mentions.iter().filter(|seq| keeps_unread && **seq > member.read);
+                let kept = (unread.count() + 1).clamp(kept, limits::UNREAD_MENTIONS);
                 limits::push(&mut mentions, seq, kept);
                 member.mentions = mentions.into();
                 changes.room_members.insert((id, user));
@@ -186,10 +199,14 @@ impl State {
 }
 
 impl RoomMember {
-    /// Earlier formats keep only unread mentions.
+    /// Drops what the read marker has made unnecessary. Earlier formats keep only unread mentions.
     pub(crate) fn forget_read_mentions(&mut self, format: Format) {
         if !format.supports(Feature::StrictMentions) {
             self.mentions = self.mentions.iter().copied().filter(|seq| *seq > self.read).collect();
+        }
+        if !self.attention().seen.is_empty() {
+            let read = self.read;
+            self.edit_attention(|attention| attention.seen.retain(|seq| *seq > read));
         }
     }
 }

@@ -15,13 +15,21 @@ pub struct RoomState {
     members: Vec<RoomMember>,
     /// The users who are in the room now, sorted. Events share this list.
     present: Arc<Vec<UserId>>,
+    /// The same with the invitees who can read; `None` if there are none.
+    readers: Option<Arc<Vec<UserId>>>,
     /// Number of owners, so that a join or leave need not visit the members.
     owners: usize,
 }
 
 impl RoomState {
     pub fn new(row: Room) -> Self {
-        Self { row: Box::new(row), members: Vec::new(), present: Arc::default(), owners: 0 }
+        Self {
+            row: Box::new(row),
+            members: Vec::new(),
+            present: Arc::default(),
+            readers: None,
+            owners: 0,
+        }
     }
 
     /// A user's row, even if they have left or are only invited.
@@ -50,6 +58,16 @@ impl RoomState {
         &self.present
     }
 
+    /// The users who can read the room: members and invitees, sorted.
+    pub fn readers(&self) -> &Arc<Vec<UserId>> {
+        self.readers.as_ref().unwrap_or(&self.present)
+    }
+
+    /// The row of a member, or of an invitee who can read.
+    pub fn reader(&self, user: UserId) -> Option<&RoomMember> {
+        self.member(user).filter(|member| member.is_reader())
+    }
+
     /// Number of members. For a copy, this includes the members in all clusters.
     pub fn size(&self) -> u64 {
         self.row.original.map_or(self.present.len() as u64, |original| original.members)
@@ -68,14 +86,19 @@ impl RoomState {
         self.size() <= limits::ROOM_SHARED_MARKERS as u64
     }
 
-    /// Messages that a member has not read. Notes about the room and deleted messages do not count.
-    pub fn unread(&self, member: &RoomMember) -> u64 {
+    /// The seq after which a member's unread messages begin, and the number of notes up to it.
+    pub fn read_position(&self, member: &RoomMember) -> (Seq, u64) {
         let read = member.read.max(member.visible_from.previous());
         let space = &self.row.space;
-        let (read, notes_read) = match read < space.removed_upto {
+        match read < space.removed_upto {
             true => (space.removed_upto, space.removed_notes),
             false => (read, member.notes_read),
-        };
+        }
+    }
+
+    /// Messages that a member has not read. Notes about the room and deleted messages do not count.
+    pub fn unread(&self, member: &RoomMember) -> u64 {
+        let (read, notes_read) = self.read_position(member);
         let notes = self.row.notes.saturating_sub(notes_read);
         let later = |seqs: &SeqRange| seqs.to.since(read.max(seqs.from.previous()));
         let deleted: u64 = self.row.deleted.iter().map(later).sum();
@@ -89,26 +112,6 @@ impl RoomState {
         (first..=row.last_seq).contains(&seq) && !row.deleted.iter().any(|seqs| seqs.contains(seq))
     }
 
-    /// Seqs of the last messages that have mentioned a member since they joined, in order.
-    pub fn mentioned(&self, member: &RoomMember) -> Vec<Seq> {
-        let all = member.mentions.iter().chain(&self.row.all_mentions).copied();
-        let mut seqs: Vec<Seq> =
-            all.filter(|seq| *seq >= member.since && self.shows(member, *seq)).collect();
-        seqs.sort_unstable();
-        seqs.dedup();
-        seqs
-    }
-
-    /// Unread messages that mention a member, at most `limits::ROOM_MENTIONS`. An invitation
-    /// counts as one.
-    pub fn mentions(&self, member: &RoomMember) -> u64 {
-        if !member.role.is_present() {
-            return u64::from(member.role == RoomRole::Invited);
-        }
-        let unread = self.mentioned(member).into_iter().filter(|seq| *seq > member.read);
-        unread.take(limits::ROOM_MENTIONS).count() as u64
-    }
-
     /// Number of notes up to this seq. An overestimate if the row does not remember all later
     /// notes, which happens only if there are many later messages, too.
     pub(crate) fn notes_upto(&self, seq: Seq) -> u64 {
@@ -119,6 +122,12 @@ impl RoomState {
         };
         let later: u64 = self.row.recent_notes.chunks(2).map(later).sum();
         self.row.notes.saturating_sub(later)
+    }
+
+    /// Whether [`Self::unread`] is exact for a read marker at this seq, without help from the history.
+    pub fn knows_notes_upto(&self, seq: Seq) -> bool {
+        let first_known = self.row.recent_notes.first().copied().unwrap_or_default();
+        seq.next() >= first_known || self.notes_upto(seq) == 0
     }
 
     /// Counts the next message or note.
@@ -139,19 +148,26 @@ impl RoomState {
     pub(crate) fn put(&mut self, row: RoomMember) {
         let user = row.user;
         let is_present = row.role.is_present();
+        let is_reader = row.is_reader();
+        if is_reader && !is_present {
+            self.readers.get_or_insert_with(|| Arc::clone(&self.present));
+        }
         self.owners += usize::from(row.role == RoomRole::Owner);
         self.owners -= usize::from(self.role(user) == RoomRole::Owner);
         match self.members.binary_search_by_key(&user, |member| member.user) {
             Ok(index) => self.members[index] = row,
             Err(index) => insert(&mut self.members, index, row),
         }
-        match (self.present.binary_search(&user), is_present) {
-            (Ok(index), false) => {
-                Arc::make_mut(&mut self.present).remove(index);
-            }
-            (Err(index), true) => insert(Arc::make_mut(&mut self.present), index, user),
-            _ => {}
+        set_listed(&mut self.present, user, is_present);
+        if let Some(readers) = &mut self.readers {
+            set_listed(readers, user, is_reader);
         }
+        self.readers.take_if(|readers| readers.len() == self.present.len());
+    }
+
+    /// The rows, for changes that leave roles and invitations alone.
+    pub(crate) fn members_mut(&mut self) -> &mut [RoomMember] {
+        &mut self.members
     }
 
     pub(crate) fn member_mut(&mut self, user: UserId) -> Option<&mut RoomMember> {
@@ -186,6 +202,14 @@ pub struct ListedRoom<'a> {
 impl ListedRoom<'_> {
     pub const fn id(&self) -> ConversationId {
         self.room.row.id
+    }
+}
+
+fn set_listed(users: &mut Arc<Vec<UserId>>, user: UserId, is_listed: bool) {
+    match (users.binary_search(&user), is_listed) {
+        (Ok(index), false) => drop(Arc::make_mut(users).remove(index)),
+        (Err(index), true) => insert(Arc::make_mut(users), index, user),
+        _ => {}
     }
 }
 

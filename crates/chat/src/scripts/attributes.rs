@@ -27,7 +27,7 @@ pub fn command(rng: &mut StdRng, state: &State) -> Command {
     let text = TEXTS[rng.random_range(0..TEXTS.len())].to_owned();
     let device = device(rng.random_range(0..9));
     let on = rng.random_bool(0.7);
-    let attribute = match rng.random_range(0..10) {
+    let attribute = match rng.random_range(0..12) {
         0 if on => Attribute::FullName(text),
         0 => Attribute::Irc(IrcProfile { real_name: text, ..IrcProfile::default() }),
         1 => Attribute::Away(text),
@@ -52,6 +52,11 @@ pub fn command(rng: &mut StdRng, state: &State) -> Command {
         }
         6 => Attribute::Favourite { conversation: room, on },
         7 => Attribute::Favourite { conversation: conversation(rng, state), on },
+        8 => Attribute::SeeMentions { conversation: room, seqs: vec![seq, seq.next()] },
+        9 => {
+            let root = MessageId { origin: CLUSTER, device, group: 0, number: 1 };
+            Attribute::FollowThread { conversation: room, root, on }
+        }
         _ => {
             let number = rng.random_range(1..4);
             let message = MessageId { origin: CLUSTER, device, group: 0, number };

@@ -171,6 +171,7 @@ fn advance(rng: &mut StdRng, state: &State) -> Advance {
         conversation,
         delivered: Seq(rng.random_range(0..last + 3)),
         read: Seq(rng.random_range(0..last + 3)),
+        notes: rng.random_bool(0.2).then(|| rng.random_range(0..last + 3)),
     }
 }
 

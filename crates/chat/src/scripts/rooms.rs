@@ -22,7 +22,7 @@ pub fn change(rng: &mut StdRng, state: &State) -> Command {
         Requester::Operator => user(1),
     };
     let room = room(rng, state);
-    let action = match rng.random_range(0..20) {
+    let action = match rng.random_range(0..21) {
         0..3 => RoomAction::Create {
             name: any(rng, &NAMES).to_owned(),
             topic: any(rng, &TOPICS).to_owned(),
@@ -36,6 +36,9 @@ pub fn change(rng: &mut StdRng, state: &State) -> Command {
         8 => RoomAction::SetNotify(any(rng, &[Notify::All, Notify::Mentions, Notify::Nothing])),
         18 => RoomAction::Remove { user: links::anyone(rng), reason: any(rng, &TOPICS).to_owned() },
         19 => RoomAction::SetVoice { user: links::anyone(rng), on: rng.random() },
+        20 => RoomAction::CreateGroup(
+            (0..rng.random_range(0..4)).map(|_| links::anyone(rng)).collect(),
+        ),
         9..14 => {
             let role = if rng.random_bool(0.7) { RoomRole::Member } else { RoomRole::None };
             RoomAction::SetRole { user: own, role }

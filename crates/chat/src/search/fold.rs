@@ -55,7 +55,7 @@ pub(super) fn fold(text: &str, out: &mut String) {
     }
 }
 
-pub(super) fn fold_char(c: char, out: &mut String) {
+pub(crate) fn fold_char(c: char, out: &mut String) {
     if c.is_ascii() {
         return out.push(c.to_ascii_lowercase());
     }

@@ -2,7 +2,7 @@
 //! typographic variants. A phrase is also found across colour codes, and the marks of emphasis and
 //! code.
 
-mod fold;
+pub(crate) mod fold;
 mod unicode;
 
 use crate::text::colours;

@@ -280,6 +280,7 @@ fn command(row: Row, actor: Actor) -> Command {
             conversation: TALK,
             delivered: Seq(2),
             read: Seq(2),
+            notes: None,
         }]),
         Row::Account => add_token(Requester::User { user, by }, change),
         Row::Space => Command::Space(SpaceCommand::SetQuota { settings: 0, user: None, quota: 1 }),

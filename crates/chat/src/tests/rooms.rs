@@ -5,12 +5,17 @@ mod alert_guesses;
 mod alerts;
 mod attention;
 mod audiences;
+mod groups;
 mod hook_layouts;
+mod invitees;
 mod limits_of_users;
+mod names;
 mod private;
 mod push;
 mod responses;
 mod rules;
+mod threads;
+mod unread;
 mod urgent;
 
 use crate::command::{
@@ -19,7 +24,7 @@ use crate::command::{
 };
 use crate::event::{Event, Outcome};
 use crate::feature::Feature;
-use crate::ids::{ChangeId, ConversationId, Format, LoginId, MessageId, Seq, UserId};
+use crate::ids::{ChangeId, ConversationId, DeviceId, Format, LoginId, MessageId, Seq, UserId};
 use crate::limits;
 use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
@@ -54,8 +59,12 @@ struct World {
     state: State,
     /// From seq 1 on.
     lines: BTreeMap<ConversationId, Vec<HistoryEntry>>,
-    /// The seqs that mentioned a user while they were a member.
+    /// The seqs that mentioned a user while they could read, or that prompted their invitation.
     mentions: BTreeMap<(ConversationId, UserId), BTreeSet<u64>>,
+    /// The mentions of users who could not read, with their writers.
+    missed: BTreeMap<(ConversationId, UserId), BTreeMap<u64, UserId>>,
+    /// The threads that a user follows, by the devices and numbers of their roots.
+    followed: BTreeMap<(ConversationId, UserId), BTreeSet<(DeviceId, u64)>>,
     authors: BTreeMap<MessageId, UserId>,
     changes: u128,
     /// The state has messages that the model has not read, so only its own invariants are checked.
@@ -103,6 +112,7 @@ impl World {
                 runs.iter().for_each(|run| self.read(&before, run));
             }
         }
+        self.follow_readers(&before, command);
         for room in self.state.rooms.values() {
             self.check(room, &before, command);
         }
@@ -146,13 +156,53 @@ impl World {
                 body.kind == BodyKind::Text && self.state.supports(Feature::StrictMentions);
             let answered = if is_reply { body.refers_to } else { None };
             let answered = answered.and_then(|id| self.state.owner(id.device));
-            for member in room.present().iter() {
-                let name = &self.state.user(*member).unwrap().name;
-                let is_meant = mentions.names.contains(name) || answered == Some(*member);
-                let is_named = *member != run.sender && is_meant;
-                if mentions.all || is_named {
-                    self.mentions.entry((id, *member)).or_default().insert(seq);
+            let has_threads = self.state.supports(Feature::Threads);
+            let root = body.refers_to.filter(|_| is_reply && has_threads);
+            let root = root.map(|id| (id.device, id.number));
+            for user in self.state.users.values() {
+                let key = (id, user.id);
+                let is_other = user.id != run.sender;
+                let is_meant = mentions.names.contains(&user.name) || answered == Some(user.id);
+                if room.reader(user.id).is_none() {
+                    let missed = (is_meant && is_other).then_some((seq, run.sender));
+                    self.missed.entry(key).or_default().extend(missed);
+                    continue;
                 }
+                let followed = self.followed.entry(key).or_default();
+                followed.extend(root.filter(|_| !is_other || answered == Some(user.id)));
+                let is_told = is_meant || root.is_some_and(|root| followed.contains(&root));
+                if (mentions.all && room.role(user.id).is_present()) || (is_told && is_other) {
+                    self.mentions.entry(key).or_default().insert(seq);
+                }
+            }
+        }
+    }
+
+    /// Follows those who begin or cease to read, and checks what an invitation reveals.
+    fn follow_readers(&mut self, before: &State, command: &Command) {
+        for (id, room) in &self.state.rooms {
+            for member in room.members() {
+                let key = (*id, member.user);
+                let was_reader = before.room(*id).and_then(|it| it.reader(member.user)).is_some();
+                if !member.is_reader() {
+                    self.followed.remove(&key);
+                    self.mentions.remove(&key);
+                }
+                let Some(invitation) = member.open_invitation().filter(|_| !was_reader) else {
+                    continue;
+                };
+                let missed = self.missed.entry(key).or_default();
+                let prompts = missed.range(invitation.from.0..).map(|(seq, _)| *seq);
+                self.mentions.insert(key, prompts.collect());
+                let Command::ChangeRoom(ChangeRoom { by, .. }) = command else { panic!() };
+                let is_by_inviter =
+                    |writer| matches!(by, Requester::User { user, .. } if user == writer);
+                assert!(
+                    invitation.from == invitation.seq
+                        || missed.get(&invitation.from.0).is_some_and(is_by_inviter)
+                        || self.lines[id][invitation.from.0 as usize - 1].is_shared,
+                    "{member:?} sees too much"
+                );
             }
         }
     }
@@ -160,6 +210,9 @@ impl World {
     fn check(&self, room: &RoomState, before: &State, command: &Command) {
         let present = || room.members().iter().filter(|member| member.role.is_present());
         assert!(present().map(|member| &member.user).eq(room.present().iter()));
+        let readers = || room.members().iter().filter(|member| member.is_reader());
+        assert!(readers().map(|member| &member.user).eq(room.readers().iter()));
+        readers().for_each(|member| self.check_counts(room, member));
         let has_owner = present().any(|member| member.role == RoomRole::Owner);
         assert_eq!(has_owner, present().next().is_some(), "nobody owns {:?}", room.row);
         let is_strict = self.state.supports(Feature::StrictRooms);
@@ -169,7 +222,6 @@ impl World {
             room.row
         );
         for member in present() {
-            self.check_counts(room, member);
             let known = before.room(room.row.id);
             if known.is_none_or(|known| !known.role(member.user).is_present()) {
                 self.check_joining(room, member, known, command);
@@ -187,6 +239,7 @@ impl World {
         assert!(counted == unread || (!is_exact && counted > unread), "{counted}, not {unread}");
         let mentions = self.mentions.get(&(room.row.id, member.user));
         let mentions = mentions.map_or(0, |seqs| seqs.range(member.read.next().0..).count());
+        let mentions = mentions.max(usize::from(member.role == RoomRole::Invited));
         assert_eq!(room.mentions(member), mentions.min(limits::ROOM_MENTIONS) as u64);
     }
 
@@ -200,8 +253,11 @@ impl World {
     ) {
         let lines = &self.lines[&room.row.id];
         let is_shared = |seq: u64| lines[usize::try_from(seq - 1).unwrap()].is_shared;
-        assert!((member.visible_from.0..member.since.0).all(is_shared), "{member:?} sees too much");
-        let Some(before) = before else { return };
+        assert!(
+            (member.visible_from.0..member.start().0).all(is_shared),
+            "{member:?} sees too much"
+        );
+        let Some(before) = before.filter(|before| before.row.name.is_some()) else { return };
         assert!(!before.row.is(Switch::Archived), "{member:?} joined an archived room");
         if let Command::ChangeRoom(ChangeRoom { by: Requester::User { user, .. }, .. }) = command {
             assert_eq!(*user, member.user, "only administrators add others");
@@ -269,7 +325,8 @@ impl World {
 
     /// Moves a user's read marker.
     fn reads(&mut self, number: u64, room: ConversationId, read: Seq) {
-        let advance = Advance { user: user(number), conversation: room, delivered: read, read };
+        let advance =
+            Advance { user: user(number), conversation: room, delivered: read, read, notes: None };
         self.apply(&Command::Marks(vec![advance]));
     }
 
@@ -322,7 +379,13 @@ fn command(rng: &mut StdRng, state: &State) -> Command {
         16..19 => {
             let read = Seq(rng.random_range(0..=state.last_seq(room).unwrap_or_default().0));
             let user = user(number.into());
-            Command::Marks(vec![Advance { user, conversation: room, delivered: Seq::ZERO, read }])
+            Command::Marks(vec![Advance {
+                user,
+                conversation: room,
+                delivered: Seq::ZERO,
+                read,
+                notes: None,
+            }])
         }
         _ => {
             let number = rng.random_range(10..20);

@@ -8,6 +8,7 @@ use crate::messages::{Body, BodyKind};
 use crate::name::{ALL, FullName, UserName};
 use crate::push::Urgency;
 use crate::text::markup;
+use std::borrow::Cow;
 use std::ops::Range;
 
 /// A place where a text may mention somebody.
@@ -118,10 +119,14 @@ pub struct Mentions {
 impl Mentions {
     /// Finds the mentions in a text body, by the rules of a format; other kinds have none.
     pub fn in_body(body: &Body, format: Format) -> Self {
-        match std::str::from_utf8(body.data()) {
-            Ok(text) if body.kind == BodyKind::Text => Self::in_text(text, format),
-            _ => Self::default(),
+        if body.kind != BodyKind::Text {
+            return Self::default();
         }
+        let text = match format.supports(Feature::SeenMentions) {
+            true => body.text_with_logins(),
+            false => str::from_utf8(body.data()).ok().map(Cow::Borrowed),
+        };
+        text.map_or_else(Self::default, |text| Self::in_text(&text, format))
     }
 
     fn in_text(text: &str, format: Format) -> Self {
@@ -212,7 +217,7 @@ fn is_part(c: char) -> bool {
 
 /// Whether the character is a letter or an accent of a script that puts spaces between words:
 /// Latin, Greek or Cyrillic. Unicode's tables would differ between the builds of two servers.
-const fn is_letter(c: char) -> bool {
+pub(crate) const fn is_letter(c: char) -> bool {
     matches!(c, '\u{c0}'..='\u{52f}' | '\u{1e00}'..='\u{1fff}') && !matches!(c, '×' | '÷')
 }
 

@@ -30,6 +30,8 @@ impl Attribute {
             | Self::Mute { .. }
             | Self::AwayUntil { .. }
             | Self::TeamMembers { .. } => Feature::Paging,
+            Self::SeeMentions { .. } => Feature::SeenMentions,
+            Self::FollowThread { .. } => Feature::Threads,
             _ => Feature::Attributes,
         }
     }
@@ -49,10 +51,15 @@ impl Attribute {
             Self::UnreadMark(_) | Self::Pin { .. } | Self::Favourite { .. } => Ok(()),
             Self::Unsubscribe { .. } | Self::TestPush { .. } => Ok(()),
             Self::Acknowledge { .. } | Self::EndUrgent { .. } => Ok(()),
+            Self::SeeMentions { seqs, .. } if seqs.len() > limits::UNREAD_MENTIONS => {
+                Err(Refusal::Protocol)
+            }
             Self::Take { .. }
             | Self::ConfirmDrill { .. }
             | Self::Mute { .. }
-            | Self::AwayUntil { .. } => Ok(()),
+            | Self::AwayUntil { .. }
+            | Self::SeeMentions { .. }
+            | Self::FollowThread { .. } => Ok(()),
             Self::TeamMembers { members, .. } if members.len() > limits::TEAM_MEMBERS => {
                 Err(Refusal::TeamTooLarge)
             }
@@ -163,6 +170,12 @@ impl State {
             }
             Attribute::EndUrgent { conversation, seq } => {
                 self.call_off(changes, user, *conversation, *seq)?
+            }
+            Attribute::SeeMentions { conversation, seqs } => {
+                self.see_mentions(changes, user, *conversation, seqs)?
+            }
+            Attribute::FollowThread { conversation, root, on } => {
+                self.follow_thread(changes, user, *conversation, *root, *on)?
             }
             Attribute::UnreadMark(mark) => self.mark_unread(changes, user, *mark)?,
             Attribute::Favourite { conversation, on: true } => {
@@ -276,6 +289,10 @@ impl State {
         let last = self.last_seq(id).unwrap_or_default();
         if mark.count > last.next().since(mark.first.max(Seq::FIRST)) {
             return Err(Refusal::NoSuchMessage);
+        }
+        // A mark after the read marker has no count, but makes the mentions there unread again.
+        if mark.first > Seq::ZERO {
+            self.retain_seen(changes, user, id, |seq, is_seen| is_seen && seq < mark.first);
         }
         self.edit_profile(changes, user, |profile| {
             profile.unread_marks.retain(|other| other.conversation != id);

@@ -1,23 +1,16 @@
-//! Collects messages from all over the history: the user's mentions, a room's pins, and a thread.
+//! Collects messages from all over the history: the user's mentions, and a room's pins.
 
 use super::Client;
 use crate::ClientError;
 use crate::requests::Question;
 use futures::future::try_join_all;
-use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
 /// Mentions of each room that are fetched at a time.
 const MENTIONS_AT_ONCE: usize = 4;
-/// A chain of replies is followed back this far.
-const THREAD_DEPTH: usize = 100;
-/// A thread ends after this many messages and changes.
-const THREAD_MESSAGES: usize = 5_000;
-/// Messages that are read at a time to find a thread.
-const THREAD_STEP: u64 = 2_000;
 
 impl Client {
     /// The newest messages in rooms that mention the user or answer them, at most `limit`, the
@@ -57,57 +50,12 @@ impl Client {
         Ok(try_join_all(texts).await?.into_iter().flatten().collect())
     }
 
-    /// The thread of a message: the message that began it, all replies to that and to each other,
-    /// and their changes, in order. Each is a run of its own. Reads the conversation from the first
-    /// of them on.
-    ///
-    /// # Errors
-    /// As for [`Client::message`].
-    pub async fn thread(
-        &self,
-        conversation: ConversationId,
-        message: MessageId,
-    ) -> Result<Vec<Run>, ClientError> {
-        let mut first = self.message(conversation, message).await?;
-        let mut ids = BTreeSet::from([message]);
-        while let Some(parent) = first.bodies.first().and_then(|body| body.refers_to)
-            && ids.len() < THREAD_DEPTH
-            && ids.insert(parent)
-        {
-            match self.message(conversation, parent).await {
-                Ok(run) if run.first_seq < first.first_seq => first = run,
-                // The other replies to a message that is hidden or gone still belong together.
-                Ok(_) | Err(ClientError::Refused(Refusal::NoSuchMessage)) => break,
-                Err(error) => return Err(error),
-            }
-        }
-        let mut from = first.first_seq.next();
-        let mut thread = vec![first];
-        while thread.len() < THREAD_MESSAGES {
-            let seqs = SeqRange::new(from, from.saturating_add(THREAD_STEP - 1));
-            let page = self.read(conversation, seqs, false).await?;
-            let Some(last) = page.last() else { break };
-            from = last.last_seq().next();
-            for run in &page {
-                for (offset, body) in run.bodies.iter().enumerate() {
-                    if body.kind != BodyKind::Note
-                        && body.refers_to.is_some_and(|id| ids.contains(&id))
-                    {
-                        ids.insert(run.id(offset as u64));
-                        thread.push(run.part(offset, 1));
-                    }
-                }
-            }
-        }
-        Ok(thread)
-    }
-
     async fn text_at(&self, id: ConversationId, seq: Seq) -> Result<Option<Run>, ClientError> {
         last_text(self.read(id, SeqRange::new(seq, seq), true).await)
     }
 
     /// Unlike [`Client::history`], leaves the cache of recent messages alone.
-    async fn read(
+    pub(super) async fn read(
         &self,
         conversation: ConversationId,
         seqs: SeqRange,

@@ -78,6 +78,7 @@ impl Client {
             details: Mutex::default(),
             wants_people: AtomicBool::new(false),
             has_paging: AtomicBool::new(false),
+            has_threads: AtomicBool::new(false),
             spool: Arc::new(Spool::open(device.spool_directory(), outbox.uploads())),
             line: Default::default(),
             removed_copies,

@@ -85,7 +85,8 @@ impl Outbox {
         let body = &self.written.get(&id)?.body;
         let Some(file) = self.file(id) else { return Some(body.clone()) };
         let text = String::from_utf8_lossy(body.data());
-        Some(Body::of_upload(file.upload, &text, body.refers_to).with_must_page(body.must_page))
+        let upload = Body::of_upload(file.upload, &text, body.refers_to);
+        Some(upload.with_must_page(body.must_page).with_metadata(body.metadata().clone()))
     }
 
     pub(super) fn refuse_file(&mut self, id: LocalId, why: FileRefusal) {

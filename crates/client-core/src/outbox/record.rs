@@ -17,6 +17,7 @@ const UNSENT_KINDS: u8 = 16;
 /// then. Without `HAS_REFERENCE` that ID is only padding.
 const HAS_REFERENCE: u8 = 1;
 const MUST_PAGE: u8 = 2;
+const UNQUOTED: u8 = 4;
 
 /// A change of the outbox.
 #[derive(Debug)]
@@ -216,7 +217,8 @@ fn put_target(out: &mut Vec<u8>, to: Target) {
 fn put_body(out: &mut Vec<u8>, body: &Body) {
     out.put_u32(body.kind.code());
     let reference = if body.refers_to.is_some() { HAS_REFERENCE } else { 0 };
-    let flags = reference | if body.must_page { MUST_PAGE } else { 0 };
+    let unquoted = if body.metadata().is_unquoted { UNQUOTED } else { 0 };
+    let flags = reference | unquoted | if body.must_page { MUST_PAGE } else { 0 };
     out.put_u8(flags);
     if flags != 0 {
         let id = body.refers_to.unwrap_or_default();
@@ -315,7 +317,12 @@ fn take_body(mut b: Bytes) -> Option<Body> {
         }),
     };
     let refers_to = if flags & HAS_REFERENCE == 0 { None } else { id };
-    Some(Body::new(BodyKind::from_code(kind), b, refers_to).with_must_page(flags & MUST_PAGE != 0))
+    let body = Body::new(BodyKind::from_code(kind), b, refers_to);
+    let body = match refers_to {
+        Some(root) if flags & UNQUOTED != 0 => body.in_thread(root),
+        _ => body,
+    };
+    Some(body.with_must_page(flags & MUST_PAGE != 0))
 }
 
 fn sixteen(b: &mut Bytes) -> Option<[u8; 16]> {

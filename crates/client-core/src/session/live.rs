@@ -152,7 +152,7 @@ impl Session {
         let id = info.id;
         let last = info.last_seq;
         self.event(ClientEvent::Conversation(info));
-        if !room.role.is_present() {
+        if !room.is_readable() {
             self.on_not_member(id);
             self.marks.forget(id);
             return;
@@ -264,6 +264,11 @@ impl Session {
     fn on_own_run(&mut self, now: u64, run: Run) {
         let mut settled = Vec::new();
         let is_in_turn = self.sends.seen(now, &run, &mut settled);
+        for one in &mut settled {
+            if let Settled::Committed(sent) = one {
+                adopt_metadata(sent, &run);
+            }
+        }
         self.on_settled(now, settled);
         if is_in_turn {
             self.insert(now, run);
@@ -301,6 +306,15 @@ impl Session {
             Some(Routed::Certificate(certificate)) => {
                 self.out.push_back(Output::SaveCertificate(certificate))
             }
+        }
+    }
+}
+
+/// Gives sent messages what the servers have added to them, such as their threads and mentions.
+fn adopt_metadata(sent: &mut Run, stored: &Run) {
+    for (seq, body) in sent.seqs().iter().zip(&mut sent.bodies) {
+        if let Some(stored) = stored.body_at(seq).filter(|stored| stored.kind == body.kind) {
+            *body = body.clone().with_metadata(stored.metadata().clone());
         }
     }
 }

@@ -135,8 +135,7 @@ impl Client {
     }
 
     /// The thread of a message: the message that began it, all replies to that and to each other,
-    /// and their changes, in order. Each is a run of its own. Reads the conversation from the first
-    /// of them on.
+    /// and the changes that are in effect, in order. Each is a run of its own.
     ///
     /// # Errors
     /// As for [`Client::message`].
@@ -145,7 +144,14 @@ impl Client {
         conversation: ConversationId,
         message: MessageId,
     ) -> Result<Vec<Run>, ClientError> {
-        self.inner.thread(conversation, message).await.convert()
+        let runs = self.inner.thread(conversation, message).await.map(|mut thread| {
+            let is_deleted = |body: &rustchat_chat::messages::Body| body.is_deleted();
+            thread
+                .runs
+                .retain(|run| run.id(0) == thread.root || !run.bodies.iter().all(is_deleted));
+            thread.runs
+        });
+        runs.convert()
     }
 
     /// Describes the file of a message; `None` if it has none, or no longer. The name is safe to

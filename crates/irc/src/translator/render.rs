@@ -134,7 +134,9 @@ impl Translator {
         match (body.kind, body.is_change()) {
             (BodyKind::Deleted, _) => {}
             // A bot must not take the outcome of its page for an answer from a person.
-            (BodyKind::Text, _) if body.has_metadata() && !to.first_id.is_from_device() => {
+            (BodyKind::Text, _)
+                if to.room.is_none() && body.has_metadata() && !to.first_id.is_from_device() =>
+            {
                 self.render_text(to, Style::Notice, &text, lines)
             }
             (BodyKind::Text, _) => {

@@ -25,11 +25,38 @@ impl History {
         page: &mut Vec<Run>,
         last: Seq,
     ) -> Result<Option<Seq>, HistoryError> {
-        let Some(conversation) = page.first().map(|run| run.conversation) else { return Ok(None) };
         let each = page.iter().flat_map(|run| (0..run.bodies.len()).map(|at| run.part(at, 1)));
         let mut messages: Vec<Run> = each.take(limits::FETCH_MESSAGES as usize).collect();
-        let mut changes = self.last_edits(conversation, &mut messages, last).await?;
-        let to = messages.last().map_or(Seq::ZERO, Run::last_seq);
+        let changes = self.changes_after(<[Run]>::last, visibility, &mut messages, last).await?;
+        let Some(to) = messages.last().map(Run::last_seq) else { return Ok(None) };
+        *page = page.drain(..).filter_map(|run| cut(run, Seq::ZERO, to)).chain(changes).collect();
+        Ok(Some(to))
+    }
+
+    /// The last edit and the reactions of each of these messages, which are runs of one message in
+    /// order. Drops the messages that then do not fit into a page.
+    pub(crate) async fn changes_of(
+        &self,
+        visibility: Visibility,
+        messages: &mut Vec<Run>,
+        last: Seq,
+    ) -> Result<Vec<Run>, HistoryError> {
+        self.changes_after(<[Run]>::first, visibility, messages, last).await
+    }
+
+    /// The same, but only the changes that follow the message which `start` selects.
+    async fn changes_after(
+        &self,
+        start: fn(&[Run]) -> Option<&Run>,
+        visibility: Visibility,
+        messages: &mut Vec<Run>,
+        last: Seq,
+    ) -> Result<Vec<Run>, HistoryError> {
+        let Some(conversation) = messages.first().map(|run| run.conversation) else {
+            return Ok(Vec::new());
+        };
+        let mut changes = self.last_edits(conversation, messages, last).await?;
+        let to = start(messages).map_or(Seq::ZERO, Run::last_seq);
         changes.retain(|edit| edit.first_seq > to);
 
         let changeable = messages.iter().filter(|message| is_changeable(message));
@@ -41,9 +68,7 @@ impl History {
         }
         visibility.redact(&mut changes, &subjects);
         changes.sort_by_key(|run| run.first_seq);
-
-        *page = page.drain(..).filter_map(|run| cut(run, Seq::ZERO, to)).chain(changes).collect();
-        Ok(Some(to))
+        Ok(changes)
     }
 
     /// A message that was read earlier, with the text of its last edit; `None` if it has been
@@ -86,7 +111,7 @@ impl History {
             let seqs = seqs.remove(&message.id(0)).unwrap_or_default();
             let edit = self.last_edit(message, seqs).await?;
             let bodies = edit.iter().chain([message]).flat_map(|run| &run.bodies);
-            bytes += bodies.map(|body| body.data().len()).sum::<usize>();
+            bytes += bodies.map(|body| body.size()).sum::<usize>();
             count += 1;
             edits.extend(edit);
         }

@@ -4,7 +4,7 @@ use rustchat_chat::ids::SeqRange;
 use rustchat_chat::limits;
 use rustchat_store::deletions::without_deleted;
 use rustchat_store::reliable_page;
-use rustchat_store::{Store, StoreError, reactions};
+use rustchat_store::{Store, StoreError, reactions, replies};
 use rustchat_wire::peer::history::{HistoryAnswer, Read};
 
 /// Leaves space in a message for the last value, which is never split.
@@ -36,6 +36,10 @@ pub(super) async fn read_store(
             answer.matches =
                 reactions(store, span.conversation, SeqRange::new(span.from, span.to), messages)
                     .await?;
+        }
+        Read::Replies(span, ref parents) => {
+            let seqs = SeqRange::new(span.from, span.to);
+            answer.matches = replies(store, span.conversation, seqs, parents).await?;
         }
         Read::Sent { device, group, number } => {
             answer.sent = store.sent_index(device, group, number).await?;

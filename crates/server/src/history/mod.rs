@@ -8,10 +8,12 @@ mod later_changes;
 mod local;
 mod locator;
 mod lost;
+mod notes;
 mod pages;
 mod pushes;
 mod runs;
 mod serving;
+mod threads;
 mod values;
 mod visible;
 
@@ -19,6 +21,7 @@ pub(crate) use locator::Locator;
 pub use lost::is_lost;
 pub(crate) use pushes::{PageRequest, Pushes};
 pub(crate) use serving::serve;
+pub(crate) use threads::Root;
 pub use values::extent_of;
 pub(crate) use visible::push_subjects;
 

@@ -97,6 +97,7 @@ impl Words {
             },
             Occasion::Unread { conversation, .. } => {
                 let other = other_member(state, notice.user, conversation);
+                let inviter = inviter(state, notice.user, conversation).filter(|_| with_names);
                 let sender = match other {
                     Some(other) => Some(state.name_of(other)),
                     None => quoted.map(|run| sender_name(state, run)),
@@ -105,12 +106,20 @@ impl Words {
                     Some(other) => format!("user-{}-{}", other.cluster, other.number),
                     None => format!("room-{}", conversation.0),
                 };
-                Self {
-                    title: title(conversation, sender),
-                    body: body("You have a new message."),
-                    link,
-                    tag,
-                }
+                let is_invitation = matches!(&notice.content, Content::Message(run)
+                    if state.is_invitation_of(notice.user, conversation, run.first_seq));
+                let (title, body) = match (is_invitation, inviter) {
+                    (true, None) => {
+                        (title(conversation, None), "You are invited to a room.".to_owned())
+                    }
+                    (true, Some(by)) => (title(conversation, None), format!("{by} invited you.")),
+                    (false, None) => (title(conversation, sender), body("You have a new message.")),
+                    (false, Some(by)) => {
+                        let body = body("You have a new message.");
+                        (title(conversation, sender), format!("{by} invited you. {body}"))
+                    }
+                };
+                Self { title, body, link, tag }
             }
         })
     }
@@ -139,16 +148,25 @@ fn other_member(state: &State, user: UserId, id: ConversationId) -> Option<UserI
     state.conversation(id)?.row.members.iter().copied().find(|member| *member != user)
 }
 
+/// Who has invited the user to this room, until they join.
+fn inviter(state: &State, user: UserId, id: ConversationId) -> Option<&str> {
+    let by = &state.room(id)?.member(user)?.open_invitation()?.by;
+    Some(if by.is_empty() { "An administrator" } else { by })
+}
+
 /// The state does not know all senders in the room of a linked cluster.
 fn sender_name(state: &State, run: &Run) -> String {
     state.user(run.sender).map_or_else(|| run.sender_name.clone(), |_| state.name_of(run.sender))
 }
 
 fn place(state: &State, id: ConversationId, sender: Option<String>) -> Option<String> {
-    let room = state.room(id).and_then(|room| room.row.name.as_ref());
+    let room = state.room(id).and_then(|room| match room.is_group() {
+        true => Some("a group".to_owned()),
+        false => room.row.name.as_ref().map(ToString::to_string),
+    });
     match (sender, room) {
         (Some(sender), Some(room)) => Some(format!("{sender} in {room}")),
-        (None, Some(room)) => Some(room.to_string()),
+        (None, room @ Some(_)) => room,
         (sender, None) => sender,
     }
 }

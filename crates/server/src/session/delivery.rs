@@ -2,7 +2,7 @@
 //! After a gap, messages are read from the store, page by page, as fast as the client reads them.
 //! Sans-IO.
 
-use super::describe::{describe, info, with_start};
+use super::describe::{Viewer, describe, info, with_start};
 use crate::history::PageRequest;
 use crate::hub::Posted;
 use bytes::Bytes;
@@ -40,6 +40,15 @@ impl PushPosition {
     }
 }
 
+/// The seq after which a room is pushed to a user who has just joined it, or was just invited.
+fn before_arrival(ListedRoom { room, member }: ListedRoom<'_>) -> Seq {
+    match member.attention().invitation {
+        Some(_) => member.read.max(room.row.last_seq.saturating_sub(limits::ROOM_BACKLOG)),
+        // The first message after joining is the note about it.
+        None => member.since.previous(),
+    }
+}
+
 /// The listing of the user's conversations, a frame at a time.
 #[derive(Clone, Debug, Default)]
 struct ConversationScan {
@@ -54,6 +63,8 @@ pub(super) struct Delivery {
     device: DeviceId,
     /// The client supports rooms; otherwise they are left out.
     with_rooms: bool,
+    /// The client reads the rooms to which the user is invited.
+    pub with_invitations: bool,
     received: BTreeMap<ConversationId, Seq>,
     positions: BTreeMap<ConversationId, PushPosition>,
     /// Conversations with messages that were not pushed.
@@ -119,7 +130,7 @@ impl Delivery {
             Listed::Room(_) if !self.with_rooms => None,
             Listed::Room(room) => {
                 let pushed_from = self.add_room(room);
-                Some(with_start(describe(state, room.room, self.user, true), pushed_from))
+                Some(with_start(describe(state, room.room, self.viewer(), true), pushed_from))
             }
         });
         let mut infos: Vec<ConversationInfo> = infos.collect();
@@ -141,19 +152,22 @@ impl Delivery {
         self.track(id, received, last);
     }
 
-    /// Returns the first seq of the room to push. A user who is only invited gets no messages.
+    pub(super) const fn viewer(&self) -> Viewer {
+        Viewer { user: self.user, with_invitations: self.with_invitations }
+    }
+
+    /// Returns the first seq of the room to push.
     fn add_room(&mut self, listed: ListedRoom<'_>) -> Seq {
         let row = &listed.room.row;
         let member = listed.member;
-        if !member.role.is_present() {
+        if !self.viewer().reads(member) {
             self.forget(row.id);
             return row.last_seq + 1;
         }
         let recent = row.last_seq.saturating_sub(limits::ROOM_BACKLOG);
         let start = match self.received.get(&row.id) {
             Some(received) if !self.started => *received,
-            // The first message after joining is the note about it.
-            _ if self.started => member.since.saturating_sub(1),
+            _ if self.started => before_arrival(listed),
             _ => member.read.max(recent),
         };
         let hidden = Listed::Room(listed).visibility().first_seq() - 1;
@@ -185,27 +199,33 @@ impl Delivery {
         if !self.with_rooms || self.scan.as_ref().is_some_and(is_listed_later) {
             return None;
         }
-        if !member.role.is_present() {
+        if !self.viewer().reads(member) {
             self.forget(id);
             let concerns = is_own_role || member.role == RoomRole::Invited;
             return concerns.then_some(listed.room.row.last_seq + 1);
         }
-        let first = member.since.saturating_sub(1);
-        // Messages since the user joined follow as events.
+        let first = before_arrival(listed);
         let echo = if listed.room.row.original.is_some() { Seq::MAX } else { first };
         let position = self.positions.entry(id).or_insert(PushPosition::new(first, first, echo));
         position.restrict(listed);
-        position.last = position.last.max(position.sent);
+        // Messages since the user joined follow as events. An invitee may have earlier ones to read.
+        let earlier = member.attention().invitation.as_ref().map(|_| listed.room.row.last_seq);
+        position.last = position.last.max(position.sent).max(earlier.unwrap_or_default());
+        if position.sent < position.last {
+            self.lagging.insert(id);
+        }
         Some(position.sent + 1)
     }
 
     /// Stops pushing the rooms that the user has left without this session noticing. Returns them.
     fn forget_left_rooms(&mut self, state: &State) -> Vec<ConversationInfo> {
-        let user = self.user;
+        let viewer = self.viewer();
         let rooms = self.positions.keys().filter_map(|id| state.room(*id));
-        let left: Vec<_> = rooms.filter(|room| !room.role(user).is_present()).collect();
+        let left: Vec<_> = rooms
+            .filter(|room| !room.member(viewer.user).is_some_and(|own| viewer.reads(own)))
+            .collect();
         left.iter().for_each(|room| self.forget(room.row.id));
-        left.into_iter().map(|room| describe(state, room, user, false)).collect()
+        left.into_iter().map(|room| describe(state, room, viewer, false)).collect()
     }
 
     /// Stops pushing a room that the user has left.

@@ -1,10 +1,25 @@
 //! Conversations and their members, as a client is told about them.
 
 use rustchat_chat::ids::{Seq, UserId};
+use rustchat_chat::limits;
 use rustchat_chat::rooms::RoomState;
 use rustchat_chat::rows::{Kind, RoomMember, RoomRole};
 use rustchat_chat::state::{ConversationState, State};
 use rustchat_wire::message::{ConversationInfo, Member, RoomInfo};
+
+/// The user of a session, and what their client supports.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Viewer {
+    pub user: UserId,
+    pub with_invitations: bool,
+}
+
+impl Viewer {
+    /// Whether the client gets the messages of the room in which the user has this row.
+    pub(super) fn reads(self, own: &RoomMember) -> bool {
+        if self.with_invitations { own.is_reader() } else { own.role.is_present() }
+    }
+}
 
 /// A conversation as its members are told about it.
 pub(crate) fn info(state: &State, direct: &ConversationState) -> ConversationInfo {
@@ -38,16 +53,18 @@ pub(super) fn member(state: &State, m: &RoomMember) -> Member {
 pub(super) fn describe(
     state: &State,
     room: &RoomState,
-    user: UserId,
+    viewer: Viewer,
     with_members: bool,
 ) -> ConversationInfo {
+    let user = viewer.user;
     let row = &room.row;
     let own = room.member(user);
-    let present = own.filter(|own| own.role.is_present());
+    let present = own.filter(|own| viewer.reads(own));
+    let invitation = present.and_then(RoomMember::open_invitation).cloned();
     ConversationInfo {
         id: row.id,
         kind: Kind::Room,
-        members: if with_members { visible_members(state, room, user) } else { Vec::new() },
+        members: if with_members { visible_members(state, room, viewer) } else { Vec::new() },
         last_seq: row.last_seq,
         title: row.name.as_ref().map_or_else(String::new, |name| name.as_str().to_owned()),
         last_at_ms: row.last_at_ms,
@@ -63,20 +80,29 @@ pub(super) fn describe(
             read: present.map_or(Seq::ZERO, |own| own.read),
             unread: present.map_or(0, |own| room.unread(own)),
             mentions: own.map_or(0, |own| u32::try_from(room.mentions(own)).unwrap_or(0)),
-            since: present.map_or(Seq::ZERO, |own| own.since),
+            since: present.map_or(Seq::ZERO, |own| match own.open_invitation() {
+                Some(invitation) => invitation.from,
+                None => own.since,
+            }),
+            invitation,
+            is_group: room.is_group(),
         }),
     }
 }
 
-fn visible_members(state: &State, room: &RoomState, user: UserId) -> Vec<Member> {
+fn visible_members(state: &State, room: &RoomState, viewer: Viewer) -> Vec<Member> {
     // In a copy of another cluster's room, only local members are known.
     let is_whole = room.shares_markers() && room.row.original.is_none();
     // A user who was removed from a private room learns of the removal, but gets no member list.
-    if !is_whole || !room.is_visible_to(user) {
+    if !is_whole || !room.is_visible_to(viewer.user) {
         return Vec::new();
     }
+    // Invitees count among those who have not read a message yet. User 0 stands for a whole cluster.
+    let is_invitee = |row: &&RoomMember| row.role == RoomRole::Invited && row.user.number != 0;
+    let invitees = room.members().iter().filter(|row| viewer.with_invitations && is_invitee(row));
     let present = room.members().iter().filter(|row| row.role.is_present());
-    present.map(|row| member(state, row)).collect()
+    let listed = present.chain(invitees.take(limits::ROOM_SHARED_MARKERS));
+    listed.map(|row| member(state, row)).collect()
 }
 
 /// The first seq that a user may read, or could after joining, and that retention has kept.

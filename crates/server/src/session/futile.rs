@@ -1,6 +1,7 @@
 //! Finds the edits, deletions and reactions that would have no effect, before they are submitted.
 //! Apply cannot: it knows who sent a message, but not where, nor whether it was deleted.
 
+use super::threads::Placed;
 use crate::history::{History, HistoryError, Locator};
 use crate::state_reader::StateReader;
 use rustchat_chat::command::{Send, Target};
@@ -8,23 +9,47 @@ use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
 use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::state::State;
 
-/// An edit, a deletion or a reaction that a client has sent.
+/// An edit, a deletion or a reaction that a client has sent, or a reply that needs its thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Change {
     /// Its send number.
     pub number: u64,
     pub to: Target,
     pub kind: BodyKind,
-    /// The message that it changes.
+    /// The message that it changes or answers.
     pub message: MessageId,
 }
 
 impl Change {
     pub(super) fn all_in(send: &Send) -> impl Iterator<Item = Self> {
         send.bodies.iter().zip(send.first_number..).filter_map(|(body, number)| {
-            Some(Self { number, to: send.to, kind: body.kind, message: body.changed()? })
+            Some(Self { number, to: send.to, kind: body.kind, message: checked_reference(body)? })
         })
     }
+
+    pub(super) const fn is_reply(&self) -> bool {
+        matches!(self.kind, BodyKind::Text | BodyKind::File)
+    }
+
+    /// `None` if it is for a direct conversation that does not exist yet.
+    pub(super) fn conversation(&self, state: &State, sender: UserId) -> Option<ConversationId> {
+        match self.to {
+            Target::Conversation(id) => Some(id),
+            Target::User(other) => state.direct(sender, other),
+        }
+    }
+}
+
+/// The result of checking changes and replies. Both lists are in order.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Checked {
+    pub futile: Vec<Change>,
+    pub placed: Vec<Placed>,
+}
+
+/// The message that must be looked up before this body is submitted.
+pub(super) fn checked_reference(body: &Body) -> Option<MessageId> {
+    body.changed().or(body.metadata().thread)
 }
 
 /// Makes apply refuse a change, in every format: no message has this ID.
@@ -42,7 +67,7 @@ pub(crate) async fn futile(
 ) -> Result<Vec<Change>, HistoryError> {
     let mut locator = Locator::default();
     let mut futile = Vec::new();
-    for change in changes {
+    for change in changes.iter().filter(|change| !change.is_reply()) {
         match has_effect(history, state, &mut locator, user, change).await {
             Ok(true) => {}
             Ok(false) => futile.push(*change),
@@ -61,11 +86,7 @@ async fn has_effect(
     change: &Change,
 ) -> Result<bool, HistoryError> {
     let Change { to, kind, message, .. } = *change;
-    let conversation = match to {
-        Target::Conversation(id) => Some(id),
-        Target::User(other) => state.read(|r| r.state.direct(user, other)),
-    };
-    let Some(id) = conversation else { return Ok(false) };
+    let Some(id) = state.read(|r| change.conversation(&r.state, user)) else { return Ok(false) };
     if state.read(|r| r.state.unplaced_in(message) == Some(id)) {
         return Ok(true);
     }

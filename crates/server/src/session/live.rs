@@ -1,8 +1,9 @@
 //! A session after the login: pushes what the client lacks, then new messages, and handles
 //! requests.
 
+use super::annotate::annotate;
 use super::delivery::Delivery;
-use super::futile::Change;
+use super::futile::Checked;
 use super::output::Outcomes;
 use super::pending_sends::{PendingSends, WindowExceeded, unplaced};
 use super::phase::{Account, Live, Phase};
@@ -15,6 +16,7 @@ use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::name::{EVERYBODY, FullName};
 use rustchat_chat::refusal::Refusal;
+use rustchat_os::clock::now_ms;
 use rustchat_raft::Submission;
 use rustchat_wire::message::{
     Ack, ClientFeatures, Cursor, Fetch, MarkEntry, OutcomeRun, Ready, Reply, Request, SendRun,
@@ -47,7 +49,9 @@ impl Session {
     /// Starts to push, since this server has applied everything that the client has seen.
     pub(super) fn start(&mut self, account: Account, received: BTreeMap<ConversationId, Seq>) {
         let with_rooms = self.knows(ClientFeatures::ROOMS);
-        let delivery = Box::new(Delivery::new(account.user, account.device, received, with_rooms));
+        let mut delivery =
+            Box::new(Delivery::new(account.user, account.device, received, with_rooms));
+        delivery.with_invitations = self.knows(ClientFeatures::INVITATIONS);
         self.phase = Phase::Starting { account, delivery };
         if self.presence.is_subscribed {
             // Before the members of the conversations are looked up, so that no change is missed.
@@ -132,11 +136,17 @@ impl Session {
 
     pub(super) fn on_live_message(&mut self, account: Account, message: Request, now: Instant) {
         match message {
-            Request::Send { runs, confirmed } => self.on_send(runs, confirmed, now),
+            Request::Send { runs, confirmed } => self.on_send(account.user, runs, confirmed, now),
             Request::Mark(marks) => self.on_mark(account.user, &marks),
             Request::Fetch(fetch) => self.on_fetch(account.user, fetch),
             Request::FetchMessage { request, conversation, message, with_changes } => {
                 self.on_fetch_message(account.user, request, conversation, message, with_changes);
+            }
+            Request::FetchThread(fetch) => {
+                self.on_thread_request(fetch.request, Query::Thread(account.user, fetch));
+            }
+            Request::CountReplies(count) => {
+                self.on_thread_request(count.request, Query::ReplyCounts(account.user, count));
             }
             Request::Lookup { request, name } => self.on_lookup(account.user, request, &name),
             Request::NewToken { request, token } => {
@@ -194,10 +204,8 @@ impl Session {
         }
     }
 
-    fn on_send(&mut self, mut runs: Vec<SendRun>, confirmed: u64, now: Instant) {
-        let sender = self.phase.account().map(|own| own.user);
-        let is_bot = sender.is_some_and(|user| self.context.state.read(|r| r.state.is_bot(user)));
-        runs.iter_mut().flat_map(|run| &mut run.bodies).for_each(|body| body.interpret(is_bot));
+    fn on_send(&mut self, sender: UserId, mut runs: Vec<SendRun>, confirmed: u64, now: Instant) {
+        self.context.state.read(|r| annotate(&r.state, sender, &mut runs, now_ms()));
         // A 0.4.0 client sends `--urgent` as a bare marker, and relies on the rejection.
         if self.knows(ClientFeatures::PUSH) && !self.knows(ClientFeatures::MUST_PAGE) {
             runs.iter_mut().flat_map(|run| &mut run.bodies).for_each(|body| body.must_page = true);
@@ -236,6 +244,7 @@ impl Session {
                     conversation: mark.conversation,
                     delivered,
                     read,
+                    notes: None,
                 })
             };
             marks.iter().filter_map(advance).collect()
@@ -278,6 +287,14 @@ impl Session {
                     Query::Message { request, conversation, message, user, first, with_changes };
                 self.request(request, query);
             }
+        }
+    }
+
+    /// Older servers could not answer for their parts of the history.
+    fn on_thread_request(&mut self, request: u32, query: Query) {
+        match self.context.state.require(Feature::Threads) {
+            Err(refusal) if is_request_number(request) => self.refuse(request, refusal, ""),
+            _ => self.request(request, query),
         }
     }
 
@@ -423,10 +440,10 @@ impl Session {
         }
     }
 
-    pub(super) fn on_futile(&mut self, result: Result<Vec<Change>, Failure>, now: Instant) {
+    pub(super) fn on_futile(&mut self, result: Result<Checked, Failure>, now: Instant) {
         let Phase::Live(live) = &mut self.phase else { return };
         match result {
-            Ok(futile) => live.sends.on_checked(&futile),
+            Ok(checked) => live.sends.on_checked(&checked),
             Err(Failure::NoQuorum) => {
                 live.sends.check_again();
                 live.paused_until = Some(now + CHECK_RETRY);

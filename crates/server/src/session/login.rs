@@ -184,6 +184,7 @@ impl Session {
             let meta = r.state.meta();
             features.set(ServerFeatures::EDITS, r.state.supports(Feature::Edits));
             features.set(ServerFeatures::PUSH, r.state.supports(Feature::Push));
+            features.set(ServerFeatures::THREADS, r.state.supports(Feature::Threads));
             features.set(ServerFeatures::PAGING, r.state.supports(Feature::Paging));
             features | succession::features(meta.cluster, &meta.former)
         })

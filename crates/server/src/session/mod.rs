@@ -2,6 +2,7 @@
 //! replicated state directly, and sends a query for everything that takes time.
 
 mod account;
+mod annotate;
 mod audit;
 mod delivery;
 mod describe;
@@ -36,6 +37,7 @@ mod subscriptions;
 pub(super) mod task;
 #[cfg(test)]
 mod tests;
+mod threads;
 mod warnings;
 
 pub(crate) use output::Failure;
@@ -353,6 +355,9 @@ impl Session {
             Event::AllIgnored { .. } => self.warn_of_ignored_all(),
             Event::UrgentIgnored { why, .. } => self.warn_of_ignored_urgent(why),
             Event::PagingWarning { ref warning, .. } => self.warn_about_paging(warning),
+            Event::Unnotified { conversation, names, .. } => {
+                self.warn_of_unnotified(conversation, &names)
+            }
             // Only IRC clients are told of these.
             Event::ReadTime { .. } | Event::ProfileChanged { .. } => {}
             // The hub has handled it already.

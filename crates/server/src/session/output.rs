@@ -1,6 +1,6 @@
 //! A session's requests to its driver, and the answers that it gets.
 
-use super::futile::Change;
+use super::futile::{Change, Checked};
 use super::room_list::RoomListRequest;
 use crate::history::{PageRequest, Pushes};
 use crate::login_limits::passwords::PasswordError;
@@ -12,6 +12,7 @@ use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, MessageId, Seq, Use
 use rustchat_chat::name::{FullName, UserName};
 use rustchat_wire::files::{FileRange, UploadPart};
 use rustchat_wire::message::{Challenge, ChangePassword, Fetch, OutcomeRun, Reply, ServerAddress};
+use rustchat_wire::message::{CountReplies, FetchThread};
 use rustchat_wire::presence::Writer;
 
 /// An action for the driver. Actions must be executed in order.
@@ -84,7 +85,10 @@ pub(crate) enum Query {
     /// Hash a new password, and create a token.
     Hash(String),
     /// Check the old password against the current state, and hash the new one.
-    NewPassword { user: UserId, change: ChangePassword },
+    NewPassword {
+        user: UserId,
+        change: ChangePassword,
+    },
     /// Check a password against the current state, and create a token.
     Verify {
         name: UserName,
@@ -98,11 +102,18 @@ pub(crate) enum Query {
     /// Messages from the store.
     Page(PageRequest),
     /// The outcomes of a device's messages `from..=to`.
-    Outcomes { device: DeviceId, from: u64, to: u64 },
-    /// Which of this user's changes would have no effect.
+    Outcomes {
+        device: DeviceId,
+        from: u64,
+        to: u64,
+    },
+    /// Which of this user's changes would have no effect, and the threads of their replies.
     Futile(UserId, Vec<Change>),
     /// A page of history for this user. Answered with [`QueryResult::Request`].
     History(UserId, Fetch),
+    /// A page of a thread for this user. Answered with [`QueryResult::Request`], like the next one.
+    Thread(UserId, FetchThread),
+    ReplyCounts(UserId, CountReplies),
     /// One message of a conversation. Answered with [`QueryResult::Request`].
     Message {
         request: u32,
@@ -115,17 +126,36 @@ pub(crate) enum Query {
         with_changes: bool,
     },
     /// Store a part of an upload. Answered with [`QueryResult::Request`].
-    Upload { user: UserId, by: SessionRef, part: Box<UploadPart> },
+    Upload {
+        user: UserId,
+        by: SessionRef,
+        part: Box<UploadPart>,
+    },
     /// A part of a file. Answered with [`QueryResult::Request`].
-    File { request: u32, user: UserId, range: FileRange },
+    File {
+        request: u32,
+        user: UserId,
+        range: FileRange,
+    },
     /// A certificate for a device. Answered with [`QueryResult::Request`].
-    Certify { request: u32, user: UserId, device: DeviceId },
+    Certify {
+        request: u32,
+        user: UserId,
+        device: DeviceId,
+    },
     /// How the user's IRC clients connect. Answered with [`QueryResult::Request`].
-    IrcAccess { request: u32, user: UserId },
+    IrcAccess {
+        request: u32,
+        user: UserId,
+    },
     /// The servers that offer IRC. Answered with [`QueryResult::Request`].
-    IrcServers { request: u32 },
+    IrcServers {
+        request: u32,
+    },
     /// List the members' URLs of the page. Answered with [`QueryResult::Request`].
-    WebUrls { request: u32 },
+    WebUrls {
+        request: u32,
+    },
     /// List rooms after a quorum read. Answered with [`QueryResult::Request`].
     Rooms(RoomListRequest),
     /// Find a user by name. Answered with [`QueryResult::Request`].
@@ -217,8 +247,8 @@ pub(crate) enum QueryResult {
     Page(ConversationId, Result<Pushes, Failure>),
     /// To `Outcomes`.
     Outcomes(Result<Outcomes, Failure>),
-    /// To `Futile`: those changes, in order.
-    Futile(Result<Vec<Change>, Failure>),
+    /// To `Futile`.
+    Futile(Result<Checked, Failure>),
     /// To `History`, `Message`, `Certify`, `Lookup`, and those about IRC and files: the encoded
     /// message.
     Request(Bytes),

@@ -2,7 +2,7 @@
 //! applied them, submits them again if they seem lost, and acknowledges them in order. Submitting
 //! again is safe, because apply detects repeats. Sans-IO.
 
-use super::futile::{Change, void};
+use super::futile::{Change, Checked, checked_reference, void};
 use super::send_window::{Flight, SendWindow};
 use crate::disk_full::has_deletion;
 use rustchat_chat::command::Send;
@@ -32,6 +32,10 @@ const PENDING_ACKS: usize = 2 * limits::WINDOW_MESSAGES as usize;
 
 /// About the bytes that a message takes in the log besides its body.
 const MESSAGE_OVERHEAD: usize = 8;
+
+/// Metadata that this server may add to the messages of one command. They must still fit into a
+/// frame for their readers.
+const ADDED_BYTES: usize = 32 * 1024;
 
 /// The client sent more than the window allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -221,7 +225,7 @@ impl PendingSends {
             let rest =
                 bodies.split_off(independent(self.device, number, &bodies).min(until_pending));
             let count = bodies.len() as u64;
-            let has_changes = bodies.iter().any(Body::is_change);
+            let has_changes = bodies.iter().any(|body| checked_reference(body).is_some());
             let check = if has_changes { ChangeCheck::Due } else { ChangeCheck::Done };
             self.insert(PendingSend {
                 send: Send {
@@ -286,14 +290,19 @@ impl PendingSends {
         all
     }
 
-    /// Ends the running check. The `futile` changes, which are in order, will be refused.
-    pub(super) fn on_checked(&mut self, futile: &[Change]) {
+    /// Ends the running check. Futile changes will be refused, and replies get their threads.
+    pub(super) fn on_checked(&mut self, Checked { futile, placed }: &Checked) {
         self.is_checking = false;
         for pending in self.pending.values_mut().filter(|p| p.check == ChangeCheck::Running) {
             pending.check = ChangeCheck::Done;
             for (body, number) in pending.send.bodies.iter_mut().zip(pending.send.first_number..) {
                 if futile.binary_search_by_key(&number, |change| change.number).is_ok() {
                     void(body);
+                } else if let Ok(at) = placed.binary_search_by_key(&number, |it| it.number) {
+                    body.edit_metadata(|metadata| {
+                        metadata.thread = Some(placed[at].root);
+                        metadata.thread_writers.clone_from(&placed[at].writers);
+                    });
                 }
             }
         }
@@ -483,7 +492,7 @@ impl PendingSends {
         for (number, bodies) in [(first, bodies), (to + 1, tail)] {
             if !bodies.is_empty() {
                 let send = Send { first_number: number, bodies, ..pending.send.clone() };
-                let has_changes = send.bodies.iter().any(Body::is_change);
+                let has_changes = send.bodies.iter().any(|body| checked_reference(body).is_some());
                 let check = if has_changes { pending.check } else { ChangeCheck::Done };
                 self.insert(PendingSend {
                     send,
@@ -573,9 +582,11 @@ impl PendingSends {
 
 /// The number of bodies before the first that changes an earlier one of them.
 fn independent(device: DeviceId, first_number: u64, bodies: &[Body]) -> usize {
+    let mut added = 0;
     let depends = |(body, number): (&Body, u64)| {
-        let own = body.changed().filter(|id| id.device == device);
-        own.is_some_and(|id| (first_number..number).contains(&id.number))
+        added += body.size() - body.data().len();
+        let own = checked_reference(body).filter(|id| id.device == device);
+        added > ADDED_BYTES || own.is_some_and(|id| (first_number..number).contains(&id.number))
     };
     bodies.iter().zip(first_number..).position(depends).unwrap_or(bodies.len())
 }

@@ -1,7 +1,8 @@
 //! Answers the queries of sessions: password checks, quorum reads and pages of history.
 
-use super::futile::{Change, futile};
+use super::futile::{Change, Checked, futile};
 use super::outcomes::outcomes;
+use super::threads;
 use super::{Failure, PasswordChange, Query, QueryResult, Verified};
 use crate::federation::handle::Federation;
 use crate::federation::links::{self, LookupError};
@@ -17,6 +18,7 @@ use crate::web::urls::KnownUrls;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use rustchat_chat::command::SessionRef;
+use rustchat_chat::feature::Feature;
 use rustchat_chat::files::Upload;
 use rustchat_chat::ids::{ConversationId, DeviceId, LogIndex, SeqRange, UserId};
 use rustchat_chat::limits;
@@ -91,6 +93,16 @@ pub(crate) async fn answer(queries: Arc<Queries>, peer: IpAddr, query: Query) ->
         }
         Query::History(user, fetch) => {
             requested(fetch.request, fetched(&queries, user, fetch).await)
+        }
+        // Both boxed, because they would enlarge every query of every session.
+        Query::Thread(user, fetch) => {
+            let page = threads::thread(&queries.history, &queries.server.state, user, fetch);
+            requested(fetch.request, Box::pin(page).await.map(|reply| encode_reply(&reply)))
+        }
+        Query::ReplyCounts(user, count) => {
+            let counts =
+                threads::reply_counts(&queries.history, &queries.server.state, user, count);
+            requested(count.request, Box::pin(counts).await.map(|reply| encode_reply(&reply)))
         }
         Query::Message { request, conversation, message, user, first, with_changes } => {
             let answer = match queries.history.seq_of(conversation, first, message).await {
@@ -181,14 +193,19 @@ async fn surely_futile(
     queries: &Queries,
     user: UserId,
     changes: &[Change],
-) -> Result<Vec<Change>, Failure> {
+) -> Result<Checked, Failure> {
     let history = &queries.history;
     let state = &queries.server.state;
     let suspects = futile(history, state, user, changes).await.map_err(failed)?;
     if !suspects.is_empty() {
         barrier(&queries.server).await?;
     }
-    futile(history, state, user, &suspects).await.map_err(failed)
+    let futile = futile(history, state, user, &suspects).await.map_err(failed)?;
+    let placed = match state.supports(Feature::Threads) {
+        true => threads::place(history, state, user, changes).await,
+        false => Vec::new(),
+    };
+    Ok(Checked { futile, placed })
 }
 
 /// The result of a client's request for history.

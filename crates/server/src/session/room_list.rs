@@ -1,6 +1,6 @@
 //! Lists the rooms that a user may see.
 
-use super::describe::describe;
+use super::describe::{Viewer, describe};
 use rustchat_chat::ids::UserId;
 use rustchat_chat::limits;
 use rustchat_chat::name::RoomName;
@@ -27,7 +27,11 @@ impl RoomListRequest {
             (is_open || room.role(self.user).is_present()) && name.contains(&self.search)
         };
         let rooms = state.rooms_from(from).filter(shown).take(limits::ROOM_PAGE + 1);
-        let mut rooms: Vec<_> = rooms.map(|room| describe(state, room, self.user, false)).collect();
+        let mut rooms: Vec<_> = rooms
+            .map(|room| {
+                describe(state, room, Viewer { user: self.user, with_invitations: false }, false)
+            })
+            .collect();
         let more = rooms.len() > limits::ROOM_PAGE;
         rooms.truncate(limits::ROOM_PAGE);
         Reply::RoomList { request: self.request, rooms, more }

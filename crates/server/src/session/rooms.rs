@@ -108,8 +108,9 @@ impl Session {
         let Some(delivery) = self.phase.delivery() else { return };
         let info = self.context.state.read(|r| {
             let Some(Listed::Room(listed)) = r.state.listed(own.user, id) else { return None };
+            let viewer = delivery.viewer();
             delivery.on_room(listed, of == Some(own.user)).map(|pushed_from| {
-                with_start(describe(&r.state, listed.room, own.user, true), pushed_from)
+                with_start(describe(&r.state, listed.room, viewer, true), pushed_from)
             })
         });
         if let Some(info) = info {

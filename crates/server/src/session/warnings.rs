@@ -3,8 +3,9 @@
 use super::Session;
 use crate::status::paging::PagingCheck;
 use rustchat_chat::event::Outcome;
-use rustchat_chat::ids::UserId;
+use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
+use rustchat_chat::messages::Unnotified;
 use rustchat_chat::name::UserName;
 use rustchat_chat::push::{PagingWarning, Unpaged};
 use rustchat_chat::refusal::Refusal;
@@ -37,6 +38,35 @@ impl Session {
                 "your [!urgent] message pages nobody and is sent as an ordinary message: {reason}"
             );
             // For a cause that an older client does not know, the text would be replaced.
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
+        }
+    }
+
+    /// Tells the sender which of the names in their messages have notified nobody.
+    pub(super) fn warn_of_unnotified(
+        &mut self,
+        conversation: ConversationId,
+        names: &[Unnotified],
+    ) {
+        let (place, hides_history) = self.context.state.read(|r| {
+            let room = r.state.room(conversation);
+            let name = room.filter(|room| !room.is_group()).and_then(|room| room.row.name.as_ref());
+            let place = name.map_or_else(|| "this conversation".to_owned(), ToString::to_string);
+            (place, room.is_some_and(|room| room.row.shared_from.is_none()))
+        });
+        let mut sentences: Vec<String> = names.iter().map(|name| name.sentence(&place)).collect();
+        let invitees = names.iter().filter(|name| name.can_invite);
+        let invitees: Vec<String> = invitees.map(|name| name.name.clone()).collect();
+        if !invitees.is_empty() && hides_history {
+            sentences.push(format!(
+                "If you invite them within {} minutes, they can read from this message on.",
+                limits::INVITATION_PROMPT_MS / 60_000
+            ));
+        }
+        let text = sentences.join(" ");
+        if self.knows(ClientFeatures::INVITATIONS) {
+            self.send(Reply::Unnotified { conversation, text, invitees });
+        } else if self.knows(ClientFeatures::WARNINGS) {
             self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
         }
     }

@@ -12,7 +12,7 @@ use super::layout::{Layout, to_document};
 use super::reader::FieldReader;
 use super::values::{BadField, get};
 use crate::directory::Directory;
-use crate::fields::{self, CHUNK, CHUNK_SIZE, bytes, date, int};
+use crate::fields::{self, CHUNK, CHUNK_SIZE, THREAD, bytes, date, int};
 use bytes::Bytes;
 use mongodb::bson::{Bson, Document, doc};
 use rustchat_chat::ids::{ConversationId, LogIndex, MessageId, Seq, SeqRange, UserId};
@@ -77,8 +77,8 @@ pub(crate) fn keys(conversation: ConversationId, seqs: SeqRange) -> Document {
 }
 
 /// The fields of a body or a chunk.
-const BODY: [&str; 8] =
-    ["text", "kind", "data", "note", "refers_to", "metadata", CHUNK, CHUNK_SIZE];
+const BODY: [&str; 9] =
+    ["text", "kind", "data", "note", "refers_to", "metadata", THREAD, CHUNK, CHUNK_SIZE];
 
 fn put_chunk(document: &mut Document, body: &Body) {
     document.insert("kind", int(body.kind.code().into()));
@@ -108,6 +108,9 @@ fn put_body(document: &mut Document, body: &Body) {
     if let Some(id) = body.refers_to {
         document.insert("refers_to", id.to_string());
     }
+    if let Some(root) = body.metadata().thread {
+        document.insert(THREAD, root.to_string());
+    }
     if body.has_metadata() {
         document.insert("metadata", to_document(body.metadata()));
     }
@@ -133,8 +136,8 @@ impl Layout for Body {
         let refers_to = document.contains_key("refers_to").then(|| get(document, "refers_to"));
         let kind = code.map_or(BodyKind::Text, BodyKind::from_code);
         let metadata: Option<Metadata> = get(document, "metadata")?;
-        Ok(Self::new(kind, data, refers_to.transpose()?)
-            .with_metadata(metadata.unwrap_or_default()))
+        let metadata = Metadata { thread: get(document, THREAD)?, ..metadata.unwrap_or_default() };
+        Ok(Self::new(kind, data, refers_to.transpose()?).with_metadata(metadata))
     }
 }
 

@@ -1,34 +1,58 @@
 //! The metadata in the document of a message.
 
-use super::forms::Date;
+use super::forms::{self, Date, Optional, is_set};
 use super::layout::{Layout, document};
 use super::values::{BadField, Value, get, value, words};
+use crate::fields::{date, flag};
 use mongodb::bson::{Document, doc};
-use rustchat_chat::messages::{Acknowledgement, Metadata};
+use rustchat_chat::messages::{Acknowledgement, MentionOutcome, MentionSpan, Metadata};
+use rustchat_chat::name::UserName;
 use rustchat_chat::push::{Alert, Urgency};
 use rustchat_chat::text::alert_state::{AlertState, StateLabel};
 
 impl Layout for Metadata {
     fn write(&self, (): &()) -> Document {
-        // Apply removes the response before a message is stored.
-        let Self { urgency, response: _, acknowledgements, is_unanswered, alerts, labels } = self;
+        let Self {
+            urgency,
+            acknowledgements,
+            is_unanswered,
+            alerts,
+            labels,
+            is_unquoted,
+            written_at_ms,
+            mentions,
+            // The message's document has this field.
+            thread: _,
+            // Apply removes these before a message is stored.
+            response: _,
+            thread_writers: _,
+            waited_ms: _,
+        } = self;
         doc! {
             "urgency": urgency.to_bson(),
             "acknowledgements": acknowledgements.to_bson(),
             "unanswered": is_unanswered,
             "alerts": alerts.to_bson(),
             "labels": labels.to_bson(),
+            "unquoted": is_unquoted,
+            "written_at": written_at_ms.map(date),
+            "mentions": mentions.to_bson(),
         }
     }
 
     fn read(document: &Document) -> Result<Self, BadField> {
         Ok(Self {
             urgency: get(document, "urgency")?,
-            response: None,
             acknowledgements: get(document, "acknowledgements")?,
             is_unanswered: get(document, "unanswered")?,
             alerts: get(document, "alerts")?,
             labels: get(document, "labels")?,
+            is_unquoted: flag(document, "unquoted"),
+            written_at_ms: is_set(document, "written_at")
+                .then(|| forms::read::<Date, _>(document.get("written_at"), "written_at"))
+                .transpose()?,
+            mentions: forms::read::<Optional, _>(document.get("mentions"), "mentions")?,
+            ..Self::default()
         })
     }
 }
@@ -57,6 +81,35 @@ impl Layout for StateLabel {
     }
 }
 
+impl Layout for MentionSpan {
+    fn write(&self, (): &()) -> Document {
+        let Self { range, name, outcome } = self;
+        doc! {
+            "start": range.start as i64, "end": range.end as i64,
+            "name": name.as_ref().map(UserName::as_str), "outcome": outcome.to_bson(),
+        }
+    }
+
+    fn read(document: &Document) -> Result<Self, BadField> {
+        let offset = |field| get::<u32>(document, field).map(|offset| offset as usize);
+        Ok(Self {
+            range: offset("start")?..offset("end")?,
+            name: get(document, "name")?,
+            outcome: get(document, "outcome")?,
+        })
+    }
+}
+
+words!(MentionOutcome {
+    "notified": Notified,
+    "unknown": Unknown,
+    "ambiguous": Ambiguous,
+    "absent": Absent,
+    "disabled": Disabled,
+    "ignored": Ignored,
+    "unverified": Unverified,
+});
+
 document!(Acknowledgement { seq, name, at_ms as "at": Date, is_taken as "taken" });
 
 words!(Urgency { "urgent": Urgent, "drill": Drill });
@@ -67,7 +120,7 @@ mod tests {
     use super::*;
     use crate::documents::layout::to_document;
     use crate::documents::messages::new_body;
-    use rustchat_chat::ids::Seq;
+    use rustchat_chat::ids::{MessageId, Seq};
     use rustchat_chat::messages::Body;
 
     #[test]
@@ -76,13 +129,24 @@ mod tests {
             Acknowledgement { seq: Seq(3), name: "bob".to_owned(), at_ms: 5, is_taken: true };
         let body = Body::text("[FIRING] disk").with_metadata(Metadata {
             urgency: Some(Urgency::Drill),
-            response: None,
             acknowledgements: vec![taken],
             is_unanswered: true,
             alerts: vec![Alert::Firing(u64::MAX), Alert::Resolved(1)],
             labels: vec![StateLabel { range: 0..8, state: AlertState::Bad }],
+            is_unquoted: true,
+            written_at_ms: Some(7),
+            mentions: vec![MentionSpan {
+                range: 9..13,
+                name: UserName::exact("bob").ok(),
+                outcome: MentionOutcome::Absent,
+            }],
+            ..Metadata::default()
         });
-        assert_eq!(Body::read(&to_document(&body)).ok().as_ref(), Some(&body));
         assert!(new_body(&body.deleted()).get_document("$unset").unwrap().contains_key("metadata"));
+        let mut reply = body.clone();
+        reply.edit_metadata(|it| it.thread = Some(MessageId { number: 2, ..MessageId::default() }));
+        for body in [body, reply.deleted(), reply] {
+            assert_eq!(Body::read(&to_document(&body)).ok(), Some(body));
+        }
     }
 }

@@ -9,7 +9,7 @@ use mongodb::bson::{Document, doc};
 use rustchat_chat::ids::{ChangeId, ConversationId, Seq, SeqRange, UserId};
 use rustchat_chat::name::RoomName;
 use rustchat_chat::rooms::note::{role_of_word, role_word};
-use rustchat_chat::rooms::{Switch, Switches};
+use rustchat_chat::rooms::{Attention, MissedMention, RoomInvitation, Switch, Switches, ThreadKey};
 use rustchat_chat::rows::{Notify, OriginalRoom, Pin, Room, RoomMember, RoomRole};
 
 document!(Room {
@@ -36,6 +36,8 @@ document!(Room {
     former_names: Optional,
     shared,
     original,
+    is_group as "group": Sparse,
+    missed_mentions: Sparse,
     space: Sparse,
 });
 
@@ -117,8 +119,17 @@ document!(RoomMember, names: Directory {
     read,
     notes_read,
     mentions,
+    attention: Sparse,
     ..changes,
 });
+
+document!(Attention { invitation, replies, seen, followed, unfollowed });
+
+document!(RoomInvitation { by, seq, from });
+
+document!(MissedMention { user, sender, seq, notes, at_ms as "at": Date });
+
+value!(ThreadKey wraps u64);
 
 document!([ChangeId; 2] as [latest, before] { latest as "last_change", before as "change_before" });
 

@@ -43,6 +43,9 @@ const DELETIONS_INDEXED: [u8; 2] = [0, 4];
 const CHANGES_INDEXED: [u8; 2] = [0, 5];
 /// Present once `index` has all reactions.
 const REACTIONS_INDEXED: [u8; 2] = [0, 6];
+/// Present once `index` has all replies, and no version without that index can use the data any
+/// more.
+const REPLIES_INDEXED: [u8; 2] = [0, 7];
 
 #[derive(Clone)]
 pub(super) struct History {
@@ -161,28 +164,32 @@ impl History {
         if is_final { self.index.insert(CHANGES_INDEXED, [1]).map_err(failed) } else { Ok(()) }
     }
 
-    /// Indexes the reactions that were stored by a version without this index. Runs only once, and
-    /// reads the whole history if `may_have_any` is true.
-    pub(super) fn index_reactions(
-        &self,
-        db: &Database,
-        may_have_any: bool,
-    ) -> Result<(), StoreError> {
-        if self.index.contains_key(REACTIONS_INDEXED).map_err(failed)? {
+    /// Indexes the reactions and replies that were stored by a version without these indexes, which
+    /// reads the whole history. `is_final` says that the state's format keeps such versions out, so
+    /// that this need not run again.
+    pub(super) fn index_references(&self, db: &Database, is_final: bool) -> Result<(), StoreError> {
+        if self.index.contains_key(REPLIES_INDEXED).map_err(failed)? {
             return Ok(());
         }
-        if may_have_any {
-            for row in self.runs.iter() {
-                let (key, value) = copied(row.into_inner().map_err(failed)?);
-                let rows =
-                    change_index::reactions_in_rows(&[Row { table: Table::History, key, value }])?;
-                if !rows.is_empty() {
-                    let mut batch = db.batch();
-                    rows.iter().for_each(|row| self.put(&mut batch, row));
-                    batch.commit().map_err(failed)?;
+        for row in self.runs.iter() {
+            let (key, value) = copied(row.into_inner().map_err(failed)?);
+            let row = Row { table: Table::History, key, value };
+            let mut batch = db.batch();
+            for row in change_index::references_in_rows(&[row])? {
+                if !self.index.contains_key(key_of(number(row.table), &row.key)).map_err(failed)? {
+                    self.put(&mut batch, &row);
                 }
             }
+            if !batch.is_empty() {
+                batch.commit().map_err(failed)?;
+            }
         }
+        self.mark_reactions_indexed()?;
+        if is_final { self.index.insert(REPLIES_INDEXED, [1]).map_err(failed) } else { Ok(()) }
+    }
+
+    /// Spares version 0.4.0 a scan of the history after a rollback.
+    pub(super) fn mark_reactions_indexed(&self) -> Result<(), StoreError> {
         self.index.insert(REACTIONS_INDEXED, [1]).map_err(failed)
     }
 

@@ -60,7 +60,7 @@ impl StateTables {
             if all {
                 let history = History::open(&open.db, open.next_generation)?;
                 history.index_deletions(&open.db, false)?;
-                history.index_reactions(&open.db, false)?;
+                history.mark_reactions_indexed()?;
                 open.import = Some(history);
                 open.next_generation += 1;
             }
@@ -73,7 +73,7 @@ impl StateTables {
         self.shared.change(|open| {
             let history = open.import.as_ref().unwrap_or(&open.history);
             let mut batch = open.db.batch();
-            for row in change_index::reactions_in_rows(rows)? {
+            for row in change_index::references_in_rows(rows)? {
                 history.put(&mut batch, &row);
             }
             for row in newest(rows) {

@@ -241,13 +241,13 @@ impl StateTables {
         self.shared.with(|_| Ok(damage_file::write(&self.shared.dir, self.shared.damage.get())?))
     }
 
-    /// See [`History::index_deletions`], [`History::index_reactions`] and
+    /// See [`History::index_deletions`], [`History::index_references`] and
     /// [`History::index_changes`].
     pub(super) fn index_deletions(&self) -> Result<(), StoreError> {
         let indexed = self.shared.with(|open| {
             let format = format_of(&open.state)?;
             open.history.index_deletions(&open.db, format.supports(Feature::Edits))?;
-            open.history.index_reactions(&open.db, format.supports(Feature::Edits))?;
+            open.history.index_references(&open.db, format.supports(Feature::Threads))?;
             open.history.index_changes(&open.db, format.supports(Feature::StrictChanges))
         });
         unless_damaged(self.shared.damage.check(indexed)).map(drop)

@@ -11,8 +11,10 @@ pub(super) const CLIENT_BOUNDS: &[Bound] = &[
     Bound::new(&[6, 1, 5], limits::WINDOW_MESSAGES as usize, "number of messages"),
     Bound::new(&[6, 1, 5, 5, ANY], limits::STATUS_ITEMS, "size of metadata"),
     Bound::new(&[7, 1], limits::MARKS_PER_FRAME, "number of marks"),
+    Bound::new(&[16, 3, 15, 1], limits::STATUS_ITEMS, "number of members"),
     Bound::new(&[19, 2], limits::SEARCH_WORDS, "number of words"),
     Bound::new(&[32, 2, 17, 2], limits::STATUS_ITEMS, "number of members"),
+    Bound::new(&[32, 2, 18, 2], limits::STATUS_ITEMS, "number of mentions"),
 ];
 
 /// Maximum numbers of values in a frame from a server: many times what a server sends.
@@ -75,4 +77,10 @@ pub(super) const SERVER_BOUNDS: &[Bound] = &[
     Bound::new(&[44, 5], limits::STATUS_ITEMS, "number of hosts"),
     Bound::new(&[44, 6], limits::STATUS_ITEMS, "number of teams"),
     Bound::new(&[44, 6, 2], limits::RUNS_PER_FRAME, "number of members"),
+    Bound::new(&[45, 3], limits::RUNS_PER_FRAME, "number of runs"),
+    Bound::new(&[45, 3, 9], limits::BODIES_PER_FRAME, "number of messages"),
+    Bound::new(&[45, 3, 9, 5, ANY], limits::BODIES_PER_FRAME, "size of metadata"),
+    Bound::new(&[46, 2], limits::RUNS_PER_FRAME, "number of threads"),
+    Bound::new(&[46, 2, 5], limits::RUNS_PER_FRAME, "number of writers"),
+    Bound::new(&[47, 3], limits::STATUS_ITEMS, "number of people"),
 ];

@@ -5,8 +5,8 @@ use crate::convert::with::{
 };
 use crate::convert::{Convert, conversion, range};
 use crate::message::{
-    ChangePassword, Credentials, Cursor, Fetch, Hello, MarkEntry, NewToken, Purpose, Request,
-    Search, SendRun,
+    ChangePassword, CountReplies, Credentials, Cursor, Fetch, FetchThread, Hello, MarkEntry,
+    NewToken, Purpose, Request, Search, SendRun,
 };
 use crate::pb::attribute::Attribute::OpenMentions;
 use crate::pb::client_frame::Frame;
@@ -65,6 +65,8 @@ conversion!(enum Request = Frame {
     Pair(pairing: _) = Pair,
     NewDeviceLink { request, url } = NewDeviceLink(pb::NewDeviceLink),
     PushInfo { request } = AskPush(pb::AskPush),
+    FetchThread(fetch: _) = FetchThread,
+    CountReplies(count: _) = CountReplies,
 } to_pb {
     &Self::ChangeRoom {
         request,
@@ -164,6 +166,13 @@ conversion!(struct Fetch = pb::Fetch {
     current,
     with_changes,
 });
+conversion!(struct FetchThread = pb::FetchThread {
+    request,
+    conversation: _,
+    message: required("message id"),
+    after: _,
+});
+conversion!(struct CountReplies = pb::CountReplies { request, conversation: _, from: _, to: _ });
 conversion!(struct Search = pb::Search {
     request,
     words,

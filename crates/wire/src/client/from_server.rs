@@ -7,8 +7,9 @@ use crate::convert::with::{
 use crate::convert::{Convert, conversion, range};
 use crate::message::{
     Ack, ClusterState, ConversationInfo, DeviceCertificate, DeviceInfo, IrcAccess, Matches, Member,
-    NO_REQUEST, OutcomeRun, Person, PushInfo, PushState, Ready, Reply, SubscriptionInfo, TeamInfo,
-    Unlisted, UnreachedInfo, UrgentInfo, UrgentRecipient, WARNING, Welcome, Where,
+    NO_REQUEST, OutcomeRun, Person, PushInfo, PushState, Ready, Reply, ReplyCount, ReplyCounts,
+    SubscriptionInfo, TeamInfo, Thread, Unlisted, UnreachedInfo, UrgentInfo, UrgentRecipient,
+    WARNING, Welcome, Where,
 };
 use crate::pb::server_frame::Frame;
 use crate::web::DeviceLink;
@@ -56,6 +57,9 @@ conversion!(enum Reply = Frame {
     WebUrls { request, urls, complete } = WebUrls(pb::WebUrls),
     DeviceLink(link: _) = DeviceLink,
     PushInfo(info: _) = PushInfo,
+    Thread(thread: _) = Thread,
+    ReplyCounts(counts: _) = ReplyCounts,
+    Unnotified { conversation: _, text, invitees } = Unnotified(pb::Unnotified),
 } to_pb {
     Self::UploadRefused { request, refusal } => {
         Frame::UploadRefused(pb::UploadRefused { request: *request, ..refusal.to_pb() })
@@ -115,6 +119,24 @@ conversion!(struct Where = pb::Where {
 
 conversion!(struct Ready = pb::Ready { sends: _, window, window_bytes, cursor: or_default });
 conversion!(struct (Group, u64) = pb::SendState (group: narrow("group"), last_number));
+
+conversion!(struct Thread = pb::Thread {
+    request,
+    root: required("message id"),
+    runs: _,
+    more_after: or_none,
+    upto: _,
+    is_following,
+    is_incomplete,
+});
+conversion!(struct ReplyCounts = pb::ReplyCounts { request, threads: _, upto: _, is_incomplete });
+conversion!(struct ReplyCount = pb::ReplyCount {
+    seq: _,
+    root: required("message id"),
+    replies,
+    last_at_ms,
+    writers: _,
+});
 
 conversion!(struct DeviceLink = pb::DeviceLink { request, link, device: _, valid_ms, qr_width, qr });
 conversion!(struct DeviceInfo = pb::DeviceInfo { id: _, added_at_ms, seen_at_ms, revoked, own });

@@ -133,4 +133,4 @@ conversion!(struct Send = pb::SendMessages {
     to: required("target"),
     bodies: outgoing,
 });
-conversion!(struct Advance = pb::AdvanceMark { user: _, conversation: _, delivered: _, read: _ });
+conversion!(struct Advance = pb::AdvanceMark { user: _, conversation: _, delivered: _, read: _, notes });

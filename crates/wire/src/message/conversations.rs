@@ -2,7 +2,7 @@
 
 use super::push::UrgentInfo;
 use rustchat_chat::ids::{ConversationId, Seq, UserId};
-use rustchat_chat::rooms::{Switch, Switches};
+use rustchat_chat::rooms::{RoomInvitation, Switch, Switches};
 use rustchat_chat::rows::{Kind, Notify, Pin, RoomRole, UnreadMark};
 use rustchat_chat::state::{Listed, State};
 
@@ -74,6 +74,17 @@ pub struct RoomInfo {
     pub mentions: u32,
     /// Seq at which the user joined.
     pub since: Seq,
+    /// Set while the user is invited and can read the room.
+    pub invitation: Option<RoomInvitation>,
+    /// A group conversation, which is listed by the names of its members.
+    pub is_group: bool,
+}
+
+impl RoomInfo {
+    /// Whether the user gets the room's messages: as a member, or as an invitee.
+    pub const fn is_readable(&self) -> bool {
+        self.role.is_present() || self.invitation.is_some()
+    }
 }
 
 /// One user's mentions, pins and marks in a conversation.
@@ -82,6 +93,8 @@ pub struct Details {
     pub conversation: ConversationId,
     /// Seqs of the last messages that mention the user or answer them, in order, also read ones.
     pub mentions: Vec<Seq>,
+    /// Those of them after the read marker that the user has seen.
+    pub seen_mentions: Vec<Seq>,
     /// The newest last.
     pub pins: Vec<Pin>,
     /// Messages that the user has marked as unread.
@@ -104,9 +117,10 @@ impl Details {
         let mut details =
             Self { conversation, unread_mark, is_favourite, muted_until_ms, ..Self::default() };
         if let Some(Listed::Room(own)) = state.listed(user, conversation)
-            && own.member.role.is_present()
+            && own.member.is_reader()
         {
             details.mentions = own.room.mentioned(own.member);
+            details.seen_mentions.clone_from(&own.member.attention().seen);
             details.pins = own.room.pins(own.member).collect();
             details.switches.set(Switch::MentionAll, own.room.row.is(Switch::MentionAll));
         }

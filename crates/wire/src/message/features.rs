@@ -22,6 +22,9 @@ bitflags::bitflags! {
         const PUSH = 512;
         /// It sets `must_page` on explicitly urgent messages.
         const MUST_PAGE = 1024;
+        /// It reads the rooms to which the user is invited, and offers to invite those whom a
+        /// mention did not reach.
+        const INVITATIONS = 2048;
     }
 
     /// The features in a server's welcome.
@@ -61,5 +64,7 @@ bitflags::bitflags! {
         const PUSH = 65536;
         /// The cluster supports metadata, teams, taking, drill codes, mute and "away until".
         const PAGING = 131_072;
+        /// The cluster supports threads, groups, seen and resolved mentions, and reading invitees.
+        const THREADS = 262_144;
     }
 }

@@ -10,6 +10,7 @@ mod reply;
 mod request;
 mod sends;
 mod session;
+mod threads;
 
 pub use crate::address::{ServerAddress, host_port};
 pub use crate::certificate::{DeviceCertificate, PublicKey};
@@ -29,3 +30,4 @@ pub(crate) use request::{NO_REQUEST, WARNING};
 pub use request::{Request, is_request_number, next_request_number};
 pub use sends::{Ack, OutcomeRun, SendRun};
 pub use session::{Challenge, ClusterState, Cursor, Hello, Purpose, Ready, Welcome, Where};
+pub use threads::{CountReplies, FetchThread, ReplyCount, ReplyCounts, Thread};

@@ -7,6 +7,7 @@ use super::history::Matches;
 use super::push::PushInfo;
 use super::sends::Ack;
 use super::session::{ClusterState, Ready, Welcome, Where};
+use super::threads::{ReplyCounts, Thread};
 use crate::address::ServerAddress;
 use crate::certificate::DeviceCertificate;
 use crate::files::FilePart;
@@ -182,4 +183,16 @@ pub enum Reply {
     DeviceLink(DeviceLink),
     /// Answer to `PushInfo`.
     PushInfo(PushInfo),
+    /// Answer to `FetchThread`.
+    Thread(Thread),
+    /// Answer to `CountReplies`.
+    ReplyCounts(ReplyCounts),
+    /// Mentions in messages of this device have notified nobody.
+    Unnotified {
+        conversation: ConversationId,
+        /// For people.
+        text: String,
+        /// The users whom the sender could invite.
+        invitees: Vec<String>,
+    },
 }

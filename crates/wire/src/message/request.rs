@@ -6,6 +6,7 @@ use super::features::ServerFeatures;
 use super::history::{Fetch, Search};
 use super::sends::SendRun;
 use super::session::{Cursor, Hello};
+use super::threads::{CountReplies, FetchThread};
 use crate::certificate::DeviceCertificate;
 use crate::files::{FileRange, UploadPart};
 use crate::irc_access::NewToken;
@@ -190,6 +191,8 @@ pub enum Request {
     PushInfo {
         request: u32,
     },
+    FetchThread(FetchThread),
+    CountReplies(CountReplies),
 }
 
 impl Request {
@@ -197,6 +200,13 @@ impl Request {
     pub const fn required_features(&self) -> ServerFeatures {
         match self {
             Self::PushInfo { .. } => ServerFeatures::PUSH,
+            Self::FetchThread(_)
+            | Self::CountReplies(_)
+            | Self::ChangeRoom { action: RoomAction::CreateGroup(_), .. }
+            | Self::SetAttribute {
+                attribute: Attribute::SeeMentions { .. } | Attribute::FollowThread { .. },
+                ..
+            } => ServerFeatures::THREADS,
             Self::SetAttribute { attribute, .. }
                 if matches!(attribute.feature(), Feature::Push) =>
             {

@@ -34,6 +34,8 @@ pub enum Read {
     },
     /// The stored reactions to these messages within the span.
     Reactions(Span, Vec<MessageId>),
+    /// The first stored replies under these messages within the span, without their texts.
+    Replies(Span, Vec<MessageId>),
 }
 
 #[derive(Clone, Debug)]
@@ -54,7 +56,7 @@ pub struct HistoryAnswer {
     pub removed_upto: Seq,
     /// For [`Read::Page`]: encoded `Runs`, each with its first seq.
     pub values: Vec<(Seq, Bytes)>,
-    /// For [`Read::Reactions`]; for [`Read::Find`], with the first seq that was searched, and its
+    /// For [`Read::Reactions`] and [`Read::Replies`]; for [`Read::Find`], with the first seq that was searched, and its
     /// time.
     pub matches: Vec<Run>,
     pub searched_from: Seq,
@@ -108,6 +110,7 @@ conversion!(enum Read = PbRead {
     Page(span: _) = Page,
     Sent { device: _, group: narrow("group"), number } = Sent(pb::SentNumber),
     Reactions(span: required("span"), messages: _) = Reactions(pb::HistoryReactions),
+    Replies(span: required("span"), messages: _) = Replies(pb::HistoryReplies),
 } to_pb {
     Self::Find(span, filter) => PbRead::Find(pb::HistoryFind {
         span: Some(span.to_pb()),

@@ -129,6 +129,7 @@ pub(super) fn reply(rng: &mut StdRng) -> Reply {
         _ => Reply::Details(Details {
             conversation: conversation(rng),
             mentions: list(rng, 0, seq),
+            seen_mentions: list(rng, 0, seq),
             pins: list(rng, 0, pin),
             unread_mark: some(rng, unread_mark),
             is_favourite: rng.random(),

@@ -74,7 +74,7 @@ fn send_run(rng: &mut StdRng) -> SendRun {
 
 pub fn request(rng: &mut StdRng) -> Request {
     let request = small(rng);
-    match rng.random_range(0..38) {
+    match rng.random_range(0..40) {
         0 => Request::Hello(hello(rng)),
         1 => Request::Register(credentials(rng)),
         2 => Request::Login(Credentials { invite: String::new(), ..credentials(rng) }),
@@ -133,6 +133,7 @@ pub fn request(rng: &mut StdRng) -> Request {
         27..30 => files::request(rng),
         30 => Request::NewDeviceLink { request, url: text(rng) },
         31 => Request::PushInfo { request },
+        32 | 33 => super::threads::request(rng),
         _ => attributes::request(rng),
     }
 }
@@ -239,7 +240,7 @@ fn device_info(rng: &mut StdRng) -> DeviceInfo {
 pub fn reply(rng: &mut StdRng) -> Reply {
     let request = small(rng);
     let retry_after_ms = small(rng);
-    match rng.random_range(0..41) {
+    match rng.random_range(0..44) {
         0 => Reply::Welcome(welcome(rng)),
         1 => Reply::Redirect(address(rng)),
         2 => Reply::Where(where_(rng)),
@@ -311,6 +312,7 @@ pub fn reply(rng: &mut StdRng) -> Reply {
             qr: blob(rng, 64),
         }),
         36 => Reply::PushInfo(push_frames::info(rng)),
+        41..44 => super::threads::reply(rng),
         _ => attributes::reply(rng),
     }
 }

@@ -82,6 +82,7 @@ pub fn command(rng: &mut StdRng) -> Command {
             conversation: conversation(rng),
             delivered: Seq(rng.random()),
             read: Seq(rng.random()),
+            notes: None,
         })),
         5 => Command::SetFormat(Format(rng.random())),
         9 => Command::SetRegistration(registration(rng)),

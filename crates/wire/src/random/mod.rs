@@ -13,6 +13,7 @@ mod push_log;
 mod rooms;
 mod space;
 mod status;
+mod threads;
 
 pub use client::{reply, request};
 pub use links::{link_answer, link_ask};

@@ -1,7 +1,7 @@
 //! Random subscriptions and urgent messages, in commands and rows.
 
 use super::parts::pin;
-use super::{blob, conversation, device, list, seq, some, text, user};
+use super::{blob, conversation, device, list, seq, some, text, threads, user};
 use rand::Rng;
 use rand::rngs::StdRng;
 use rustchat_chat::command::Attribute;
@@ -40,7 +40,7 @@ fn endpoint(rng: &mut StdRng) -> Endpoint {
 }
 
 pub(super) fn attribute(rng: &mut StdRng) -> Attribute {
-    match rng.random_range(0..10) {
+    match rng.random_range(0..12) {
         0 => Attribute::Subscribe(endpoint(rng)),
         1 => Attribute::Unsubscribe { device: device(rng) },
         2 => Attribute::TestPush { device: device(rng) },
@@ -50,6 +50,12 @@ pub(super) fn attribute(rng: &mut StdRng) -> Attribute {
         6 => Attribute::Mute { conversation: conversation(rng), until_ms: rng.random() },
         7 => Attribute::AwayUntil { until_ms: rng.random() },
         8 => Attribute::TeamMembers { team: text(rng), members: list(rng, 0, text) },
+        9 => Attribute::SeeMentions { conversation: conversation(rng), seqs: list(rng, 0, seq) },
+        10 => Attribute::FollowThread {
+            conversation: conversation(rng),
+            root: threads::root(rng),
+            on: rng.random(),
+        },
         _ => Attribute::EndUrgent { conversation: conversation(rng), seq: seq(rng) },
     }
 }
@@ -293,5 +299,11 @@ pub(super) fn metadata(rng: &mut StdRng) -> Metadata {
         is_unanswered: rng.random(),
         alerts: alert_report(rng).alerts,
         labels: list(rng, 0, label),
+        thread: some(rng, threads::root),
+        is_unquoted: rng.random(),
+        thread_writers: list(rng, 0, user),
+        waited_ms: some(rng, Rng::random),
+        written_at_ms: some(rng, Rng::random),
+        mentions: list(rng, 0, threads::mention),
     }
 }

@@ -8,7 +8,7 @@ use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting, Ses
 use rustchat_chat::ids::{ChangeId, Seq, UserId};
 use rustchat_chat::links::LinkNumber;
 use rustchat_chat::name::RoomName;
-use rustchat_chat::rooms::{Switch, Switches};
+use rustchat_chat::rooms::{Attention, MissedMention, RoomInvitation, Switch, Switches, ThreadKey};
 use rustchat_chat::rows::{Notify, OriginalRoom, Room, RoomMember};
 
 fn notify(rng: &mut StdRng) -> Notify {
@@ -29,7 +29,7 @@ fn setting(rng: &mut StdRng) -> RoomSetting {
 }
 
 pub(super) fn action(rng: &mut StdRng) -> RoomAction {
-    match rng.random_range(0..6) {
+    match rng.random_range(0..7) {
         0 => RoomAction::Create { name: text(rng), topic: text(rng), private: rng.random() },
         1 => RoomAction::Set { setting: setting(rng), version: rng.random() },
         // The default ID means the requesting user.
@@ -39,6 +39,7 @@ pub(super) fn action(rng: &mut StdRng) -> RoomAction {
         }
         3 => RoomAction::Remove { user: user(rng), reason: text(rng) },
         4 => RoomAction::SetVoice { user: user(rng), on: rng.random() },
+        5 => RoomAction::CreateGroup(list(rng, 0, user)),
         _ => RoomAction::SetNotify(notify(rng)),
     }
 }
@@ -83,6 +84,14 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
     room.switches.set(Switch::OpenTopic, rng.random());
     Room {
         created_at_ms: rng.random(),
+        is_group: rng.random(),
+        missed_mentions: list(rng, 0, |rng| MissedMention {
+            user: user(rng),
+            sender: user(rng),
+            seq: seq(rng),
+            notes: rng.random(),
+            at_ms: rng.random(),
+        }),
         topic_set: some(rng, |rng| (user(rng), rng.random())),
         space: super::space::of_history(rng),
         original: some(rng, |rng| OriginalRoom {
@@ -114,7 +123,20 @@ pub(super) fn room_member(rng: &mut StdRng) -> RoomMember {
         notes_read: rng.random(),
         mentions: list(rng, 0, seq).into(),
         changes: some(rng, |rng| [0; 2].map(|_| ChangeId(rng.random()))).unwrap_or_default(),
+        attention: some(rng, |rng| {
+            Box::new(Attention {
+                invitation: some(rng, invitation),
+                replies: list(rng, 0, seq),
+                seen: list(rng, 0, seq),
+                followed: list(rng, 0, |rng| ThreadKey(rng.random())),
+                unfollowed: list(rng, 0, |rng| ThreadKey(rng.random())),
+            })
+        }),
     }
+}
+
+fn invitation(rng: &mut StdRng) -> RoomInvitation {
+    RoomInvitation { by: text(rng), seq: seq(rng), from: seq(rng) }
 }
 
 pub(super) fn info(rng: &mut StdRng) -> RoomInfo {
@@ -131,6 +153,8 @@ pub(super) fn info(rng: &mut StdRng) -> RoomInfo {
         read: Seq(rng.random()),
         unread: rng.random(),
         mentions: small(rng),
+        invitation: some(rng, invitation),
+        is_group: rng.random(),
         since: Seq(rng.random()),
     }
 }

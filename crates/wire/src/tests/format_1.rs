@@ -57,7 +57,13 @@ fn talk() -> Vec<Command> {
         send(1, Target::User(BOB), &["@bob hello", "", "again"]),
         send(4, Target::Conversation(ConversationId(9)), &["nowhere"]),
         last,
-        Command::Marks(vec![Advance { user: BOB, conversation, delivered: Seq(2), read: Seq(1) }]),
+        Command::Marks(vec![Advance {
+            user: BOB,
+            conversation,
+            delivered: Seq(2),
+            read: Seq(1),
+            notes: None,
+        }]),
     ]
 }
 

@@ -27,6 +27,8 @@ conversion!(enum Attribute = pb::attribute::Attribute {
     Mute { conversation: _, until_ms } = Mute(pb::Mute),
     AwayUntil { until_ms } = AwayUntilMs,
     TeamMembers { team, members } = TeamMembers(pb::TeamMembers),
+    SeeMentions { conversation: _, seqs: _ } = SeeMentions(pb::SeenMentions),
+    FollowThread { conversation: _, root: required("message id"), on } = FollowThread(pb::FollowThread),
 } from_pb {
     // Requests and commands decode this one as a change of its room.
     pb::attribute::Attribute::OpenMentions(_) => return Err(WireError::Unknown("attribute")),

@@ -1,9 +1,9 @@
 //! The metadata of messages.
 
-use crate::convert::with::fixed;
+use crate::convert::with::{fixed, or_none};
 use crate::convert::{Convert, conversion};
 use crate::{WireError, pb};
-use rustchat_chat::messages::{Acknowledgement, Metadata, Response};
+use rustchat_chat::messages::{Acknowledgement, MentionOutcome, MentionSpan, Metadata, Response};
 use rustchat_chat::push::{Alert, Urgency};
 use rustchat_chat::text::alert_state::{AlertState, StateLabel};
 
@@ -14,6 +14,21 @@ conversion!(struct Metadata = pb::Metadata {
     is_unanswered,
     alerts: _,
     labels: _,
+    thread: _,
+    is_unquoted,
+    thread_writers: _,
+    waited_ms,
+    written_at_ms,
+    mentions: _,
+});
+conversion!(numbers MentionOutcome, "outcome of a mention" {
+    Notified = 0,
+    Unknown = 1,
+    Ambiguous = 2,
+    Absent = 3,
+    Disabled = 4,
+    Ignored = 5,
+    Unverified = 6,
 });
 conversion!(numbers Urgency, "urgency" { Urgent = 0, Drill = 1 });
 conversion!(enum Response = pb::metadata::Response {
@@ -51,5 +66,26 @@ impl Convert<pb::StateLabel> for StateLabel {
 
     fn from_pb(pb::StateLabel { start, end, state }: pb::StateLabel) -> Result<Self, WireError> {
         Ok(Self { range: start as usize..end as usize, state: AlertState::from_pb(state)? })
+    }
+}
+
+impl Convert<pb::MentionSpan> for MentionSpan {
+    fn to_pb(&self) -> pb::MentionSpan {
+        let offset = |offset: usize| u32::try_from(offset).unwrap_or(u32::MAX);
+        pb::MentionSpan {
+            start: offset(self.range.start),
+            end: offset(self.range.end),
+            name: or_none::to_pb(&self.name),
+            outcome: self.outcome.to_pb(),
+        }
+    }
+
+    fn from_pb(span: pb::MentionSpan) -> Result<Self, WireError> {
+        let pb::MentionSpan { start, end, name, outcome } = span;
+        Ok(Self {
+            range: start as usize..end as usize,
+            name: or_none::from_pb(name)?,
+            outcome: MentionOutcome::from_pb(outcome)?,
+        })
     }
 }

@@ -8,7 +8,7 @@ use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting, SessionRef};
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
-use rustchat_chat::rooms::{Switch, Switches};
+use rustchat_chat::rooms::{Attention, MissedMention, RoomInvitation, Switch, Switches, ThreadKey};
 use rustchat_chat::rows::{Notify, OriginalRoom, Room, RoomMember, RoomRole};
 
 conversion!(numbers RoomRole, "role" {
@@ -43,6 +43,8 @@ conversion!(struct Room = pb::RoomRow {
     original: _,
     created_at_ms,
     topic_set as topic_by + topic_at_ms: _,
+    is_group,
+    missed_mentions: _,
     space: unless_default,
 } plus switches = Switches::default(), flags {
     private: Switch::Private,
@@ -80,7 +82,18 @@ conversion!(struct RoomMember = pb::RoomMemberRow {
     mentions: _,
     added_by,
     is_unconfirmed as unconfirmed,
+    attention: _,
 });
+conversion!(struct Attention = pb::AttentionRow {
+    invitation: _,
+    replies: _,
+    seen: _,
+    followed: _,
+    unfollowed: _,
+});
+conversion!(struct RoomInvitation = pb::RoomInvitation { by, seq: _, from: _ });
+conversion!(newtype ThreadKey = u64);
+conversion!(struct MissedMention = pb::MissedMentionRow { user: _, sender: _, seq: _, notes, at_ms });
 
 impl Convert<Bytes> for [ChangeId; 2] {
     fn to_pb(&self) -> Bytes {
@@ -115,6 +128,9 @@ impl Convert<pb::RoomAction> for RoomAction {
             Self::SetVoice { user, on } => {
                 Action::Voice(pb::VoiceChange { user: user.to_pb(), on: *on })
             }
+            Self::CreateGroup(users) => {
+                Action::CreateGroup(pb::CreateGroup { users: users.to_pb() })
+            }
             Self::SetNotify(notify) => Action::Notify(notify.to_pb()),
         };
         pb::RoomAction { action: Some(action), version: 0 }
@@ -131,6 +147,7 @@ impl Convert<pb::RoomAction> for RoomAction {
                 return Ok(Self::SetRole { user, role: RoomRole::from_pb(r.role)? });
             }
             Action::Notify(number) => return Ok(Self::SetNotify(Notify::from_pb(number)?)),
+            Action::CreateGroup(group) => return Ok(Self::CreateGroup(Vec::from_pb(group.users)?)),
             Action::Name(name) => RoomSetting::Name(name),
             Action::Topic(topic) => RoomSetting::Topic(topic),
             Action::Private(on) => RoomSetting::Switch(Switch::Private, on),
@@ -220,6 +237,8 @@ conversion!(struct RoomInfo = pb::RoomInfo {
     unread,
     mentions,
     since: _,
+    invitation: _,
+    is_group,
 } plus switches = Switches::default(), flags {
     private: Switch::Private,
     moderated: Switch::Moderated,
@@ -235,6 +254,7 @@ conversion!(struct Details = pb::Details {
     is_favourite as favourite,
     muted_until_ms,
     urgent: _,
+    seen_mentions: _,
 } plus switches = Switches::default(), flags {
     open_mentions: Switch::MentionAll,
 });

@@ -181,7 +181,8 @@ impl Cluster {
     /// Moves the markers of a local user in the direct conversation with another user.
     fn mark(&mut self, user: UserId, with: UserId, delivered: u64, read: u64) {
         let Some(conversation) = self.state.direct(user, with) else { return };
-        let advance = Advance { user, conversation, delivered: Seq(delivered), read: Seq(read) };
+        let advance =
+            Advance { user, conversation, delivered: Seq(delivered), read: Seq(read), notes: None };
         self.apply(vec![Command::Marks(vec![advance])]);
     }
 

@@ -35,7 +35,7 @@ impl World {
     }
 
     /// Sends a body, and returns where it is.
-    fn post(&mut self, by: u64, body: Body) -> Pin {
+    pub(super) fn post(&mut self, by: u64, body: Body) -> Pin {
         assert_eq!(self.send(by, OPS, vec![body]), Ok(()));
         let device = device(u8::try_from(by).unwrap());
         let number = self.state.sent(device, 0).unwrap().last_number;
@@ -60,7 +60,7 @@ impl World {
         self.state.room(OPS).unwrap().pins(self.member(OPS, of)).collect()
     }
 
-    fn mentioned(&self, of: u64) -> Vec<Seq> {
+    pub(super) fn mentioned(&self, of: u64) -> Vec<Seq> {
         self.state.room(OPS).unwrap().mentioned(self.member(OPS, of))
     }
 

@@ -3,6 +3,7 @@
 use super::fixture::{Server, block_on};
 use super::login::{hello, register, server};
 use crate::placement::Destination;
+use crate::session::futile::Checked;
 use crate::session::outcomes::outcomes;
 use crate::session::{Failure, Output, PasswordChange, Query, QueryResult, Session, Verified};
 use bytes::Bytes;
@@ -44,11 +45,15 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
             let found = outcomes(&server.history, &server.state, device, from, to);
             QueryResult::Outcomes(block_on(found).map_err(|_| failure))
         }
-        Query::Futile(_, changes) => QueryResult::Futile(result(fine).map(|()| changes)),
+        Query::Futile(_, changes) => QueryResult::Futile(
+            result(fine).map(|()| Checked { futile: changes, placed: Vec::new() }),
+        ),
         Query::Where
         | Query::Status(_)
         | Query::History(..)
         | Query::Message { .. }
+        | Query::Thread(..)
+        | Query::ReplyCounts(..)
         | Query::Lookup { .. }
         | Query::Rooms(_)
         | Query::IrcAccess { .. }

@@ -7,6 +7,7 @@ use crate::irc::bridge::Bridge;
 use crate::irc::history;
 use crate::irc::positions::ReplayPosition;
 use crate::placement::Destination;
+use crate::session::futile::Checked;
 use crate::session::futile::futile;
 use crate::session::outcomes::outcomes;
 use crate::session::{Output, Query, QueryResult, Session};
@@ -225,7 +226,8 @@ impl<'a> World<'a> {
                 QueryResult::Outcomes(Ok(found.unwrap()))
             }
             Query::Futile(user, changes) => {
-                QueryResult::Futile(Ok(block_on(futile(history, state, user, &changes)).unwrap()))
+                let futile = block_on(futile(history, state, user, &changes)).unwrap();
+                QueryResult::Futile(Ok(Checked { futile, placed: Vec::new() }))
             }
             Query::Rooms(list) => {
                 QueryResult::Request(encode_reply(&state.read(|r| list.answer(&r.state))))

@@ -376,7 +376,13 @@ fn pushed(server: &Server, device: u8, received: Vec<(ConversationId, u64)>) -> 
 fn login_pushes_unread_messages_and_no_history() {
     let room = ConversationId(1);
     let read = |read| {
-        Command::Marks(vec![Advance { user: BOB, conversation: room, delivered: Seq(100), read }])
+        Command::Marks(vec![Advance {
+            user: BOB,
+            conversation: room,
+            delivered: Seq(100),
+            read,
+            notes: None,
+        }])
     };
     let mut log: Vec<Command> = (0..10).map(|k| sent(run(10 * k + 1, 10))).collect();
     log.push(read(Seq(74)));

@@ -1,6 +1,6 @@
 //! The cost of rooms: the memory of a server, and the bytes of a login.
 
-use crate::session::describe::describe;
+use crate::session::describe::{Viewer, describe};
 use bytes::Bytes;
 use rustchat_chat::command::{ChangeRoom, Command, Register, Requester, RoomAction};
 use rustchat_chat::ids::{ChangeId, ConversationId, DeviceId, Format, LoginId};
@@ -72,7 +72,8 @@ fn a_login_with_two_hundred_large_rooms_takes_at_most_100_kb() {
     let mut state = with_users(1_000);
     add_rooms(&mut state, 200, 1_000, 1_000);
     let rooms = state.rooms_from(Bound::Unbounded);
-    let all: Vec<_> = rooms.map(|room| describe(&state, room, user(1), true)).collect();
+    let viewer = Viewer { user: user(1), with_invitations: true };
+    let all: Vec<_> = rooms.map(|room| describe(&state, room, viewer, true)).collect();
     assert_eq!(all.len(), 200);
     let bytes = encode_reply(&Reply::Conversations(all)).len();
     assert!(bytes <= 100_000, "{bytes} bytes");

@@ -4,6 +4,7 @@ use super::fixture::{Server, block_on};
 use super::login::{hello, let_in, register, welcomed_after};
 use crate::hub::Mailbox;
 use crate::irc;
+use crate::session::futile::Checked;
 use crate::session::futile::futile;
 use crate::session::{Failure, Output, Query, QueryResult, Session, queries};
 use rustchat_chat::command::{
@@ -209,7 +210,8 @@ impl Online {
                 self.session.on_tick(self.now);
             }
             Output::Ask(Query::Futile(user, changes)) => {
-                let found = block_on(futile(history, state, user, &changes)).unwrap();
+                let futile = block_on(futile(history, state, user, &changes)).unwrap();
+                let found = Checked { futile, placed: Vec::new() };
                 self.session.on_answer(QueryResult::Futile(Ok(found)), self.now);
             }
             Output::Submit(command) => chat.commit(vec![command]),

@@ -165,7 +165,7 @@ impl Copier<'_> {
             }
         }
         new.index_deletions(self.db, false)?;
-        new.index_reactions(self.db, false)
+        new.mark_reactions_indexed()
     }
 
     fn insert(&mut self, keyspace: &Keyspace, key: &[u8], value: &[u8]) -> Result<(), StoreError> {

@@ -105,7 +105,11 @@ impl EffectRunner {
             }),
             Effect::Collect(of) => self.ask(move |client| collect(client, of)),
             Effect::Thread { conversation, message, as_of } => self.ask(move |client| async move {
-                Msg::Thread { message, as_of, result: client.thread(conversation, message).await }
+                Msg::Thread {
+                    message,
+                    as_of,
+                    result: client.thread(conversation, message).await.map(|it| it.runs),
+                }
             }),
             Effect::SetAttribute { attribute, done } => self.ask(move |client| async move {
                 let result = client.set_attribute(attribute).await;

@@ -1,0 +1,128 @@
+//! Decides whom the mentions in a new message reach, and tells its sender about the others.
+
+use crate::changes::Changes;
+use crate::event::Event;
+use crate::ids::{ConversationId, DeviceId, UserId};
+use crate::limits;
+use crate::messages::{Body, BodyKind, MentionOutcome, Unnotified};
+use crate::name::{ALL, FullName, UserName};
+use crate::refusal::Refusal;
+use crate::rooms::Switch;
+use crate::rows::RoomRole;
+use crate::state::State;
+use std::collections::BTreeSet;
+
+/// The sender of a message, and its conversation.
+#[derive(Clone, Copy)]
+pub(crate) struct Post {
+    pub conversation: ConversationId,
+    pub sender: UserId,
+    pub device: DeviceId,
+}
+
+/// What a name stands for.
+enum Addressee {
+    Everybody,
+    Team,
+    User(UserId),
+    /// A user of another cluster who is not known here.
+    Stranger,
+    Nobody,
+}
+
+impl State {
+    /// Gives the mentions of these bodies their outcomes.
+    pub(crate) fn settle_mentions(&self, changes: &mut Changes, post: Post, bodies: &mut [Body]) {
+        let mut unnotified = BTreeSet::new();
+        for body in bodies.iter_mut().filter(|body| !body.metadata().mentions.is_empty()) {
+            let data = body.data().clone();
+            let text = str::from_utf8(&data).unwrap_or_default();
+            // An edit notifies nobody. An urgent message has its own warnings, but they offer no
+            // invitation.
+            let is_urgent = body.metadata().urgency.is_some();
+            let warns = body.kind == BodyKind::Text && !is_urgent;
+            let mut names = BTreeSet::new();
+            body.edit_metadata(|metadata| {
+                for span in &mut metadata.mentions {
+                    let login = span.login(text).to_ascii_lowercase();
+                    let addressee = self.addressee(&login);
+                    // An ignored `@all` has a warning of its own, and takes no name's place.
+                    let is_for_all = matches!(addressee, Addressee::Everybody);
+                    if span.outcome == MentionOutcome::Notified {
+                        names.extend((!is_for_all).then(|| login.clone()));
+                        span.outcome = match names.len() > limits::ROOM_MENTIONS && warns {
+                            true => MentionOutcome::Ignored,
+                            false => self.outcome_of(post, &addressee),
+                        };
+                    }
+                    let is_absent = span.outcome == MentionOutcome::Absent;
+                    let can_invite = is_absent && self.can_invite(post, &addressee);
+                    let is_told = span.outcome != MentionOutcome::Notified && !is_for_all;
+                    if (is_told && warns) || (can_invite && is_urgent) {
+                        let name = if is_absent { login } else { span.written(text).to_owned() };
+                        unnotified.insert(Unnotified { outcome: span.outcome, name, can_invite });
+                    }
+                }
+            });
+        }
+        if !unnotified.is_empty() {
+            let Post { device, conversation, .. } = post;
+            let names = unnotified.into_iter().take(limits::MENTION_SPANS).collect();
+            changes.events.push(Event::Unnotified { device, conversation, names });
+        }
+    }
+
+    fn addressee(&self, login: &str) -> Addressee {
+        if ALL.contains(&login) {
+            return Addressee::Everybody;
+        }
+        let Ok(FullName { name, cluster }) = FullName::fold(login) else {
+            return Addressee::Nobody;
+        };
+        let cluster = cluster.as_ref().map(UserName::as_str).filter(|it| *it != self.meta.name);
+        match self.user_by_name(&name, cluster) {
+            Some(user) => Addressee::User(user),
+            None if cluster.is_some() => Addressee::Stranger,
+            None if self.team(name.as_str()).is_some() => Addressee::Team,
+            None => Addressee::Nobody,
+        }
+    }
+
+    fn outcome_of(&self, post: Post, addressee: &Addressee) -> MentionOutcome {
+        let Post { conversation: id, sender, device } = post;
+        let room = self.room(id);
+        let notified_if =
+            |holds, otherwise| if holds { MentionOutcome::Notified } else { otherwise };
+        match *addressee {
+            Addressee::Nobody => MentionOutcome::Unknown,
+            Addressee::Everybody => {
+                let is_small = room.is_none_or(|room| room.shares_markers());
+                let may = is_small || self.has_right_to_all(id, sender, device);
+                notified_if(may, MentionOutcome::Ignored)
+            }
+            Addressee::Team => notified_if(room.is_some(), MentionOutcome::Absent),
+            Addressee::User(user) if self.is_local(user) => match self.active_user(user) {
+                Err(Refusal::Disabled) => MentionOutcome::Disabled,
+                _ => notified_if(self.visibility(user, id).is_ok(), MentionOutcome::Absent),
+            },
+            Addressee::User(_) | Addressee::Stranger if self.is_copy(id) => {
+                MentionOutcome::Unverified
+            }
+            Addressee::User(user) => {
+                notified_if(self.visibility(user, id).is_ok(), MentionOutcome::Absent)
+            }
+            Addressee::Stranger => MentionOutcome::Absent,
+        }
+    }
+
+    /// Whether the sender could bring this addressee into the room.
+    fn can_invite(&self, post: Post, addressee: &Addressee) -> bool {
+        let (Some(room), &Addressee::User(user)) = (self.room(post.conversation), addressee) else {
+            return false;
+        };
+        let is_open = !room.row.is(Switch::Private) && self.is_local(user);
+        room.row.original.is_none()
+            && room.role(user) != RoomRole::Banned
+            && (is_open || room.role(post.sender) >= RoomRole::Moderator)
+    }
+}

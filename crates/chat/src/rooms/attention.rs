@@ -1,0 +1,160 @@
+//! Tracks what calls for a member's attention in a room: mentions, replies in followed threads, and
+//! the invitation.
+
+use crate::changes::Changes;
+use crate::ids::{ConversationId, MessageId, Seq, UserId};
+use crate::limits;
+use crate::refusal::Refusal;
+use crate::rooms::RoomState;
+use crate::rows::{RoomMember, RoomRole};
+use crate::state::State;
+
+/// The part of a member's row that most members leave empty. It exists from format 8 on.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Attention {
+    /// Stays after the invitee has joined, and ends when they leave.
+    pub invitation: Option<RoomInvitation>,
+    /// Seqs of the last replies in followed threads. They are kept apart from the mentions, so that
+    /// a busy thread cannot displace one.
+    pub replies: Vec<Seq>,
+    /// Mentions and replies after the read marker that the member has seen, in order.
+    pub seen: Vec<Seq>,
+    /// The threads that the member follows, the most recently active last.
+    pub followed: Vec<ThreadKey>,
+    /// The threads that the member has unfollowed, the most recent last.
+    pub unfollowed: Vec<ThreadKey>,
+}
+
+/// An invitation that lets its invitee read the room.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RoomInvitation {
+    /// The inviter's name at that time; empty for an administrator.
+    pub by: String,
+    /// Seq of the system message about the invitation.
+    pub seq: Seq,
+    /// Where the invitee starts to read: at `seq`, or at the mention that prompted the invitation.
+    pub from: Seq,
+}
+
+/// A hash of the ID of a thread's root. Every read marker rewrites the member's row, so the row does
+/// not list whole IDs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ThreadKey(pub u64);
+
+impl ThreadKey {
+    /// The origin is left out, since device, group and number identify a message within a cluster.
+    pub fn of(root: MessageId) -> Self {
+        let mut hasher = blake3::Hasher::new_derive_key("rustchat 2027 thread key v1");
+        hasher.update(&root.device.0);
+        hasher.update(&root.group.to_be_bytes());
+        hasher.update(&root.number.to_be_bytes());
+        let mut key = [0; 8];
+        hasher.finalize_xof().fill(&mut key);
+        Self(u64::from_be_bytes(key))
+    }
+}
+
+static NO_ATTENTION: Attention = Attention {
+    invitation: None,
+    replies: Vec::new(),
+    seen: Vec::new(),
+    followed: Vec::new(),
+    unfollowed: Vec::new(),
+};
+
+impl RoomMember {
+    pub fn attention(&self) -> &Attention {
+        self.attention.as_deref().unwrap_or(&NO_ATTENTION)
+    }
+
+    pub(crate) fn edit_attention(&mut self, edit: impl FnOnce(&mut Attention)) {
+        let mut attention = self.attention.take().unwrap_or_default();
+        edit(&mut attention);
+        self.attention = (*attention != NO_ATTENTION).then_some(attention);
+    }
+
+    /// The invitation, until the user joins. Invitations from before format 8 have none.
+    pub fn open_invitation(&self) -> Option<&RoomInvitation> {
+        self.attention().invitation.as_ref().filter(|_| self.role == RoomRole::Invited)
+    }
+
+    /// Whether the user can read the room, be mentioned and be paged: a member or an invitee.
+    pub fn is_reader(&self) -> bool {
+        self.role.is_present() || self.open_invitation().is_some()
+    }
+
+    /// Seq of the first message that was meant for the user.
+    pub fn start(&self) -> Seq {
+        self.attention().invitation.as_ref().map_or(self.since, |invitation| invitation.from)
+    }
+}
+
+impl RoomState {
+    /// Seqs of the last messages that mention a member or reply in a thread that they follow, in
+    /// order. `@all` counts only from the join on.
+    pub fn mentioned(&self, member: &RoomMember) -> Vec<Seq> {
+        let own = member.mentions.iter().chain(&member.attention().replies);
+        let own = own.filter(|seq| **seq >= member.start());
+        let of_all = self.row.all_mentions.iter();
+        let of_all = of_all.filter(|seq| member.role.is_present() && **seq >= member.since);
+        let mut seqs: Vec<Seq> = own.chain(of_all).copied().collect();
+        seqs.retain(|seq| self.shows(member, *seq));
+        seqs.sort_unstable();
+        seqs.dedup();
+        seqs
+    }
+
+    /// Those of [`Self::mentioned`] that the member has neither read nor seen.
+    pub fn unread_mentions(&self, member: &RoomMember) -> Vec<Seq> {
+        let seen = &member.attention().seen;
+        let mut seqs = self.mentioned(member);
+        seqs.retain(|seq| *seq > member.read && seen.binary_search(seq).is_err());
+        seqs
+    }
+
+    /// The number of unread mentions, at most `limits::ROOM_MENTIONS`. An invitation counts as one
+    /// if there is no other.
+    pub fn mentions(&self, member: &RoomMember) -> u64 {
+        let unread = if member.is_reader() { self.unread_mentions(member).len() } else { 0 };
+        let at_least = usize::from(member.role == RoomRole::Invited);
+        unread.clamp(at_least, limits::ROOM_MENTIONS) as u64
+    }
+}
+
+impl State {
+    /// Marks mentions as read without moving the read marker, since earlier messages are unread.
+    pub(crate) fn see_mentions(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        id: ConversationId,
+        seqs: &[Seq],
+    ) -> Result<(), Refusal> {
+        self.visibility(user, id)?;
+        self.retain_seen(changes, user, id, |seq, is_seen| is_seen || seqs.contains(&seq));
+        Ok(())
+    }
+
+    /// Sets which of a member's mentions after the read marker count as seen. `keep` gets each
+    /// mention, and whether it is seen now.
+    pub(crate) fn retain_seen(
+        &mut self,
+        changes: &mut Changes,
+        user: UserId,
+        id: ConversationId,
+        keep: impl Fn(Seq, bool) -> bool,
+    ) {
+        let Some(room) = self.rooms.get_mut(&id) else { return };
+        let Some(member) = room.member(user) else { return };
+        let before = &member.attention().seen;
+        let mut seen = room.mentioned(member);
+        seen.retain(|seq| *seq > member.read && keep(*seq, before.binary_search(seq).is_ok()));
+        if seen != *before
+            && let Some(member) = room.member_mut(user)
+        {
+            member.edit_attention(|attention| attention.seen = seen);
+            changes.room_members.insert((id, user));
+            changes.details.insert((id, Some(user)));
+        }
+    }
+}

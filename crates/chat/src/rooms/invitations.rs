@@ -1,0 +1,120 @@
+//! Invitations to rooms. An invitee reads the room from the invitation on, or from the mention that
+//! prompted it.
+
+use crate::changes::Changes;
+use crate::feature::Feature;
+use crate::ids::{ConversationId, Seq, UserId};
+use crate::limits;
+use crate::messages::Run;
+use crate::rooms::note::Note;
+use crate::rooms::{RoomInvitation, RoomState};
+use crate::rows::{Notify, RoomMember, RoomRole};
+use crate::state::State;
+
+/// A recent mention of a local user who was outside the room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MissedMention {
+    pub user: UserId,
+    pub sender: UserId,
+    pub seq: Seq,
+    /// Number of notes before `seq`.
+    pub notes: u64,
+    /// Log time, in milliseconds of UNIX time.
+    pub at_ms: u64,
+}
+
+impl MissedMention {
+    pub(crate) const fn is_recent(&self, now_ms: u64) -> bool {
+        now_ms.saturating_sub(self.at_ms) < limits::INVITATION_PROMPT_MS
+    }
+}
+
+impl RoomState {
+    /// Remembers that a message mentions somebody who cannot read it.
+    pub(crate) fn add_missed_mention(
+        &mut self,
+        user: UserId,
+        sender: UserId,
+        seq: Seq,
+        at_ms: u64,
+    ) {
+        let missed = MissedMention { user, sender, seq, notes: self.notes_upto(seq), at_ms };
+        if !self.row.missed_mentions.contains(&missed) {
+            limits::push(&mut self.row.missed_mentions, missed, limits::ROOM_MENTIONS);
+        }
+    }
+
+    /// The recent mentions that an invitation brings along. Only a mention's writer can reveal it,
+    /// and with it the later messages, in a room that hides its history.
+    fn prompts(&self, user: UserId, inviter: Option<UserId>, now_ms: u64) -> Vec<MissedMention> {
+        let row = &self.row;
+        let is_shared = |seq| row.shared_from.is_some_and(|from| from <= seq);
+        let is_deleted = |seq| row.deleted.iter().any(|seqs| seqs.contains(seq));
+        let missed = row.missed_mentions.iter().copied();
+        missed
+            .filter(|it| it.user == user && it.is_recent(now_ms) && !is_deleted(it.seq))
+            .skip_while(|it| Some(it.sender) != inviter && !is_shared(it.seq))
+            .collect()
+    }
+}
+
+impl State {
+    /// Whether inviting this user again would let them read: their invitation is from before
+    /// format 8.
+    pub(crate) fn has_old_invitation(&self, room: &RoomState, user: UserId) -> bool {
+        self.supports(Feature::ReadingInvitees)
+            && self.is_local(user)
+            && room.member(user).is_some_and(|it| it.role == RoomRole::Invited && !it.is_reader())
+    }
+
+    /// Turns the row of a local user into that of an invitee. The note about the invitation must be
+    /// the room's next message.
+    pub(crate) fn invitee(&self, mut row: RoomMember, inviter: Option<UserId>) -> RoomMember {
+        let Some(room) = self.room(row.room).filter(|_| self.supports(Feature::ReadingInvitees))
+        else {
+            return row;
+        };
+        let seq = room.row.last_seq.next();
+        let prompts = room.prompts(row.user, inviter, self.meta.last_at_ms);
+        let (from, notes) = prompts.first().map_or((seq, room.row.notes), |it| (it.seq, it.notes));
+        row.visible_from = room.row.shared_from.unwrap_or(from).min(from);
+        row.delivered = from.previous();
+        row.read = from.previous();
+        row.notes_read = notes;
+        row.mentions = prompts.iter().map(|it| it.seq).collect();
+        if room.row.is_group {
+            row.notify = Notify::All;
+        }
+        let by = inviter.map_or_else(String::new, |inviter| self.name_of(inviter));
+        row.attention = None;
+        row.edit_attention(|it| it.invitation = Some(RoomInvitation { by, seq, from }));
+        row
+    }
+
+    /// Names the inviter in the copy of a room. The owner sends that name only with its note.
+    pub(crate) fn name_inviter(&mut self, changes: &mut Changes, run: &Run) {
+        let Some(Note::Invited(_)) = run.bodies.first().and_then(Note::of) else { return };
+        let is_about =
+            |it: &&RoomMember| it.open_invitation().is_some_and(|it| it.seq == run.first_seq);
+        let mut members = self.room(run.conversation).into_iter().flat_map(RoomState::members);
+        let Some(mut row) = members.find(is_about).cloned() else { return };
+        row.edit_attention(|attention| {
+            attention.invitation.iter_mut().for_each(|it| it.by.clone_from(&run.sender_name));
+        });
+        self.put_member(changes, row);
+    }
+
+    /// Takes the history that a room no longer shares away from those who have not joined yet.
+    pub(crate) fn hide_history_from_invitees(&mut self, changes: &mut Changes, id: ConversationId) {
+        let Some(room) = self.room(id) else { return };
+        let restricted = room.members().iter().filter_map(|member| {
+            let from = member.open_invitation()?.from;
+            let visible_from = room.row.shared_from.unwrap_or(from).min(from);
+            (visible_from > member.visible_from)
+                .then(|| RoomMember { visible_from, ..member.clone() })
+        });
+        for row in restricted.collect::<Vec<_>>() {
+            self.put_member(changes, row);
+        }
+    }
+}

@@ -1,0 +1,207 @@
+//! Answers a client's requests for threads and reply counts, and finds the threads of its replies.
+
+use super::futile::Change;
+use crate::history::{History, HistoryError, Locator, PARALLEL_READS, Root};
+use crate::state_reader::StateReader;
+use futures::{StreamExt, TryStreamExt, stream};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
+use rustchat_chat::limits;
+use rustchat_chat::messages::visibility::Visibility;
+use rustchat_chat::messages::{BodyKind, Run};
+use rustchat_chat::refusal::Refusal;
+use rustchat_wire::message::{CountReplies, FetchThread, Reply, ReplyCount, ReplyCounts, Thread};
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// A reply does not wait longer for its thread. It is then indexed under the message that it answers,
+/// and notifies the followers whom the state knows.
+const PLACING_TIME: Duration = Duration::from_secs(2);
+/// Writers that a reply count names.
+const LAST_WRITERS: usize = 3;
+
+/// The thread of a reply, or of the reply that a deletion removes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Placed {
+    /// The send number of the reply or the deletion.
+    pub number: u64,
+    pub root: MessageId,
+    /// Those who wrote in the thread. Only the first of several replies in it lists them.
+    pub writers: Vec<UserId>,
+}
+
+/// Finds the threads of a device's messages, in order, as far as the history answers in time.
+pub(super) async fn place(
+    history: &History,
+    state: &StateReader,
+    user: UserId,
+    messages: &[Change],
+) -> Vec<Placed> {
+    let mut placed = Vec::new();
+    let place_all = async {
+        let mut locator = Locator::default();
+        let mut listed = BTreeSet::new();
+        for message in messages.iter().filter(|it| it.is_reply() || it.kind == BodyKind::Deletion) {
+            let Some(id) = state.read(|r| message.conversation(&r.state, user)) else { continue };
+            let root = history.root_of(&mut locator, id, message.message).await?;
+            if message.is_reply() || root.id != message.message {
+                placed.push(Placed { number: message.number, root: root.id, writers: Vec::new() });
+            }
+            let last = state.read(|r| r.state.room(id).map(|room| room.row.last_seq));
+            if let Some(last) = last.filter(|_| message.is_reply() && listed.insert(root.id)) {
+                let threads = history.threads(id, &[root], last).await?;
+                let replies = threads.replies.get(&root.id).map_or(&[][..], Vec::as_slice);
+                if let Some(reply) = placed.last_mut() {
+                    reply.writers = last_writers(replies, limits::THREAD_WRITERS);
+                }
+            }
+        }
+        Ok::<(), HistoryError>(())
+    };
+    if !matches!(timeout(PLACING_TIME, place_all).await, Ok(Ok(()))) {
+        tracing::debug!("a reply is sent before its thread could be read");
+    }
+    placed
+}
+
+/// The senders of the last replies, each once, the latest first.
+fn last_writers(replies: &[Run], most: usize) -> Vec<UserId> {
+    let mut known = BTreeSet::new();
+    let senders = replies.iter().rev().map(|run| run.sender);
+    senders.filter(|sender| known.insert(*sender)).take(most).collect()
+}
+
+/// What a user may read now, and the conversation's last seq.
+fn readable(
+    state: &StateReader,
+    user: UserId,
+    id: ConversationId,
+) -> Result<(Visibility, SeqRange), Refusal> {
+    state.read(|r| {
+        let visibility = r.state.visibility(user, id)?;
+        let first = visibility.first_seq().max(r.state.removed_upto(id).next());
+        Ok((visibility, SeqRange::new(first, r.state.last_seq(id).unwrap_or_default())))
+    })
+}
+
+const fn refused(request: u32, refusal: Refusal) -> Reply {
+    Reply::RequestRefused { request, refusal, text: String::new() }
+}
+
+/// A page of a thread.
+pub(crate) async fn thread(
+    history: &History,
+    state: &StateReader,
+    user: UserId,
+    fetch: FetchThread,
+) -> Result<Reply, HistoryError> {
+    let FetchThread { request, conversation: id, message, after } = fetch;
+    let (visibility, visible) = match readable(state, user, id) {
+        Ok(readable) => readable,
+        Err(why) => return Ok(refused(request, why)),
+    };
+    let root = history.root_of(&mut Locator::default(), id, message).await?;
+    let mut threads = history.threads(id, &[root], visible.to).await?;
+    let replies = threads.replies.remove(&root.id).unwrap_or_default();
+    let all = root.seq.into_iter().chain(replies.iter().map(|run| run.first_seq));
+    let mut seqs: Vec<Seq> = all.filter(|seq| visible.contains(*seq)).collect();
+    if seqs.is_empty() && !threads.is_incomplete {
+        return Ok(refused(request, Refusal::NoSuchMessage));
+    }
+    seqs.retain(|seq| *seq > after);
+    let mut runs = read_messages(history, id, &seqs).await?;
+    let changes = history.changes_of(visibility, &mut runs, visible.to).await?;
+    let more_after = runs.last().map(Run::last_seq).filter(|end| Some(end) < seqs.last());
+    runs.extend(changes);
+    let is_following = state.read(|r| {
+        let has_written = r.state.owner(root.id.device) == Some(user)
+            || last_writers(&replies, limits::THREAD_WRITERS).contains(&user);
+        let member = r.state.room(id).and_then(|room| room.member(user));
+        member.is_none_or(|member| member.follows(root.id, has_written))
+    });
+    // The user may have left the room during the reads.
+    if let Err(why) = readable(state, user, id) {
+        return Ok(refused(request, why));
+    }
+    let is_incomplete = threads.is_incomplete;
+    let upto = visible.to;
+    let root = root.id;
+    Ok(Reply::Thread(Thread { request, root, runs, more_after, upto, is_following, is_incomplete }))
+}
+
+/// The messages at the first of these seqs, as many as fit into a page.
+async fn read_messages(
+    history: &History,
+    id: ConversationId,
+    seqs: &[Seq],
+) -> Result<Vec<Run>, HistoryError> {
+    let page = seqs.iter().copied().take(limits::FETCH_MESSAGES as usize);
+    let mut reads = stream::iter(page).map(|seq| history.message(id, seq)).buffered(PARALLEL_READS);
+    let mut runs = Vec::new();
+    let mut bytes = 0;
+    while bytes < limits::PAGE_BYTES
+        && let Some(run) = reads.try_next().await?
+    {
+        bytes += run.iter().flat_map(|run| &run.bodies).map(|body| body.size()).sum::<usize>();
+        runs.extend(run);
+    }
+    Ok(runs)
+}
+
+/// The sizes of the threads that begin in a range of seqs.
+pub(crate) async fn reply_counts(
+    history: &History,
+    state: &StateReader,
+    user: UserId,
+    count: CountReplies,
+) -> Result<Reply, HistoryError> {
+    let CountReplies { request, conversation: id, from, to } = count;
+    let visible = match readable(state, user, id) {
+        Ok((_, visible)) => visible,
+        Err(why) => return Ok(refused(request, why)),
+    };
+    if to.since(from) >= limits::FETCH_MESSAGES {
+        return Ok(refused(request, Refusal::Protocol));
+    }
+    let roots =
+        roots_in(history, id, SeqRange::new(from.max(visible.from), to.min(visible.to))).await?;
+    let mut found = history.threads(id, &roots, visible.to).await?;
+    let threads = roots.iter().filter_map(|root| {
+        let mut replies = found.replies.remove(&root.id)?;
+        replies.retain(|run| run.bodies.iter().all(|body| body.kind == BodyKind::Text));
+        Some(ReplyCount {
+            seq: root.seq?,
+            root: root.id,
+            replies: replies.len() as u64,
+            last_at_ms: replies.last()?.at_ms,
+            writers: last_writers(&replies, LAST_WRITERS),
+        })
+    });
+    let threads = threads.collect();
+    let is_incomplete = found.is_incomplete;
+    Ok(Reply::ReplyCounts(ReplyCounts { request, threads, upto: visible.to, is_incomplete }))
+}
+
+/// The messages among these seqs that can begin a thread.
+async fn roots_in(
+    history: &History,
+    id: ConversationId,
+    mut seqs: SeqRange,
+) -> Result<Vec<Root>, HistoryError> {
+    let mut roots = Vec::new();
+    while !seqs.is_empty() {
+        let runs = history.runs(id, seqs, limits::PAGE_BYTES).await?;
+        seqs.from = runs.last().map_or(seqs.to, Run::last_seq).next();
+        for run in &runs {
+            for (seq, body) in run.messages() {
+                let message = run.id(seq.since(run.first_seq));
+                let is_root = !body.is_change()
+                    && body.thread_parent().is_none()
+                    && !(body.is_deleted()
+                        && history.thread_of_deleted(id, message).await?.is_some());
+                roots.extend(is_root.then_some(Root { id: message, seq: Some(seq) }));
+            }
+        }
+    }
+    Ok(roots)
+}
