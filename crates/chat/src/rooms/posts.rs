@@ -10,31 +10,46 @@ use crate::limits;
 use crate::links::Link;
 use crate::messages::{Body, BodyKind, Run};
 use crate::refusal::Refusal;
-use crate::rooms::Switch;
-use crate::rooms::changes::Author;
+use crate::rooms::changes::{Author, role_for_topic};
+use crate::rooms::{RoomState, Switch};
 use crate::rows::{RoomMember, RoomRole, SentIndex};
 use crate::state::State;
 use crate::text::mentions::Mentions;
+
+impl RoomState {
+    /// Checks whether a user's role and the room's settings let them write.
+    pub fn may_write(&self, user: UserId) -> Result<(), Refusal> {
+        let role = self.role(user);
+        if role == RoomRole::Banned {
+            return Err(Refusal::Banned);
+        }
+        if !role.is_present() {
+            let is_visible = self.is_visible_to(user);
+            return Err(if is_visible { Refusal::NotMember } else { Refusal::NoSuchConversation });
+        }
+        if self.row.is(Switch::Archived) {
+            return Err(Refusal::Archived);
+        }
+        let is_voiced = || self.member(user).is_some_and(|member| member.voiced);
+        if self.row.is(Switch::Moderated) && role < RoomRole::Moderator && !is_voiced() {
+            return Err(Refusal::NotAllowed);
+        }
+        Ok(())
+    }
+
+    /// Whether a user may pin messages and set the topic.
+    pub fn may_pin(&self, user: UserId) -> bool {
+        self.row.original.is_none()
+            && !self.row.is(Switch::Archived)
+            && self.role(user) >= role_for_topic(&self.row)
+    }
+}
 
 impl State {
     /// Checks whether a user may write in a room.
     pub(crate) fn may_post(&self, user: UserId, id: ConversationId) -> Result<(), Refusal> {
         let room = self.rooms.get(&id).ok_or(Refusal::NoSuchConversation)?;
-        let role = room.role(user);
-        if role == RoomRole::Banned {
-            return Err(Refusal::Banned);
-        }
-        if !role.is_present() {
-            let is_visible = room.is_visible_to(user);
-            return Err(if is_visible { Refusal::NotMember } else { Refusal::NoSuchConversation });
-        }
-        if room.row.is(Switch::Archived) {
-            return Err(Refusal::Archived);
-        }
-        let is_voiced = || room.member(user).is_some_and(|member| member.voiced);
-        if room.row.is(Switch::Moderated) && role < RoomRole::Moderator && !is_voiced() {
-            return Err(Refusal::NotAllowed);
-        }
+        room.may_write(user)?;
         let owner = room.row.original.map(|original| original.link);
         let is_open = |number| self.links.get(&number).is_some_and(Link::is_open);
         if owner.is_none_or(is_open) { Ok(()) } else { Err(Refusal::NotLinked) }

@@ -86,6 +86,8 @@ pub(super) fn describe(
             }),
             invitation,
             is_group: room.is_group(),
+            may_write: Some(room.may_write(user).is_ok()),
+            may_pin: Some(room.may_pin(user)),
         }),
     }
 }

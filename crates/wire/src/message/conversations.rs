@@ -78,6 +78,10 @@ pub struct RoomInfo {
     pub invitation: Option<RoomInvitation>,
     /// A group conversation, which is listed by the names of its members.
     pub is_group: bool,
+    /// Whether the user may write now. `None` from servers before version 0.5.0, like the next one.
+    pub may_write: Option<bool>,
+    /// Whether the user may pin messages and set the topic.
+    pub may_pin: Option<bool>,
 }
 
 impl RoomInfo {

@@ -155,6 +155,8 @@ pub(super) fn info(rng: &mut StdRng) -> RoomInfo {
         mentions: small(rng),
         invitation: some(rng, invitation),
         is_group: rng.random(),
+        may_write: some(rng, Rng::random),
+        may_pin: some(rng, Rng::random),
         since: Seq(rng.random()),
     }
 }

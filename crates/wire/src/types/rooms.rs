@@ -239,6 +239,8 @@ conversion!(struct RoomInfo = pb::RoomInfo {
     since: _,
     invitation: _,
     is_group,
+    may_write,
+    may_pin,
 } plus switches = Switches::default(), flags {
     private: Switch::Private,
     moderated: Switch::Moderated,

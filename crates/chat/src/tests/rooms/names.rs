@@ -1,7 +1,7 @@
 //! A name reaches the person meant, or the writer is told.
 
 use super::World;
-use super::rules::{ALICE, BOB, CAROL, DAVE, OPS, three};
+use super::rules::{BOB, CAROL, DAVE, OPS, three};
 use crate::command::{Attribute, Command, UserAction};
 use crate::event::Event;
 use crate::limits;

@@ -60,7 +60,7 @@ fn everyone_who_wrote_in_a_thread_is_notified_until_they_unfollow_it() {
     world.follow(ALICE, root, false);
     world.follow(BOB, root, false);
     let seq = world.reply(CAROL, Body::text("more").in_thread(root), root, &[BOB]);
-    assert_eq!(world.told_of(seq), []);
+    assert!(world.told_of(seq).is_empty());
     let seq = world.reply(CAROL, Body::reply("a quote still notifies", root), root, &[]);
     assert_eq!(world.told_of(seq), [ALICE]);
 
