@@ -18,9 +18,8 @@ pub(super) async fn finish(model: &mut Model, runner: EffectRunner, answers: mps
     for msg in runner.finish(answers).await {
         match &msg {
             Msg::NotSent { bodies, .. } => bodies.iter().for_each(|body| say(&body_text(body))),
-            Msg::Withdrawn { .. }
-            | Msg::NotAcknowledged(_)
-            | Msg::File(FileMsg::Upload { .. } | FileMsg::Attached { .. }) => {}
+            Msg::Answer(answer) if answer.is_needed_at_exit => {}
+            Msg::File(FileMsg::Upload { .. }) => {}
             _ => continue,
         }
         drop(update(model, msg));

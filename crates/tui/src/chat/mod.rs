@@ -5,8 +5,8 @@
 //! those out and answers with further messages, and `view` draws the model. `screen` is the loop
 //! around them; `plain` is the same loop for line mode.
 //!
-//! Imports go one way: `text` and `settings`, then `model`, then `view`, then `input` and
-//! `effects`, which do not import each other.
+//! Imports go one way: `text` and `settings`, then `model`, then `view`, then `effects`, then
+//! `input`. From `effects`, `input` imports only the `requests`, which it describes but never runs.
 
 mod effect;
 mod effects;
@@ -16,6 +16,7 @@ mod input;
 mod model;
 mod msg;
 mod plain;
+mod request;
 mod screen;
 pub mod settings;
 #[cfg(test)]

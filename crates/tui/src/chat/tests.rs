@@ -36,10 +36,12 @@ mod unread;
 mod urgent;
 
 use super::effect::Effect;
+use super::effects::requests;
 use super::input::update::{settle, update};
 use super::model::letters::WORD_GAP_MS;
 use super::model::{Model, UnsentCounts};
 use super::msg::Msg;
+use super::request::{AnyRequest, Request};
 use super::view;
 use crate::keymap;
 use crate::theme::Theme;
@@ -78,6 +80,8 @@ fn conversation(n: u64) -> ConversationId {
 struct Bench {
     model: Model,
     effects: Vec<Effect>,
+    /// All requests so far, the oldest first. Unlike `effects`, tests never clear them.
+    requests: Vec<AnyRequest<Effect>>,
     /// The contents of the client's outbox.
     waiting: Vec<WaitingMessage>,
     files: Vec<WaitingFile>,
@@ -89,7 +93,14 @@ impl Bench {
     fn cold(columns: u16, rows: u16) -> Self {
         let model = Model::new("alice".into(), TimeZone::UTC, (columns, rows), START_MS);
         let theme = Theme::choose(Some("dark"), |_| None).unwrap();
-        Self { model, effects: Vec::new(), waiting: Vec::new(), files: Vec::new(), theme }
+        Self {
+            model,
+            effects: Vec::new(),
+            requests: Vec::new(),
+            waiting: Vec::new(),
+            files: Vec::new(),
+            theme,
+        }
     }
 
     /// Logged in at n2, n1 leads, and there is a conversation with bob of `last` messages.
@@ -102,8 +113,53 @@ impl Bench {
     }
 
     fn msg(&mut self, msg: Msg) {
-        self.effects.extend(update(&mut self.model, msg));
-        self.effects.extend(settle(&mut self.model));
+        let mut effects = update(&mut self.model, msg);
+        effects.extend(settle(&mut self.model));
+        for effect in &effects {
+            if let Effect::Request(request) = effect {
+                self.requests.push(request.clone());
+            }
+        }
+        self.effects.extend(effects);
+    }
+
+    /// The requests of this type among the effects.
+    fn requested<R: Request>(&self) -> Vec<R> {
+        self.effects.iter().filter_map(as_request).cloned().collect()
+    }
+
+    /// As `requested`, and clears the effects.
+    fn take_requested<R: Request>(&mut self) -> Vec<R> {
+        let requests = self.requested();
+        self.effects.clear();
+        requests
+    }
+
+    #[track_caller]
+    fn assert_requested<R: Request>(&self, request: &R) {
+        assert!(self.requested().contains(request), "{request:?} is not in {:?}", self.effects);
+    }
+
+    /// Answers the last request of this type.
+    #[track_caller]
+    fn answer<R: Request>(&mut self, output: R::Output) {
+        let last = self.requests.iter().rev().find_map(AnyRequest::get::<R>);
+        self.answer_to(&last.expect("no such request").clone(), output);
+    }
+
+    /// Answers the last request that equals this one.
+    #[track_caller]
+    fn answer_to<R: Request>(&mut self, request: &R, output: R::Output) {
+        let last = self.requests.iter().rfind(|it| it.get() == Some(request));
+        let answer = last.expect("no such request").answer::<R>(output);
+        self.msg(Msg::Answer(answer.unwrap()));
+    }
+
+    /// Reports that the messages of the last `Withdraw` were withdrawn.
+    fn withdrawn(&mut self, taken: &[u64], late: usize, last: Option<Body>) {
+        let taken = taken.iter().copied().map(LocalId).collect();
+        let withdrawn = requests::Withdrawn { taken, had_failed: false, late, last };
+        self.answer::<requests::Withdraw>(Ok(withdrawn));
     }
 
     fn tell(&mut self, event: ClientEvent) {
@@ -258,6 +314,11 @@ impl Bench {
         self.effects.clear();
         sent
     }
+}
+
+fn as_request<R: Request>(effect: &Effect) -> Option<&R> {
+    let Effect::Request(request) = effect else { return None };
+    request.get()
 }
 
 /// The text of a message that is sent.

@@ -4,8 +4,9 @@ use super::logs::{self, HEAD};
 use super::{disk, images, programs};
 use crate::chat::effect::Destination;
 use crate::chat::model::transfers::Progress;
-use crate::chat::model::viewer::{Canvas, Viewed};
+use crate::chat::model::viewer::{Canvas, Picture, Viewed};
 use crate::chat::msg::{FileMsg, Msg};
+use crate::chat::request::Request;
 use crate::terminal::contained;
 use image::RgbImage;
 use rustchat_chat::ids::MessageId;
@@ -54,12 +55,20 @@ pub(super) async fn save(
 }
 
 /// Saves this machine's copy of a file that is not sent.
-pub(super) async fn save_unsent(client: Client, id: LocalId, to: Destination) -> Msg {
-    let saving = async {
-        let path = prepare(&to).await?;
-        client.save_waiting_file(id, &path).await.map_err(|why| why.to_string())
-    };
-    Msg::EffectDone(saving.await.map(|path| saved_to(&path)))
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct SaveUnsent {
+    pub id: LocalId,
+    pub to: Destination,
+}
+
+impl Request for SaveUnsent {
+    type Output = Result<String, String>;
+
+    async fn run(self, client: Client) -> Self::Output {
+        let path = prepare(&self.to).await?;
+        let saved = client.save_waiting_file(self.id, &path).await;
+        saved.map(|path| saved_to(&path)).map_err(|why| why.to_string())
+    }
 }
 
 fn saved_to(path: &Path) -> String {
@@ -136,12 +145,19 @@ async fn load(
     contained(decode).await.ok_or(UNREADABLE)?.map_err(|why| why.to_string())
 }
 
-pub(super) async fn draw(message: MessageId, pixels: Arc<RgbImage>, canvas: Canvas) -> Msg {
-    let in_tmux = programs::env("TMUX").is_some();
-    let result =
-        match contained(move || images::draw(&pixels, canvas, images::cell(), in_tmux)).await {
-            Some(drawn) => drawn.map(Arc::new).map_err(|why| why.to_string()),
-            None => Err(UNREADABLE.to_owned()),
-        };
-    Msg::File(FileMsg::Picture { message, result })
+/// Renders an image for the terminal.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Draw {
+    pub pixels: Arc<RgbImage>,
+    pub canvas: Canvas,
+}
+
+impl Request for Draw {
+    type Output = Result<Arc<Picture>, String>;
+
+    async fn run(self, _: Client) -> Self::Output {
+        let in_tmux = programs::env("TMUX").is_some();
+        let draw = move || images::draw(&self.pixels, self.canvas, images::cell(), in_tmux);
+        contained(draw).await.ok_or(UNREADABLE)?.map(Arc::new).map_err(|why| why.to_string())
+    }
 }

@@ -1,8 +1,8 @@
-//! Asks the servers for the page with which a link begins, and for the message that it names.
+//! Asks the servers for the message that a permalink names.
 
-use crate::chat::msg::{LinkTarget, Msg};
+use crate::chat::request::Request;
 use futures::{Stream, StreamExt, stream};
-use rustchat_chat::ids::{ConversationId, MessageId};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::limits;
 use rustchat_chat::messages::BodyKind;
 use rustchat_chat::refusal::Refusal;
@@ -12,13 +12,31 @@ use std::pin::pin;
 
 type Lookup = Result<Option<LinkTarget>, ClientError>;
 
-pub(super) async fn make(client: Client, link: MessageLink) -> Msg {
-    let page = client.web_urls().await.unwrap_or_default().into_iter().next();
-    Msg::LinkMade { link, page }
+#[derive(Clone, Debug)]
+pub(crate) enum LinkTarget {
+    Message {
+        conversation: ConversationId,
+        seq: Seq,
+        is_deleted: bool,
+    },
+    /// The link names a room of this name, which the user could join.
+    Room(String),
+    Missing,
 }
 
-pub(super) async fn follow(client: Client, link: MessageLink, others: Vec<ConversationId>) -> Msg {
-    Msg::LinkFollowed { message: link.message, result: find(&client, link, others).await }
+/// Looks for a link's message where the link says, and then in the other conversations.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct FollowLink {
+    pub link: MessageLink,
+    pub others: Vec<ConversationId>,
+}
+
+impl Request for FollowLink {
+    type Output = Result<LinkTarget, ClientError>;
+
+    async fn run(self, client: Client) -> Self::Output {
+        find(&client, self.link, self.others).await
+    }
 }
 
 async fn find(
@@ -69,7 +87,6 @@ async fn look_in(client: &Client, conversation: ConversationId, message: Message
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rustchat_chat::ids::Seq;
 
     #[tokio::test]
     async fn a_refusal_counts_only_if_no_conversation_has_the_message() {

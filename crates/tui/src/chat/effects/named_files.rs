@@ -2,9 +2,16 @@
 
 use super::disk::expand;
 use crate::chat::model::conversation::tray::{AttachedFiles, LocalFile};
-use crate::chat::msg::Named;
 use crate::chat::text::paths::{self, Candidate};
 use rustchat_net::dns::host_name;
+
+/// The files that a text names.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Named {
+    pub attachment: AttachedFiles,
+    /// Why another of its paths cannot be attached.
+    pub problem: Option<String>,
+}
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Arguments {

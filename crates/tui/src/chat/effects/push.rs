@@ -1,7 +1,6 @@
 //! Describes and tests the user's push subscriptions, for `/push` and for the command line.
 
-use crate::chat::effect::PushEffect;
-use crate::chat::msg::Msg;
+use crate::chat::request::Request;
 use futures::future::try_join_all;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::push::PushKind;
@@ -101,21 +100,35 @@ fn route(subscription: &SubscriptionInfo) -> String {
     format!("{kind} via {}", subscription.host)
 }
 
-pub(super) async fn run(client: Client, effect: PushEffect) -> Msg {
-    match (answer(&client, effect).await, effect) {
-        (Ok(lines), _) => Msg::Answer(lines),
-        (Err(ClientError::Refused(Refusal::OldServers)), PushEffect::Check) => {
-            Msg::Answer(vec![NOT_URGENT.to_owned()])
+/// The output is the lines to show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Push {
+    /// Describe the user's subscriptions.
+    Show,
+    /// Send a test to each of them.
+    Test,
+    /// Warn if the servers cannot do all that an urgent message asks for.
+    Check,
+}
+
+impl Request for Push {
+    type Output = Result<Vec<String>, ClientError>;
+
+    async fn run(self, client: Client) -> Self::Output {
+        match (answer(&client, self).await, self) {
+            (Err(ClientError::Refused(Refusal::OldServers)), Self::Check) => {
+                Ok(vec![NOT_URGENT.to_owned()])
+            }
+            (Err(_), Self::Check) => Ok(Vec::new()),
+            (result, _) => result,
         }
-        (Err(_), PushEffect::Check) => Msg::Answer(Vec::new()),
-        (Err(why), _) => Msg::EffectDone(Err(format!("/push: {why}"))),
     }
 }
 
-async fn answer(client: &Client, effect: PushEffect) -> Result<Vec<String>, ClientError> {
+async fn answer(client: &Client, request: Push) -> Result<Vec<String>, ClientError> {
     let info = client.push_info().await?;
     let state = describe_state(info.state).to_owned();
-    if effect == PushEffect::Check {
+    if request == Push::Check {
         // With push off, the list of recipients already says that they have none.
         return Ok(Vec::from_iter((info.state == PushState::Paused).then_some(state)));
     }
@@ -127,7 +140,7 @@ async fn answer(client: &Client, effect: PushEffect) -> Result<Vec<String>, Clie
         _ => text,
     };
     let is_on = info.state == PushState::On;
-    if effect == PushEffect::Test && is_on && !all.is_empty() {
+    if request == Push::Test && is_on && !all.is_empty() {
         let results = try_join_all(all.iter().map(|it| test(client, it, None))).await?;
         let results = all.iter().zip(results);
         return Ok(results.map(|(it, end)| named(it, format!("{}: {end}", route(it)))).collect());

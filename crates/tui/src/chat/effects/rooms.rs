@@ -1,7 +1,9 @@
 //! Carries out what the user requests of rooms.
 
-use crate::chat::effect::{MemberQuery, RoleChange, RoomOrder};
+use super::teams::Teams;
+use crate::chat::request::Request;
 use futures::future::try_join_all;
+use rustchat_chat::command::RoomAction;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::name::EVERYBODY;
 use rustchat_chat::rows::RoomRole;
@@ -11,8 +13,59 @@ use rustchat_wire::message::Member;
 /// Rooms whose members are requested at the same time.
 const ROOMS_AT_ONCE: usize = 4;
 
-/// Carries out a change. Returns a status text, or why it failed.
-pub(super) async fn change_room(
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum RoomOrder {
+    /// A change of settings, or of the user's own role.
+    Action {
+        action: RoomAction,
+        /// Status text shown on success; empty if the timeline shows the change.
+        done: String,
+    },
+    /// A change of somebody's role.
+    Role { name: String, change: RoleChange, done: String },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum RoleChange {
+    Invite,
+    /// With a reason, which may be empty.
+    Remove(String),
+    Ban,
+    Unban,
+    Set(RoomRole),
+}
+
+impl RoleChange {
+    pub(crate) fn action(self, user: UserId) -> RoomAction {
+        let role = match self {
+            Self::Remove(reason) if !reason.is_empty() => {
+                return RoomAction::Remove { user, reason };
+            }
+            Self::Invite => RoomRole::Invited,
+            Self::Remove(_) | Self::Unban => RoomRole::None,
+            Self::Ban => RoomRole::Banned,
+            Self::Set(role) => role,
+        };
+        RoomAction::SetRole { user, role }
+    }
+}
+
+/// Changes a room. The output is a status text, or why the change failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ChangeRoom {
+    pub room: ConversationId,
+    pub order: RoomOrder,
+}
+
+impl Request for ChangeRoom {
+    type Output = Result<String, String>;
+
+    async fn run(self, client: Client) -> Self::Output {
+        change_room(&client, self.room, self.order).await
+    }
+}
+
+async fn change_room(
     client: &Client,
     room: ConversationId,
     order: RoomOrder,
@@ -28,19 +81,25 @@ pub(super) async fn change_room(
     Ok(done)
 }
 
-/// Invites one user after the other. Returns each name with its outcome.
-pub(super) async fn invite(
-    client: &Client,
-    room: ConversationId,
-    names: Vec<String>,
-) -> Vec<(String, Result<(), String>)> {
-    let mut outcomes = Vec::new();
-    for name in names {
-        let order =
-            RoomOrder::Role { name: name.clone(), change: RoleChange::Invite, done: String::new() };
-        outcomes.push((name, change_room(client, room, order).await.map(drop)));
+/// Invites one user after the other. The output has each name with its outcome.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Invite {
+    pub room: ConversationId,
+    pub names: Vec<String>,
+}
+
+impl Request for Invite {
+    type Output = Vec<(String, Result<(), String>)>;
+
+    async fn run(self, client: Client) -> Self::Output {
+        let mut outcomes = Vec::new();
+        for name in self.names {
+            let change = RoleChange::Invite;
+            let order = RoomOrder::Role { name: name.clone(), change, done: String::new() };
+            outcomes.push((name, change_room(&client, self.room, order).await.map(drop)));
+        }
+        outcomes
     }
-    outcomes
 }
 
 /// Finds the user to whom the change applies. Removing a banned user would lift the ban, and
@@ -70,9 +129,33 @@ async fn find(
     }
 }
 
-pub(super) async fn find_members(
+/// Finds the roles of some people in some rooms. The output begins with the names that were
+/// looked for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct FindMembers {
+    pub rooms: Vec<ConversationId>,
+    pub names: Vec<String>,
+    /// Whether to leave out the names of teams. A team may be newer than the screen's list.
+    pub skips_teams: bool,
+}
+
+impl Request for FindMembers {
+    type Output = (Vec<String>, Result<Vec<(ConversationId, Member)>, ClientError>);
+
+    async fn run(mut self, client: Client) -> Self::Output {
+        if self.skips_teams
+            && let Ok(teams) = Teams.run(client.clone()).await
+        {
+            self.names.retain(|name| teams.iter().all(|team| team.name != *name));
+        }
+        let found = find_members(&client, &self).await;
+        (self.names, found)
+    }
+}
+
+async fn find_members(
     client: &Client,
-    query: &MemberQuery,
+    query: &FindMembers,
 ) -> Result<Vec<(ConversationId, Member)>, ClientError> {
     let mut found = Vec::new();
     for rooms in query.rooms.chunks(ROOMS_AT_ONCE) {
@@ -83,13 +166,4 @@ pub(super) async fn find_members(
         }
     }
     Ok(found)
-}
-
-/// Says which kind of room was made.
-pub(super) fn created(name: &str, private: bool) -> String {
-    if private {
-        format!("Created the private room {name}: only those you /invite can join")
-    } else {
-        format!("Created the public room {name}: everybody can join and read it")
-    }
 }

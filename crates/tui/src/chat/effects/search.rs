@@ -1,7 +1,8 @@
 //! Runs searches and exports through the client.
 
 use super::disk;
-use crate::chat::msg::{Msg, SearchMsg};
+use crate::chat::msg::Msg;
+use crate::chat::request::Request;
 use rustchat_client_core::export::{ExportRequest, export_to};
 use rustchat_client_core::{Client, SearchQuery};
 use std::io;
@@ -23,7 +24,7 @@ pub(super) async fn search(
     answers: mpsc::Sender<Msg>,
 ) {
     tokio::time::sleep(TYPING_PAUSE).await;
-    let answer = |part| answers.send(Msg::Search(SearchMsg::Part { number, part }));
+    let answer = |part| answers.send(Msg::SearchPart { number, part });
     let mut search = match client.search(query).await {
         Ok(search) => search,
         Err(error) => return drop(answer(Err(error.into())).await),
@@ -35,11 +36,25 @@ pub(super) async fn search(
     }
 }
 
-/// Writes a conversation to a new file.
-pub(super) async fn export(client: Client, order: ExportRequest, file: PathBuf) -> Msg {
+/// Writes a conversation to a new file. The output is a status text, or why it failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Export {
+    pub order: ExportRequest,
+    pub file: PathBuf,
+}
+
+impl Request for Export {
+    type Output = Result<String, String>;
+
+    async fn run(self, client: Client) -> Self::Output {
+        export(client, self.order, self.file).await
+    }
+}
+
+async fn export(client: Client, order: ExportRequest, file: PathBuf) -> Result<String, String> {
     let file = disk::expand(file);
     let written = export_to(&client, &order, &file).await;
-    Msg::Search(SearchMsg::Exported(match written {
+    match written {
         Ok(done) => {
             let missing = match &done.silent[..] {
                 [] => String::new(),
@@ -54,17 +69,27 @@ pub(super) async fn export(client: Client, order: ExportRequest, file: PathBuf) 
             ))
         }
         Err(error) => Err(error.to_string()),
-    }))
+    }
 }
 
-/// Writes the export of the loaded messages to a new file.
-pub(super) async fn export_loaded(text: String, file: PathBuf) -> Msg {
-    let file = disk::expand(file);
-    let name = file.display();
-    Msg::Search(SearchMsg::Exported(match write_private(&file, &text).await {
-        Ok(()) => Ok(format!("{name}: only the loaded messages, since no server answers")),
-        Err(why) => Err(format!("cannot write: {name}: {why}")),
-    }))
+/// Writes this export of the loaded messages to a new file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ExportLoaded {
+    pub text: String,
+    pub file: PathBuf,
+}
+
+impl Request for ExportLoaded {
+    type Output = Result<String, String>;
+
+    async fn run(self, _: Client) -> Self::Output {
+        let file = disk::expand(self.file);
+        let name = file.display();
+        match write_private(&file, &self.text).await {
+            Ok(()) => Ok(format!("{name}: only the loaded messages, since no server answers")),
+            Err(why) => Err(format!("cannot write: {name}: {why}")),
+        }
+    }
 }
 
 /// Overwrites nothing, and leaves no partial file.

@@ -1,33 +1,39 @@
 //! Reads and changes teams.
 
-use crate::chat::effect::{MemberQuery, MembersFor, TeamsEffect};
-use crate::chat::msg::Msg;
+use crate::chat::request::Request;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::{Client, ClientError};
 use rustchat_wire::message::TeamInfo;
 
-pub(super) async fn run(client: Client, request: TeamsEffect) -> Msg {
-    if let TeamsEffect::Replace { team, members } = request.clone()
-        && let Err(why) = client.set_attribute(Attribute::TeamMembers { team, members }).await
-    {
-        return Msg::Teams { request, result: Err(why) };
+/// Lists all teams.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Teams;
+
+impl Request for Teams {
+    type Output = Result<Vec<TeamInfo>, ClientError>;
+
+    async fn run(self, client: Client) -> Self::Output {
+        if !client.has_paging() {
+            return Err(ClientError::Refused(Refusal::OldServers));
+        }
+        Ok(client.push_info().await?.teams)
     }
-    Msg::Teams { request, result: all(&client).await }
 }
 
-async fn all(client: &Client) -> Result<Vec<TeamInfo>, ClientError> {
-    if !client.has_paging() {
-        return Err(ClientError::Refused(Refusal::OldServers));
-    }
-    Ok(client.push_info().await?.teams)
+/// Replaces the members of a team, and then lists all teams.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ReplaceTeam {
+    pub team: String,
+    pub members: Vec<String>,
 }
 
-/// Removes teams from the mentioned names. One may be newer than the screen's list.
-pub(super) async fn remove_from(client: &Client, query: &mut MemberQuery) {
-    if let MembersFor::Mentions(_) = query.purpose
-        && let Ok(teams) = all(client).await
-    {
-        query.names.retain(|name| teams.iter().all(|team| team.name != *name));
+impl Request for ReplaceTeam {
+    type Output = Result<Vec<TeamInfo>, ClientError>;
+
+    async fn run(self, client: Client) -> Self::Output {
+        let Self { team, members } = self;
+        client.set_attribute(Attribute::TeamMembers { team, members }).await?;
+        Teams.run(client).await
     }
 }

@@ -1,10 +1,10 @@
 //! Finds the files that the user wants to send, and hands them to the client.
 
-use super::named_files::{self, Arguments};
+use super::named_files::{self, Arguments, Named};
 use super::{disk, programs};
-use crate::chat::model::ChatKey;
 use crate::chat::model::conversation::tray::{AttachedFiles, Blob, LocalFile, Upload};
-use crate::chat::msg::{FileMsg, Msg, Named, UploadStep};
+use crate::chat::msg::{FileMsg, Msg, UploadStep};
+use crate::chat::request::Request;
 use rustchat_chat::ids::MessageId;
 use rustchat_client_core::{Client, FileError, NewFile, Recipient};
 use rustchat_os::threads;
@@ -99,9 +99,16 @@ async fn look_up<T: Send + 'static>(
     found.ok_or_else(|| "the disk with that path does not answer".to_owned())
 }
 
-pub(super) async fn complete(input: String, path: String) -> Msg {
-    let paths = look_up(move || disk::completions(&path)).await.unwrap_or_default();
-    Msg::File(FileMsg::Completions { input, paths })
+/// Lists the paths that begin with this text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct CompletePath(pub String);
+
+impl Request for CompletePath {
+    type Output = Vec<String>;
+
+    async fn run(self, _: Client) -> Self::Output {
+        look_up(move || disk::completions(&self.0)).await.unwrap_or_default()
+    }
 }
 
 async fn named_in(text: String) -> Named {
@@ -109,20 +116,35 @@ async fn named_in(text: String) -> Named {
     found.unwrap_or_else(|why| Named { problem: Some(why), ..Named::default() })
 }
 
-pub(super) async fn examine(text: String) -> Msg {
-    Msg::File(FileMsg::Examined(named_in(text).await.attachment))
+/// Finds the files that this text names.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Examine(pub String);
+
+impl Request for Examine {
+    type Output = AttachedFiles;
+
+    async fn run(self, _: Client) -> Self::Output {
+        named_in(self.0).await.attachment
+    }
 }
 
-/// The files that a text names. Only if it has no path, the image in the clipboard.
-pub(super) async fn attach(chat: ChatKey, text: String, image_name: String) -> Msg {
-    let named = named_in(text).await;
-    let result = if named.attachment.files.is_empty() && named.problem.is_none() {
-        programs::copied_image().await.map(|png| {
-            let image = LocalFile::Clipboard(Blob::new(image_name, png.into()));
-            Named { attachment: AttachedFiles::of(image), problem: None }
-        })
-    } else {
-        Ok(named)
-    };
-    Msg::File(FileMsg::Attached { chat, result })
+/// Finds the files that `text` names. If it has no path, reads the image in the clipboard.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Attach {
+    pub text: String,
+    pub image_name: String,
+}
+
+impl Request for Attach {
+    type Output = Result<Named, String>;
+
+    async fn run(self, _: Client) -> Self::Output {
+        let named = named_in(self.text).await;
+        if !named.attachment.files.is_empty() || named.problem.is_some() {
+            return Ok(named);
+        }
+        let png = programs::copied_image().await?;
+        let image = LocalFile::Clipboard(Blob::new(self.image_name, png.into()));
+        Ok(Named { attachment: AttachedFiles::of(image), problem: None })
+    }
 }

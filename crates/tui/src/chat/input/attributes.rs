@@ -2,6 +2,7 @@
 
 use super::{Outcome, intent};
 use crate::chat::effect::Effect;
+use crate::chat::effects::requests::SetAttribute;
 use crate::chat::model::{At, ChatKey, Model};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::limits;
@@ -18,7 +19,10 @@ pub(super) fn set(
     effects: &mut Vec<Effect>,
 ) -> Outcome {
     model.check_ready()?;
-    effects.push(Effect::SetAttribute { attribute, done: done.into() });
+    let done = done.into();
+    effects.push(Effect::request(SetAttribute(attribute), |model, result, _| {
+        model.show_outcome(result.map(|()| done).map_err(|why| format!("Not changed: {why}")));
+    }));
     Ok(())
 }
 
@@ -49,12 +53,19 @@ pub(super) fn send_changes(model: &mut Model) -> Vec<Effect> {
     }
     for chat in model.chats.iter_mut().filter(|chat| chat.attention.has_details) {
         let Some(conversation) = chat.id else { continue };
+        let key = chat.key;
         if let Some(again) = chat.read.mark.send(model.now_ms) {
             let mark = UnreadMark { conversation, first: again.first, count: again.count };
-            effects.push(Effect::MarkUnread { chat: chat.key, mark });
+            let request = SetAttribute(Attribute::UnreadMark(mark));
+            effects.push(Effect::request(request, move |model, result, _| {
+                on_marked(model, key, &result)
+            }));
         }
         if let Some(on) = chat.listing.favourite.send(model.now_ms) {
-            effects.push(Effect::SetFavourite { chat: chat.key, conversation, on });
+            let request = SetAttribute(Attribute::Favourite { conversation, on });
+            effects.push(Effect::request(request, move |model, result, _| {
+                on_favourite_set(model, key, &result)
+            }));
         }
     }
     effects
@@ -64,9 +75,8 @@ pub(super) fn too_many_favourites() -> String {
     format!("You can have {} favourites. /unfavourite removes one", limits::FAVOURITES)
 }
 
-/// Handles the answer to [`Effect::SetFavourite`]. With old servers, the choice stays on this device
-/// until they are upgraded.
-pub(super) fn on_favourite_set(model: &mut Model, key: ChatKey, result: &Result<(), ClientError>) {
+/// With old servers, the choice stays on this device until they are upgraded.
+fn on_favourite_set(model: &mut Model, key: ChatKey, result: &Result<(), ClientError>) {
     let is_full = matches!(result, Err(ClientError::Refused(Refusal::RoomFull)));
     let is_gone = matches!(
         result,
@@ -83,8 +93,7 @@ pub(super) fn on_favourite_set(model: &mut Model, key: ChatKey, result: &Result<
     model.mark_unsaved();
 }
 
-/// Handles the answer to [`Effect::MarkUnread`].
-pub(super) fn on_marked(model: &mut Model, key: ChatKey, result: &Result<(), ClientError>) {
+fn on_marked(model: &mut Model, key: ChatKey, result: &Result<(), ClientError>) {
     let is_settled = matches!(
         result,
         Ok(()) | Err(ClientError::Refused(Refusal::NoSuchMessage | Refusal::NotMember))

@@ -2,6 +2,7 @@
 
 use super::{Outcome, list};
 use crate::chat::effect::Effect;
+use crate::chat::effects::requests::{Collect, Thread};
 use crate::chat::model::list::{Collection, Entry, List, ListKind, ListedMessage};
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::runs::{body_text, messages_of};
@@ -58,15 +59,16 @@ pub(super) fn open_list(model: &mut Model, of: Collection, effects: &mut Vec<Eff
         return;
     }
     if model.ready() || model.chats.details().is_some() {
-        effects.push(Effect::Collect(of));
+        effects
+            .push(Effect::request(Collect(of), move |model, result, _| on_list(model, of, result)));
     } else {
         model.overlays.close(Layer::FullScreen);
         model.show_error("No server answers, and there are none among the loaded messages");
     }
 }
 
-/// Handles the answer to [`Effect::Collect`].
-pub(super) fn on_list(model: &mut Model, of: Collection, result: Result<Vec<Run>, ClientError>) {
+/// Handles the answer to [`Collect`].
+fn on_list(model: &mut Model, of: Collection, result: Result<Vec<Run>, ClientError>) {
     if result.is_ok() || model.ready() || !fill_with_loaded(model, of) {
         fill(model, of, result.map(|runs| runs.iter().filter_map(Found::in_run).collect()));
     }
@@ -175,15 +177,19 @@ pub(super) fn open_thread(model: &mut Model, at: At, effects: &mut Vec<Effect>) 
     match &mut chat.viewport.thread {
         Some(thread) if is_ready => {
             thread.is_loading = true;
-            effects.push(Effect::Thread { conversation, message, as_of: chat.last_seq });
+            let as_of = chat.last_seq;
+            let request = Thread { conversation, message };
+            effects.push(Effect::request(request, move |model, result, _| {
+                on_thread(model, message, as_of, result)
+            }));
         }
         _ => model.show_info("No server answers: replies that are not on this machine are missing"),
     }
     Ok(())
 }
 
-/// Handles the answer to [`Effect::Thread`], unless the user has left that thread.
-pub(super) fn on_thread(
+/// Handles the answer to [`Thread`], unless the user has left that thread.
+fn on_thread(
     model: &mut Model,
     message: MessageId,
     as_of: Seq,

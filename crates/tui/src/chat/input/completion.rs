@@ -1,7 +1,8 @@
 //! Completes the word before the cursor: a command, its argument, a name, a path or an emoji.
 
 use super::choice;
-use crate::chat::effect::{Effect, FileEffect, RoomsFor};
+use crate::chat::effect::Effect;
+use crate::chat::effects::requests::{CompletePath, Rooms};
 use crate::chat::model::commands::{self, COMMANDS, Call, Kind};
 use crate::chat::model::overlay::{Layer, Word};
 use crate::chat::model::{Chat, Model};
@@ -62,7 +63,9 @@ pub(super) fn complete(model: &mut Model, effects: &mut Vec<Effect>) {
     if let Some(typed) = typed_path(model) {
         let input = model.editor().before_cursor().to_owned();
         let path = paths::first(typed).0;
-        return effects.push(Effect::File(FileEffect::Complete { input, path }));
+        return effects.push(Effect::request(CompletePath(path), move |model, found, _| {
+            complete_path(model, &input, &found)
+        }));
     }
     let typed = TypedWord::of(model);
     if let Some(name) = typed.word.strip_prefix(':').filter(|name| !name.is_empty()) {
@@ -77,8 +80,17 @@ pub(super) fn complete(model: &mut Model, effects: &mut Vec<Effect>) {
         // The servers know more rooms than this screen.
         Some(Kind::Room) if model.ready() => {
             let search = typed.word.trim_start_matches('#').to_lowercase();
-            let purpose = RoomsFor::Completion(model.editor().before_cursor().to_owned());
-            effects.push(Effect::Rooms { search, purpose });
+            let input = model.editor().before_cursor().to_owned();
+            effects.push(Effect::request(Rooms(search), move |model, result, _| {
+                if let Ok(rooms) = result
+                    && model.editor().before_cursor() == input
+                {
+                    complete_room(
+                        model,
+                        rooms.iter().map(|room| format!("#{}", room.title)).collect(),
+                    );
+                }
+            }));
             return;
         }
         Some(Kind::Room) => return complete_room(model, Vec::new()),
@@ -195,7 +207,7 @@ fn by_full_name(model: &Model, word: &str) -> Vec<Word> {
 }
 
 /// Completes the name of a room, given those that the servers know.
-pub(super) fn complete_room(model: &mut Model, mut rooms: Vec<String>) {
+fn complete_room(model: &mut Model, mut rooms: Vec<String>) {
     let typed = TypedWord::of(model);
     rooms.extend(own_rooms(model));
     if !typed.word.starts_with('#') {
@@ -219,8 +231,8 @@ fn typed_path(model: &Model) -> Option<&str> {
     (takes_path && paths::first(path).1.is_empty()).then_some(path)
 }
 
-/// Handles the answer to [`FileEffect::Complete`], unless the user has typed on.
-pub(super) fn complete_path(model: &mut Model, input: &str, found: &[String]) {
+/// Handles the answer to [`CompletePath`], unless the user has typed on.
+fn complete_path(model: &mut Model, input: &str, found: &[String]) {
     let Some(typed) = typed_path(model) else { return };
     if model.editor().before_cursor() != input {
         return;

@@ -2,6 +2,7 @@
 
 use super::Outcome;
 use crate::chat::effect::{Destination, Effect, FileEffect};
+use crate::chat::effects::requests::SaveUnsent;
 use crate::chat::model::notices::answer;
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::selection::end_selection;
@@ -34,7 +35,9 @@ pub(super) fn save_at(
 ) -> Outcome {
     if let At::Unsent(id) = at {
         end_selection(model);
-        effects.push(Effect::File(FileEffect::SaveUnsent { id, to }));
+        effects.push(Effect::request(SaveUnsent { id, to }, |model, outcome, _| {
+            model.show_outcome(outcome)
+        }));
         return Ok(());
     }
     let file = model.chats.current().and_then(|chat| chat.file_at(at));

@@ -3,6 +3,7 @@
 
 use super::selection;
 use crate::chat::effect::Effect;
+use crate::chat::effects::requests::Inspect;
 use crate::chat::model::{At, Chat, ChatKey, Model};
 use crate::chat::view::hints::message_state;
 use rustchat_chat::ids::Seq;
@@ -15,14 +16,17 @@ pub(super) fn ask(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     if model.ready()
         && let (At::Committed(seq), Some(conversation)) = (at, chat.id)
     {
-        effects.push(Effect::Inspect { chat: chat.key, conversation, seq });
+        let key = chat.key;
+        effects.push(Effect::request(Inspect { conversation, seq }, move |model, saved, _| {
+            on_answer(model, key, seq, &saved)
+        }));
         details.push("asking the servers …".to_owned());
     }
     show(model, details);
 }
 
-/// Handles the answer to [`Effect::Inspect`], unless the user has moved on.
-pub(super) fn on_answer(model: &mut Model, key: ChatKey, seq: Seq, saved: &Saved) {
+/// Handles the answer to [`Inspect`], unless the user has moved on.
+fn on_answer(model: &mut Model, key: ChatKey, seq: Seq, saved: &Saved) {
     let selection = model.chats.current().filter(|chat| chat.key == key).and_then(Chat::selected);
     let selection = selection.filter(|selection| selection.at == At::Committed(seq));
     if let Some(local) = selection.and_then(|selection| selection.details.first().cloned()) {

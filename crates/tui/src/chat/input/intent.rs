@@ -3,8 +3,11 @@
 
 use super::Outcome;
 use super::sending::write;
+use super::unsent;
 use crate::chat::effect::Effect;
+use crate::chat::model::conversation::draft::above;
 use crate::chat::model::conversation::message::MessageText;
+use crate::chat::model::runs::body_text;
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::urgent::without_marker;
 use crate::chat::model::{At, Chat, ChatKey, IntentKind, Message, Model};
@@ -78,8 +81,24 @@ pub(super) fn edit_unsent(model: &Model, id: LocalId, effects: &mut Vec<Effect>)
     if model.transfers.upload(id).is_some() {
         return Err("A caption can be edited once its file is sent. /discard cancels it".to_owned());
     }
-    effects.push(Effect::Withdraw { ids: vec![id], edit: model.chats.open_key() });
+    let key = model.chats.open_key().ok_or("No conversation is open")?;
+    effects.push(unsent::take_back(id, move |model, body| {
+        if restore(model, key, body) {
+            model.mark_unsaved();
+        } else {
+            restore_text(model, key, &body_text(body));
+        }
+    }));
     Ok(())
+}
+
+/// Puts a text into the input, before what is already there.
+pub(super) fn restore_text(model: &mut Model, key: ChatKey, text: &str) {
+    match model.chats.by_key_mut(key) {
+        Some(chat) => chat.draft.prepend(text),
+        None => model.input.home.set_pasted(&above(text, model.input.home.text())),
+    }
+    model.mark_unsaved();
 }
 
 /// Lets the user type a reaction.

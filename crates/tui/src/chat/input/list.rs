@@ -2,8 +2,9 @@
 
 use super::events::members;
 use super::rooms::join;
-use super::{completion, jump, navigation, queue, switcher};
-use crate::chat::effect::{Effect, RoomsFor};
+use super::{jump, navigation, queue, switcher};
+use crate::chat::effect::Effect;
+use crate::chat::effects::requests::{Members, Rooms};
 use crate::chat::model::list::{Entry, List, ListKind, ListedMessage};
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::{Chat, Model, Room};
@@ -23,7 +24,9 @@ pub(super) fn open_rooms(model: &mut Model, search: &str, effects: &mut Vec<Effe
     let search = search.to_owned();
     let kind = ListKind::Rooms(search.clone());
     model.overlays.open(Overlay::List(List::new(kind, title)));
-    effects.push(Effect::Rooms { search, purpose: RoomsFor::List });
+    effects.push(Effect::request(Rooms(search.clone()), move |model, result, _| {
+        on_rooms(model, &search, result)
+    }));
 }
 
 /// Opens the list of a room's members.
@@ -36,7 +39,9 @@ pub(super) fn open_members(
     let kind = ListKind::Members(room);
     let title = format!("members of {name}");
     model.overlays.open(Overlay::List(List::new(kind, title)));
-    effects.push(Effect::Members { room });
+    effects.push(Effect::request(Members(room), move |model, result, _| {
+        on_members(model, room, result)
+    }));
 }
 
 /// Requests rooms to offer to a user without conversations.
@@ -44,39 +49,25 @@ pub(super) fn request_offers(model: &mut Model) -> Option<Effect> {
     let asks = model.ready() && model.chats.is_empty() && model.navigation.offers.is_none();
     asks.then(|| {
         model.navigation.offers = Some(Vec::new());
-        Effect::Rooms { search: String::new(), purpose: RoomsFor::Welcome }
+        Effect::request(Rooms(String::new()), |model, result, _| {
+            if let Ok(rooms) = result {
+                model.navigation.offers = Some(rooms.iter().map(Entry::of_room).collect());
+            }
+        })
     })
 }
 
-/// Handles the answer to [`Effect::Rooms`].
-pub(super) fn on_rooms(
-    model: &mut Model,
-    search: &str,
-    purpose: &RoomsFor,
-    result: Result<Vec<ConversationInfo>, ClientError>,
-) {
-    let rooms = result.map(|infos| infos.iter().map(Entry::of_room).collect::<Vec<_>>());
-    match (purpose, rooms) {
-        (RoomsFor::List, mut rooms) => {
-            if let Ok(rooms) = &mut rooms {
-                rooms.sort_by_cached_key(|room| Reverse(rank(search, &room.name, "")));
-            }
-            fill(model, &ListKind::Rooms(search.to_owned()), rooms);
-        }
-        (RoomsFor::Welcome, Ok(rooms)) => model.navigation.offers = Some(rooms),
-        (RoomsFor::Completion(text), Ok(rooms)) if model.editor().before_cursor() == text => {
-            completion::complete_room(model, rooms.into_iter().map(|room| room.name).collect());
-        }
-        (RoomsFor::Welcome | RoomsFor::Completion(_), _) => {}
-    }
+fn on_rooms(model: &mut Model, search: &str, result: Result<Vec<ConversationInfo>, ClientError>) {
+    let entries = result.map(|infos| {
+        let mut rooms: Vec<_> = infos.iter().map(Entry::of_room).collect();
+        rooms.sort_by_cached_key(|room| Reverse(rank(search, &room.name, "")));
+        rooms
+    });
+    fill(model, &ListKind::Rooms(search.to_owned()), entries);
 }
 
-/// Handles the answer to [`Effect::Members`].
-pub(super) fn on_members(
-    model: &mut Model,
-    room: ConversationId,
-    result: Result<Vec<Member>, ClientError>,
-) {
+/// Handles the answer to [`Members`].
+fn on_members(model: &mut Model, room: ConversationId, result: Result<Vec<Member>, ClientError>) {
     if let Ok(all) = &result {
         members::learn(model, room, all);
     }

@@ -1,8 +1,10 @@
 //! Finds the users and rooms that are known only by name.
 
-use super::navigation;
+use super::{navigation, unsent};
 use crate::chat::effect::Effect;
+use crate::chat::effects::requests::{Join, Lookup};
 use crate::chat::model::{Chat, ChatKey, Model};
+use rustchat_chat::ids::ConversationId;
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::{ClientError, FoundUser};
 
@@ -30,14 +32,60 @@ pub(super) fn look_up(model: &mut Model) -> Vec<Effect> {
         unresolved.asked = true;
         let chat = chat.key;
         let name = unresolved.name.clone();
-        let is_room = name.starts_with('#');
-        Some(if is_room { Effect::Join { chat, name } } else { Effect::Lookup { chat, name } })
+        Some(if name.starts_with('#') { join(chat, name) } else { find_user(chat, name) })
     });
     unasked.collect()
 }
 
-/// Handles the answer to a lookup.
-pub(super) fn found(
+/// Joins the room with this name, for the conversation `key`.
+pub(super) fn join(key: ChatKey, name: String) -> Effect {
+    Effect::request(Join(name), move |model, result, effects| {
+        on_joined(model, key, result, effects)
+    })
+}
+
+/// Handles the outcome of joining or creating a room. The room itself follows as an event.
+pub(super) fn on_joined(
+    model: &mut Model,
+    key: ChatKey,
+    result: Result<ConversationId, ClientError>,
+    effects: &mut Vec<Effect>,
+) {
+    let Some(chat) = model.chats.by_key_mut(key) else { return };
+    let name = chat.title.clone();
+    let is_unresolved = chat.unresolved.is_some();
+    let why = match result {
+        Ok(id) => {
+            let existing = model.chats.by_id(id).map(|chat| chat.key);
+            if let Some(other) = existing.filter(|other| *other != key) {
+                model.chats.merge(key, other);
+            } else if let Some(chat) = model.chats.by_key_mut(key) {
+                chat.id = Some(id);
+                chat.unresolved = None;
+            }
+            return;
+        }
+        // Repeated on the next connection.
+        Err(ClientError::Closed | ClientError::Timeout) if is_unresolved => return,
+        Err(error @ ClientError::Refused(Refusal::NotUpgraded)) => {
+            return model.show_error(format!("{name}: {error}"));
+        }
+        Err(ClientError::Refused(Refusal::NoSuchConversation)) => no_room(&name),
+        Err(ClientError::Refused(Refusal::RoomNameTaken)) => {
+            format!("{name} exists already: /join {name}")
+        }
+        Err(error) => format!("{name}: {error}"),
+    };
+    missing(model, key, &why, effects);
+}
+
+fn find_user(key: ChatKey, name: String) -> Effect {
+    Effect::request(Lookup(name), move |model, result, effects| {
+        on_found(model, key, result, effects)
+    })
+}
+
+fn on_found(
     model: &mut Model,
     key: ChatKey,
     result: Result<FoundUser, ClientError>,
@@ -90,7 +138,7 @@ pub(super) fn missing(model: &mut Model, key: ChatKey, why: &str, effects: &mut 
             text => format!("/msg {name} {}", text.map_or("", String::as_str)),
         });
         let ids: Vec<_> = std::mem::take(&mut chat.own.pending).into_keys().collect();
-        effects.extend((!ids.is_empty()).then_some(Effect::Withdraw { ids, edit: None }));
+        effects.extend((!ids.is_empty()).then(|| unsent::discard(ids)));
     }
     model.show_error(why);
     if open != Some(key) {

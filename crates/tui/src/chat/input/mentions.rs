@@ -1,6 +1,7 @@
 //! Tells the writer of a message whom its mentions do not reach.
 
-use crate::chat::effect::{Effect, MemberQuery, MembersFor};
+use crate::chat::effect::Effect;
+use crate::chat::effects::requests::FindMembers;
 use crate::chat::model::notices::notice;
 use crate::chat::model::{Chat, ChatKey, Content, Model, Scroll};
 use rustchat_chat::ids::Format;
@@ -39,8 +40,12 @@ pub(super) fn on_sent(model: &mut Model, run: &Run, effects: &mut Vec<Effect>) {
                 remarks = unreached(model, chat, &names, &chat.roster.members);
             } else if !names.is_empty() {
                 let rooms = vec![run.conversation];
-                let purpose = MembersFor::Mentions(key);
-                effects.push(Effect::FindMembers(MemberQuery { rooms, names, purpose }));
+                let request = FindMembers { rooms, names, skips_teams: true };
+                effects.push(Effect::request(request, move |model, (names, found), _| {
+                    let members: Option<Vec<_>> =
+                        found.ok().map(|all| all.into_iter().map(|(_, member)| member).collect());
+                    on_members(model, key, &names, members.as_deref());
+                }));
             }
         }
         tell(model, key, &remarks);
@@ -56,13 +61,8 @@ fn is_checked_by_servers(model: &Model, chat: &Chat, body: &Body) -> bool {
     is_urgent && model.has_paging && chat.room.is_some() && !chat.title.contains('@')
 }
 
-/// Handles the answer to [`Effect::FindMembers`]; `None` if there was none.
-pub(super) fn on_members(
-    model: &mut Model,
-    key: ChatKey,
-    names: &[String],
-    found: Option<&[Member]>,
-) {
+/// Handles the answer to [`FindMembers`]; `None` if there was none.
+fn on_members(model: &mut Model, key: ChatKey, names: &[String], found: Option<&[Member]>) {
     let Some(chat) = model.chats.by_key(key) else { return };
     let remarks = match found {
         Some(members) => unreached(model, chat, names, members),

@@ -1,9 +1,11 @@
 //! The actions on a selected message. A row of the table gives one its letter and its help.
 
 use super::{
-    Outcome, attributes, catch_up, downloads, inspect, intent, message_links, selection, viewer,
+    Outcome, attributes, catch_up, downloads, inspect, intent, message_links, selection, unsent,
+    viewer,
 };
 use crate::chat::effect::{Destination, DisplayChange, Effect};
+use crate::chat::effects::requests::OpenLink;
 use crate::chat::model::conversation::bundles;
 use crate::chat::model::filter::Filter;
 use crate::chat::model::overlay::{Confirmation, Help, Overlay};
@@ -138,7 +140,7 @@ pub(super) fn open(model: &mut Model, link: String, effects: &mut Vec<Effect>) {
     }
     end_selection(model);
     model.show_info(format!("Opening {link}"));
-    effects.push(Effect::OpenLink(link));
+    effects.push(Effect::request(OpenLink(link), |model, outcome, _| model.show_outcome(outcome)));
 }
 
 fn view(model: &mut Model, at: At, _: &mut Vec<Effect>) -> Outcome {
@@ -180,7 +182,7 @@ fn retry(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outcome {
         At::Committed(_) => None,
     };
     let id = model.chats.current().and_then(failed).ok_or("That message has not failed")?;
-    effects.push(Effect::Retry(vec![id]));
+    effects.push(unsent::retry(vec![id]));
     Ok(())
 }
 

@@ -1,6 +1,6 @@
 //! Keys for the selected message: they move the selection, or run an action.
 
-use super::{intent, message_actions, navigation, selection};
+use super::{intent, message_actions, navigation, selection, unsent};
 use crate::chat::effect::Effect;
 use crate::chat::model::conversation::bundles;
 use crate::chat::model::overlay::Confirmation;
@@ -108,7 +108,7 @@ fn unfold(model: &mut Model, at: At) {
 fn remove(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     end_selection(model);
     if let At::Unsent(id) = at {
-        return effects.push(Effect::Withdraw { ids: vec![id], edit: None });
+        return effects.push(unsent::discard(vec![id]));
     }
     if let Err(why) = intent::delete(model, at, effects) {
         model.show_info(why);

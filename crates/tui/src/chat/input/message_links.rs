@@ -2,9 +2,9 @@
 
 use super::{Outcome, jump};
 use crate::chat::effect::{DisplayChange, Effect};
+use crate::chat::effects::requests::{FollowLink, LinkTarget, WebUrl};
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{At, Chat, Model};
-use crate::chat::msg::LinkTarget;
 use crate::chat::text::clipboard;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
@@ -19,19 +19,16 @@ pub(super) fn copy(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outc
     let link = MessageLink { message: message.displayed_id(), conversation: chat.id };
     end_selection(model);
     if model.ready() {
-        effects.push(Effect::MakeLink(link));
+        effects.push(Effect::request(WebUrl, move |model, url, effects| {
+            on_made(model, link, url.as_deref(), effects)
+        }));
     } else {
         on_made(model, link, None, effects);
     }
     Ok(())
 }
 
-pub(super) fn on_made(
-    model: &mut Model,
-    link: MessageLink,
-    page: Option<&str>,
-    effects: &mut Vec<Effect>,
-) {
+fn on_made(model: &mut Model, link: MessageLink, page: Option<&str>, effects: &mut Vec<Effect>) {
     effects.push(Effect::Display(DisplayChange::Copy(clipboard::clean(&link.url(page)))));
     model.show_info(match page {
         Some(_) => "Copied the link to the message",
@@ -53,7 +50,10 @@ pub(super) fn follow(model: &mut Model, link: MessageLink, effects: &mut Vec<Eff
     // Only a link from another cluster names the wrong conversation.
     others.sort_by_key(|chat| !chat.title.contains('@'));
     let others = others.iter().filter_map(|chat| chat.id).take(limits::MESSAGE_LINK_LOOKUPS);
-    effects.push(Effect::FollowLink { link, others: others.collect() });
+    let request = FollowLink { link, others: others.collect() };
+    effects.push(Effect::request(request, move |model, result, _| {
+        on_followed(model, link.message, result)
+    }));
     model.navigation.followed = Some(link.message);
     model.show_info("Looking for the message…");
     Ok(())
@@ -65,11 +65,7 @@ fn loaded(chat: &Chat, message: MessageId) -> Option<LinkTarget> {
     Some(LinkTarget::Message { conversation: chat.id?, seq, is_deleted })
 }
 
-pub(super) fn on_followed(
-    model: &mut Model,
-    message: MessageId,
-    result: Result<LinkTarget, ClientError>,
-) {
+fn on_followed(model: &mut Model, message: MessageId, result: Result<LinkTarget, ClientError>) {
     if model.navigation.followed.take_if(|followed| *followed == message).is_none() {
         return;
     }

@@ -33,6 +33,7 @@ mod targets;
 mod teams;
 mod tray;
 pub(super) mod typing;
+mod unsent;
 pub(super) mod update;
 mod uploads;
 mod urgent;

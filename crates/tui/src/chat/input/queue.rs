@@ -1,7 +1,7 @@
 //! The command `/queue`: lists the uncommitted own messages of all conversations, and edits or
 //! withdraws them.
 
-use super::{Outcome, intent, navigation};
+use super::{Outcome, intent, navigation, unsent};
 use crate::chat::effect::Effect;
 use crate::chat::model::list::{Entry, List, ListKind, QueuedMessage};
 use crate::chat::model::overlay::{Layer, Overlay};
@@ -78,7 +78,7 @@ fn withdraw(
     effects: &mut Vec<Effect>,
 ) {
     if !edits {
-        return effects.push(Effect::Withdraw { ids: vec![id], edit: None });
+        return effects.push(unsent::discard(vec![id]));
     }
     navigation::open(model, chat);
     if let Err(why) = intent::edit_unsent(model, id, effects) {

@@ -3,12 +3,14 @@
 use super::{Outcome, sending};
 use crate::cells;
 use crate::chat::effect::Effect;
+use crate::chat::effects::requests::Acknowledge;
 use crate::chat::model::notices::notice;
 use crate::chat::model::urgent::UrgentMessage;
 use crate::chat::model::{Chat, Model};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::messages::{Body, Response};
+use rustchat_client_core::ClientError;
 
 /// Cells of a message that an error quotes.
 const QUOTED: usize = 60;
@@ -45,7 +47,17 @@ fn send(
 ) -> Outcome {
     model.check_ready().map_err(|why| format!("Not sent. {why}"))?;
     model.show_info(format!("Sending your answer to {origin}"));
-    effects.push(Effect::Acknowledge { attribute, origin });
+    let command = if matches!(attribute, Attribute::Take { .. }) { "/take" } else { "/ack" };
+    effects.push(Effect::request(Acknowledge(attribute), move |model, result, _| {
+        let why = match result {
+            Ok(()) => return model.show_info(format!("You have answered {origin}")),
+            Err(ClientError::Timeout) => {
+                format!("no server has confirmed it. Type {command} again")
+            }
+            Err(why) => why.to_string(),
+        };
+        on_not_acknowledged(model, format!("Your answer to {origin} was not sent: {why}"));
+    }));
     Ok(())
 }
 
@@ -129,7 +141,7 @@ fn meant_by<'a>(
 }
 
 /// The user may have turned away, so the screen also gets a notice, which outlasts the error.
-pub(super) fn on_not_acknowledged(model: &mut Model, text: String) {
+fn on_not_acknowledged(model: &mut Model, text: String) {
     if !model.terminal.is_plain
         && let Some(chat) = model.chats.current_mut()
     {

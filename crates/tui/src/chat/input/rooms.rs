@@ -1,14 +1,11 @@
 //! Joins rooms, and reports invitations.
 
-use super::lookups::{self, missing};
+use super::lookups;
 use super::navigation;
 use crate::chat::effect::Effect;
-use crate::chat::model::{Chat, ChatKey, Model};
-use rustchat_chat::ids::ConversationId;
-use rustchat_chat::refusal::Refusal;
+use crate::chat::model::{Chat, Model};
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::RoomRole;
-use rustchat_client_core::ClientError;
 
 /// Opens a room, and joins it if the user is not in it.
 pub(super) fn join(model: &mut Model, name: &str, effects: &mut Vec<Effect>) {
@@ -27,46 +24,10 @@ pub(super) fn join(model: &mut Model, name: &str, effects: &mut Vec<Effect>) {
             return;
         }
     }
-    effects.push(Effect::Join { chat: key, name: name.to_owned() });
+    effects.push(lookups::join(key, name.to_owned()));
 }
 
-/// Handles the answer to [`Effect::Join`] or [`Effect::Create`]. The room itself follows as an
-/// event.
-pub(super) fn on_joined(
-    model: &mut Model,
-    key: ChatKey,
-    result: Result<ConversationId, ClientError>,
-    effects: &mut Vec<Effect>,
-) {
-    let Some(chat) = model.chats.by_key_mut(key) else { return };
-    let name = chat.title.clone();
-    let is_unresolved = chat.unresolved.is_some();
-    let why = match result {
-        Ok(id) => {
-            let existing = model.chats.by_id(id).map(|chat| chat.key);
-            if let Some(other) = existing.filter(|other| *other != key) {
-                model.chats.merge(key, other);
-            } else if let Some(chat) = model.chats.by_key_mut(key) {
-                chat.id = Some(id);
-                chat.unresolved = None;
-            }
-            return;
-        }
-        // Repeated on the next connection.
-        Err(ClientError::Closed | ClientError::Timeout) if is_unresolved => return,
-        Err(error @ ClientError::Refused(Refusal::NotUpgraded)) => {
-            return model.show_error(format!("{name}: {error}"));
-        }
-        Err(ClientError::Refused(Refusal::NoSuchConversation)) => lookups::no_room(&name),
-        Err(ClientError::Refused(Refusal::RoomNameTaken)) => {
-            format!("{name} exists already: /join {name}")
-        }
-        Err(error) => format!("{name}: {error}"),
-    };
-    missing(model, key, &why, effects);
-}
-
-/// Handles the answer to [`Effect::Invite`]. A name that failed does not return to the input, where
+/// Reports the outcome of `/invite`. A name that failed does not return to the input, where
 /// the next sentence would be read as more names.
 pub(super) fn on_invited(model: &mut Model, outcomes: Vec<(String, Result<(), String>)>) {
     let mut invited = Vec::new();

@@ -4,11 +4,11 @@
 
 use super::{Outcome, jump};
 use crate::chat::effect::{Effect, SearchEffect};
+use crate::chat::effects::requests::{Export, ExportLoaded};
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::search::{Hit, Search, SearchProgress};
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{Model, export};
-use crate::chat::msg::SearchMsg;
 use crate::chat::view::layout::Layout;
 use crate::chat::view::search;
 use crate::keymap::Action;
@@ -16,6 +16,7 @@ use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::search::Pattern;
 use rustchat_chat::text::colours;
+use rustchat_client_core::SearchError;
 use rustchat_client_core::export::ExportRequest;
 use rustchat_client_core::export::transcript::ExportFormat;
 use rustchat_client_core::{QueryError, SearchPart, SearchQuery};
@@ -187,12 +188,7 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
     }
 }
 
-pub(super) fn on_msg(model: &mut Model, msg: SearchMsg) {
-    let (number, part) = match msg {
-        SearchMsg::Part { number, part } => (number, part),
-        SearchMsg::Exported(Ok(done)) => return model.show_info(done),
-        SearchMsg::Exported(Err(why)) => return model.show_error(format!("/export: {why}")),
-    };
+pub(super) fn on_part(model: &mut Model, number: u32, part: Result<SearchPart, SearchError>) {
     let search = &mut model.search;
     if number != search.number || !matches!(search.progress, SearchProgress::Looking(_)) {
         return;
@@ -232,14 +228,18 @@ pub(super) fn export(model: &mut Model, file: &str, effects: &mut Vec<Effect>) -
     let format = ExportFormat::of_file(Path::new(file));
     if !model.ready() {
         let text = export::of_loaded(model, chat, &conversation, format);
-        effects.push(Effect::Search(SearchEffect::ExportLoaded { text, file: file.into() }));
+        effects.push(Effect::request(ExportLoaded { text, file: file.into() }, on_exported));
         return Ok(());
     }
     let own_name = model.name.clone();
     let order = ExportRequest { conversation, own_name, from_ms: 0, to_ms: u64::MAX, format };
-    effects.push(Effect::Search(SearchEffect::Export { order, file: PathBuf::from(file) }));
+    effects.push(Effect::request(Export { order, file: PathBuf::from(file) }, on_exported));
     model.show_info(format!("Writing {file} …"));
     Ok(())
+}
+
+fn on_exported(model: &mut Model, outcome: Result<String, String>, _: &mut Vec<Effect>) {
+    model.show_outcome(outcome.map_err(|why| format!("/export: {why}")));
 }
 
 /// Searches the loaded messages. Returns the newest first.

@@ -1,7 +1,8 @@
 //! Lists teams, replaces their members, and keeps the screen's list of them current.
 
 use super::Outcome;
-use crate::chat::effect::{Effect, TeamsEffect};
+use crate::chat::effect::Effect;
+use crate::chat::effects::requests::{ReplaceTeam, Teams};
 use crate::chat::model::Model;
 use crate::chat::model::commands::names;
 use crate::chat::model::notices::answer_lines;
@@ -19,39 +20,42 @@ pub(super) fn command(
     model.check_ready()?;
     let folded = |name: &str| name.trim_start_matches('@').to_lowercase();
     let members: Vec<_> = names(members).map(folded).collect();
-    effects.push(Effect::Teams(if members.is_empty() {
-        TeamsEffect::Show((!team.is_empty()).then(|| folded(team)))
+    let team = folded(team);
+    let only = (!team.is_empty()).then(|| team.clone());
+    let show = move |model: &mut Model, result, _: &mut Vec<Effect>| show(model, only, result);
+    effects.push(if members.is_empty() {
+        Effect::request(Teams, show)
     } else {
-        TeamsEffect::Replace { team: folded(team), members }
-    }));
+        Effect::request(ReplaceTeam { team, members }, show)
+    });
     Ok(())
 }
 
 pub(super) fn refresh(model: &mut Model) -> Option<Effect> {
     let is_due = model.has_paging && model.ready() && model.teams.poll(model.now_ms);
-    is_due.then_some(Effect::Teams(TeamsEffect::Refresh))
+    is_due.then(|| {
+        Effect::request(Teams, |model, result, _| {
+            if let Ok(all) = result {
+                learn(model, all);
+            }
+        })
+    })
 }
 
-pub(super) fn on_teams(
-    model: &mut Model,
-    request: TeamsEffect,
-    result: Result<Vec<TeamInfo>, ClientError>,
-) {
+fn learn(model: &mut Model, all: Vec<TeamInfo>) {
+    if all != model.teams.all {
+        model.teams.all = all;
+        // The cached lines highlight the user's former teams.
+        model.terminal.lines = LineCache::default();
+    }
+}
+
+/// Shows the team with the name `only`, or all teams.
+fn show(model: &mut Model, only: Option<String>, result: Result<Vec<TeamInfo>, ClientError>) {
     match result {
-        Ok(all) if all == model.teams.all => {}
-        Ok(all) => {
-            model.teams.all = all;
-            // The cached lines highlight the user's former teams.
-            model.terminal.lines = LineCache::default();
-        }
-        Err(_) if request == TeamsEffect::Refresh => {}
+        Ok(all) => learn(model, all),
         Err(why) => return model.show_error(format!("/team: {why}")),
     }
-    let only = match request {
-        TeamsEffect::Refresh => return,
-        TeamsEffect::Show(only) => only,
-        TeamsEffect::Replace { team, .. } => Some(team),
-    };
     let shown =
         model.teams.all.iter().filter(|it| only.as_ref().is_none_or(|name| *name == it.name));
     let lines: Vec<_> = shown.map(|team| describe(model, team)).collect();

@@ -1,16 +1,14 @@
 //! Updates the chat screen: takes a message, changes the model and returns effects. Pure: even the
 //! time arrives as a message.
 
-use super::commands::{people, preferences};
+use super::commands::preferences;
 use super::events::{self, members, pages, waiting};
 use super::{
-    attributes, catch_up, completion, downloads, inspect, jump, keys, list, lookups, mentions,
-    message_links, mouse, navigation, notify, presence, responses, rooms, search, targets, teams,
-    tray, typing, uploads, urgent, viewer,
+    attributes, downloads, jump, keys, list, lookups, mentions, mouse, navigation, notify,
+    presence, search, targets, teams, tray, typing, urgent, viewer,
 };
-use crate::chat::effect::{Effect, MemberQuery, MembersFor};
+use crate::chat::effect::Effect;
 use crate::chat::model::activity::Viewing;
-use crate::chat::model::notices::answer_lines;
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::selection::release_keys;
 use crate::chat::model::unread::{UNREAD_SHOWN, expire_mutes_and_marks, update_unread_line};
@@ -22,9 +20,8 @@ use crate::chat::view::layout::Layout;
 use crate::chat::view::timeline::Window;
 use crate::keymap;
 use crossterm::event::{KeyEventKind, MouseEventKind};
-use rustchat_chat::ids::{ConversationId, UserId};
+use rustchat_chat::ids::UserId;
 use rustchat_client_core::{ClientError, Connection};
-use rustchat_wire::message::Member;
 
 /// Letters stay commands for a selected message for this long after a key, in milliseconds.
 const SELECTING_MS: u64 = 60_000;
@@ -83,52 +80,21 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::Client(event) => events::on_event(model, event, &mut effects),
         Msg::HasPaging(has_paging) => model.has_paging = has_paging,
-        Msg::Teams { request, result } => teams::on_teams(model, request, result),
+        Msg::Answer(answer) => answer.apply(model, &mut effects),
         Msg::Ended => model.network.connection = Connection::Failed(ClientError::Closed),
         Msg::Committed { ids, first, conversation, first_seq, at_ms } => {
             waiting::on_committed(model, &ids, first, conversation, first_seq, at_ms);
         }
         Msg::NotSent { chat, bodies, why } => waiting::not_sent(model, chat, &bodies, &why),
-        Msg::Withdrawn { taken, had_failed, late, edit } => {
-            waiting::on_withdrawn(model, &taken, had_failed, late, edit)
-        }
-        Msg::Found { chat, result } => lookups::found(model, chat, result, &mut effects),
-        Msg::Page { chat, result } => pages::on_page(model, chat, result),
-        Msg::Quote { chat, message, result } => pages::on_quote(model, chat, message, &result),
-        Msg::Joined { chat, result } => rooms::on_joined(model, chat, result, &mut effects),
-        Msg::RoomChanged { command, result } => match result {
-            Ok(done) if done.is_empty() => {}
-            Ok(done) => model.show_info(done),
-            Err(why) => model.show_error(format!("{command}: {why}")),
-        },
-        Msg::Invited { outcomes } => rooms::on_invited(model, outcomes),
-        Msg::FoundMembers { query, result } => on_found_members(model, &query, result.ok()),
         Msg::Sent(run) => {
             mentions::on_sent(model, &run, &mut effects);
             effects.extend(urgent::on_sent(model, &run));
         }
-        Msg::NotAcknowledged(text) => responses::on_not_acknowledged(model, text),
-        Msg::Answer(lines) => answer_lines(model, lines),
-        Msg::Rooms { search, purpose, result } => list::on_rooms(model, &search, &purpose, result),
-        Msg::Members { room, result } => list::on_members(model, room, result),
-        Msg::Search(msg) => search::on_msg(model, msg),
+        Msg::SearchPart { number, part } => search::on_part(model, number, part),
         Msg::File(msg) => on_file(model, msg),
-        Msg::Collected { of, result } => catch_up::on_list(model, of, result),
-        Msg::Thread { message, as_of, result } => {
-            catch_up::on_thread(model, message, as_of, result)
-        }
-        Msg::MarkedUnread { chat, result } => attributes::on_marked(model, chat, &result),
-        Msg::FavouriteSet { chat, result } => attributes::on_favourite_set(model, chat, &result),
-        Msg::LinkMade { link, page } => {
-            message_links::on_made(model, link, page.as_deref(), &mut effects)
-        }
-        Msg::LinkFollowed { message, result } => message_links::on_followed(model, message, result),
         Msg::SaveFailed(why) => waiting::drafts_not_saved(model, &why),
         Msg::Settings(result) => preferences::on_settings(model, *result, &mut effects),
-        Msg::EffectDone(Ok(done)) if done.is_empty() => {}
-        Msg::EffectDone(Ok(done)) => model.show_info(done),
-        Msg::EffectDone(Err(why)) => model.show_error(why),
-        Msg::Inspected { chat, seq, saved } => inspect::on_answer(model, chat, seq, &saved),
+        Msg::EffectDone(outcome) => model.show_outcome(outcome),
         Msg::Composed(result) => composed(model, result),
     }
     effects
@@ -165,35 +131,12 @@ fn ends_word(model: &Model, msg: &Msg) -> bool {
     }
 }
 
-fn on_found_members(
-    model: &mut Model,
-    query: &MemberQuery,
-    found: Option<Vec<(ConversationId, Member)>>,
-) {
-    match query.purpose {
-        MembersFor::Whois(user) => {
-            let present = found.map(|all| all.into_iter().filter(|(_, it)| it.role.is_present()));
-            let rooms: Option<Vec<_>> = present.map(|all| all.map(|(room, _)| room).collect());
-            people::describe(model, user, &query.names.concat(), rooms.as_deref());
-        }
-        MembersFor::Mentions(chat) => {
-            let members: Option<Vec<_>> =
-                found.map(|all| all.into_iter().map(|(_, member)| member).collect());
-            mentions::on_members(model, chat, &query.names, members.as_deref());
-        }
-    }
-}
-
 fn on_file(model: &mut Model, msg: FileMsg) {
     match msg {
         FileMsg::Upload { id, step } => tray::on_step(model, id, step),
-        FileMsg::Completions { input, paths } => completion::complete_path(model, &input, &paths),
-        FileMsg::Examined(attachment) => uploads::offer(model, &attachment),
-        FileMsg::Attached { chat, result } => uploads::on_attachment(model, chat, result),
         FileMsg::Saving { message, progress } => model.transfers.on_progress(message, progress),
         FileMsg::Saved { message, result } => downloads::on_saved(model, message, result),
         FileMsg::Content { message, content } => viewer::on_content(model, message, content),
-        FileMsg::Picture { message, result } => viewer::on_picture(model, message, result),
         FileMsg::Graphics(graphics) => model.terminal.graphics = graphics,
     }
 }

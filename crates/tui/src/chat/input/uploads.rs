@@ -2,11 +2,11 @@
 //! stays a text until the user decides otherwise.
 
 use super::{Outcome, tray};
-use crate::chat::effect::{Effect, FileEffect};
+use crate::chat::effect::Effect;
+use crate::chat::effects::requests::{Attach, Examine, Named};
 use crate::chat::model::conversation::tray::{AttachedFiles, Blob, LocalFile, Upload, label};
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::{ChatKey, Model, commands};
-use crate::chat::msg::Named;
 use crate::chat::text::{long, paths};
 use crate::keymap::Action;
 
@@ -90,7 +90,9 @@ pub(super) fn attach(model: &mut Model, effects: &mut Vec<Effect>) {
         text.clear();
     }
     let image_name = new_name(model, "image", "png");
-    effects.push(Effect::File(FileEffect::Attach { chat, text, image_name }));
+    effects.push(Effect::request(Attach { text, image_name }, move |model, result, _| {
+        on_attachment(model, chat, result)
+    }));
 }
 
 /// Attaches a paste that is too large for the input. Returns false if nothing can be attached.
@@ -111,8 +113,8 @@ fn new_name(model: &Model, kind: &str, extension: &str) -> String {
     format!("{kind}-{}.{extension}", model.local(model.now_ms).strftime("%Y%m%d-%H%M%S"))
 }
 
-/// Handles the answer to [`FileEffect::Attach`].
-pub(super) fn on_attachment(model: &mut Model, key: ChatKey, result: Result<Named, String>) {
+/// Handles the answer to [`Attach`].
+fn on_attachment(model: &mut Model, key: ChatKey, result: Result<Named, String>) {
     let Some(chat) = model.chats.by_key_mut(key) else { return };
     let examined = chat.draft.tray.examined.take();
     let Named { attachment, problem } = match result {
@@ -154,11 +156,12 @@ pub(super) fn examine_paste(model: &Model) -> Option<Effect> {
     offered_key(model)?;
     let text = model.editor().text();
     let may_be_paths = long::fits(text) && paths::next_candidate(text, 0).is_some();
-    may_be_paths.then(|| Effect::File(FileEffect::Examine(text.to_owned())))
+    may_be_paths
+        .then(|| Effect::request(Examine(text.to_owned()), |model, files, _| offer(model, &files)))
 }
 
-/// Handles the answer to [`FileEffect::Examine`].
-pub(super) fn offer(model: &mut Model, attachment: &AttachedFiles) {
+/// Handles the answer to [`Examine`].
+fn offer(model: &mut Model, attachment: &AttachedFiles) {
     if let Some(key) = offered_key(model)
         && !attachment.files.is_empty()
         && model.editor().text() == attachment.replaced

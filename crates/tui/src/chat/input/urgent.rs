@@ -1,8 +1,11 @@
 //! Sends urgent messages and cancels them.
 
+use super::events::pages;
 use super::{Outcome, attributes, intent, jump, navigation, rooms, sending, uploads};
-use crate::chat::effect::{Effect, PushEffect};
+use crate::chat::effect::Effect;
+use crate::chat::effects::requests::Push;
 use crate::chat::model::Model;
+use crate::chat::model::notices::answer_lines;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::push::Urgency;
@@ -42,7 +45,14 @@ pub(super) fn on_sent(model: &Model, run: &Run) -> Option<Effect> {
     };
     // Newer servers warn of everybody whom they cannot page.
     (model.ready() && !model.has_paging && run.bodies.iter().any(is_urgent))
-        .then_some(Effect::Push(PushEffect::Check))
+        .then(|| request_push(Push::Check))
+}
+
+fn request_push(request: Push) -> Effect {
+    Effect::request(request, |model, result, _| match result {
+        Ok(lines) => answer_lines(model, lines),
+        Err(why) => model.show_error(format!("/push: {why}")),
+    })
 }
 
 pub(super) fn call_off(model: &Model, effects: &mut Vec<Effect>) -> Outcome {
@@ -56,10 +66,10 @@ pub(super) fn call_off(model: &Model, effects: &mut Vec<Effect>) -> Outcome {
 pub(super) fn push(model: &mut Model, test: &str, effects: &mut Vec<Effect>) -> Outcome {
     model.check_ready()?;
     if test.is_empty() {
-        effects.push(Effect::Push(PushEffect::Show));
+        effects.push(request_push(Push::Show));
     } else {
         model.show_info("Sending a test to your devices");
-        effects.push(Effect::Push(PushEffect::Test));
+        effects.push(request_push(Push::Test));
     }
     Ok(())
 }
@@ -86,6 +96,5 @@ pub(super) fn request_text(model: &mut Model) -> Option<Effect> {
     let conversation = missing.conversation;
     let message = missing.info.message;
     let chat = model.chats.by_id_mut(conversation)?;
-    chat.paging.begin_quote(message, chat.last_seq);
-    Some(Effect::Quote { chat: chat.key, conversation, message })
+    Some(pages::request_quote(chat, conversation, message))
 }

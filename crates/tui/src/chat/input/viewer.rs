@@ -2,6 +2,7 @@
 
 use super::{Outcome, downloads};
 use crate::chat::effect::{Destination, Effect, FileEffect};
+use crate::chat::effects::requests::Draw;
 use crate::chat::model::overlay::{Layer, Overlay};
 use crate::chat::model::pager::Pager;
 use crate::chat::model::transfers::{NamedFile, Progress};
@@ -181,12 +182,8 @@ pub(super) fn on_content(model: &mut Model, message: MessageId, content: Viewed)
     }
 }
 
-/// Handles the answer to [`FileEffect::Draw`].
-pub(super) fn on_picture(
-    model: &mut Model,
-    message: MessageId,
-    result: Result<Arc<Picture>, String>,
-) {
+/// Handles the answer to [`Draw`].
+fn on_picture(model: &mut Model, message: MessageId, result: Result<Arc<Picture>, String>) {
     let Some(viewer) = model.overlays.viewer_mut().filter(|it| it.file.message == message) else {
         return;
     };
@@ -224,7 +221,10 @@ pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
     if image.picture.is_none() && !image.is_requested && !canvas.area.is_empty() {
         image.is_requested = true;
         let pixels = Arc::clone(&image.pixels);
-        effects.push(Effect::File(FileEffect::Draw { message: file.message, pixels, canvas }));
+        let message = file.message;
+        effects.push(Effect::request(Draw { pixels, canvas }, move |model, result, _| {
+            on_picture(model, message, result)
+        }));
     }
 }
 

@@ -252,6 +252,15 @@ impl Model {
         self.show(text.into(), true, FLASH_MS);
     }
 
+    /// Shows the status text of an operation unless it is empty, or why the operation failed.
+    pub(super) fn show_outcome(&mut self, outcome: Result<String, String>) {
+        match outcome {
+            Ok(done) if done.is_empty() => {}
+            Ok(done) => self.show_info(done),
+            Err(why) => self.show_error(why),
+        }
+    }
+
     pub(super) fn show(&mut self, text: String, error: bool, for_ms: u64) {
         self.flash = Some(StatusMessage { text, error, until_ms: self.now_ms + for_ms });
     }

@@ -1,7 +1,8 @@
 //! Mentions as the server reports them, threads, pins, and read and unread marks.
 
 use super::*;
-use crate::chat::effect::{DisplayChange, RoomOrder};
+use crate::chat::effect::DisplayChange;
+use crate::chat::effects::requests::RoomOrder;
 use crate::chat::model::Chat;
 use crate::chat::model::list::Collection;
 use rustchat_chat::command::{Attribute, RoomAction, RoomSetting};
@@ -165,12 +166,12 @@ fn deleted_messages_are_not_unread() {
 fn the_list_of_mentions_leads_to_their_messages() {
     let mut b = in_ops(500);
     b.keys("/switch_bob enter f9");
-    assert!(b.effects.contains(&Effect::Collect(Collection::Mentions)));
+    b.assert_requested(&requests::Collect(Collection::Mentions));
     let found = vec![
         stored(BOB, 400, Body::text("@alice look\nat db2")),
         stored(CAROL, 7, Body::text("yes")),
     ];
-    b.msg(Msg::Collected { of: Collection::Mentions, result: Ok(found) });
+    b.answer::<requests::Collect>(Ok(found));
     shows(&b, &["#ops", "14:08 · bob: @alice look at db2", "14:02 · carol: yes"]);
     b.keys("down enter");
     assert_eq!(b.model.chats.current().unwrap().title, "#ops");
@@ -195,16 +196,14 @@ fn a_thread_has_a_message_with_all_its_replies_and_nothing_else() {
     let mut b = in_ops(500);
     b.post(OPS, CAROL, 501, vec![Body::text("lunch?"), Body::reply("done", id(40))]);
     b.keys("ctrl+o t");
-    let asked =
-        Effect::Thread { conversation: conversation(OPS), message: id(502), as_of: Seq(502) };
-    assert!(b.effects.contains(&asked), "{:?}", b.effects);
+    b.assert_requested(&requests::Thread { conversation: conversation(OPS), message: id(502) });
     let thread = vec![
         stored(BOB, 7, Body::text("shall I restart?")),
         stored(CAROL, 40, Body::reply("yes please", id(7))),
         stored(BOB, 41, Body::edit("shall I fail over?", id(7))),
         stored(CAROL, 502, Body::reply("done", id(40))),
     ];
-    b.msg(Msg::Thread { message: id(502), as_of: Seq(502), result: Ok(thread) });
+    b.answer::<requests::Thread>(Ok(thread));
     b.post(OPS, BOB, 503, vec![Body::reply("thanks", id(502)), Body::text("pizza")]);
     shows(&b, &["› thread", "Start of the thread", "shall I fail over?", "yes please", "thanks"]);
     let screen = b.screen();
@@ -238,21 +237,17 @@ fn the_newest_pin_stands_below_the_title_with_its_last_text() {
     let mut b = in_ops(500);
     let pins = [3, 7].map(|seq| Pin { message: id(seq), seq: Seq(seq) });
     details(&mut b, |details| details.pins = pins.to_vec());
-    let key = b.model.chats.open_key().unwrap();
-    let asked = Effect::Quote { chat: key, conversation: conversation(OPS), message: id(7) };
-    assert!(b.effects.contains(&asked), "{:?}", b.effects);
+    b.assert_requested(&requests::Quote { conversation: conversation(OPS), message: id(7) });
     let result = Ok(vec![stored(BOB, 7, Body::text("runbook 1"))]);
-    b.msg(Msg::Quote { chat: key, message: id(7), result });
+    b.answer::<requests::Quote>(result);
     b.post(OPS, BOB, 501, vec![Body::edit("runbook 2", id(7))]);
     let row = rows(&b.draw()).swap_remove(1);
     assert!(row.contains("Pinned runbook 2") && row.ends_with("+1 /pins"), "{row}");
     b.effects.clear();
     b.post(OPS, BOB, 502, vec![Body::text("status page")]);
     b.keys("/unpin_2 enter ctrl+o ^");
-    let set = b.effects.iter().filter_map(|effect| match effect {
-        Effect::SetAttribute { attribute: Attribute::Pin { pin, on, .. }, .. } => {
-            Some((pin.seq.0, *on))
-        }
+    let set = b.requested::<requests::SetAttribute>().into_iter().filter_map(|set| match set.0 {
+        Attribute::Pin { pin, on, .. } => Some((pin.seq.0, on)),
         _ => None,
     });
     assert_eq!(set.collect::<Vec<_>>(), [(3, false), (502, true)]);
@@ -261,21 +256,21 @@ fn the_newest_pin_stands_below_the_title_with_its_last_text() {
 }
 
 fn sent_marks(b: &mut Bench) -> Vec<(u64, u64)> {
-    let marks = b.effects.drain(..).filter_map(|effect| match effect {
-        Effect::MarkUnread { mark, .. } => Some((mark.first.0, mark.count)),
-        _ => None,
-    });
+    let marks =
+        b.take_requested::<requests::SetAttribute>().into_iter().filter_map(|set| match set.0 {
+            Attribute::UnreadMark(mark) => Some((mark.first.0, mark.count)),
+            _ => None,
+        });
     marks.collect()
 }
 
 #[test]
 fn an_unread_mark_is_kept_here_until_a_server_has_it() {
     let mut b = in_ops(0);
-    let key = b.model.chats.open_key().unwrap();
     b.post(OPS, BOB, 1, vec![Body::text("one"), Body::text("two")]);
     b.keys("/markunread_2 enter");
     assert_eq!(sent_marks(&mut b), [(1, 2)]);
-    b.msg(Msg::MarkedUnread { chat: key, result: Err(ClientError::Timeout) });
+    b.answer::<requests::SetAttribute>(Err(ClientError::Timeout));
     details(&mut b, |details| details.switches.set(Switch::MentionAll, true));
     assert_eq!(chat(&b, "#ops").unread(), 2);
     let is_saved =
@@ -283,7 +278,7 @@ fn an_unread_mark_is_kept_here_until_a_server_has_it() {
     assert!(is_saved(&b));
     b.after(30_000);
     assert_eq!(sent_marks(&mut b), [(1, 2)]);
-    b.msg(Msg::MarkedUnread { chat: key, result: Ok(()) });
+    b.answer::<requests::SetAttribute>(Ok(()));
     assert!(!is_saved(&b));
 }
 
@@ -319,6 +314,5 @@ fn a_switch_is_shown_and_set() {
     let setting = RoomSetting::Switch(Switch::MentionAll, false);
     let action = RoomAction::Set { setting, version: 0 };
     let off = RoomOrder::Action { action, done: String::new() };
-    let is_off = |it: &Effect| matches!(it, Effect::ChangeRoom { order, .. } if *order == off);
-    assert!(b.effects.iter().any(is_off), "{:?}", b.effects);
+    b.assert_requested(&requests::ChangeRoom { room: conversation(OPS), order: off });
 }

@@ -1,7 +1,7 @@
 //! A command uses its arguments or refuses them.
 
 use super::*;
-use crate::chat::effect::{RoleChange, RoomOrder};
+use crate::chat::effects::requests::{RoleChange, RoomOrder};
 use crate::chat::model::commands::{self, COMMANDS};
 use crate::chat::text::shared_cases::check;
 use crate::editor::is_command;
@@ -26,11 +26,7 @@ fn owner() -> Bench {
 }
 
 fn changes(b: &mut Bench) -> Vec<(u64, RoomOrder)> {
-    let changes = b.effects.drain(..).filter_map(|effect| match effect {
-        Effect::ChangeRoom { room, order, .. } => Some((room.0, order)),
-        _ => None,
-    });
-    changes.collect()
+    b.take_requested::<requests::ChangeRoom>().into_iter().map(|it| (it.room.0, it.order)).collect()
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::chat::model::memory::Memory;
+use rustchat_chat::command::Attribute;
 use rustchat_client_core::ClientError;
 use rustchat_wire::message::Details;
 
@@ -21,11 +22,9 @@ fn report(b: &mut Bench, is_favourite: bool) {
 
 /// Answers the request for a favourite, and returns its value.
 fn answer(b: &mut Bench, result: Result<(), Refusal>) -> Option<bool> {
-    let (chat, on) = b.effects.drain(..).find_map(|effect| match effect {
-        Effect::SetFavourite { chat, on, .. } => Some((chat, on)),
-        _ => None,
-    })?;
-    b.msg(Msg::FavouriteSet { chat, result: result.map_err(ClientError::Refused) });
+    let request = b.take_requested::<requests::SetAttribute>().pop()?;
+    let Attribute::Favourite { on, .. } = request.0 else { return None };
+    b.answer_to(&request, result.map_err(ClientError::Refused));
     Some(on)
 }
 

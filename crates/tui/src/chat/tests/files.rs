@@ -105,10 +105,9 @@ fn paths_are_completed_with_their_spaces_escaped() {
     let mut b = with(&[]);
     let mut complete = |keys: &str, asked: &str, found: &[&str]| {
         b.keys(keys);
-        let Some(FileEffect::Complete { input, path }) = b.file_effects().pop() else { panic!() };
-        assert_eq!(path, asked);
+        assert_eq!(b.take_requested::<requests::CompletePath>().pop().unwrap().0, asked);
         let paths = found.iter().map(|path| (*path).to_owned()).collect();
-        b.msg(Msg::File(FileMsg::Completions { input, paths }));
+        b.answer::<requests::CompletePath>(paths);
         b.text().to_owned()
     };
     assert_eq!(complete("/upload_\"~/my_ tab", "~/my ", &["~/my logs/"]), r"/upload ~/my\ logs/");
@@ -130,15 +129,12 @@ fn a_waiting_file_shows_its_progress_and_then_the_limit() {
     b.queue(1, 1, "[file: a, 100 B]");
     b.shows("▸ a  100 B ██████████░░░░░░░░░░ 50%");
     b.keys("/edit enter");
-    assert!(!b.effects.iter().any(|it| matches!(it, Effect::Withdraw { .. })), "it would be lost");
+    assert!(b.requested::<requests::Withdraw>().is_empty(), "it would be lost");
     report(&mut b, Some(FileRefusal::TooLarge { limit: 64 }.into()));
     b.refuse(1, Refusal::Overloaded);
     b.shows("not sent: a file may have at most 64 B here");
     b.keys("ctrl+c ctrl+o s");
-    assert_eq!(
-        b.file_effects(),
-        [FileEffect::SaveUnsent { id: LocalId(1), to: Destination::Downloads }]
-    );
+    b.assert_requested(&requests::SaveUnsent { id: LocalId(1), to: Destination::Downloads });
 }
 
 #[test]

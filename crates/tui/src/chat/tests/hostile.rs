@@ -2,8 +2,6 @@
 //! change nothing else on the screen, and cannot pass for a line from the program.
 
 use super::*;
-use crate::chat::effect::RoomsFor;
-use crate::chat::msg::SearchMsg;
 use crate::chat::view::layout::Layout;
 use crate::theme::Role;
 use ratatui::style::Modifier;
@@ -195,10 +193,11 @@ fn names_titles_reasons_and_errors_are_displayed_harmlessly() {
             drawn(&b, name);
         }
         let found = FoundUser { user: user(9), name: text.clone(), conversation: None };
-        for result in [Ok(found), Err(ClientError::State(text.clone()))] {
-            b.write(Recipient::Named(text.clone()), 9, &text);
-            let chat = b.model.chat_for(&Recipient::Named(text.clone()));
-            b.msg(Msg::Found { chat, result });
+        for (n, result) in
+            [Ok(found), Err(ClientError::State(text.clone()))].into_iter().enumerate()
+        {
+            b.write(Recipient::Named(format!("{text}{n}")), 9, &text);
+            b.answer::<requests::Lookup>(result);
             drawn(&b, name);
         }
         let chat = b.model.chats.open_key().unwrap();
@@ -216,12 +215,11 @@ fn lists_of_rooms_and_members_show_what_a_terminal_must_not_get() {
         let mut other = room(6, &text, &[BOB], 1, 1);
         other.room.as_mut().unwrap().topic.clone_from(&text);
         b.keys("f2");
-        let purpose = RoomsFor::List;
-        b.msg(Msg::Rooms { search: String::new(), purpose, result: Ok(vec![other]) });
+        b.answer::<requests::Rooms>(Ok(vec![other]));
         let of_rooms = b.draw();
         b.keys("esc /switch_ops enter /who enter");
         let somebody = Member { name: text.clone(), ..member(7, RoomRole::Member) };
-        b.msg(Msg::Members { room: conversation(5), result: Ok(vec![somebody]) });
+        b.answer::<requests::Members>(Ok(vec![somebody]));
         assert!(b.model.overlays.list().is_some(), "{name}");
         for cell in of_rooms.content().iter().chain(b.draw().content()) {
             assert!(!cell.symbol().contains(acts), "{name}: {cell:?}");
@@ -241,7 +239,7 @@ fn search_results_are_displayed_harmlessly() {
             let texts = [run(5, 7, 1, &[&text]), run(6, 7, 1, &[&long])];
             let runs = texts.map(|run| Run { sender_name: text.clone(), ..run }).to_vec();
             let part = Ok(SearchPart::Found { runs, back_to_ms: 0, searched: 1 });
-            b.msg(Msg::Search(SearchMsg::Part { number: b.model.search.number, part }));
+            b.msg(Msg::SearchPart { number: b.model.search.number, part });
             drawn(&b, name);
             assert!(b.screen().contains("2 found so far"), "{name}: {}", b.screen());
         }

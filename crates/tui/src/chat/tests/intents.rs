@@ -84,7 +84,7 @@ fn words_that_are_typed_by_mistake_remove_nothing() {
                 b.queue(1, 1, "three");
             }
             b.keys(&format!("alt+1 ctrl+o '{word} enter"));
-            let discards = b.effects.iter().any(|effect| matches!(effect, Effect::Withdraw { .. }));
+            let discards = !b.requested::<requests::Withdraw>().is_empty();
             let removes = discards || sent(&mut b).iter().any(Body::is_change);
             // `k` selects another message, as the arrow does.
             let is_meant = matches!(word.rsplit('k').next(), Some("d" | "x"));
@@ -118,7 +118,7 @@ fn the_target_of_a_command_is_fixed_and_shown_while_it_is_typed() {
     b.keys("/open");
     b.say(1, BOB, 4, &["https://b.example"]);
     b.keys("enter");
-    assert!(b.effects.contains(&Effect::OpenLink("https://a.example".into())));
+    b.assert_requested(&requests::OpenLink("https://a.example".into()));
 }
 
 #[test]
@@ -237,8 +237,9 @@ fn commands_name_a_message_by_its_number() {
 #[test]
 fn a_withdrawn_answer_and_a_saved_draft_still_answer() {
     let mut b = bench();
-    let edit = b.model.chats.open_key().map(|chat| (chat, Body::reply("grate", id(1))));
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(1)], had_failed: false, late: 0, edit });
+    b.queue(1, 1, "grate");
+    b.keys("/edit enter");
+    b.withdrawn(&[1], 0, Some(Body::reply("grate", id(1))));
     assert_eq!(b.text(), "grate");
     let memory = b.model.memory();
     let mut b = Bench::cold(100, 24);
@@ -259,9 +260,9 @@ fn a_text_that_comes_back_never_becomes_part_of_an_edit() {
     assert_eq!(b.text(), "thakns");
     b.keys("! enter");
     assert_eq!((sent(&mut b), b.text()), (vec![Body::edit("thakns!", id(2))], "lost?"));
-    b.keys("ctrl+u ctrl+o e");
-    let edit = Some((chat, Body::text("it waited")));
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(1)], had_failed: false, late: 0, edit });
+    b.queue(1, 1, "it waited");
+    b.keys("ctrl+u /edit enter ctrl+o up e");
+    b.withdrawn(&[1], 0, Some(Body::text("it waited")));
     b.keys("enter");
     assert_eq!(sent(&mut b), [Body::text("it waited")]);
 }

@@ -2,7 +2,7 @@
 
 use super::files::{id, with};
 use super::*;
-use crate::chat::effect::{FileEffect, SearchEffect};
+use crate::chat::effect::FileEffect;
 use crate::chat::model::pager::Pager;
 use crate::chat::model::viewer::Viewed;
 use crate::chat::msg::FileMsg;
@@ -66,11 +66,7 @@ fn without_a_server_the_loaded_messages_are_exported_but_no_deleted_text() {
     b.post(1, BOB, 3, changes.concat());
     b.tell(ClientEvent::Connection(Connection::Discovering));
     b.keys("/export_a.md enter");
-    let text = b.effects.iter().find_map(|effect| match effect {
-        Effect::Search(SearchEffect::ExportLoaded { text, .. }) => Some(text),
-        _ => None,
-    });
-    let text = text.unwrap();
+    let text = b.requested::<requests::ExportLoaded>().remove(0).text;
     assert!(text.contains("No server answered") && text.contains("**bob**: db1 is down"), "{text}");
     assert!(text.contains("(deleted)") && !text.contains("secret"), "{text}");
 }

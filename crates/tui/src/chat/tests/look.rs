@@ -239,10 +239,8 @@ fn a_long_link_runs_from_edge_to_edge_and_a_click_opens_all_of_it() {
             b.effects.clear();
             let at = position(&b, text);
             mouse(&mut b, MouseEventKind::Down(MouseButton::Left), at);
-            let opened = b.effects.iter().find_map(|effect| match effect {
-                Effect::OpenLink(link) => Some(link.as_str()),
-                _ => None,
-            });
+            let opened = b.effects.iter().find_map(as_request::<requests::OpenLink>);
+            let opened = opened.map(|it| it.0.as_str());
             assert_eq!(opened, opens, "{text}");
             b.keys("esc");
         }

@@ -26,11 +26,9 @@ fn in_room() -> Bench {
 
 /// The notices after the servers have answered that each room has this member.
 fn notices(b: &mut Bench, member: &Member) -> String {
-    for effect in std::mem::take(&mut b.effects) {
-        if let Effect::FindMembers(query) = effect {
-            let result = Ok(query.rooms.iter().map(|room| (*room, member.clone())).collect());
-            b.msg(Msg::FoundMembers { query, result });
-        }
+    for request in b.take_requested::<requests::FindMembers>() {
+        let found = Ok(request.rooms.iter().map(|room| (*room, member.clone())).collect());
+        b.answer_to(&request, (request.names.clone(), found));
     }
     let all = b.model.chats.iter().flat_map(|chat| chat.notices.iter());
     all.flat_map(|notice| notice.parts.clone()).collect()

@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::chat::effect::DisplayChange;
+use crate::chat::effects::requests::LinkTarget;
 use crate::chat::model::At;
-use crate::chat::msg::LinkTarget;
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use rustchat_chat::text::message_link::MessageLink;
 
@@ -20,12 +20,12 @@ fn following(seq: u64) -> Bench {
     b.post(2, BOB, 900, vec![Body::text("the runbook")]);
     b.say(1, BOB, 1, &[&format!("see {}.", link(seq).url(Some(PAGE)))]);
     b.keys("/switch_bob enter ctrl+o o");
-    assert!(!b.effects.iter().any(|effect| matches!(effect, Effect::OpenLink(_))));
+    assert!(b.requested::<requests::OpenLink>().is_empty());
     b
 }
 
 fn answer(b: &mut Bench, target: LinkTarget) {
-    b.msg(Msg::LinkFollowed { message: link(7).message, result: Ok(target) });
+    b.answer::<requests::FollowLink>(Ok(target));
 }
 
 fn found(is_deleted: bool) -> LinkTarget {
@@ -41,9 +41,9 @@ fn a_loaded_message_is_selected_at_once_and_gives_the_same_link() {
             At::Committed(Seq(900))
         );
         b.keys(&format!("esc ctrl+o {keys}"));
-        assert!(b.effects.contains(&Effect::MakeLink(link(900))), "{keys}: {}", b.screen());
+        b.assert_requested(&requests::WebUrl);
         for page in [Some(PAGE), None] {
-            b.msg(Msg::LinkMade { link: link(900), page: page.map(str::to_owned) });
+            b.answer::<requests::WebUrl>(page.map(str::to_owned));
             assert!(b.effects.contains(&Effect::Display(DisplayChange::Copy(link(900).url(page)))));
             assert_eq!(b.flash().contains("only within rustchat"), page.is_none());
         }
@@ -55,10 +55,7 @@ fn the_answer_opens_the_room_unless_the_user_has_begun_to_type() {
     let kind = MouseEventKind::Up(MouseButton::Left);
     for (keys, title) in [("", "#ops"), ("secret", "bob")] {
         let mut b = following(7);
-        assert!(
-            b.effects
-                .contains(&Effect::FollowLink { link: link(7), others: vec![conversation(1)] })
-        );
+        b.assert_requested(&requests::FollowLink { link: link(7), others: vec![conversation(1)] });
         b.msg(Msg::Mouse(MouseEvent { kind, column: 40, row: 9, modifiers: KeyModifiers::NONE }));
         b.keys(keys);
         answer(&mut b, found(false));

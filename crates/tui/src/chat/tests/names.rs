@@ -2,7 +2,7 @@
 
 use super::{ALICE, BOB, Bench, conversation, member, user};
 use crate::chat::effect::Effect;
-use crate::chat::msg::Msg;
+use crate::chat::effects::requests;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::rows::{Kind, RoomRole};
 use rustchat_client_core::{ClientEvent, FoundUser, Recipient};
@@ -59,9 +59,8 @@ fn a_user_without_a_conversation_is_looked_up_each_time() {
     let mut b = Bench::new(80, 24, 0);
     for number in [CAROL, 4] {
         b.keys("/msg_oncall enter");
-        let chat = b.model.chats.open_key().unwrap();
         let found = FoundUser { user: user(number), name: "oncall".to_owned(), conversation: None };
-        b.msg(Msg::Found { chat, result: Ok(found) });
+        b.answer::<requests::Lookup>(Ok(found));
         assert_eq!(b.model.chats.current().unwrap().peer, Some(user(number)));
     }
 }

@@ -1,13 +1,12 @@
 //! States in which more than one overlay is open.
 
 use super::*;
-use crate::chat::effect::RoomsFor;
+use crate::chat::model::overlay::{Confirmation, Overlay};
 
 /// Answers the completion of the room's name in the input.
 fn offer_rooms(b: &mut Bench) {
-    let purpose = RoomsFor::Completion(b.text().to_owned());
     let result = Ok(vec![room(5, "oak", &[], 1, 1), room(6, "ops", &[], 1, 1)]);
-    b.msg(Msg::Rooms { search: "o".into(), purpose, result });
+    b.answer_to(&requests::Rooms("o".into()), result);
 }
 
 #[test]
@@ -38,9 +37,10 @@ fn late_completions_wait_behind_the_help_or_a_list() {
 #[test]
 fn late_completions_leave_a_question_open() {
     let mut b = Bench::new(80, 24, 0);
-    b.keys("ctrl+n _/join_#o tab enter");
+    b.keys("ctrl+n /join_#o tab");
+    let question = Confirmation::Command("/join #o".to_owned());
+    b.model.overlays.open(Overlay::Confirmation(question.clone()));
     offer_rooms(&mut b);
     assert_eq!(words(&b), ["#oak", "#ops"]);
-    b.keys("enter");
-    assert_eq!(b.sent(), [" /join #o"]);
+    assert_eq!(b.model.overlays.confirmation(), Some(&question));
 }

@@ -55,19 +55,18 @@ impl Stored {
     /// Answers requests until there are no more, and calls `then` after each answer.
     fn serve_with(&self, b: &mut Bench, mut then: impl FnMut(&mut Bench)) {
         for _ in 0..20 {
-            let answers = b.effects.drain(..).filter_map(|effect| match effect {
-                Effect::History { chat, from: Seq(from), to: Seq(to), .. } => {
-                    Some(Msg::Page { chat, result: Ok(self.page(from, to)) })
+            let answers = b.effects.drain(..).filter_map(|effect| {
+                let Effect::Request(request) = effect else { return None };
+                if let Some(requests::History { from, to, .. }) = request.get() {
+                    return request.answer::<requests::History>(Ok(self.page(from.0, to.0)));
                 }
-                Effect::Quote { chat, message, .. } => {
-                    let page = Some(self.page(message.number, message.number));
-                    let missing = ClientError::Refused(Refusal::NoSuchMessage);
-                    let result = page.filter(|page| !page.is_empty()).ok_or(missing);
-                    Some(Msg::Quote { chat, message, result })
-                }
-                _ => None,
+                let number = request.get::<requests::Quote>()?.message.number;
+                let page = Some(self.page(number, number)).filter(|page| !page.is_empty());
+                request.answer::<requests::Quote>(
+                    page.ok_or(ClientError::Refused(Refusal::NoSuchMessage)),
+                )
             });
-            let answers: Vec<Msg> = answers.collect();
+            let answers: Vec<Msg> = answers.map(Msg::Answer).collect();
             if answers.is_empty() {
                 return;
             }

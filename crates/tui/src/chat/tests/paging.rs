@@ -3,7 +3,6 @@
 use super::attention::notifications;
 use super::urgent::{OPS, answer, attribute, bench, report, shows, urgent};
 use super::*;
-use crate::chat::effect::TeamsEffect;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::messages::Metadata;
 use rustchat_chat::push::{Cause, Unreached};
@@ -187,10 +186,9 @@ fn a_team_is_replaced_shown_and_completed() {
     let mut b = in_ops();
     b.keys("/team_@OnCall_bob,carol enter");
     let members = vec!["bob".to_owned(), "carol".to_owned()];
-    let request = TeamsEffect::Replace { team: "oncall".to_owned(), members: members.clone() };
-    assert!(b.effects.contains(&Effect::Teams(request.clone())), "{:?}", b.effects);
+    let request = requests::ReplaceTeam { team: "oncall".to_owned(), members: members.clone() };
     let team = TeamInfo { name: "oncall".to_owned(), members, may_manage: true };
-    b.msg(Msg::Teams { request, result: Ok(vec![team]) });
+    b.answer_to(&request, Ok(vec![team]));
     shows(&b, "@oncall: bob, carol");
     b.keys("@onc tab");
     assert_eq!(b.text(), "@oncall ");

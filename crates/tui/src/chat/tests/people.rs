@@ -32,11 +32,7 @@ fn is_online(b: &mut Bench, number: u64) {
 }
 
 fn attributes(b: &mut Bench) -> Vec<Attribute> {
-    let set = b.effects.drain(..).filter_map(|effect| match effect {
-        Effect::SetAttribute { attribute, .. } => Some(attribute),
-        _ => None,
-    });
-    set.collect()
+    b.take_requested::<requests::SetAttribute>().into_iter().map(|set| set.0).collect()
 }
 
 #[test]

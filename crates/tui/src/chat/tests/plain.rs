@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::chat::effect::DisplayChange;
-use crate::chat::msg::SearchMsg;
 use crate::chat::plain::lines::Typed;
 use crate::chat::plain::printer::Printer;
 use rustchat_client_core::{Presence, Saved, SearchPart};
@@ -231,8 +230,8 @@ fn rooms_that_clusters_share_are_used_in_lines() {
     output.line("/switch dev");
     for name in ["bob@west", "*@west"] {
         output.line(&format!("/invite {name}"));
-        let expected = Effect::Invite { room: conversation(8), names: vec![name.into()] };
-        assert!(output.bench.effects.contains(&expected), "{:?}", output.bench.effects);
+        let expected = requests::Invite { room: conversation(8), names: vec![name.into()] };
+        output.bench.assert_requested(&expected);
     }
 }
 
@@ -270,9 +269,8 @@ fn commands_copy_and_inspect_a_message_by_its_number() {
     assert_eq!(details[0], "bob: see https://example.org/a");
     assert!(details[1].starts_with("bob/1, 23 Nov 2026 14:02:01, read, ID "), "{details:?}");
     assert_eq!(details[2..], ["asking the servers …"]);
-    let chat = output.bench.model.chats.open_key().unwrap();
     let saved = Saved { on: vec![NodeId(1), NodeId(3)], servers: 3, ..Saved::default() };
-    output.bench.msg(Msg::Inspected { chat, seq: Seq(1), saved });
+    output.bench.answer::<requests::Inspect>(saved);
     assert_eq!(output.lines(), ["on n1 n3 of 3 servers"]);
     assert_eq!(output.lines(), [""; 0]);
     assert_eq!(output.line("/go 2"), ["bob: last"]);
@@ -342,7 +340,7 @@ fn a_search_and_who_is_online_are_lines_too() {
     let mut output = PlainOutput::new(0);
     assert_eq!(output.line("/search")[0], "/search WORDS: the words are missing");
     assert_eq!(output.line("/search disk"), [""; 0]);
-    let found = |part| Msg::Search(SearchMsg::Part { number: 1, part: Ok(part) });
+    let found = |part| Msg::SearchPart { number: 1, part: Ok(part) };
     let runs = vec![run(1, BOB, 5, &["Disk?"])];
     output.bench.msg(found(SearchPart::Found { runs, back_to_ms: 0, searched: 9 }));
     assert_eq!(output.lines(), ["23 Nov 2026 14:02, bob, /go bob/5: Disk?"]);

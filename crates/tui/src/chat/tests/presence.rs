@@ -76,7 +76,7 @@ fn larger_rooms_have_a_number_and_marks_on_request() {
     assert!(has(&b, "31 of 50 online"), "{}", b.screen());
     b.keys("/who enter");
     let members = (1..=50).map(|who| member(who, RoomRole::Member)).collect();
-    b.msg(Msg::Members { room: conversation(OPS), result: Ok(members) });
+    b.answer::<requests::Members>(Ok(members));
     assert!(has(&b, "bob      ● member") && has(&b, "carol    ○ member"), "{}", b.screen());
     b.keys("esc");
     assert!(has(&b, "│ dave") && !has(&b, "│ dave ○"), "{}", b.screen());

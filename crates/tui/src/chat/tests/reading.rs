@@ -37,11 +37,7 @@ fn copied(b: &mut Bench) -> Vec<String> {
 }
 
 fn opened(b: &Bench) -> Vec<&str> {
-    let opened = b.effects.iter().filter_map(|effect| match effect {
-        Effect::OpenLink(link) => Some(link.as_str()),
-        _ => None,
-    });
-    opened.collect()
+    b.effects.iter().filter_map(as_request::<requests::OpenLink>).map(|it| it.0.as_str()).collect()
 }
 
 /// The line below the messages.
@@ -207,9 +203,8 @@ fn the_state_is_shown_in_words() {
     assert_eq!(state(&b), "alice 14:02: waits on this machine");
     b.refuse(1, Refusal::NotMember);
     b.keys("R esc ctrl+o x enter");
-    assert!(b.effects.contains(&Effect::Retry(vec![LocalId(1)])), "{:?}", b.effects);
-    let withdrawn = Effect::Withdraw { ids: vec![LocalId(1)], edit: None };
-    assert!(b.effects.contains(&withdrawn), "{:?}", b.effects);
+    b.assert_requested(&requests::Retry(vec![LocalId(1)]));
+    b.assert_requested(&requests::Withdraw(vec![LocalId(1)]));
     b.queue(1, 1, "up");
     b.commit(1, 1, 1);
     b.keys("ctrl+o");
@@ -226,10 +221,9 @@ fn the_state_is_shown_in_words() {
 fn only_known_details_are_shown() {
     let mut b = reader(120, 40);
     b.say(1, BOB, 1, &["one", "two"]);
-    b.keys("ctrl+o i");
-    let chat = b.model.chats.open_key().unwrap();
-    let conversation = conversation(1);
-    assert!(b.effects.contains(&Effect::Inspect { chat, conversation, seq: Seq(2) }));
+    b.keys("ctrl+o up i esc ctrl+o i");
+    let inspect = |seq| requests::Inspect { conversation: conversation(1), seq: Seq(seq) };
+    b.assert_requested(&inspect(2));
     let id = run(1, BOB, 1, &["one", "two"]).id(1);
     let joined = |b: &Bench| b.screen().replace(['\n', '│'], " ");
     let squeezed = |text: String| text.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -241,9 +235,9 @@ fn only_known_details_are_shown() {
         servers: 3,
         ..Saved::default()
     };
-    b.msg(Msg::Inspected { chat, seq: Seq(1), saved: Saved::default() });
+    b.answer_to(&inspect(1), Saved::default());
     assert!(b.screen().contains("asking the servers"), "an answer for another message");
-    b.msg(Msg::Inspected { chat, seq: Seq(2), saved });
+    b.answer_to(&inspect(2), saved);
     assert!(b.screen().contains("~ log index 48 · on n1 n3 of 3 servers"), "{}", b.screen());
     b.keys("k");
     assert!(!b.screen().contains("log index"), "{}", b.screen());
@@ -253,15 +247,12 @@ fn only_known_details_are_shown() {
 fn going_to_a_message_loads_what_surrounds_it() {
     let mut b = Bench::new(80, 24, 1_000_000);
     let serve = |b: &mut Bench, asked: &mut Vec<(u64, u64)>| loop {
-        let page = b.effects.drain(..).find_map(|effect| match effect {
-            Effect::History { chat, from, to, .. } => Some((chat, from.0, to.0)),
-            _ => None,
-        });
-        let Some((chat, from, to)) = page else { return };
+        let Some(page) = b.take_requested::<requests::History>().pop() else { return };
+        let (from, to) = (page.from.0, page.to.0);
         asked.push((from, to));
         let texts: Vec<String> = (from..=to).map(|n| format!("message {n}.")).collect();
         let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
-        b.msg(Msg::Page { chat, result: Ok(vec![run(1, BOB, from, &texts)]) });
+        b.answer::<requests::History>(Ok(vec![run(1, BOB, from, &texts)]));
     };
     let mut asked = Vec::new();
     b.keys("/go_bob/500000 enter");

@@ -1,7 +1,8 @@
 //! Rooms: the list, counts, notes, members, commands and invitations.
 
 use super::*;
-use crate::chat::effect::{DisplayChange, RoleChange, RoomOrder, RoomsFor};
+use crate::chat::effect::DisplayChange;
+use crate::chat::effects::requests::{RoleChange, RoomOrder};
 use crate::chat::model::Chat;
 use crate::theme::Role;
 use rustchat_chat::command::{RoomAction, RoomSetting};
@@ -76,11 +77,10 @@ fn busy(columns: u16, rows: u16) -> Bench {
     b.ready(2);
     b.post(OPS, 3, 6, texts(&["it is back"]));
     b.keys("/switch_#ops enter");
-    let open = b.model.chats.open_key().unwrap();
     let sender_name = String::from("bob");
     let bodies = vec![Note::Created.body(), Body::text("hello")];
     let page = Run { sender_name, bodies, ..run(OPS, BOB, 1, &[]) };
-    b.msg(Msg::Page { chat: open, result: Ok(vec![page]) });
+    b.answer::<requests::History>(Ok(vec![page]));
     b.queue(OPS, 1, "thanks");
     b.commit(OPS, 1, 7);
     b.mark(OPS, BOB, 7, 7);
@@ -264,15 +264,14 @@ fn scrolling_over_notes_comes_back_to_the_same_rows() {
 /// Answers requests for history, as a server does for a member who sees messages from 301 on.
 fn serve(b: &mut Bench) -> Vec<(u64, u64)> {
     let mut asked = Vec::new();
-    while let Some(Effect::History { chat, from: Seq(from), to: Seq(to), .. }) =
-        b.effects.iter().find(|effect| matches!(effect, Effect::History { .. })).cloned()
+    while let Some(requests::History { from: Seq(from), to: Seq(to), .. }) =
+        b.take_requested().pop()
     {
-        b.effects.clear();
         asked.push((from, to));
         let first = from.max(301);
         let bodies = (first..=to).map(|n| Body::text(format!("message {n}."))).collect();
         let page = Run { sender_name: "bob".into(), bodies, ..run(OPS, BOB, first, &[]) };
-        b.msg(Msg::Page { chat, result: Ok(vec![page]) });
+        b.answer::<requests::History>(Ok(vec![page]));
     }
     asked
 }
@@ -321,7 +320,7 @@ fn in_a_large_room_a_message_is_only_committed() {
         let screen = b.screen();
         assert!(screen.lines().any(|row| row.ends_with(words)), "{members}: {screen}");
         // The members of the larger one are requested, since they did not come with it.
-        let asked = b.effects.contains(&Effect::Members { room: conversation(OPS) });
+        let asked = b.requested().contains(&requests::Members(conversation(OPS)));
         assert_eq!(asked, members > 20);
     }
 }
@@ -409,10 +408,8 @@ fn each_room_command_requests_its_change() {
         b.keys(typed);
         b.keys("enter");
         let room = conversation(OPS);
-        let command = command.to_owned();
-        let expected = Effect::ChangeRoom { room, order: expected, command: command.clone() };
-        assert!(b.effects.contains(&expected), "{typed}: {:?}, {}", b.effects, b.flash());
-        b.msg(Msg::RoomChanged { command: command.clone(), result: Err("not now".into()) });
+        b.assert_requested(&requests::ChangeRoom { room, order: expected });
+        b.answer::<requests::ChangeRoom>(Err("not now".into()));
         assert_eq!(b.flash(), format!("{command}: not now"));
     }
 }
@@ -423,9 +420,9 @@ fn each_invitation_has_its_own_outcome() {
     b.keys("/invite_Carol,_@dve_*@East,carol enter");
     let room = conversation(OPS);
     let names = ["carol", "dve", "*@east"].map(str::to_owned);
-    assert!(b.effects.contains(&Effect::Invite { room, names: names.to_vec() }), "{:?}", b.effects);
+    b.assert_requested(&requests::Invite { room, names: names.to_vec() });
     let results = [Ok(()), Err("no such user".to_owned()), Ok(())];
-    b.msg(Msg::Invited { outcomes: names.into_iter().zip(results).collect() });
+    b.answer::<requests::Invite>(names.into_iter().zip(results).collect());
     assert_eq!(b.flash(), "dve is not invited: no such user. Invited carol, *@east");
     assert_eq!(b.text(), "");
 }
@@ -485,7 +482,7 @@ fn a_private_room_is_left_only_after_a_second_enter() {
         info.switches.set(Switch::Private, true)
     });
     assert!(b.screen().lines().next().unwrap().ends_with("private, 2 members"), "{}", b.screen());
-    let ordered = |b: &Bench| b.effects.iter().any(|e| matches!(e, Effect::ChangeRoom { .. }));
+    let ordered = |b: &Bench| !b.requested::<requests::ChangeRoom>().is_empty();
     b.keys("/leave enter");
     assert!(b.flash().ends_with("Enter again leaves") && !ordered(&b), "{}", b.flash());
     b.keys("enter");
@@ -497,21 +494,19 @@ fn a_room_is_joined_by_name_and_what_is_typed_next_belongs_there() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("/join_Ops enter hello enter");
     let open = b.model.chats.open_key().unwrap();
-    assert!(b.effects.contains(&Effect::Join { chat: open, name: "#ops".into() }));
+    b.assert_requested(&requests::Join("#ops".into()));
     let to = Recipient::Named("#ops".into());
     let written = Effect::Write { chat: open, to, bodies: vec![Body::text("hello")] };
     assert!(b.effects.contains(&written), "{:?}", b.effects);
     b.keys("dr");
     describe(&mut b, room(OPS, "ops", &[BOB, ALICE], 1, 1), |_| {});
-    b.msg(Msg::Joined { chat: open, result: Ok(conversation(OPS)) });
+    b.answer::<requests::Join>(Ok(conversation(OPS)));
     b.keys("aft");
     assert_eq!((titles(&b), b.text()), (vec!["#ops", "bob"], "draft"));
     // Offline, the next connection joins.
     b.tell(ClientEvent::Connection(Connection::Discovering));
     b.keys("ctrl+u /join_news enter");
-    let asked = |b: &Bench| {
-        b.effects.iter().any(|e| matches!(e, Effect::Join { name, .. } if name == "#news"))
-    };
+    let asked = |b: &Bench| b.requested().contains(&requests::Join("#news".into()));
     assert!(!asked(&b));
     b.ready(3);
     assert!(asked(&b));
@@ -527,8 +522,12 @@ fn a_room_that_does_not_exist_brings_the_command_back() {
         let mut b = Bench::new(80, 24, 0);
         b.keys(typed);
         b.keys("enter");
-        let chat = b.model.chats.open_key().unwrap();
-        b.msg(Msg::Joined { chat, result: Err(ClientError::Refused(refusal)) });
+        let error = ClientError::Refused(refusal);
+        if typed.starts_with("/create") {
+            b.answer::<requests::Create>(Err(error));
+        } else {
+            b.answer::<requests::Join>(Err(error));
+        }
         assert!(b.flash().starts_with(says), "{}", b.flash());
         assert_eq!(b.text(), "/join #oops");
         b.keys("ctrl+u /switch_bob enter");
@@ -549,8 +548,7 @@ fn an_invitation_is_accepted_with_enter() {
     b.keys("hi enter");
     assert_eq!((b.flash(), b.text()), ("You are only invited to #lounge: /join accepts", "hi"));
     b.keys("ctrl+u enter");
-    let chat = b.model.chats.open_key().unwrap();
-    assert!(b.effects.contains(&Effect::Join { chat, name: "#lounge".into() }));
+    b.assert_requested(&requests::Join("#lounge".into()));
     describe(&mut b, room(4, "lounge", &[BOB, ALICE], 10, 10), |info| info.visible_from = Seq(10));
     b.post(4, ALICE, 10, vec![Note::Joined.body()]);
     assert!(b.screen().contains("* alice joined"), "{}", b.screen());
@@ -595,22 +593,19 @@ fn rooms_are_chosen_from_a_list() {
         b.msg(Msg::Resize(columns, lines));
         b.keys("f2");
         assert!(b.screen().contains("Loading …"), "{}", b.screen());
-        let purpose = RoomsFor::List;
-        let asked = Effect::Rooms { search: String::new(), purpose: purpose.clone() };
-        assert!(b.effects.contains(&asked));
+        b.assert_requested(&requests::Rooms(String::new()));
         let mut news = room(5, "news", &[], 1, 1);
         let info = news.room.as_mut().unwrap();
         info.role = RoomRole::None;
         info.members = 120;
         info.topic = "what is new".into();
         let rooms = vec![news, room(OPS, "ops", &[BOB, ALICE], 1, 1)];
-        b.msg(Msg::Rooms { search: String::new(), purpose, result: Ok(rooms) });
+        b.answer::<requests::Rooms>(Ok(rooms));
         let screen = b.screen();
         assert!(screen.contains("> #news   120 members · what is new"), "{screen}");
         assert!(screen.contains("  #ops    2 members · joined"), "{screen}");
         b.keys("down down up enter");
-        let chat = b.model.chats.open_key().unwrap();
-        assert!(b.effects.contains(&Effect::Join { chat, name: "#news".into() }), "{screen}");
+        b.assert_requested(&requests::Join("#news".into()));
         assert!(b.model.overlays.list().is_none());
         b.keys("f2 x");
         assert!(b.screen().contains("rooms: x") && b.text().is_empty());
@@ -623,10 +618,10 @@ fn members_are_listed_with_what_they_have_read() {
     b.queue(OPS, 1, "look");
     b.commit(OPS, 1, 1);
     b.keys("/who enter");
-    assert!(b.effects.contains(&Effect::Members { room: conversation(OPS) }));
+    b.assert_requested(&requests::Members(conversation(OPS)));
     let read = Member { read: Seq(1), delivered: Seq(1), ..member(3, RoomRole::Member) };
     let members = vec![member(ALICE, RoomRole::Member), member(BOB, RoomRole::Owner), read];
-    b.msg(Msg::Members { room: conversation(OPS), result: Ok(members) });
+    b.answer::<requests::Members>(Ok(members));
     let screen = b.screen();
     assert!(screen.contains("> bob     owner\n"), "{screen}");
     assert!(screen.contains("  carol   member · has read your last message"), "{screen}");
@@ -651,16 +646,14 @@ fn tab_completes_rooms_members_and_words() {
     assert_eq!(words(&b), ["all", "mentions", "none"]);
     // A room that the user is not in.
     b.keys("ctrl+u /join_#ne tab");
-    let purpose = RoomsFor::Completion("/join #ne".into());
-    assert!(b.effects.contains(&Effect::Rooms { search: "ne".into(), purpose: purpose.clone() }));
-    let answer = |purpose: &RoomsFor| {
+    let answer = |b: &mut Bench| {
         let rooms = vec![room(5, "news", &[], 1, 1), room(6, "new-york-news", &[], 1, 1)];
-        Msg::Rooms { search: "ne".into(), purpose: purpose.clone(), result: Ok(rooms) }
+        b.answer_to(&requests::Rooms("ne".into()), Ok(rooms));
     };
-    b.msg(answer(&purpose));
+    answer(&mut b);
     assert_eq!(b.text(), "/join #new");
     b.keys("s");
-    b.msg(answer(&purpose));
+    answer(&mut b);
     assert_eq!(b.text(), "/join #news", "an old answer changes nothing");
 }
 
@@ -669,15 +662,13 @@ fn a_new_user_is_offered_the_public_rooms() {
     for (columns, lines) in [(80, 24), (120, 40)] {
         let mut b = Bench::cold(columns, lines);
         b.ready(2);
-        let purpose = RoomsFor::Welcome;
-        let asked = Effect::Rooms { search: String::new(), purpose: purpose.clone() };
-        assert!(b.effects.contains(&asked), "{:?}", b.effects);
+        b.assert_requested(&requests::Rooms(String::new()));
         let mut general = room(5, "general", &[], 1, 1);
         let info = general.room.as_mut().unwrap();
         info.role = RoomRole::None;
         info.members = 12;
         info.topic = "everything".into();
-        b.msg(Msg::Rooms { search: String::new(), purpose, result: Ok(vec![general]) });
+        b.answer::<requests::Rooms>(Ok(vec![general]));
         let screen = b.screen();
         assert!(screen.contains("These rooms are open to you. F2 chooses one:"), "{screen}");
         assert!(screen.contains("  #general  12 members · everything"), "{screen}");

@@ -76,7 +76,7 @@ fn somebody_new_can_be_written_to_at_once() {
         }
         b.keys("/msg_@Carol_hi_there enter");
         assert_eq!(title(&b), "carol");
-        let asked = |b: &Bench| b.effects.iter().any(|e| matches!(e, Effect::Lookup { .. }));
+        let asked = |b: &Bench| !b.requested::<requests::Lookup>().is_empty();
         assert_eq!(asked(&b), online);
         assert_eq!(written(&mut b), [(named("carol"), "hi there".to_owned())]);
         b.write(named("carol"), 1, "hi there");
@@ -124,10 +124,9 @@ fn an_unknown_name_returns_the_text_to_the_input() {
     b.write(named("carrol"), 1, "hi");
     b.refuse(1, Refusal::NoSuchUser);
     assert_eq!((b.flash(), b.text()), ("No user carrol", "/msg carrol hi"));
-    let withdrawn = Effect::Withdraw { ids: vec![LocalId(1)], edit: None };
-    assert!(b.effects.contains(&withdrawn), "{:?}", b.effects);
+    b.assert_requested(&requests::Withdraw(vec![LocalId(1)]));
     b.waiting.clear();
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(1)], had_failed: false, late: 0, edit: None });
+    b.withdrawn(&[1], 0, None);
     assert_eq!(b.flash(), "No user carrol");
     b.keys("ctrl+u no enter");
     assert_eq!(b.sent(), Vec::<String>::new());
@@ -139,7 +138,6 @@ fn an_unknown_name_returns_the_text_to_the_input() {
 fn no_answer_moves_what_is_being_typed() {
     let mut b = Bench::new(80, 24, 0);
     b.keys("ctrl+n /msg_carol enter for_carol");
-    let chat = b.model.chats.open_key().unwrap();
     b.keys("alt+1 for_bob");
     let found = |number, name: &str| {
         Ok(rustchat_client_core::FoundUser {
@@ -148,16 +146,15 @@ fn no_answer_moves_what_is_being_typed() {
             conversation: None,
         })
     };
-    b.msg(Msg::Found { chat, result: found(3, "carol") });
+    b.answer::<requests::Lookup>(found(3, "carol"));
     b.say(1, BOB, 1, &["news"]);
     assert_eq!((title(&b), b.text()), ("bob", "for bob"));
     b.keys("alt+2");
     assert_eq!((title(&b), b.text()), ("carol", "for carol"));
     // A conversation with the same user arrives before the answer.
     b.keys("ctrl+u /msg_dave enter for_dave");
-    let chat = b.model.chats.open_key().unwrap();
     b.talk(5, &[ALICE, 4], 0, 0);
-    b.msg(Msg::Found { chat, result: found(4, "dave") });
+    b.answer::<requests::Lookup>(found(4, "dave"));
     assert_eq!((title(&b), b.text()), ("dave", "for dave"));
     assert_eq!(b.model.chats.len(), 3);
 }
@@ -195,25 +192,17 @@ fn a_waiting_message_can_be_taken_back() {
     for (number, text) in [(1, "one"), (2, "two"), (3, "three")] {
         b.queue(1, number, text);
     }
-    let withdrawn = |b: &mut Bench| {
-        let found = b.effects.iter().find_map(|effect| match effect {
-            Effect::Withdraw { ids, edit } => Some((ids.clone(), *edit)),
-            _ => None,
-        });
-        b.effects.clear();
-        found.expect("something is taken back")
-    };
+    let withdrawn = |b: &mut Bench| b.take_requested::<requests::Withdraw>().remove(0).0;
     b.keys("/edit enter");
-    assert_eq!(withdrawn(&mut b), (vec![LocalId(3)], b.model.chats.open_key()));
+    assert_eq!(withdrawn(&mut b), [LocalId(3)]);
     b.waiting.pop();
-    let edit = b.model.chats.open_key().map(|chat| (chat, Body::text("three")));
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(3)], had_failed: false, late: 0, edit });
+    b.withdrawn(&[3], 0, Some(Body::text("three")));
     assert_eq!((b.text(), b.model.chats.unsent().waiting), ("three", 2));
     b.keys("ctrl+u /discard enter");
-    assert_eq!(withdrawn(&mut b), (vec![LocalId(2)], None));
+    assert_eq!(withdrawn(&mut b), [LocalId(2)]);
     b.keys("/discard_all enter");
-    assert_eq!(withdrawn(&mut b).0, [LocalId(1), LocalId(2)]);
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(2)], had_failed: false, late: 1, edit: None });
+    assert_eq!(withdrawn(&mut b), [LocalId(1), LocalId(2)]);
+    b.withdrawn(&[2], 1, None);
     assert_eq!(b.flash(), "1 message removed; 1 message may have arrived");
 }
 
@@ -349,10 +338,10 @@ fn a_failed_message_can_be_sent_again_or_dropped() {
     assert_eq!(b.model.chats.unsent(), UnsentCounts { waiting: 1, failed: 2 });
     b.keys("/retry enter /discard enter");
     let failed = vec![LocalId(1), LocalId(2)];
-    assert!(b.effects.contains(&Effect::Retry(failed.clone())), "{:?}", b.effects);
-    let withdrawn = Effect::Withdraw { ids: failed.clone(), edit: None };
-    assert!(b.effects.contains(&withdrawn), "{:?}", b.effects);
-    b.msg(Msg::Withdrawn { taken: failed, had_failed: true, late: 0, edit: None });
+    b.assert_requested(&requests::Retry(failed.clone()));
+    b.assert_requested(&requests::Withdraw(failed.clone()));
+    let withdrawn = requests::Withdrawn { taken: failed, had_failed: true, late: 0, last: None };
+    b.answer::<requests::Withdraw>(Ok(withdrawn));
     assert_eq!(b.flash(), "2 failed messages removed");
 }
 

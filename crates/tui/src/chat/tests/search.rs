@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::chat::effect::SearchEffect;
-use crate::chat::msg::SearchMsg;
 use crate::chat::settings::Clock;
 use rustchat_client_core::export::ExportRequest;
 use rustchat_client_core::export::transcript::ExportFormat;
@@ -22,7 +21,7 @@ fn asked(b: &Bench) -> Option<(u32, Vec<String>)> {
 
 fn answer(b: &mut Bench, part: SearchPart) {
     let (number, _) = asked(b).unwrap();
-    b.msg(Msg::Search(SearchMsg::Part { number, part: Ok(part) }));
+    b.msg(Msg::SearchPart { number, part: Ok(part) });
 }
 
 fn found(b: &mut Bench, runs: Vec<Run>) {
@@ -99,14 +98,17 @@ fn enter_opens_the_message_with_those_around_it() {
     b.keys("alt+2 a_draft ctrl+s disk enter");
     found(&mut b, vec![run(1, BOB, 200, &["disk 200"])]);
     b.keys("enter");
-    let chat = b.model.chats.open_key().unwrap();
     let id = conversation(1);
     let current = false;
-    let page = Effect::History { chat, conversation: id, from: Seq(150), to: Seq(249), current };
-    assert!(b.effects.contains(&page), "{:?}", b.effects);
+    b.assert_requested(&requests::History {
+        conversation: id,
+        from: Seq(150),
+        to: Seq(249),
+        current,
+    });
     let texts: Vec<String> = (150..=249).map(|seq| format!("disk {seq}")).collect();
     let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
-    b.msg(Msg::Page { chat, result: Ok(vec![run(1, BOB, 150, &texts)]) });
+    b.answer::<requests::History>(Ok(vec![run(1, BOB, 150, &texts)]));
     let rows = right(&b);
     assert!(rows[2].ends_with("disk 194") && rows[8].ends_with("disk 200"), "{}", b.screen());
     b.keys("ctrl+s");
@@ -127,7 +129,7 @@ fn a_closed_or_replaced_search_ends() {
     assert_eq!(words, ["disks"]);
     let part =
         SearchPart::Found { runs: vec![run(1, BOB, 1, &["old"])], back_to_ms: 0, searched: 1 };
-    b.msg(Msg::Search(SearchMsg::Part { number: number - 1, part: Ok(part) }));
+    b.msg(Msg::SearchPart { number: number - 1, part: Ok(part) });
     found(&mut b, Vec::new());
     assert!(b.screen().contains("nothing found so far, searching"), "{}", b.screen());
 }
@@ -224,9 +226,8 @@ fn the_open_conversation_is_exported() {
     let to_ms = u64::MAX;
     let format = ExportFormat::Json;
     let order = ExportRequest { conversation, own_name, from_ms, to_ms, format };
-    let export = SearchEffect::Export { order, file: "out age.json".into() };
-    assert!(b.effects.contains(&Effect::Search(export)), "{:?}", b.effects);
-    b.msg(Msg::Search(SearchMsg::Exported(Err("no room".to_owned()))));
+    b.assert_requested(&requests::Export { order, file: "out age.json".into() });
+    b.answer::<requests::Export>(Err("no room".to_owned()));
     assert_eq!(b.flash(), "/export: no room");
 }
 

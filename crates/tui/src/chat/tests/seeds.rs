@@ -2,10 +2,7 @@
 //! borders stay straight. A failure names its seed; `RUSTCHAT_SEED=n` runs only that one.
 
 use super::*;
-use crate::chat::effect::RoomsFor;
-use crate::chat::model::ChatKey;
 use crate::chat::model::overlay::Layer;
-use crate::chat::msg::SearchMsg;
 use crate::chat::view::layout::Layout;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
@@ -61,6 +58,15 @@ fn strange_room(rng: &mut StdRng) -> ConversationInfo {
     info
 }
 
+/// Answers a random request of this type, however old it is.
+fn answer_any<R: Request>(b: &mut Bench, rng: &mut StdRng, output: R::Output) {
+    let all: Vec<_> = b.requests.iter().filter(|it| it.get::<R>().is_some()).collect();
+    if !all.is_empty() {
+        let answer = all[rng.random_range(0..all.len())].answer::<R>(output);
+        b.msg(Msg::Answer(answer.unwrap()));
+    }
+}
+
 fn step_in_rooms(b: &mut Bench, rng: &mut StdRng) {
     const COMMANDS: [&str; 8] = [
         "/join enter",
@@ -96,19 +102,16 @@ fn step_in_rooms(b: &mut Bench, rng: &mut StdRng) {
         }
         2 => {
             let result = Ok(vec![strange_room(rng), strange_room(rng)]);
-            let purpose = match rng.random_range(0..3) {
-                0 => RoomsFor::List,
-                1 => RoomsFor::Welcome,
-                _ => RoomsFor::Completion(b.text().to_owned()),
-            };
-            b.msg(Msg::Rooms { search: String::new(), purpose, result });
+            answer_any::<requests::Rooms>(b, rng, result);
         }
-        3 => b.msg(Msg::Members { room: id, result: Ok(strange_room(rng).members) }),
+        3 => {
+            let members = strange_room(rng).members;
+            answer_any::<requests::Members>(b, rng, Ok(members));
+        }
         4 => {
-            let chat = b.model.chats.open_key().unwrap_or(ChatKey(9));
             let missing = ClientError::Refused(Refusal::NoSuchConversation);
             let result = if rng.random() { Ok(id) } else { Err(missing) };
-            b.msg(Msg::Joined { chat, result });
+            answer_any::<requests::Join>(b, rng, result);
         }
         5 => {
             let presence = Presence {
@@ -169,14 +172,13 @@ fn step(b: &mut Bench, rng: &mut StdRng) {
         }
         19 => b.ready(2),
         20 => {
-            let chat = b.model.chats.open_key().unwrap_or(ChatKey(9));
             let texts = vec![pick(rng); 30];
             let result = if rng.random() {
                 Ok(vec![run(1, BOB, rng.random_range(1..300), &texts)])
             } else {
                 Err(ClientError::Timeout)
             };
-            b.msg(Msg::Page { chat, result });
+            answer_any::<requests::History>(b, rng, result);
         }
         21..28 => step_in_rooms(b, rng),
         30 => {
@@ -184,16 +186,16 @@ fn step(b: &mut Bench, rng: &mut StdRng) {
             let part = SearchPart::Found { runs, back_to_ms: number, searched: number };
             let part = if rng.random() { Ok(part) } else { Err(SearchError::Older) };
             let number = rng.random_range(1..4);
-            b.msg(Msg::Search(SearchMsg::Part { number, part }));
+            b.msg(Msg::SearchPart { number, part });
         }
         _ => {
             b.after(rng.random_range(0..90_000));
             let name = pick(rng).to_owned();
             b.write(Recipient::Named(name.clone()), number + 20, pick(rng));
-            let chat = b.model.chats[rng.random_range(0..b.model.chats.len())].key;
             let found = FoundUser { user: user(number), name, conversation: None };
             let missing = ClientError::Refused(Refusal::NoSuchUser);
-            b.msg(Msg::Found { chat, result: if rng.random() { Ok(found) } else { Err(missing) } });
+            let result = if rng.random() { Ok(found) } else { Err(missing) };
+            answer_any::<requests::Lookup>(b, rng, result);
         }
     }
 }

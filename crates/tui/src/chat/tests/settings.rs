@@ -105,14 +105,13 @@ fn queued_messages_can_be_read_edited_and_withdrawn() {
     assert!(screen.contains("written 14:02 · waits here · to carol"), "{screen}");
     assert!(screen.contains("written 15:02 · waits here · late"), "{screen}");
     b.keys("down enter");
-    let edit = b.model.chats.open_key();
     assert_eq!(title(&b), "carol");
-    assert!(b.effects.contains(&Effect::Withdraw { ids: vec![LocalId(2)], edit }));
+    b.assert_requested(&requests::Withdraw(vec![LocalId(2)]));
     b.keys("/queue enter delete");
-    assert!(b.effects.contains(&Effect::Withdraw { ids: vec![LocalId(1)], edit: None }));
+    b.assert_requested(&requests::Withdraw(vec![LocalId(1)]));
     b.keys("/queue_drop_3 enter");
-    assert!(b.effects.contains(&Effect::Withdraw { ids: vec![LocalId(3)], edit: None }));
-    b.msg(Msg::Withdrawn { taken: vec![LocalId(2)], had_failed: false, late: 0, edit: None });
+    b.assert_requested(&requests::Withdraw(vec![LocalId(3)]));
+    b.withdrawn(&[2], 0, None);
     b.keys("/queue_drop_2 enter");
     assert_eq!(b.flash(), "Message 2 no longer waits. /queue lists those that do");
     b.keys("ctrl+u /queue_edit_9 enter");

@@ -59,17 +59,14 @@ fn an_open_chat_drops_what_retention_has_removed() {
     b.effects.clear();
     b.after(5 * 60_000);
     let mut requests = 0;
-    while let Some(Effect::History { chat, from, to, .. }) = std::mem::take(&mut b.effects)
-        .into_iter()
-        .find(|effect| matches!(effect, Effect::History { .. }))
-    {
+    while let Some(requests::History { from, to, .. }) = b.take_requested().pop() {
         requests += 1;
         let seqs = SeqRange::new(from, to.min(Seq(CUT)));
         let answer = match from.0 {
             ..=CUT => placeholders(user(ALICE).cluster, conversation(1), seqs, START_MS),
             _ => run(1, BOB, from.0, &["recent"]),
         };
-        b.msg(Msg::Page { chat, result: Ok(vec![answer]) });
+        b.answer::<requests::History>(Ok(vec![answer]));
     }
     let screen = b.screen();
     assert!(screen.contains("no longer kept") && screen.contains("recent"), "{screen}");

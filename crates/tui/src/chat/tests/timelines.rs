@@ -5,11 +5,7 @@ use crate::chat::model::{MessageState, Scroll};
 use crate::theme::Role;
 
 fn history(b: &Bench) -> Vec<(u64, u64, bool)> {
-    let pages = b.effects.iter().filter_map(|effect| match effect {
-        Effect::History { from, to, current, .. } => Some((from.0, to.0, *current)),
-        _ => None,
-    });
-    pages.collect()
+    b.requested::<requests::History>().iter().map(|it| (it.from.0, it.to.0, it.current)).collect()
 }
 
 fn marks(b: &Bench) -> Vec<u64> {
@@ -32,8 +28,7 @@ fn serve(b: &mut Bench, asked: &mut Vec<(u64, u64)>) {
             asked.push((from, to));
             let texts: Vec<String> = (from..=to).map(|n| format!("message {n}")).collect();
             let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
-            let chat = b.model.chats.open_key().unwrap();
-            b.msg(Msg::Page { chat, result: Ok(vec![run(1, BOB, from, &texts)]) });
+            b.answer::<requests::History>(Ok(vec![run(1, BOB, from, &texts)]));
         }
     }
 }
@@ -103,10 +98,9 @@ fn the_first_message_makes_the_conversation() {
     let mut b = Bench::cold(80, 24);
     b.ready(2);
     b.keys("/msg_bob_hi enter");
-    let chat = b.model.chats.open_key().unwrap();
     let found =
         rustchat_client_core::FoundUser { user: user(BOB), name: "bob".into(), conversation: None };
-    b.msg(Msg::Found { chat, result: Ok(found) });
+    b.answer::<requests::Lookup>(Ok(found));
     b.write(Recipient::Named("bob".into()), 1, "hi");
     b.commit(7, 1, 1);
     b.say(7, ALICE, 1, &["hi"]);
@@ -306,10 +300,9 @@ fn going_to_the_first_message_loads_from_there_and_not_everything() {
 fn a_page_that_fails_is_asked_for_again_later() {
     let mut b = Bench::new(80, 24, 300);
     b.keys("ctrl+n");
-    let chat = b.model.chats.open_key().unwrap();
     let fail = |b: &mut Bench| {
         b.effects.clear();
-        b.msg(Msg::Page { chat, result: Err(rustchat_client_core::ClientError::Timeout) });
+        b.answer::<requests::History>(Err(rustchat_client_core::ClientError::Timeout));
     };
     fail(&mut b);
     assert_eq!(history(&b), [], "not at once");

@@ -5,7 +5,7 @@ use super::*;
 use crate::chat::effect::FileEffect;
 use crate::chat::effects::memory_file::MemoryFile;
 use crate::chat::model::conversation::tray::{AttachedFiles, Blob, LocalFile, Upload};
-use crate::chat::msg::{FileMsg, Named, UploadStep};
+use crate::chat::msg::{FileMsg, UploadStep};
 use crate::chat::plain::printer::Printer;
 use rustchat_client_core::ClientError;
 use std::path::Path;
@@ -22,8 +22,7 @@ fn image() -> LocalFile {
 }
 
 fn answer(b: &mut Bench, attachment: AttachedFiles, problem: Option<String>) {
-    let chat = b.model.chats.open_key().unwrap();
-    b.msg(Msg::File(FileMsg::Attached { chat, result: Ok(Named { attachment, problem }) }));
+    b.answer::<requests::Attach>(Ok(requests::Named { attachment, problem }));
 }
 
 fn step(b: &mut Bench, upload: &Upload, step: UploadStep) {
@@ -42,8 +41,8 @@ fn start(dir: &Path) -> (Bench, MemoryFile) {
 fn a_dropped_path_is_a_text_until_it_is_attached() {
     let mut b = with(&[]);
     b.msg(Msg::Paste(DROPPED.into()));
-    assert_eq!(b.file_effects(), [FileEffect::Examine(DROPPED.into())]);
-    b.msg(Msg::File(FileMsg::Examined(dropped())));
+    b.assert_requested(&requests::Examine(DROPPED.into()));
+    b.answer::<requests::Examine>(dropped());
     b.shows("ctrl+v attaches a.log (3 B); Enter sends only the path");
     b.keys("ctrl+v enter");
     assert!(b.sent().is_empty(), "Enter does not overtake the file");
@@ -63,7 +62,7 @@ fn after_a_path_that_fails_only_a_second_key_takes_the_clipboard() {
     for expected in ["see /var", ""] {
         b.keys("ctrl+v");
         assert!(
-            matches!(&b.file_effects()[..], [FileEffect::Attach { text, .. }] if text == expected)
+            matches!(&b.take_requested()[..], [requests::Attach { text, .. }] if text == expected)
         );
         answer(&mut b, AttachedFiles::default(), Some("/var is a directory".into()));
         b.shows("Not attached: /var is a directory");
@@ -96,7 +95,9 @@ fn a_long_paste_becomes_a_file_and_survives_a_failure() {
 fn a_file_that_fails_does_not_join_the_next_message() {
     let mut b = with(&[]);
     b.msg(Msg::Paste(format!("{DROPPED}both")));
+    b.keys("ctrl+v");
     answer(&mut b, dropped(), None);
+    b.keys("ctrl+v");
     answer(&mut b, AttachedFiles::of(image()), None);
     b.effects.clear();
     b.keys("enter next");
@@ -148,6 +149,7 @@ fn what_was_not_stored_comes_back_as_what_it_was() {
 fn an_image_alone_is_a_draft_and_leaves_the_disk_once_it_is_sent() {
     let dir = tempfile::tempdir().unwrap();
     let mut b = with(&[]);
+    b.keys("ctrl+v");
     answer(&mut b, AttachedFiles::of(image()), None);
     start(dir.path()).1.save(b.model.memory()).unwrap();
 
@@ -193,6 +195,7 @@ fn drafts_of_an_earlier_version_go_to_the_first_user_and_to_no_namesake() {
 #[test]
 fn many_files_fit_on_the_smallest_screen() {
     let mut b = with(&[]);
+    b.keys("ctrl+v");
     answer(&mut b, AttachedFiles { files: vec![image(); 30], ..AttachedFiles::default() }, None);
     b.shows("and 25 more");
     b.msg(Msg::Resize(40, 8));

@@ -57,15 +57,14 @@ fn type_with_gaps(b: &mut Bench, text: &str, mut gap_ms: impl FnMut() -> u64) {
 fn answer(b: &mut Bench) {
     for effect in std::mem::take(&mut b.effects) {
         let listed = |title| room(9, title, &[BOB, 3], 0, 0);
+        if let Some(request) = as_request::<requests::Rooms>(&effect) {
+            b.answer_to(request, Ok(["infosec", "ops", "sec", "security"].map(listed).into()));
+        } else if let Some(request) = as_request::<requests::Members>(&effect) {
+            b.answer_to(request, Ok(listed("").members));
+        } else if let Some(request) = as_request::<requests::Collect>(&effect) {
+            b.answer_to(request, Ok(vec![run(OPS, BOB, 1, &["hi"])]));
+        }
         b.msg(match effect {
-            Effect::Rooms { search, purpose } => {
-                let result = Ok(["infosec", "ops", "sec", "security"].map(listed).into());
-                Msg::Rooms { search, purpose, result }
-            }
-            Effect::Members { room } => Msg::Members { room, result: Ok(listed("").members) },
-            Effect::Collect(of) => {
-                Msg::Collected { of, result: Ok(vec![run(OPS, BOB, 1, &["hi"])]) }
-            }
             Effect::File(FileEffect::View(Some(message))) => {
                 let content = Viewed::Text(Pager::new("no space left", false));
                 Msg::File(FileMsg::Content { message, content })
@@ -171,9 +170,8 @@ fn after_any_steps_a_sentence_is_sent_whole_or_stands_whole_in_a_field() {
             | Effect::Remember(_)
             | Effect::Mark { .. }
             | Effect::Search(_)
-            | Effect::File(FileEffect::Examine(_))
             | Effect::Display(DisplayChange::Title(_) | DisplayChange::Notify(_)) => true,
-            _ => false,
+            _ => as_request::<requests::Examine>(effect).is_some(),
         };
         let is_rest_unchanged =
             b.effects.iter().all(is_harmless) && b.model.chats.open_key() == open;
@@ -240,7 +238,7 @@ fn typing_and_pasting_filter_a_list_and_a_whole_name_comes_first() {
 fn a_view_that_fails_while_its_field_is_typed_keeps_the_rest() {
     let mut b = in_room();
     b.keys("/who enter ca");
-    b.msg(Msg::Members { room: conversation(OPS), result: Err(ClientError::Timeout) });
+    b.answer::<requests::Members>(Err(ClientError::Timeout));
     b.keys("rol enter");
     assert_eq!(field(&b), "carol");
     assert!(b.screen().contains(&ClientError::Timeout.to_string()));

@@ -136,14 +136,11 @@ fn a_room_opens_at_its_first_unread_text_however_much_is_loaded() {
         }
         b.keys("/switch_#ops enter");
         while let Some(effect) = b.effects.pop() {
-            let Effect::History { chat, from, to, .. } = effect else { continue };
+            let Some(&requests::History { from, to, .. }) = as_request(&effect) else { continue };
             let page = (1..).zip(&all).filter(|(seq, _)| (from.0..=to.0).contains(seq));
             let bodies = page.map(|(_, body)| body.clone()).collect();
             b.after(2_000);
-            b.msg(Msg::Page {
-                chat,
-                result: Ok(vec![Run { bodies, ..run(OPS, BOB, from.0, &[]) }]),
-            });
+            b.answer::<requests::History>(Ok(vec![Run { bodies, ..run(OPS, BOB, from.0, &[]) }]));
         }
         b.after(2_000);
         shows(&b, &["bob invited user0 and", " 60 new ", "line 1."]);

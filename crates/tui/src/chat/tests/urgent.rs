@@ -2,15 +2,12 @@
 
 use super::attention::notifications;
 use super::*;
-use crate::chat::effect::PushEffect;
-use crate::chat::effects::urgent::outcome;
 use crate::chat::plain::printer::Printer;
 use crate::chat::settings::When;
 use rustchat_chat::command::Attribute;
 use rustchat_chat::limits;
 use rustchat_chat::push::Reach;
 use rustchat_wire::message::{Details, UrgentInfo, UrgentRecipient};
-use std::future::{pending, ready};
 
 pub(super) const OPS: u64 = 7;
 
@@ -55,11 +52,9 @@ pub(super) fn report(b: &mut Bench, n: u64, all: &[&UrgentInfo]) {
 }
 
 pub(super) fn attribute(b: &mut Bench) -> Option<Attribute> {
-    b.effects.drain(..).find_map(|effect| match effect {
-        Effect::SetAttribute { attribute, .. } | Effect::Acknowledge { attribute, .. } => {
-            Some(attribute)
-        }
-        _ => None,
+    b.effects.drain(..).find_map(|effect| {
+        let set = as_request::<requests::SetAttribute>(&effect).map(|it| it.0.clone());
+        set.or_else(|| as_request::<requests::Acknowledge>(&effect).map(|it| it.0.clone()))
     })
 }
 
@@ -113,9 +108,7 @@ fn a_drill_says_so_and_rings_in_place_of_its_message() {
 fn the_banner_loads_its_text_and_fits_the_smallest_screen() {
     let mut b = bench(9);
     report(&mut b, OPS, &[&urgent(BOB, 4, &[ALICE])]);
-    let asked = b.effects.iter().find(|effect| matches!(effect, Effect::Quote { .. }));
-    let Some(&Effect::Quote { chat, message, .. }) = asked else { panic!("{:?}", b.effects) };
-    b.msg(Msg::Quote { chat, message, result: Ok(vec![run(OPS, BOB, 4, &["[!urgent] db1"])]) });
+    b.answer::<requests::Quote>(Ok(vec![run(OPS, BOB, 4, &["[!urgent] db1"])]));
     b.msg(Msg::Resize(40, 8));
     b.msg(Msg::Paste("line\n".repeat(9)));
     b.model.show_error("a long error ".repeat(20));
@@ -142,18 +135,20 @@ fn ack_does_not_hit_a_message_that_arrives_while_it_is_typed() {
     assert!(b.flash().starts_with("Not sent."), "{}", b.flash());
 }
 
-#[tokio::test]
-async fn an_ack_is_confirmed_or_stays_on_the_screen_as_not_sent() {
+#[test]
+fn an_ack_is_confirmed_or_stays_on_the_screen_as_not_sent() {
     let mut b = bench(9);
     report(&mut b, OPS, &[&urgent(BOB, 9, &[ALICE])]);
     b.keys("/ack enter");
     assert_eq!(b.flash(), "Sending your answer to bob in #ops");
-    b.msg(outcome("/ack", "bob", pending(), ready(())).await);
+    let abandoned = b.requests.iter().find_map(AnyRequest::answer_if_abandoned).unwrap();
+    assert!(abandoned.is_needed_at_exit);
+    b.msg(Msg::Answer(abandoned));
     assert!(b.flash().ends_with("Type /ack again"), "{}", b.flash());
     b.after(60_000);
-    shows(&b, "Your answer to bob was not sent");
-    b.msg(outcome("/ack", "bob", ready(Ok(())), ready(())).await);
-    assert_eq!(b.flash(), "You have answered bob");
+    shows(&b, "Your answer to bob in #ops was not sent");
+    b.answer::<requests::Acknowledge>(Ok(()));
+    assert_eq!(b.flash(), "You have answered bob in #ops");
 }
 
 #[test]
@@ -227,7 +222,7 @@ fn a_long_text_calls_once_and_the_servers_are_checked() {
     let marked: Vec<_> = b.sent().iter().map(|part| part.starts_with("[!urgent] word")).collect();
     assert_eq!(marked, [true, false]);
     b.msg(Msg::Sent(run(1, ALICE, 1, &["[!urgent] word", "word"])));
-    assert_eq!(b.effects, [Effect::Push(PushEffect::Check)]);
+    assert_eq!(b.requested::<requests::Push>(), [requests::Push::Check]);
 }
 
 #[test]

@@ -16,7 +16,7 @@ use super::navigation::{self, open};
 use super::rooms::join;
 use super::{
     Outcome, downloads, help, list, presence, queue, responses, search, sending, switcher, teams,
-    tray, uploads, urgent, viewer,
+    tray, unsent, uploads, urgent, viewer,
 };
 use crate::chat::effect::{DisplayChange, Effect};
 use crate::chat::model::commands::{Call, find, names, words};
@@ -211,7 +211,7 @@ fn retry(model: &mut Model, effects: &mut Vec<Effect>) {
     let failed = pending(model, true);
     let has_files = tray::retry(model, effects);
     if !failed.is_empty() {
-        effects.push(Effect::Retry(failed));
+        effects.push(unsent::retry(failed));
     } else if !has_files {
         model.show_info("No failed messages here");
     }
@@ -231,7 +231,7 @@ fn discard(model: &mut Model, all: &str, effects: &mut Vec<Effect>) {
     if ids.is_empty() {
         model.show_info("No unsent messages here");
     } else {
-        effects.push(Effect::Withdraw { ids, edit: None });
+        effects.push(unsent::discard(ids));
     }
 }
 

@@ -1,7 +1,8 @@
 //! Slash commands for the directory: who somebody is, and what it says about the user.
 
 use super::named::user_name;
-use crate::chat::effect::{Effect, MemberQuery, MembersFor};
+use crate::chat::effect::Effect;
+use crate::chat::effects::requests::FindMembers;
 use crate::chat::input::{Outcome, attributes, switcher};
 use crate::chat::model::notices::answer;
 use crate::chat::model::people::AWAY;
@@ -29,8 +30,13 @@ pub(super) fn whois(model: &mut Model, name: &str, effects: &mut Vec<Effect>) ->
     if rooms.is_empty() {
         describe(model, user, &name, Some(&[]));
     } else if model.ready() {
-        let purpose = MembersFor::Whois(user);
-        effects.push(Effect::FindMembers(MemberQuery { rooms, names: vec![name], purpose }));
+        let request = FindMembers { rooms, names: vec![name.clone()], skips_teams: false };
+        effects.push(Effect::request(request, move |model, (_, found), _| {
+            let present =
+                found.ok().map(|all| all.into_iter().filter(|(_, it)| it.role.is_present()));
+            let rooms: Option<Vec<_>> = present.map(|all| all.map(|(room, _)| room).collect());
+            describe(model, user, &name, rooms.as_deref());
+        }));
     } else {
         describe(model, user, &name, None);
     }
@@ -39,12 +45,7 @@ pub(super) fn whois(model: &mut Model, name: &str, effects: &mut Vec<Effect>) ->
 
 /// Answers `/whois`. `found` has the user's rooms among those whose members are not loaded; `None`
 /// if no server has answered.
-pub(crate) fn describe(
-    model: &mut Model,
-    user: UserId,
-    name: &str,
-    found: Option<&[ConversationId]>,
-) {
+fn describe(model: &mut Model, user: UserId, name: &str, found: Option<&[ConversationId]>) {
     let has_user = |chat: &&Chat| {
         chat.roster.member(user).is_some()
             || chat.id.is_some_and(|id| found.unwrap_or_default().contains(&id))

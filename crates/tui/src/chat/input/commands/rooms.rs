@@ -4,8 +4,9 @@
 use super::attention;
 use super::named::{self, NamedRoom, room_name, user_name};
 use super::new_room::NewRoom;
-use crate::chat::effect::{Effect, RoleChange, RoomOrder};
-use crate::chat::input::{Outcome, list, navigation, rooms};
+use crate::chat::effect::Effect;
+use crate::chat::effects::requests::{ChangeRoom, Create, Invite, RoleChange, RoomOrder};
+use crate::chat::input::{Outcome, list, lookups, navigation, rooms};
 use crate::chat::model::commands::names;
 use crate::chat::model::notices::answer;
 use crate::chat::model::{Model, Scroll};
@@ -55,8 +56,22 @@ pub(super) fn create(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -
         unresolved.asked = true;
         unresolved.missing = false;
     }
-    effects.push(Effect::Create { chat, name, topic: topic.to_owned(), private });
+    let done = created(&name, private);
+    let request = Create { name, topic: topic.to_owned(), private };
+    effects.push(Effect::request(request, move |model, result, effects| match result {
+        Ok(()) => model.show_info(done),
+        Err(error) => lookups::on_joined(model, chat, Err(error), effects),
+    }));
     Ok(())
+}
+
+/// Says which kind of room was made.
+fn created(name: &str, private: bool) -> String {
+    if private {
+        format!("Created the private room {name}: only those you /invite can join")
+    } else {
+        format!("Created the public room {name}: everybody can join and read it")
+    }
 }
 
 pub(super) fn who(model: &mut Model, room: &str, effects: &mut Vec<Effect>) -> Outcome {
@@ -147,7 +162,7 @@ pub(super) fn switch(
     let setting = RoomSetting::Switch(switch, choice == "on");
     let action = RoomAction::Set { setting, version: info.version };
     let order = RoomOrder::Action { action, done: String::new() };
-    effects.push(Effect::ChangeRoom { room, order, command: "Not changed".to_owned() });
+    effects.push(change(room, order, "Not changed"));
     Ok(())
 }
 
@@ -176,7 +191,10 @@ pub(super) fn invite(
     if invited.is_empty() {
         return Err("/invite NAME…: the name is missing".to_owned());
     }
-    request(model, effects, Effect::Invite { room, names: invited })
+    let invite = Effect::request(Invite { room, names: invited }, |model, outcomes, _| {
+        rooms::on_invited(model, outcomes)
+    });
+    request(model, effects, invite)
 }
 
 pub(super) fn kick(
@@ -251,7 +269,15 @@ fn order(
     command: &str,
     order: RoomOrder,
 ) -> Outcome {
-    request(model, effects, Effect::ChangeRoom { room, order, command: command.to_owned() })
+    request(model, effects, change(room, order, command))
+}
+
+/// `command` stands before the reason of a failure.
+fn change(room: ConversationId, order: RoomOrder, command: &str) -> Effect {
+    let command = command.to_owned();
+    Effect::request(ChangeRoom { room, order }, move |model, outcome, _| {
+        model.show_outcome(outcome.map_err(|why| format!("{command}: {why}")));
+    })
 }
 
 fn request(model: &mut Model, effects: &mut Vec<Effect>, change: Effect) -> Outcome {

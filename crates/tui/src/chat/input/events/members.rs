@@ -2,6 +2,7 @@
 //! one are requested when it is opened; after that, the room's notes keep the list up to date.
 
 use crate::chat::effect::Effect;
+use crate::chat::effects::requests::Members;
 use crate::chat::model::{Chat, Model};
 use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::limits;
@@ -23,10 +24,14 @@ pub(crate) fn request(model: &mut Model) -> Option<Effect> {
         return None;
     }
     room.asked = true;
-    Some(Effect::Members { room: id })
+    Some(Effect::request(Members(id), move |model, result, _| {
+        if let Ok(members) = result {
+            learn(model, id, &members);
+        }
+    }))
 }
 
-/// Handles the answer to [`Effect::Members`].
+/// Handles the answer to [`Members`].
 pub(crate) fn learn(model: &mut Model, id: ConversationId, members: &[Member]) {
     let Some(chat) = model.chats.by_id_mut(id).filter(|chat| !chat.title.contains('@')) else {
         return;

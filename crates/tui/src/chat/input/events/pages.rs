@@ -1,11 +1,12 @@
 //! Loads what the view needs: missing messages, quoted ones, and the changes of both.
 
 use crate::chat::effect::Effect;
+use crate::chat::effects::requests::{History, Quote};
 use crate::chat::model::runs::messages_of;
 use crate::chat::model::unread::update_unread_line;
 use crate::chat::model::{Change, Chat, ChatKey, Content, Model, PageRequest, RetentionCheck};
 use crate::chat::view::timeline::{Gap, Window};
-use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::ClientError;
@@ -20,7 +21,9 @@ impl Chat {
     pub(crate) fn request_page(&mut self, from: Seq, to: Seq, current: bool) -> Option<Effect> {
         let conversation = self.id?;
         self.paging.begin_page(PageRequest { to, as_of: self.last_seq });
-        Some(Effect::History { chat: self.key, conversation, from, to, current })
+        let key = self.key;
+        let request = History { conversation, from, to, current };
+        Some(Effect::request(request, move |model, result, _| on_page(model, key, result)))
     }
 }
 
@@ -95,15 +98,23 @@ fn request_quotes(
     let quoted = quoting.filter_map(|message| message.about);
     let missing = quoted.filter(|id| chat.messages.seq_of(*id).is_none_or(is_old));
     let needed: BTreeSet<_> = missing.chain(chat.missing_pin()).filter(may_ask).collect();
-    let request = |message| {
-        chat.paging.begin_quote(message, chat.last_seq);
-        Effect::Quote { chat: chat.key, conversation, message }
-    };
-    needed.into_iter().map(request).collect()
+    needed.into_iter().map(|message| request_quote(chat, conversation, message)).collect()
 }
 
-/// Handles the answer to [`Effect::History`].
-pub(crate) fn on_page(model: &mut Model, key: ChatKey, result: Result<Vec<Run>, ClientError>) {
+pub(crate) fn request_quote(
+    chat: &mut Chat,
+    conversation: ConversationId,
+    message: MessageId,
+) -> Effect {
+    chat.paging.begin_quote(message, chat.last_seq);
+    let key = chat.key;
+    Effect::request(Quote { conversation, message }, move |model, result, _| {
+        on_quote(model, key, message, &result)
+    })
+}
+
+/// Handles the answer to [`History`].
+fn on_page(model: &mut Model, key: ChatKey, result: Result<Vec<Run>, ClientError>) {
     let (removed, runs): (Vec<_>, Vec<_>) =
         result.iter().flatten().partition(|run| run.is_placeholder());
     let messages = runs.into_iter().flat_map(|run| messages_of(model, key, run)).collect();
@@ -127,8 +138,8 @@ pub(crate) fn on_page(model: &mut Model, key: ChatKey, result: Result<Vec<Run>, 
     }
 }
 
-/// Handles the answer to [`Effect::Quote`].
-pub(crate) fn on_quote(
+/// Handles the answer to [`Quote`].
+fn on_quote(
     model: &mut Model,
     key: ChatKey,
     id: MessageId,

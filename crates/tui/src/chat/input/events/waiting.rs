@@ -3,7 +3,6 @@
 use crate::chat::effect::Effect;
 use crate::chat::input::intent;
 use crate::chat::input::lookups::{self, no_room};
-use crate::chat::model::conversation::draft::above;
 use crate::chat::model::conversation::message::MessageText;
 use crate::chat::model::runs::body_text;
 use crate::chat::model::{Change, Chat, ChatKey, Content, Message, Model, Pending};
@@ -127,7 +126,7 @@ pub(crate) fn not_sent(model: &mut Model, key: ChatKey, bodies: &[Body], why: &C
     let is_free = model.chats.by_key_mut(key).is_some_and(|chat| chat.draft.intent.is_none());
     if !(is_free && intent::restore(model, key, first)) {
         let texts: Vec<_> = bodies.iter().map(body_text).collect();
-        restore_text(model, key, &texts.join("\n"));
+        intent::restore_text(model, key, &texts.join("\n"));
     }
     model.show_error(format!("Not sent, the text is kept here: {why}"));
 }
@@ -137,48 +136,4 @@ pub(crate) fn drafts_not_saved(model: &mut Model, why: &str) {
     let earlier = model.flash.take().filter(|flash| flash.error);
     let earlier = earlier.map(|flash| flash.text + ". ").unwrap_or_default();
     model.show_error(format!("{earlier}Drafts cannot be saved: {why}"));
-}
-
-/// Puts a text into the input, before what is already there.
-fn restore_text(model: &mut Model, key: ChatKey, text: &str) {
-    match model.chats.by_key_mut(key) {
-        Some(chat) => chat.draft.prepend(text),
-        None => model.input.home.set_pasted(&above(text, model.input.home.text())),
-    }
-    model.mark_unsaved();
-}
-
-pub(crate) fn on_withdrawn(
-    model: &mut Model,
-    taken: &[LocalId],
-    had_failed: bool,
-    late: usize,
-    edit: Option<(ChatKey, Body)>,
-) {
-    let failed = if had_failed { "failed " } else { "" };
-    for chat in model.chats.iter_mut() {
-        chat.own.pending.retain(|id, _| !taken.contains(id));
-    }
-    let count =
-        |n: usize, kind: &str| format!("{n} {kind}message{}", if n == 1 { "" } else { "s" });
-    let messages = |n: usize| count(n, "");
-    let complains = model.flash.as_ref().is_some_and(|flash| flash.error);
-    match (taken.len(), late, edit) {
-        (_, _, Some((key, body))) => {
-            if intent::restore(model, key, &body) {
-                model.mark_unsaved();
-            } else {
-                restore_text(model, key, &body_text(&body));
-            }
-        }
-        (_, 0, None) if complains => {}
-        (0, late, None) => {
-            model.show_error(format!("Too late: {} may have arrived", messages(late)))
-        }
-        (n, 0, None) => model.show_info(format!("{} removed", count(n, failed))),
-        (n, late, None) => {
-            let removed = count(n, failed);
-            model.show_info(format!("{removed} removed; {} may have arrived", messages(late)));
-        }
-    }
 }
