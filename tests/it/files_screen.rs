@@ -103,7 +103,7 @@ fn a_file_waits_for_a_majority_and_is_read_and_saved_by_the_other() {
     at_bob.keys("/line 49000\r");
     at_bob.wait_for(SOON, "line 49001");
     assert_eq!(count(&at_bob, "\x1b]2;hacked"), 0);
-    at_bob.keys("q");
+    at_bob.keys("\x03");
     at_bob.wait_for(SOON, "▸ db 1.log");
     for (saved, name) in [(1, "db 1.log"), (2, "db 1 (1).log")] {
         at_bob.keys("/save\r");

@@ -309,11 +309,11 @@ fn a_message_is_copied_inspected_and_answered_in_an_editor() {
     screen.wait_for(SOON, "1 unread: press Tab to read");
     screen.keys("\t");
     screen.wait_for_message(SOON, "bob", "copy **me**");
-    screen.keys("\x0fy");
+    screen.keys("\x0f\x1by");
     screen.wait_for(SOON, "Copied");
     let written = String::from_utf8_lossy(&screen.written()).into_owned();
     assert!(written.contains("\x1b]52;c;Y29weSAqKm1lKio=\x07"), "as it was written: {written:?}");
-    screen.keys("\x0fi");
+    screen.keys("\x0f\x1bi");
     screen.wait_for(SOON, "on n1 of 1 servers");
     screen.keys("\x18");
     screen.wait_for(SOON, "> from the editor");
@@ -406,7 +406,8 @@ fn a_user_catches_up_on_a_reply_far_back_and_pins_it() {
     screen.wait_for(SOON, "bob: go ahead");
     screen.keys("\r");
     screen.wait_for(SOON, "> alice: shall I fail over?");
-    screen.keys("\x0ft");
+    // The thread is the second entry of the action menu.
+    screen.keys("\x0f\x0f\x1b[B\r");
     screen.wait_for(SOON, "Start of the thread");
     assert!(!screen.text().contains("between"), "{}", screen.text());
     screen.keys("/pin\r");

@@ -52,7 +52,7 @@ pub(crate) enum Action {
     Switcher,
     /// Lists the user's mentions.
     Mentions,
-    /// Selects a message.
+    /// Selects a message. If one is selected or a file is shown, opens the action menu.
     Select,
     /// Attaches the files that the input names, a long text, or the clipboard's image.
     Attach,
@@ -112,7 +112,7 @@ pub(crate) const BINDINGS: &[Binding] = &[
     bind(Action::Mentions, &["f9", "alt+m"], "list your mentions and replies to you"),
     bind(Action::Rooms, &["f2", "ctrl+r"], "list rooms, to join them"),
     bind(Action::Search, &["ctrl+s", "f3"], "search all messages; again: close"),
-    bind(Action::Select, &["ctrl+o", "alt+k", "alt+j"], "select a message: copy, links, details"),
+    bind(Action::Select, &["ctrl+o", "alt+k", "alt+j"], "select a message; again: its actions"),
     bind(
         Action::Attach,
         &["ctrl+v", "alt+v"],
@@ -269,6 +269,24 @@ impl Keymap {
         }
     }
 
+    /// The character of a key that may run an action on a message or a file: Alt with that
+    /// character, unless the user has set the key.
+    pub(crate) fn shortcut(&self, key: KeyEvent) -> Option<char> {
+        match fold(key.code, key.modifiers) {
+            pressed if self.own.iter().any(|own| own.chord == pressed) => None,
+            // On many layouts, `+` is `=` with Shift.
+            (KeyCode::Char('='), KeyModifiers::ALT) => Some('+'),
+            (KeyCode::Char(c), KeyModifiers::ALT) => Some(c),
+            _ => None,
+        }
+    }
+
+    /// The name of the key for which [`Keymap::shortcut`] returns this character.
+    pub(crate) fn shortcut_name(&self, c: char) -> Option<String> {
+        self.shortcut(KeyEvent::new(KeyCode::Char(c), KeyModifiers::ALT))
+            .map(|_| format!("alt+{c}"))
+    }
+
     /// The keys of an action, for the help.
     pub(crate) fn keys(&self, binding: &Binding) -> String {
         let all = self.names(binding);
@@ -302,6 +320,15 @@ pub(crate) fn action(key: KeyEvent) -> Option<Action> {
         .iter()
         .find(|binding| binding.keys.iter().any(|name| chord(name) == Some(pressed)))
         .map(|binding| binding.action)
+}
+
+/// The direction in which a key of [`Action::Select`] moves an existing selection.
+pub(crate) const fn selection_step(key: KeyEvent) -> Option<i64> {
+    match key.code {
+        KeyCode::Char('k') => Some(-1),
+        KeyCode::Char('j') => Some(1),
+        _ => None,
+    }
 }
 
 /// The character that a key types.

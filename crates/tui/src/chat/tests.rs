@@ -13,6 +13,7 @@ mod intents;
 mod logs;
 mod look;
 mod mentions;
+mod menu;
 mod message_links;
 mod names;
 mod overlays;
@@ -38,7 +39,6 @@ mod urgent;
 use super::effect::Effect;
 use super::effects::requests;
 use super::input::update::{settle, update};
-use super::model::letters::WORD_GAP_MS;
 use super::model::{Model, UnsentCounts};
 use super::msg::Msg;
 use super::request::{AnyRequest, Request};
@@ -266,11 +266,9 @@ impl Bench {
     }
 
     /// Presses keys. Spaces separate the words of the script: each is the name of a key in the
-    /// keymap, or text to type. `_` types a space, and a leading `'` marks a word as text. A pause
-    /// follows a single letter that may be a command.
+    /// keymap, or text to type. `_` types a space, and a leading `'` marks a word as text.
     fn keys(&mut self, script: &str) {
         for word in script.split(' ').filter(|word| !word.is_empty()) {
-            let had_letters = self.model.is_selecting() || self.model.overlays.viewer().is_some();
             let named = word.len() > 1 && !word.starts_with('\'');
             let chord = if named { keymap::chord(word) } else { None };
             match chord {
@@ -278,9 +276,6 @@ impl Bench {
                 None => word.trim_start_matches('\'').replace('_', " ").chars().for_each(|c| {
                     self.msg(Msg::Key(KeyEvent::new(KeyCode::Char(c), KeyModifiers::NONE)));
                 }),
-            }
-            if had_letters && word.trim_start_matches('\'').len() == 1 {
-                self.after(WORD_GAP_MS);
             }
         }
     }

@@ -1,13 +1,26 @@
 //! Opens, filters and scrolls the help.
 
-use super::message_actions;
+use super::shortcut::Shortcut;
+use super::{message_actions, viewer};
 use crate::chat::model::Model;
+use crate::chat::model::filter::Filter;
 use crate::chat::model::overlay::{Help, Layer, Overlay};
 use crate::chat::view::help::last_page;
 use crate::keymap::Action;
 
 pub(super) fn open(model: &mut Model, filter: &str) {
-    model.overlays.open(Overlay::Help(message_actions::help(filter)));
+    let help = Help {
+        first_line: 0,
+        filter: Filter::new(filter),
+        message_actions: describe(model, message_actions::ACTIONS),
+        file_actions: describe(model, viewer::ACTIONS),
+    };
+    model.overlays.open(Overlay::Help(help));
+}
+
+fn describe<T>(model: &Model, actions: &[Shortcut<T>]) -> Vec<(String, &'static str)> {
+    let key = |name: String| if name.is_empty() { "(menu)".to_owned() } else { name };
+    actions.iter().map(|action| (key(action.key_name(model)), action.help)).collect()
 }
 
 /// Returns false if the help is not open.

@@ -2,8 +2,9 @@
 
 use super::sending::{self, is_bundle_offered, write};
 use super::{
-    catch_up, choice, commands, completion, help, intent, list, lookups, message_keys, navigation,
-    responses, rooms, search, selection, switcher, targets, typing, uploads, urgent, viewer,
+    catch_up, choice, commands, completion, help, intent, list, lookups, menu, message_keys,
+    navigation, responses, rooms, search, selection, switcher, targets, typing, uploads, urgent,
+    viewer,
 };
 use crate::chat::effect::Effect;
 use crate::chat::model::commands::{Call, call};
@@ -29,15 +30,17 @@ pub(super) fn press(model: &mut Model, key: KeyEvent, effects: &mut Vec<Effect>)
         model.activity.quit_until_ms = 0;
     }
     if let Some(c) = keymap::typed(key) {
-        return typing::character(model, c, effects);
+        return typing::character(model, c);
     }
-    if !typing::may_pass(model, action) {
+    if menu::press(model, key, action, effects) {
         return;
     }
     let passes = match model.overlays.front() {
+        // The menu passes on only the keys that concern the terminal itself.
+        Some(Overlay::Menu(_)) => return action.into_iter().for_each(|it| act(model, it, effects)),
         Some(Overlay::Help(_)) => action.is_some_and(|it| help::press(model, it)),
         Some(Overlay::List(_)) => action.is_some_and(|it| list::press(model, it, effects)),
-        Some(Overlay::Viewer(_)) => viewer::press(model, key, action, effects),
+        Some(Overlay::Viewer(_)) => action.is_some_and(|it| viewer::press(model, it, effects)),
         _ => true,
     };
     if !passes || model.overlays.has(Layer::Search) && !search::press(model, action, effects) {

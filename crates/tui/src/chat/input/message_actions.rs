@@ -1,5 +1,6 @@
-//! The actions on a selected message. A row of the table gives one its letter and its help.
+//! The actions on a selected message. A row of the table gives one its key and its help.
 
+use super::shortcut::Shortcut;
 use super::{
     Outcome, attributes, catch_up, downloads, inspect, intent, message_links, selection, unsent,
     viewer,
@@ -7,74 +8,52 @@ use super::{
 use crate::chat::effect::{Destination, DisplayChange, Effect};
 use crate::chat::effects::requests::OpenLink;
 use crate::chat::model::conversation::bundles;
-use crate::chat::model::filter::Filter;
-use crate::chat::model::overlay::{Confirmation, Help, Overlay};
+use crate::chat::model::overlay::{Confirmation, Overlay};
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::{At, Chat, Model};
 use crate::chat::text::{clipboard, links};
-use crate::chat::view;
 use rustchat_chat::text::message_link::MessageLink;
 use rustchat_chat::text::printable;
 
-type Handler = fn(&mut Model, At, &mut Vec<Effect>) -> Outcome;
-
-pub(super) struct MessageAction {
-    key: char,
-    help: &'static str,
-    needs_file: bool,
-    pub run: Handler,
-}
-
-const fn action(key: char, help: &'static str, run: Handler) -> MessageAction {
-    MessageAction { key, help, needs_file: false, run }
-}
-
-impl MessageAction {
-    /// On a message without a file, the letter is text.
-    const fn for_files(self) -> Self {
-        Self { needs_file: true, ..self }
-    }
-}
-
-/// In the order of the help.
-const ACTIONS: &[MessageAction] = &[
-    action('y', "copy the text as it was written", copy),
-    action('L', "copy a link to this message", message_links::copy),
-    action('u', "copy the link; again: the next link", copy_link),
-    action('o', "open the link in the browser, or the file on the desktop", open_link_or_file),
-    action('v', "show its file", view).for_files(),
-    action('s', "save its file in Downloads", save).for_files(),
-    action('r', "answer it with what you write next", |model, at, _| intent::reply(model, at)),
-    action('e', "edit it, if it is yours", intent::edit),
-    action('d', "delete it for everybody; Enter confirms", delete),
-    action('+', "add or remove a reaction, such as :thumbsup:", react),
-    action('t', "show it with all its replies", catch_up::open_thread),
-    // Not a letter, so that no slowly typed word pins it.
-    action('^', "pin it, or unpin it", toggle_pin),
-    action('i', "its ID, its place in the log, and which servers have it", inspect),
-    action('R', "send it again, if it failed", retry),
-    action('x', "discard it, if it failed or still waits; Enter confirms", discard),
-    action('?', "this help", show_help),
+/// In the order of the menu and the help. Actions that the web UI also has use its keys.
+pub(super) const ACTIONS: &[Shortcut<At>] = &[
+    Shortcut::new('o', "show its file", view).only_if(has_sent_file),
+    Shortcut::new('r', "reply with what you write next", reply).only_if(is_committed),
+    Shortcut::new('t', "show it with all its replies", catch_up::open_thread).only_if(is_committed),
+    Shortcut::new('+', "add or remove a reaction", react).only_if(is_committed),
+    Shortcut::new('e', "edit it, if it is yours", intent::edit),
+    Shortcut::new('y', "copy the text as it was written", copy),
+    Shortcut::new('l', "copy a permalink to it", message_links::copy).only_if(is_committed),
+    Shortcut::new('o', "open its link", open_link).only_if(has_link),
+    Shortcut::new('c', "copy its link; again: the next link", copy_link).only_if(has_link),
+    Shortcut::new('s', "save its file in Downloads", save).only_if(Model::has_file),
+    Shortcut::without_key("open its file on the desktop", open_file).only_if(has_sent_file),
+    Shortcut::new('p', "pin it, or unpin it", toggle_pin).only_if(is_committed),
+    Shortcut::new('i', "its ID, log index and servers", inspect),
+    Shortcut::new('n', "send it now, if it was not sent", retry).only_if(is_unsent),
+    Shortcut::new('d', "delete it for everybody; Enter confirms", delete).only_if(is_committed),
+    Shortcut::new('x', "discard it, if unsent; Enter confirms", discard).only_if(is_unsent),
 ];
 
-/// The action that a letter has for the selected message.
-pub(super) fn find(model: &Model, letter: char) -> Option<&'static MessageAction> {
-    let action = ACTIONS.iter().find(|action| action.key == letter)?;
-    let selection = model.chats.current()?.selected()?;
-    (selection.has_keys && (!action.needs_file || model.has_file(selection.at))).then_some(action)
+const fn is_committed(_: &Model, at: At) -> bool {
+    matches!(at, At::Committed(_))
 }
 
-/// The help, with the letters of the actions.
-pub(super) fn help(filter: &str) -> Help {
-    let actions = ACTIONS.iter().map(|action| (action.key.to_string(), action.help)).collect();
-    Help { first_line: 0, filter: Filter::new(filter), actions }
+const fn is_unsent(_: &Model, at: At) -> bool {
+    matches!(at, At::Unsent(_))
 }
 
-fn show_help(model: &mut Model, _: At, _: &mut Vec<Effect>) -> Outcome {
-    let mut help = help("");
-    help.first_line = view::help::of_selection(model, &help);
-    model.overlays.open(Overlay::Help(help));
-    Ok(())
+fn has_sent_file(model: &Model, at: At) -> bool {
+    model.chats.current().is_some_and(|chat| chat.file_at(at).is_some())
+}
+
+fn has_link(model: &Model, at: At) -> bool {
+    let text = model.chats.current().and_then(|chat| chat.text_at(at));
+    text.is_some_and(|text| !links::find(text).is_empty())
+}
+
+fn reply(model: &mut Model, at: At, _: &mut Vec<Effect>) -> Outcome {
+    intent::reply(model, at)
 }
 
 fn copy(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outcome {
@@ -103,26 +82,22 @@ fn copy_link(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outcome {
     let Some(selection) = &mut chat.viewport.selection else { return Ok(()) };
     let next = selection.link % links.len();
     selection.link = next + 1;
-    selection.has_keys = links.len() > 1;
     let link = links.get(next).and_then(|link| text.get(link.clone())).unwrap_or_default();
     effects.push(Effect::Display(DisplayChange::Copy(clipboard::clean(link))));
     model.show_info(match links.len() {
         1 => "Copied the link".to_owned(),
-        all => format!("Copied link {} of {all}; o opens it, u copies the next", next + 1),
+        all => format!("Copied link {} of {all}; again copies the next", next + 1),
     });
     Ok(())
 }
 
-fn open_link_or_file(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outcome {
+fn open_link(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outcome {
     let Some(chat) = model.chats.current() else { return Ok(()) };
     let text = chat.text_at(at).unwrap_or_default();
     let number = chat.selected().map_or(0, |selection| selection.link).max(1);
     let link = links::find(text).get(number - 1).and_then(|link| text.get(link.clone()));
     match link.map(str::to_owned) {
         Some(link) => open(model, link, effects),
-        None if chat.file_at(at).is_some() => {
-            downloads::save_at(model, at, Destination::Desktop, effects)?
-        }
         None => return Err("That message has no link".to_owned()),
     }
     Ok(())
@@ -149,7 +124,14 @@ fn view(model: &mut Model, at: At, _: &mut Vec<Effect>) -> Outcome {
     Ok(())
 }
 
+fn open_file(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outcome {
+    downloads::save_at(model, at, Destination::Desktop, effects)
+}
+
 fn save(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outcome {
+    if !model.has_file(at) {
+        return Err("That message has no file".to_owned());
+    }
     downloads::save_at(model, at, Destination::Downloads, effects)
 }
 

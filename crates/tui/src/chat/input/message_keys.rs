@@ -1,16 +1,16 @@
-//! Keys for the selected message: they move the selection, or run an action.
+//! Keys that move the selection, unfold the selected message, or confirm its removal.
 
-use super::{intent, message_actions, navigation, selection, unsent};
+use super::{intent, navigation, selection, unsent};
 use crate::chat::effect::Effect;
 use crate::chat::model::conversation::bundles;
 use crate::chat::model::overlay::Confirmation;
-use crate::chat::model::selection::{end_selection, release_keys};
+use crate::chat::model::selection::end_selection;
 use crate::chat::model::{At, Chat, Model};
 use crate::chat::view::frame::Frame;
 use crate::chat::view::layout::Layout;
 use crate::editor::Edit;
-use crate::keymap::Action;
-use crossterm::event::{KeyCode, KeyEvent};
+use crate::keymap::{self, Action};
+use crossterm::event::KeyEvent;
 
 /// Messages that PgUp and PgDn move by.
 const PAGE: usize = 10;
@@ -27,27 +27,28 @@ pub(super) fn press(
         end_selection(model);
         return false;
     };
-    let has_keys = model.is_selecting();
+    let has_focus = model.is_selecting();
     let page = navigation::page(model);
     match action {
-        Action::Select if !has_keys => selection::select(model, at),
-        Action::Select if key.code == KeyCode::Char('k') => step(model, at, -1, 1),
-        Action::Select if key.code == KeyCode::Char('j') => step(model, at, 1, 1),
+        Action::Select if !has_focus => selection::select(model, at),
+        Action::Select => {
+            keymap::selection_step(key).into_iter().for_each(|rows| step(model, at, rows, 1))
+        }
         Action::Up | Action::LineUp => step(model, at, -1, 1),
         Action::Down | Action::LineDown => step(model, at, 1, 1),
         Action::PageUp => step(model, at, -page, PAGE),
         Action::PageDown => step(model, at, page, PAGE),
         Action::Top => select_next(model, at, Chat::above, usize::MAX),
         Action::Bottom | Action::End => select_next(model, at, Chat::below, usize::MAX),
-        Action::Edit(Edit::Left) if has_keys => navigation::scroll_code(model, -1),
-        Action::Edit(Edit::Right) if has_keys => navigation::scroll_code(model, 1),
+        Action::Edit(Edit::Left) if has_focus => navigation::scroll_code(model, -1),
+        Action::Edit(Edit::Right) if has_focus => navigation::scroll_code(model, 1),
         Action::Send if model.overlays.confirmation() == Some(&Confirmation::Remove(at)) => {
             remove(model, at, effects);
         }
-        Action::Send if has_keys || model.editor().is_empty() => unfold(model, at),
-        Action::Escape | Action::Select | Action::Interrupt => end_selection(model),
+        Action::Send if has_focus || model.editor().is_empty() => unfold(model, at),
+        Action::Escape | Action::Interrupt => end_selection(model),
         // These keys would change the input, which is hidden.
-        Action::Edit(_) | Action::Complete | Action::DeleteOrQuit if has_keys => {}
+        Action::Edit(_) | Action::Complete | Action::DeleteOrQuit if has_focus => {}
         Action::CodeLeft | Action::CodeRight | Action::Redraw => return false,
         _ => {
             end_selection(model);
@@ -59,22 +60,6 @@ pub(super) fn press(
 
 fn selected(model: &Model) -> Option<At> {
     Some(model.chats.current()?.selected()?.at)
-}
-
-/// Runs a letter. After an action, letters are text again, unless it asks for another key.
-pub(super) fn letter(model: &mut Model, letter: char, effects: &mut Vec<Effect>) {
-    let Some(at) = selected(model) else { return };
-    match (letter, message_actions::find(model, letter)) {
-        ('k', _) => step(model, at, -1, 1),
-        ('j', _) => step(model, at, 1, 1),
-        (_, Some(action)) => {
-            release_keys(model);
-            if let Err(why) = (action.run)(model, at, effects) {
-                refuse(model, why);
-            }
-        }
-        (_, None) => {}
-    }
 }
 
 /// Scrolls by `rows` within a message that is taller than the screen. At its end, moves on by
@@ -113,14 +98,4 @@ fn remove(model: &mut Model, at: At, effects: &mut Vec<Effect>) {
     if let Err(why) = intent::delete(model, at, effects) {
         model.show_info(why);
     }
-}
-
-/// Says why a letter does nothing. The next one is still a command.
-fn refuse(model: &mut Model, why: String) {
-    if let Some(selection) =
-        model.chats.current_mut().and_then(|chat| chat.viewport.selection.as_mut())
-    {
-        selection.has_keys = true;
-    }
-    model.show_info(why);
 }

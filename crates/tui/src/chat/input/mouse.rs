@@ -26,7 +26,9 @@ pub(super) fn on_mouse(model: &mut Model, event: MouseEvent, effects: &mut Vec<E
     }
     let at = Position::new(event.column, event.row);
     if matches!(event.kind, MouseEventKind::Down(_)) {
-        model.input.letters.take_word();
+        if model.overlays.close(Layer::Menu).is_some() {
+            return;
+        }
         end_selection(model);
     }
     match event.kind {
@@ -60,6 +62,7 @@ fn wheel(model: &mut Model, at: Position, lines: i16) {
         Some(Overlay::List(list)) => {
             list.select(list.selected.saturating_add_signed(lines.signum().into()));
         }
+        Some(Overlay::Menu(_)) => {}
         _ if is_in_sidebar => {
             model.navigation.sidebar.top =
                 model.navigation.sidebar.top.saturating_add_signed(lines.into());

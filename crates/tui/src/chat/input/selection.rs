@@ -1,6 +1,6 @@
 //! Selects a message and brings it into view.
 
-use crate::chat::model::selection::{END, release_keys};
+use crate::chat::model::selection::END;
 use crate::chat::model::{At, Model, Scroll, Selection};
 use crate::chat::view::frame::Frame;
 use crate::chat::view::layout::Layout;
@@ -27,9 +27,12 @@ pub(super) fn start(model: &mut Model) {
 
 /// Selects a message of the open conversation and brings it into view.
 pub(super) fn select(model: &mut Model, at: At) {
+    set(model, at, true);
+}
+
+fn set(model: &mut Model, at: At, has_focus: bool) {
     if let Some(chat) = model.chats.current_mut() {
-        chat.viewport.selection =
-            Some(Selection { at, link: 0, details: Vec::new(), has_keys: true });
+        chat.viewport.selection = Some(Selection { at, link: 0, details: Vec::new(), has_focus });
     }
     show(model);
 }
@@ -43,10 +46,9 @@ pub(super) fn select_in_context(model: &mut Model, at: At) {
     point_out(model, at);
 }
 
-/// Marks a message for a command or a search. Typed characters still go to the input.
+/// Marks a message for a command or a search. The input keeps the focus.
 pub(super) fn point_out(model: &mut Model, at: At) {
-    select(model, at);
-    release_keys(model);
+    set(model, at, false);
 }
 
 /// Brings the selected message into view.

@@ -10,7 +10,6 @@ use super::{
 use crate::chat::effect::Effect;
 use crate::chat::model::activity::Viewing;
 use crate::chat::model::overlay::Layer;
-use crate::chat::model::selection::release_keys;
 use crate::chat::model::unread::{UNREAD_SHOWN, expire_mutes_and_marks, update_unread_line};
 use crate::chat::model::{Chat, Model, Scroll};
 use crate::chat::msg::{FileMsg, Msg};
@@ -18,13 +17,10 @@ use crate::chat::text::clipboard;
 use crate::chat::view::frame::Frame;
 use crate::chat::view::layout::Layout;
 use crate::chat::view::timeline::Window;
-use crate::keymap;
-use crossterm::event::{KeyEventKind, MouseEventKind};
+use crossterm::event::KeyEventKind;
 use rustchat_chat::ids::UserId;
 use rustchat_client_core::{ClientError, Connection};
 
-/// Letters stay commands for a selected message for this long after a key, in milliseconds.
-const SELECTING_MS: u64 = 60_000;
 /// In plain mode, a question can be answered for this long, in milliseconds.
 const PLAIN_QUESTION_MS: u64 = 60_000;
 
@@ -34,18 +30,8 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
     if is_input(&msg) {
         effects = confirm_presence(model);
     }
-    if ends_word(model, &msg)
-        && let Some(letter) = model.input.letters.release()
-    {
-        on_input(model, |model| typing::run(model, letter, &mut effects));
-    }
     match msg {
-        Msg::Now(now_ms) => {
-            model.now_ms = model.now_ms.max(now_ms);
-            if model.now_ms.saturating_sub(model.activity.key_at_ms) >= SELECTING_MS {
-                release_keys(model);
-            }
-        }
+        Msg::Now(now_ms) => model.now_ms = model.now_ms.max(now_ms),
         Msg::Key(key) if key.kind == KeyEventKind::Release => {}
         Msg::Key(key) => {
             let open = model.chats.open_key();
@@ -71,7 +57,6 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::Resize(columns, rows) => model.terminal.size = (columns, rows),
         Msg::Focus(focused) => {
-            release_keys(model);
             if focused {
                 navigation::show_missed(model);
             }
@@ -116,19 +101,6 @@ fn confirm_presence(model: &mut Model) -> Vec<Effect> {
     let Some(key) = waiting else { return Vec::new() };
     update_unread_line(model, key);
     if model.has_seen(key) { settle_view(model) } else { Vec::new() }
-}
-
-/// Whether the message shows that a held letter stands alone.
-fn ends_word(model: &Model, msg: &Msg) -> bool {
-    match msg {
-        Msg::Now(now_ms) => {
-            model.input.letters.held_until_ms().is_some_and(|until| until <= *now_ms)
-        }
-        Msg::Key(key) => key.kind != KeyEventKind::Release && keymap::typed(*key).is_none(),
-        Msg::Mouse(event) => matches!(event.kind, MouseEventKind::Down(_)),
-        Msg::Paste(_) | Msg::Focus(_) => true,
-        _ => false,
-    }
 }
 
 fn on_file(model: &mut Model, msg: FileMsg) {

@@ -1,5 +1,6 @@
 //! Opens the full-screen view of a file, handles its keys, and requests what it lacks.
 
+use super::shortcut::Shortcut;
 use super::{Outcome, downloads};
 use crate::chat::effect::{Destination, Effect, FileEffect};
 use crate::chat::effects::requests::Draw;
@@ -11,8 +12,7 @@ use crate::chat::model::{Chat, Model, targets};
 use crate::chat::text::clipboard;
 use crate::chat::view::layout::viewer_area;
 use crate::editor::Edit;
-use crate::keymap::{self, Action};
-use crossterm::event::KeyEvent;
+use crate::keymap::Action;
 use ratatui::layout::Size;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
@@ -33,118 +33,132 @@ pub(super) fn open(model: &mut Model, file: NamedFile) {
     model.overlays.open(Overlay::Viewer(Viewer { file, content }));
 }
 
-/// The characters that are keys in the open viewer.
-pub(super) fn letters(model: &Model) -> &'static str {
-    match model.overlays.viewer().map(|viewer| &viewer.content) {
-        None | Some(Viewed::Text(Pager { typed: Some(_), .. })) => "",
-        Some(Viewed::Text(_)) => "qsojkb gGw/nN",
-        Some(Viewed::Image(_)) => "qso+=-",
-        Some(Viewed::Loading(_) | Viewed::Binary | Viewed::Nothing(_)) => "qso",
+/// In the order of the menu and the help.
+pub(super) const ACTIONS: &[Shortcut<()>] = &[
+    Shortcut::new('n', "next match", |model, (), _| find_again(model, true)).only_if(is_text),
+    Shortcut::new('p', "previous match", |model, (), _| find_again(model, false)).only_if(is_text),
+    Shortcut::new('w', "wrap long lines, or not", toggle_wrapping).only_if(is_text),
+    Shortcut::new('+', "zoom in", |model, (), _| zoom(model, true)).only_if(is_image),
+    Shortcut::new('-', "zoom out", |model, (), _| zoom(model, false)).only_if(is_image),
+    Shortcut::new('s', "save it in Downloads", save),
+    Shortcut::new('e', "open it in an external application", open_externally),
+];
+
+fn is_text(model: &Model, (): ()) -> bool {
+    model.overlays.viewer().is_some_and(|viewer| matches!(viewer.content, Viewed::Text(_)))
+}
+
+fn is_image(model: &Model, (): ()) -> bool {
+    model.overlays.viewer().is_some_and(|viewer| matches!(viewer.content, Viewed::Image(_)))
+}
+
+/// The text in the viewer, and the size of its page.
+fn pager(model: &mut Model) -> Result<(&mut Pager, Size), String> {
+    let page = viewer_area(model).as_size();
+    match model.overlays.viewer_mut() {
+        Some(Viewer { content: Viewed::Text(pager), .. }) => Ok((pager, page)),
+        _ => Err("No text is shown".to_owned()),
     }
 }
 
-/// Handles a key. Returns true if it has its usual meaning.
-pub(super) fn press(
-    model: &mut Model,
-    key: KeyEvent,
-    action: Option<Action>,
-    effects: &mut Vec<Effect>,
-) -> bool {
-    if matches!(action, Some(Action::Redraw | Action::Suspend)) {
+/// Finds the query that is being typed, or else the previous one.
+fn find_again(model: &mut Model, is_forward: bool) -> Outcome {
+    let (pager, page) = pager(model)?;
+    if let Some(query) = pager.typed.take().filter(|query| !query.is_empty()) {
+        pager.search_for(query);
+    }
+    find(pager, is_forward, page)
+}
+
+fn toggle_wrapping(model: &mut Model, (): (), _: &mut Vec<Effect>) -> Outcome {
+    pager(model).map(|(pager, page)| pager.toggle_wrapping(page))
+}
+
+fn zoom(model: &mut Model, is_in: bool) -> Outcome {
+    let page = viewer_area(model).as_size();
+    match model.overlays.viewer_mut() {
+        Some(Viewer { content: Viewed::Image(image), .. }) if is_in => image.zoom_in(page),
+        Some(Viewer { content: Viewed::Image(image), .. }) => image.zoom_out(),
+        _ => return Err("No image is shown".to_owned()),
+    }
+    Ok(())
+}
+
+fn save(model: &mut Model, (): (), effects: &mut Vec<Effect>) -> Outcome {
+    download(model, Destination::Downloads, effects)
+}
+
+fn open_externally(model: &mut Model, (): (), effects: &mut Vec<Effect>) -> Outcome {
+    download(model, Destination::Desktop, effects)
+}
+
+fn download(model: &mut Model, to: Destination, effects: &mut Vec<Effect>) -> Outcome {
+    let file = model.overlays.viewer().ok_or("No file is shown")?.file.clone();
+    downloads::save(model, file, to, effects)
+}
+
+/// Handles a key that types nothing. Returns true if it has its usual meaning.
+pub(super) fn press(model: &mut Model, action: Action, effects: &mut Vec<Effect>) -> bool {
+    if matches!(action, Action::Redraw | Action::Suspend) {
         return true;
     }
     model.flash = None;
     let page = viewer_area(model).as_size();
-    let typed = keymap::typed(key);
     let Some(viewer) = model.overlays.viewer_mut() else { return true };
-    let file = viewer.file.clone();
-    let done = match (&mut viewer.content, action, typed) {
-        (Viewed::Text(pager), ..) if pager.typed.is_some() => {
-            type_query(pager, action, typed, page)
+    let message = viewer.file.message;
+    match (&mut viewer.content, action) {
+        (Viewed::Text(Pager { typed: Some(_), .. }), Action::Send) => {
+            find_again(model, true).unwrap_or_else(|why| model.show_info(why));
         }
-        (_, Some(Action::Escape | Action::Interrupt | Action::View), _) | (_, _, Some('q')) => {
+        (Viewed::Text(Pager { typed: typed @ Some(_), .. }), _) => edit_query(typed, action),
+        (_, Action::Escape | Action::Interrupt | Action::View) => {
             model.overlays.close(Layer::FullScreen);
-            Ok(())
         }
-        (_, _, Some('s')) => downloads::save(model, file, Destination::Downloads, effects),
-        (_, _, Some('o')) => downloads::save(model, file, Destination::Desktop, effects),
-        (Viewed::Text(pager), ..) => move_in(pager, action, typed, page),
-        (Viewed::Image(image), ..) => {
-            move_in_image(image, action, typed, page);
-            Ok(())
-        }
-        (content @ (Viewed::Binary | Viewed::Nothing(_)), Some(Action::Send), _) => {
+        (Viewed::Text(pager), _) => move_in(pager, action, page),
+        (Viewed::Image(image), _) => move_in_image(image, action),
+        (content @ (Viewed::Binary | Viewed::Nothing(_)), Action::Send) => {
             *content = Viewed::Loading(Progress::default());
-            model.transfers.load_for_viewer(Some(file.message));
-            effects.push(Effect::File(FileEffect::ViewAsText(file.message)));
-            Ok(())
+            model.transfers.load_for_viewer(Some(message));
+            effects.push(Effect::File(FileEffect::ViewAsText(message)));
         }
-        _ => Ok(()),
-    };
-    if let Err(why) = done {
-        model.show_info(why);
+        _ => {}
     }
     false
 }
 
-fn move_in(pager: &mut Pager, action: Option<Action>, typed: Option<char>, page: Size) -> Outcome {
+fn move_in(pager: &mut Pager, action: Action, page: Size) {
     let rows = usize::from(page.height).cast_signed();
-    match (action, typed) {
-        (Some(Action::Up | Action::LineUp), _) | (_, Some('k')) => pager.scroll(-1, page),
-        (Some(Action::Down | Action::LineDown | Action::Send), _) | (_, Some('j')) => {
-            pager.scroll(1, page);
-        }
-        (Some(Action::PageUp), _) | (_, Some('b')) => pager.scroll(-rows, page),
-        (Some(Action::PageDown), _) | (_, Some(' ')) => pager.scroll(rows, page),
-        (Some(Action::Top | Action::Edit(Edit::LineStart)), _) | (_, Some('g')) => {
-            pager.go_to_start(page);
-        }
-        (Some(Action::Bottom | Action::End), _) | (_, Some('G')) => pager.go_to_end(page),
-        (Some(Action::CodeLeft | Action::Edit(Edit::Left)), _) => pager.shift(-1, page),
-        (Some(Action::CodeRight | Action::Edit(Edit::Right)), _) => pager.shift(1, page),
-        (_, Some('w')) => pager.toggle_wrapping(page),
-        (Some(Action::Search), _) | (_, Some('/')) => pager.typed = Some(String::new()),
-        (_, Some(c @ ('n' | 'N'))) => return find(pager, c == 'n', page),
-        _ => {}
-    }
-    Ok(())
-}
-
-fn move_in_image(image: &mut Image, action: Option<Action>, typed: Option<char>, page: Size) {
-    match (action, typed) {
-        (_, Some('+' | '=')) => image.zoom_in(page),
-        (_, Some('-')) => image.zoom_out(),
-        (Some(Action::Up), _) => image.zoom.pan(0, -1),
-        (Some(Action::Down), _) => image.zoom.pan(0, 1),
-        (Some(Action::Edit(Edit::Left)), _) => image.zoom.pan(-1, 0),
-        (Some(Action::Edit(Edit::Right)), _) => image.zoom.pan(1, 0),
-        _ => {}
-    }
-}
-
-fn type_query(
-    pager: &mut Pager,
-    action: Option<Action>,
-    typed: Option<char>,
-    page: Size,
-) -> Outcome {
-    let Some(mut query) = pager.typed.take() else { return Ok(()) };
     match action {
-        Some(Action::Escape | Action::Interrupt) => return Ok(()),
-        Some(Action::Send) => {
-            if !query.is_empty() {
-                pager.search_for(query);
-            }
-            return find(pager, true, page);
-        }
-        Some(Action::Edit(Edit::DeleteBack)) => {
-            query.truncate(query.floor_char_boundary(query.len().saturating_sub(1)))
-        }
-        Some(Action::Edit(Edit::CutToStart)) => query.clear(),
-        _ => query.extend(typed),
+        Action::Up | Action::LineUp => pager.scroll(-1, page),
+        Action::Down | Action::LineDown | Action::Send => pager.scroll(1, page),
+        Action::PageUp => pager.scroll(-rows, page),
+        Action::PageDown => pager.scroll(rows, page),
+        Action::Top | Action::Edit(Edit::LineStart) => pager.go_to_start(page),
+        Action::Bottom | Action::End => pager.go_to_end(page),
+        Action::CodeLeft | Action::Edit(Edit::Left) => pager.shift(-1, page),
+        Action::CodeRight | Action::Edit(Edit::Right) => pager.shift(1, page),
+        Action::Search => pager.typed = Some(String::new()),
+        _ => {}
     }
-    pager.typed = Some(query);
-    Ok(())
+}
+
+fn move_in_image(image: &mut Image, action: Action) {
+    match action {
+        Action::Up => image.zoom.pan(0, -1),
+        Action::Down => image.zoom.pan(0, 1),
+        Action::Edit(Edit::Left) => image.zoom.pan(-1, 0),
+        Action::Edit(Edit::Right) => image.zoom.pan(1, 0),
+        _ => {}
+    }
+}
+
+fn edit_query(typed: &mut Option<String>, action: Action) {
+    match (action, &mut *typed) {
+        (Action::Escape | Action::Interrupt, _) => *typed = None,
+        (Action::Edit(Edit::DeleteBack), Some(query)) => drop(query.pop()),
+        (Action::Edit(Edit::CutToStart), Some(query)) => query.clear(),
+        _ => {}
+    }
 }
 
 fn find(pager: &mut Pager, is_forward: bool, page: Size) -> Outcome {
@@ -153,21 +167,24 @@ fn find(pager: &mut Pager, is_forward: bool, page: Size) -> Outcome {
     }
     let side = if is_forward { "below" } else { "above" };
     Err(match pager.query.as_str() {
-        "" => "/ searches".to_owned(),
+        "" => "Type what you want to find".to_owned(),
         query => format!("No \"{query}\" {side}"),
     })
 }
 
 /// Adds text to the search in a file. Returns false if no text is shown.
-pub(super) fn paste(model: &mut Model, text: &str) -> bool {
+pub(super) fn type_text(model: &mut Model, text: &str) -> bool {
     let Some(Viewer { content: Viewed::Text(pager), .. }) = model.overlays.viewer_mut() else {
         return false;
     };
+    // As in other pagers, a slash may begin the search.
+    let text = if pager.typed.is_none() && text == "/" { "" } else { text };
     let query = pager.typed.get_or_insert_default();
     if query.len() + text.len() > limits::BODY_BYTES {
         model.show_error("Not pasted: that is too long to search for");
     } else {
         query.push_str(&clipboard::clean(text).replace('\n', " "));
+        model.flash = None;
     }
     true
 }

@@ -3,7 +3,6 @@
 use super::chats::Chats;
 use super::conversation::ChatKey;
 use super::conversation::draft::Intent;
-use super::letters::Letters;
 use super::list::QueuedMessage;
 use crate::editor::Editor;
 
@@ -21,7 +20,6 @@ pub(crate) struct InputState {
     pub home: Editor,
     /// The text cut last, from any conversation.
     pub cut: String,
-    pub letters: Letters,
     /// The messages that `/queue` listed last. Their numbers stay valid while others are sent.
     pub queue_listed: Vec<QueuedMessage>,
     aside: Option<SetAside>,

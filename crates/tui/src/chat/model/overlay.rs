@@ -3,6 +3,7 @@
 use super::conversation::message::At;
 use super::filter::Filter;
 use super::list::List;
+use super::menu::Menu;
 use super::viewer::Viewer;
 use std::collections::BTreeMap;
 
@@ -12,6 +13,7 @@ pub(crate) enum Overlay {
     /// Rooms, members, conversations or queued messages.
     List(List),
     Viewer(Viewer),
+    Menu(Menu),
     /// The input holds the query. The results outlast the overlay, so they are in the model.
     Search,
     /// Words to complete the input with.
@@ -24,8 +26,10 @@ pub(crate) enum Overlay {
 pub(crate) struct Help {
     pub first_line: u16,
     pub filter: Filter,
-    /// The letter and the text of each action on a selected message.
-    pub actions: Vec<(String, &'static str)>,
+    /// The key and the text of each action on a selected message.
+    pub message_actions: Vec<(String, &'static str)>,
+    /// The same for the file in the viewer.
+    pub file_actions: Vec<(String, &'static str)>,
 }
 
 /// The order of overlays, from back to front.
@@ -36,12 +40,14 @@ pub(crate) enum Layer {
     Search,
     /// The help, a list or a file, which hide everything else.
     FullScreen,
+    Menu,
 }
 
 impl Overlay {
     const fn layer(&self) -> Layer {
         match self {
             Self::Help(_) | Self::List(_) | Self::Viewer(_) => Layer::FullScreen,
+            Self::Menu(_) => Layer::Menu,
             Self::Search => Layer::Search,
             Self::Choice(_) => Layer::Choice,
             Self::Confirmation(_) => Layer::Confirmation,
@@ -76,23 +82,37 @@ impl Overlays {
         self.0.values_mut().next_back()
     }
 
+    pub(crate) fn full_screen(&self) -> Option<&Overlay> {
+        self.0.get(&Layer::FullScreen)
+    }
+
+    pub(crate) fn menu(&self) -> Option<&Menu> {
+        let Some(Overlay::Menu(menu)) = self.front() else { return None };
+        Some(menu)
+    }
+
+    pub(crate) fn menu_mut(&mut self) -> Option<&mut Menu> {
+        let Some(Overlay::Menu(menu)) = self.front_mut() else { return None };
+        Some(menu)
+    }
+
     pub(crate) fn list(&self) -> Option<&List> {
-        let Some(Overlay::List(list)) = self.front() else { return None };
+        let Some(Overlay::List(list)) = self.full_screen() else { return None };
         Some(list)
     }
 
     pub(crate) fn list_mut(&mut self) -> Option<&mut List> {
-        let Some(Overlay::List(list)) = self.front_mut() else { return None };
+        let Some(Overlay::List(list)) = self.0.get_mut(&Layer::FullScreen) else { return None };
         Some(list)
     }
 
     pub(crate) fn viewer(&self) -> Option<&Viewer> {
-        let Some(Overlay::Viewer(viewer)) = self.front() else { return None };
+        let Some(Overlay::Viewer(viewer)) = self.full_screen() else { return None };
         Some(viewer)
     }
 
     pub(crate) fn viewer_mut(&mut self) -> Option<&mut Viewer> {
-        let Some(Overlay::Viewer(viewer)) = self.front_mut() else { return None };
+        let Some(Overlay::Viewer(viewer)) = self.0.get_mut(&Layer::FullScreen) else { return None };
         Some(viewer)
     }
 

@@ -67,18 +67,9 @@ pub(crate) fn end_selection(model: &mut Model) {
     }
 }
 
-/// Goes back to writing, but the message stays marked.
-pub(crate) fn release_keys(model: &mut Model) {
-    if let Some(selection) =
-        model.chats.current_mut().and_then(|chat| chat.viewport.selection.as_mut())
-    {
-        selection.has_keys = false;
-    }
-}
-
 impl Model {
-    /// Whether letters are commands for a selected message.
+    /// Whether a selected message has the focus instead of the input.
     pub(crate) fn is_selecting(&self) -> bool {
-        self.chats.current().and_then(Chat::selected).is_some_and(|selection| selection.has_keys)
+        self.chats.current().and_then(Chat::selected).is_some_and(|selection| selection.has_focus)
     }
 }

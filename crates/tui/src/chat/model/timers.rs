@@ -10,9 +10,6 @@ impl Model {
     /// Milliseconds until the time alone may change something; `None` if it never does. What only
     /// matters once something happens, such as whether the user is still there, needs no update.
     pub(crate) fn next_update_in(&self) -> Option<u64> {
-        if let Some(until_ms) = self.input.letters.held_until_ms() {
-            return Some(until_ms.saturating_sub(self.now_ms));
-        }
         if self.has_short_timeout() {
             return Some(TICK_MS);
         }
@@ -33,7 +30,6 @@ impl Model {
     fn has_short_timeout(&self) -> bool {
         self.flash.is_some()
             || self.saved.is_behind()
-            || self.is_selecting()
             || self.notifier.is_pending()
             || self.overlays.has(Layer::Search)
             || self.activity.viewing.is_some_and(|viewing| !self.has_seen(viewing.chat))

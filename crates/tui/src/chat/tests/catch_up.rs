@@ -195,7 +195,7 @@ fn read_all_marks_every_conversation() {
 fn a_thread_has_a_message_with_all_its_replies_and_nothing_else() {
     let mut b = in_ops(500);
     b.post(OPS, CAROL, 501, vec![Body::text("lunch?"), Body::reply("done", id(40))]);
-    b.keys("ctrl+o t");
+    b.keys("ctrl+o alt+t");
     b.assert_requested(&requests::Thread { conversation: conversation(OPS), message: id(502) });
     let thread = vec![
         stored(BOB, 7, Body::text("shall I restart?")),
@@ -245,7 +245,7 @@ fn the_newest_pin_stands_below_the_title_with_its_last_text() {
     assert!(row.contains("Pinned runbook 2") && row.ends_with("+1 /pins"), "{row}");
     b.effects.clear();
     b.post(OPS, BOB, 502, vec![Body::text("status page")]);
-    b.keys("/unpin_2 enter ctrl+o ^");
+    b.keys("/unpin_2 enter ctrl+o alt+p");
     let set = b.requested::<requests::SetAttribute>().into_iter().filter_map(|set| match set.0 {
         Attribute::Pin { pin, on, .. } => Some((pin.seq.0, on)),
         _ => None,

@@ -133,7 +133,7 @@ fn a_waiting_file_shows_its_progress_and_then_the_limit() {
     report(&mut b, Some(FileRefusal::TooLarge { limit: 64 }.into()));
     b.refuse(1, Refusal::Overloaded);
     b.shows("not sent: a file may have at most 64 B here");
-    b.keys("ctrl+c ctrl+o s");
+    b.keys("ctrl+c ctrl+o alt+s");
     b.assert_requested(&requests::SaveUnsent { id: LocalId(1), to: Destination::Downloads });
 }
 
@@ -144,7 +144,7 @@ fn commands_take_the_selected_file_or_else_the_last() {
     for (keys, expected) in [
         ("/save enter", save(2, Destination::Downloads)),
         ("ctrl+o up up /save_my_logs/ enter", save(1, Destination::Path("my logs/".into()))),
-        ("ctrl+o up up s", save(1, Destination::Downloads)),
+        ("ctrl+o up up alt+s", save(1, Destination::Downloads)),
         ("ctrl+o up up /open enter", save(1, Destination::Desktop)),
         ("/open_file enter", save(2, Destination::Desktop)),
         ("/open enter", Vec::new()),
@@ -160,7 +160,7 @@ fn commands_take_the_selected_file_or_else_the_last() {
     b.shows("Opens b");
     let mut b = with(&texts);
     b.keys("ctrl+o so");
-    assert_eq!(b.text(), "so", "without a file, the letter begins a text");
+    assert_eq!(b.text(), "so", "letters are text");
 }
 
 #[test]
@@ -174,9 +174,9 @@ fn the_viewer_takes_all_keys_and_ends_with_its_message() {
     b.msg(Msg::File(FileMsg::Content { message: id(1), content }));
     b.keys("xyz esc /LINE_57x backspace enter");
     assert_eq!(b.screen().lines().nth(1), Some("line 57"));
-    b.keys("n");
+    b.keys("alt+n");
     b.shows("No \"LINE 57\" below");
-    b.keys("G");
+    b.keys("end");
     b.shows("a.log · 100%");
     b.post(1, BOB, 2, vec![Body::deletion(id(1))]);
     b.shows("The message with that file was deleted");

@@ -32,68 +32,42 @@ fn bench() -> Bench {
 #[test]
 fn a_selected_message_is_answered_by_what_is_written_next() {
     let mut b = bench();
-    b.keys("ctrl+o k r");
+    b.keys("ctrl+o up alt+r");
     assert!(b.screen().contains(" Answering bob: deploy is out · Esc cancels "));
     b.keys("great enter again enter");
     assert_eq!(sent(&mut b), [Body::reply("great", id(1)), Body::text("again")]);
-    b.keys("ctrl+o k r a_draft esc enter");
+    b.keys("ctrl+o up alt+r a_draft esc enter");
     assert_eq!(sent(&mut b), [Body::text("a draft")]);
 }
 
 #[test]
 fn an_own_message_is_edited_in_the_input_and_the_draft_comes_back() {
     let mut b = bench();
-    b.keys("half ctrl+o e");
+    b.keys("half ctrl+o alt+e");
     assert_eq!(b.text(), "thakns");
     b.keys("ctrl+u thanks enter");
     assert_eq!(sent(&mut b), [Body::edit("thanks", id(2))]);
     assert_eq!(b.text(), "half");
     assert!(b.flash().contains("Earlier versions stay in exports"), "{}", b.flash());
-    b.keys("ctrl+o e enter");
+    b.keys("ctrl+o alt+e enter");
     assert_eq!((sent(&mut b), b.text()), (vec![], "half"), "nothing has changed");
-    b.keys("ctrl+o e esc ctrl+o k e");
+    b.keys("ctrl+o alt+e esc ctrl+o up alt+e");
     assert_eq!((b.flash(), b.text()), ("Only the author can edit a message", "half"));
 }
 
 #[test]
 fn a_deletion_is_confirmed_by_enter_while_its_question_is_shown() {
     let mut b = bench();
-    b.keys("ctrl+o d");
+    b.keys("ctrl+o alt+d");
     assert_eq!(b.flash(), "Deletes \"alice: thakns\" for everybody: Enter confirms");
-    b.keys("up down enter d");
+    b.keys("up down enter alt+d");
     b.after(9_000);
     b.keys("enter esc /delete enter ctrl+u /delete enter ctrl+u");
     assert!(sent(&mut b).is_empty());
-    b.keys("ctrl+o k d");
+    b.keys("ctrl+o up alt+d");
     assert_eq!(b.flash(), "Only the author can delete a message");
-    b.keys("j d enter");
+    b.keys("down alt+d enter");
     assert_eq!(sent(&mut b), [Body::deletion(id(2))]);
-}
-
-#[test]
-#[ignore = "slow: tests/all"]
-fn words_that_are_typed_by_mistake_remove_nothing() {
-    let letters = ["", "d", "x", "i", "o", "u", "y", "k", "R", "a", "_"];
-    for is_unsent in [false, true] {
-        for n in 0..letters.len().pow(3) {
-            let letter = |digit| letters[n / letters.len().pow(digit) % letters.len()];
-            let word = [letter(0), letter(1), letter(2)].concat();
-            let mut b = Bench::new(80, 24, 0);
-            b.say(1, ALICE, 1, &["one", "two"]);
-            if is_unsent {
-                b.queue(1, 1, "three");
-            }
-            b.keys(&format!("alt+1 ctrl+o '{word} enter"));
-            let discards = !b.requested::<requests::Withdraw>().is_empty();
-            let removes = discards || sent(&mut b).iter().any(Body::is_change);
-            // `k` selects another message, as the arrow does.
-            let is_meant = matches!(word.rsplit('k').next(), Some("d" | "x"));
-            assert!(!removes || is_meant, "{word}");
-        }
-    }
-    let mut b = bench();
-    b.keys("ctrl+o y added enter ctrl+o done enter");
-    assert_eq!(sent(&mut b), [Body::text("added"), Body::text("done")]);
 }
 
 #[test]
@@ -165,7 +139,7 @@ fn a_deleted_message_leaves_the_history_of_every_input() {
 #[test]
 fn an_owner_deletes_a_former_topic() {
     let topic = |text: &str| Note::Topic(text.into()).body();
-    for keys in ["ctrl+o up d enter", "/delete_topic_2 enter enter"] {
+    for keys in ["ctrl+o up alt+d enter", "/delete_topic_2 enter enter"] {
         let mut b = Bench::new(100, 24, 0);
         let mut ops = room(2, "ops", &[ALICE, BOB], 0, 0);
         ops.room.as_mut().unwrap().role = RoomRole::Owner;
@@ -203,7 +177,7 @@ fn a_sign_chooses_between_a_room_and_a_user_of_the_same_name() {
 #[test]
 fn a_reaction_is_named_and_the_same_one_takes_it_back() {
     let mut b = bench();
-    b.keys("ctrl+o k + +1: enter");
+    b.keys("ctrl+o up alt+= +1: enter");
     assert_eq!(sent(&mut b), [Body::reaction("👍", id(1))]);
     assert_eq!(b.text(), "");
     let bodies = vec![Body::reaction("👍", id(1))];
@@ -212,7 +186,7 @@ fn a_reaction_is_named_and_the_same_one_takes_it_back() {
     b.keys("/react_2_:thumbsup: enter");
     assert_eq!(sent(&mut b), [Body::deletion(id(3))]);
     // The colon that the input begins with may be typed again.
-    b.keys("ctrl+o k + :+1: enter");
+    b.keys("ctrl+o up alt+= :+1: enter");
     assert_eq!(sent(&mut b), [Body::deletion(id(3))]);
     b.keys("/react_:nonsense: enter");
     assert!(b.flash().starts_with("No emoji is called"), "{}", b.flash());
@@ -254,14 +228,14 @@ fn a_withdrawn_answer_and_a_saved_draft_still_answer() {
 fn a_text_that_comes_back_never_becomes_part_of_an_edit() {
     let mut b = bench();
     let chat = b.model.chats.open_key().unwrap();
-    b.keys("ctrl+o e");
+    b.keys("ctrl+o alt+e");
     let why = ClientError::Refused(Refusal::Overloaded);
     b.msg(Msg::NotSent { chat, bodies: vec![Body::text("lost?")], why });
     assert_eq!(b.text(), "thakns");
     b.keys("! enter");
     assert_eq!((sent(&mut b), b.text()), (vec![Body::edit("thakns!", id(2))], "lost?"));
     b.queue(1, 1, "it waited");
-    b.keys("ctrl+u /edit enter ctrl+o up e");
+    b.keys("ctrl+u /edit enter ctrl+o up alt+e");
     b.withdrawn(&[1], 0, Some(Body::text("it waited")));
     b.keys("enter");
     assert_eq!(sent(&mut b), [Body::text("it waited")]);

@@ -19,7 +19,7 @@ fn following(seq: u64) -> Bench {
     b.tell(ClientEvent::Conversation(room(2, "ops", &[BOB, ALICE], 899, 899)));
     b.post(2, BOB, 900, vec![Body::text("the runbook")]);
     b.say(1, BOB, 1, &[&format!("see {}.", link(seq).url(Some(PAGE)))]);
-    b.keys("/switch_bob enter ctrl+o o");
+    b.keys("/switch_bob enter ctrl+o alt+o");
     assert!(b.requested::<requests::OpenLink>().is_empty());
     b
 }
@@ -34,7 +34,7 @@ fn found(is_deleted: bool) -> LinkTarget {
 
 #[test]
 fn a_loaded_message_is_selected_at_once_and_gives_the_same_link() {
-    for keys in ["L", "/link enter"] {
+    for keys in ["alt+l", "/link enter"] {
         let mut b = following(900);
         assert_eq!(
             b.model.chats.current().unwrap().selected().unwrap().at,

@@ -82,13 +82,13 @@ fn reading_screen_at_80x24() {
                      │   line 11
                      │   line 12
                      │   ▸ 18 more lines · enter shows them
-─ bob 14:02: read · y copies · t thread · ? all keys ───────────────────────────
+─ bob 14:02: read · ctrl+o menu · alt+r replies · alt+t thread ─────────────────
  connected                                                              F1 help
- SELECT · letters are commands · Esc returns to writing",
+ SELECT · ↑ ↓ move · typing or Esc returns to writing",
     );
     b.keys("enter");
     assert!(b.screen().contains("line 19") && !b.screen().contains("more lines"), "{}", b.screen());
-    b.keys("enter k u");
+    b.keys("enter up alt+c");
     assert_eq!(copied(&mut b), ["https://wiki.example/runbook/with/a/long/path/that/does/not/fit"]);
 }
 
@@ -128,7 +128,7 @@ thanks
 fn a_message_is_copied_as_it_was_written() {
     let mut b = reader(80, 24);
     b.say(1, BOB, 1, &["**a** \x1b[201~`b`\r\n\tc\n", "last"]);
-    b.keys("ctrl+o k y");
+    b.keys("ctrl+o up alt+y");
     assert_eq!(copied(&mut b), ["**a** [201~`b`\n\tc"]);
     assert_eq!(b.flash(), "Copied 2 lines");
     b.keys("esc /copy enter /copy_2 enter /copy_7 enter");
@@ -142,13 +142,13 @@ fn links_open_only_by_a_key_and_only_if_they_are_what_they_seem() {
     let hidden = "https://example.org/\u{202e}gpj.exe";
     b.say(1, BOB, 1, &["none: file:///etc/passwd", hidden, "http://a.example/1 https://b.example"]);
     assert!(opened(&b).is_empty());
-    b.keys("ctrl+o u u o");
+    b.keys("ctrl+o alt+c alt+c alt+o");
     assert_eq!(opened(&b), ["https://b.example"]);
     assert_eq!(b.flash(), "Opening https://b.example");
     assert_eq!(copied(&mut b), ["http://a.example/1", "https://b.example"]);
-    b.keys("ctrl+o k o");
+    b.keys("ctrl+o up alt+o");
     assert!(b.flash().contains("has hidden characters"), "{}", b.flash());
-    b.keys("ctrl+o k o u");
+    b.keys("up alt+o alt+c");
     assert_eq!(b.flash(), "That message has no link");
     assert!(opened(&b).is_empty() && copied(&mut b).is_empty());
     b.keys("esc /open_2 enter");
@@ -156,7 +156,7 @@ fn links_open_only_by_a_key_and_only_if_they_are_what_they_seem() {
 }
 
 #[test]
-fn characters_are_commands_only_while_a_message_is_selected() {
+fn typing_ends_a_selection() {
     let mut b = reader(80, 24);
     b.keys("ctrl+o");
     assert_eq!(b.flash(), "No messages here");
@@ -165,9 +165,9 @@ fn characters_are_commands_only_while_a_message_is_selected() {
     let selected =
         |b: &Bench| b.model.chats.current().unwrap().selected().map(|selection| selection.at);
     assert_eq!((selected(&b), b.text()), (Some(At::Committed(Seq(1))), "draft"));
-    b.keys("?");
+    b.keys("f1");
     assert!(b.screen().contains("Selected message (Ctrl+O)"), "{}", b.screen());
-    b.keys("esc ctrl+o j");
+    b.keys("esc ctrl+o up up down");
     assert_eq!(selected(&b), Some(At::Committed(Seq(2))));
     b.keys("esc y");
     assert_eq!((selected(&b), b.text()), (None, "drafty"));
@@ -183,7 +183,7 @@ fn the_selected_message_stays_in_view() {
     b.say(1, BOB, 1, &all.iter().map(String::as_str).collect::<Vec<_>>());
     b.keys("ctrl+o");
     for n in (1..60).rev() {
-        b.keys("k");
+        b.keys("up");
         assert!(b.screen().contains(&format!("message {n}.")), "{n}: {}", b.screen());
     }
     assert!(b.screen().contains("message 18."), "the view moves as little as it can");
@@ -202,7 +202,7 @@ fn the_state_is_shown_in_words() {
     b.keys("ctrl+o");
     assert_eq!(state(&b), "alice 14:02: waits on this machine");
     b.refuse(1, Refusal::NotMember);
-    b.keys("R esc ctrl+o x enter");
+    b.keys("alt+n esc ctrl+o alt+x enter");
     b.assert_requested(&requests::Retry(vec![LocalId(1)]));
     b.assert_requested(&requests::Withdraw(vec![LocalId(1)]));
     b.queue(1, 1, "up");
@@ -221,7 +221,7 @@ fn the_state_is_shown_in_words() {
 fn only_known_details_are_shown() {
     let mut b = reader(120, 40);
     b.say(1, BOB, 1, &["one", "two"]);
-    b.keys("ctrl+o up i esc ctrl+o i");
+    b.keys("ctrl+o up alt+i esc ctrl+o alt+i");
     let inspect = |seq| requests::Inspect { conversation: conversation(1), seq: Seq(seq) };
     b.assert_requested(&inspect(2));
     let id = run(1, BOB, 1, &["one", "two"]).id(1);
@@ -239,7 +239,7 @@ fn only_known_details_are_shown() {
     assert!(b.screen().contains("asking the servers"), "an answer for another message");
     b.answer_to(&inspect(2), saved);
     assert!(b.screen().contains("~ log index 48 · on n1 n3 of 3 servers"), "{}", b.screen());
-    b.keys("k");
+    b.keys("up");
     assert!(!b.screen().contains("log index"), "{}", b.screen());
 }
 
@@ -268,9 +268,9 @@ fn going_to_a_message_loads_what_surrounds_it() {
     assert_eq!(b.text(), "ddr", "typed characters are no commands for a message that was found");
     b.keys("ctrl+u /go_500000 enter");
     serve(&mut b, &mut asked);
-    b.keys("ctrl+o r");
+    b.keys("ctrl+o alt+r");
     assert!(b.screen().contains("message 500000"), "{}", b.screen());
-    assert_eq!(b.text(), "", "after ctrl+o they are");
+    assert_eq!(b.text(), "", "Alt+R types nothing");
     b.keys("esc ctrl+u /go_1000001 enter");
     assert_eq!(b.flash(), "You cannot see message 1000001 of bob");
 }
@@ -334,7 +334,7 @@ fn a_text_too_long_for_a_message_can_be_sent_and_read_as_one() {
     b.say(1, BOB, 1, &sent.iter().map(String::as_str).collect::<Vec<_>>());
     let screen = b.screen();
     assert!(screen.contains("  [1/4]") && screen.contains("  [4/4]"), "{screen}");
-    b.keys("ctrl+o k y");
+    b.keys("ctrl+o up alt+y");
     assert_eq!(copied(&mut b), [text]);
 }
 
@@ -372,7 +372,7 @@ fn hostile_texts_are_selected_copied_and_inspected_without_effect() {
     for (name, text) in texts() {
         let mut b = reader(80, 24);
         b.say(1, BOB, 1, &["calm", &text]);
-        for keys in ["ctrl+o", "enter", "i", "u", "o", "y", "f5", "k"] {
+        for keys in ["ctrl+o", "enter", "alt+i", "alt+c", "ctrl+o", "alt+o", "alt+y", "f5", "up"] {
             b.keys(keys);
             for cell in b.draw().content() {
                 assert!(!cell.symbol().contains(acts), "{name} {keys}: {cell:?}");

@@ -13,7 +13,7 @@ use rustchat_chat::scripts::seeds;
 use rustchat_client_core::ClientError;
 
 const OPS: u64 = 7;
-/// Each letter that is a command somewhere begins one of them.
+/// The character of each shortcut begins one of them.
 const SENTENCES: [&str; 18] = [
     "please do not restart db1",
     "restart db1 now",
@@ -88,11 +88,11 @@ fn step(b: &mut Bench, rng: &mut impl Rng) {
             b.keys("ctrl+o");
         }
         5 | 6 if was_selecting || b.model.overlays.viewer().is_some() => {
-            let letter = *b"yuovsred+t^iRx?jkq".choose(rng).unwrap();
-            may_select &= !b"yi?".contains(&letter);
-            b.keys(&char::from(letter).to_string());
+            let letter = *b"ycosred=tpinxjk".choose(rng).unwrap();
+            may_select |= b"dxjk".contains(&letter);
+            b.keys(&format!("alt+{}", char::from(letter)));
         }
-        5..=7 if b.text().is_empty() => {
+        5..=7 if b.text().is_empty() && !b.model.overlays.has(Layer::Menu) => {
             let commands = ["who", "pins", "queue", "people", "inspect", "thread", "view", "topic"];
             b.keys(&format!("/{} enter", commands.choose(rng).unwrap()));
         }
@@ -101,7 +101,7 @@ fn step(b: &mut Bench, rng: &mut impl Rng) {
             let kind = *[click, click, MouseEventKind::ScrollUp].choose(rng).unwrap();
             let column = rng.random_range(0..40);
             let row = rng.random_range(0..8);
-            may_select &= kind != click;
+            may_select &= kind != click || b.model.overlays.has(Layer::Menu);
             b.msg(Msg::Mouse(MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE }));
         }
         9 => b.queue(OPS, 1, "waiting"),
@@ -144,8 +144,12 @@ fn after_any_steps_a_sentence_is_sent_whole_or_stands_whole_in_a_field() {
             b.model.chats.current_mut().unwrap().draft.cancel_change();
         }
         let before = b.screen();
-        assert_eq!(before.contains("letters are commands"), b.model.is_selecting(), "{before}");
-        let has_letters = b.model.is_selecting() || b.model.overlays.viewer().is_some();
+        assert_eq!(
+            before.contains("SELECT ·"),
+            b.model.is_selecting() && !b.model.overlays.has(Layer::FullScreen),
+            "{before}"
+        );
+        let has_menu = b.model.overlays.has(Layer::Menu);
         let is_covered =
             b.model.overlays.has(Layer::FullScreen) || b.model.overlays.has(Layer::Search);
         let open = b.model.chats.open_key();
@@ -177,40 +181,26 @@ fn after_any_steps_a_sentence_is_sent_whole_or_stands_whole_in_a_field() {
             b.effects.iter().all(is_harmless) && b.model.chats.open_key() == open;
         let sent = b.sent();
         assert!(sent.iter().all(|text| text.contains(sentence)), "{context}");
-        if !has_letters || 2 * pace_ms < WORD_GAP_MS {
-            assert!(is_rest_unchanged, "{context}");
+        assert!(is_rest_unchanged, "{context}");
+        if has_menu {
+            assert!(sent.is_empty() && b.model.overlays.has(Layer::Menu), "{context}");
+        } else {
             assert!(sent.len() == 1 || field(&b).contains(sentence), "{context}");
         }
     });
 }
 
 #[test]
-fn a_letter_acts_after_a_pause_and_a_slow_typist_is_asked() {
-    let mut b = in_room();
-    b.keys("ctrl+o");
-    type_with_gaps(&mut b, "r", || 600);
-    assert!(b.screen().contains("Answering"));
-    type_with_gaps(&mut b, "on it", || 150);
-    b.keys("enter");
-    assert_eq!(b.sent(), ["on it"]);
-
-    b.keys("ctrl+o");
-    type_with_gaps(&mut b, "restart", || 600);
-    b.keys("enter");
-    assert_eq!(b.sent(), [""; 0]);
-    assert!(b.flash().starts_with("Your \"r\" was a command"), "{}", b.flash());
-    b.keys("enter");
-    assert_eq!(b.sent(), ["estart"]);
-}
-
-#[test]
-fn letters_are_text_again_for_a_user_who_returns() {
-    for absence in [Msg::Focus(false), Msg::Now(START_MS + 60_000)] {
-        let mut b = in_room();
-        b.keys("ctrl+o");
-        b.msg(absence);
-        b.keys("y enter");
-        assert_eq!(b.sent(), ["y"]);
+fn a_selection_takes_no_letter_at_any_typing_speed() {
+    for sentence in SENTENCES {
+        for pause_ms in [0, 500, 5_000] {
+            let mut b = in_room();
+            b.keys("ctrl+o");
+            let mut gaps_ms = [pause_ms].into_iter();
+            type_with_gaps(&mut b, sentence, || gaps_ms.next().unwrap_or(30));
+            b.keys("enter");
+            assert_eq!(b.sent(), [sentence], "after {pause_ms} ms");
+        }
     }
 }
 

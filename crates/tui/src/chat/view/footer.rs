@@ -16,8 +16,8 @@ use crate::theme::Role;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-/// Covers the input while it does not get the keys.
-const SELECTING: &str = "SELECT · letters are commands · Esc returns to writing";
+/// Covers the input while it does not have the focus.
+const SELECTING: &str = "SELECT · ↑ ↓ move · typing or Esc returns to writing";
 
 impl Painter<'_> {
     /// Draws the line below the timeline: on the left the current hint or error, on the right what

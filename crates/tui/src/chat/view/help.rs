@@ -51,13 +51,16 @@ pub(super) fn lines(model: &Model, help: &Help) -> Vec<HelpLine> {
     let own = |all: &[(&str, &'static str)]| -> Vec<_> {
         all.iter().map(|(sign, help)| ((*sign).to_owned(), *help)).collect()
     };
-    let mut selection = own(SELECTING);
-    selection.extend_from_slice(&help.actions);
+    let menu = model.settings.keymap.first_key(Action::Select).unwrap_or("(no key)");
+    let with_actions = |keys, actions: &[(String, &'static str)]| {
+        let menu = (menu.to_owned(), "menu of the following actions, for terminals without Alt");
+        [own(keys), vec![menu], actions.to_vec()].concat()
+    };
     let parts = [
         ("Main keys", main.map(binding).collect()),
-        (SELECTION, selection),
+        ("Selected message (Ctrl+O)", with_actions(SELECTING, &help.message_actions)),
         ("Commands", commands()),
-        ("A file that is shown", own(VIEWING)),
+        ("A file that is shown", with_actions(VIEWING, &help.file_actions)),
         ("More keys", others.map(binding).collect()),
         ("Your last message", own(SIGNS)),
         ("Other marks", own(MARKS)),
@@ -102,26 +105,18 @@ pub(crate) fn commands() -> Vec<(String, &'static str)> {
     COMMANDS.iter().map(command).chain([slash]).collect()
 }
 
-/// Index of the help line at which the keys for a selected message begin.
-pub(crate) fn of_selection(model: &Model, help: &Help) -> u16 {
-    let heading = lines(model, help).iter().position(|line| line.keys == SELECTION);
-    heading.and_then(|at| u16::try_from(at).ok()).unwrap_or(0)
-}
-
-const SELECTION: &str = "Selected message (Ctrl+O)";
 const SELECTING: &[(&str, &str)] = &[
-    ("up  down", "another message (also k and j)"),
+    ("up  down", "another message (also alt+k and alt+j)"),
     ("left  right", "scroll code sideways"),
     ("enter", "show a long message and its reactions in full, or fold them"),
     ("esc", "back to writing"),
 ];
 const VIEWING: &[(&str, &str)] = &[
-    ("up  down  pgup  pgdn", "scroll (also k, j, b and space)"),
-    ("home  end", "start and end (also g and G)"),
-    ("left  right  w", "scroll sideways; wrap long lines, or not"),
-    ("/  n  N", "search; next and previous match"),
-    ("s  o", "save it; open it on the desktop"),
-    ("esc  q", "close"),
+    ("up  down  pgup  pgdn", "scroll"),
+    ("home  end", "start and end"),
+    ("left  right", "scroll sideways"),
+    ("typing", "search the text; Enter finds it"),
+    ("esc", "close"),
 ];
 const SIGNS: &[(&str, &str)] = &[
     (".", "waits on this machine"),

@@ -9,6 +9,7 @@ use crate::chat::model::targets::{self, Openable, Usual};
 use crate::chat::model::transfers::NamedFile;
 use crate::chat::model::urgent::UrgentMessage;
 use crate::chat::model::{At, Chat, IntentKind, MessageState, Model};
+use crate::keymap::Action;
 use rustchat_chat::ids::UserId;
 
 /// Maximum width of the quoted message in the line above the input, in cells.
@@ -59,13 +60,23 @@ pub(super) fn selection_summary(model: &Model) -> Option<String> {
     };
     let time = model.settings.clock.text(&model.local(at_ms));
     let state = message_state(model, chat, at);
-    let keys = match at {
-        _ if !selection.has_keys => "",
-        At::Unsent(_) if model.has_file(at) => " · x discards · s saves · ? all keys",
-        At::Committed(_) if model.has_file(at) => " · v shows · s saves · o opens · ? all keys",
-        _ => " · y copies · t thread · ? all keys",
+    let shortcuts: &[_] = match at {
+        At::Unsent(_) => &[('e', "edits"), ('x', "discards")],
+        At::Committed(_) if model.has_file(at) => &[('o', "shows"), ('s', "saves")],
+        At::Committed(_) => &[('r', "replies"), ('t', "thread")],
     };
+    let keys = if selection.has_focus { action_keys(model, shortcuts) } else { Vec::new() };
+    let keys: String = keys.iter().flat_map(|key| [" · ", key]).collect();
     Some(format!("{who} {}: {state}{keys}", time.trim_start()))
+}
+
+/// Names the key of the action menu, and then those of these shortcuts that the user has not
+/// rebound.
+pub(super) fn action_keys(model: &Model, shortcuts: &[(char, &str)]) -> Vec<String> {
+    let keymap = &model.settings.keymap;
+    let menu = keymap.first_key(Action::Select).map(|key| format!("{key} menu"));
+    let name = |(c, verb): &(char, &str)| Some(format!("{} {verb}", keymap.shortcut_name(*c)?));
+    menu.into_iter().chain(shortcuts.iter().filter_map(name)).collect()
 }
 
 /// Who has reacted to the selected message, such as `[👍] bob, you · [👀] carol`.

@@ -10,6 +10,7 @@ pub(super) mod help;
 pub(super) mod hints;
 pub(super) mod layout;
 mod members;
+mod menu;
 mod message;
 mod names;
 mod overlay;
@@ -59,11 +60,14 @@ pub(super) fn draw(model: &Model, theme: &Theme, frame: &mut Frame<'_>) {
     painter.rule(buf, window.as_ref());
     painter.banner(buf);
     let cursor = painter.input_and_status(buf);
-    match model.overlays.front() {
+    match model.overlays.full_screen() {
         Some(Overlay::Help(help)) => painter.help(buf, area, help),
         Some(Overlay::List(list)) => painter.list(buf, area, list),
         Some(Overlay::Viewer(viewer)) => painter.viewer(buf, area, viewer),
         _ => {}
+    }
+    if let Some(menu) = model.overlays.menu() {
+        painter.menu(buf, area, menu);
     }
     if theme.ascii {
         paint::ascii(buf);

@@ -1,7 +1,9 @@
 //! Draws the full-screen view of a file.
 
+use super::hints::action_keys;
 use super::layout::{RULE_MARGIN, viewer_area};
 use super::{Painter, files};
+use crate::chat::model::Model;
 use crate::chat::model::pager::Pager;
 use crate::chat::model::viewer::{Picture, Viewed, Viewer};
 use crate::theme::Role;
@@ -9,14 +11,16 @@ use crate::{cells, paint};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-const KEYS: &str = "Esc closes, s saves, o opens";
-
 impl Painter<'_> {
     pub(super) fn viewer(&self, buf: &mut Buffer, screen: Rect, viewer: &Viewer) {
         let area = viewer_area(self.model);
         let detail: String =
             details(&viewer.content, area).iter().flat_map(|it| [" · ", it]).collect();
-        let keys = keys(&viewer.content, usize::from(screen.width).saturating_sub(RULE_MARGIN));
+        let keys = keys(
+            self.model,
+            &viewer.content,
+            usize::from(screen.width).saturating_sub(RULE_MARGIN),
+        );
         let free = usize::from(screen.width).saturating_sub(cells::width(&detail) + 4);
         let title = files::short_name(&viewer.file.name, free) + &detail;
         let flash = self.model.flash.as_ref().map(|flash| flash.text.clone());
@@ -89,17 +93,22 @@ fn details(content: &Viewed, area: Rect) -> Vec<String> {
 }
 
 /// Names the keys, or shows the end of the query in `width` cells.
-fn keys(content: &Viewed, width: usize) -> String {
+fn keys(model: &Model, content: &Viewed, width: usize) -> String {
+    let name = |first: &str, shortcuts: &[(char, &str)]| {
+        [vec![first.to_owned()], action_keys(model, shortcuts)].concat().join(", ")
+    };
     match content {
         Viewed::Text(Pager { typed: Some(query), .. }) => {
             let query = cells::expand(query, &mut 0);
             let hidden = (cells::width(&query) + "Search: _".len()).saturating_sub(width);
             format!("Search: {}_", cells::skip(&query, hidden))
         }
-        Viewed::Text(_) => format!("{KEYS}, / searches, n N next and previous, w wraps"),
-        Viewed::Image(_) => format!("{KEYS}, + - zoom, arrows move"),
-        Viewed::Binary | Viewed::Nothing(_) => format!("{KEYS}, Enter shows it as text anyway"),
-        Viewed::Loading(_) => KEYS.to_owned(),
+        Viewed::Text(_) => name("Esc closes, typing searches", &[('n', "next"), ('s', "saves")]),
+        Viewed::Image(_) => name("Esc closes, arrows move", &[('+', "zooms"), ('s', "saves")]),
+        Viewed::Binary | Viewed::Nothing(_) => {
+            name("Esc closes, Enter shows it as text anyway", &[('s', "saves")])
+        }
+        Viewed::Loading(_) => name("Esc closes", &[('s', "saves")]),
     }
 }
 

@@ -27,8 +27,8 @@ pub(crate) struct Selection {
     pub link: usize,
     /// The message's details, once the user has asked for them.
     pub details: Vec<String>,
-    /// Letters are commands for it. Otherwise it is only marked, and they go to the input.
-    pub has_keys: bool,
+    /// Enter and the editing keys act on it. Otherwise it is only marked, and they go to the input.
+    pub has_focus: bool,
 }
 
 /// A message with all its replies. While a thread is open, the timeline shows nothing else.
