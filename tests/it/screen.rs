@@ -418,3 +418,52 @@ fn a_user_catches_up_on_a_reply_far_back_and_pins_it() {
     elsewhere.wait_for(SOON, "unread 2");
     elsewhere.wait_for(SOON, "Pinned go ahead");
 }
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_rejected_login_erases_the_offline_cache_and_keeps_unsent_messages() {
+    let mut cluster = Cluster::start(1);
+    let [revoked, disabled] = ["alice", "bob"].map(|name| cluster.person(name));
+    for person in [&revoked, &disabled] {
+        person.register();
+        // The second window takes another device, which has its own cache.
+        let mut windows = Vec::new();
+        for text in ["the secret", "another secret"] {
+            let mut screen = person.screen();
+            screen.wait_for(SOON, "connected");
+            screen.keys(&format!("/msg {} {text}\r", person.name));
+            screen.wait_for(SOON, "✓");
+            screen.wait_for(SOON, text);
+            windows.push(screen);
+        }
+        windows.into_iter().for_each(quit);
+    }
+    cluster.kill_all();
+    for person in [&revoked, &disabled] {
+        let mut screen = person.screen();
+        screen.wait_for(SOON, "the secret");
+        screen.keys("not sent yet\r");
+        screen.wait_for(SOON, "1 queued");
+        quit(screen);
+    }
+    cluster.start_all();
+    cluster.leader();
+    cluster.done(&["user", "revoke", "alice", "--all"]);
+    cluster.done(&["user", "disable", "bob"]);
+    let revoked = revoked.known().without_password();
+    let disabled = disabled.known();
+    revoked.screen().wait_for(SOON, "alice is not logged in");
+    let mut screen = disabled.screen();
+    screen.wait_for(SOON, "unsent messages are saved here");
+    assert_ne!(screen.ended(SOON), 0);
+
+    cluster.kill_all();
+    for person in [&revoked, &disabled] {
+        let mut grep = std::process::Command::new("grep");
+        let found = grep.args(["-rl", "secret"]).arg(person.state()).output().unwrap();
+        assert_eq!(String::from_utf8_lossy(&found.stdout), "", "{}", person.name);
+        let screen = person.screen();
+        screen.wait_for(SOON, "1 queued");
+        assert!(!screen.text().contains("secret"), "{}", screen.text());
+    }
+}

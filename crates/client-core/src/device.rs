@@ -237,6 +237,26 @@ impl Device {
         }
     }
 
+    /// Erases the user's recent conversations in this device's cluster. That includes the caches of
+    /// the user's other devices on this machine, since the next process may take any of them.
+    pub(crate) fn erase_recent(&self) {
+        let (Some(devices), Some(cluster)) =
+            (self.directory().and_then(Path::parent), self.cluster)
+        else {
+            return;
+        };
+        for file in files::newest_first(devices, RECENT) {
+            if RecentCache::peek(&file, cluster).is_some()
+                && let Err(error) = fs::remove_file(file)
+            {
+                tracing::warn!(event = "client.recent", %error, "cannot erase the recent messages");
+            }
+        }
+        if let Some(recent) = &self.recent {
+            recent.forget();
+        }
+    }
+
     /// Saves positions and recent conversations that changed since the last call. Errors are only
     /// logged.
     pub fn save_changes(&mut self) {

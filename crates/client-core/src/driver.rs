@@ -21,6 +21,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::Seq;
+use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::MarkerPair;
 use rustchat_net::connection::{Arrival, ConnError};
 use rustchat_net::dial::{Conn, Patience};
@@ -480,6 +481,10 @@ impl<E> Driver<E> {
                     }
                 }
                 Output::SaveToken(token) => {
+                    // The token is deleted only when the cluster has rejected it.
+                    if token.is_none() {
+                        self.shared.device().erase_recent();
+                    }
                     self.shared.device().set_token(token).map_err(state_failed)?;
                 }
                 Output::CheckKey { cluster, name } => {
@@ -645,6 +650,9 @@ impl<E> Driver<E> {
         }
         if let Some(conn) = self.link.conn() {
             drop(tokio::time::timeout(CLOSE_TIMEOUT, close(conn)).await);
+        }
+        if why == ClientError::Refused(Refusal::Disabled) {
+            self.shared.device().erase_recent();
         }
         self.shared.queue().close();
         self.shared.device().release();

@@ -34,9 +34,11 @@ use effects::memory_file::MemoryFile;
 use jiff::tz::TimeZone;
 use model::Model;
 use model::memory::presence_settings;
+use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::{Client, ClientConfig, ClientError, ClientEvent, StartOptions};
 use rustchat_os::clock::now_ms;
 use settings::{Reload, Settings};
+use std::path::PathBuf;
 use tokio::sync::mpsc::Receiver;
 
 #[derive(Clone, Default)]
@@ -79,6 +81,8 @@ pub struct Chat {
     model: Model,
     theme: Theme,
     file: Option<MemoryFile>,
+    /// The user's part of the state directory.
+    dir: Option<PathBuf>,
     reload: Option<Reload>,
     plain: bool,
 }
@@ -96,7 +100,7 @@ impl Chat {
         let theme = Theme::choose(settings.theme.as_deref(), display::variable)?;
         let name = config.account.name.clone();
         let dir = config.state_dir.as_ref().map(|state| state.join(&name));
-        let (file, memory) = dir.map(|dir| MemoryFile::open(&dir)).unzip();
+        let (file, memory) = dir.as_deref().map(MemoryFile::open).unzip();
         let mut memory = memory.unwrap_or_default();
         settings.presence.apply(&mut memory);
         // Local data is shown before any server answers.
@@ -117,7 +121,7 @@ impl Chat {
         model.network.is_new_device = client.is_new_device();
         model.restore(memory);
         model.use_settings(settings);
-        Ok(Ok(Self { client, events, model, theme, file, reload, plain }))
+        Ok(Ok(Self { client, events, model, theme, file, dir, reload, plain }))
     }
 
     pub const fn client(&self) -> &Client {
@@ -129,13 +133,22 @@ impl Chat {
     /// # Errors
     /// The terminal cannot be used.
     pub async fn run(self) -> anyhow::Result<Ended> {
-        let Self { client, events, mut model, theme, file, reload, plain } = self;
+        let Self { client, events, mut model, theme, file, dir, reload, plain } = self;
+        let had_token = !model.network.is_new_device;
         let failed = match plain {
             true => plain::show(&client, events, &mut model, file, reload).await,
             false => screen::show(&client, events, theme, &mut model, file, reload).await,
         };
         let unsent = client.waiting_for();
+        let is_logged_out = had_token && client.is_new_device();
         client.close().await;
+        let is_disabled = matches!(failed, Ok(Some(ClientError::Refused(Refusal::Disabled))));
+        let is_revoked = matches!(failed, Ok(Some(ClientError::Refused(Refusal::UnknownDevice))));
+        if let Some(dir) = dir.filter(|_| is_logged_out || is_disabled || is_revoked) {
+            // The client has erased its offline cache. The input history has sent messages too.
+            // A failure must not hide why the chat has ended.
+            drop(erase_texts(&dir, false));
+        }
         Ok(match failed? {
             Some(error) => Ended::Failed(error),
             None => {
