@@ -550,8 +550,11 @@ impl<E> Driver<E> {
         // Under one lock, so that a failed message finds the reason with its file.
         let queue = self.shared.queue();
         let outbox = queue.outbox();
-        let event =
-            ClientEvent::Waiting { messages: outbox.waiting(), files: outbox.waiting_files() };
+        let event = ClientEvent::Waiting {
+            messages: outbox.waiting(),
+            files: outbox.waiting_files(),
+            overdue: queue.overdue(),
+        };
         drop(queue);
         self.events.push(event);
     }

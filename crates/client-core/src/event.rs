@@ -3,7 +3,7 @@
 use crate::error::ClientError;
 use crate::feeds::{DetailsUpdate, PeopleUpdate};
 use crate::presence::Presence;
-use crate::waiting::{WaitingFile, WaitingMessage};
+use crate::waiting::{LocalId, WaitingFile, WaitingMessage};
 use rustchat_chat::command::Target;
 use rustchat_chat::ids::{ConversationId, MessageId, NodeId, Seq, UserId};
 use rustchat_chat::messages::{Body, Run};
@@ -82,7 +82,12 @@ pub enum ClientEvent {
     /// while such an event is unread. Needs [`crate::StartOptions::report_waiting`].
     ///
     /// At a login, an accepted message can leave the list before it arrives from its room.
-    Waiting { messages: Vec<WaitingMessage>, files: Vec<WaitingFile> },
+    Waiting {
+        messages: Vec<WaitingMessage>,
+        files: Vec<WaitingFile>,
+        /// See [`crate::StartOptions::confirm_after`].
+        overdue: Vec<LocalId>,
+    },
 }
 
 /// State of a client's connection.

@@ -1,6 +1,7 @@
 //! Options for starting a client.
 
 use super::PresenceSettings;
+use std::time::Duration;
 
 /// Options of [`Client::start_with`](super::Client::start_with). The default behaves like
 /// [`Client::start`](super::Client::start).
@@ -13,6 +14,7 @@ pub struct StartOptions {
     pub(super) reads_in_outage: bool,
     pub(super) reports_details: bool,
     pub(super) reports_waiting: bool,
+    pub(super) confirm_after: Option<Duration>,
 }
 
 impl StartOptions {
@@ -70,6 +72,14 @@ impl StartOptions {
     /// that messages can be sent: see [`Client::is_read_only`](super::Client::is_read_only).
     pub const fn read_in_outage(mut self, reads: bool) -> Self {
         self.reads_in_outage = reads;
+        self
+    }
+
+    /// A message that has been held for longer than `age` becomes overdue: it is sent only after
+    /// [`Client::retry`](super::Client::retry), and later messages overtake it.
+    /// [`ClientEvent::Waiting`](super::ClientEvent::Waiting) lists the overdue messages.
+    pub const fn confirm_after(mut self, age: Duration) -> Self {
+        self.confirm_after = Some(age);
         self
     }
 

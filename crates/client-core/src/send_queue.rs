@@ -1,5 +1,6 @@
 //! Decides when the held messages of the outbox get their send numbers: a server accepts messages,
-//! the window has space, their names were looked up, and their files are uploaded.
+//! the window has space, their names were looked up, their files are uploaded, and they are not
+//! overdue.
 
 use super::outbox::{Outbox, RemovedFile, RoomOutcome, SpooledFile, log_failure};
 use super::waiting::{LocalId, Recipient, WaitingMessage, Withdrawal};
@@ -12,6 +13,7 @@ use rustchat_chat::refusal::Refusal;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io;
+use std::time::Duration;
 use tokio::sync::watch;
 
 /// Maximum number of messages that get their numbers together, with one sync.
@@ -79,6 +81,12 @@ pub(super) struct SendQueue {
     /// The device is about to be released.
     closed: bool,
     changes: watch::Sender<u64>,
+    /// See [`crate::StartOptions::confirm_after`].
+    confirm_after: Option<Duration>,
+    /// Held messages that wait for the user's confirmation.
+    overdue: BTreeSet<LocalId>,
+    /// When the user last confirmed or retried a message. Its age counts from then.
+    confirmed_ms: BTreeMap<LocalId, u64>,
 }
 
 impl SendQueue {
@@ -90,7 +98,54 @@ impl SendQueue {
             has_edits: false,
             closed: false,
             changes: watch::Sender::new(0),
+            confirm_after: None,
+            overdue: BTreeSet::new(),
+            confirmed_ms: BTreeMap::new(),
         }
+    }
+
+    pub(super) const fn confirm_after(mut self, age: Option<Duration>) -> Self {
+        self.confirm_after = age;
+        self
+    }
+
+    /// Finds the overdue messages. Call it before messages get their numbers. One that has a number
+    /// is never overdue: a server may have it, so only resending it under that number is safe.
+    pub(super) fn mark_overdue(&mut self, now_ms: u64) {
+        let Some(age) = self.confirm_after else { return };
+        let is_old = |since_ms: u64| Duration::from_millis(now_ms.saturating_sub(since_ms)) > age;
+        // The time of writing is 0 if it is unknown.
+        let is_overdue = |m: &&WaitingMessage| {
+            m.written_ms > 0 && is_old(*self.confirmed_ms.get(&m.id).unwrap_or(&m.written_ms))
+        };
+        let overdue = self.outbox.held().filter(is_overdue).map(|m| m.id).collect();
+        self.confirmed_ms.retain(|_, at_ms| !is_old(*at_ms));
+        if overdue != self.overdue {
+            self.overdue = overdue;
+            self.changed();
+        }
+    }
+
+    pub(super) fn overdue(&self) -> Vec<LocalId> {
+        self.overdue.iter().copied().collect()
+    }
+
+    /// Records that the user wants a message sent, however old it is. Returns whether it was
+    /// overdue.
+    pub(super) fn confirm(&mut self, id: LocalId, now_ms: u64) -> bool {
+        if self.confirm_after.is_some() {
+            self.confirmed_ms.insert(id, now_ms);
+        }
+        if !self.overdue.remove(&id) {
+            return false;
+        }
+        let to = self.outbox.held().find(|m| m.id == id).map(|m| m.to.clone());
+        if let Some(Recipient::Named(name)) = to {
+            // Somebody else may have the name by now.
+            self.forget(&name);
+        }
+        self.changed();
+        true
     }
 
     pub(super) const fn outbox(&self) -> &Outbox {
@@ -255,7 +310,8 @@ impl SendQueue {
         &self,
         select: impl Fn(LocalId) -> bool,
     ) -> impl Iterator<Item = (LocalId, Target)> {
-        let held = self.outbox.held().filter(move |m| select(m.id));
+        let held =
+            self.outbox.held().filter(move |m| select(m.id) && !self.overdue.contains(&m.id));
         held.map(|m| (m.id, self.names.target(m)))
             .filter(|(_, target)| !target.is_err_and(|name| self.names.unreachable.contains(name)))
             .map_while(|(id, target)| Some((id, target.ok()?)))

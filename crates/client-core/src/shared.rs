@@ -17,6 +17,7 @@ use rustchat_chat::ids::{ClusterId, ConversationId};
 use rustchat_chat::limits;
 use rustchat_chat::rows::MarkerPair;
 use rustchat_net::security::Security;
+use rustchat_os::clock::now_ms;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
@@ -170,6 +171,7 @@ impl ClientShared {
     pub(super) fn take_messages(&self, session: &mut Session) -> Vec<Outgoing> {
         let mut queue = self.queue();
         queue.set_edits(session.has_edits());
+        queue.mark_overdue(now_ms());
         let fresh = queue.take(session.takes_messages());
         session.hold(queue.holds());
         fresh
@@ -195,6 +197,7 @@ impl ClientShared {
         let mut queue = self.queue();
         queue.change().settle(last)?;
         queue.set_edits(session.has_edits());
+        queue.mark_overdue(now_ms());
         queue.set_accepting(session.takes_messages());
         Ok(())
     }

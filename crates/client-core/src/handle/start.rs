@@ -83,7 +83,7 @@ impl Client {
             line: Default::default(),
             removed_copies,
             start_positions: Mutex::new(positions),
-            queue: Mutex::new(SendQueue::new(outbox)),
+            queue: Mutex::new(SendQueue::new(outbox).confirm_after(options.confirm_after)),
             device: Mutex::new(device),
             marks: Mutex::default(),
             server: Mutex::default(),

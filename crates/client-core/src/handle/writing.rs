@@ -129,11 +129,12 @@ impl Client {
         self.on_disk(move |queue| queue.withdraw(id)).await
     }
 
-    /// Sends a failed message again. Returns false if the message has not failed.
+    /// Sends a failed or [overdue](crate::StartOptions::confirm_after) message. Returns false if
+    /// the message is neither.
     ///
     /// # Errors
     /// The disk write fails, or the client has ended.
     pub async fn retry(&self, id: LocalId) -> Result<bool, ClientError> {
-        self.on_disk(move |queue| queue.retry(id)).await
+        self.on_disk(move |queue| Ok(queue.confirm(id, now_ms()) || queue.retry(id)?)).await
     }
 }

@@ -415,5 +415,8 @@ async fn a_program_that_does_not_read_gets_one_list_and_has_current_details() {
     assert_eq!(unread.iter().filter(|event| is_list(event)).count(), 1, "{unread:?}");
     assert!(!unread.iter().any(|event| matches!(event, ClientEvent::Details(_))), "{unread:?}");
     let next = until(&mut events, "the merged changes", is_list).await;
-    assert_eq!(next, ClientEvent::Waiting { messages: Vec::new(), files: Vec::new() });
+    assert_eq!(
+        next,
+        ClientEvent::Waiting { messages: Vec::new(), files: Vec::new(), overdue: Vec::new() }
+    );
 }

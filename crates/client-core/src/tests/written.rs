@@ -500,3 +500,32 @@ fn a_message_for_a_room_elsewhere_is_kept_until_it_has_its_place_or_is_refused()
     case.open();
     assert_eq!(states(&case), after);
 }
+
+#[test]
+fn an_overdue_message_waits_for_confirmation_and_delays_no_other() {
+    const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+    let texts = |sent: Vec<Outgoing>| sent.into_iter().map(|m| m.body).collect::<Vec<_>>();
+    let day = std::time::Duration::from_millis(DAY_MS);
+    for confirm_after in [Some(day), None] {
+        let mut queue = SendQueue::new(Outbox::memory(true)).confirm_after(confirm_after);
+        let write = |queue: &mut SendQueue, text: &str, at_ms| {
+            queue.write(&user(2).into(), vec![Body::text(text)], at_ms).unwrap()[0]
+        };
+        // The connection ends after the first message has got its number.
+        queue.set_accepting(true);
+        write(&mut queue, "numbered", 1);
+        queue.set_accepting(false);
+        let old = write(&mut queue, "old", 1);
+        write(&mut queue, "new", DAY_MS);
+        queue.mark_overdue(DAY_MS + 2);
+        if confirm_after.is_none() {
+            assert_eq!(texts(queue.take(true)), ["numbered", "old", "new"].map(Body::text));
+            continue;
+        }
+        assert_eq!(queue.overdue(), [old]);
+        assert_eq!(texts(queue.take(true)), ["numbered", "new"].map(Body::text));
+        assert!(queue.confirm(old, DAY_MS + 3));
+        queue.mark_overdue(DAY_MS + 4);
+        assert_eq!(texts(queue.take(true)), [Body::text("old")]);
+    }
+}

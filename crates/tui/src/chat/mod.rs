@@ -39,7 +39,12 @@ use rustchat_client_core::{Client, ClientConfig, ClientError, ClientEvent, Start
 use rustchat_os::clock::now_ms;
 use settings::{Reload, Settings};
 use std::path::PathBuf;
+use std::time::Duration;
 use tokio::sync::mpsc::Receiver;
+
+/// The user is asked before an older queued message is sent: it may no longer be true, or safe to
+/// act on.
+const CONFIRM_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
 
 #[derive(Clone, Default)]
 pub struct ChatOptions {
@@ -111,6 +116,7 @@ impl Chat {
         let start = start
             .report_details(true)
             .report_waiting(true)
+            .confirm_after(CONFIRM_AFTER)
             .device_name(rustchat_net::dns::host_name());
         let (client, events) = match Client::start_with(config, &start) {
             Ok(started) => started,

@@ -16,6 +16,7 @@ mod mentions;
 mod menu;
 mod message_links;
 mod names;
+mod overdue;
 mod overlays;
 mod pages;
 mod paging;
@@ -85,6 +86,7 @@ struct Bench {
     /// The contents of the client's outbox.
     waiting: Vec<WaitingMessage>,
     files: Vec<WaitingFile>,
+    overdue: Vec<LocalId>,
     theme: Theme,
 }
 
@@ -99,6 +101,7 @@ impl Bench {
             requests: Vec::new(),
             waiting: Vec::new(),
             files: Vec::new(),
+            overdue: Vec::new(),
             theme,
         }
     }
@@ -238,6 +241,7 @@ impl Bench {
         self.tell(ClientEvent::Waiting {
             messages: self.waiting.clone(),
             files: self.files.clone(),
+            overdue: self.overdue.clone(),
         });
     }
 

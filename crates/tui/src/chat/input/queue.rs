@@ -1,5 +1,5 @@
-//! The command `/queue`: lists the uncommitted own messages of all conversations, and edits or
-//! withdraws them.
+//! The command `/queue`: lists the uncommitted own messages of all conversations, and sends, edits
+//! or withdraws them.
 
 use super::{Outcome, intent, navigation, unsent};
 use crate::chat::effect::Effect;
@@ -9,7 +9,7 @@ use crate::chat::model::{Chat, Model, Pending};
 use crate::editor::Edit;
 use crate::keymap::Action;
 
-/// Lists the waiting messages. With `edit N` or `drop N`, changes or withdraws one of them.
+/// Lists the waiting messages. With `send N`, `edit N` or `drop N`, acts on one of them.
 pub(super) fn queue(
     model: &mut Model,
     action: &str,
@@ -35,7 +35,7 @@ pub(super) fn queue(
             .open(Overlay::List(List { entries: Some(entries), ..List::new(kind, title) }));
         return Ok(());
     }
-    let usage = "/queue, /queue edit NUMBER or /queue drop NUMBER";
+    let usage = "/queue, /queue send NUMBER, /queue edit NUMBER or /queue drop NUMBER";
     let number: usize = number.parse().map_err(|_| usage)?;
     let listed = if model.input.queue_listed.is_empty() { &all } else { &model.input.queue_listed };
     let chosen = number.checked_sub(1).and_then(|at| listed.get(at)).copied();
@@ -46,6 +46,7 @@ pub(super) fn queue(
         return Err(format!("Message {number} no longer waits. /queue lists those that do"));
     }
     match action {
+        "send" => send(model, chosen, effects),
         "edit" => withdraw(model, chosen, true, effects),
         "drop" => withdraw(model, chosen, false, effects),
         _ => return Err(usage.to_owned()),
@@ -58,16 +59,30 @@ pub(super) fn press(model: &mut Model, action: Action, effects: &mut Vec<Effect>
     let Some(list @ List { kind: ListKind::Waiting(all), .. }) = model.overlays.list() else {
         return false;
     };
-    let edits = match action {
-        Action::Send => true,
-        Action::Edit(Edit::DeleteForward) | Action::DeleteOrQuit => false,
+    let act: fn(&mut Model, QueuedMessage, &mut Vec<Effect>) = match action {
+        Action::Complete => send,
+        Action::Send => |model, chosen, effects| withdraw(model, chosen, true, effects),
+        Action::Edit(Edit::DeleteForward) | Action::DeleteOrQuit => {
+            |model, chosen, effects| withdraw(model, chosen, false, effects)
+        }
         _ => return false,
     };
     if let Some(chosen) = list.chosen().and_then(|at| all.get(at)).copied() {
-        withdraw(model, chosen, edits, effects);
+        act(model, chosen, effects);
         model.overlays.close(Layer::FullScreen);
     }
     true
+}
+
+/// Sends a message that is overdue or was refused.
+fn send(model: &mut Model, QueuedMessage { chat, id }: QueuedMessage, effects: &mut Vec<Effect>) {
+    let pending = model.chats.by_key(chat).and_then(|chat| chat.own.pending.get(&id));
+    if pending.is_some_and(|pending| pending.refused.is_some()) {
+        model.flash = None;
+        effects.push(unsent::retry(vec![id]));
+    } else {
+        model.show_info("That message is sent as soon as a server accepts it");
+    }
 }
 
 /// Withdraws a message. Its text goes into the input if the user wants to change it.
@@ -109,6 +124,7 @@ fn entry(model: &Model, QueuedMessage { chat: key, id }: QueuedMessage) -> Optio
 /// The state of a waiting message in words.
 fn state(pending: &Pending) -> String {
     match (&pending.refused, pending.sent) {
+        _ if pending.is_overdue => "send it?".to_owned(),
         (Some(why), _) => format!("refused: {why}"),
         (None, true) => "on its way".to_owned(),
         (None, false) => "waits here".to_owned(),

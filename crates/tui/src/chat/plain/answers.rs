@@ -83,6 +83,10 @@ pub(super) fn entries(model: &Model, list: &List) -> Vec<String> {
         ListKind::Rooms(_) => "/join NAME joins one",
         ListKind::Members(_) => "/msg NAME writes to one",
         ListKind::Switcher { .. } => "/switch NAME opens one",
+        ListKind::Waiting(_) if model.chats.unsent().failed > 0 => {
+            "/queue send NUMBER sends one, /queue edit NUMBER changes it, \
+             /queue drop NUMBER withdraws it"
+        }
         ListKind::Waiting(_) => "/queue edit NUMBER changes one, /queue drop NUMBER withdraws it",
     };
     let entries = list.entries.as_deref().unwrap_or_default();

@@ -16,7 +16,7 @@ use crate::chat::model::{
 };
 use crate::chat::msg::Msg;
 use crate::chat::view::frame::Frame;
-use crate::chat::view::hints::{intent_summary, reactions};
+use crate::chat::view::hints::{intent_summary, overdue_question, reactions};
 use crate::chat::view::layout::Layout;
 use crate::chat::view::row::Row;
 use crate::chat::view::{presence, status, tray, urgent};
@@ -53,6 +53,8 @@ pub(crate) struct Printer {
     tray: PrintedTray,
     urgent: PrintedAnswers,
     paging: PrintedPaging,
+    /// The last question about overdue messages.
+    overdue: Option<String>,
     connection: Debounced<String>,
     /// The last own message in the open conversation, and its state.
     state: Debounced<(Seq, Option<String>)>,
@@ -180,6 +182,11 @@ impl Printer {
             out.extend(self.state.report(state, now_ms, STATE_MS).and_then(|(_, text)| text));
         }
         out.extend(model.flash.take().map(|flash| flash.text));
+        let overdue = overdue_question(model);
+        if overdue != self.overdue {
+            out.extend(overdue.clone());
+            self.overdue = overdue;
+        }
         self.paging.print(model, &mut out);
         self.tray.print(model, &mut out);
         let draft = model.editor().text();
@@ -218,8 +225,15 @@ impl Printer {
         let connection = std::mem::take(&mut self.connection);
         let search = self.search;
         let paging = self.paging;
-        *self =
-            Self { open: model.chats.open_key(), connection, search, paging, ..Self::default() };
+        let overdue = self.overdue.take();
+        *self = Self {
+            open: model.chats.open_key(),
+            connection,
+            search,
+            paging,
+            overdue,
+            ..Self::default()
+        };
         let Some(chat) = model.chats.current() else {
             return out.push("No conversation is open. /switch lists them".to_owned());
         };

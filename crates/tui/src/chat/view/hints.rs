@@ -95,6 +95,22 @@ pub(crate) fn reactions(chat: &Chat, me: Option<UserId>) -> Option<String> {
     Some(each.collect::<Vec<_>>().join(" · ")).filter(|text| !text.is_empty())
 }
 
+/// Asks what to do with the messages that were queued for too long; `None` if there are none.
+pub(crate) fn overdue_question(model: &Model) -> Option<String> {
+    let overdue = |chat: &Chat| chat.own.pending.values().filter(|it| it.is_overdue).count();
+    let chats = model.chats.iter().filter(|chat| overdue(chat) > 0);
+    let titles = chats.map(|chat| chat.title.as_str()).collect::<Vec<_>>().join(", ");
+    let (messages, were, them) = match model.chats.iter().map(overdue).sum() {
+        0 => return None,
+        1 => ("A message".to_owned(), "was", "it"),
+        count => (format!("{count} messages"), "were", "them"),
+    };
+    Some(format!(
+        "{messages} to {titles} {were} queued over a day ago. Still send {them}? \
+         /queue lets you send, edit or discard {them}"
+    ))
+}
+
 /// Says what Enter and Esc do in a thread.
 pub(super) fn thread_summary(model: &Model) -> Option<String> {
     model.chats.current()?.viewport.thread.as_ref()?;

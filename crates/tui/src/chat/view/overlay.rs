@@ -72,6 +72,9 @@ impl Painter<'_> {
             ListKind::Messages { of: Collection::Pins(_), .. } => {
                 ("Enter goes there, Esc closes", "No pins. /pin pins the last message")
             }
+            ListKind::Waiting(_) if self.model.chats.unsent().failed > 0 => {
+                ("Tab sends, Enter edits, Delete withdraws, Esc closes", "No queued messages")
+            }
             ListKind::Waiting(_) => {
                 ("Enter edits, Delete withdraws, Esc closes", "No queued messages")
             }

@@ -152,8 +152,13 @@ fn items(model: &Model) -> Vec<(String, Role)> {
     }
     out.extend(files::downloads(model).map(|text| (text, Role::Queued)));
     let UnsentCounts { waiting, failed } = model.chats.unsent();
-    if failed > 0 {
-        out.push((format!("{failed} failed"), Role::Error));
+    let pending = model.chats.iter().flat_map(|chat| chat.own.pending.values());
+    let overdue = pending.filter(|it| it.is_overdue).count();
+    if overdue > 0 {
+        out.push((format!("{overdue} old unsent: /queue"), Role::Error));
+    }
+    if failed > overdue {
+        out.push((format!("{} failed", failed - overdue), Role::Error));
     }
     if matches!(model.network.connection, Connection::Away { .. }) {
         return out;

@@ -41,9 +41,9 @@ pub(super) fn on_event(model: &mut Model, event: ClientEvent, effects: &mut Vec<
         }
         ClientEvent::People(update) => model.people.update(update),
         ClientEvent::Presence(presence) => model.people.presence = presence,
-        ClientEvent::Waiting { messages, files } => {
+        ClientEvent::Waiting { messages, files, overdue } => {
             model.transfers.set_uploads(files);
-            waiting::on_waiting(model, messages, effects);
+            waiting::on_waiting(model, messages, &overdue, effects);
         }
         // `Waiting` and `Msg::Committed` say the same by local IDs.
         ClientEvent::Queued(_)

@@ -6,19 +6,30 @@ use crate::chat::input::lookups::{self, no_room};
 use crate::chat::model::conversation::message::MessageText;
 use crate::chat::model::runs::body_text;
 use crate::chat::model::{Change, Chat, ChatKey, Content, Message, Model, Pending};
+use crate::chat::view::hints::overdue_question;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::{ClientError, LocalId, Recipient, WaitingMessage, WaitingState};
 use std::collections::BTreeSet;
 
-/// Applies the client's list of unsent messages.
-pub(super) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &mut Vec<Effect>) {
+/// Why an overdue message is not sent.
+const OVERDUE: &str = "over a day old; /retry sends it, /edit, /discard";
+
+/// Applies the client's list of unsent messages. `overdue` is sorted.
+pub(super) fn on_waiting(
+    model: &mut Model,
+    all: Vec<WaitingMessage>,
+    overdue: &[LocalId],
+    effects: &mut Vec<Effect>,
+) {
     let ids: BTreeSet<LocalId> = all.iter().map(|message| message.id).collect();
     for chat in model.chats.iter_mut() {
         chat.own.keep_waiting(&ids);
     }
+    let mut has_new_overdue = false;
     for message in all {
+        let is_overdue = overdue.binary_search(&message.id).is_ok();
         let key = model.chat_for(&message.to);
         if matches!(message.to, Recipient::Named(_)) {
             // The name may have passed to another conversation while the message waited.
@@ -43,16 +54,25 @@ pub(super) fn on_waiting(model: &mut Model, all: Vec<WaitingMessage>, effects: &
                 WaitingState::Sent { .. } | WaitingState::Accepted { .. }
             ),
             accepted: matches!(message.state, WaitingState::Accepted { .. }),
-            refused: why.clone(),
+            refused: why.clone().or_else(|| is_overdue.then(|| OVERDUE.to_owned())),
+            is_overdue,
         };
         if !pending.is_change {
             chat.listing.latest_ms = chat.listing.latest_ms.max(at_ms);
         }
         let before = chat.own.pending.insert(message.id, pending);
+        has_new_overdue |= is_overdue && !before.as_ref().is_some_and(|before| before.is_overdue);
         let was_waiting = before.is_some_and(|before| before.refused.is_none());
         if was_waiting && let Some((refusal, why)) = refusal.zip(why) {
             on_refused(model, key, refusal, &why, effects);
         }
+    }
+    // Plain mode prints the question itself, where no later status message can replace it.
+    if has_new_overdue
+        && !model.terminal.is_plain
+        && let Some(question) = overdue_question(model)
+    {
+        model.show_error(question);
     }
 }
 

@@ -130,7 +130,8 @@ commands! {
     View "view" (number: NUMBER) => "show the last file, or the N-th last";
     Save "save" (number: NUMBER, path: optional("PATH", Kind::Path))
         => "save the last file, by default in Downloads";
-    Queue "queue" (action: maybe(&["edit", "drop"]), number: NUMBER) => "list your queued messages";
+    Queue "queue" (action: maybe(&["send", "edit", "drop"]), number: NUMBER)
+        => "list your queued messages";
     Reply "reply" (number: NUMBER, text: MESSAGE) => "answer the last message, or the N-th last";
     Edit "edit" (number: NUMBER) => "edit your last message, or the N-th last";
     Delete "delete" (topic: maybe(&["topic"]), number: NUMBER)

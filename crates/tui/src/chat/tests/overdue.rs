@@ -1,0 +1,54 @@
+//! Messages that were queued for more than a day wait for the user's decision.
+
+use super::*;
+use crate::chat::plain::printer::Printer;
+
+const QUESTION: &str = "A message to bob was queued over a day ago. Still send it?";
+
+fn with_overdue(is_plain: bool) -> Bench {
+    let mut b = Bench::new(80, 24, 0);
+    b.model.terminal.is_plain = is_plain;
+    b.overdue = vec![LocalId(1)];
+    b.queue(1, 1, "restart db2 now");
+    b
+}
+
+#[test]
+fn the_screen_asks_and_keeps_a_reminder_until_the_user_decides() {
+    let mut b = with_overdue(false);
+    assert!(b.flash().starts_with(QUESTION), "{}", b.flash());
+    b.after(60_000);
+    b.shows("1 old unsent: /queue");
+    b.keys("alt+1 hello enter enter");
+    b.shows("not sent: over a day old");
+    assert!(b.requested::<requests::Retry>().is_empty());
+    b.keys("/queue enter");
+    b.shows("Tab sends, Enter edits, Delete withdraws");
+    b.keys("tab");
+    b.assert_requested(&requests::Retry(vec![LocalId(1)]));
+    b.overdue.clear();
+    b.report_waiting();
+    assert_eq!(b.model.chats.unsent(), UnsentCounts { waiting: 1, failed: 0 });
+}
+
+#[test]
+fn an_overdue_message_returns_to_the_input_for_editing() {
+    let mut b = with_overdue(false);
+    b.keys("/queue enter enter");
+    b.withdrawn(&[1], 0, Some(Body::text("restart db2 now")));
+    assert_eq!(b.text(), "restart db2 now");
+}
+
+#[test]
+fn plain_mode_asks_once() {
+    let mut b = with_overdue(true);
+    let mut printer = Printer::default();
+    let mut lines = printer.lines(&mut b.model);
+    for line in ["/switch bob", "/queue", "/queue send 1"] {
+        b.msg(Msg::Line(line.to_owned()));
+        lines.extend(printer.lines(&mut b.model));
+    }
+    assert_eq!(lines.iter().filter(|line| line.starts_with(QUESTION)).count(), 1, "{lines:?}");
+    assert!(lines.iter().any(|line| line.starts_with("/queue send NUMBER")), "{lines:?}");
+    b.assert_requested(&requests::Retry(vec![LocalId(1)]));
+}
