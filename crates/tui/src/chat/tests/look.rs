@@ -182,6 +182,29 @@ fn with_many_rooms(columns: u16, rows: u16) -> Bench {
 }
 
 #[test]
+fn direct_conversations_stay_in_view_below_many_rooms_and_unread_ones_come_first() {
+    let mut b = with_many_rooms(80, 24);
+    b.talk(1, &[ALICE, BOB], 0, 0);
+    assert!(list(&b).ends_with(&["RECENT PEOPLE".into(), "bob".into()]), "{}", b.screen());
+    // These sort before dave, and are more recent than his message.
+    for n in 100..120 {
+        let name = format!("carl{n}");
+        let members =
+            vec![member(ALICE, RoomRole::None), Member { name, ..member(n, RoomRole::None) }];
+        let info = room(n, "", &[], 0, 0);
+        let last_at_ms = START_MS + 60_000 + n;
+        let info = ConversationInfo { kind: Kind::Direct, members, last_at_ms, room: None, ..info };
+        b.tell(ClientEvent::Conversation(info));
+    }
+    b.talk(4, &[ALICE, 4], 0, 0);
+    b.say(4, 4, 1, &["are you there?"]);
+    assert!(list(&b).ends_with(&["carl119".into(), "dave 1".into()]), "{}", b.screen());
+    let at = position(&b, "dave");
+    mouse(&mut b, MouseEventKind::Down(MouseButton::Left), at);
+    assert_eq!(b.model.chats.current().unwrap().title, "dave");
+}
+
+#[test]
 #[ignore = "slow: tests/all"]
 fn keys_reach_every_conversation_and_the_list_shows_which() {
     for (columns, rows) in [(80, 24), (60, 8)] {

@@ -9,14 +9,17 @@ use crate::{cells, paint};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use rustchat_chat::rows::RoomRole;
+use std::cmp::Reverse;
 
 /// Cells that a name keeps, however many marks follow it.
 const SHORTEST_NAME: usize = 6;
+/// A list with fewer rows needs all of them for scrolling.
+const LOWEST_WITH_DOCK: u16 = 9;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum SidebarRow {
     Blank,
-    Heading(Section),
+    Heading(&'static str),
     /// A conversation, by its index in the model.
     Chat(usize),
 }
@@ -26,20 +29,54 @@ pub(crate) struct Sidebar {
     rows: Vec<SidebarRow>,
     /// Index of the first row in view.
     pub top: usize,
-    /// The part of the screen below the user's name.
+    /// The part of the screen in which `rows` scroll.
     area: Rect,
+    /// The rows below that part: direct conversations that are scrolled out of view.
+    docked: Vec<SidebarRow>,
 }
 
 impl Sidebar {
-    /// The list moves as little as possible to show the open conversation.
+    /// If direct conversations are out of view, up to a third of the rows shows them: first those
+    /// with unread messages, then the most recent ones.
     pub(crate) fn new(model: &Model, area: Rect) -> Self {
         let area = Rect { y: area.y + 1, height: area.height - 1, width: area.width - 1, ..area };
+        let whole = Self::scrolling(model, area);
+        let count = whole.hidden_people(model).len().min(usize::from(area.height / 3));
+        if count == 0 || area.height < LOWEST_WITH_DOCK {
+            return whole;
+        }
+        let height = area.height - cells::coordinate(count) - 1;
+        let list = Self::scrolling(model, Rect { height, ..area });
+        let mut people = list.hidden_people(model);
+        people.sort_by_key(|at| {
+            let chat = &model.chats[*at];
+            Reverse((chat.alerts() > 0, chat.unread() > 0, chat.listing.latest_ms))
+        });
+        people.truncate(count);
+        people.sort_unstable();
+        let people = people.into_iter().map(SidebarRow::Chat);
+        let docked = [SidebarRow::Heading("RECENT PEOPLE")].into_iter().chain(people).collect();
+        Self { docked, ..list }
+    }
+
+    /// The indexes of the direct conversations that are scrolled out of view.
+    fn hidden_people(&self, model: &Model) -> Vec<usize> {
+        let [above, _, below] = self.parts();
+        let direct = |row: &SidebarRow| match *row {
+            SidebarRow::Chat(at) if !model.chats[at].title.starts_with('#') => Some(at),
+            _ => None,
+        };
+        above.iter().chain(below).filter_map(direct).collect()
+    }
+
+    /// The list moves as little as possible to show the open conversation.
+    fn scrolling(model: &Model, area: Rect) -> Self {
         let height = usize::from(area.height);
         let mut rows = Vec::new();
         let mut section = None;
         for (at, chat) in model.chats.listed().iter().enumerate() {
             if section.replace(chat.section()) != Some(chat.section()) {
-                rows.extend([SidebarRow::Blank, SidebarRow::Heading(chat.section())]);
+                rows.extend([SidebarRow::Blank, SidebarRow::Heading(heading(chat.section()))]);
             }
             rows.push(SidebarRow::Chat(at));
         }
@@ -55,7 +92,7 @@ impl Sidebar {
             // The first and the last row may say how much is hidden.
             top = top.min(open.saturating_sub(2)).max((open + 2).saturating_sub(height)).min(open);
         }
-        Self { top: top.min(rows.len().saturating_sub(height)), rows, area }
+        Self { top: top.min(rows.len().saturating_sub(height)), rows, area, docked: Vec::new() }
     }
 
     /// The rows above, in and below the view. Hidden ones are summed up in the first or last row.
@@ -71,7 +108,9 @@ impl Sidebar {
     /// The rows in view, each with its row of the screen.
     fn visible(&self) -> impl Iterator<Item = (u16, SidebarRow)> {
         let [above, shown, _] = self.parts();
-        (self.area.y + cells::coordinate(above.len() - self.top)..).zip(shown.iter().copied())
+        let first = self.area.y + cells::coordinate(above.len() - self.top);
+        let docked = (self.area.bottom()..).zip(self.docked.iter().copied());
+        (first..).zip(shown.iter().copied()).chain(docked)
     }
 
     /// The conversation in this row of the screen.
@@ -102,17 +141,19 @@ impl Painter<'_> {
         let list = Sidebar::new(model, whole);
         let row_at = |y| Rect { y, height: 1, ..list.area };
         self.account(buf, row_at(whole.y));
-        let [above, _, below] = list.parts();
-        self.hidden(buf, row_at(list.area.y), "↑", above);
-        self.hidden(buf, row_at(list.area.bottom() - 1), "↓", below);
+        let [above, _, below] = list.parts().map(|rows| {
+            rows.iter().copied().filter(|row| !list.docked.contains(row)).collect::<Vec<_>>()
+        });
+        self.hidden(buf, row_at(list.area.y), "↑", &above);
+        self.hidden(buf, row_at(list.area.bottom() - 1), "↓", &below);
         let names = model.chats.iter().map(|chat| chat.title.as_str()).collect();
         for (y, row) in list.visible() {
             let area = row_at(y);
             paint::fill(buf, area, self.style(Role::Text));
             match row {
                 SidebarRow::Blank => {}
-                SidebarRow::Heading(section) => {
-                    paint::put(buf, area, (area.x + 1, y), heading(section), self.style(Role::Dim));
+                SidebarRow::Heading(text) => {
+                    paint::put(buf, area, (area.x + 1, y), text, self.style(Role::Dim));
                 }
                 SidebarRow::Chat(at) => self.entry(buf, area, at + 1, &model.chats[at], &names),
             }
