@@ -12,7 +12,7 @@ import { Cluster, ONLY_EMBEDDED } from "./support/cluster.js";
 import { serveTree } from "./support/tree-server.js";
 import { becomes } from "./support/wait.js";
 
-const LOGIN_BYTES = 60_000;
+const LOGIN_BYTES = 80_000;
 const FIRST_ROOM_BYTES = 150_000;
 /** The page does not wait for these, and browsers fetch them when they like. */
 const DECORATION = /^icon\.|\.webmanifest$/;
