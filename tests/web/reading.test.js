@@ -52,12 +52,12 @@ test("neither a burst nor a jump marks texts as read that were never in view", a
   const { cluster, alice } = await begin(t);
   await alice.press("search");
   await cluster.send("bob", "#ops", numbered("line", 300));
-  await sees(alice, "line 1");
+  await sees(alice, "line 300");
   await becomes(() => unread(alice), 300);
-  await alice.fill("search", '"line 299"');
+  await alice.fill("search", '"line 150"');
   await alice.keys("Enter");
   await alice.click(".results button");
-  await sees(alice, "line 299");
+  await sees(alice, "line 150");
   assert.equal(await unread(alice), 300);
   await alice.click(".to-end.up");
   await sees(alice, "line 1");
@@ -73,7 +73,7 @@ test("neither a burst nor a jump marks texts as read that were never in view", a
   await becomes(() => unread(alice, "bob"), 99);
   await alice.say("on it");
   await sees(alice, "on it");
-  await becomes(() => unread(alice), 46);
+  assert.equal(await unread(alice), 91);
   await alice.click(".to-mention");
   await sees(alice, "@alice between");
   await becomes(() => alice.count('[name="#ops"] .urgent'), 0);
@@ -82,6 +82,40 @@ test("neither a burst nor a jump marks texts as read that were never in view", a
   await alice.say("one moment");
   await sees(alice, "one moment");
   assert((await unread(alice, "bob")) > 0, "an answer reads no direct messages that it passes");
+});
+
+test("a room follows new messages while the user is idle, and leaves them unread", async (t) => {
+  const { cluster, alice } = await begin(t);
+  await alice.page.evaluate(() => {
+    const { now } = Date;
+    Date.now = () => now() + 61_000;
+  });
+  await cluster.send("bob", "#ops", ["@alice look"]);
+  await sees(alice, "@alice look");
+  for (const batch of ["early", "late"]) {
+    await cluster.send("bob", "#ops", numbered(batch, 40));
+    await sees(alice, `${batch} 40`);
+  }
+  await alice.keys("Shift");
+  await cluster.send("bob", "#ops", ["welcome back"]);
+  await sees(alice, "welcome back");
+  assert.match(await alice.text(".to-end.up"), /82 new/);
+  assert.match(await alice.text('nav [name="#ops"] .spoken'), /82 unread, 1 mention/);
+  await alice.click(".to-end.up");
+  await sees(alice, "@alice look");
+  await becomes(() => alice.count('[name="#ops"] .urgent'), 0);
+});
+
+test("a phone follows past a tall message, which stays unread until its start is seen", async (t) => {
+  const { cluster, alice } = await begin(t, { viewport: PHONE });
+  await cluster.send("bob", "#ops", [numbered("frame", 35).join("\n")], "--whole");
+  await becomes(() => alice.text(".to-end.up"), /1 new/);
+  await cluster.send("bob", "#ops", ["after the trace"]);
+  await sees(alice, "after the trace");
+  assert.match(await alice.text(".to-end.up"), /2 new/);
+  await alice.click(".to-end.up");
+  await alice.click(".to-end.down");
+  await becomes(() => alice.count(".to-end"), 0);
 });
 
 test("a reply leaves skipped messages unread if the newest ones load before the next frame", async (t) => {

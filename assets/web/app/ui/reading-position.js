@@ -1,5 +1,6 @@
 // The reader's place in a conversation. It asks for more messages as they scroll, and marks those
-// that they have seen as read. Only the reader scrolls an unread text out of view.
+// that they have seen as read. A view that is at the end follows new messages. Those that it scrolls
+// past stay unread until the reader goes back to them.
 
 import { keepPlace, keptPlace } from "../model/bookmarks.js";
 import { seeMentions } from "../model/marks.js";
@@ -28,7 +29,7 @@ export class ReadingPosition {
   scroller = new Scroller(() => this.#onMove());
   /** The line for new messages is above the first text from here on. @type {bigint | undefined} */
   newFrom;
-  /** A jump has passed over unread texts, which the read marker must not do. */
+  /** The view has passed over unread messages, which the read marker must not do. */
   isPastUnread = false;
   /** Folded notes fill the memory, so another page would displace rows that are in view. */
   stalled = { older: false, newer: false };
@@ -43,6 +44,8 @@ export class ReadingPosition {
   /** The rows begin at this seq, while the timeline may have loaded older messages already. */
   #rowsFrom = 1n;
   #hasJumped = false;
+  /** The view has moved to the end without the user asking for it. */
+  #isAutoScrolled = false;
   /** The view still shows the rows from before a move, so they say nothing about what was skipped. */
   #isMovePending = false;
   /** Only a mark from before this visit ends, once all its messages were seen. */
@@ -145,8 +148,11 @@ export class ReadingPosition {
     if (lastSeq > drawn.lastSeq && this.#chat.status.server) {
       const isMissed = !isWatched() || !scroller.isAtEnd;
       if (isMissed && (this.newFrom ?? 0n) <= read) this.newFrom = this.#unreadFrom ?? this.newFrom;
-      const unreadFrom = (read > drawn.lastSeq ? read : drawn.lastSeq) + 1n;
-      if (scroller.isAtEnd && !scroller.hasLimit) this.#target ??= { unreadFrom };
+      if (scroller.isAtEnd && !this.#target && !this.#timeline.hasNewer) {
+        this.#isAutoScrolled = true;
+        this.#hasJumped = false;
+        scroller.followEnd();
+      }
     }
     const isReadElsewhere = read > drawn.read && !isWatched();
     if (isReadElsewhere && scroller.hasLimit && !this.#hasJumped) this.showUnread();
@@ -181,6 +187,7 @@ export class ReadingPosition {
   #aim(target) {
     this.#target = target;
     this.#isMovePending = true;
+    this.#isAutoScrolled = false;
     this.scroller.rows.querySelector(".found")?.classList.remove("found");
     this.#hasJumped = target !== undefined && "seq" in target;
     this.isPastUnread = this.#hasJumped && this.#unreadFrom !== undefined;
@@ -239,8 +246,8 @@ export class ReadingPosition {
       this.#markSeen(rows);
       // The viewer closes with the row of its file, so new messages must not displace that.
       const hasViewer = document.querySelector("dialog.viewer") !== null;
-      timeline.isReaderAtEnd = scroller.isAtEnd && !scroller.hasLimit && !hasViewer;
-      this.#loadMore(rows);
+      timeline.isReaderAtEnd = scroller.isAtEnd && !hasViewer;
+      if (!hasViewer) this.#loadMore(rows);
       const { place } = this;
       if (this.#drawn)
         keepPlace(this.#chat, this.#conversation, place === "unread" ? undefined : place);
@@ -269,7 +276,13 @@ export class ReadingPosition {
     const { scroller } = this;
     const all = this.#view.rows();
     const lastAbove = all[all.indexOf(rows[0]) - 1]?.message.seq ?? this.#rowsFrom - 1n;
-    this.isPastUnread &&= (this.#unreadFrom ?? Infinity) <= lastAbove;
+    // The user has not seen a tall message if its beginning was never in view.
+    const lastCut =
+      rows[0] && scroller.beginsAbove(rows[0].element) ? rows[0].message.seq : lastAbove;
+    const firstSeen = (this.#isAutoScrolled ? lastCut : lastAbove) + 1n;
+    this.isPastUnread ||= this.#isAutoScrolled && conversation.unread > 0;
+    this.isPastUnread &&= (this.#unreadFrom ?? Infinity) <= lastCut;
+    this.#isAutoScrolled &&= scroller.isAtEnd;
     const maySlide = rows.some(({ attachment }) => attachment && !attachment.hasItsHeight);
     if (!this.#drawn || maySlide || !isWatched()) return;
     const last = rows.findLast(({ element }) => scroller.isScrolledThrough(element));
@@ -278,7 +291,7 @@ export class ReadingPosition {
     const seen = isAllSeen ? this.#timeline.to : (last?.message.seq ?? 0n);
     const held = this.#firstUnattended(seen);
     if (conversation.isKeptUnread) this.#hasUnreadMark = false;
-    else this.#markRead(lastAbove + 1n, held ? held - 1n : seen);
+    else this.#markRead(firstSeen, held ? held - 1n : seen);
     this.#drawn.read = conversation.read;
     conversation.displayed = seen;
     if (held) return awaitInput();

@@ -91,6 +91,11 @@ export class Scroller {
   }
 
   /** @param {HTMLElement} row */
+  beginsAbove(row) {
+    return row.offsetTop < this.element.scrollTop - SLACK_PX;
+  }
+
+  /** @param {HTMLElement} row */
   isScrolledThrough(row) {
     return bottomOf(row) <= this.element.scrollTop + this.element.clientHeight + SLACK_PX;
   }
