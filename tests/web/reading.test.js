@@ -118,6 +118,22 @@ test("a phone follows past a tall message, which stays unread until its start is
   await becomes(() => alice.count(".to-end"), 0);
 });
 
+test("a reply to a room's first unread message leaves the others unread", async (t) => {
+  const { cluster, alice } = await begin(t);
+  await alice.goTo("alice");
+  await cluster.send("bob", "#ops", ["who is on call?", ...numbered("line", 90)]);
+  await becomes(() => unread(alice), 91);
+  await alice.goTo("#ops");
+  await sees(alice, "who is on call?");
+  await becomes(async () => (await unread(alice)) < 91, true);
+  await alice.act("who is on call?", "r");
+  await alice.say("I am");
+  await sees(alice, "I am");
+  assert((await unread(alice)) > 50);
+  await alice.reconnect();
+  await becomes(async () => (await unread(alice)) > 20, true);
+});
+
 test("a reply leaves skipped messages unread if the newest ones load before the next frame", async (t) => {
   const { cluster, alice } = await begin(t);
   await cluster.send("bob", "alice", numbered("question", 99));

@@ -212,6 +212,9 @@ async function compareExports({ cluster, alice }) {
 }
 
 async function muteRoom({ cluster, alice }) {
+  // The history for the export has scrolled past unseen, and contains a mention.
+  await alice.say("/read");
+  await becomes(() => alice.count('nav [name="#ops"].unread'), 0);
   await alice.say("/mute 2h");
   await alice.goTo("bob");
   await becomes(() => alice.count(".entry.muted"), 1);

@@ -116,10 +116,10 @@ export class ReadingPosition {
     this.#timeline.show();
   }
 
-  /** An answer to the first of many direct messages must not read the others. */
+  /** Shows the user's new message. The unread messages on the way to it stay unread. */
   showSent() {
     this.showEnd();
-    this.isPastUnread = !this.#conversation.isRoom && this.#conversation.unread > 0;
+    this.#isAutoScrolled = true;
   }
 
   /** @param {HTMLElement} row Stays where it is while rows appear below it. */
