@@ -134,6 +134,18 @@ test("a reply to a room's first unread message leaves the others unread", async 
   await becomes(async () => (await unread(alice)) > 20, true);
 });
 
+test("a room opens at the urgent message that is paging the user", async (t) => {
+  const { cluster, alice } = await begin(t, { viewport: PHONE });
+  await alice.press("back");
+  const urgent = "[!urgent] @alice payments are down";
+  await cluster.send("bob", "#ops", [...numbered("resolved", 60), urgent]);
+  await becomes(() => alice.text(".urgent-bar"), /payments are down/);
+  await alice.press("#ops");
+  await becomes(() => alice.text(".found .text"), /payments are down/);
+  assert.match((await inView(alice)).at(-1), /payments are down/);
+  assert.match(await alice.text(".to-end.up"), /61 new/);
+});
+
 test("a reply leaves skipped messages unread if the newest ones load before the next frame", async (t) => {
   const { cluster, alice } = await begin(t);
   await cluster.send("bob", "alice", numbered("question", 99));

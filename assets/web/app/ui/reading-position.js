@@ -5,6 +5,7 @@
 import { keepPlace, keptPlace } from "../model/bookmarks.js";
 import { seeMentions } from "../model/marks.js";
 import { firstUnread } from "../model/unread.js";
+import { rarePart } from "../parts.js";
 import { awaitInput, inputCount, isWatched } from "./attention.js";
 import { Scroller } from "./scroller.js";
 import { isByKeyboard } from "./key-routing.js";
@@ -141,7 +142,7 @@ export class ReadingPosition {
       this.newFrom = this.#unreadFrom;
       this.#hasUnreadMark = Boolean(details?.unreadMark);
       if (this.#hasJumped) this.isPastUnread = this.newFrom !== undefined;
-      else this.goTo(keptPlace(this.#chat, this.#conversation) ?? "unread");
+      else this.goTo(this.#openingPlace);
       return;
     }
     if (this.#conversation.isKeptUnread) this.newFrom = this.#unreadFrom;
@@ -171,6 +172,14 @@ export class ReadingPosition {
       else this.#reachUnread(target.unreadFrom, model);
     }
     this.#onMove();
+  }
+
+  /** An urgent message that pages the user takes priority over older unread ones. @returns {Place} */
+  get #openingPlace() {
+    const paging = rarePart.exports?.awaitingMe(this.#chat);
+    const urgent = paging?.find(({ conversation }) => conversation === this.#conversation);
+    if (urgent) return { seq: urgent.seq };
+    return keptPlace(this.#chat, this.#conversation) ?? "unread";
   }
 
   get #unreadFrom() {
