@@ -203,6 +203,8 @@ test("in a large room, the writer learns who is not told, also after an outage",
   await cluster.kill(1);
   await alice.say("@bbo look");
   await alice.page.reload();
+  // Mentions are checked for the messages that are still queued when the conversation opens.
+  await alice.page.waitForSelector(".unsent");
   cluster.up(1);
   await becomes(() => alice.text(".remark bdi"), "Nobody is called @bbo.");
   await alice.goTo("bob");
@@ -230,4 +232,15 @@ test("users of a linked cluster are completed, checked and invited", async (t) =
   await erin.keys("Tab");
   assert.equal(await erin.input(), "@alice@west ");
   await isAnswered(erin, "@alice@west @bbo@west thanks", "Nobody is called @bbo@west.");
+});
+
+test("a remark about a mention follows the room's membership", async (t) => {
+  const { cluster, alice } = await begin(t, "cho");
+  await cluster.run(["rooms", "role", "ops", "cho", "none"]);
+  await isAnswered(alice, "ask @cho", "cho is not in #ops and is not told.");
+  await alice.say("/invite cho ");
+  await becomes(() => alice.text(".remark.answer bdi"), "cho is invited to #ops.");
+  await isAnswered(alice, "@cho hello", "cho is invited to #ops, but has not joined.");
+  await cluster.run(["rooms", "join", "ops", "cho"]);
+  await becomes(() => alice.count(".remark"), 0);
 });

@@ -109,6 +109,7 @@ export class Composer {
     if (this.#urgent.ariaPressed !== String(isUrgent)) this.#urgent.ariaPressed = String(isUrgent);
     const ringing = this.#submitter.whomItRings(current);
     if (!ringing?.isInVain) this.#remarks.clearUnrung();
+    this.#remarks.refresh();
     this.#extras.draw(ringing?.advice);
     this.#resize();
     const label = this.#isInThread ? "Reply in thread" : `Message ${this.#conversation.title}`;
