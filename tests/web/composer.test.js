@@ -244,3 +244,15 @@ test("a remark about a mention follows the room's membership", async (t) => {
   await cluster.run(["rooms", "join", "ops", "cho"]);
   await becomes(() => alice.count(".remark"), 0);
 });
+
+test("three backticks open a code block, in which Enter starts a new line", async (t) => {
+  const { cluster, alice } = await begin(t);
+  await alice.page.keyboard.type("```DELETE FROM orders\nWHERE owner = @all```\n");
+  await becomes(
+    () => cluster.storedTexts("alice"),
+    ["```\nDELETE FROM orders\nWHERE owner = @all\n```"],
+  );
+  await alice.fill("message", "type ``` for code");
+  await alice.keys("Control-Enter");
+  await becomes(async () => (await alice.messages()).at(-1), "type ``` for code");
+});

@@ -7,7 +7,9 @@ import { offersFor } from "../../../assets/web/app/commands/offers.js";
 import { groupStem, inviteesIn } from "../../../assets/web/app/model/invitees.js";
 import { emojiNamed, findEmoji } from "../../../assets/web/app/text/emoji-list.js";
 import { emojiReplacements, replaced, trackNames } from "../../../assets/web/app/text/emoji.js";
+import { hasOpenFence, normalizeFences } from "../../../assets/web/app/text/fences.js";
 import { toggleMark } from "../../../assets/web/app/text/formatting.js";
+import { allMentions } from "../../../assets/web/app/text/mentions.js";
 import { forSeeds } from "../support/seeds.js";
 
 const CASES = JSON.parse(fs.readFileSync(new URL("../../shared/emoji.json", import.meta.url)));
@@ -132,4 +134,28 @@ test("a list of people is read without guessing", () => {
     );
   assert.equal(groupStem(["cho", "bob@east", "ann.lee"]), "ann-bob-cho-");
   assert.equal(groupStem(["a".repeat(32), "bob"]).length, 27);
+});
+
+test("fences that are typed as in Slack move to their own lines", () => {
+  for (const [typed, sent] of [
+    ["```DELETE FROM t\nWHERE @all```", "```\nDELETE FROM t\nWHERE @all\n```"],
+    ["```echo @all\nls\n```", "```\necho @all\nls\n```"],
+    ["```uptime\n  free @all```", "```\nuptime\n  free @all\n```"],
+    ["```\n@all```", "```\n@all\n```"],
+    [
+      "run ```a b\n@all``` or\n```c\nd``` now",
+      "run \n```\na b\n@all\n```\nor\n```\nc\nd\n```\nnow",
+    ],
+    ["[!urgent] ```sh\n@all\n```", "[!urgent] \n```sh\n@all\n```"],
+    ["```a b\necho `date````", "```\na b\necho `date`\n```"],
+  ]) {
+    assert.equal(normalizeFences(typed), sent);
+    assert.equal(normalizeFences(sent), sent);
+    assert.deepEqual(allMentions(sent), [], sent);
+    assert(!hasOpenFence(typed), typed);
+  }
+  for (const text of ["a\n\nb", "```x``` y\n```z```", "  ```sh\necho '```'\n  ```", "`` ``` ``"])
+    assert.deepEqual([normalizeFences(text), hasOpenFence(text)], [text, false]);
+  for (const text of ["```", "run ```a\nb", "```\na\n```\n```b"])
+    assert.deepEqual([normalizeFences(text), hasOpenFence(text)], [text, true]);
 });

@@ -4,6 +4,7 @@ import { LIMITS } from "../generated.js";
 import { prepare } from "../files/transfer.js";
 import { emojiPart } from "../parts.js";
 import { emojiReplacements, trackNames } from "../text/emoji.js";
+import { hasOpenFence } from "../text/fences.js";
 import { fileLine, safeName } from "../text/file-line.js";
 import { URGENT_DRAFT, isUrgentDraft } from "../text/urgency.js";
 import { Completion } from "./composer/completion.js";
@@ -292,16 +293,24 @@ export class Composer {
   #onKey(event) {
     if (isComposing(event) || event.altKey) return;
     const { current } = this.#drafts;
-    const sends = event.ctrlKey || event.metaKey || !(event.shiftKey || touch.matches);
     const mark = !this.#drafts.leaving && markOfKey(event);
     if (this.#completion.onKey(event)) event.stopPropagation();
     else if (mark) this.#edit(() => formatSelection(this.input, mark));
-    else if (event.key === "Enter" && sends) this.#submit();
+    else if (event.key === "Enter" && this.#sendsOnEnter(event)) this.#submit();
     else if (event.key === "Escape" && current.subject) this.#drafts.change(current.withoutSubject);
     else if (event.key === "Escape") return this.#remarks.clear();
     else if (event.key === "ArrowUp" && !this.input.value) this.onSelectLast();
     else return;
     event.preventDefault();
+  }
+
+  /** If not, Enter starts a new line. @param {KeyboardEvent} event */
+  #sendsOnEnter({ ctrlKey, metaKey, shiftKey }) {
+    if (ctrlKey || metaKey) return true;
+    const { value, selectionStart } = this.input;
+    // A message that was just sent stays in the input until it is stored.
+    const isInCode = !this.#drafts.leaving && hasOpenFence(value.slice(0, selectionStart));
+    return !shiftKey && !touch.matches && !isInCode;
   }
 
   /** @param {ClipboardEvent} event */

@@ -7,6 +7,7 @@ import { addsMention } from "../../model/untold.js";
 import { emojiPart, rarePart } from "../../parts.js";
 import { Feature, explain } from "../../protocol/codes.js";
 import { emojiReplacements, replaced } from "../../text/emoji.js";
+import { normalizeFences } from "../../text/fences.js";
 import { URGENT, URGENT_DRAFT, isUrgentDraft } from "../../text/urgency.js";
 import { confirm } from "../dialogs/dialog.js";
 import { showHelp } from "../dialogs/help.js";
@@ -117,7 +118,7 @@ export class Submitter {
     return rarePart.exports?.whomItRings(
       chat,
       this.#here,
-      text.replace(URGENT_DRAFT, ""),
+      normalizeFences(text.replace(URGENT_DRAFT, "")),
       answered,
     );
   }
@@ -176,7 +177,7 @@ export class Submitter {
     const keepsMarker = !draft.subject?.marker && before?.startsWith(URGENT);
     if (isUrgent && draft.isEdit && !keepsMarker)
       throw new Error("an edit rings nobody: send a new message");
-    text = (draft.subject?.marker ?? "") + text;
+    text = normalizeFences((draft.subject?.marker ?? "") + text);
     const why = draft.whyTooLong(text);
     if (why) {
       if (draft.isEdit || isUrgent || to !== this.#here) throw new Error(`${why} Shorten it.`);
