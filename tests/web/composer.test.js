@@ -256,3 +256,20 @@ test("three backticks open a code block, in which Enter starts a new line", asyn
   await alice.keys("Control-Enter");
   await becomes(async () => (await alice.messages()).at(-1), "type ``` for code");
 });
+
+test("Arrow Up in the empty input edits the user's last message", async (t) => {
+  const { cluster, alice } = await begin(t);
+  await alice.say("first", "restart db2");
+  await becomes(() => alice.messages(), ["first", "restart db2"]);
+  await cluster.send("bob", "#ops", ["which one?"]);
+  await becomes(async () => (await alice.messages()).length, 3);
+  await alice.keys("ArrowUp", "Backspace", "1", "Enter");
+  await becomes(() => alice.text(".message .text"), /^first\nrestart db1.*\nwhich one\?$/);
+
+  await cluster.kill(1);
+  await alice.say("still queued");
+  await becomes(() => alice.count(".unsent"), 1);
+  await alice.keys("ArrowUp");
+  await becomes(() => alice.text(".warnings"), /once it is sent/);
+  assert.equal(await alice.input(), "");
+});

@@ -76,7 +76,7 @@ test("the keyboard alone is enough, and an input method's Enter sends nothing", 
   await keyboard.type(" lines\n");
   await becomes(() => alice.messages(), ["hello @bob \ntwo lines"]);
 
-  await alice.keys("ArrowUp", "Tab");
+  await alice.keys("Shift-ArrowUp", "Tab");
   assert.equal(await focused(), "react");
   await alice.keys("Enter", "Enter");
   await becomes(() => alice.text(".reactions"), "👍 1");

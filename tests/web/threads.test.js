@@ -43,7 +43,7 @@ test("a conversation can be followed", async (t) => {
   await t.test("a thread is counted, answered by keyboard, and keeps its draft", async () => {
     const nested = await bob("#ops", "Or the dumps", "--reply-to", first);
     await becomes(() => alice.texts(".replies b"), ["2 replies"]);
-    await alice.keys("ArrowUp", "Alt-t");
+    await alice.keys("Shift-ArrowUp", "Alt-t");
     await becomes(
       () => inThread(alice),
       ["The disk of db1 is full", "It is the log", "Or the dumps"],

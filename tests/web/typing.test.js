@@ -21,7 +21,7 @@ const SENTENCES = [
   "+1 to it",
 ];
 const KEYS = [
-  "ArrowUp",
+  "Shift-ArrowUp",
   "ArrowDown",
   "ArrowLeft",
   "ArrowRight",
@@ -121,7 +121,7 @@ async function step(cluster, tab, random) {
     async () =>
       (await tab.count("dialog[open]"))
         ? keys("Escape")
-        : keys("ArrowUp", pick(["Tab", "Shift-Tab", ...KEYS])),
+        : keys("Shift-ArrowUp", pick(["Tab", "Shift-Tab", ...KEYS])),
     () => cluster.send("bob", pick(["#ops", "alice"]), ["@alice news"]).then(() => "a message"),
   ])();
 }
@@ -169,7 +169,7 @@ test("a sentence changes nothing in any dialog, and a selection acts only on req
     () => alice.press("pin", "header"),
     () => alice.act("the load", "+"),
     () => alice.act("the load", "d"),
-    () => alice.keys("ArrowUp"),
+    () => alice.keys("Shift-ArrowUp"),
   ];
   const write = async (sentence) => {
     const before = await settled(alice);
@@ -182,9 +182,9 @@ test("a sentence changes nothing in any dialog, and a selection acts only on req
     await alice.keys("Escape");
   }
 
-  await alice.keys("ArrowUp", "Alt-e");
+  await alice.keys("Shift-ArrowUp", "Alt-e");
   assert.equal(await alice.input(), "restart db10");
-  await alice.keys("Escape", "ArrowUp", "ArrowLeft", "Enter", "End", "Enter", "Tab", " ");
+  await alice.keys("Escape", "Shift-ArrowUp", "ArrowLeft", "Enter", "End", "Enter", "Tab", " ");
   await becomes(
     () => cluster.storedTexts("alice"),
     ["failover done", "restart db5", "restart db6"],

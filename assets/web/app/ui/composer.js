@@ -38,6 +38,7 @@ const beginsWithSlash = (text) => /^[\s\p{Cf}]*\//u.test(text);
 export class Composer {
   onSent = () => {};
   onSelectLast = () => {};
+  onEditLast = () => {};
   input = h("textarea", { name: "message", rows: 1, dir: "auto" });
   #chat;
   #conversation;
@@ -299,9 +300,15 @@ export class Composer {
     else if (event.key === "Enter" && this.#sendsOnEnter(event)) this.#submit();
     else if (event.key === "Escape" && current.subject) this.#drafts.change(current.withoutSubject);
     else if (event.key === "Escape") return this.#remarks.clear();
-    else if (event.key === "ArrowUp" && !this.input.value) this.onSelectLast();
+    else if (event.key === "ArrowUp" && !this.input.value) this.#onArrowUp(event);
     else return;
     event.preventDefault();
+  }
+
+  /** A draft that has a file or a reply is not replaced by an edit. @param {KeyboardEvent} event */
+  #onArrowUp({ shiftKey }) {
+    if (shiftKey || !this.#drafts.current.isEmpty) this.onSelectLast();
+    else this.onEditLast();
   }
 
   /** If not, Enter starts a new line. @param {KeyboardEvent} event */

@@ -10,6 +10,7 @@ import { h } from "./dom.js";
 import { ACTION_MODIFIER, isPinned, runAction } from "./message-actions.js";
 import { MessageRow } from "./message-row.js";
 import { NoteFold } from "./note-fold.js";
+import { warn } from "./notices.js";
 import { restFocus } from "./typing.js";
 import { UnsentRow } from "./unsent-row.js";
 import { timeInWords } from "./widgets.js";
@@ -86,6 +87,24 @@ export class MessageList {
 
   selectLast() {
     select(this.#scroller.visibleRows.at(-1));
+  }
+
+  /** Edits the user's last message. If that is not loaded, selects the last one in view instead. */
+  editLast() {
+    const { chat, conversation, thread } = this.#context;
+    /** @param {Unsent} entry */
+    const isPending = ({ place, kind, failure }) =>
+      place === conversation.key && kind === Kind.TEXT && !failure;
+    if (chat.outbox.some(isPending)) return warn("You can edit your last message once it is sent.");
+    // The rows may be one frame behind an acknowledgement, so the timeline is asked.
+    const { messages = [], hasNewer } = thread
+      ? { messages: this.rows.map(({ message }) => message), hasNewer: false }
+      : (conversation.timeline ?? {});
+    const last = messages.findLast(
+      ({ kind, senderKey, isDeleted }) =>
+        kind === Kind.TEXT && senderKey === chat.model?.me && !isDeleted,
+    );
+    if (!last || hasNewer || !runAction(this.#context, last, "e")) this.selectLast();
   }
 
   /** @param {number} pages */

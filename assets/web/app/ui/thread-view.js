@@ -70,6 +70,7 @@ export class ThreadView {
       this.#scroller,
     );
     this.composer.onSent = () => this.#scroller.followEnd();
+    this.composer.onEditLast = () => this.list.editLast();
     this.composer.onSelectLast = () => this.list.selectLast();
     this.#scroller.element.ariaLabel = "Messages of the thread";
     this.element = h(
