@@ -321,3 +321,28 @@ test(
     assert.equal(await alice.count("dialog[open]"), 0);
   },
 );
+
+test("shortcuts work with non-Latin layouts, and AltGr is no shortcut", async (t) => {
+  const alice = await Tab.join(t, await Cluster.start(t, { size: 1 }), "alice");
+  const press = (key, code, more) =>
+    alice.page.evaluate(
+      (init) => void document.activeElement.dispatchEvent(new KeyboardEvent("keydown", init)),
+      { key, code, bubbles: true, cancelable: true, ...more },
+    );
+  await alice.say("привет");
+  await becomes(() => alice.messages(), ["привет"]);
+  await alice.keys("Shift-ArrowUp");
+  await press("у", "KeyE", { altKey: true });
+  assert.equal(await alice.input(), "привет");
+  await alice.page.$eval("textarea", (input) => input.select());
+  await press("נ", "KeyB", { ctrlKey: true });
+  assert.equal(await alice.input(), "**привет**");
+  await press("ł", "KeyK", { ctrlKey: true, altKey: true });
+  await press("t", "KeyK", { ctrlKey: true });
+  assert.equal(await alice.count("dialog[open]"), 0);
+  await press("л", "KeyK", { ctrlKey: true });
+  assert.equal(await alice.text("dialog[open] h2"), "Find a room or person");
+  await alice.keys("Escape");
+  await press("А", "KeyF", { ctrlKey: true, shiftKey: true });
+  await alice.page.waitForSelector("input[name=search]");
+});

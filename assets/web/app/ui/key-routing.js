@@ -3,6 +3,7 @@
 
 import { isComposing } from "./dom.js";
 import { warn } from "./notices.js";
+import { shortcutKey } from "./shortcuts.js";
 import { currentField, focusField, insertText, restFocus, restoreCaret, typing } from "./typing.js";
 
 /** @import { Page } from "./typing.js" */
@@ -31,9 +32,9 @@ const isFocused = (selector) => Boolean(document.activeElement?.matches(selector
 function writes(event) {
   const { key, ctrlKey, metaKey, altKey, shiftKey } = event;
   // Windows reports AltGr as Ctrl and Alt.
-  if (metaKey || (ctrlKey && !altKey)) return key.toLowerCase() === "v";
+  if (metaKey || (ctrlKey && !altKey)) return shortcutKey(event) === "v";
   // Alt with a plain letter belongs to the browser. A Mac reports the sign that Option makes.
-  if (altKey && !ctrlKey && /^[a-z\d ]$/i.test(key)) return false;
+  if (altKey && !ctrlKey && /^[a-z\d ]$/.test(shortcutKey(event))) return false;
   return !NAMED_KEY.test(key) || (shiftKey && key === "Insert");
 }
 

@@ -11,6 +11,7 @@ import { ACTION_MODIFIER, isPinned, runAction } from "./message-actions.js";
 import { MessageRow } from "./message-row.js";
 import { NoteFold } from "./note-fold.js";
 import { warn } from "./notices.js";
+import { shortcutKey } from "./shortcuts.js";
 import { restFocus } from "./typing.js";
 import { UnsentRow } from "./unsent-row.js";
 import { timeInWords } from "./widgets.js";
@@ -242,7 +243,7 @@ export class MessageList {
     if (
       held === ACTION_MODIFIER &&
       row &&
-      runAction(this.#context, row.message, event.key.toLowerCase())
+      runAction(this.#context, row.message, shortcutKey(event))
     )
       event.preventDefault();
     if (held || event.shiftKey) return;

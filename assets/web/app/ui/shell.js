@@ -10,6 +10,7 @@ import { arrange, h, openDialogs } from "./dom.js";
 import { followAddress, followClick } from "./jumps.js";
 import { warn } from "./notices.js";
 import { render } from "./render.js";
+import { shortcutKey } from "./shortcuts.js";
 import { Sidebar } from "./sidebar.js";
 import { routeTyping } from "./key-routing.js";
 import { restFocus } from "./typing.js";
@@ -144,7 +145,7 @@ export class Shell {
   #onKey(event) {
     const { model } = this.#chat;
     if (!model || openDialogs().length > 0) return;
-    const command = event.ctrlKey || event.metaKey ? event.key.toLowerCase() : "";
+    const command = event.ctrlKey || event.metaKey ? shortcutKey(event) : "";
     const step = event.altKey ? { ArrowUp: -1, ArrowDown: 1 }[event.key] : undefined;
     if (command === "k") showSwitcher(this.#chat, this.#navigation);
     else if (command === "f" && event.shiftKey)

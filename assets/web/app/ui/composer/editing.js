@@ -2,6 +2,7 @@
 
 import { toggleMark } from "../../text/formatting.js";
 import { IS_APPLE } from "../dom.js";
+import { shortcutKey } from "../shortcuts.js";
 
 /** @import { Replacement } from "../../text/emoji.js" */
 /** @typedef {"typed" | "pasted" | "other"} Origin */
@@ -50,8 +51,10 @@ export function replaceAll(input, replacements) {
 }
 
 /** On a Mac, Control with a letter moves the caret. @param {KeyboardEvent} event */
-export function markOfKey({ key, ctrlKey, metaKey, shiftKey }) {
-  if (IS_APPLE ? metaKey : ctrlKey) return MARKS[shiftKey ? key.toUpperCase() : key.toLowerCase()];
+export function markOfKey(event) {
+  if (!(IS_APPLE ? event.metaKey : event.ctrlKey)) return undefined;
+  const key = shortcutKey(event);
+  return MARKS[event.shiftKey ? key.toUpperCase() : key];
 }
 
 /**

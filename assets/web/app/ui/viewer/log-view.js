@@ -5,6 +5,7 @@ import { VIEWED_BYTES, readLog } from "../../files/log.js";
 import { sizeInWords } from "../../text/file-line.js";
 import { h, isComposing, touch } from "../dom.js";
 import { iconButton } from "../icons.js";
+import { shortcutKey } from "../shortcuts.js";
 import { counted, verbatimInput } from "../widgets.js";
 import { copyRows, drawRow } from "./log-row.js";
 import { LongList } from "./long-list.js";
@@ -105,7 +106,7 @@ export class LogView {
     ];
     if (rows) this.#list.goTo(this.#list.topRow + rows);
     else if (key === "F3" || (key === "Enter" && isInField)) this.#step(event.shiftKey ? -1 : 1);
-    else if (isCommand && key === "f") {
+    else if (isCommand && shortcutKey(event) === "f") {
       this.#input.focus();
       this.#input.select();
     } else return false;
