@@ -242,9 +242,7 @@ for (const viewport of [DESKTOP, PHONE]) {
     await becomes(() => unread(alice, "bob"), 1);
     await go(-1, "#ops");
     await becomes(() => inView(alice), place);
-    await alice.press("search");
     await go(1, "alice");
-    assert.equal(await alice.count("dialog[open]"), 0);
     if (viewport === PHONE) {
       await alice.press("back");
       await alice.page.waitForSelector("nav", { visible: true });
@@ -257,6 +255,29 @@ for (const viewport of [DESKTOP, PHONE]) {
     await becomes(() => unread(alice, "bob"), 1);
   });
 }
+
+test("Back closes the topmost dialog, and a closed dialog leaves no entry", async (t) => {
+  const { alice } = await begin(t);
+  const back = () => alice.page.evaluate(() => history.back());
+  const shows = (...expected) =>
+    becomes(async () => [await alice.text("main h1"), await alice.count("dialog")], expected);
+  await alice.goTo("bob");
+  for (const keys of ["F9", "Control-Shift-F", "Control-k"]) {
+    await alice.keys(keys);
+    await shows("bob", 1);
+    await back();
+    await shows("bob", 0);
+  }
+  await alice.press("account");
+  await alice.press("Change password");
+  await shows("bob", 2);
+  await back();
+  await shows("bob", 1);
+  await alice.keys("Escape");
+  await becomes(() => alice.page.evaluate(() => Boolean(history.state.dialogs)), false);
+  await back();
+  await shows("#ops", 0);
+});
 
 test(
   "a click outlasts a new message, and a large room's header counts new members",

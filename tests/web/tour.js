@@ -25,7 +25,7 @@ for (const viewport of [DESKTOP, PHONE]) {
       await alice.press(control, within);
       await look(control.split(" ")[0].toLowerCase(), `dialog ${selector}`);
       await alice.press("close");
-      await becomes(() => page.evaluate(() => Boolean(history.state?.viewer)), false);
+      await becomes(() => page.evaluate(() => Boolean(history.state?.dialogs)), false);
     };
 
     await playIncident(cluster, await chart(alice));

@@ -39,7 +39,7 @@ test("the viewer", async (t) => {
   };
   const closed = () =>
     becomes(
-      () => page.evaluate(() => !document.querySelector("dialog") && !history.state.viewer),
+      () => page.evaluate(() => !document.querySelector("dialog") && !history.state.dialogs),
       true,
     );
   const close = () => alice.keys("Escape").then(closed);

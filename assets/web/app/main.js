@@ -9,6 +9,7 @@ import { chatPart, emojiPart, rarePart } from "./parts.js";
 import { explain } from "./protocol/codes.js";
 import { closeDialogs, drawDialogs } from "./ui/dialogs/dialog.js";
 import { NEEDS_HOME_SCREEN, arrange, fill, h } from "./ui/dom.js";
+import { leaveDocument, replaceAddress } from "./ui/history.js";
 import { drawLoading } from "./ui/loading.js";
 import { LoginView } from "./ui/login-view.js";
 import { Navigation, fragment } from "./ui/navigation.js";
@@ -72,7 +73,7 @@ function stop(title, text) {
 function dropLink() {
   if (!hasLink()) return;
   if (screen !== "login") warn("This browser is logged in already. Log out first to use the link.");
-  history.replaceState(null, "", "/");
+  replaceAddress("/");
 }
 
 function restart() {
@@ -203,8 +204,7 @@ async function start() {
   };
   chat.client.onForgotten = () => {
     screen = "stopped";
-    if (hasPasswordLink()) location.reload();
-    else location.replace("/");
+    leaveDocument(() => (hasPasswordLink() ? location.reload() : location.replace("/")));
   };
   chat.client.onOutdated = () =>
     stop("A newer version is open in another tab", "Your drafts and unsent messages are kept.");

@@ -4,6 +4,7 @@
 import { findLoginLink } from "../text/login-link.js";
 import { confirm, openDialog, openForm, submit } from "./dialogs/dialog.js";
 import { IS_INSTALLED, NEEDS_HOME_SCREEN, h } from "./dom.js";
+import { replaceAddress } from "./history.js";
 import { fragment } from "./navigation.js";
 import { render } from "./render.js";
 import { copyText } from "./toast.js";
@@ -109,7 +110,7 @@ export class HomeScreen {
     const details = `It is for ${origin}, and this is ${location.origin}. Use it only if both are the same chat.`;
     if (origin !== location.origin && !(await confirm("Use this link here?", details, "Use it")))
       return;
-    history.replaceState(null, "", `/${fragment}`);
+    replaceAddress(`/${fragment}`);
     await this.#login.begin();
   }
 }

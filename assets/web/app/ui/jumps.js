@@ -3,6 +3,7 @@
 import { rootOf } from "../model/replies.js";
 import { formatMessageId } from "../text/message-link.js";
 import { openRare } from "./dialogs/rare.js";
+import { replaceAddress } from "./history.js";
 
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Navigation } from "./navigation.js" */
@@ -46,7 +47,7 @@ export function followAddress(chat, navigation) {
   const { href } = location;
   const isDue = isMessageLink(href) ? chat.canRead : ROOM_LINK.test(href) && chat.status.server;
   if (!isDue) return;
-  history.replaceState(history.state, "", "/");
+  replaceAddress("/");
   followLink(chat, navigation, href);
 }
 

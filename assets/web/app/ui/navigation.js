@@ -1,6 +1,8 @@
 // Keeps the open conversation in the address, and each visit in the browser's history, so that a
 // reload stays there, and Back and Forward return to where the user was.
 
+import { changeHistory, followHistory, goBack, pushEntry } from "./history.js";
+
 /** @import { Chat } from "../model/chat.js" */
 /** @import { Place } from "./reading-position.js" */
 /**
@@ -18,21 +20,6 @@ const MOST_PLACES = 100;
 /** The part after the `#` never reaches a server. */
 export const fragment = () => new URLSearchParams(location.hash.slice(1));
 
-/** Is set until the browser has gone back. @type {(() => void)[] | undefined} */
-let waiting;
-
-/**
- * Going back takes time, and would undo a change that is made meanwhile.
- * @param {() => void} change
- */
-export const changeHistory = (change) => (waiting ? void waiting.push(change) : change());
-
-/** Call this only within `changeHistory`. */
-export function goBack() {
-  waiting = [];
-  history.back();
-}
-
 /** @type {(key: string, thread?: string, below?: Visit) => Visit} */
 const newVisit = (key, thread = "", below) => ({ entry: Math.random(), key, thread, below });
 
@@ -40,7 +27,8 @@ const newVisit = (key, thread = "", below) => ({ entry: Math.random(), key, thre
 function record(how, visit) {
   const { key, thread } = visit;
   const address = key ? `#${PARAMETER}=${key}${thread && `&thread=${thread}`}` : "/";
-  changeHistory(() => history[how](visit, "", address));
+  if (how === "pushState") pushEntry(visit, address);
+  else changeHistory(() => history.replaceState(visit, "", address));
   return visit;
 }
 
@@ -67,11 +55,8 @@ export class Navigation {
   /** @param {Chat} chat */
   constructor(chat) {
     this.#chat = chat;
-    addEventListener("popstate", () => {
-      const changes = waiting;
-      waiting = undefined;
-      changes?.forEach(changeHistory);
-      if (!waiting && history.state?.entry !== this.#visit.entry) this.#move(readAddress());
+    followHistory(() => {
+      if (history.state?.entry !== this.#visit.entry) this.#move(readAddress());
     });
     chat.show(this.#visit.key);
   }
@@ -126,7 +111,7 @@ export class Navigation {
 
   /** @param {Visit} below */
   #returnTo(below) {
-    // The entry of a closed viewer may lie on top.
+    // An entry that a dialog has left behind at a reload does not lead there.
     changeHistory(() =>
       history.state?.below ? goBack() : record("replaceState", { ...below, below: undefined }),
     );

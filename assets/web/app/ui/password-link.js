@@ -2,6 +2,7 @@
 
 import { confirmLogout } from "./dialogs/logout.js";
 import { h } from "./dom.js";
+import { replaceAddress } from "./history.js";
 import { fragment } from "./navigation.js";
 import { render } from "./render.js";
 import { button } from "./widgets.js";
@@ -25,7 +26,7 @@ export function drawLinkOrChat(element, chat) {
   const own = chat.model?.myName;
   const name = passwordLink()?.name;
   const stay = () => {
-    history.replaceState(null, "", "/");
+    replaceAddress("/");
     chat.onChange();
   };
   const text =

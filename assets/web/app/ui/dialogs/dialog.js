@@ -2,6 +2,7 @@
 
 import { explain } from "../../protocol/codes.js";
 import { fill, h, openDialogs, spoken } from "../dom.js";
+import { syncDialogEntries } from "../history.js";
 import { currentField, insertText } from "../typing.js";
 import { CROSS, button, foreign, outline } from "../widgets.js";
 
@@ -49,7 +50,10 @@ export function openDialog(title, children, className) {
     problem,
     h("div", { class: "body" }, ...children),
   );
-  element.addEventListener("close", () => element.remove());
+  element.addEventListener("close", () => {
+    element.remove();
+    syncDialogEntries();
+  });
   element.addEventListener("mousedown", (event) => {
     if (event.target !== element) return;
     // The first half of a double click has opened the dialog.
@@ -57,6 +61,7 @@ export function openDialog(title, children, className) {
     else close();
   });
   document.body.appendChild(element).showModal();
+  syncDialogEntries();
   moveCaretToEnd();
   /**
    * Runs something that the user has asked for, and shows here why it fails.

@@ -8,7 +8,6 @@ import { printable } from "../../text/printable.js";
 import { openDialog } from "../dialogs/dialog.js";
 import { fill, h } from "../dom.js";
 import { iconButton } from "../icons.js";
-import { changeHistory, goBack } from "../navigation.js";
 import { render } from "../render.js";
 import { save } from "../save.js";
 import { restFocus } from "../typing.js";
@@ -32,24 +31,6 @@ import { PictureView } from "./picture-view.js";
 const PROGRESS_MS = 250;
 const NOT_SHOWN = "this file is neither a text nor a picture: save it to open it in another app";
 
-/**
- * Gives the dialog an entry in the history, so that Back closes it and stays in the conversation.
- * @param {HTMLDialogElement} dialog
- */
-function closeOnBack(dialog) {
-  const viewer = Math.random();
-  const close = () => dialog.close();
-  changeHistory(() => {
-    history.pushState({ entry: history.state?.entry, viewer }, "");
-    addEventListener("popstate", close);
-  });
-  const leave = () => {
-    removeEventListener("popstate", close);
-    if (history.state?.viewer === viewer) goBack();
-  };
-  dialog.addEventListener("close", () => changeHistory(leave));
-}
-
 class Viewer {
   #content = h("div", { class: "shown", tabindex: -1, autofocus: true });
   #zoom = h("div");
@@ -71,7 +52,6 @@ class Viewer {
     heading.after(iconButton("download", "Save", () => this.#save()));
     element.addEventListener("keydown", (event) => this.#onKey(event));
     element.addEventListener("close", () => this.#left.abort());
-    closeOnBack(element);
     follow(() => this.#drawSteps());
     void this.#show(file);
   }
