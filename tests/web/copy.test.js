@@ -139,3 +139,26 @@ test("the saved copy", async (t) => {
     await becomes(isChecked, false);
   });
 });
+
+test("without a server, the switcher knows all users and does not guess", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const users = "user,full name\numa,Uma Iyer\nraj,Raj Subramanian\n";
+  await cluster.run(["user", "import", "-"], { input: users });
+  const alice = await Tab.join(t, cluster, "alice");
+  await becomes(() => alice.storedOf(["Uma Iyer"]), ["Uma Iyer"]);
+  await alice.installed();
+  await cluster.kill(1);
+  await alice.page.reload();
+  await becomes(() => alice.text(".banner"), /saved copy/);
+
+  await alice.keys("Control-k", ..."uma");
+  await becomes(() => alice.text("[aria-selected=true] .name"), /^Uma Iyer/);
+  assert.equal(await alice.text("dialog .problem"), "");
+  await alice.keys("Enter");
+  await becomes(() => alice.text("main h1"), /uma/i);
+
+  await alice.keys("Control-k", ..."sbrm", "Enter");
+  await becomes(() => alice.text("dialog .problem"), /choose one from the list/);
+  await alice.keys("ArrowDown", "Enter");
+  await becomes(() => alice.text("main h1"), /raj/i);
+});

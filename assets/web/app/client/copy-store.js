@@ -1,4 +1,5 @@
-// Stores the saved copy of the conversations: a head, and one record for each of them.
+// Stores the saved copy of the conversations: a head, the user directory, and one record for each
+// conversation.
 //
 // The head names the only writer. Whatever removes the copy removes the head with it, so neither a
 // late write nor another tab can bring the copy back.
@@ -32,11 +33,13 @@ import { transact } from "./database.js";
  * @property {bigint[]} fetchedPins Their seqs, also if they were missing or too large.
  */
 /** @typedef {{description: Description, kept: Kept}} CopyRecord */
-/** @typedef {{head: Head, records: CopyRecord[]}} StoredCopy */
+/** @typedef {{head: Head, records: CopyRecord[], directory?: Person[]}} StoredCopy */
 
 /** A copy in another format is dropped, and filled again. */
 const FORMAT = 1;
 const HEAD = ["head"];
+/** Sorts before the head, because version 0.4.0 reads all later keys as records. */
+const DIRECTORY = ["directory"];
 
 /** @param {bigint} id */
 const keyOf = (id) => ["record", String(id)];
@@ -75,7 +78,9 @@ export const checkCopy = () => transact("relaxed", check);
 export const loadCopy = (owner) =>
   transact("relaxed", async (stores) => {
     const { head } = await check(stores);
-    return head?.owner === owner ? { head, records: await recordsIn(stores) } : undefined;
+    if (head?.owner !== owner) return undefined;
+    const [records, directory] = await Promise.all([recordsIn(stores), stores.copy.get(DIRECTORY)]);
+    return { head, records, directory };
   });
 
 /**
@@ -97,11 +102,13 @@ export const claimCopy = (owner) =>
  * Returns false if the copy was removed, or has another writer.
  * @param {Head} head
  * @param {Map<bigint, CopyRecord | undefined>} changes
+ * @param {Person[]} [directory] Missing if it has not changed.
  */
-export const writeCopy = (head, changes) =>
+export const writeCopy = (head, changes, directory) =>
   transact("relaxed", async (stores) => {
     if ((await check(stores)).head?.writer !== head.writer) return false;
     stores.copy.put(head, HEAD);
+    if (directory) stores.copy.put(directory, DIRECTORY);
     for (const [id, record] of changes) {
       if (record) stores.copy.put(record, keyOf(id));
       else stores.copy.delete(keyOf(id));

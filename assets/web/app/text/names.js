@@ -105,3 +105,6 @@ export const isExact = (rank) => rank >= Match.ROOM_WITHOUT_SIGN * STEP;
 
 /** Whether the search begins the name, or words of the full name. @param {number} rank */
 export const isPrefix = (rank) => rank >= Match.FULL_NAME_PREFIX * STEP;
+
+/** Whether the search's letters merely occur in the name in order. @param {number} rank */
+export const isScattered = (rank) => Math.floor(rank / STEP) === Match.SCATTERED;

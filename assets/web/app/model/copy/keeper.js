@@ -7,7 +7,7 @@ import { Feature, Kind, disconnected } from "../../protocol/codes.js";
 import { Entry } from "./entry.js";
 import { STEPS } from "./steps.js";
 
-/** @import { Run } from "../../generated.js" */
+/** @import { Person, Run } from "../../generated.js" */
 /** @import { CopyRecord, Head } from "../../client/copy-store.js" */
 /** @import { Chat } from "../chat.js" */
 /** @import { Source } from "../history.js" */
@@ -42,6 +42,8 @@ export class Keeper {
   #head;
   /** As they are stored. @type {Map<bigint, CopyRecord>} */
   #records = new Map();
+  /** As this keeper last stored it. @type {Person[]} */
+  #directory = [];
   /** The most recently used first. @type {Map<bigint, Entry>} */
   #entries = new Map();
   /** @type {Run[]} */
@@ -176,10 +178,18 @@ export class Keeper {
       if (record) this.#records.set(id, record);
       else this.#records.delete(id);
     }
-    if (changes.size === 0 && (!isStampDue || this.#isReadOnly)) return true;
+    const directory = this.#takeChangedDirectory();
+    if (changes.size === 0 && !directory && (!isStampDue || this.#isReadOnly)) return true;
     // A server without a leader says nothing about the present.
     if (!this.#isReadOnly) Object.assign(head, { atMs, features: this.#model.features });
-    return this.#twice(() => writeCopy(head, changes));
+    return this.#twice(() => writeCopy(head, changes, directory));
+  }
+
+  /** Returns the user directory if it must be stored. The model's is empty until it has arrived. */
+  #takeChangedDirectory() {
+    const people = [...this.#model.people.byKey.values()];
+    const isStored = people.every((person, index) => person === this.#directory[index]);
+    return isStored || this.#isReadOnly ? undefined : (this.#directory = people);
   }
 
   async #fill() {

@@ -166,10 +166,12 @@ export class SavedCopy {
    * @param {Model} model
    * @param {StoredCopy} stored
    */
-  #standIn(model, { head, records }) {
+  #standIn(model, { head, records, directory = [] }) {
     const byId = new Map(records.map((one) => [one.description.info.id, one]));
     this.#shown = { atMs: head.atMs, records: byId };
-    for (const { description, kept } of model.beginSaved(head.features) ? records : []) {
+    const isOnlySource = model.beginSaved(head.features);
+    if (isOnlySource) model.people.onPeople(directory);
+    for (const { description, kept } of isOnlySource ? records : []) {
       const { info, details, people } = description;
       model.onFrame({ conversations: { conversations: [info] }, details, people: { people } });
       const conversation = model.byId(info.id);

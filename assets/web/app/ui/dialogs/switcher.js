@@ -2,8 +2,9 @@
 
 import { awayUntil } from "../../model/away.js";
 import { userKey } from "../../protocol/bytes.js";
+import { Code, hasCode } from "../../protocol/codes.js";
 import { directKey, roomKey } from "../../model/conversation.js";
-import { fold, isExact, rank } from "../../text/names.js";
+import { fold, isExact, isScattered, rank } from "../../text/names.js";
 import { h, isComposing } from "../dom.js";
 import { icon, iconButton } from "../icons.js";
 import { followLink, isMessageLink } from "../jumps.js";
@@ -78,6 +79,21 @@ function allChoices(chat, model, rooms) {
       };
     }),
   ];
+}
+
+/**
+ * Asks for the rooms that the user may join. Without a server there are none, which is no error.
+ * @param {Chat} chat
+ * @param {string} name
+ */
+async function findRooms({ client }, name) {
+  try {
+    const { roomList } = await client.request({ rooms: { search: name.toLowerCase() } });
+    return roomList?.rooms.filter(({ room }) => !room?.archived) ?? [];
+  } catch (error) {
+    if (hasCode(error, Code.DISCONNECTED)) return [];
+    throw error;
+  }
 }
 
 /**
@@ -156,7 +172,10 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
   const index = () => {
     if (chosen) return choices.findIndex(({ title }) => title === chosen);
     const isSentence = choices[0] === NEW_ROOM && /\s/.test(search);
-    return isSentence || (isUnasked && !hasExact()) ? -1 : 0;
+    // The person who was meant may be missing from the list, for example without a server.
+    const isGuess =
+      ![NEW_ROOM, LINK].includes(choices[0]) && isScattered(rankOf(search, choices[0]));
+    return isSentence || isGuess || (isUnasked && !hasExact()) ? -1 : 0;
   };
 
   /** @param {Choice} [clicked] */
@@ -169,7 +188,7 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
       // The room that was typed may be in the answer that is still on its way.
       if (!clicked && !chosen && name() && !hasExact()) await asked;
       const choice = clicked ?? choices[index()];
-      if (!choice) throw new Error("no room or person has this name");
+      if (!choice) throw new Error("no room or person has this name: choose one from the list");
       return dialog.element.open ? choice.open() : undefined;
     };
     await dialog.finish(open, (key) =>
@@ -212,9 +231,9 @@ export function showSwitcher(chat, navigation, query = "", isUnasked = false) {
     offer();
     if (choices[0] === LINK) return;
     asked = dialog.attempt(async () => {
-      const { roomList } = await chat.client.request({ rooms: { search: name().toLowerCase() } });
+      const found = await findRooms(chat, name());
       if (own !== search) return;
-      rooms = roomList?.rooms.filter(({ room }) => !room?.archived) ?? [];
+      rooms = found;
       offer();
     });
   };
