@@ -273,3 +273,14 @@ test("Arrow Up in the empty input edits the user's last message", async (t) => {
   await becomes(() => alice.text(".warnings"), /once it is sent/);
   assert.equal(await alice.input(), "");
 });
+
+test("/msg does not send the rest of a full name to another user", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const users = "user,full name\nmax,Max Brandt\nmli,Max Li\njw,Jürgen Weiß\n";
+  await cluster.run(["user", "import", "-"], { input: users });
+  const alice = await Tab.join(t, cluster, "alice");
+  await isRefused(alice, "/msg Max Li your review", /@mli for Max Li.*@max for Max Brandt/);
+  await enter(alice, "/msg Jurgen Weiss your review");
+  await becomes(() => alice.messages(), ["your review"]);
+  assert.match(await alice.text("main h1"), /jw|Jürgen/);
+});

@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { parseNewRoom } from "../../../assets/web/app/commands/new-room.js";
 import { offersFor } from "../../../assets/web/app/commands/offers.js";
 import { UnknownCommand, commandIn, parse, usage } from "../../../assets/web/app/commands/parse.js";
+import { splitRecipient } from "../../../assets/web/app/commands/recipient.js";
 import { COMMANDS } from "../../../assets/web/app/commands/table.js";
 
 const CASES = JSON.parse(fs.readFileSync(new URL("../../shared/commands.json", import.meta.url)));
@@ -73,4 +74,34 @@ test("an exact name comes first, and Enter completes only a word that means noth
     const { all, isUnfinished = false } = offersFor(before, false, names);
     assert.deepEqual([all.map(({ text }) => text), isUnfinished], [texts, byEnter], before);
   }
+});
+
+test("/msg takes a full name, and sends nothing if several users may be meant", () => {
+  const people = Object.entries({
+    max: "Max Brandt",
+    mli: "Max Li",
+    jw: "Jürgen Weiß",
+    al: "Ana Lima",
+    als: "Ana Lima Souza",
+    kb1: "Kim Berg",
+    kb2: "Kim Berg",
+    bot: "",
+  }).map(([name, fullName]) => ({ name, fullName }));
+  const recipient = (typed) => splitRecipient(people, ...parse(`/msg ${typed}`).values);
+  for (const [typed, name, text] of [
+    ["max hello", "max", "hello"],
+    ["Max Brandt hello", "max", "hello"],
+    ["Max Lives here", "Max", "Lives here"],
+    ["@max Li is out", "@max", "Li is out"],
+    ["jurgen  WEISS two\n lines", "jw", "two\n lines"],
+    ["Ana Lima Souza hi", "als", "hi"],
+    ["Ana Lima", "al", ""],
+    ["#ops hi", "#ops", "hi"],
+  ])
+    assert.deepEqual(recipient(typed), { name, text }, typed);
+  assert.throws(
+    () => recipient("Max Li your review"),
+    /@mli for Max Li, or \/msg @max for Max Brandt/,
+  );
+  assert.throws(() => recipient("kim berg hi"), /@kb1 .*@kb2 /);
 });

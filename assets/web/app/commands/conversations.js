@@ -5,13 +5,15 @@ import { findUser } from "../model/members.js";
 import { USUAL_MUTE_MS, mute } from "../model/mutes.js";
 import { durationMs } from "../text/time.js";
 import { conversationNamed, findConversation } from "./context.js";
+import { splitRecipient } from "./recipient.js";
 import { askLeaving, joined, leave } from "./rooms.js";
 
 /** @import { Guard, Run } from "./context.js" */
 
 /** @type {Run} */
-export async function msg(context, typed, text) {
+export async function msg(context, first, rest) {
   const { chat, model, screen } = context;
+  const { name: typed, text } = splitRecipient(model.people.active, first, rest);
   if (typed.includes(","))
     throw new Error("/msg takes one name. For a group: /create #NAME private, then /invite");
   const to = typed.startsWith("#")

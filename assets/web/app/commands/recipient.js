@@ -1,0 +1,39 @@
+// Finds the recipient of `/msg`, who may be named by login or by full name.
+
+import { fold } from "../text/names.js";
+
+/** @typedef {{name: string, fullName: string}} Named */
+
+/** @param {string} text */
+const wordsOf = (text) => text.split(/\s+/).filter(Boolean);
+
+/**
+ * Splits the arguments of `/msg` into a login or room, and the message. The longest leading words
+ * that are somebody's full name take priority. Throws if more than one user may be meant.
+ * @param {Named[]} people
+ * @param {string} first The first word.
+ * @param {string} rest
+ */
+export function splitRecipient(people, first, rest) {
+  if (/^[@#]/.test(first)) return { name: first, text: rest };
+  const words = [first, ...wordsOf(rest)];
+  const folded = words.map(fold);
+  const matches = people
+    .map(({ name, fullName }) => ({ name, parts: wordsOf(fullName).map(fold) }))
+    .filter(({ parts }) => parts.length > 0 && parts.every((part, at) => part === folded[at]));
+  if (matches.length === 0) return { name: first, text: rest };
+
+  const length = Math.max(...matches.map(({ parts }) => parts.length));
+  const byFullName = matches.filter(({ parts }) => parts.length === length);
+  const byLogin = people.filter(({ name }) => name === first.toLowerCase());
+  const logins = [...new Set([...byFullName, ...byLogin].map(({ name }) => name))];
+  if (logins.length > 1) {
+    const choices = logins.map((login) => {
+      const fullName = people.find(({ name }) => name === login)?.fullName;
+      return `/msg @${login}${fullName ? ` for ${fullName}` : ""}`;
+    });
+    const typed = words.slice(0, length).join(" ");
+    throw new Error(`not sent: “${typed}” is ambiguous. Write ${choices.join(", or ")}`);
+  }
+  return { name: logins[0], text: rest.replace(new RegExp(`^(\\S+\\s*){${length - 1}}`), "") };
+}
