@@ -8,7 +8,7 @@ import { beforeEach, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { Client } from "../../../assets/web/app/client/client.js";
 import { storeContent } from "../../../assets/web/app/client/contents.js";
-import { resume, sendWindow } from "../../../assets/web/app/client/outbox.js";
+import { holdOverdue, resume, sendWindow } from "../../../assets/web/app/client/outbox.js";
 import { Renewed, Session } from "../../../assets/web/app/client/session.js";
 import * as storage from "../../../assets/web/app/client/storage.js";
 import { toUtf8, userKey } from "../../../assets/web/app/protocol/bytes.js";
@@ -205,4 +205,34 @@ test("a deletion is sent although many texts before it have no outcome", () => {
   assert.equal(sentOf("short", Kind.TEXT), 32);
   assert.equal(sentOf("short", Kind.DELETION), 100);
   assert.equal(sentOf("x".repeat(16_000), Kind.DELETION), 32, "within the server's window");
+});
+
+test("only messages that have waited for more than a day are held", () => {
+  const nowMs = 48 * 3_600_000;
+  const old = { kind: Kind.TEXT, writtenAtMs: 0 };
+  for (const [entry, isHeld] of [
+    [old, true],
+    [{ ...old, number: 1n }, true],
+    [{ ...old, writtenAtMs: nowMs / 2 }, false],
+    [{ ...old, retriedAtMs: nowMs - 1 }, false],
+    [{ ...old, number: 1n, isAccepted: true }, false],
+    [{ ...old, kind: Kind.DELETION }, false],
+    // Released versions store no time.
+    [{ kind: Kind.TEXT }, false],
+  ]) {
+    const stored = { outbox: [entry] };
+    assert.equal(holdOverdue(stored, nowMs), isHeld);
+    assert.equal(stored.outbox[0].number, entry.number);
+  }
+});
+
+test("of two tabs that edit a failed message, one gets the draft", async () => {
+  await storage.addToOutbox(ALICE, [{ text: "old", failure: "overdue" }]);
+  const [entry] = await storage.loadOutbox();
+  await storage.moveToDrafts(ALICE, entry, ["ops 1", { text: "old" }]);
+  await assert.rejects(
+    storage.moveToDrafts(ALICE, entry, ["ops 2", { text: "old" }]),
+    /another tab/,
+  );
+  assert.deepEqual([await storage.countDrafts(), await storage.loadOutbox()], [1, []]);
 });

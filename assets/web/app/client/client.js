@@ -121,6 +121,7 @@ export class Client {
     // The drafts of two tabs may share a file, but an upload serves one message.
     const unsent = entries.map(({ file, ...entry }) => ({
       ...entry,
+      writtenAtMs: Date.now(),
       file: file && { ...file, id: randomId() },
     }));
     await storage.addToOutbox(user, unsent, drafts);
@@ -142,6 +143,8 @@ export class Client {
             ...entry,
             text,
             failure: undefined,
+            isOverdue: false,
+            retriedAtMs: Date.now(),
             file: entry.file && { ...entry.file, isUploaded: false },
           },
         ];
@@ -149,6 +152,15 @@ export class Client {
     });
     if (file && action === "discard" && !file.isUploaded)
       this.send({ cancelUpload: { id: file.id } });
+    this.#onWritten();
+  }
+
+  /**
+   * Replaces a failed message with a draft.
+   * @param {Parameters<typeof storage.moveToDrafts>} move
+   */
+  async moveToDrafts(...move) {
+    await storage.moveToDrafts(...move);
     this.#onWritten();
   }
 

@@ -15,6 +15,10 @@ import { Code, Kind, Refusal } from "../protocol/codes.js";
 const WINDOW = 32;
 /** Half of that window, which leaves room for the IDs of files. */
 const WIDEST = { messages: LIMITS.windowMessages / 2, bytes: LIMITS.windowBytes / 2 };
+/** A message that has waited longer is sent only if the user confirms it. */
+const OVERDUE_MS = 24 * 3_600_000;
+/** No conversation has this ID, so the servers reject a message to it. */
+const NO_CONVERSATION = 2n ** 63n - 1n;
 
 /**
  * A message that is sent only if the user asks for it again.
@@ -28,6 +32,40 @@ export const held = (entry, failure) => ({
   isAccepted: false,
   failure: entry.failure ?? failure,
 });
+
+/**
+ * Holds back the messages that have waited too long. Edits, deletions and reactions are still sent.
+ * A message keeps its number, because a server may have it (see `toSend`).
+ * @param {Outbox} stored
+ * @param {number} nowMs
+ * @returns {boolean} Whether it has held any.
+ */
+export function holdOverdue(stored, nowMs) {
+  /** @param {Unsent} entry */
+  const isDue = ({ kind, failure, isAccepted, writtenAtMs, retriedAtMs }) =>
+    kind === Kind.TEXT &&
+    !failure &&
+    !isAccepted &&
+    nowMs - (retriedAtMs ?? writtenAtMs ?? nowMs) > OVERDUE_MS;
+  if (!stored.outbox.some(isDue)) return false;
+  const failure = "it has waited for more than a day";
+  stored.outbox = stored.outbox.map((entry) =>
+    isDue(entry) ? { ...entry, failure, isOverdue: true } : entry,
+  );
+  return true;
+}
+
+/**
+ * What to send under an entry's number. For an overdue message, that is a placeholder which the
+ * servers reject. They decide each number once, so the outcome is either that of the original, if
+ * it has arrived, or a rejection, after which no delayed copy of the original can be committed.
+ * @param {Numbered} entry
+ * @returns {Pick<Unsent, "to" | "kind" | "text" | "refersTo" | "file" | "mustPage">}
+ */
+export const toSend = (entry) =>
+  entry.isOverdue
+    ? { to: { conversation: NO_CONVERSATION }, kind: Kind.TEXT, text: "withdrawn" }
+    : entry;
 
 /**
  * Messages that have a number, and no outcome yet, in order.
@@ -100,7 +138,9 @@ export function settle(stored, outcomes) {
     const outcome = outcomeOf(outcomes, number);
     if (!outcome || !number || isUndecided(outcome)) return [entry];
     if (outcome.refusal) return [held(entry, new Refusal(outcome.refusal).message)];
-    if (outcome.firstSeq === 0n) return [entry.isAccepted ? entry : { ...entry, isAccepted: true }];
+    // An overdue message may turn out to have been accepted long ago.
+    const accepted = { ...entry, isAccepted: true, failure: undefined, isOverdue: false };
+    if (outcome.firstSeq === 0n) return [entry.isAccepted ? entry : accepted];
     const seq = outcome.firstSeq + number - outcome.firstNumber;
     committed.push({ entry: { ...entry, number }, outcome, seq });
     return [];

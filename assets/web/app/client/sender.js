@@ -4,7 +4,16 @@ import { ONLY_GROUP } from "../generated.js";
 import { concat, hex, toUtf8 } from "../protocol/bytes.js";
 import { Code, Kind, disconnected, explain, hasCode } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
-import { assignNumbers, confirmed, held, isUndecided, sendWindow, settle } from "./outbox.js";
+import {
+  assignNumbers,
+  confirmed,
+  held,
+  holdOverdue,
+  isUndecided,
+  sendWindow,
+  settle,
+  toSend,
+} from "./outbox.js";
 import * as storage from "./storage.js";
 
 /** @import { Ack, Outcome, Run } from "../generated.js" */
@@ -55,8 +64,9 @@ export class Sender {
       this.#isPumpDue = false;
       const { stored, isChanged } = await this.#change((stored) => {
         const before = stored.device;
+        const hasHeld = holdOverdue(stored, Date.now());
         assignNumbers(stored);
-        return { stored, isChanged: stored.device !== before };
+        return { stored, isChanged: hasHeld || stored.device !== before };
       });
       if (isChanged) this.#emit({ type: "outbox" });
       if (!this.#isPaused) this.#send(stored);
@@ -119,9 +129,11 @@ export class Sender {
   /** @param {Outbox} stored */
   #send(stored) {
     const window = sendWindow(stored);
-    for (const { number, to, kind, text, refersTo, file, mustPage } of window) {
+    for (const entry of window) {
+      const { number } = entry;
       if (number <= this.#sentNumber) continue;
       this.#sentNumber = number;
+      const { to, kind, text, refersTo, file, mustPage } = toSend(entry);
       const data = file ? concat([file.id, toUtf8(text)]) : toUtf8(text);
       const body = { kind: file ? Kind.FILE : kind, data, refersTo, mustPage };
       const runs = [{ ...to, firstNumber: number, bodies: [body] }];

@@ -32,6 +32,9 @@ import { transact } from "./database.js";
  * @property {MessageId} [refersTo]
  * @property {boolean} [mustPage] Sent with /urgent: the servers reject it if it pages nobody.
  * @property {Attachment} [file]
+ * @property {number} [writtenAtMs] By the browser's clock. Versions up to 0.4.0 did not store it.
+ * @property {number} [retriedAtMs] When the user last asked to send it.
+ * @property {boolean} [isOverdue] Its failure is that it has waited too long.
  * @property {bigint} [number] Stored before it is first sent.
  * @property {boolean} [isAccepted] The cluster that owns its room has not ordered it yet.
  * @property {string} [failure] It is sent again only if the user asks for that.
@@ -190,6 +193,22 @@ export const addToOutbox = (user, entries, drafts = {}) =>
     for (const file of filesOf(entries)) await checkContent(stores, file);
     for (const entry of entries) stores.outbox.add(entry);
     await applyToDrafts(stores, drafts);
+  });
+
+/**
+ * Replaces a failed message with a draft, in one step.
+ * @param {string} user
+ * @param {Unsent} entry
+ * @param {[string, Draft]} draft With its key.
+ */
+export const moveToDrafts = (user, { key = 0 }, draft) =>
+  transact("strict", async (stores) => {
+    /** @type {[Unsent | undefined, void]} */
+    const [entry] = await Promise.all([stores.outbox.get(key), checkOwner(stores, user)]);
+    if (!entry?.failure || entry.number !== undefined)
+      throw new Error("another tab has sent or removed this message");
+    stores.outbox.delete(key);
+    await applyToDrafts(stores, { put: [draft] });
   });
 
 /**

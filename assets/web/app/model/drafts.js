@@ -44,6 +44,11 @@ export class Drafts {
     return this.all.some((draft) => !draft.isEmpty && !draft.isSubmitted);
   }
 
+  /** Returns an unused key for the record of a draft in this conversation. */
+  newKey() {
+    return `${this.#place} ${crypto.randomUUID()}`;
+  }
+
   /** @param {Partial<storage.Draft>} fields */
   change(fields, draft = this.current) {
     Object.assign(draft, fields);
@@ -170,7 +175,7 @@ export class Drafts {
       const changes = draft.unsavedChanges;
       if (changes === 0 || draft.isSending) return;
       const isKept = !draft.isEmpty && this.all.includes(draft);
-      const key = isKept ? `${this.#place} ${crypto.randomUUID()}` : undefined;
+      const key = isKept ? this.newKey() : undefined;
       try {
         await storage.changeDrafts(this.#store.user, {
           put: key ? [[key, draft.record]] : [],

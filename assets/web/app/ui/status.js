@@ -48,11 +48,14 @@ export class Banner {
     clearTimeout(this.#timer);
     if (quietMs > 0 && quietMs < Infinity) this.#timer = setTimeout(() => chat.onChange(), quietMs);
     const failed = chat.outbox.filter(({ failure }) => failure).length;
+    const overdue = chat.outbox.filter(({ isOverdue }) => isOverdue).length;
     let text = "";
     if (chat.copy?.isShown && chat.outbox.length === 0) text = trouble(chat);
     else if (quietMs <= 0 || chat.copy?.isShown)
       text = `${trouble(chat)} New messages wait here. Keep this page open to send them.`;
-    else if (failed > 0) text = `${counted(failed, "message")} could not be sent.`;
+    else if (failed > overdue) text = `${counted(failed, "message")} could not be sent.`;
+    else if (overdue > 0)
+      text = `${counted(overdue, "message")} waited for more than a day. Please send or discard ${overdue === 1 ? "it" : "them"}.`;
     const unsent = text ? chat.outbox.length : 0;
     const { copy, model } = chat;
     const props = {

@@ -1,5 +1,6 @@
 // A message in the outbox, with its state and what can be done about it.
 
+import { editUnsent } from "../model/edit-unsent.js";
 import { Kind, explain } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
 import { splitUrgency } from "../text/urgency.js";
@@ -10,7 +11,8 @@ import { attempt } from "./notices.js";
 import { namesOf, personName } from "./person.js";
 import { render } from "./render.js";
 import { TextView } from "./text.js";
-import { avatar, button, foreign } from "./widgets.js";
+import { restFocus } from "./typing.js";
+import { avatar, button, foreign, timeInWords } from "./widgets.js";
 
 /** @import { Unsent } from "../client/storage.js" */
 /** @import { Chat } from "../model/chat.js" */
@@ -23,7 +25,10 @@ const KINDS = { [Kind.EDIT]: "Edit: ", [Kind.REACTION]: "Reaction: " };
  * @param {Chat} chat
  * @param {Unsent} entry
  */
-function stateOf(chat, { key, failure, isAccepted, file }) {
+function stateOf(chat, { key, number, failure, isAccepted, isOverdue, writtenAtMs = 0, file }) {
+  if (isOverdue && number !== undefined) return "Checking whether this was sent…";
+  if (isOverdue)
+    return `Not sent. You wrote this more than a day ago (${timeInWords(writtenAtMs, "date")}). Send it now?`;
   if (failure) return `Not sent. ${explain(failure)}`;
   if (isAccepted) return "Waits for the cluster that owns this room";
   if (chat.troubleSince !== undefined)
@@ -31,6 +36,18 @@ function stateOf(chat, { key, failure, isAccepted, file }) {
   return file && !file.isUploaded
     ? `Uploading, ${Math.floor(100 * (chat.uploads.get(key) ?? 0))} %. Keep this page open`
     : "";
+}
+
+/**
+ * @param {import("./message-actions.js").Context} context
+ * @param {Unsent} entry
+ */
+async function edit({ chat, navigation, find }, entry) {
+  const parent = entry.refersTo && find(entry.refersTo);
+  await editUnsent(chat, entry, parent?.senderName || "a message");
+  // The draft is in the conversation's input, which a thread may cover.
+  navigation.closeThread();
+  restFocus();
 }
 
 export class UnsentRow {
@@ -92,16 +109,22 @@ export class UnsentRow {
       () =>
         attempt(() => client.resolveUnsent({ ...entry, text }, action));
     const { marker, rest } = splitUrgency(entry.text);
+    const isHeld = Boolean(entry.failure) && entry.number === undefined;
+    const isHeldText = isHeld && entry.kind === Kind.TEXT;
+    const context = this.#context;
     const props = {
       state,
-      retry: Boolean(entry.failure) && resolve("retry"),
-      plain: Boolean(entry.failure && marker) && entry.kind === Kind.TEXT && resolve("retry", rest),
+      retryLabel: entry.isOverdue ? "Send now" : "Send again",
+      retry: isHeld && resolve("retry"),
+      plain: isHeldText && marker !== "" && resolve("retry", rest),
+      edit: isHeldText && context !== undefined && (() => attempt(() => edit(context, entry))),
       discard: entry.number === undefined && state !== "" && resolve("discard"),
     };
-    render(this.#state, props, ({ state, retry, plain, discard }) => [
+    render(this.#state, props, ({ state, retryLabel, retry, plain, edit, discard }) => [
       state !== "" && foreign(state),
-      retry && button("Send again", retry, { class: "link-button" }),
+      retry && button(retryLabel, retry, { class: "link-button" }),
       plain && button("Send as a plain message", plain, { class: "link-button" }),
+      edit && button("Edit", edit, { class: "link-button" }),
       discard && button("Discard", discard, { class: "link-button" }),
     ]);
   }

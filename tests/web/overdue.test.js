@@ -1,0 +1,85 @@
+// A message that was queued more than a day ago waits for its writer, and is never sent twice.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Tab } from "./support/browser.js";
+import { Cluster } from "./support/cluster.js";
+import { becomes } from "./support/wait.js";
+
+const outbox = (tab) => tab.call("client/storage.js", "loadOutbox");
+
+/** Makes all queued messages two days old. */
+const age = (tab) =>
+  tab.evaluateWith(["client/storage.js"], ({ change }) =>
+    change((stored) => {
+      stored.outbox = stored.outbox.map((entry) => ({
+        ...entry,
+        writtenAtMs: entry.writtenAtMs - 48 * 3_600_000,
+      }));
+    }),
+  );
+
+async function begin(t) {
+  const cluster = await Cluster.start(t, { size: 1 });
+  return { cluster, alice: await Tab.join(t, cluster, "alice") };
+}
+
+test("old messages are sent, edited or discarded on request, and newer ones pass", async (t) => {
+  const { cluster, alice } = await begin(t);
+  await cluster.kill(1);
+  await becomes(() => alice.text(".banner"), /No server/);
+  await alice.say("to send");
+  await alice.give("drop", "db.log", Buffer.from("the log"));
+  await alice.say("to edit", "to discard");
+  await becomes(async () => (await outbox(alice)).length, 3);
+  await age(alice);
+  await alice.say("new");
+  cluster.up(1);
+  await becomes(() => alice.messages(), ["new"]);
+  await becomes(() => alice.text(".banner"), /3 messages waited for more than a day/);
+
+  const second = await Tab.open(t, alice.context, cluster.url(1));
+  await becomes(() => second.count('[name="Send now"]'), 3);
+  await second.press("Send now");
+  await becomes(() => second.messages(), ["new", "to send"]);
+  await alice.page.bringToFront();
+  await becomes(() => alice.count(".unsent"), 2);
+  await alice.press("Edit", ".unsent");
+  await becomes(() => alice.input(), "to edit");
+  await becomes(() => alice.count(".unsent"), 1);
+  await alice.press("Discard", ".unsent");
+  await becomes(() => alice.text(".banner"), "");
+  await alice.page.focus("textarea");
+  await alice.keys("End", ..."ed", "Enter");
+  await becomes(
+    () => cluster.storedTexts("alice"),
+    /^new,to send,to edited\n.*db\.log[^,]*(, \d+ B.*)?$/,
+  );
+  await becomes(() => outbox(alice), []);
+});
+
+test("an old message that has a send number is held only if no server has it", async (t) => {
+  const { cluster, alice } = await begin(t);
+  await alice.say("arrived");
+  await becomes(() => alice.messages(), ["arrived"]);
+  cluster.signal(1, "SIGSTOP");
+  await alice.say("never arrived");
+  await becomes(async () => (await outbox(alice)).map(({ number }) => number), ["2"]);
+  await cluster.kill(1);
+  // The first message returns to the outbox, as if its acknowledgement had been lost.
+  await alice.evaluateWith(["client/storage.js"], ({ change }) =>
+    change((stored) => {
+      const [entry] = stored.outbox;
+      stored.outbox = [{ ...entry, key: entry.key - 1, number: 1n, text: "arrived" }, entry];
+    }),
+  );
+  await age(alice);
+  cluster.up(1);
+  await becomes(() => alice.count('[name="Send now"]'), 1);
+  await becomes(() => alice.texts(".unsent .text"), ["never arrived"]);
+  await alice.say("new");
+  await becomes(() => alice.messages(), ["arrived", "new"]);
+  await alice.press("Send now");
+  await becomes(() => outbox(alice), []);
+  assert.deepEqual(await cluster.storedTexts("alice"), ["arrived", "new", "never arrived"]);
+});
