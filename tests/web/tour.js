@@ -3,15 +3,22 @@
 
 import { test } from "node:test";
 import { DESKTOP, PHONE, Tab, profile } from "./support/browser.js";
-import { Cluster, ONLY_EMBEDDED } from "./support/cluster.js";
+import { Cluster } from "./support/cluster.js";
 import { inspect } from "./support/inspect.js";
 import { chart } from "./support/pictures.js";
 import { INCIDENT, addTeam, playIncident } from "./support/team.js";
 import { becomes } from "./support/wait.js";
 
+/** The server of the working tree's web UI does not forward webhooks, so they get their own port. */
+const HOOK_PORT = 7443;
+
 for (const viewport of [DESKTOP, PHONE]) {
-  test(`a team's incident, ${viewport.width} px wide`, ONLY_EMBEDDED, async (t) => {
-    const cluster = await Cluster.start(t);
+  test(`a team's incident, ${viewport.width} px wide`, async (t) => {
+    let host;
+    const cluster = await Cluster.start(t, {
+      prepare: (cluster) => ({ host } = cluster),
+      settings: (id) => ["--hooks", `${host(id)}:${HOOK_PORT}`],
+    });
     await addTeam(cluster);
     const alice = await Tab.open(t, await profile(t), cluster.url(1), { viewport });
     const { page } = alice;
@@ -28,7 +35,7 @@ for (const viewport of [DESKTOP, PHONE]) {
       await becomes(() => page.evaluate(() => Boolean(history.state?.dialogs)), false);
     };
 
-    await playIncident(cluster, await chart(alice));
+    await playIncident(cluster, await chart(alice), "--base", `http://${host(1)}:${HOOK_PORT}`);
     await look("login", "[name=username]");
     await alice.logIn("alice");
     await look("list", "nav [name=carol]");

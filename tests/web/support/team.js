@@ -73,8 +73,8 @@ export async function addTeam(cluster) {
   }
 }
 
-/** Server 1 must accept webhooks. */
-export async function playIncident(cluster, chartBytes) {
+/** Server 1 must accept webhooks. `hookOptions` are further options of `hook add`. */
+export async function playIncident(cluster, chartBytes, ...hookOptions) {
   const say = async (name, to, text, ...options) =>
     (await cluster.send(name, to, [text], "--whole", ...options))[0].id;
   const attach = (name, file, content, caption) => {
@@ -83,7 +83,9 @@ export async function playIncident(cluster, chartBytes) {
   };
   const topic = "SEV1: checkout returns 502 in eu-west · call: https://meet.example/inc-checkout";
   await cluster.run(["rooms", "set", INCIDENT, "--topic", topic]);
-  const hook = (await cluster.run(["hook", "add", INCIDENT, "--name", "alertmanager"])).trim();
+  const hook = (
+    await cluster.run(["hook", "add", INCIDENT, "--name", "alertmanager", ...hookOptions])
+  ).trim();
 
   await alert(hook, "firing", "CheckoutErrors", "5xx above 20% for 5 minutes");
   await alert(hook, "firing", "PoolExhausted", "All 50 connections are in use");
