@@ -38,8 +38,6 @@ test("two people write, reply, edit, react, pin and delete", async (t) => {
   await carol.press("reaction 👀");
   await both((tab) => tab.text(".reactions"), "👀 1");
 
-  await carol.act("db-2", "p");
-  await becomes(() => carol.text(".warnings"), /Only the room's owners or moderators/);
   await alice.act("db-2", "p");
   await both((tab) => tab.text(".pin bdi"), "alice: the disk of db-2 is full");
 

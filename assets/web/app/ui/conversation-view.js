@@ -1,5 +1,6 @@
 // An open conversation: its header, its messages and its input, and beside or above them a thread.
 
+import { refreshMemberRights } from "../model/member-rights.js";
 import { rarePart } from "../parts.js";
 import { Kind, Role } from "../protocol/codes.js";
 import { parseMessageId } from "../text/message-link.js";
@@ -128,6 +129,7 @@ export class ConversationView {
     const { room, isInvitation } = this.conversation;
     const { composer } = this.#main;
     void this.#countMembers();
+    void refreshMemberRights(this.#chat, this.conversation);
     this.#header.draw(model);
     this.#drawWriters(model);
     this.#drawNotice();

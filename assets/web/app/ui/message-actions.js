@@ -1,6 +1,7 @@
 // What the user can do with a message, by button or by key.
 
 import { markUnreadFrom } from "../model/marks.js";
+import { mayPin, mayWrite } from "../model/member-rights.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { copyable } from "../text/clipboard.js";
@@ -95,7 +96,7 @@ function actionsFor(context, message) {
   };
   /** @type {(Action | false)[]} */
   const all = [
-    isWritable && { icon: "react", label: "React", key: "+", run: react },
+    mayWrite(conversation) && { icon: "react", label: "React", key: "+", run: react },
     isWritable && { icon: "reply", label: "Reply", key: "r", run: () => compose("reply", message) },
     thread
       ? {
@@ -130,14 +131,19 @@ function actionsFor(context, message) {
       key: "i",
       run: () => openRare((rare) => rare.showSender(context, message)),
     },
-    conversation.isRoom && {
+    mayPin(conversation) && {
       icon: "pin",
       label: on ? "Pin" : "Unpin",
       key: "p",
       run: () => attempt(pin),
     },
     isOwn &&
-      isWritable && { icon: "edit", label: "Edit", key: "e", run: () => compose("edit", message) },
+      mayWrite(conversation) && {
+        icon: "edit",
+        label: "Edit",
+        key: "e",
+        run: () => compose("edit", message),
+      },
     (isOwn || conversation.isModerator) && {
       icon: "delete",
       label: "Delete",

@@ -1,6 +1,7 @@
 // One message in a list. Each part draws itself, so a reaction leaves a selection in the text alone.
 
 import { awayUntil } from "../model/away.js";
+import { mayWrite } from "../model/member-rights.js";
 import { continuationOf, noteOf } from "../model/outcomes.js";
 import { ownNames } from "../model/teams.js";
 import { rarePart } from "../parts.js";
@@ -170,11 +171,14 @@ export class MessageRow {
   #drawReactions(model) {
     const { chat, conversation } = this.#context;
     const { message } = this;
+    const showPeople = () => openRare((rare) => rare.showReactions(this.#context, message));
     const props = {
       reactions: reactionsOf(model, conversation, message),
       toggle: (/** @type {string} */ text) =>
-        attempt(() => chat.toggleReaction(conversation, message, text)),
-      showPeople: () => openRare((rare) => rare.showReactions(this.#context, message)),
+        mayWrite(conversation)
+          ? attempt(() => chat.toggleReaction(conversation, message, text))
+          : showPeople(),
+      showPeople,
     };
     render(this.#reactions, props, reactionsView);
   }
