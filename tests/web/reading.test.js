@@ -169,6 +169,9 @@ test("a reply leaves skipped messages unread if the newest ones load before the 
 
 test("notes are folded, also more of them than the page keeps", async (t) => {
   const { cluster, alice } = await begin(t);
+  for (const topic of numbered("first", 7))
+    await cluster.run(["rooms", "set", "ops", "--topic", topic]);
+  await becomes(() => alice.text(".note"), /first 7/);
   assert.equal(await alice.count(".note"), 1);
   const notes = Number(/\d+/.exec(await alice.text("[name=fold]")));
   await alice.press("fold");

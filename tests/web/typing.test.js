@@ -162,6 +162,9 @@ for (const viewport of [DESKTOP, PHONE]) {
 test("a sentence changes nothing in any dialog, and a selection acts only on request", async (t) => {
   const { cluster, alice } = await furnish(t, DESKTOP);
   const { keyboard } = alice.page;
+  // So many system messages get a button that unfolds them.
+  for (let topic = 0; topic < 7; topic++)
+    await cluster.run(["rooms", "set", "ops", "--topic", `topic ${topic}`]);
   const ways = [
     ...["picture", "people", "search", "find", "account", "reaction 👀", "fold"].map(
       (name) => () => alice.press(name),

@@ -80,11 +80,10 @@ function inWords({ before, names, after, plural }) {
 }
 
 /**
- * The line for consecutive notes. People who did the same share a sentence, unless that would
- * reorder what happened to one of them.
+ * People who did the same share a sentence, unless that would reorder what happened to one of them.
  * @param {{by: string, text: string}[]} notes
  */
-export function notesInWords(notes) {
+function sentencesOf(notes) {
   /** The newest first. @type {Sentence[]} */
   const sentences = [];
   for (const { by, text } of notes) {
@@ -96,6 +95,24 @@ export function notesInWords(notes) {
     if (!last || !isAlike(last)) sentences.unshift(next);
     else if (name) last.names.add(name);
   }
+  return sentences;
+}
+
+/**
+ * Whether the line for these notes leaves out a name or a sentence.
+ * @param {{by: string, text: string}[]} notes
+ */
+export function isAbridged(notes) {
+  const sentences = sentencesOf(notes);
+  return sentences.length > MOST_SENTENCES || sentences.some(({ names }) => names.size > 2);
+}
+
+/**
+ * The line for consecutive notes.
+ * @param {{by: string, text: string}[]} notes
+ */
+export function notesInWords(notes) {
+  const sentences = sentencesOf(notes);
   const shown = sentences.slice(0, MOST_SENTENCES).map(inWords);
   if (sentences.length > MOST_SENTENCES) shown.push("…");
   return shown.reverse().join(" · ");

@@ -39,6 +39,18 @@ const dayOf = ({ atMs }) => new Date(atMs).toDateString();
 const isFoldable = (message) => message.kind === Kind.NOTE && !isOutcome(message.written);
 
 /**
+ * Drops each join once something else has followed it. The last message must keep its row, by which
+ * the reading position recognises the end.
+ * @param {Message[]} messages
+ */
+function withoutPastJoins(messages) {
+  const isJoin = (/** @type {Message} */ { kind, written }) =>
+    kind === Kind.NOTE && written === "joined";
+  const lastOther = messages.findLastIndex((message) => !isJoin(message));
+  return messages.filter((message, index) => index > lastOther || !isJoin(message));
+}
+
+/**
  * Each message alone, except that consecutive notes of one day are together.
  * @param {Message[]} messages
  */
@@ -167,7 +179,7 @@ export class MessageList {
    * @param {Message} [firstNew]
    */
   #messageElements(model, messages, firstNew) {
-    return inRuns(messages).flatMap((run, index, runs) => {
+    return inRuns(withoutPastJoins(messages)).flatMap((run, index, runs) => {
       const [first] = run;
       const before = runs[index - 1]?.[0];
       /** @type {HTMLElement[]} */

@@ -1,6 +1,6 @@
-// One line for a run of notes, with a button that shows each of them below it.
+// One line for a run of system messages. If it leaves something out, a button shows them all.
 
-import { notesInWords } from "../text/notes.js";
+import { isAbridged, notesInWords } from "../text/notes.js";
 import { h } from "./dom.js";
 import { render } from "./render.js";
 import { button, foreign, time } from "./widgets.js";
@@ -43,21 +43,26 @@ export class NoteFold {
     this.#notes = notes;
     this.element.dataset.seq = String(this.message.seq);
     const { atMs } = notes[notes.length - 1];
-    const words = notesInWords(
-      notes.map(({ senderKey, senderName, text }) => ({
-        by: model.nameOf(conversation, senderKey, senderName),
-        text,
-      })),
-    );
+    const changes = notes.map(({ senderKey, senderName, text }) => ({
+      by: model.nameOf(conversation, senderKey, senderName),
+      text,
+    }));
     const { isUnfolded } = this;
-    const props = { words, atMs, isUnfolded, count: notes.length, click: () => this.#toggle() };
+    const props = {
+      words: notesInWords(changes),
+      atMs,
+      isUnfolded,
+      count: notes.length,
+      click: (isUnfolded || isAbridged(changes)) && (() => this.#toggle()),
+    };
     render(this.element, props, ({ words, atMs, isUnfolded, count, click }) => {
       const attributes = {
         class: "link-button",
         name: "fold",
         "aria-expanded": String(isUnfolded),
       };
-      const toggle = button(`${isUnfolded ? "Hide" : "Show"} all ${count}`, click, attributes);
+      const toggle =
+        click && button(`${isUnfolded ? "Hide" : "Show"} all ${count}`, click, attributes);
       return [h("p", {}, foreign(words), " · ", time(atMs, "clock"), " ", toggle)];
     });
   }
