@@ -126,9 +126,14 @@ test("with many rooms on a phone", async (t) => {
   });
 
   await t.test("favourites, muted rooms and folded sections outlast a reload", async () => {
-    await press("People", "Options of #room33", "Mute");
+    const choose = async (item) => {
+      await page.click('nav [name="#room33"]', { button: "right" });
+      await press(item);
+    };
+    await press("People");
+    await choose("Mute");
     await becomes(() => marks("#room33"), ", muted");
-    await press("Options of #room33", "Add to favourites");
+    await choose("Add to favourites");
     await becomes(() => section("Favourites"), ["room33"]);
     const stored = () => alice.call("client/storage.js", "load", "bookmarks");
     await becomes(async () => (await stored()).folded, { people: true });

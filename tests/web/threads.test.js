@@ -91,7 +91,7 @@ test("a conversation can be followed", async (t) => {
       };
     });
     await alice.say("Yes");
-    await becomes(() => alice.text(".unsent .person-name"), "Alice Müller alice");
+    await becomes(() => alice.text(".unsent .person-name"), "Alice Müller");
     const height = await lastHeight();
     await alice.page.evaluate(() => window.release());
     await becomes(() => alice.count(".unsent"), 0);
@@ -110,7 +110,7 @@ test("a conversation can be followed", async (t) => {
       await becomes(() => carol.text(".found .text"), "The disk of db1 is full");
       await becomes(() => carol.text(".replies b"), "3 replies");
       await carol.press("reacted");
-      await becomes(() => carol.text(".reacted dd"), "Alice Müller alice");
+      await becomes(() => carol.text(".reacted dd"), "Alice Müller");
       await inspect(carol, "reacted");
       await carol.press("close");
       await carol.press("whole topic");

@@ -15,6 +15,8 @@ const keysOf = (groups) =>
 export class People {
   /** @type {Map<string, Person>} */
   byKey = new Map();
+  /** Replaced whenever `byKey` changes, so that it can be the key of a cache. */
+  revision = {};
   /** @type {import("../generated.js").TeamInfo[]} */
   teams = [];
   /** @type {Set<string>} */
@@ -27,6 +29,7 @@ export class People {
   /** @param {Person[]} people */
   onPeople(people) {
     for (const person of people) this.byKey.set(userKey(person.user), person);
+    this.revision = {};
   }
 
   /** @param {Presence} presence */

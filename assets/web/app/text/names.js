@@ -38,7 +38,7 @@ export function fold(text) {
 }
 
 /** Folds `Müller` to `mueller`. @param {string} text */
-function spell(text) {
+export function spell(text) {
   const lower = text.toLowerCase().normalize();
   return fold(lower.replace(/./g, (letter) => SPELLED[letter] ?? letter));
 }

@@ -1,6 +1,8 @@
 // One conversation in the list, with the marks of all that waits in it.
 
+import { isUnmistakable } from "../model/unmistakable.js";
 import { userKey } from "../protocol/bytes.js";
+import { onContextMenu } from "./context-menu.js";
 import { h, spoken } from "./dom.js";
 import { icon } from "./icons.js";
 import { menuButton } from "./menu.js";
@@ -22,8 +24,12 @@ export const tally = (count, isUrgent = true) =>
   h("span", { class: isUrgent ? "tally urgent" : "tally" }, capped(count), spoken(" unread"));
 
 /** @param {string} title */
-export const listedName = (title, fullName = "") =>
-  h("span", { class: "name listed" }, personName({ login: title.replace(/^#/, ""), fullName }));
+export const listedName = (title, fullName = "", hidesLogin = false) =>
+  h(
+    "span",
+    { class: "name listed" },
+    personName({ login: title.replace(/^#/, ""), fullName, hidesLogin }),
+  );
 
 /**
  * @param {Chat} chat
@@ -36,6 +42,7 @@ function propsOf({ model, openKey, outbox, drafts, troubleSince }, conversation)
   return {
     title,
     fullName: model?.people.byKey.get(userKey(other))?.fullName,
+    hidesLogin: model && isUnmistakable(model.people, userKey(other)),
     isRoom,
     isPrivate: room?.private,
     isOnline: model?.people.online.has(userKey(other)),
@@ -70,7 +77,7 @@ function rowView(row) {
   const silent = { "aria-hidden": "true" };
   return [
     row.isRoom ? icon(row.isPrivate ? "lock" : "room") : avatar(title, row.isOnline),
-    listedName(title, row.fullName),
+    listedName(title, row.fullName, row.hidesLogin),
     outgoing && h("small", { ...silent, class: row.hasFailed && "problem" }, outgoing),
     row.hasDraft && icon("edit"),
     row.isSilent && icon("muted"),
@@ -91,10 +98,7 @@ export class ListRow {
     this.#opener = h("button", { type: "button", class: "entry", click: open });
     this.#menu = menuButton("Options", showMenu);
     this.element = h("li", {}, this.#opener, this.#menu);
-    this.element.addEventListener("contextmenu", (event) => {
-      event.preventDefault();
-      showMenu(this.#menu);
-    });
+    onContextMenu(this.element, () => showMenu(this.#menu));
   }
 
   /**

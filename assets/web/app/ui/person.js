@@ -1,6 +1,8 @@
-// A person's names. Anybody can choose any full name, so the login always stands beside it.
+// A person's names. Anybody can choose any full name, so the login stands beside it
+// unless the full name is unmistakable.
 
 import { absenceOf } from "../model/away.js";
+import { isUnmistakable } from "../model/unmistakable.js";
 import { h } from "./dom.js";
 import { foreign } from "./widgets.js";
 
@@ -16,16 +18,17 @@ import { foreign } from "./widgets.js";
 export function namesOf(model, conversation, { senderKey, senderName }) {
   const { fullName = "", bot = false } = model.people.byKey.get(senderKey) ?? {};
   const login = model.nameOf(conversation, senderKey, senderName);
-  return { login, fullName: fullName === login ? "" : fullName, isBot: bot };
+  const hidesLogin = isUnmistakable(model.people, senderKey);
+  return { login, fullName: fullName === login ? "" : fullName, hidesLogin, isBot: bot };
 }
 
-/** @param {Pick<Names, "login" | "fullName">} names */
-export const personName = ({ login, fullName }) =>
+/** @param {{login: string, fullName: string, hidesLogin?: boolean}} names */
+export const personName = ({ login, fullName, hidesLogin }) =>
   h(
     "span",
-    { class: "person-name" },
+    { class: "person-name", title: hidesLogin && `@${login}` },
     h("strong", {}, foreign(fullName || login)),
-    ...(fullName && fullName !== login ? [" ", foreign(login, "login-name")] : []),
+    ...(fullName && fullName !== login && !hidesLogin ? [" ", foreign(login, "login-name")] : []),
   );
 
 /**

@@ -52,7 +52,7 @@ export function showSender(context, message) {
     };
     render(card, props, ({ names, about, isOnline, write }) => [
       avatar(names.login, isOnline),
-      h("div", {}, personName(names), foreign(about, "faint")),
+      h("div", {}, personName({ ...names, hidesLogin: false }), foreign(about, "faint")),
       write && button("Message", write, { class: "button primary" }),
     ]);
   });
