@@ -18,6 +18,9 @@ test("colour codes go, harmless marks stay, and a name decides no direction", as
     { sent: `@bob @carol@west ${hebrew}`, direction: "rtl" },
     { sent: `bob: ${hebrew}`, direction: "rtl" },
     { sent: `@bob it says ${hebrew}` },
+    { sent: "db1 \u0644\u0627 \u064a\u0639\u0645\u0644", direction: "rtl" },
+    { sent: "nginx \u0644\u0627 \u064a\u0639\u0645\u0644", direction: "rtl" },
+    { sent: `> ${hebrew}`, direction: "rtl" },
   ];
   await cluster.send(
     "bob",
@@ -32,4 +35,6 @@ test("colour codes go, harmless marks stay, and a name decides no direction", as
     await alice.page.$$eval("main .text p", (all) => all.map((p) => getComputedStyle(p).direction)),
     cases.map(({ direction }) => direction ?? "ltr"),
   );
+  const bar = await alice.page.$eval("blockquote", (one) => getComputedStyle(one).borderRightWidth);
+  assert.equal(bar, "3px", "the bar of a quote is on the side where its text begins");
 });

@@ -1,6 +1,7 @@
 // Draws paragraphs, code, tables, quotes and lists.
 
 import { copyable } from "../../text/clipboard.js";
+import { directionOf } from "../../text/direction.js";
 import { slice } from "../../text/markdown.js";
 import { h } from "../dom.js";
 import { icon } from "../icons.js";
@@ -64,7 +65,7 @@ function table({ rows, alignments }, style) {
     const elements = cells.map((cell, column) =>
       h(
         row === 0 && cell.text ? "th" : "td",
-        { "data-align": alignments[column], dir: "auto" },
+        { "data-align": alignments[column], dir: directionOf([cell]) },
         ...inline([cell], style),
       ),
     );
@@ -86,7 +87,7 @@ const item = ({ marker, line, blocks }, style) =>
 
 /** @type {(block: Block, style: Style) => HTMLElement} */
 export function blockElement(block, style) {
-  const prose = { dir: "auto" };
+  const prose = { dir: directionOf(block.lines) };
   switch (block.kind) {
     case "paragraph":
       return h("p", prose, ...inline(block.lines, style));
@@ -95,7 +96,7 @@ export function blockElement(block, style) {
     case "table":
       return table(block, style);
     case "quote":
-      return h("blockquote", {}, ...block.blocks.map((inner) => blockElement(inner, style)));
+      return h("blockquote", prose, ...block.blocks.map((inner) => blockElement(inner, style)));
     case "list":
       return h(
         block.isNumbered ? "ol" : "ul",

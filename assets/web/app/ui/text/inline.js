@@ -22,7 +22,7 @@ const WITHOUT_PATH = /^\w+:\/\/[\w.:-]+\/#/;
 const NAME = /((?<![\w.-])@[\w.@-]*\w|^[a-z][\w.-]*(?=: ))/;
 
 /**
- * Isolates names, so that the sentence after one decides the direction.
+ * Isolates names, so that the signs in and around them keep their places.
  * @param {string} text
  */
 const isolateNames = (text) =>
