@@ -51,8 +51,17 @@ test("the text of messages", async (t) => {
       () => alice.texts(".alert-state"),
       ["FIRING:1", "RESOLVED:1", "firing", "resolved", "WARNING", "DEPLOY"],
     );
-    assert.deepEqual(await alice.texts(".alert[data-state=good] strong"), [" instance=db1:9100"]);
-    await inspect(alice, "alerts");
+    assert.deepEqual(await alice.texts(".alert-item[data-state=good] strong"), [
+      " instance=db1:9100",
+    ]);
+    assert.equal(await alice.count(".alert .alert"), 0);
+    await inspect(alice, "alert-group");
+    const group = () => page.$eval(".alert", ({ innerText }) => innerText);
+    assert.deepEqual((await group()).match(/runbook|source|all alerts|since/g), ["runbook"]);
+    await alice.click(".alert summary");
+    await becomes(group, /since 2026.*after 1h.*runbook.*source.*all alerts/s);
+    await inspect(alice, "alert-group-unfolded");
+    await alice.click(".alert summary");
     await page.focus(`a[href="${address}"]`);
     await alice.keys("Tab", "Enter");
     await becomes(() => alice.count("details[open]"), 1);

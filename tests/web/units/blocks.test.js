@@ -150,7 +150,19 @@ test("each alert of a group has its state, and neither a runbook nor a mention i
   );
   const links = ["a", "b", "c", "runbook"].map((name) => `${name}: http://a.bc`).join("\n");
   const [card] = cardsOf(`[DOWN] db\n1\n2\n3\n4\n@alice\n${links}`);
-  assert.deepEqual(card.folded.flatMap(drawn), ["4", "c: http://a.bc"]);
+  assert.deepEqual(card.folded.flatMap(drawn), ["4", ...links.split("\n").slice(0, 3)]);
+});
+
+test("an alert shows its summary, two labels and one link, and folds the rest", () => {
+  const labels = "job=node, instance=db1, severity=critical";
+  const rest = "since 2026-03-02 09:30 UTC\nsource: http://a.bc\nall alerts: http://d.ef";
+  const [{ shown }] = cardsOf(`[FIRING] DiskFull (${labels})\nA disk is full\n${rest}`);
+  assert.deepEqual(shown.flatMap(drawn), [
+    "A disk is full",
+    "instance=db1",
+    "severity=critical",
+    "source: http://a.bc",
+  ]);
 });
 
 test("a short link begins with its real host, and leads where the long one does", () => {

@@ -21,7 +21,7 @@ import { Mark, slice } from "./markdown.js";
  */
 
 /** A card shows this much before it is unfolded. */
-const SHOWN = { lines: 3, links: 2, alerts: 3, labels: 4 };
+const SHOWN = { lines: 3, alerts: 3, labels: 2 };
 /** A block or a long line may exceed that by this many lines. */
 const SPARE_LINES = 5;
 const LINE_LENGTH = 120;
@@ -29,6 +29,8 @@ const LINE_LENGTH = 120;
 const WORDS = { bad: "Alert", warning: "Warning", good: "OK", neutral: "Info" };
 const MIXED = /^\[(FIRING:[1-9]\d*), (RESOLVED:\d+)\]$/;
 const LINK_LINE = /^(?:.{1,30}(?:: | \())?https?:\/\/\S+$/;
+/** The message has a time of its own. */
+const TIME_LINE = /^(?:since|after) \d[\d:\-dhms ]*(?:UTC)?$/;
 const MAIN_LABEL = /^(?:severity|instance|host|pod|service)=/;
 
 /** @type {(head: Head) => Card["badges"]} */
@@ -83,13 +85,20 @@ function splitTitle(rest, { isItem }) {
   return { title, details, labels: labelsOf(inner) };
 }
 
-/** Chooses the first lines, links and alerts, a runbook, and mentions of the reader. @param {Row[]} rows */
+/**
+ * Shows the first lines and alerts, mentions of the reader, and one link: the runbook, or else the
+ * first one.
+ * @param {Row[]} rows
+ */
 function fold(rows) {
   const left = { ...SHOWN };
-  const fits = (/** @type {Row} */ { kind, lines }) => {
+  const links = rows.filter(({ kind, lines }) => kind === "field" && LINK_LINE.test(lines[0].text));
+  const mainLink = links.find(({ lines }) => /^runbook/i.test(lines[0].text)) ?? links[0];
+  const fits = (/** @type {Row} */ row) => {
+    const { kind, lines } = row;
     if (kind === "card") return left.alerts-- > 0;
-    if (kind === "field" && LINK_LINE.test(lines[0].text))
-      return left.links-- > 0 || /^runbook/i.test(lines[0].text);
+    if (links.includes(row)) return row === mainLink;
+    if (kind === "field" && TIME_LINE.test(lines[0].text)) return false;
     if (left.lines <= 0) return false;
     for (const { text } of lines) left.lines -= Math.ceil(text.length / LINE_LENGTH) || 1;
     return left.lines >= -SPARE_LINES;
@@ -97,12 +106,7 @@ function fold(rows) {
   const mentions = (/** @type {Line} */ { parts }) =>
     parts.some(({ marks }) => marks & Mark.MENTION);
   const shown = rows.filter((row) => fits(row) || row.lines.some(mentions));
-  const folded = rows.filter((row) => !shown.includes(row));
-  const hidden = folded.flatMap(({ lines }) => lines);
-  // One short line takes no more space than the control that would unfold it.
-  return hidden.length === 1 && hidden[0].text.length < LINE_LENGTH
-    ? { shown: rows, folded: [] }
-    : { shown, folded };
+  return { shown, folded: rows.filter((row) => !shown.includes(row)) };
 }
 
 /** @type {(head: Head, lines: Line[], body: Row[]) => Card} */

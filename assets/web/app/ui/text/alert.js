@@ -1,7 +1,8 @@
 // Draws the cards of alerts. A state has a colour, an icon and a word, so that any of them suffices.
 
+import { directionOf } from "../../text/direction.js";
 import { slice } from "../../text/markdown.js";
-import { h } from "../dom.js";
+import { h, spoken } from "../dom.js";
 import { icon } from "../icons.js";
 import { counted, foreign } from "../widgets.js";
 import { blockElement } from "./blocks.js";
@@ -25,15 +26,24 @@ function field(line, style) {
   const length = MINOR.exec(line.text)?.[0].length ?? 0;
   const minor =
     length > 0 && h("span", { class: "faint" }, ...inline([slice(line, 0, length)], style));
-  return h("div", { dir: "auto" }, minor, ...inline([slice(line, length)], style));
+  return h("div", { dir: directionOf([line]) }, minor, ...inline([slice(line, length)], style));
 }
 
-/** @param {Row[]} folded */
-function foldLabel(folded) {
+/**
+ * Hidden alerts are announced in a row of their own. Hidden details get only a button in the corner.
+ * @param {Card} card
+ */
+function foldControl({ shown, folded }) {
   const alerts = folded.filter(({ kind }) => kind === "card").length;
-  return alerts > 0
-    ? counted(alerts, "more alert")
-    : counted(folded.flatMap(({ lines }) => lines).length, "more detail");
+  if (alerts > 0) return h("summary", {}, icon("next"), counted(alerts, "more alert"));
+  const ofItems = shown.flatMap((row) => (row.kind === "card" ? row.folded : []));
+  const { length } = [...folded, ...ofItems].flatMap(({ lines }) => lines);
+  const label = counted(length, "more detail");
+  const count = h("span", { "aria-hidden": "true" }, `+${length}`);
+  return (
+    length > 0 &&
+    h("summary", { class: "corner", title: label }, count, icon("next"), spoken(label))
+  );
 }
 
 /** @param {Card["badges"]} badges */
@@ -43,22 +53,31 @@ export const badgeNodes = (badges) =>
     h("span", { class: "alert-state", "data-state": state }, icon(ICONS[state]), foreign(word)),
   ]);
 
-/** @type {(card: Card, style: Style) => HTMLElement} */
-function card({ state, lead, badges, title, shown, folded }, style) {
-  const elements = (/** @type {Row[]} */ rows) => rows.map((row) => rowElement(row, style));
+/**
+ * The alerts of a group are plain rows in its card, and unfold with it.
+ * @param {Card} alert
+ * @param {Style} style
+ * @returns {HTMLElement}
+ */
+function card(alert, style, isInGroup = false) {
+  const { state, lead, badges, title, shown, folded } = alert;
+  const elements = (/** @type {Row[]} */ rows) =>
+    rows.map((row) => (row.kind === "card" ? card(row, style, true) : rowElement(row, style)));
+  const head = h(
+    "div",
+    { class: "alert-head" },
+    ...inline([lead], style),
+    ...badgeNodes(badges),
+    h("strong", {}, ...inline([title], style)),
+  );
+  const control = !isInGroup && foldControl(alert);
   return h(
     "div",
-    { class: "alert", "data-state": state },
-    h(
-      "div",
-      { class: "alert-head" },
-      ...inline([lead], style),
-      ...badgeNodes(badges),
-      h("strong", {}, ...inline([title], style)),
-    ),
+    { class: isInGroup ? "alert-item" : "alert", "data-state": state },
+    head,
     ...elements(shown),
-    folded.length > 0 &&
-      h("details", {}, h("summary", {}, icon("next"), foldLabel(folded)), ...elements(folded)),
+    isInGroup && h("div", { class: "alert-more" }, ...elements(folded)),
+    control && h("details", {}, control, ...elements(folded)),
   );
 }
 
