@@ -4,6 +4,7 @@ import { Kind } from "../protocol/codes.js";
 import { headsFor } from "../text/alert-labels.js";
 import { toCards } from "../text/alerts.js";
 import { flatten, toBlocks } from "../text/blocks.js";
+import { RIGHT_TO_LEFT, directionOf } from "../text/direction.js";
 import { Mark, parse, slice } from "../text/markdown.js";
 import { noteInWords } from "../text/notes.js";
 import { printable, printableProse } from "../text/printable.js";
@@ -35,7 +36,16 @@ const DRILL = 1;
 const EXCERPT_LENGTH = 200;
 /** Excerpts stand in buttons, which cannot hold links. */
 const EXCERPT_MARKS = ~(Mark.LINK | Mark.ROOM);
-const RIGHT_TO_LEFT = /[\u0590-\u08ff]/;
+
+/**
+ * Wraps the text on each side of the first URL, so that a narrow line can shorten the text instead.
+ * @param {(Node | string)[]} nodes
+ */
+function aroundFirstLink(nodes) {
+  const at = nodes.findIndex((node) => node instanceof Element && node.matches("a.short"));
+  if (at < 0) return [h("span", {}, ...nodes)];
+  return [h("span", {}, ...nodes.slice(0, at)), nodes[at], h("span", {}, ...nodes.slice(at + 1))];
+}
 
 /** Missing if the text has too many styles. @param {TextProps} props */
 function styled({ text, reader = "", author = "", isBot = false, isLine = false, labels }) {
@@ -50,7 +60,8 @@ function styled({ text, reader = "", author = "", isBot = false, isLine = false,
     hasShortLinks: isBot || isLine,
     cluster: author.split("@").at(1),
   };
-  if (isLine) return [h("bdi", {}, ...inline(lines, style))];
+  if (isLine)
+    return [h("bdi", { dir: directionOf(lines) }, ...aroundFirstLink(inline(lines, style)))];
   const elements = [];
   let count = 0;
   for (const row of isBot || labels?.length

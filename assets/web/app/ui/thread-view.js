@@ -2,11 +2,13 @@
 // conversation's one marker would pass over the messages between the replies.
 
 import { parentOf } from "../model/replies.js";
+import { alertsIn } from "../model/sections.js";
 import { MOST_IN_THREAD, Thread } from "../model/thread.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Composer } from "./composer.js";
 import { arrange, h } from "./dom.js";
 import { iconButton } from "./icons.js";
+import { tally } from "./list-row.js";
 import { MessageList } from "./message-list.js";
 import { repliesInWords } from "./message-parts.js";
 import { render } from "./render.js";
@@ -37,6 +39,7 @@ export class ThreadView {
   /** @type {Scroller} */
   #scroller = new Scroller(() => this.#loadFiles());
   #place = h("p");
+  #elsewhere = h("span", { class: "elsewhere" });
   #missing = h(
     "p",
     { class: "edge" },
@@ -79,7 +82,12 @@ export class ThreadView {
       h(
         "header",
         { class: "bar" },
-        iconButton("back", "Back to the conversation", () => navigation.closeThread()),
+        iconButton(
+          "back",
+          "Back to the conversation",
+          () => navigation.closeThread(),
+          this.#elsewhere,
+        ),
         h("div", { class: "title" }, h("h1", {}, "Thread"), this.#place),
         iconButton("close", "Close the thread (Esc)", () => navigation.closeThread()),
       ),
@@ -102,6 +110,7 @@ export class ThreadView {
     this.#messages = messages;
     this.#scroller.follow();
     render(this.#place, { title }, ({ title }) => [foreign(title)]);
+    this.#drawElsewhere(model);
     this.#drawState();
     this.composer.element.hidden = Boolean(room?.archived);
     this.composer.draw();
@@ -116,6 +125,18 @@ export class ThreadView {
     arrange(this.#scroller.rows, [this.#missing, ...elements, this.#state]);
     this.#scroller.restore();
     this.#loadFiles();
+  }
+
+  /** Counts on the Back button what needs the user outside this thread. @param {Model} model */
+  #drawElsewhere(model) {
+    const conversation = this.#conversation;
+    // `isAlert` knows only the messages that were pushed in this session.
+    const isAlert = (/** @type {bigint} */ seq) =>
+      conversation.isAlert(seq) ||
+      (!conversation.isSilent && conversation.unseenMentions.includes(seq));
+    const here = this.#messages.filter(({ seq }) => isAlert(seq));
+    const count = alertsIn([...model.conversations.values()]) - here.length;
+    render(this.#elsewhere, { count }, ({ count }) => [tally(count)]);
   }
 
   #drawState() {
