@@ -6,20 +6,22 @@
 /** @typedef {{request: number}} AskIrcServers */
 /** @typedef {{request: number}} AskPush */
 /** @typedef {{request: number}} AskWebUrls */
-/** @typedef {{fullName?: string, away?: string, unreadMark?: UnreadMark, deviceName?: DeviceName, pin?: PinChange, openMentions?: OpenMentions, favourite?: Favourite, subscribe?: PushEndpoint, unsubscribe?: Uint8Array<ArrayBuffer>, testPush?: Uint8Array<ArrayBuffer>, acknowledge?: UrgentRef, endUrgent?: UrgentRef, take?: UrgentRef, confirmDrill?: number, mute?: Mute, awayUntilMs?: bigint, teamMembers?: TeamMembers, irc?: IrcProfile}} Attribute */
+/** @typedef {{fullName?: string, away?: string, unreadMark?: UnreadMark, deviceName?: DeviceName, pin?: PinChange, openMentions?: OpenMentions, favourite?: Favourite, subscribe?: PushEndpoint, unsubscribe?: Uint8Array<ArrayBuffer>, testPush?: Uint8Array<ArrayBuffer>, acknowledge?: UrgentRef, endUrgent?: UrgentRef, take?: UrgentRef, confirmDrill?: number, mute?: Mute, awayUntilMs?: bigint, teamMembers?: TeamMembers, seeMentions?: SeenMentions, followThread?: FollowThread, irc?: IrcProfile}} Attribute */
 /** @typedef {{user?: UserId, name: string, token: Uint8Array<ArrayBuffer>}} Authenticated */
 /** @typedef {{kind: number, data: Uint8Array<ArrayBuffer>, refersTo?: MessageId, mustPage?: boolean, metadata?: Metadata}} Body */
 /** @typedef {{retryAfterMs: number}} Busy */
 /** @typedef {{id: Uint8Array<ArrayBuffer>}} CancelUpload */
 /** @typedef {{request: number, old: string, new: string, keepDevices: boolean}} ChangePassword */
 /** @typedef {{request: number, room: bigint, action?: RoomAction}} ChangeRoom */
-/** @typedef {{hello?: Hello, register?: Register, login?: Login, token?: Token, resume?: Resume, send?: Send, mark?: Mark, fetch?: Fetch, lookup?: Lookup, ping?: Ping, devices?: Devices, revoke?: Revoke, changePassword?: ChangePassword, changeRoom?: ChangeRoom, rooms?: Rooms, members?: Members, search?: Search, fetchMessage?: FetchMessage, setPresence?: SetPresence, writing?: Writing, stopSearch?: StopSearch, newToken?: NewToken, askIrcAccess?: AskIrcAccess, setAttribute?: SetAttribute, watchPeople?: WatchPeople, askDeviceNames?: AskDeviceNames, suggestDeviceName?: SuggestDeviceName, upload?: Upload, cancelUpload?: CancelUpload, fetchFile?: FetchFile, askIrcServers?: AskIrcServers, askWebUrls?: AskWebUrls, pair?: Pair, newDeviceLink?: NewDeviceLink, askPush?: AskPush}} ClientFrame */
+/** @typedef {{hello?: Hello, register?: Register, login?: Login, token?: Token, resume?: Resume, send?: Send, mark?: Mark, fetch?: Fetch, lookup?: Lookup, ping?: Ping, devices?: Devices, revoke?: Revoke, changePassword?: ChangePassword, changeRoom?: ChangeRoom, rooms?: Rooms, members?: Members, search?: Search, fetchMessage?: FetchMessage, setPresence?: SetPresence, writing?: Writing, stopSearch?: StopSearch, newToken?: NewToken, askIrcAccess?: AskIrcAccess, setAttribute?: SetAttribute, watchPeople?: WatchPeople, askDeviceNames?: AskDeviceNames, suggestDeviceName?: SuggestDeviceName, upload?: Upload, cancelUpload?: CancelUpload, fetchFile?: FetchFile, askIrcServers?: AskIrcServers, askWebUrls?: AskWebUrls, pair?: Pair, newDeviceLink?: NewDeviceLink, askPush?: AskPush, fetchThread?: FetchThread, countReplies?: CountReplies}} ClientFrame */
 /** @typedef {{leaderSeat: number, term: bigint, live: number, voters: number}} Cluster */
 /** @typedef {{id: bigint, kind: number, members: Member[], lastSeq: bigint, title: string, lastAtMs: bigint, room?: RoomInfo}} Conversation */
 /** @typedef {{conversations: Conversation[]}} Conversations */
+/** @typedef {{request: number, conversation: bigint, from: bigint, to: bigint}} CountReplies */
+/** @typedef {{users: UserId[]}} CreateGroup */
 /** @typedef {{name: string, topic: string, private: boolean}} CreateRoom */
 /** @typedef {{cluster: Uint8Array<ArrayBuffer>, generation: bigint, positions: Position[]}} Cursor */
-/** @typedef {{conversation: bigint, mentions: bigint[], pins: Pin[], unreadMark?: UnreadMark, openMentions: boolean, favourite: boolean, urgent: UrgentInfo[], mutedUntilMs?: bigint}} Details */
+/** @typedef {{conversation: bigint, mentions: bigint[], pins: Pin[], unreadMark?: UnreadMark, openMentions: boolean, favourite: boolean, urgent: UrgentInfo[], mutedUntilMs?: bigint, seenMentions: bigint[]}} Details */
 /** @typedef {{id: Uint8Array<ArrayBuffer>, addedAtMs: bigint, seenAtMs: bigint, revoked: boolean, own: boolean}} DeviceInfo */
 /** @typedef {{request: number, link: string, device: Uint8Array<ArrayBuffer>, validMs: number, qrWidth: number, qr: Uint8Array<ArrayBuffer>}} DeviceLink */
 /** @typedef {{request: number, devices: DeviceInfo[]}} DeviceList */
@@ -32,10 +34,12 @@
 /** @typedef {{request: number, conversation: bigint, from: bigint, to: bigint, current: boolean, withChanges: boolean}} Fetch */
 /** @typedef {{request: number, range?: FileRange}} FetchFile */
 /** @typedef {{request: number, conversation: bigint, message?: MessageId, withChanges: boolean}} FetchMessage */
+/** @typedef {{request: number, conversation: bigint, message?: MessageId, after: bigint}} FetchThread */
 /** @typedef {{request: number, part?: FilePart}} FetchedFile */
 /** @typedef {{name: string, size: bigint, sha256: Uint8Array<ArrayBuffer>, width: number, height: number}} FileInfo */
 /** @typedef {{info?: FileInfo, data: Uint8Array<ArrayBuffer>}} FilePart */
 /** @typedef {{message?: MessageId, offset: bigint, length: number}} FileRange */
+/** @typedef {{conversation: bigint, root?: MessageId, on: boolean}} FollowThread */
 /** @typedef {{request: number, user?: UserId, name: string, conversation: bigint}} Found */
 /** @typedef {{code: number, text: string, retryAfterMs: number}} GoAway */
 /** @typedef {{conversation: bigint, seq: bigint}} Have */
@@ -54,8 +58,9 @@
 /** @typedef {{user?: UserId, name: string, delivered: bigint, read: bigint, role: number}} Member */
 /** @typedef {{request: number, room: bigint, members: Member[], more: boolean, openTopic?: boolean, voiced: UserId[]}} MemberList */
 /** @typedef {{request: number, room: bigint, after?: UserId}} Members */
+/** @typedef {{start: number, end: number, name: string, outcome: number}} MentionSpan */
 /** @typedef {{origin: Uint8Array<ArrayBuffer>, device: Uint8Array<ArrayBuffer>, group: number, number: bigint}} MessageId */
-/** @typedef {{urgency?: number, acknowledge?: string, acknowledgeAll?: string, take?: string, drillCode?: number, acknowledgements: Acknowledgement[], isUnanswered: boolean, alerts: AlertStatus[], labels: StateLabel[]}} Metadata */
+/** @typedef {{urgency?: number, acknowledge?: string, acknowledgeAll?: string, take?: string, drillCode?: number, acknowledgements: Acknowledgement[], isUnanswered: boolean, alerts: AlertStatus[], labels: StateLabel[], thread?: MessageId, isUnquoted: boolean, threadWriters: UserId[], waitedMs?: bigint, writtenAtMs?: bigint, mentions: MentionSpan[]}} Metadata */
 /** @typedef {{conversation: bigint, untilMs: bigint}} Mute */
 /** @typedef {{request: number, url: string}} NewDeviceLink */
 /** @typedef {{request: number, device: Uint8Array<ArrayBuffer>, tokenHash: Uint8Array<ArrayBuffer>, label: string, noReplay: boolean}} NewToken */
@@ -76,11 +81,14 @@
 /** @typedef {{to?: ServerAddress}} Redirect */
 /** @typedef {{request: number, code: number, text: string}} Refused */
 /** @typedef {{name: string, password: string, deviceKey: Uint8Array<ArrayBuffer>, invite: string}} Register */
+/** @typedef {{seq: bigint, root?: MessageId, replies: bigint, lastAtMs: bigint, writers: UserId[]}} ReplyCount */
+/** @typedef {{request: number, threads: ReplyCount[], upto: bigint, isIncomplete: boolean}} ReplyCounts */
 /** @typedef {{cursor?: Cursor, have: Have[]}} Resume */
 /** @typedef {{request: number, device: Uint8Array<ArrayBuffer>}} Revoke */
 /** @typedef {{user?: UserId, role: number}} RoleChange */
-/** @typedef {{create?: CreateRoom, name?: string, topic?: string, private?: boolean, moderated?: boolean, sharedHistory?: boolean, default?: boolean, archived?: boolean, role?: RoleChange, notify?: number, remove?: RoomRemoval, voice?: VoiceChange, openTopic?: boolean, version: bigint}} RoomAction */
-/** @typedef {{topic: string, private: boolean, moderated: boolean, archived: boolean, default: boolean, sharedHistory: boolean, members: number, version: bigint, role: number, notify: number, visibleFrom: bigint, pushedFrom: bigint, read: bigint, unread: bigint, mentions: number, since: bigint}} RoomInfo */
+/** @typedef {{create?: CreateRoom, name?: string, topic?: string, private?: boolean, moderated?: boolean, sharedHistory?: boolean, default?: boolean, archived?: boolean, role?: RoleChange, notify?: number, remove?: RoomRemoval, voice?: VoiceChange, openTopic?: boolean, createGroup?: CreateGroup, version: bigint}} RoomAction */
+/** @typedef {{topic: string, private: boolean, moderated: boolean, archived: boolean, default: boolean, sharedHistory: boolean, members: number, version: bigint, role: number, notify: number, visibleFrom: bigint, pushedFrom: bigint, read: bigint, unread: bigint, mentions: number, since: bigint, invitation?: RoomInvitation, isGroup: boolean, mayWrite?: boolean, mayPin?: boolean}} RoomInfo */
+/** @typedef {{by: string, seq: bigint, from: bigint}} RoomInvitation */
 /** @typedef {{request: number, rooms: Conversation[], more: boolean}} RoomList */
 /** @typedef {{room: bigint, online: number}} RoomPresence */
 /** @typedef {{user?: UserId, reason: string}} RoomRemoval */
@@ -89,11 +97,12 @@
 /** @typedef {{runs: Run[], index: bigint}} Runs */
 /** @typedef {{request: number, words: string[], author: string, place: string, afterMs: bigint, beforeMs: bigint, limit: number}} Search */
 /** @typedef {{request: number, searched: bigint, more: boolean}} Searched */
+/** @typedef {{conversation: bigint, seqs: bigint[]}} SeenMentions */
 /** @typedef {{runs: SendRun[], confirmed: bigint, signature: Uint8Array<ArrayBuffer>}} Send */
 /** @typedef {{group: number, firstNumber: bigint, conversation?: bigint, user?: UserId, bodies: Body[]}} SendRun */
 /** @typedef {{group: number, lastNumber: bigint}} SendState */
 /** @typedef {{seat: number, host: string, client: number, peer: number}} ServerAddress */
-/** @typedef {{welcome?: Welcome, redirect?: Redirect, refused?: Refused, authenticated?: Authenticated, ready?: Ready, conversations?: Conversations, push?: Runs, ack?: Ack, marked?: Marked, history?: History, found?: Found, busy?: Busy, goAway?: GoAway, pong?: Pong, cluster?: Cluster, deviceList?: DeviceList, done?: Done, roomList?: RoomList, memberList?: MemberList, matches?: Matches, searched?: Searched, features?: Features, presence?: Presence, ircAccess?: IrcAccess, details?: Details, people?: People, deviceNames?: DeviceNames, uploaded?: Uploaded, uploadRefused?: UploadRefused, fetchedFile?: FetchedFile, ircServers?: IrcServers, webUrls?: WebUrls, deviceLink?: DeviceLink, pushInfo?: PushInfo}} ServerFrame */
+/** @typedef {{welcome?: Welcome, redirect?: Redirect, refused?: Refused, authenticated?: Authenticated, ready?: Ready, conversations?: Conversations, push?: Runs, ack?: Ack, marked?: Marked, history?: History, found?: Found, busy?: Busy, goAway?: GoAway, pong?: Pong, cluster?: Cluster, deviceList?: DeviceList, done?: Done, roomList?: RoomList, memberList?: MemberList, matches?: Matches, searched?: Searched, features?: Features, presence?: Presence, ircAccess?: IrcAccess, details?: Details, people?: People, deviceNames?: DeviceNames, uploaded?: Uploaded, uploadRefused?: UploadRefused, fetchedFile?: FetchedFile, ircServers?: IrcServers, webUrls?: WebUrls, deviceLink?: DeviceLink, pushInfo?: PushInfo, thread?: Thread, replyCounts?: ReplyCounts, unnotified?: Unnotified}} ServerFrame */
 /** @typedef {{request: number, attribute?: Attribute}} SetAttribute */
 /** @typedef {{visible: boolean, others: boolean}} SetPresence */
 /** @typedef {{start: number, end: number, state: number}} StateLabel */
@@ -102,9 +111,11 @@
 /** @typedef {{name: string}} SuggestDeviceName */
 /** @typedef {{name: string, members: string[], mayManage: boolean}} TeamInfo */
 /** @typedef {{team: string, members: string[]}} TeamMembers */
+/** @typedef {{request: number, root?: MessageId, runs: Run[], moreAfter: bigint, upto: bigint, isFollowing: boolean, isIncomplete: boolean}} Thread */
 /** @typedef {{name: string, token: Uint8Array<ArrayBuffer>, signature: Uint8Array<ArrayBuffer>}} Token */
 /** @typedef {{device: Uint8Array<ArrayBuffer>, label: string}} TokenLabel */
 /** @typedef {{acknowledged: number, unacknowledged: number, unreached: number}} Unlisted */
+/** @typedef {{conversation: bigint, text: string, invitees: string[]}} Unnotified */
 /** @typedef {{name: string, cause: string, reason: string, untilMs?: bigint}} UnreachedInfo */
 /** @typedef {{conversation: bigint, first: bigint, count: bigint}} UnreadMark */
 /** @typedef {{request: number, id: Uint8Array<ArrayBuffer>, conversation?: bigint, user?: UserId, info?: FileInfo, offset: bigint, data: Uint8Array<ArrayBuffer>, pipelined: boolean}} Upload */
@@ -131,20 +142,22 @@ export const MESSAGES = {
   AskIrcServers: [undefined,["request","TYPE_UINT32"]],
   AskPush: [undefined,["request","TYPE_UINT32"]],
   AskWebUrls: [undefined,["request","TYPE_UINT32"]],
-  Attribute: [undefined,["fullName","TYPE_STRING","optional"],["away","TYPE_STRING","optional"],["unreadMark","UnreadMark","optional"],["deviceName","DeviceName","optional"],["pin","PinChange","optional"],["openMentions","OpenMentions","optional"],["favourite","Favourite","optional"],["subscribe","PushEndpoint","optional"],["unsubscribe","TYPE_BYTES","optional"],["testPush","TYPE_BYTES","optional"],["acknowledge","UrgentRef","optional"],["endUrgent","UrgentRef","optional"],["take","UrgentRef","optional"],["confirmDrill","TYPE_UINT32","optional"],["mute","Mute","optional"],["awayUntilMs","TYPE_UINT64","optional"],["teamMembers","TeamMembers","optional"],undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,["irc","IrcProfile","optional"]],
+  Attribute: [undefined,["fullName","TYPE_STRING","optional"],["away","TYPE_STRING","optional"],["unreadMark","UnreadMark","optional"],["deviceName","DeviceName","optional"],["pin","PinChange","optional"],["openMentions","OpenMentions","optional"],["favourite","Favourite","optional"],["subscribe","PushEndpoint","optional"],["unsubscribe","TYPE_BYTES","optional"],["testPush","TYPE_BYTES","optional"],["acknowledge","UrgentRef","optional"],["endUrgent","UrgentRef","optional"],["take","UrgentRef","optional"],["confirmDrill","TYPE_UINT32","optional"],["mute","Mute","optional"],["awayUntilMs","TYPE_UINT64","optional"],["teamMembers","TeamMembers","optional"],["seeMentions","SeenMentions","optional"],["followThread","FollowThread","optional"],undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,undefined,["irc","IrcProfile","optional"]],
   Authenticated: [undefined,["user","UserId","optional"],["name","TYPE_STRING"],["token","TYPE_BYTES"]],
   Body: [undefined,["kind","TYPE_UINT32"],["data","TYPE_BYTES"],["refersTo","MessageId","optional"],["mustPage","TYPE_BOOL","optional"],["metadata","Metadata","optional"]],
   Busy: [undefined,["retryAfterMs","TYPE_UINT32"]],
   CancelUpload: [undefined,["id","TYPE_BYTES"]],
   ChangePassword: [undefined,["request","TYPE_UINT32"],["old","TYPE_STRING"],["new","TYPE_STRING"],["keepDevices","TYPE_BOOL"]],
   ChangeRoom: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"],["action","RoomAction","optional"]],
-  ClientFrame: [undefined,["hello","Hello","optional"],["register","Register","optional"],["login","Login","optional"],["token","Token","optional"],["resume","Resume","optional"],["send","Send","optional"],["mark","Mark","optional"],["fetch","Fetch","optional"],["lookup","Lookup","optional"],["ping","Ping","optional"],["devices","Devices","optional"],["revoke","Revoke","optional"],["changePassword","ChangePassword","optional"],undefined,undefined,["changeRoom","ChangeRoom","optional"],["rooms","Rooms","optional"],["members","Members","optional"],["search","Search","optional"],["fetchMessage","FetchMessage","optional"],undefined,["setPresence","SetPresence","optional"],["writing","Writing","optional"],["stopSearch","StopSearch","optional"],undefined,undefined,undefined,undefined,undefined,["newToken","NewToken","optional"],["askIrcAccess","AskIrcAccess","optional"],["setAttribute","SetAttribute","optional"],["watchPeople","WatchPeople","optional"],["askDeviceNames","AskDeviceNames","optional"],["suggestDeviceName","SuggestDeviceName","optional"],["upload","Upload","optional"],["cancelUpload","CancelUpload","optional"],["fetchFile","FetchFile","optional"],undefined,["askIrcServers","AskIrcServers","optional"],["askWebUrls","AskWebUrls","optional"],["pair","Pair","optional"],["newDeviceLink","NewDeviceLink","optional"],["askPush","AskPush","optional"]],
+  ClientFrame: [undefined,["hello","Hello","optional"],["register","Register","optional"],["login","Login","optional"],["token","Token","optional"],["resume","Resume","optional"],["send","Send","optional"],["mark","Mark","optional"],["fetch","Fetch","optional"],["lookup","Lookup","optional"],["ping","Ping","optional"],["devices","Devices","optional"],["revoke","Revoke","optional"],["changePassword","ChangePassword","optional"],undefined,undefined,["changeRoom","ChangeRoom","optional"],["rooms","Rooms","optional"],["members","Members","optional"],["search","Search","optional"],["fetchMessage","FetchMessage","optional"],undefined,["setPresence","SetPresence","optional"],["writing","Writing","optional"],["stopSearch","StopSearch","optional"],undefined,undefined,undefined,undefined,undefined,["newToken","NewToken","optional"],["askIrcAccess","AskIrcAccess","optional"],["setAttribute","SetAttribute","optional"],["watchPeople","WatchPeople","optional"],["askDeviceNames","AskDeviceNames","optional"],["suggestDeviceName","SuggestDeviceName","optional"],["upload","Upload","optional"],["cancelUpload","CancelUpload","optional"],["fetchFile","FetchFile","optional"],undefined,["askIrcServers","AskIrcServers","optional"],["askWebUrls","AskWebUrls","optional"],["pair","Pair","optional"],["newDeviceLink","NewDeviceLink","optional"],["askPush","AskPush","optional"],["fetchThread","FetchThread","optional"],["countReplies","CountReplies","optional"]],
   Cluster: [undefined,["leaderSeat","TYPE_UINT32"],["term","TYPE_UINT64"],["live","TYPE_UINT32"],["voters","TYPE_UINT32"]],
   Conversation: [undefined,["id","TYPE_UINT64"],["kind","TYPE_UINT32"],["members","Member","repeated"],["lastSeq","TYPE_UINT64"],["title","TYPE_STRING"],["lastAtMs","TYPE_UINT64"],["room","RoomInfo","optional"]],
   Conversations: [undefined,["conversations","Conversation","repeated"]],
+  CountReplies: [undefined,["request","TYPE_UINT32"],["conversation","TYPE_UINT64"],["from","TYPE_UINT64"],["to","TYPE_UINT64"]],
+  CreateGroup: [undefined,["users","UserId","repeated"]],
   CreateRoom: [undefined,["name","TYPE_STRING"],["topic","TYPE_STRING"],["private","TYPE_BOOL"]],
   Cursor: [undefined,["cluster","TYPE_BYTES"],["generation","TYPE_UINT64"],["positions","Position","repeated"]],
-  Details: [undefined,["conversation","TYPE_UINT64"],["mentions","TYPE_UINT64","repeated"],["pins","Pin","repeated"],["unreadMark","UnreadMark","optional"],["openMentions","TYPE_BOOL"],["favourite","TYPE_BOOL"],["urgent","UrgentInfo","repeated"],["mutedUntilMs","TYPE_UINT64","optional"]],
+  Details: [undefined,["conversation","TYPE_UINT64"],["mentions","TYPE_UINT64","repeated"],["pins","Pin","repeated"],["unreadMark","UnreadMark","optional"],["openMentions","TYPE_BOOL"],["favourite","TYPE_BOOL"],["urgent","UrgentInfo","repeated"],["mutedUntilMs","TYPE_UINT64","optional"],["seenMentions","TYPE_UINT64","repeated"]],
   DeviceInfo: [undefined,["id","TYPE_BYTES"],["addedAtMs","TYPE_UINT64"],["seenAtMs","TYPE_UINT64"],["revoked","TYPE_BOOL"],["own","TYPE_BOOL"]],
   DeviceLink: [undefined,["request","TYPE_UINT32"],["link","TYPE_STRING"],["device","TYPE_BYTES"],["validMs","TYPE_UINT32"],["qrWidth","TYPE_UINT32"],["qr","TYPE_BYTES"]],
   DeviceList: [undefined,["request","TYPE_UINT32"],["devices","DeviceInfo","repeated"]],
@@ -157,10 +170,12 @@ export const MESSAGES = {
   Fetch: [undefined,["request","TYPE_UINT32"],["conversation","TYPE_UINT64"],["from","TYPE_UINT64"],["to","TYPE_UINT64"],["current","TYPE_BOOL"],["withChanges","TYPE_BOOL"]],
   FetchFile: [undefined,["request","TYPE_UINT32"],["range","FileRange","optional"]],
   FetchMessage: [undefined,["request","TYPE_UINT32"],["conversation","TYPE_UINT64"],["message","MessageId","optional"],["withChanges","TYPE_BOOL"]],
+  FetchThread: [undefined,["request","TYPE_UINT32"],["conversation","TYPE_UINT64"],["message","MessageId","optional"],["after","TYPE_UINT64"]],
   FetchedFile: [undefined,["request","TYPE_UINT32"],["part","FilePart","optional"]],
   FileInfo: [undefined,["name","TYPE_STRING"],["size","TYPE_UINT64"],["sha256","TYPE_BYTES"],["width","TYPE_UINT32"],["height","TYPE_UINT32"]],
   FilePart: [undefined,["info","FileInfo","optional"],["data","TYPE_BYTES"]],
   FileRange: [undefined,["message","MessageId","optional"],["offset","TYPE_UINT64"],["length","TYPE_UINT32"]],
+  FollowThread: [undefined,["conversation","TYPE_UINT64"],["root","MessageId","optional"],["on","TYPE_BOOL"]],
   Found: [undefined,["request","TYPE_UINT32"],["user","UserId","optional"],["name","TYPE_STRING"],["conversation","TYPE_UINT64"]],
   GoAway: [undefined,["code","TYPE_UINT32"],["text","TYPE_STRING"],["retryAfterMs","TYPE_UINT32"]],
   Have: [undefined,["conversation","TYPE_UINT64"],["seq","TYPE_UINT64"]],
@@ -179,8 +194,9 @@ export const MESSAGES = {
   Member: [undefined,["user","UserId","optional"],["name","TYPE_STRING"],["delivered","TYPE_UINT64"],["read","TYPE_UINT64"],["role","TYPE_UINT32"]],
   MemberList: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"],["members","Member","repeated"],["more","TYPE_BOOL"],["openTopic","TYPE_BOOL","optional"],["voiced","UserId","repeated"]],
   Members: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"],["after","UserId","optional"]],
+  MentionSpan: [undefined,["start","TYPE_UINT32"],["end","TYPE_UINT32"],["name","TYPE_STRING"],["outcome","TYPE_UINT32"]],
   MessageId: [undefined,["origin","TYPE_BYTES"],["device","TYPE_BYTES"],["group","TYPE_UINT32"],["number","TYPE_UINT64"]],
-  Metadata: [undefined,["urgency","TYPE_UINT32","optional"],["acknowledge","TYPE_STRING","optional"],["acknowledgeAll","TYPE_STRING","optional"],["take","TYPE_STRING","optional"],["drillCode","TYPE_UINT32","optional"],["acknowledgements","Acknowledgement","repeated"],["isUnanswered","TYPE_BOOL"],["alerts","AlertStatus","repeated"],["labels","StateLabel","repeated"]],
+  Metadata: [undefined,["urgency","TYPE_UINT32","optional"],["acknowledge","TYPE_STRING","optional"],["acknowledgeAll","TYPE_STRING","optional"],["take","TYPE_STRING","optional"],["drillCode","TYPE_UINT32","optional"],["acknowledgements","Acknowledgement","repeated"],["isUnanswered","TYPE_BOOL"],["alerts","AlertStatus","repeated"],["labels","StateLabel","repeated"],["thread","MessageId","optional"],["isUnquoted","TYPE_BOOL"],["threadWriters","UserId","repeated"],["waitedMs","TYPE_UINT64","optional"],["writtenAtMs","TYPE_UINT64","optional"],["mentions","MentionSpan","repeated"]],
   Mute: [undefined,["conversation","TYPE_UINT64"],["untilMs","TYPE_UINT64"]],
   NewDeviceLink: [undefined,["request","TYPE_UINT32"],["url","TYPE_STRING"]],
   NewToken: [undefined,["request","TYPE_UINT32"],["device","TYPE_BYTES"],["tokenHash","TYPE_BYTES"],["label","TYPE_STRING"],["noReplay","TYPE_BOOL"]],
@@ -201,11 +217,14 @@ export const MESSAGES = {
   Redirect: [undefined,["to","ServerAddress","optional"]],
   Refused: [undefined,["request","TYPE_UINT32"],["code","TYPE_UINT32"],["text","TYPE_STRING"]],
   Register: [undefined,["name","TYPE_STRING"],["password","TYPE_STRING"],["deviceKey","TYPE_BYTES"],["invite","TYPE_STRING"]],
+  ReplyCount: [undefined,["seq","TYPE_UINT64"],["root","MessageId","optional"],["replies","TYPE_UINT64"],["lastAtMs","TYPE_UINT64"],["writers","UserId","repeated"]],
+  ReplyCounts: [undefined,["request","TYPE_UINT32"],["threads","ReplyCount","repeated"],["upto","TYPE_UINT64"],["isIncomplete","TYPE_BOOL"]],
   Resume: [undefined,["cursor","Cursor","optional"],["have","Have","repeated"]],
   Revoke: [undefined,["request","TYPE_UINT32"],["device","TYPE_BYTES"]],
   RoleChange: [undefined,["user","UserId","optional"],["role","TYPE_UINT32"]],
-  RoomAction: [undefined,["create","CreateRoom","optional"],["name","TYPE_STRING","optional"],["topic","TYPE_STRING","optional"],["private","TYPE_BOOL","optional"],["moderated","TYPE_BOOL","optional"],["sharedHistory","TYPE_BOOL","optional"],["default","TYPE_BOOL","optional"],["archived","TYPE_BOOL","optional"],["role","RoleChange","optional"],["notify","TYPE_UINT32","optional"],["version","TYPE_UINT64"],["remove","RoomRemoval","optional"],["voice","VoiceChange","optional"],["openTopic","TYPE_BOOL","optional"]],
-  RoomInfo: [undefined,["topic","TYPE_STRING"],["private","TYPE_BOOL"],["moderated","TYPE_BOOL"],["archived","TYPE_BOOL"],["default","TYPE_BOOL"],["sharedHistory","TYPE_BOOL"],["members","TYPE_UINT32"],["version","TYPE_UINT64"],["role","TYPE_UINT32"],["notify","TYPE_UINT32"],["visibleFrom","TYPE_UINT64"],["pushedFrom","TYPE_UINT64"],["read","TYPE_UINT64"],["unread","TYPE_UINT64"],["mentions","TYPE_UINT32"],["since","TYPE_UINT64"]],
+  RoomAction: [undefined,["create","CreateRoom","optional"],["name","TYPE_STRING","optional"],["topic","TYPE_STRING","optional"],["private","TYPE_BOOL","optional"],["moderated","TYPE_BOOL","optional"],["sharedHistory","TYPE_BOOL","optional"],["default","TYPE_BOOL","optional"],["archived","TYPE_BOOL","optional"],["role","RoleChange","optional"],["notify","TYPE_UINT32","optional"],["version","TYPE_UINT64"],["remove","RoomRemoval","optional"],["voice","VoiceChange","optional"],["openTopic","TYPE_BOOL","optional"],["createGroup","CreateGroup","optional"]],
+  RoomInfo: [undefined,["topic","TYPE_STRING"],["private","TYPE_BOOL"],["moderated","TYPE_BOOL"],["archived","TYPE_BOOL"],["default","TYPE_BOOL"],["sharedHistory","TYPE_BOOL"],["members","TYPE_UINT32"],["version","TYPE_UINT64"],["role","TYPE_UINT32"],["notify","TYPE_UINT32"],["visibleFrom","TYPE_UINT64"],["pushedFrom","TYPE_UINT64"],["read","TYPE_UINT64"],["unread","TYPE_UINT64"],["mentions","TYPE_UINT32"],["since","TYPE_UINT64"],["invitation","RoomInvitation","optional"],["isGroup","TYPE_BOOL"],["mayWrite","TYPE_BOOL","optional"],["mayPin","TYPE_BOOL","optional"]],
+  RoomInvitation: [undefined,["by","TYPE_STRING"],["seq","TYPE_UINT64"],["from","TYPE_UINT64"]],
   RoomList: [undefined,["request","TYPE_UINT32"],["rooms","Conversation","repeated"],["more","TYPE_BOOL"]],
   RoomPresence: [undefined,["room","TYPE_UINT64"],["online","TYPE_UINT32"]],
   RoomRemoval: [undefined,["user","UserId","optional"],["reason","TYPE_STRING"]],
@@ -214,11 +233,12 @@ export const MESSAGES = {
   Runs: [undefined,["runs","Run","repeated"],["index","TYPE_UINT64"]],
   Search: [undefined,["request","TYPE_UINT32"],["words","TYPE_STRING","repeated"],["author","TYPE_STRING"],["place","TYPE_STRING"],["afterMs","TYPE_UINT64"],["beforeMs","TYPE_UINT64"],["limit","TYPE_UINT32"]],
   Searched: [undefined,["request","TYPE_UINT32"],["searched","TYPE_UINT64"],["more","TYPE_BOOL"]],
+  SeenMentions: [undefined,["conversation","TYPE_UINT64"],["seqs","TYPE_UINT64","repeated"]],
   Send: [undefined,["runs","SendRun","repeated"],["confirmed","TYPE_UINT64"],["signature","TYPE_BYTES"]],
   SendRun: [undefined,["group","TYPE_UINT32"],["firstNumber","TYPE_UINT64"],["conversation","TYPE_UINT64","optional"],["user","UserId","optional"],["bodies","Body","repeated"]],
   SendState: [undefined,["group","TYPE_UINT32"],["lastNumber","TYPE_UINT64"]],
   ServerAddress: [undefined,["seat","TYPE_UINT32"],["host","TYPE_STRING"],["client","TYPE_UINT32"],["peer","TYPE_UINT32"]],
-  ServerFrame: [undefined,["welcome","Welcome","optional"],["redirect","Redirect","optional"],undefined,undefined,["refused","Refused","optional"],["authenticated","Authenticated","optional"],["ready","Ready","optional"],["conversations","Conversations","optional"],["push","Runs","optional"],["ack","Ack","optional"],["marked","Marked","optional"],["history","History","optional"],["found","Found","optional"],["busy","Busy","optional"],["goAway","GoAway","optional"],["pong","Pong","optional"],["cluster","Cluster","optional"],["deviceList","DeviceList","optional"],["done","Done","optional"],undefined,undefined,["roomList","RoomList","optional"],["memberList","MemberList","optional"],["matches","Matches","optional"],["searched","Searched","optional"],["features","Features","optional"],undefined,["presence","Presence","optional"],undefined,["ircAccess","IrcAccess","optional"],undefined,["details","Details","optional"],["people","People","optional"],["deviceNames","DeviceNames","optional"],undefined,["uploaded","Uploaded","optional"],["uploadRefused","UploadRefused","optional"],["fetchedFile","FetchedFile","optional"],undefined,["ircServers","IrcServers","optional"],["webUrls","WebUrls","optional"],undefined,["deviceLink","DeviceLink","optional"],["pushInfo","PushInfo","optional"]],
+  ServerFrame: [undefined,["welcome","Welcome","optional"],["redirect","Redirect","optional"],undefined,undefined,["refused","Refused","optional"],["authenticated","Authenticated","optional"],["ready","Ready","optional"],["conversations","Conversations","optional"],["push","Runs","optional"],["ack","Ack","optional"],["marked","Marked","optional"],["history","History","optional"],["found","Found","optional"],["busy","Busy","optional"],["goAway","GoAway","optional"],["pong","Pong","optional"],["cluster","Cluster","optional"],["deviceList","DeviceList","optional"],["done","Done","optional"],undefined,undefined,["roomList","RoomList","optional"],["memberList","MemberList","optional"],["matches","Matches","optional"],["searched","Searched","optional"],["features","Features","optional"],undefined,["presence","Presence","optional"],undefined,["ircAccess","IrcAccess","optional"],undefined,["details","Details","optional"],["people","People","optional"],["deviceNames","DeviceNames","optional"],undefined,["uploaded","Uploaded","optional"],["uploadRefused","UploadRefused","optional"],["fetchedFile","FetchedFile","optional"],undefined,["ircServers","IrcServers","optional"],["webUrls","WebUrls","optional"],undefined,["deviceLink","DeviceLink","optional"],["pushInfo","PushInfo","optional"],["thread","Thread","optional"],["replyCounts","ReplyCounts","optional"],["unnotified","Unnotified","optional"]],
   SetAttribute: [undefined,["request","TYPE_UINT32"],["attribute","Attribute","optional"]],
   SetPresence: [undefined,["visible","TYPE_BOOL"],["others","TYPE_BOOL"]],
   StateLabel: [undefined,["start","TYPE_UINT32"],["end","TYPE_UINT32"],["state","TYPE_UINT32"]],
@@ -227,9 +247,11 @@ export const MESSAGES = {
   SuggestDeviceName: [undefined,["name","TYPE_STRING"]],
   TeamInfo: [undefined,["name","TYPE_STRING"],["members","TYPE_STRING","repeated"],["mayManage","TYPE_BOOL"]],
   TeamMembers: [undefined,["team","TYPE_STRING"],["members","TYPE_STRING","repeated"]],
+  Thread: [undefined,["request","TYPE_UINT32"],["root","MessageId","optional"],["runs","Run","repeated"],["moreAfter","TYPE_UINT64"],["upto","TYPE_UINT64"],["isFollowing","TYPE_BOOL"],["isIncomplete","TYPE_BOOL"]],
   Token: [undefined,["name","TYPE_STRING"],["token","TYPE_BYTES"],["signature","TYPE_BYTES"]],
   TokenLabel: [undefined,["device","TYPE_BYTES"],["label","TYPE_STRING"]],
   Unlisted: [undefined,["acknowledged","TYPE_UINT32"],["unacknowledged","TYPE_UINT32"],["unreached","TYPE_UINT32"]],
+  Unnotified: [undefined,["conversation","TYPE_UINT64"],["text","TYPE_STRING"],["invitees","TYPE_STRING","repeated"]],
   UnreachedInfo: [undefined,["name","TYPE_STRING"],["cause","TYPE_STRING"],["reason","TYPE_STRING"],["untilMs","TYPE_UINT64","optional"]],
   UnreadMark: [undefined,["conversation","TYPE_UINT64"],["first","TYPE_UINT64"],["count","TYPE_UINT64"]],
   Upload: [undefined,["request","TYPE_UINT32"],["id","TYPE_BYTES"],["conversation","TYPE_UINT64","optional"],["user","UserId","optional"],["info","FileInfo","optional"],["offset","TYPE_UINT64"],["data","TYPE_BYTES"],["pipelined","TYPE_BOOL"]],
@@ -253,8 +275,8 @@ export const PURPOSE_CHAT = 1;
 export const WARNING = 4294967295;
 export const ONLY_GROUP = 0;
 export const PLACEHOLDER_DEVICE = 18446744073709551615n;
-export const CLIENT_FEATURES = 1790n;
-export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n,FILE_PIECES:4096n,FAR_APART:8192n,EARLY_RESUME:16384n,FAVOURITES:32768n,PUSH:65536n,PAGING:131072n};
+export const CLIENT_FEATURES = 3838n;
+export const Feature = {SUCCEEDS:2n,EDITS:16n,READ_ONLY:256n,FILE_PIECES:4096n,FAR_APART:8192n,EARLY_RESUME:16384n,FAVOURITES:32768n,PUSH:65536n,PAGING:131072n,THREADS:262144n};
 export const Kind = {TEXT:1,NOTE:2,EDIT:3,DELETION:4,REACTION:5,DELETED:6,FILE:1718185061};
 export const Role = {NONE:0,INVITED:1,MEMBER:2,MODERATOR:3,OWNER:4,BANNED:5};
 export const Notify = {MENTIONS:0,ALL:1,NOTHING:2};
