@@ -18,11 +18,11 @@ use std::time::Duration;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
-const SOON: Duration = Duration::from_secs(60);
+pub(crate) const SOON: Duration = Duration::from_secs(60);
 
 /// The contents of a client's events so far.
 #[derive(Default)]
-struct Seen {
+pub(crate) struct Seen {
     user: Option<UserId>,
     rooms: BTreeMap<ConversationId, RoomInfo>,
     /// Each message alone.
@@ -30,25 +30,29 @@ struct Seen {
     details: AllDetails,
     people: BTreeMap<UserId, Person>,
     presence: Presence,
-    warnings: Vec<String>,
+    pub(crate) warnings: Vec<String>,
     /// The number of own messages that are committed.
     committed: u64,
 }
 
-struct Device {
-    client: Client,
-    seen: watch::Receiver<Seen>,
-    user: UserId,
+pub(crate) struct Device {
+    pub(crate) client: Client,
+    pub(crate) seen: watch::Receiver<Seen>,
+    pub(crate) user: UserId,
 }
 
-async fn until<T>(what: &str, mut feed: watch::Receiver<T>, holds: impl FnMut(&T) -> bool) {
+pub(crate) async fn until<T>(
+    what: &str,
+    mut feed: watch::Receiver<T>,
+    holds: impl FnMut(&T) -> bool,
+) {
     let found = tokio::time::timeout(SOON, feed.wait_for(holds)).await;
     found.unwrap_or_else(|_| panic!("not in time: {what}")).unwrap();
 }
 
 impl Device {
     /// Starts a new device of a user, who is registered if need be.
-    async fn of(cluster: &Cluster, name: &str) -> Self {
+    pub(crate) async fn of(cluster: &Cluster, name: &str) -> Self {
         let servers = cluster.running().into_iter().map(|id| cluster.address(id).to_string());
         let finding = Finding {
             servers: servers.collect(),
@@ -91,12 +95,12 @@ impl Device {
         Self { client, seen, user }
     }
 
-    async fn create(&self, name: &str) -> ConversationId {
+    pub(crate) async fn create(&self, name: &str) -> ConversationId {
         self.client.create_room(name, "", false).await.unwrap();
         self.client.join_room(name).await.unwrap()
     }
 
-    async fn say(&self, room: ConversationId, body: Body) -> Run {
+    pub(crate) async fn say(&self, room: ConversationId, body: Body) -> Run {
         let number = self.client.send(Target::Conversation(room), body).await.unwrap();
         let is_it = |run: &Run| run.device == self.client.device() && run.first_number == number;
         until("the own message", self.seen.clone(), |seen| seen.messages.iter().any(is_it)).await;
@@ -107,7 +111,12 @@ impl Device {
         self.client.set_attribute(Attribute::Pin { room, pin: pin(run), on: true }).await
     }
 
-    async fn has(&self, what: &str, id: ConversationId, holds: impl Fn(&Details) -> bool) {
+    pub(crate) async fn has(
+        &self,
+        what: &str,
+        id: ConversationId,
+        holds: impl Fn(&Details) -> bool,
+    ) {
         until(what, self.seen.clone(), |seen| {
             let all = seen.details.as_ref();
             all.is_some_and(|all| holds(all.get(&id).unwrap_or(&Details::default())))
@@ -120,7 +129,7 @@ impl Device {
     }
 }
 
-fn texts(runs: &[Run]) -> Vec<String> {
+pub(crate) fn texts(runs: &[Run]) -> Vec<String> {
     runs.iter().map(|run| String::from_utf8_lossy(run.bodies[0].data()).into_owned()).collect()
 }
 
@@ -128,13 +137,13 @@ fn pin(run: &Run) -> Pin {
     Pin { message: run.id(0), seq: run.first_seq }
 }
 
-fn start(stores: Stores, servers: u32) -> (Cluster, Runtime) {
+pub(crate) fn start(stores: Stores, servers: u32) -> (Cluster, Runtime) {
     let cluster = stores.setup().plain().start(servers);
     cluster.newest_format();
     (cluster, Runtime::new().unwrap())
 }
 
-fn restart(cluster: &mut Cluster) {
+pub(crate) fn restart(cluster: &mut Cluster) {
     cluster.kill_all();
     cluster.start_all();
     cluster.healthy();

@@ -104,6 +104,7 @@ mod shards;
 mod single;
 mod slow_disk;
 mod startup;
+mod threads;
 mod trust;
 mod users;
 mod web;

@@ -11,6 +11,7 @@ mod mixed;
 #[cfg(feature = "mongodb")]
 mod mongodb;
 mod push;
+mod threads;
 mod upgrade;
 mod urgent;
 

@@ -2,57 +2,12 @@
 //! the invitation.
 
 use crate::changes::Changes;
-use crate::ids::{ConversationId, MessageId, Seq, UserId};
+use crate::ids::{ConversationId, Seq, UserId};
 use crate::limits;
 use crate::refusal::Refusal;
-use crate::rooms::RoomState;
+use crate::rooms::{Attention, RoomInvitation, RoomState};
 use crate::rows::{RoomMember, RoomRole};
 use crate::state::State;
-
-/// The part of a member's row that most members leave empty. It exists from format 8 on.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Attention {
-    /// Stays after the invitee has joined, and ends when they leave.
-    pub invitation: Option<RoomInvitation>,
-    /// Seqs of the last replies in followed threads. They are kept apart from the mentions, so that
-    /// a busy thread cannot displace one.
-    pub replies: Vec<Seq>,
-    /// Mentions and replies after the read marker that the member has seen, in order.
-    pub seen: Vec<Seq>,
-    /// The threads that the member follows, the most recently active last.
-    pub followed: Vec<ThreadKey>,
-    /// The threads that the member has unfollowed, the most recent last.
-    pub unfollowed: Vec<ThreadKey>,
-}
-
-/// An invitation that lets its invitee read the room.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RoomInvitation {
-    /// The inviter's name at that time; empty for an administrator.
-    pub by: String,
-    /// Seq of the system message about the invitation.
-    pub seq: Seq,
-    /// Where the invitee starts to read: at `seq`, or at the mention that prompted the invitation.
-    pub from: Seq,
-}
-
-/// A hash of the ID of a thread's root. Every read marker rewrites the member's row, so the row does
-/// not list whole IDs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ThreadKey(pub u64);
-
-impl ThreadKey {
-    /// The origin is left out, since device, group and number identify a message within a cluster.
-    pub fn of(root: MessageId) -> Self {
-        let mut hasher = blake3::Hasher::new_derive_key("rustchat 2027 thread key v1");
-        hasher.update(&root.device.0);
-        hasher.update(&root.group.to_be_bytes());
-        hasher.update(&root.number.to_be_bytes());
-        let mut key = [0; 8];
-        hasher.finalize_xof().fill(&mut key);
-        Self(u64::from_be_bytes(key))
-    }
-}
 
 static NO_ATTENTION: Attention = Attention {
     invitation: None,

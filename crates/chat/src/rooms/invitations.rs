@@ -7,27 +7,9 @@ use crate::ids::{ConversationId, Seq, UserId};
 use crate::limits;
 use crate::messages::Run;
 use crate::rooms::note::Note;
-use crate::rooms::{RoomInvitation, RoomState};
+use crate::rooms::{MissedMention, RoomInvitation, RoomState};
 use crate::rows::{Notify, RoomMember, RoomRole};
 use crate::state::State;
-
-/// A recent mention of a local user who was outside the room.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct MissedMention {
-    pub user: UserId,
-    pub sender: UserId,
-    pub seq: Seq,
-    /// Number of notes before `seq`.
-    pub notes: u64,
-    /// Log time, in milliseconds of UNIX time.
-    pub at_ms: u64,
-}
-
-impl MissedMention {
-    pub(crate) const fn is_recent(&self, now_ms: u64) -> bool {
-        now_ms.saturating_sub(self.at_ms) < limits::INVITATION_PROMPT_MS
-    }
-}
 
 impl RoomState {
     /// Remembers that a message mentions somebody who cannot read it.

@@ -1,6 +1,7 @@
 //! Rooms: their settings, members, notes and pins.
 
 mod attention;
+mod attention_rows;
 pub(crate) mod changes;
 pub mod checks;
 pub mod deleted;
@@ -18,7 +19,6 @@ mod room_state;
 mod switch;
 mod threads;
 
-pub use attention::{Attention, RoomInvitation, ThreadKey};
-pub use invitations::MissedMention;
+pub use attention_rows::{Attention, MissedMention, RoomInvitation, ThreadKey};
 pub use room_state::{ListedRoom, RoomState};
 pub use switch::{Switch, Switches};

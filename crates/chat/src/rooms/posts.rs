@@ -39,9 +39,7 @@ impl RoomState {
 
     /// Whether a user may pin messages and set the topic.
     pub fn may_pin(&self, user: UserId) -> bool {
-        self.row.original.is_none()
-            && !self.row.is(Switch::Archived)
-            && self.role(user) >= role_for_topic(&self.row)
+        self.row.original.is_none() && self.role(user) >= role_for_topic(&self.row)
     }
 }
 

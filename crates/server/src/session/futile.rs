@@ -1,7 +1,6 @@
 //! Finds the edits, deletions and reactions that would have no effect, before they are submitted.
 //! Apply cannot: it knows who sent a message, but not where, nor whether it was deleted.
 
-use super::threads::Placed;
 use crate::history::{History, HistoryError, Locator};
 use crate::state_reader::StateReader;
 use rustchat_chat::command::{Send, Target};
@@ -38,6 +37,16 @@ impl Change {
             Target::User(other) => state.direct(sender, other),
         }
     }
+}
+
+/// The thread of a reply, or of the reply that a deletion removes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Placed {
+    /// The send number of the reply or the deletion.
+    pub number: u64,
+    pub root: MessageId,
+    /// Those who wrote in the thread. Only the first of several replies in it lists them.
+    pub writers: Vec<UserId>,
 }
 
 /// The result of checking changes and replies. Both lists are in order.

@@ -1,10 +1,10 @@
 //! Answers a client's requests for threads and reply counts, and finds the threads of its replies.
 
-use super::futile::Change;
+use super::futile::{Change, Placed};
 use crate::history::{History, HistoryError, Locator, PARALLEL_READS, Root};
 use crate::state_reader::StateReader;
 use futures::{StreamExt, TryStreamExt, stream};
-use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange, UserId};
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::messages::visibility::Visibility;
 use rustchat_chat::messages::{BodyKind, Run};
@@ -17,18 +17,10 @@ use tokio::time::timeout;
 /// A reply does not wait longer for its thread. It is then indexed under the message that it answers,
 /// and notifies the followers whom the state knows.
 const PLACING_TIME: Duration = Duration::from_secs(2);
+/// Messages of a thread are read together if no more than this many others lie between them.
+const SKIPPED_SEQS: u64 = 4;
 /// Writers that a reply count names.
 const LAST_WRITERS: usize = 3;
-
-/// The thread of a reply, or of the reply that a deletion removes.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Placed {
-    /// The send number of the reply or the deletion.
-    pub number: u64,
-    pub root: MessageId,
-    /// Those who wrote in the thread. Only the first of several replies in it lists them.
-    pub writers: Vec<UserId>,
-}
 
 /// Finds the threads of a device's messages, in order, as far as the history answers in time.
 pub(super) async fn place(
@@ -135,15 +127,31 @@ async fn read_messages(
     id: ConversationId,
     seqs: &[Seq],
 ) -> Result<Vec<Run>, HistoryError> {
-    let page = seqs.iter().copied().take(limits::FETCH_MESSAGES as usize);
-    let mut reads = stream::iter(page).map(|seq| history.message(id, seq)).buffered(PARALLEL_READS);
+    let page = &seqs[..seqs.len().min(limits::FETCH_MESSAGES as usize)];
+    let clusters = page.chunk_by(|earlier, later| later.since(*earlier) <= SKIPPED_SEQS + 1);
+    let spans = clusters.filter_map(|seqs| Some(SeqRange::new(*seqs.first()?, *seqs.last()?)));
+    let mut reads = stream::iter(Vec::from_iter(spans))
+        .map(|span| async move {
+            history.runs(id, span, limits::PAGE_BYTES).await.map(|found| (span, found))
+        })
+        .buffered(PARALLEL_READS);
     let mut runs = Vec::new();
     let mut bytes = 0;
-    while bytes < limits::PAGE_BYTES
-        && let Some(run) = reads.try_next().await?
-    {
-        bytes += run.iter().flat_map(|run| &run.bodies).map(|body| body.size()).sum::<usize>();
-        runs.extend(run);
+    while let Some((span, found)) = reads.try_next().await? {
+        for run in &found {
+            for (offset, (seq, body)) in run.messages().enumerate() {
+                if bytes >= limits::PAGE_BYTES {
+                    return Ok(runs);
+                }
+                if page.binary_search(&seq).is_ok() {
+                    bytes += body.size();
+                    runs.push(run.part(offset, 1));
+                }
+            }
+        }
+        if found.last().is_some_and(|run| run.last_seq() < span.to) {
+            break;
+        }
     }
     Ok(runs)
 }

@@ -386,6 +386,25 @@ mod tests {
     }
 
     #[test]
+    fn replies_are_indexed_again_after_each_downgrade() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut sample = Sample::new();
+        let state = super::super::state_tables::StateTables::open(dir.path()).unwrap();
+        let mut steps = sample.secrets();
+        let id = sample.message(1);
+        let lookup = crate::Lookup::Replies(vec![id]);
+        let found = || state.query(|t| change_index::look_up(t, &lookup)).unwrap().len();
+        for replies in [1, 2] {
+            steps.push(sample.send_bodies(vec![Body::reply("ok", id)]));
+            steps.drain(..).for_each(|step| state.commit(step.checkpoint, step.rows).unwrap());
+            state.persist().unwrap();
+            assert_eq!(found(), replies - 1);
+            state.index_deletions().unwrap();
+            assert_eq!(found(), replies);
+        }
+    }
+
+    #[test]
     fn changes_are_indexed_again_after_each_downgrade() {
         let dir = tempfile::tempdir().unwrap();
         let mut sample = Sample::new();

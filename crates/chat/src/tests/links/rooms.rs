@@ -5,6 +5,7 @@ mod deletions;
 mod private;
 mod restores;
 mod rules;
+mod threads;
 mod users;
 
 use super::crossing::{USERS, World};

@@ -155,7 +155,8 @@ fn a_reply_mentions_the_author_once_and_stays_listed_after_it_is_read() {
     world.post(CAROL, Body::reaction("👀", question.message));
     let answer = world.post(ALICE, Body::reply("yes", question.message));
     let both = world.post(CAROL, Body::reply("@bob now", question.message));
-    assert_eq!((world.unread(OPS, BOB), world.unread(OPS, ALICE).1), ((2, 2), 0));
+    // Alice has written in the thread, so she follows it.
+    assert_eq!((world.unread(OPS, BOB), world.mentioned(ALICE)), ((2, 2), vec![both.seq]));
     world.reads(BOB, OPS, both.seq);
     assert_eq!(
         (world.unread(OPS, BOB), world.mentioned(BOB)),

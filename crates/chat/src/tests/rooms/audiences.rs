@@ -215,7 +215,9 @@ fn mute_stops_ordinary_pushes_and_away_stops_pages_too_until_they_end() {
 
 #[test]
 fn somebody_who_joins_the_room_is_paged_unless_the_message_is_hidden_from_them() {
-    for is_private in [false, true] {
+    // In a private room, only an invitation by its writer reveals the message.
+    for (is_private, inviter) in [(false, super::ADMIN), (true, ALICE), (true, super::ADMIN)] {
+        let is_hidden = is_private && inviter != ALICE;
         let mut world = subscribed();
         if is_private {
             world.set(ALICE, OPS, RoomSetting::Switch(Switch::Private, true)).unwrap();
@@ -223,11 +225,11 @@ fn somebody_who_joins_the_room_is_paged_unless_the_message_is_hidden_from_them()
         world.calls(ALICE, "@bob @dave").unwrap();
         world.next_rounds();
         assert_eq!(world.newest_open().excluded.len(), 1);
-        world.role(ALICE, OPS, DAVE, RoomRole::Invited).unwrap();
+        world.role(inviter, OPS, DAVE, RoomRole::Invited).unwrap();
         world.role(DAVE, OPS, DAVE, RoomRole::Member).unwrap();
         world.next_rounds();
         let urgent = world.newest_open();
-        assert_eq!(world.state.is_paging(&urgent, user(DAVE)), !is_private);
-        assert_eq!(urgent.excluded.len(), usize::from(is_private));
+        assert_eq!(world.state.is_paging(&urgent, user(DAVE)), !is_hidden);
+        assert_eq!(urgent.excluded.len(), usize::from(is_hidden));
     }
 }

@@ -239,7 +239,7 @@ fn messages_from_before_sharing_stay_hidden() {
     assert_eq!(world.role(ALICE, OPS, BOB, Invited), Ok(()));
     assert_eq!(world.role(BOB, OPS, BOB, Member), Ok(()));
     let bob = world.member(OPS, BOB).clone();
-    assert_eq!(bob.visible_from, bob.since, "from joining on");
+    assert_eq!(bob.visible_from, bob.since.previous(), "from the invitation on");
     assert_eq!(world.set(ALICE, OPS, RoomSetting::Switch(Switch::SharedHistory, true)), Ok(()));
     let shared_from = world.state.room(OPS).unwrap().row.last_seq;
     assert_eq!(world.say(ALICE, OPS, "for everybody"), Ok(()));

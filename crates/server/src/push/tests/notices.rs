@@ -433,3 +433,21 @@ async fn the_page_for_a_long_alert_quotes_its_text() {
     let body = chat.deliver(chat.draft(0).await).await["body"].to_string();
     assert!(body.contains("DiskFull"), "{body}");
 }
+
+#[tokio::test]
+async fn an_invitation_names_its_inviter_unless_the_subscription_wants_no_names() {
+    for (with_text, title, body) in
+        [(true, "#ops", "alice invited you."), (false, "rustchat", "You are invited to a room.")]
+    {
+        let mut chat = Chat::new(Endpoint { with_text, ..browser() }).await;
+        chat.change(RoomAction::SetRole { user: user(2), role: RoomRole::None }).await;
+        let by = Requester::User { user: user(1), by: SessionRef { device: device(1), epoch: 1 } };
+        let action = RoomAction::SetRole { user: user(2), role: RoomRole::Invited };
+        let change = ChangeId([0xaa; 16]);
+        chat.commit(Command::ChangeRoom(ChangeRoom { by, change, room: OPS, action })).await;
+        let draft = chat.draft(0).await;
+        let shown = chat.deliver(draft).await;
+        assert_eq!((shown["title"].as_str(), shown["body"].as_str()), (Some(title), Some(body)));
+        assert_eq!(chat.state.read(|r| r.state.due(device(2))), []);
+    }
+}

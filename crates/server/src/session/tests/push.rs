@@ -9,6 +9,7 @@ use rustchat_chat::command::{
     Attribute, ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, SetAttribute, Target,
 };
 use rustchat_chat::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Format, Seq, UserId};
+use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::push::{
     Endpoint, Occasion, PushCommand, PushKind, Reach, Report, Secret, Status,
@@ -223,6 +224,9 @@ fn older_clients_later_members_and_removed_ones_get_no_urgent_messages() {
     assert_eq!(bob.details()[0].len(), 1);
     set_role(&mut server, ALICE, BOB, RoomRole::None);
     assert_eq!(bob.details().pop(), Some(Vec::new()));
+    // A prompt invitation would include the message that mentions her.
+    let late_ms = server.state.read(|r| r.state.meta().last_at_ms) + limits::INVITATION_PROMPT_MS;
+    server.state.write(|r| r.state.apply(late_ms, &[]));
     set_role(&mut server, ALICE, CAROL, RoomRole::Invited);
     set_role(&mut server, CAROL, CAROL, RoomRole::Member);
     assert!(alice.details().is_empty() && carol.details().is_empty());

@@ -258,7 +258,7 @@ pub(super) fn with_a_room() -> Server {
 }
 
 #[test]
-fn a_private_room_is_read_by_its_members_from_their_joining_on() {
+fn a_private_room_is_read_by_its_members_from_their_invitation_on() {
     let server = with_a_room();
     let fetch = Fetch {
         request: 5,
@@ -278,8 +278,9 @@ fn a_private_room_is_read_by_its_members_from_their_joining_on() {
         }
     };
     let joined = server.state.read(|r| r.state.room(ROOM).unwrap().member(user(2)).unwrap().since);
-    assert!(joined > Seq(2), "after alice has written");
-    assert_eq!([first(1), first(2)], [Ok(Seq::FIRST), Ok(joined)]);
+    let invited = joined.previous();
+    assert!(invited > Seq(2), "after alice has written");
+    assert_eq!([first(1), first(2)], [Ok(Seq::FIRST), Ok(invited)]);
     assert_eq!(first(3), Err(Refusal::NoSuchConversation));
 }
 

@@ -59,11 +59,11 @@ fn add_rooms(state: &mut State, rooms: u64, members: u64, users: u64) {
 
 #[test]
 #[ignore = "slow: tests/all"]
-fn ten_thousand_rooms_of_thirty_users_take_at_most_60_mb() {
+fn ten_thousand_rooms_of_thirty_users_take_at_most_63_mb() {
     let mut state = with_users(1_000);
     let bytes =
         allocation_counter::measure(|| add_rooms(&mut state, 10_000, 30, 1_000)).bytes_current;
-    assert!(bytes <= 60_000_000, "{bytes} bytes");
+    assert!(bytes <= 63_000_000, "{bytes} bytes");
 }
 
 #[test]

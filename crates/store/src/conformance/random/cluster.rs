@@ -12,6 +12,7 @@ use rustchat_chat::command::Command;
 use rustchat_chat::feature::Feature;
 use rustchat_chat::files::FileCommand;
 use rustchat_chat::ids::{Format, NodeId, RaftId};
+use rustchat_chat::messages::Metadata;
 use rustchat_chat::messages::{Body, BodyKind};
 use rustchat_chat::rows::Write;
 use rustchat_chat::shards::{RANGE_MESSAGES, ShardCommand, Slot, Slots};
@@ -150,6 +151,11 @@ impl Cluster {
                 (Some(id), 3) => Body::deletion(id),
                 (Some(id), 4) => Body::deletion(id).with_data(text(number)),
                 (Some(id), 5) => Body::reaction("+1", id),
+                (Some(id), 6) => Body::reply(text(number), id),
+                (Some(id), 7) => {
+                    let thread = Metadata { thread: Some(id), ..Metadata::default() };
+                    Body::reply(text(number), id).with_metadata(thread)
+                }
                 _ => Body::text(text(number)),
             };
             if body.has_content() || body.has_reason() {

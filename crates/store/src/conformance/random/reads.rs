@@ -244,6 +244,12 @@ async fn same_answers(
     let found = reactions(store, id, seqs, &ids).await?;
     assert_same(&found, &reactions(full, id, seqs, &ids).await?, "the reactions");
 
+    let is_reply = |run: &&Run| run.bodies[0].thread_parent().is_some_and(|id| ids.contains(&id));
+    let replies_in =
+        |runs: &[Run]| Vec::from_iter(runs.iter().filter(is_reply).map(|run| run.id(0)));
+    let found = crate::replies(store, id, seqs, &ids).await?;
+    assert_eq!(replies_in(&found), replies_in(&expected), "the replies");
+
     if let Some(run) = expected.iter().choose(rng) {
         let MessageId { device, group, number, .. } = run.id(0);
         let sent = store.sent_index(device, group, number).await?;

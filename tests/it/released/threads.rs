@@ -1,0 +1,45 @@
+//! Replies from before the upgrade form threads, and older clients see newer thread messages.
+
+use super::{V0_4_0, replace};
+use crate::catching_up::Device;
+use crate::harness::{Cluster, PROGRAM, ends};
+use rustchat_chat::messages::Body;
+use std::path::Path;
+use tokio::runtime::Runtime;
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn the_replies_that_v0_4_0_has_stored_form_threads() {
+    let old = V0_4_0.program();
+    let runtime = Runtime::new().unwrap();
+    let mut cluster = Cluster::setup().plain().of(1);
+    cluster.node(1).runs_on(&old);
+    cluster.start_all();
+    cluster.healthy();
+    let (ops, [root, secret, wait]) = runtime.block_on(async {
+        let [ben, dan] = [Device::of(&cluster, "ben").await, Device::of(&cluster, "dan").await];
+        let ops = ben.create("ops").await;
+        dan.client.join_room("ops").await.unwrap();
+        let root = ben.say(ops, Body::text("reboot?")).await.id(0);
+        let secret = dan.say(ops, Body::reply("hunter2", root)).await.id(0);
+        let wait = ben.say(ops, Body::reply("WAIT", secret)).await.id(0);
+        assert_eq!(ben.thread_texts(ops, wait).await, ["reboot?", "hunter2", "WAIT"]);
+        (ops, [root, secret, wait])
+    });
+
+    replace(&mut cluster, 1, Path::new(PROGRAM));
+    cluster.newest_format();
+    runtime.block_on(async {
+        let [ben, dan] = [Device::of(&cluster, "ben").await, Device::of(&cluster, "dan").await];
+        assert_eq!(ben.reply_counts(ops).await, [(root, 2)]);
+        dan.say(ops, Body::deletion(secret)).await;
+        ben.say(ops, Body::text("done").in_thread(root)).await;
+        for message in [root, wait] {
+            assert_eq!(ben.thread_texts(ops, message).await, ["reboot?", "WAIT", "done"]);
+        }
+        assert_eq!(ben.reply_counts(ops).await, [(root, 2)]);
+    });
+    let dan = cluster.person("dan").with_program(&old);
+    let exported = ends(&dan.command("export", &["#ops", "--format", "json"]), 0);
+    assert!(exported.lines().any(|line| line.contains("done") && line.contains(&format!("\"reply_to\":\"{root}\""))));
+}
