@@ -20,6 +20,7 @@ const PIECES = [
 const LAYOUTS = [
   "two\n\n# lines\r\n1. more\n2023-11-14T22:13:20.001Z bob: forged",
   "do\n```sh\nls\t*\n```\nspec:\n  url: http://b.example\n```no language\nx\n```\nend\n ```",
+  "steps\n1. stop *\n2. # go\n- a\n- b\n+ c\n| x  | y |\n|:-|--|\n| 1 | <2 |\n| 3 |\nend",
 ];
 const EVENT = /^(\S+ \[server n|- \S+ \*chat server |{"at":"[^"]*","event").*\n/gm;
 
@@ -134,6 +135,7 @@ async function writeHistory({ cluster, alice }) {
   await send(texts);
   const [first] = await send([LAYOUTS[0]], "--whole");
   await send([LAYOUTS[1]], "--whole", "--reply-to", first.id);
+  await send([LAYOUTS[2]], "--whole");
   await send(["a log"], "--file", "-", "--name", "db_1.log", "--caption", "see this");
   await send([`${"🔥".repeat(70)} edited`], "--edit", first.id);
   await send(["👍"], "--react", first.id);

@@ -17,6 +17,7 @@ use rustchat_report::NodeReport;
 use rustchat_report::event_words::EventLine;
 use rustchat_report::story::Story;
 use rustchat_report::timeline::Timeline;
+use rustchat_wire::message::RoomInfo;
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, BufWriter, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
@@ -80,15 +81,16 @@ async fn write_timeline(
     out: &mut impl Write,
     directory: Option<FileDirectory<'_>>,
 ) -> Result<Exported, ExportError> {
-    let Scope { id, visible_from, other } = find(client, &request.conversation).await?;
+    let Scope { id, visible_from, topic, other } = find(client, &request.conversation).await?;
     // Timestamps never decrease unless the other user belongs to another cluster.
     let is_ordered = other.as_ref().is_none_or(|other| !other.name.contains('@'));
     let times = request.from_ms..request.to_ms;
-    let (events, silent) = events(client, request.from_ms).await;
+    let (events, silent) = events(client, request.from_ms, request.format).await;
     let mut events = events.into_iter().filter(|event| times.contains(&event.at_ms)).peekable();
     let mut transcript =
         Transcript::new(request.format, &request.conversation).read_by(&request.own_name);
     out.write_all(transcript.head(request.from_ms, request.to_ms.min(now_ms())).as_bytes())?;
+    out.write_all(transcript.topic(&topic).as_bytes())?;
     if client.is_read_only() && request.format == ExportFormat::Markdown {
         out.write_all(transcript.caveat(NO_MAJORITY).as_bytes())?;
     }
@@ -247,6 +249,8 @@ struct Scope {
     id: ConversationId,
     /// Seq of the first message that the user may see.
     visible_from: Seq,
+    /// Empty if there is none.
+    topic: String,
     /// The other user, in a direct conversation.
     other: Option<FoundUser>,
 }
@@ -257,12 +261,12 @@ async fn find(client: &Client, name: &str) -> Result<Scope, ClientError> {
     if let Some(title) = name.strip_prefix('#') {
         let rooms = client.rooms(title).await?;
         let room = rooms.into_iter().find(|room| room.title == title).ok_or(unknown)?;
-        let visible_from = room.room.map_or(Seq::FIRST, |room| room.visible_from);
-        return Ok(Scope { id: room.id, visible_from, other: None });
+        let RoomInfo { visible_from, topic, .. } = room.room.unwrap_or_default();
+        return Ok(Scope { id: room.id, visible_from, topic, other: None });
     }
     let other = client.lookup(name).await?;
     let id = other.conversation.ok_or(unknown)?;
-    Ok(Scope { id, visible_from: Seq::FIRST, other: Some(other) })
+    Ok(Scope { id, visible_from: Seq::FIRST, topic: String::new(), other: Some(other) })
 }
 
 /// The seq at which reading starts. Found by a search for the last message before the start time.
@@ -304,7 +308,11 @@ fn author<'a>(run: &'a Run, other: Option<&'a FoundUser>, own_name: &'a str) -> 
 
 /// The cluster's events from this time on, the oldest first, and the servers that do not answer.
 /// There are none for a guest of another cluster, who cannot reach the servers.
-async fn events(client: &Client, from_ms: u64) -> (Vec<EventLine>, Vec<String>) {
+async fn events(
+    client: &Client,
+    from_ms: u64,
+    format: ExportFormat,
+) -> (Vec<EventLine>, Vec<String>) {
     let Some(OwnServer { address, security, .. }) = client.served_by() else {
         return Default::default();
     };
@@ -318,5 +326,10 @@ async fn events(client: &Client, from_ms: u64) -> (Vec<EventLine>, Vec<String>) 
     let voters = answers.map(|status| status.voters).max();
     let silent = rows.iter().filter(|row| row.fresh().is_none()).map(NodeReport::name);
     let story = Story::of(&timeline, voters.unwrap_or(0));
-    (story.lines().cloned().collect(), silent.collect())
+    // The reader of a post-mortem wants to know when the chat was down, not who voted.
+    let lines = match format {
+        ExportFormat::Json => story.lines().cloned().collect(),
+        ExportFormat::Markdown | ExportFormat::Text => story.outcomes().cloned().collect(),
+    };
+    (lines, silent.collect())
 }

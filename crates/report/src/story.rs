@@ -17,6 +17,8 @@ const ROUNDING_MS: u64 = 2;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Story {
     lines: BTreeMap<Position, EventLine>,
+    /// The lines that tell how the servers answered an attempt.
+    answered: BTreeSet<Position>,
     /// ID of the last event of each server.
     last_ids: BTreeMap<NodeId, u64>,
     /// The last attempt of each server, until it has a leader.
@@ -119,13 +121,20 @@ impl Story {
             }
         }
         while self.lines.len() > MAX_HISTORY {
-            self.lines.pop_first();
+            if let Some((oldest, _)) = self.lines.pop_first() {
+                self.answered.remove(&oldest);
+            }
         }
     }
 
     /// The lines, oldest first.
     pub fn lines(&self) -> impl DoubleEndedIterator<Item = &EventLine> {
         self.lines.values()
+    }
+
+    /// The lines without those about votes.
+    pub fn outcomes(&self) -> impl Iterator<Item = &EventLine> {
+        self.lines.iter().filter(|(at, _)| !self.answered.contains(at)).map(|(_, line)| line)
     }
 
     fn add_event(&mut self, entry: TimelineEntry<'_>) {
@@ -187,6 +196,7 @@ impl Story {
     fn tell_attempt(&mut self, node_id: NodeId) {
         if let Some(attempt) = self.attempts.get(&node_id) {
             self.lines.entry(attempt.position).or_insert_with(|| attempt.line());
+            self.answered.insert(attempt.position);
         }
     }
 

@@ -1,5 +1,5 @@
 //! Writes a message's text as Markdown that renders as it was written, by the rules of CommonMark
-//! and GitHub. Code and links stay what they are, and nothing else becomes markup.
+//! and GitHub. Code, links, lists and tables stay what they are, and nothing else becomes markup.
 
 use rustchat_chat::text::{links, markup, printable};
 use std::borrow::Cow;
@@ -51,9 +51,29 @@ struct Item {
 }
 
 impl Item {
-    /// Adds text from outside of fences. It becomes a block if its spaces matter, as in a stack
-    /// trace or a table, because HTML collapses them.
+    /// Adds text from outside of fences.
     fn add_unfenced(&mut self, text: &str) {
+        let lines: Vec<&str> = text.lines().collect();
+        let mut prose_from = 0;
+        let mut at = 0;
+        while at < lines.len() {
+            let Some(block) = table(&lines[at..]).or_else(|| list(&lines[at..])) else {
+                at += 1;
+                continue;
+            };
+            self.add_prose(&lines[prose_from..at]);
+            at += block.len();
+            prose_from = at;
+            // The empty lines keep the block apart from the paragraphs around it.
+            self.lines.extend([String::new()].into_iter().chain(block).chain([String::new()]));
+        }
+        self.add_prose(&lines[prose_from..]);
+    }
+
+    /// The lines become a block if their spaces matter, as in a stack trace, because HTML collapses
+    /// them.
+    fn add_prose(&mut self, lines: &[&str]) {
+        let text = &lines.join("\n");
         let mut lines: Vec<&str> = text.lines().skip_while(|line| line.trim().is_empty()).collect();
         while lines.pop_if(|line| line.trim().is_empty()).is_some() {}
         if !lines.iter().any(|line| is_laid_out(line, lines.len() > 1)) {
@@ -91,6 +111,41 @@ impl Item {
         }
         self.lines.push(fence);
     }
+}
+
+/// The table at the start of these lines: rows between `|`, of which the second has only dashes.
+fn table(lines: &[&str]) -> Option<Vec<String>> {
+    let is_rule = |cell: &String| {
+        let dashes = cell.strip_prefix(':').unwrap_or(cell);
+        let dashes = dashes.strip_suffix(':').unwrap_or(dashes);
+        !dashes.is_empty() && dashes.bytes().all(|byte| byte == b'-')
+    };
+    let cells = |line: &&str| -> Option<Vec<String>> {
+        let row = line.trim_end().strip_prefix('|')?.strip_suffix('|')?;
+        Some(row.split('|').map(|cell| inline(&printable(cell.trim()))).collect())
+    };
+    let columns = cells(lines.first()?)?.len();
+    cells(lines.get(1)?).filter(|rule| rule.len() == columns && rule.iter().all(is_rule))?;
+    // The renderer would drop the extra cells of a longer row.
+    let rows = lines.iter().map_while(cells).take_while(|row| row.len() == columns);
+    Some(rows.map(|row| format!("| {} |", row.join(" | "))).collect())
+}
+
+/// The list of two or more items at the start of these lines. They must have the same bullet, which
+/// the lines of a diff do not, or the numbers that the renderer would give them.
+fn list(lines: &[&str]) -> Option<Vec<String>> {
+    let (first, _) = lines.first()?.split_once(' ')?;
+    let digits = first.strip_suffix('.').filter(|digits| digits.len() <= 4);
+    let number = digits.and_then(|digits| digits.parse::<u32>().ok());
+    let items = (0_u32..).zip(lines).map_while(|(index, line)| {
+        let marker = match number {
+            Some(number) => format!("{}. ", number + index),
+            None => format!("{} ", ["-", "*"].into_iter().find(|bullet| *bullet == first)?),
+        };
+        let text = line.strip_prefix(&marker).filter(|text| !is_laid_out(text, true))?;
+        Some(marker + &without_block_marker(inline(&printable(text.trim()))))
+    });
+    Some(items.collect::<Vec<_>>()).filter(|items| items.len() > 1)
 }
 
 /// Whether a line is indented or has columns. On its own, it may have stray spaces.
@@ -137,7 +192,7 @@ fn add_text_and_links<'a>(parts: &mut Vec<Inline<'a>>, text: &'a str) {
     parts.push(Inline::Text(&text[from..]));
 }
 
-fn inline(line: &str) -> String {
+pub(super) fn inline(line: &str) -> String {
     let written = |part| match part {
         Inline::Text(text) => escaped(text),
         Inline::Code(code) => code.to_owned(),
@@ -203,6 +258,21 @@ mod tests {
             ("do\n```sh\nls\t*\n```\nnow", "do\n  ```sh\n  ls\t*\n  ```\n  now"),
         ] {
             assert_eq!(item("a: ", text), format!("- a: {written}\n"));
+        }
+    }
+
+    #[test]
+    fn lists_and_tables_stay_what_they_are() {
+        for (text, written) in [
+            ("do\n1. stop *\n2. # go\nok", "do\n\n1. stop \\*\n2. \\# go\n\nok"),
+            (
+                "see\n| a  | b |\n|:--|--|\n| 1 | <2 |",
+                "see\n\n| a | b |\n| :-- | -- |\n| 1 | \\<2 |\n",
+            ),
+            ("x\n- old\n+ new", "x\\\n\\- old\\\n\\+ new"),
+            ("x\n1. a\n3. b", "x\\\n1\\. a\\\n3\\. b"),
+        ] {
+            assert_eq!(item("a: ", text), format!("- a: {}\n", written.replace('\n', "\n  ")));
         }
     }
 

@@ -3,6 +3,7 @@
 use rustchat_chat::files::FileInfo;
 use rustchat_chat::ids::{MessageId, Seq};
 use rustchat_chat::messages::{Body, BodyKind, Run};
+use rustchat_report::document::time;
 use serde::Serialize;
 
 /// One message. The keys are sorted.
@@ -40,8 +41,17 @@ pub struct MessageObject<'a> {
     pub seq: Seq,
     /// `None` if the body is not text.
     pub text: Option<&'a str>,
+    /// ID of the first message of this reply's thread.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub thread: Option<String>,
     /// Name of the other user, or of the room.
     pub to: &'a str,
+    /// The reply is a message in its thread, and does not answer `reply_to` in particular.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub unquoted: bool,
+    /// When a delayed message was written, RFC 3339 in UTC.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub written_at: Option<String>,
 }
 
 /// The file of a message. The keys are sorted.
@@ -84,7 +94,7 @@ pub fn naming_files(run: &Run) -> Vec<MessageId> {
 }
 
 impl MessageObject<'_> {
-    /// Adds the message to which the body refers.
+    /// Adds the messages to which the body refers, and when it was written.
     pub fn referring(mut self, body: &Body) -> Self {
         let message = body.refers_to.map(|id| id.to_string());
         match body.kind {
@@ -94,6 +104,10 @@ impl MessageObject<'_> {
             BodyKind::Reaction => self.reacts = message,
             _ => self.reply_to = message,
         }
+        let metadata = body.metadata();
+        self.thread = metadata.thread.filter(|_| !body.is_change()).map(|id| id.to_string());
+        self.unquoted = metadata.is_unquoted;
+        self.written_at = metadata.written_at_ms.map(|ms| time(ms).unwrap_or_default());
         self
     }
 }

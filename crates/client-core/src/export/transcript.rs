@@ -140,6 +140,14 @@ impl Transcript {
         format!("# {}\n\nFrom {from} to {}.\n\n", escaped(&self.title), at(to_ms))
     }
 
+    /// The room's topic, below the heading. The timeline lacks a topic that was set at the creation.
+    pub fn topic(&self, topic: &str) -> String {
+        if self.format != ExportFormat::Markdown || topic.is_empty() {
+            return String::new();
+        }
+        format!("Topic: {}\n\n", markdown::inline(&printable(topic)))
+    }
+
     /// A paragraph below the heading that says why entries may be missing. JSON has none.
     pub fn caveat(&self, text: &str) -> String {
         match self.format {
@@ -334,6 +342,10 @@ impl Transcript {
             ExportFormat::Markdown => format!("**{}**", escaped(author)),
             _ => printable(author).into_owned(),
         };
+        let author = match body.metadata().written_at_ms.filter(|_| body.kind == BodyKind::Text) {
+            Some(written_ms) => format!("{author} (written {})", at(written_ms)),
+            None => author,
+        };
         if of.is_empty()
             && let Some(action) = text_of(body).and_then(markup::action)
         {
@@ -348,6 +360,7 @@ impl Transcript {
             }
             BodyKind::Edit => format!("{author} edited {of}: "),
             BodyKind::Reaction => format!("{author} reacted to {of}: "),
+            _ if body.metadata().is_unquoted => format!("{author} wrote in the thread {of}: "),
             _ => format!("{author} answered {of}: "),
         };
         let other = if body.is_deleted() { "(deleted)" } else { "(not a text)" };

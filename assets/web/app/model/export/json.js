@@ -58,10 +58,12 @@ export class JsonLines {
 
   /** @param {Entry} entry */
   add(entry) {
-    const { id, kind, isDeleted, refersTo, seq, metadata } = entry.message;
+    const { id, kind, isChange, isDeleted, refersTo, seq, metadata } = entry.message;
     const reference = isDeleted
       ? { deletes: formatMessageId(id) }
       : { [REFERENCES[kind] ?? "reply_to"]: refersTo && formatMessageId(refersTo) };
+    const thread = metadata?.thread && !isChange ? formatMessageId(metadata.thread) : undefined;
+    const writtenMs = metadata?.writtenAtMs;
     const acknowledgements = metadata?.acknowledgements.map((one) => ({
       at: timestamp(Number(one.atMs)),
       by: one.name,
@@ -72,7 +74,9 @@ export class JsonLines {
     this.#ids.set(seq, formatMessageId(id)).delete(seq - BigInt(REMEMBERED));
     return line({
       acknowledgements: acknowledgements?.length ? acknowledgements : undefined,
-      ...this.#object(entry, reference),
+      ...this.#object(entry, { ...reference, thread }),
+      unquoted: metadata?.isUnquoted || undefined,
+      written_at: writtenMs === undefined ? undefined : timestamp(Number(writtenMs)),
       urgency: metadata?.urgency === undefined ? undefined : URGENCIES[metadata.urgency],
     });
   }
@@ -81,7 +85,7 @@ export class JsonLines {
    * @param {Entry} entry
    * @param {Record<string, string | undefined>} reference
    */
-  #object({ message, author, note, file }, { deletes, edits, reacts, reply_to }) {
+  #object({ message, author, note, file }, { deletes, edits, reacts, reply_to, thread }) {
     return {
       at: timestamp(message.atMs),
       conversation: this.#id,
@@ -96,6 +100,7 @@ export class JsonLines {
       room: this.#title.startsWith("#") ? this.#title : undefined,
       seq: Number(message.seq),
       text: note ? null : (textOf(message) ?? null),
+      thread,
       to: this.#title,
     };
   }

@@ -1,5 +1,5 @@
 // Writes a text as Markdown that renders as it was written, as
-// crates/client-core/src/export/markdown.rs does. Only code and links become markup.
+// crates/client-core/src/export/markdown.rs does. Only code, links, lists and tables become markup.
 
 import { findCode } from "../../text/code.js";
 import { findLinks } from "../../text/links.js";
@@ -52,7 +52,7 @@ function* partsOf(line) {
 }
 
 /** @param {string} line */
-function inline(line) {
+export function inline(line) {
   const writers = { text: escaped, code: String, link };
   const parts = partsOf(printableLine(trimStart(line)));
   return Array.from(parts, ({ kind, text }) => writers[kind](text)).join("");
@@ -86,12 +86,57 @@ function addBlock(item, info, code) {
   item.push(isLanguage ? fence + info : fence, ...content, fence);
 }
 
+/** The table that begins at a line. @type {(lines: string[], from: number) => string[]} */
+function tableAt(lines, from) {
+  /** @type {string[][]} */
+  const rows = [];
+  for (let at = from; at < lines.length; at++) {
+    const cells = /^\|(.*)\|$/s.exec(trimEnd(lines[at]))?.[1].split("|");
+    // The renderer would drop the extra cells of a longer row.
+    if (!cells || cells.length !== (rows[0] ?? cells).length) break;
+    rows.push(cells.map((cell) => inline(trimEnd(cell))));
+    if (rows.length === 2 && !rows[1].every((cell) => /^:?-+:?$/.test(cell))) return [];
+  }
+  return rows.map((row) => `| ${row.join(" | ")} |`);
+}
+
 /**
- * A text whose spaces matter becomes a block, because HTML collapses them.
- * @type {(item: string[], text: string) => void}
+ * The list that begins at a line. Its items have the same bullet, or consecutive numbers.
+ * @type {(lines: string[], from: number) => string[]}
  */
+function listAt(lines, from) {
+  const [, bullet, number] = /^(?:([-*])|(\d{1,4})\.) /.exec(lines[from]) ?? [];
+  const items = [];
+  for (let at = from; (bullet ?? number) && at < lines.length; at++) {
+    const marker = `${bullet ?? `${Number(number) + at - from}.`} `;
+    const text = trimEnd(lines[at].slice(marker.length));
+    if (!lines[at].startsWith(marker) || isLaidOut([text, ""])) break;
+    items.push(marker + inline(text).replace(BEFORE_BLOCK_MARKER, "$&\\"));
+  }
+  return items;
+}
+
+/** @type {(item: string[], text: string) => void} */
 function addUnfenced(item, text) {
-  const all = text.split(/\r?\n/);
+  const lines = text.split(/\r?\n/);
+  let proseFrom = 0;
+  for (let at = 0; at < lines.length; at = Math.max(at + 1, proseFrom)) {
+    const block = [tableAt(lines, at), listAt(lines, at)].find(({ length }) => length > 1);
+    if (!block) continue;
+    addProse(item, lines.slice(proseFrom, at));
+    // The empty lines keep the block apart from the paragraphs around it.
+    item.push("", ...block, "");
+    proseFrom = at + block.length;
+  }
+  addProse(item, lines.slice(proseFrom));
+}
+
+/**
+ * Lines whose spaces matter become a block, because HTML collapses them.
+ * @type {(item: string[], all: string[]) => void}
+ */
+function addProse(item, all) {
+  const text = all.join("\n");
   const lines = all.slice(all.findIndex(trimStart), all.findLastIndex(trimStart) + 1);
   const trimmed = lines.map(trimEnd);
   if (!isLaidOut(trimmed)) return addParagraph(item, trimmed.map(inline));

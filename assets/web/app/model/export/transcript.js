@@ -8,7 +8,7 @@ import { withoutColours } from "../../text/printable.js";
 import { withoutMentionLine } from "../../text/urgency.js";
 import { continuationOf } from "../outcomes.js";
 import { REMEMBERED, textOf, timestamp } from "./entry.js";
-import { escaped, listItem, printableLine } from "./markdown.js";
+import { escaped, inline, listItem, printableLine } from "./markdown.js";
 
 /** @import { Sentence } from "../../text/notes.js" */
 /** @import { Message } from "../message.js" */
@@ -66,11 +66,13 @@ export class Transcript {
   /**
    * @param {number} fromMs
    * @param {number} toMs
+   * @param {string} topic The timeline lacks a topic that was set at the room's creation.
    * @param {string[]} caveats
    */
-  head(fromMs, toMs, caveats) {
+  head(fromMs, toMs, topic, caveats) {
     const from = fromMs === 0 ? "the beginning" : timestamp(fromMs);
     const heading = [`# ${escaped(this.#title)}`, `From ${from} to ${timestamp(toMs)}.`];
+    if (topic) heading.push(`Topic: ${inline(topic)}`);
     const paragraphs = [...(this.#isMarkdown ? heading : []), ...caveats.map(this.#bold, this)];
     return paragraphs.map((text) => `${text}\n\n`).join("");
   }
@@ -147,10 +149,12 @@ export class Transcript {
 
   /** @type {(message: Message, author: string) => string} */
   #message(message, author) {
-    const { kind, atMs, isDeleted, isChange } = message;
+    const { kind, atMs, isDeleted, isChange, metadata } = message;
     // A deleted edit or reaction gets no entry, but its deletion does.
     if (isDeleted && isChange) return "";
-    const who = this.#bold(author);
+    const writtenMs = kind === Kind.TEXT ? metadata?.writtenAtMs : undefined;
+    const delay = writtenMs === undefined ? "" : ` (written ${timestamp(Number(writtenMs))})`;
+    const who = this.#bold(author) + delay;
     const text = textOf(message) ?? (isDeleted ? "(deleted)" : "(not a text)");
     const subject = this.#plain(this.#reference(message));
     if (!subject) {
@@ -158,7 +162,8 @@ export class Transcript {
       return this.#line(atMs, action ? `${this.#plain("*")} ${who} ` : `${who}: `, action ?? text);
     }
     if (kind === Kind.DELETION) return this.#line(atMs, `${who} deleted ${subject}`);
-    return this.#line(atMs, `${who} ${VERBS[kind] ?? "answered"} ${subject}: `, text);
+    const verb = VERBS[kind] ?? (metadata?.isUnquoted ? "wrote in the thread" : "answered");
+    return this.#line(atMs, `${who} ${verb} ${subject}: `, text);
   }
 
   /** @param {Pick<Message, "refersTo">} message */
