@@ -15,6 +15,7 @@ use rustchat_chat::rooms::{RoomState, Switch, note_text};
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::state::State;
 use rustchat_chat::text::time::rfc3339;
+use std::borrow::Cow;
 
 /// The parts that the messages of a run have in common, formatted once.
 pub(super) struct Envelope<'a> {
@@ -141,7 +142,7 @@ impl Translator {
             }
             (BodyKind::Text, _) => {
                 let (style, text) = styled(&text);
-                self.render_text(to, style, text, lines);
+                self.render_text(to, style, &self.with_context(body, text), lines);
             }
             // In a direct conversation, any client can write a body of this kind.
             (BodyKind::Note, _) if to.room.is_some() => lines.extend(self.render_note(to, body)),
@@ -165,6 +166,20 @@ impl Translator {
             Some(id) => line.replying_to(&id),
             None => line,
         };
+    }
+
+    /// Adds what a person would otherwise misread: that a text is old, or that the reply tag names a
+    /// thread, and not a message that the text answers.
+    fn with_context<'a>(&self, body: &Body, text: &'a str) -> Cow<'a, str> {
+        let metadata = body.metadata();
+        let mut text = Cow::Borrowed(text);
+        if metadata.is_unquoted && self.caps.has(Cap::Tags) {
+            text = format!("[thread] {text}").into();
+        }
+        if let Some(written_ms) = metadata.written_at_ms {
+            text = format!("[written {}] {text}", rfc3339(written_ms)).into();
+        }
+        text
     }
 
     /// Returns the message that the first line refers to with a tag.
