@@ -24,7 +24,8 @@ impl RoomListRequest {
         let shown = |room: &&RoomState| {
             let is_open = room.is_visible_to(self.user) && !room.row.is(Switch::Archived);
             let name = room.row.name.as_ref().map_or("", RoomName::as_str);
-            (is_open || room.role(self.user).is_present()) && name.contains(&self.search)
+            let is_reader = room.member(self.user).is_some_and(|member| member.is_reader());
+            (is_open || is_reader) && name.contains(&self.search)
         };
         let rooms = state.rooms_from(from).filter(shown).take(limits::ROOM_PAGE + 1);
         let mut rooms: Vec<_> = rooms

@@ -25,7 +25,7 @@ pub(crate) fn difference(history: &History, person: Person, process: &Process) -
         if history.losses.affect_any_of(conversation) {
             return None;
         }
-        let Some(stay) = room.members().find(|stay| stay.person == person) else {
+        let Some(stay) = room.reader(person) else {
             // A mute belongs to the user and outlasts their membership.
             let told = Details { muted_until_ms: None, ..told };
             return (!told.is_empty()).then(|| format!("is not in c{id}, but has {told:?}"));
@@ -37,7 +37,7 @@ pub(crate) fn difference(history: &History, person: Person, process: &Process) -
         let is_readable =
             |seq: &u64| *seq >= stay.visible_from && !conversation.is_cut(*seq, u64::MAX);
         let expected = (
-            conversation.listed_mentions(person, stay.joined)?,
+            conversation.listed_mentions(person, stay.addressed_after)?,
             conversation.pins(stay.visible_from)?.into_iter().map(message_id).collect(),
             expected_mark.filter(is_readable),
             history.accounts[&person].favourites.contains(id),

@@ -8,7 +8,7 @@ use crate::reader::Reader;
 use crate::workload::{WORDS, client_config, read_over_irc};
 use crate::world::World;
 use futures::{StreamExt, stream};
-use rustchat_chat::ids::Seq;
+use rustchat_chat::ids::{ConversationId, Seq};
 use rustchat_chat::rooms::Switch;
 use rustchat_client_core::{Client, ClientEvent, Connection};
 use rustchat_wire::message::RoomInfo;
@@ -18,6 +18,8 @@ use tokio::task::spawn_local;
 use tokio::time::timeout;
 
 const LOGIN_TIME: Duration = Duration::from_secs(60);
+/// Threads that are read in each conversation.
+const THREADS: usize = 5;
 /// The most results of a search, and the most messages of a page over IRC.
 const SEARCH_RESULTS: usize = 1000;
 const IRC_PAGE: u64 = 200;
@@ -79,6 +81,7 @@ impl Visit {
             Self { reader, server, client, readable: BTreeMap::new(), seen: Seen::new() };
         visit.list().await;
         visit.read_histories().await;
+        visit.read_threads().await;
         visit.read_files(is_thorough).await;
         if is_thorough {
             visit.search().await;
@@ -109,7 +112,13 @@ impl Visit {
         let model = world.model.borrow();
         for (id, conversation) in &model.at(site).conversations {
             let info = listed.get(id).filter(|info| info.role.is_present());
-            let from = conversation.readable(person, u64::MAX).first().map(|seqs| *seqs.start());
+            let readable = conversation.readable(person, u64::MAX);
+            let from = readable.first().map(|seqs| *seqs.start());
+            // The list of rooms does not say what an invitee can read.
+            if conversation.has_reader(person) && !conversation.has_member(person) {
+                self.readable.extend(from.map(|from| (*id, from)));
+                continue;
+            }
             let told = info.map(|info| info.visible_from.0);
             let from = if conversation.is_copy() { told } else { from };
             self.readable.extend(from.map(|from| (*id, from)));
@@ -149,6 +158,35 @@ impl Visit {
                     "{path}: c{id} #{} has {unread:?} unread and {mentions:?} mentions, not {info:?}",
                     room.name
                 );
+            }
+        }
+    }
+
+    /// Each thread has all of its replies, and nothing that the person may not see.
+    async fn read_threads(&self) {
+        let Reader { world, site, .. } = self.reader;
+        let path = self.path("a thread");
+        for (&id, &from) in &self.readable {
+            let mut threads: BTreeMap<_, Vec<u64>> = BTreeMap::new();
+            self.with(id, |it| {
+                // A thread may fall apart where a message without a stored root is gone.
+                let is_whole = it.cut_upto(u64::MAX) == 0
+                    && !world.model.borrow().at(site).losses.affect_any_of(it);
+                for reply in it.messages.iter().filter(|reply| is_whole && reply.seq >= from) {
+                    if let Some(root) = it.root_of(reply).filter(|root| root.kind == Kind::Text)
+                        && it.deletion_of(reply.seq).is_none()
+                    {
+                        threads.entry(root.id).or_default().push(reply.seq);
+                    }
+                }
+            });
+            for (root, replies) in threads.into_iter().take(THREADS) {
+                let thread =
+                    self.client.thread(ConversationId(id), observer::message_id(root)).await;
+                let thread = thread.unwrap_or_else(|why| fail!("{path}: c{id}#{replies:?}: {why}"));
+                thread.runs.iter().for_each(|run| self.reader.check_run(&path, run));
+                let has = |seq: &u64| thread.runs.iter().any(|run| run.first_seq.0 == *seq);
+                ensure!(replies.iter().all(has), "{path} lacks some of c{id}#{replies:?}");
             }
         }
     }

@@ -73,9 +73,65 @@ impl Conversation {
         self.pair.contains(&Some(person)) || self.room.as_ref().is_some_and(|it| it.has(person))
     }
 
-    /// Whether a message is a direct one of this person, or mentions them while they are a member.
+    /// Whether the person is a member, or an invitee who can read.
+    pub(crate) fn has_reader(&self, person: Person) -> bool {
+        self.has_member(person) || self.room.iter().any(|room| room.reader(person).is_some())
+    }
+
+    /// The first message of a reply's thread; `None` if the message is no reply to one here.
+    pub(crate) fn root_of(&self, reply: &Message) -> Option<&Message> {
+        let parent = |child: &Message| {
+            let parent = self.find(child.refers_to.filter(|_| child.kind == Kind::Text)?);
+            parent.filter(|parent| parent.seq < child.seq)
+        };
+        std::iter::successors(parent(reply), |message| parent(message)).last()
+    }
+
+    /// Those who have written in a reply's thread, each with whether they must be notified. That
+    /// needs no lookup in the history, which may fail, if both have answered the root directly.
+    pub(super) fn followers(&self, reply: &Message) -> Vec<(Person, bool)> {
+        let top = |it: &Message| match self.root_of(it) {
+            Some(root) if root.kind != Kind::Text => Some(root.id),
+            Some(root) => root.refers_to.or(Some(root.id)),
+            None => it.refers_to.filter(|_| it.kind == Kind::Text),
+        };
+        let Some((room, thread)) = self.room.as_ref().zip(top(reply)) else { return Vec::new() };
+        let earlier = self.messages.iter().filter(|it| it.id == thread || top(it) == Some(thread));
+        let follower = |it: &Message| {
+            let writer = it.sender.filter(|writer| Some(*writer) != reply.sender)?;
+            let is_direct = [it.refers_to, reply.refers_to] == [Some(thread); 2]
+                && self.find(thread).is_some_and(|root| root.kind == Kind::Text);
+            let has_stayed =
+                room.members().any(|stay| stay.person == writer && stay.joined < it.seq);
+            Some((writer, is_direct && has_stayed && !room.is_copy))
+        };
+        earlier.filter_map(follower).collect()
+    }
+
+    /// Lets the invitee of a note read from the seq `from` on. That is the note, or a recent mention
+    /// of them which the inviter wrote or which the room shares anyway.
+    pub(super) fn invite(&mut self, person: Person, note: &Message, from: u64) -> Verdict {
+        let is_prompt = self.at(from).zip(self.room.as_ref()).is_some_and(|(mention, room)| {
+            self.is_mentioned(from, person) && (mention.sender == note.sender || room.shares(from))
+        });
+        if from != note.seq && !is_prompt {
+            return Err(format!("{person} reads from seq {from}, which did not prompt it"));
+        }
+        // The room remembers only its last mentions of outsiders, and no `@all`.
+        self.unsure_mentions.extend((from + 1..note.seq).map(|seq| (seq, person)));
+        self.room.iter_mut().for_each(|room| room.open_to(person, note, from));
+        Ok(())
+    }
+
+    /// Whether a message is a direct one of this person, or mentions them while they can read.
     pub(super) fn addresses(&self, seq: u64, person: Person) -> bool {
-        self.had_member(seq, person) && (self.room.is_none() || self.is_mentioned(seq, person))
+        self.had_reader(seq, person) && (self.room.is_none() || self.is_mentioned(seq, person))
+    }
+
+    pub(super) fn had_reader(&self, seq: u64, person: Person) -> bool {
+        let Some(room) = &self.room else { return self.has_member(person) };
+        let mut stays = room.stays_of(person).filter(|it| it.addressed_after < seq);
+        stays.any(|stay| stay.ended.is_none_or(|(ended, _)| seq < ended))
     }
 
     pub(super) fn had_member(&self, seq: u64, person: Person) -> bool {
@@ -291,9 +347,9 @@ impl Conversation {
         counted(sure)..=counted(if is_exact { kept } else { all.len() })
     }
 
-    /// The list of a person's mentions since they joined; `None` if the model cannot tell.
-    pub(crate) fn listed_mentions(&self, person: Person, joined: u64) -> Option<Vec<u64>> {
-        let mut seqs = self.mentions_after(person, joined);
+    /// The list of a person's mentions after this seq; `None` if the model cannot tell.
+    pub(crate) fn listed_mentions(&self, person: Person, after: u64) -> Option<Vec<u64>> {
+        let mut seqs = self.mentions_after(person, after);
         let is_exact = self.knows_deleted(false)
             && seqs.len() <= KEPT_MENTIONS
             && self.count_unsure(person, &seqs) == 0;

@@ -29,6 +29,11 @@ pub(crate) struct Entry {
     pub is_sharded: bool,
     /// The users of the devices whose messages its messages refer to.
     pub owners: BTreeMap<[u8; 16], Person>,
+    /// For the conversation and seq of each invitation of a local user: where they start to read.
+    pub invited_from: BTreeMap<(u64, u64), u64>,
+    /// The local users whose rows say that they cannot read a room. A user declines an invitation
+    /// without a note.
+    pub outsiders: Vec<(u64, Person)>,
     /// After it, the leader has yet to look up the messages of some deletions.
     pub has_unresolved_deletions: bool,
     /// The files up to this time are older than their limit; 0 without one.
@@ -236,6 +241,11 @@ impl History {
         for message in &entry.messages {
             self.add(message, &entry, &renamed).map_err(|why| format!("{why}: {message:?}"))?;
         }
+        for (id, person) in &entry.outsiders {
+            let Some(conversation) = self.conversations.get_mut(id) else { continue };
+            let end = (conversation.last_seq(), index);
+            conversation.room.iter_mut().for_each(|room| room.end_invitation(*person, end));
+        }
         let all_bytes =
             entry.cuts.first().map(|_| self.conversations.values().map(Conversation::bytes).sum());
         for cut in &entry.cuts {
@@ -291,7 +301,7 @@ impl History {
             let rooms = self.conversations.values_mut().filter_map(|it| it.room.as_mut());
             rooms.for_each(|room| room.release_name(name));
         }
-        let mentioned = self.mentioned(message, entry, renamed);
+        let mut mentioned = self.mentioned(message, entry, renamed);
         let conversation = self.conversations.entry(id).or_default();
         match opened {
             Opened::Direct(pair) if conversation.messages.is_empty() => conversation.pair = *pair,
@@ -311,7 +321,31 @@ impl History {
             .iter()
             .filter(|person| renamed.contains_key(person) || entry.teams().is_some());
         conversation.unsure_mentions.extend(unsure.map(|person| (message.seq, *person)));
-        conversation.append(message.clone(), mentioned, entry.is_sharded || is_imported)
+        // `@all` does not mention invitees.
+        let has_all = message.text.split_whitespace().any(|word| word.starts_with("@all"));
+        let is_invitee = |person: &&Person| has_all && !conversation.has_member(**person);
+        let unsure =
+            Vec::from_iter(mentioned.iter().filter(is_invitee).map(|it| (message.seq, *it)));
+        conversation.unsure_mentions.extend(unsure);
+        let mut followers = conversation.followers(message);
+        followers.sort_by_key(|(_, is_certain)| !is_certain);
+        for (follower, is_certain) in followers {
+            if !mentioned.contains(&follower) {
+                mentioned.push(follower);
+                conversation
+                    .unsure_mentions
+                    .extend((!is_certain).then_some((message.seq, follower)));
+            }
+        }
+        conversation.append(message.clone(), mentioned, entry.is_sharded || is_imported)?;
+        let invitee = message.invitee().filter(|it| self.accounts.contains_key(it));
+        match invitee.filter(|_| !conversation.is_copy()) {
+            Some(person) => {
+                let from = entry.invited_from.get(&message.place()).copied();
+                conversation.invite(person, message, from.unwrap_or(message.seq))
+            }
+            None => Ok(()),
+        }
     }
 
     pub(crate) fn rooms(&self) -> impl Iterator<Item = (u64, &Room)> {

@@ -73,6 +73,11 @@ impl Message {
         self.kind == Kind::Note || (self.kind == Kind::Tombstone && self.is_from_system())
     }
 
+    /// Whom this note invites.
+    pub(super) fn invitee(&self) -> Option<Person> {
+        Person::named(self.text.strip_prefix("invited ").filter(|_| self.kind == Kind::Note)?)
+    }
+
     /// Whether it changes another message.
     pub(crate) const fn is_change(&self) -> bool {
         !matches!(self.kind, Kind::Text | Kind::Note) && self.refers_to.is_some()

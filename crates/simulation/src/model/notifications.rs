@@ -249,9 +249,10 @@ fn notifies(
         Level::Nothing => false,
     };
     let mut markers = history.push.markers_since(person, message.conversation, floor);
-    message.kind == Kind::Text
+    let is_invitation = message.invitee() == Some(person);
+    (message.kind == Kind::Text || is_invitation)
         && message.sender != Some(person)
-        && markers.any(|marker| marker.read < message.seq && is_wanted(marker))
+        && markers.any(|marker| marker.read < message.seq && (is_invitation || is_wanted(marker)))
 }
 
 /// The pushes that a subscription must have had, each with the entry that made it due.
@@ -279,15 +280,18 @@ fn due(history: &History, subscription: &Subscription) -> Vec<(Subject, u64)> {
     }
     // An imported message keeps the time at which it was written, which may be before `since`.
     let since_ms = history.entry(since).and_then(|it| it.push.as_ref()).map_or(0, |it| it.at_ms);
-    for (id, conversation) in history.conversations.iter().filter(|(_, it)| it.has_member(person)) {
+    for (id, conversation) in history.conversations.iter().filter(|(_, it)| it.has_reader(person)) {
         let mute = quiet(Some(*id));
         let since = since.max(push.level_changed(person, *id)).max(away.index).max(mute.index);
         let since_ms = since_ms.max(away.until_ms).max(mute.until_ms);
-        let stay =
-            conversation.room.iter().flat_map(|it| it.members()).find(|it| it.person == person);
-        let recent = conversation.messages.iter().rev().take_while(|message| {
-            message.index > since && stay.is_none_or(|stay| message.seq > stay.joined)
-        });
+        let stay = conversation.room.as_ref().and_then(|room| room.reader(person));
+        // An invitation is owed only until it is accepted.
+        let after = stay.map_or(0, |it| it.joined - u64::from(!conversation.has_member(person)));
+        let recent = conversation
+            .messages
+            .iter()
+            .rev()
+            .take_while(|message| message.index > since && message.seq > after);
         let unread = recent.filter(|message| {
             let page = push.pages.all.get(&message.place());
             page.is_none_or(|page| !page.recipients.contains_key(&person))

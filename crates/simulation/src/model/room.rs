@@ -9,12 +9,14 @@ use std::ops::RangeInclusive;
 /// So many former names of a private room are kept from public ones.
 const FORMER_NAMES: usize = 8;
 
-/// One membership.
+/// One membership, or the time for which a local user is invited.
 #[derive(Clone, Debug)]
 pub(crate) struct Stay {
     pub person: Person,
     /// The seq of the note that began it.
     pub joined: u64,
+    /// The seq after which messages can address the person. An invitation puts it before the join.
+    pub addressed_after: u64,
     pub visible_from: u64,
     /// The seq and log index of the note that ended it.
     pub ended: Option<(u64, u64)>,
@@ -33,6 +35,8 @@ pub(crate) struct Room {
     /// That cluster. Unknown only if the copy has ended in the entry that made it.
     pub owner: Option<Site>,
     pub stays: Vec<Stay>,
+    /// An invitation that is accepted leaves this list, and its stay covers it.
+    pub invitations: Vec<Stay>,
     /// The seq from which each other cluster may have the messages.
     pub shared_since: BTreeMap<Site, u64>,
     /// The seq from which new members read.
@@ -67,8 +71,36 @@ impl Room {
         self.members().any(|stay| stay.person == person)
     }
 
+    /// All of the person's memberships and invitations.
+    pub(super) fn stays_of(&self, person: Person) -> impl Iterator<Item = &Stay> {
+        self.stays.iter().chain(&self.invitations).filter(move |stay| stay.person == person)
+    }
+
+    /// The person's membership, or else their open invitation.
+    pub(crate) fn reader(&self, person: Person) -> Option<&Stay> {
+        self.stays_of(person).find(|stay| stay.ended.is_none())
+    }
+
     pub(crate) fn was_left_by(&self, person: Person) -> bool {
-        self.stays.iter().any(|stay| stay.person == person && stay.ended.is_some())
+        self.stays_of(person).any(|stay| stay.ended.is_some())
+    }
+
+    /// Whether new members could read this seq.
+    pub(super) fn shares(&self, seq: u64) -> bool {
+        self.history_from.is_some_and(|from| from <= seq)
+    }
+
+    /// Lets a local invitee read from the seq `from` on.
+    pub(super) fn open_to(&mut self, person: Person, note: &Message, from: u64) {
+        self.end_invitation(person, (note.seq, note.index));
+        self.invitations.push(Stay {
+            person,
+            joined: note.seq,
+            addressed_after: from - 1,
+            visible_from: self.history_from.unwrap_or(from).min(from),
+            ended: None,
+            is_revived: false,
+        });
     }
 
     pub(crate) fn is_invited(&self, person: Person) -> bool {
@@ -101,8 +133,8 @@ impl Room {
     }
 
     pub(super) fn readable(&self, person: Person, floor: u64) -> Vec<RangeInclusive<u64>> {
-        let stays = self.stays.iter().filter(|stay| stay.person == person);
-        let stays = stays.filter(|stay| stay.ended.is_none_or(|(_, index)| index > floor));
+        let stays =
+            self.stays_of(person).filter(|stay| stay.ended.is_none_or(|(_, index)| index > floor));
         stays.map(|stay| stay.visible_from..=stay.ended.map_or(u64::MAX, |(seq, _)| seq)).collect()
     }
 
@@ -178,10 +210,26 @@ impl Room {
             }
             _ => {}
         }
+        self.restrict_invitees(note);
         let people = self.members().map(|stay| stay.person).chain(self.invited.clone()).collect();
         let is_closed = self.history_from.is_none() && self.invited_sites.is_empty();
         self.audiences.push((note.seq, is_closed.then_some(people)));
         Ok(())
+    }
+
+    /// Invitees lose the history that the room no longer shares. A server that is behind still
+    /// shows it, as if an earlier invitation had ended.
+    fn restrict_invitees(&mut self, note: &Message) {
+        let mut restricted = Vec::new();
+        for stay in self.invitations.iter_mut().filter(|stay| stay.ended.is_none()) {
+            let from = stay.addressed_after + 1;
+            let visible_from = self.history_from.unwrap_or(from).min(from);
+            if visible_from > stay.visible_from {
+                restricted.push(Stay { visible_from, ..stay.clone() });
+                stay.ended = Some((note.seq, note.index));
+            }
+        }
+        self.invitations.append(&mut restricted);
     }
 
     fn admit(&mut self, person: Person, note: &Message) {
@@ -194,18 +242,32 @@ impl Room {
         }
         self.invited.remove(&person);
         self.banned.remove(&person);
-        let visible_from = self.history_from.unwrap_or(note.seq);
+        let is_open = |stay: &Stay| stay.person == person && stay.ended.is_none();
+        let invitation = self.invitations.iter().position(is_open);
+        let (addressed_after, visible_from) = match invitation.map(|at| self.invitations.remove(at))
+        {
+            Some(invitation) => (invitation.addressed_after, invitation.visible_from),
+            None => (note.seq, self.history_from.unwrap_or(note.seq)),
+        };
         self.stays.push(Stay {
             person,
             joined: note.seq,
+            addressed_after,
             visible_from,
             ended: None,
             is_revived: false,
         });
     }
 
+    pub(super) fn end_invitation(&mut self, person: Person, seq_and_index: (u64, u64)) {
+        for stay in self.invitations.iter_mut().filter(|stay| stay.person == person) {
+            stay.ended.get_or_insert(seq_and_index);
+        }
+    }
+
     fn dismiss(&mut self, person: Person, note: &Message) {
         self.invited.remove(&person);
+        self.end_invitation(person, (note.seq, note.index));
         for stay in self.stays.iter_mut().filter(|stay| stay.person == person) {
             stay.ended.get_or_insert((note.seq, note.index));
         }

@@ -74,7 +74,7 @@ pub(super) fn facts(applied: &AppliedEntry<'_>, person: People<'_>) -> Facts {
                 let marker = Marker {
                     read: row.read.0,
                     level: level(row.notify),
-                    is_member: row.role.is_present(),
+                    is_member: row.is_reader(),
                     is_owner: row.role == RoomRole::Owner,
                 };
                 facts.markers.extend(person(row.user).map(|it| (it, row.room.0, marker)));

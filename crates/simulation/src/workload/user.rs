@@ -120,7 +120,7 @@ impl User {
                 let runs = match in_range(0..3) {
                     0 => client.mentions(20).await,
                     1 => client.pins(id).await,
-                    _ => client.thread(id, message_id(message.id)).await,
+                    _ => client.thread(id, message_id(message.id)).await.map(|it| it.runs),
                 };
                 self.check_texts("catching up", &runs.ok()?);
             }

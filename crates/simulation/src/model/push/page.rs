@@ -292,7 +292,7 @@ impl Page {
         for person in self.record.rounds.keys().filter(|it| step.after.names.contains_key(it)) {
             let is_reachable = step.after.subscribed.contains(person)
                 && !step.after.away.contains(person)
-                && conversation.has_member(*person);
+                && conversation.has_reader(*person);
             if !is_reachable
                 && !named.contains(person)
                 && !self.record.acknowledged.contains(person)

@@ -105,14 +105,17 @@ impl Step<'_> {
         let conversation = &self.conversations[&message.conversation];
         let mut addressed = Addressed::default();
         for &person in self.before.active.union(&self.after.active) {
-            if message.sender == Some(person) || !conversation.had_member(message.seq, person) {
+            if message.sender == Some(person) || !conversation.had_reader(message.seq, person) {
                 continue;
             }
             let meant = [self.before, self.after].map(|roster| is_meant(roster, person));
             if meant.contains(&true) {
                 addressed.possible.insert(person);
             }
-            if meant == [true; 2] && self.stays_active(person) {
+            // A webhook that pages all members pages no invitee.
+            let is_certain =
+                conversation.had_member(message.seq, person) || !self.is_from_hook(message);
+            if meant == [true; 2] && is_certain && self.stays_active(person) {
                 addressed.certain.insert(person);
             }
         }
