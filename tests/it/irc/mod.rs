@@ -4,6 +4,7 @@ mod hostile;
 mod presence;
 mod push;
 pub(crate) mod socket;
+mod threads;
 
 use crate::harness::{Cluster, LEADER, Person, ends, program, texts, wait_until};
 use crate::hooks::create_ops;

@@ -1,0 +1,54 @@
+//! What IRC clients see of threads, delayed messages and invitations.
+
+use super::socket::{Irc, tag};
+use super::{MODERN, address, up};
+use crate::catching_up::Device;
+use crate::harness::{Cluster, Stores};
+use rustchat_chat::messages::{Body, Metadata};
+use tokio::runtime::Runtime;
+
+fn start() -> Cluster {
+    let mut cluster = Stores::Embedded.setup().plain().of(1);
+    up(&mut cluster, 1);
+    cluster.newest_format();
+    cluster
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_thread_message_and_a_delayed_one_are_marked() {
+    let cluster = start();
+    let runtime = Runtime::new().unwrap();
+    let ann = runtime.block_on(Device::of(&cluster, "ann"));
+    let ops = runtime.block_on(ann.create("ops"));
+    let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);
+    bob.ask("JOIN #ops", " 366 ");
+    let say = |body| runtime.block_on(ann.say(ops, body));
+
+    let root = say(Body::text("Shall I drop the table?")).id(0);
+    bob.ask(&format!("@+reply={root} PRIVMSG #ops :Is it still in use?"), "in use?");
+    say(Body::text("Yes").in_thread(root));
+    assert_eq!(tag(&bob.expect("#ops :[thread] Yes"), "+reply"), root.to_string());
+    assert_eq!(runtime.block_on(ann.reply_counts(ops)), [(root, 2)]);
+
+    let metadata = Metadata { waited_ms: Some(3_600_000), ..Metadata::default() };
+    say(Body::text("restart db2").with_metadata(metadata));
+    assert!(bob.expect("Z] restart db2").contains("#ops :[written 20"));
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn an_invitee_is_paged_and_gets_the_briefing_when_they_join() {
+    let cluster = start();
+    let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);
+    let mut eve = Irc::register(address(&cluster, 1), "eve", "");
+    bob.ask("JOIN #war\nMODE #war +i\nPRIVMSG #war :an old secret", "an old secret");
+    bob.ask("INVITE eve #war\nPRIVMSG #war :the briefing", "the briefing");
+    eve.expect(" INVITE eve #war");
+    bob.send("PRIVMSG #war :[!urgent] @eve db2 is down");
+    eve.expect("URGENT from bob");
+
+    eve.send("JOIN #war");
+    let lines = eve.until("@eve db2 is down").concat();
+    assert!(lines.contains("the briefing") && !lines.contains("an old secret"), "{lines}");
+}
