@@ -127,7 +127,8 @@ export class Chat {
     // A server would end each session in which such a message is sent.
     const hasChange = bodies.some(({ kind }) => kind !== Kind.TEXT);
     if (hasChange && !model.acceptsChanges) throw new Refusal(Code.NO_EDITS_YET);
-    const { key: place, title, target: to } = conversation;
+    const { id = 0n, key: place, title, target: to } = conversation;
+    if (conversation.isInvitation) await this.join(id);
     return this.client.write(
       model.me,
       bodies.map((body) => ({ ...body, place, title, to })),
@@ -182,9 +183,9 @@ export class Chat {
 
   /** @param {Conversation} conversation */
   async markAllRead(conversation, lastSeq = conversation.lastSeq) {
-    const { id, details, isInvitation } = conversation;
+    const { id, details, mustJoin } = conversation;
     conversation.isKeptUnread = false;
-    if (!isInvitation) this.markRead(conversation, lastSeq);
+    if (!mustJoin) this.markRead(conversation, lastSeq);
     if (details?.unreadMark) await this.setAttribute({ unreadMark: { conversation: id } });
   }
 

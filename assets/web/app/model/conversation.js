@@ -87,6 +87,21 @@ export class Conversation {
     return this.room?.role === Role.INVITED;
   }
 
+  /** Invitations from old servers do not let the user read the room before joining. */
+  get mustJoin() {
+    return this.isInvitation && !this.room?.invitation;
+  }
+
+  /** Such as "ann invited you". Missing unless the user reads the room as an invitee. */
+  get invitedInWords() {
+    const invitation = this.room?.invitation;
+    return invitation && `${invitation.by || "An administrator"} invited you`;
+  }
+
+  get #hasUnreadInvitation() {
+    return this.read < (this.room?.invitation?.seq ?? 0n);
+  }
+
   get isModerator() {
     return this.room?.role === Role.MODERATOR || this.room?.role === Role.OWNER;
   }
@@ -127,7 +142,7 @@ export class Conversation {
   }
 
   get mentions() {
-    return this.isInvitation ? 1 : this.unseenMentions.length;
+    return this.mustJoin ? 1 : this.unseenMentions.length;
   }
 
   get isSilent() {
@@ -151,13 +166,16 @@ export class Conversation {
   /** Unread messages that the user wants to be told of. */
   get alerts() {
     if (this.isSilent) return 0;
-    return this.room?.notify === Notify.MENTIONS
-      ? this.mentions + this.#marked
-      : Math.max(this.unread, this.mentions);
+    const messages =
+      this.room?.notify === Notify.MENTIONS
+        ? this.mentions + this.#marked
+        : Math.max(this.unread, this.mentions);
+    return messages || Number(this.#hasUnreadInvitation);
   }
 
   /** @param {bigint} seq */
   isAlert(seq) {
+    if (seq === this.room?.invitation?.seq) return this.#hasUnreadInvitation;
     if (this.isSilent || !this.#unreadKeys.has(seq)) return false;
     return this.room?.notify !== Notify.MENTIONS || this.unseenMentions.includes(seq);
   }
@@ -167,7 +185,7 @@ export class Conversation {
    * @param {string} me
    */
   describe({ id, room, members, lastSeq, lastAtMs, title }, me) {
-    if (this.lastSeq === 0n && room) this.announced = lastSeq;
+    if (this.lastSeq === 0n && room && !room.invitation) this.announced = lastSeq;
     const other = members.find(({ user }) => userKey(user) !== me) ?? members.at(0);
     this.id = id;
     this.room = room;

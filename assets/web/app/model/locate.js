@@ -26,7 +26,7 @@ export async function locate({ model, read }, { id, conversation: hint }) {
     return { conversation, message };
   };
   const all = [...(model?.conversations.values() ?? [])]
-    .filter((one) => one.id !== undefined && !one.isInvitation)
+    .filter((one) => one.id !== undefined && !one.mustJoin)
     .sort(
       (a, b) =>
         Number(b.title.includes("@")) - Number(a.title.includes("@")) || b.lastAtMs - a.lastAtMs,
@@ -51,7 +51,7 @@ export async function locate({ model, read }, { id, conversation: hint }) {
  * @param {MessageLink} link
  */
 export async function roomToJoin({ model, client }, { conversation: id }) {
-  if (id === undefined || model?.byId(id)?.isInvitation === false) return undefined;
+  if (id === undefined || model?.byId(id)?.mustJoin === false) return undefined;
   for (let after = ""; ;) {
     const { roomList } = await client.request({ rooms: { after } });
     const found = roomList?.rooms.find((one) => one.id === id && !one.room?.archived);

@@ -203,13 +203,13 @@ export class Model {
     conversation.id = info.id;
     if (info.room && !isMember(info.room) && info.room.role !== Role.INVITED)
       return this.#remove(conversation);
-    const wasInvitation = conversation.isInvitation;
+    const { mustJoin } = conversation;
     this.conversations.set(key, conversation);
     this.#byId.set(info.id, conversation);
     conversation.details = this.#earlyDetails.get(info.id) ?? conversation.details;
     this.#earlyDetails.delete(info.id);
     if (conversation.describe(info, this.me) < conversation.read) this.onUnsentMarker(conversation);
-    if (wasInvitation !== conversation.isInvitation) conversation.timeline = undefined;
+    if (mustJoin !== conversation.mustJoin) conversation.timeline = undefined;
     conversation.timeline?.onPush([]);
   }
 

@@ -126,17 +126,17 @@ export class ConversationView {
 
   /** @param {Model} model */
   draw(model) {
-    const { room, isInvitation } = this.conversation;
+    const { room, mustJoin } = this.conversation;
     const { composer } = this.#main;
     void this.#countMembers();
     void refreshMemberRights(this.#chat, this.conversation);
     this.#header.draw(model);
     this.#drawWriters(model);
     this.#drawNotice();
-    composer.element.hidden = isInvitation || Boolean(room?.archived);
-    this.timeline.element.hidden = isInvitation;
+    composer.element.hidden = mustJoin || Boolean(room?.archived);
+    this.timeline.element.hidden = mustJoin;
     composer.draw();
-    if (isInvitation) return;
+    if (mustJoin) return;
     this.#drawThread(model);
     this.timeline.draw(model);
   }
@@ -179,19 +179,18 @@ export class ConversationView {
   }
 
   #drawNotice() {
-    const { id = 0n, title, room, isInvitation } = this.conversation;
+    const { id = 0n, title, room, isInvitation, mustJoin, invitedInWords } = this.conversation;
     const accept = () => attempt(() => this.#chat.join(id));
     const decline = () => attempt(() => this.#chat.changeRoom(id, { role: { role: Role.NONE } }));
-    const props = { title, isInvitation, isArchived: room?.archived, accept, decline };
-    render(this.#notice, props, ({ title, isInvitation, isArchived, accept, decline }) => {
-      if (!isInvitation)
-        return [isArchived && h("p", {}, "This room is archived. It can only be read.")];
-      return [
-        h("p", {}, `You are invited to ${title}.`),
-        button("Join", accept, { class: "button primary" }),
-        button("Decline", decline),
-      ];
-    });
+    const invitation = isInvitation && (invitedInWords ?? `You are invited to ${title}`);
+    const reason = room?.archived && "This room is archived. It can only be read.";
+    this.#notice.classList.toggle("alone", mustJoin);
+    const props = { text: invitation ? `${invitation}.` : reason, isInvitation, accept, decline };
+    render(this.#notice, props, ({ text, isInvitation, accept, decline }) => [
+      text && h("p", {}, foreign(text)),
+      isInvitation && button("Join", accept, { class: "button primary" }),
+      isInvitation && button("Decline", decline),
+    ]);
   }
 
   /** @param {Model} model */

@@ -51,7 +51,7 @@ function propsOf({ model, openKey, outbox, drafts, troubleSince }, conversation)
     isSilent,
     isUrgent: conversation.alerts > 0,
     unread: conversation.listedUnread,
-    mentions: isInvitation ? 0 : mentions,
+    mentions: conversation.mustJoin ? 0 : mentions,
     hasDraft: !isOpen && drafts.isWaitingIn(key),
     hasFailed: unsent.some(({ failure }) => failure),
     // The mark would otherwise flash with each message that the user sends.
@@ -63,7 +63,7 @@ function propsOf({ model, openKey, outbox, drafts, troubleSince }, conversation)
 function rowView(row) {
   const { title, unread, mentions } = row;
   const news = mentions > 0 ? `@${capped(mentions)}` : unread > 0 && capped(unread);
-  const badge = row.isInvitation ? "invited" : news;
+  const badge = news || (row.isInvitation && "invited");
   const outgoing = row.hasFailed ? "failed" : row.hasUnsent && "unsent";
   const words = [
     row.isOnline && "online",

@@ -87,7 +87,11 @@ export class Notifications {
       messageKey(message.refersTo) === shown?.key
     )
       void this.#close(conversation);
-    if (message.kind !== Kind.TEXT || message.senderKey === this.#chat.model?.me) return;
+    // The mention that prompted an invitation says more than the invitation itself.
+    const isInvitation =
+      message.seq === conversation.room?.invitation?.seq && !this.#due.has(conversation);
+    if (message.kind !== Kind.TEXT && !isInvitation) return;
+    if (message.senderKey === this.#chat.model?.me) return;
     const isAlert = conversation.isAlert(message.seq);
     if (isAlert || conversation === this.#chat.open)
       announce(`${this.#title(conversation, message)}: ${excerpt(message)}`);
@@ -147,9 +151,12 @@ export class Notifications {
    * @param {Conversation} conversation
    * @param {Message} message
    */
-  #title(conversation, { senderKey, senderName }) {
+  #title(conversation, { kind, senderKey, senderName }) {
+    const { title, isRoom, invitedInWords } = conversation;
+    if (invitedInWords && kind === Kind.NOTE) return `${invitedInWords} to ${title}`;
     const name = this.#chat.model?.nameOf(conversation, senderKey, senderName) ?? "";
-    return conversation.isRoom ? `${name} in ${conversation.title}` : name;
+    if (!isRoom) return name;
+    return `${name} in ${title}${invitedInWords ? ` (${invitedInWords})` : ""}`;
   }
 
   /** @param {Conversation} conversation */
@@ -168,7 +175,8 @@ export class Notifications {
     this.#shown.set(conversation, message);
     const title = this.#title(conversation, message);
     const link = { id: message.id, conversation: conversation.id };
-    await notify(title, link, { body: excerpt(message), tag: conversation.key, silent });
+    const body = message.kind === Kind.NOTE ? conversation.room?.topic : excerpt(message);
+    await notify(title, link, { body, tag: conversation.key, silent });
   }
 
   /** @param {Conversation} conversation */

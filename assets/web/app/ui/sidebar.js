@@ -82,7 +82,7 @@ export class Sidebar {
     const name = model.device.cluster?.name ?? "rustchat";
     render(this.#title, { name }, ({ name }) => [foreign(name)]);
     const count = [...model.conversations.values()]
-      .filter(({ isRoom, isInvitation }) => isRoom && !isInvitation)
+      .filter(({ isRoom, mustJoin }) => isRoom && !mustJoin)
       .reduce((sum, { mentions }) => sum + mentions, 0);
     render(this.#mentions, { count }, ({ count }) => [
       icon("mention"),

@@ -143,7 +143,7 @@ export class Keeper {
     const pushed = this.#pushed.splice(0);
     if (!this.#head) return;
     const chosen = [...this.#model.conversations.values()]
-      .filter((one) => !one.isInvitation && this.#isReliable(one))
+      .filter((one) => !one.mustJoin && this.#isReliable(one))
       .sort((a, b) => b.lastAtMs - a.lastAtMs)
       .slice(0, MOST_CONVERSATIONS);
     const count = this.#isReadOnly ? this.#records.size : chosen.length;

@@ -39,7 +39,10 @@ function item(icon, label, action) {
 function itemsFor(chat, conversation, navigation) {
   const { id, title, room, isRoom, isSilent, unread, mentions, details, lastSeq } = conversation;
   if (conversation.isInvitation)
-    return [item("next", "Answer the invitation", () => navigation.open(conversation.key))];
+    return [
+      item("next", "Answer the invitation", () => navigation.open(conversation.key)),
+      unread > 0 && item("check", "Mark as read", prepareMarkRead(chat, [conversation])),
+    ];
   const markUnread = async () => {
     await markLastUnread(chat, conversation);
     return "Marked as unread.";
@@ -97,7 +100,7 @@ export function showConversationMenu(chat, conversation, navigation, anchor) {
 
 /** Read markers never move back, so this asks first if anything needs the user. @param {Chat} chat */
 async function markEverythingRead(chat) {
-  const all = [...(chat.model?.conversations.values() ?? [])].filter((one) => !one.isInvitation);
+  const all = [...(chat.model?.conversations.values() ?? [])].filter((one) => !one.mustJoin);
   const markRead = prepareMarkRead(chat, all);
   // A muted conversation has no alerts, but may have messages for the user.
   const urgent = all.filter((one) => one.alerts + (one.isRoom ? one.mentions : one.unread)).length;

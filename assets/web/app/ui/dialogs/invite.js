@@ -1,7 +1,7 @@
 // Invites several people to a room, and reports the result for each.
 
 import { findUser, inviteUser, loadMembers } from "../../model/members.js";
-import { Role } from "../../protocol/codes.js";
+import { Feature, Role } from "../../protocol/codes.js";
 import { fill, h } from "../dom.js";
 import { PeoplePicker } from "../people-picker.js";
 import { foreign } from "../widgets.js";
@@ -53,8 +53,9 @@ export function invitationForm(chat, conversation, onInvited) {
     fill(status, "Inviting…");
     const done = await inviteChosen(chat, conversation, picker);
     element.ariaBusy = null;
+    const start = chat.model?.supports(Feature.THREADS) ? "their invitation" : "they join";
     if (done.length > 0 && !conversation.room?.sharedHistory)
-      done.push("New members see only what is written after they join.");
+      done.push(`New members see what is written after ${start}.`);
     fill(status, done.length > 0 && foreign(done.join(" ")));
     if (done.length > 0) onInvited();
   };

@@ -2,7 +2,7 @@
 
 import { groupStem } from "../../model/invitees.js";
 import { findUser } from "../../model/members.js";
-import { Role, explain } from "../../protocol/codes.js";
+import { Feature, Role, explain } from "../../protocol/codes.js";
 import { h } from "../dom.js";
 import { PeoplePicker } from "../people-picker.js";
 import { render } from "../render.js";
@@ -98,8 +98,9 @@ export function createRoom(chat, navigation, suggestion) {
   );
   const picker = new PeoplePicker(chat, "Invite people");
   isPrivate.addEventListener("change", () => (history.hidden = !isPrivate.checked));
-  // The invited would miss the first messages. A default does not override the user's own choice.
-  picker.onChange = () => (shares.defaultChecked = picker.chosen.length > 0);
+  // On old servers, invitees would miss the first messages. The user's own choice overrides this.
+  if (!chat.model?.supports(Feature.THREADS))
+    picker.onChange = () => (shares.defaultChecked = picker.chosen.length > 0);
   const fields = [
     field("Name", name),
     field("Topic", topic),
