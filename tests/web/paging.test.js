@@ -76,7 +76,10 @@ async function pageTeam({ cluster, alice, carol }) {
   await alice.keys(..."@onc", "Tab");
   await becomes(() => alice.input(), "@oncall ");
   await alice.say("and @nemo, hello");
-  await becomes(() => alice.texts(".remark bdi"), ["Nobody is called @nemo."]);
+  await becomes(
+    () => alice.texts(".remark bdi"),
+    ["Nobody is called @nemo, so nobody was notified."],
+  );
   await becomes(() => last(carol, ".message.mentions .mention"), "@oncall");
   await alice.keys("Escape");
   await alice.say("/urgent @oncall @dba the rack is on fire");

@@ -19,6 +19,7 @@ export { showFile } from "./ui/viewer/viewer.js";
 export { offduty, team } from "./commands/duty.js";
 export { ack, calloff, take } from "./commands/urgent.js";
 export { awaitingMe } from "./model/urgent.js";
+export { addsMention, warningOnOldServers } from "./model/untold.js";
 export { whomItRings } from "./model/urgent-draft.js";
 export { TargetChanged, shownNow, targetOfText } from "./model/urgent-target.js";
 export { drawAnswers } from "./ui/urgent/answers.js";

@@ -31,6 +31,8 @@ export class Model {
   features = 0n;
   /** The keys of the last messages that were deleted. @type {Set<string>} */
   deleted = new Set();
+  /** Warnings about mentions that no view has shown yet. @type {import("../generated.js").Unnotified[]} */
+  unnotified = [];
 
   /**
    * @param {Omit<Device, "keys" | "token">} device
@@ -148,7 +150,7 @@ export class Model {
   }
 
   /** @param {ServerFrame} frame */
-  onFrame({ conversations, details, push, marked, people, presence, features }) {
+  onFrame({ conversations, details, push, marked, people, presence, features, unnotified }) {
     if (features) this.features = features.features;
     for (const info of conversations?.conversations ?? []) this.#describe(info);
     if (details) {
@@ -156,6 +158,7 @@ export class Model {
       if (conversation) conversation.details = details;
       else this.#earlyDetails.set(details.conversation, details);
     }
+    if (unnotified) this.unnotified.push(unnotified);
     if (push) this.onRuns(push.runs);
     for (const { conversation: id, user, read } of marked?.marks ?? []) {
       const conversation = this.#byId.get(id);

@@ -52,7 +52,8 @@ export const teamNamed = ({ model }, name) =>
   model?.people.teams.find((team) => team.name === name);
 
 /** The names that mention the user: their own, and those of their teams. @param {Model} model */
-export const ownNames = ({ myName, people }) => [
+export const ownNames = ({ myName, people, device }) => [
   myName,
+  `${myName}@${device.cluster?.name}`,
   ...people.teams.filter(({ members }) => members.includes(myName)).map(({ name }) => name),
 ];

@@ -2,6 +2,7 @@
 
 import { LIMITS } from "../generated.js";
 import { Feature } from "../protocol/codes.js";
+import { foreignMentions } from "../text/mentions.js";
 import { awayUntil } from "./away.js";
 import { teamNamed } from "./teams.js";
 import { mentioned } from "./untold.js";
@@ -24,6 +25,10 @@ export function whomItRings(chat, conversation, text, answered) {
     return { advice: "Urgent messages need newer servers, so this one will not repeat." };
   if (title.includes("@"))
     return { advice: "Urgent messages stay within one cluster: send a plain one.", isInVain: true };
+  // Only the servers know whom `@Jürgen` or `@Max Li` means.
+  const mayBeFullName = foreignMentions(text).length > 0 || /(^|\s)@\p{Lu}/u.test(text);
+  if (isRoom && mayBeFullName && model?.supports(Feature.THREADS))
+    return { advice: "Rings the people you name until they answer." };
   const written = isRoom ? mentioned(chat, text).slice(0, LIMITS.mentions) : [title];
   const named = new Set(written.flatMap((name) => teamNamed(chat, name)?.members ?? name));
   const absence = (/** @type {string} */ name) => awayUntil(model?.people.named(name));

@@ -1,18 +1,13 @@
 // Finds the states of alerts from a message's metadata.
 
-import { fromUtf8, toUtf8 } from "../protocol/bytes.js";
 import { SIGN, findHeads } from "./alert-state.js";
-import { withoutColours } from "./printable.js";
+import { locateRanges } from "./ranges.js";
 
 /** @import { Metadata } from "../generated.js" */
 /** @import { Head, State } from "./alert-state.js" */
 /** @import { Line } from "./markdown.js" */
 /** @typedef {{written: string, metadata?: Metadata}} Version */
-/**
- * `after` counts the characters up to the end of the line. Unlike an offset, it stays valid when an
- * urgency marker or `/me` is replaced.
- * @typedef {{line: number, length: number, after: number, state: State}} Label
- */
+/** @typedef {import("./ranges.js").Position & {state: State}} Label */
 
 /** By their numbers in the protocol. @type {State[]} */
 const STATES = ["neutral", "bad", "warning", "good"];
@@ -21,32 +16,12 @@ const BULLET = "- ";
 /** @type {WeakMap<Version, Label[]>} */
 const located = new WeakMap();
 
-/** Converts byte ranges, and skips those that are not within one line. @param {Version} version */
-function locate({ written, metadata }) {
-  /** @type {Label[]} */
-  const labels = [];
-  let offset = 0;
-  for (const [line, text] of written.split("\n").entries()) {
-    const bytes = toUtf8(text);
-    const label = metadata?.labels.find(
-      ({ start, end }) => offset <= start && start < end && end <= offset + bytes.length,
-    );
-    /** @param {number} from */
-    const restLength = (from) =>
-      withoutColours(fromUtf8(bytes.slice(from - offset))).replace(/\r$/, "").length;
-    if (label) {
-      const after = restLength(label.end);
-      labels.push({
-        line,
-        length: restLength(label.start) - after,
-        after,
-        state: STATES[label.state] ?? "neutral",
-      });
-    }
-    offset += bytes.length + 1;
-  }
-  return labels;
-}
+/** @type {(version: Version) => Label[]} */
+const locate = ({ written, metadata }) =>
+  locateRanges(written, metadata?.labels ?? []).map(([position, { state }]) => ({
+    ...position,
+    state: STATES[state] ?? "neutral",
+  }));
 
 /**
  * The labels of a message's current text. Missing if it has no metadata.

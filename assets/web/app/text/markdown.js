@@ -29,6 +29,10 @@ export const Mark = {
   MENTION: 64,
   STRIKE: 128,
   ROOM: 256,
+  /** A mention of somebody other than the reader. */
+  ADDRESSEE: 512,
+  /** A mention that has notified nobody. */
+  UNNOTIFIED: 1024,
 };
 
 /** @type {Record<string, number | undefined>} */
@@ -168,11 +172,13 @@ function codeLine(line, block) {
 /**
  * @param {string} written
  * @param {string | string[]} reader The names whose mentions are marked.
+ * @param {import("./mention-spans.js").MarkedMention[]} [mentions] Replace the search for `reader`.
  */
-export function parse(written, reader) {
+export function parse(written, reader, mentions) {
   const text = written.replaceAll("\r\n", "\n");
   const marks = new Uint16Array(text.length);
-  for (const { start, end } of findMentions(text, reader)) set(marks, start, end, Mark.MENTION);
+  if (!mentions)
+    for (const { start, end } of findMentions(text, reader)) set(marks, start, end, Mark.MENTION);
   const code = findCode(text);
   for (const { whole, content } of code.filter(({ info }) => info === undefined)) {
     set(marks, whole.start, content.start, Mark.DELIMITER);
@@ -183,6 +189,10 @@ export function parse(written, reader) {
   /** @type {Line[]} */
   const parsed = [];
   for (const [number, { start, line }] of [...lines(text)].entries()) {
+    for (const { length, after, mark } of mentions?.filter((one) => one.line === number) ?? []) {
+      const end = start + line.length - after;
+      set(marks, Math.max(end - length, start), end, mark);
+    }
     if (blocks.length > 0 && blocks[0].whole.end < start) blocks.shift();
     const block = blocks.at(0);
     if (!block || start < block.whole.start) {

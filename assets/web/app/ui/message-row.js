@@ -8,6 +8,7 @@ import { rarePart } from "../parts.js";
 import { Kind } from "../protocol/codes.js";
 import { labelsIn } from "../text/alert-labels.js";
 import { fileLine } from "../text/file-line.js";
+import { mentionsIn } from "../text/mention-spans.js";
 import { isOutcome, noteInWords } from "../text/notes.js";
 import { withoutColours } from "../text/printable.js";
 import { Attachment } from "./attachment.js";
@@ -153,6 +154,7 @@ export class MessageRow {
     this.#text.draw({
       ...withSubject(file?.caption ?? text, login),
       reader: ownNames(model),
+      mentions: mentionsIn(this.message, ownNames(model)),
       labels: labelsIn(this.message),
       isBot,
       urgency,

@@ -2,6 +2,7 @@
 
 import { applyMutes } from "../model/bookmarks.js";
 import { watchAttention } from "./attention.js";
+import { showUnnotified } from "./composer/remarks.js";
 import { ConversationView } from "./conversation-view.js";
 import { closeDialogs } from "./dialogs/dialog.js";
 import { openRare } from "./dialogs/rare.js";
@@ -125,6 +126,7 @@ export class Shell {
     const place = this.#navigation.takePlace();
     if (place) view?.timeline.position.goTo(place);
     view?.draw(model);
+    showUnnotified(chat, model);
     this.#sidebar.draw(model);
     if (isOther && !this.#main.contains(document.activeElement)) restFocus();
   }

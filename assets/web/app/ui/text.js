@@ -19,6 +19,7 @@ import { inline } from "./text/inline.js";
  * @typedef {object} TextProps
  * @property {string} text
  * @property {string | string[]} [reader] The names whose mentions are marked.
+ * @property {import("../text/mention-spans.js").MarkedMention[]} [mentions] As the servers resolved them.
  * @property {import("../text/alert-labels.js").Label[]} [labels] The states of its alerts.
  * @property {string} [author] In a text of `bob@west`, or the topic of `#ops@west`, `#db` is west's.
  * @property {boolean} [isBot] Alerts become cards, and links are short.
@@ -48,8 +49,16 @@ function aroundFirstLink(nodes) {
 }
 
 /** Missing if the text has too many styles. @param {TextProps} props */
-function styled({ text, reader = "", author = "", isBot = false, isLine = false, labels }) {
-  const lines = parse(text, reader);
+function styled({
+  text,
+  reader = "",
+  author = "",
+  isBot = false,
+  isLine = false,
+  labels,
+  mentions,
+}) {
+  const lines = parse(text, reader, mentions);
   const parts = lines.flatMap(({ parts }) => parts).length;
   const pipes = lines.flatMap(
     ({ kind, text }) => (kind === "prose" && text.match(/\|/g)) || [],

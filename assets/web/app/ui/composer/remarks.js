@@ -1,8 +1,8 @@
-// Lines above the input that only the writer sees: answers to commands, and who was not told.
+// Lines above the input that only the writer sees: answers to commands, and who was not notified.
 
 import { invite } from "../../model/members.js";
-import { findUntold } from "../../model/untold.js";
-import { Code, Kind, explain, hasCode } from "../../protocol/codes.js";
+import { rarePart } from "../../parts.js";
+import { Feature, Kind } from "../../protocol/codes.js";
 import { fill, h } from "../dom.js";
 import { iconButton } from "../icons.js";
 import { attempt, warn } from "../notices.js";
@@ -15,6 +15,8 @@ const MOST = 3;
 
 /** They outlive the view. @type {WeakMap<Conversation, Remarks>} */
 const byConversation = new WeakMap();
+/** Those of the input that sent last, which may be a thread's. @type {WeakMap<Conversation, Remarks>} */
+const lastUsed = new WeakMap();
 
 /** @type {(chat: Chat, conversation: Conversation) => Remarks} */
 export function remarksOf(chat, conversation) {
@@ -28,15 +30,29 @@ export function remarksOf(chat, conversation) {
   return remarks;
 }
 
+/**
+ * Shows the servers' new warnings about mentions that have notified nobody.
+ * @param {Chat} chat
+ * @param {import("../../model/model.js").Model} model
+ */
+export function showUnnotified(chat, model) {
+  for (const { conversation: id, text, invitees } of model.unnotified.splice(0)) {
+    const conversation = model.byId(id);
+    const last = conversation && lastUsed.get(conversation);
+    const remarks = last?.element.isConnected
+      ? last
+      : conversation && remarksOf(chat, conversation);
+    if (remarks) remarks.add("untold", text, invitees);
+    else warn(text);
+  }
+}
+
 export class Remarks {
   element = h("div", { class: "remarks", role: "status" });
   #chat;
   #conversation;
-  /**
-   * The message that each remark about mentions is for, and the last seq when it was checked.
-   * @type {WeakMap<Element, {message: string, checkedAt: bigint}>}
-   */
-  #checks = new WeakMap();
+  /** The people whom each remark offers to invite. @type {WeakMap<Element, string[]>} */
+  #invitees = new WeakMap();
 
   /**
    * @param {Chat} chat
@@ -74,11 +90,12 @@ export class Remarks {
     const { element } = this;
     const row = h("div", { class: `remark ${kind}` });
     this.#fill(row, text, invitees);
+    if (invitees.length > 0) this.#invitees.set(row, invitees);
     element.append(row);
     if (element.children.length > MOST) element.firstElementChild?.remove();
     element.scrollTop = element.scrollHeight;
-    if (kind !== "answer" && !element.isConnected) warn(`${this.#conversation.title}: ${text}`);
-    return row;
+    const isHidden = !element.isConnected || element.closest("[inert], [hidden]");
+    if (kind !== "answer" && isHidden) warn(`${this.#conversation.title}: ${text}`);
   }
 
   /**
@@ -91,8 +108,7 @@ export class Remarks {
     const accept = async () => {
       const done = await invite(this.#chat, this.#conversation, invitees);
       row.remove();
-      const isShared = this.#conversation.room?.sharedHistory;
-      this.add("answer", isShared ? done : `${done} New members do not see earlier messages.`);
+      this.add("answer", done);
     };
     const words = foreign(text);
     const others = [...this.element.children].filter((other) => other !== row);
@@ -105,42 +121,29 @@ export class Remarks {
     );
   }
 
-  /** Checks the remarks about mentions again after a system message, which may report a join. */
+  /** Removes the offers to invite people who have meanwhile been invited, or have joined. */
   refresh() {
-    const { timeline, lastSeq } = this.#conversation;
-    // After a failover to a lagging server, the timeline may be ahead of `lastSeq`.
-    const lastNote =
-      timeline?.messages.findLast(({ kind, seq }) => kind === Kind.NOTE && seq <= lastSeq)?.seq ??
-      0n;
-    for (const row of this.element.querySelectorAll("div")) {
-      const check = this.#checks.get(row);
-      if (check && lastNote > check.checkedAt) void this.checkMentions(check.message, row);
-    }
+    const members = [...this.#conversation.memberNames.values()];
+    for (const row of this.element.querySelectorAll("div"))
+      if (this.#invitees.get(row)?.every((name) => members.includes(name))) row.remove();
+  }
+
+  /** Call this for each message that is sent from this input. @param {string} text */
+  async checkMentions(text) {
+    lastUsed.set(this.#conversation, this);
+    if (this.#chat.model?.supports(Feature.THREADS)) return;
+    const { warningOnOldServers } = await rarePart.load();
+    const warning = await warningOnOldServers(this.#chat, this.#conversation, text);
+    if (warning) this.add("untold", warning);
   }
 
   /**
-   * Without a connection, it waits as the message does.
-   * @param {string} message
-   * @param {HTMLElement} [shown] The remark from an earlier check, which is updated or removed.
+   * @param {string} before
+   * @param {string} after
    */
-  async checkMentions(message, shown) {
-    const chat = this.#chat;
-    // A remark has only one check at a time.
-    if (shown) this.#checks.delete(shown);
-    while (chat.model?.find(this.#conversation.key) === this.#conversation) {
-      try {
-        const checkedAt = this.#conversation.lastSeq;
-        const { text, invitees } = await findUntold(chat, this.#conversation, message);
-        if (!text) return shown?.remove();
-        if (shown?.parentNode) this.#fill(shown, text, invitees);
-        this.#checks.set(shown ?? this.add("untold", text, invitees), { message, checkedAt });
-        return this.refresh();
-      } catch (error) {
-        if (hasCode(error, Code.DISCONNECTED)) await chat.client.nextSession();
-        else if (shown) return;
-        else
-          return void this.add("untold", `Your mentions could not be checked. ${explain(error)}`);
-      }
-    }
+  async checkEdit(before, after) {
+    const { addsMention } = await rarePart.load();
+    if (addsMention(this.#chat, before, after))
+      this.add("untold", "An edit notifies nobody. Mention them in a new message.");
   }
 }

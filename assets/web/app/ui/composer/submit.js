@@ -3,7 +3,6 @@
 import { commandIn, parse } from "../../commands/parse.js";
 import { prepare } from "../../files/transfer.js";
 import { Draft } from "../../model/draft.js";
-import { addsMention } from "../../model/untold.js";
 import { emojiPart, rarePart } from "../../parts.js";
 import { Feature, explain } from "../../protocol/codes.js";
 import { emojiReplacements, replaced } from "../../text/emoji.js";
@@ -204,8 +203,8 @@ export class Submitter {
       void this.#remarksIn(to).checkMentions(text);
       if (isUrgent && chat.model?.features && !chat.model.supports(Feature.PUSH))
         this.#remarksIn(to).add("untold", "This will not repeat: that needs newer servers.");
-    } else if (addsMention(chat, before ?? "", text)) {
-      this.#remarks.add("untold", "An edit tells nobody. Mention them in a new message.");
+    } else {
+      void this.#remarks.checkEdit(before ?? "", text);
     }
   }
 

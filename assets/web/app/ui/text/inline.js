@@ -16,6 +16,7 @@ import { h } from "../dom.js";
  */
 
 const STYLES = Object.entries(Mark).map(([name, mark]) => ({ name: name.toLowerCase(), mark }));
+const LITERAL = Mark.CODE | Mark.LINK | Mark.ROOM | Mark.MENTION | Mark.ADDRESSEE | Mark.UNNOTIFIED;
 const NEW_TAB = { target: "_blank", rel: "noopener noreferrer" };
 /** Behind a label, a path could hide a command from somebody who copies the line. */
 const WITHOUT_PATH = /^\w+:\/\/[\w.:-]+\/#/;
@@ -57,7 +58,7 @@ function shortLink(address, names) {
 
 /** @type {(part: Part, isProse: boolean, style: Style) => (Node | string)[]} */
 function partNodes({ text, marks, link }, isProse, { isMixed, hasShortLinks, cluster }) {
-  const isLiteral = !isProse || marks & (Mark.CODE | Mark.LINK | Mark.MENTION | Mark.ROOM);
+  const isLiteral = !isProse || marks & LITERAL;
   const shown = isLiteral ? printable(text) : printableProse(text);
   const isolated = () => (isLiteral ? [h("bdi", {}, shown)] : isolateNames(shown));
   const nodes = isMixed && isProse ? isolated() : [shown];
@@ -74,7 +75,7 @@ function partNodes({ text, marks, link }, isProse, { isMixed, hasShortLinks, clu
     return [
       h(
         marks & Mark.STRIKE && !(marks & Mark.DELIMITER) ? "s" : "span",
-        { class: names },
+        { class: names, title: Boolean(marks & Mark.UNNOTIFIED) && "Not notified" },
         ...nodes,
       ),
     ];
