@@ -100,7 +100,7 @@ test("writing", async (t) => {
     await becomes(() => carol.texts(".attached .lines > bdi"), ["db1.log"]);
   });
 
-  await t.test("those who join a group later read its first message", async () => {
+  await t.test("a group is made from a pasted list of names", async () => {
     await alice.keys("Control-k", ..."oka", "Tab", "Enter");
     await type("f\n");
     await paste(alice, "Ann Levy\ncarol, zed@east");
@@ -109,11 +109,11 @@ test("writing", async (t) => {
     await inspect(alice, "group");
     await alice.press("close", ".person-chip.refusal");
     await alice.keys("Enter");
-    await becomes(() => alice.text("main h1"), /^#al7-alice-carol-dan-\w{5}private/);
+    await becomes(() => alice.text("main h1"), "Ann Lévy (al7), carol, Dan Okafor");
     await alice.say("the first");
     await becomes(() => alice.messages(), ["the first"]);
-    await carol.goTo(await alice.text("main h1 bdi"));
-    await carol.press("Join");
+    await carol.press("back");
+    await carol.press("al7, alice, dan");
     await becomes(() => carol.messages(), ["the first"]);
   });
 
@@ -123,7 +123,10 @@ test("writing", async (t) => {
     await alice.press("people");
     await alice.fill("guest", "Ann Lee, bob, carol, zed");
     await alice.press("Invite");
-    await becomes(() => alice.text(".invitation-form > p"), "Invited: ann. Already here: carol.");
+    await becomes(
+      () => alice.text(".invitation-form > p"),
+      /^Invited: ann. Already here: carol. .* after their invitation/,
+    );
     assert.deepEqual(await alice.texts(".person-chip bdi"), ["bob", "zed"]);
     assert.match(await alice.text(".people-picker .problem"), /bob: Banned.*“zed” was not found/);
     await inspect(alice, "invitations");
@@ -131,8 +134,9 @@ test("writing", async (t) => {
 
   await t.test("the blanks in a new room's name become hyphens", async () => {
     await alice.press("close", "dialog .bar");
-    await alice.keys("Control-k", "Tab", "Enter");
-    await type("okaf\n");
+    await alice.keys("Control-k");
+    await alice.fill("find", "war");
+    await alice.keys("Enter");
     await alice.fill("name", "War Room");
     await alice.keys("Enter");
     await becomes(() => alice.text("main h1 bdi"), "#war-room");

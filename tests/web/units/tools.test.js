@@ -104,7 +104,7 @@ test("a role is offered the changes that the servers allow it", () => {
     ["OWNER", "OWNER", "me", "", { isSelf: true }],
     ["OWNER", "OWNER", "me", "moderator member", { isSelf: true, hasSuccessor: true }],
   ]) {
-    const conversation = { title: "#ops", room: { role: Role[own], moderated: true } };
+    const conversation = { name: "#ops", room: { role: Role[own], moderated: true } };
     const changes = memberChanges(conversation, { name, role: Role[role] }, facts ?? {});
     assert.equal(changes.join(" "), expected, `${own} ${role} ${name}`);
   }

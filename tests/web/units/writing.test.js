@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
 import { offersFor } from "../../../assets/web/app/commands/offers.js";
-import { groupStem, inviteesIn } from "../../../assets/web/app/model/invitees.js";
+import { inviteesIn } from "../../../assets/web/app/model/invitees.js";
 import { emojiNamed, findEmoji } from "../../../assets/web/app/text/emoji-list.js";
 import { emojiReplacements, replaced, trackNames } from "../../../assets/web/app/text/emoji.js";
 import { hasOpenFence, normalizeFences } from "../../../assets/web/app/text/fences.js";
@@ -132,8 +132,6 @@ test("a list of people is read without guessing", () => {
       inviteesIn(pasted, PEOPLE).map(({ name }) => name),
       expected,
     );
-  assert.equal(groupStem(["cho", "bob@east", "ann.lee"]), "ann-bob-cho-");
-  assert.equal(groupStem(["a".repeat(32), "bob"]).length, 27);
 });
 
 test("fences that are typed as in Slack move to their own lines", () => {

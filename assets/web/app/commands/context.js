@@ -48,7 +48,7 @@ export function roomTitle(typed) {
  */
 export function findConversation({ model, here }, name) {
   if (!name) return here;
-  const found = [...model.conversations.values()].filter(({ title }) => isExact(rank(name, title)));
+  const found = [...model.conversations.values()].filter((one) => isExact(rank(name, one.name)));
   if (found.length > 1)
     throw new Error(`a room and a user have this name: write #${name} or @${name}`);
   return found.at(0);

@@ -15,7 +15,7 @@ export async function msg(context, first, rest) {
   const { chat, model, screen } = context;
   const { name: typed, text } = splitRecipient(model.people.active, first, rest);
   if (typed.includes(","))
-    throw new Error("/msg takes one name. For a group: /create #NAME private, then /invite");
+    throw new Error("/msg takes one name. For a group, choose “New group…” in the list's menu");
   const to = typed.startsWith("#")
     ? await joined(context, typed)
     : await findUser(chat, typed).then(({ user, name }) => model.direct(user, name));
@@ -61,15 +61,15 @@ export const favourite = (on) => (context, name) => {
 
 /** @type {Guard} */
 export async function askClosing(context, name) {
-  const { isRoom, title } = conversationNamed(context, name);
-  if (isRoom) return askLeaving(context, title);
+  const conversation = conversationNamed(context, name);
+  if (conversation.isRoom) return askLeaving(context, conversation.name);
 }
 
 /** @type {Run} */
 export async function close(context, name) {
   const { chat, here, screen } = context;
   const conversation = conversationNamed(context, name);
-  if (conversation.isRoom) return leave(context, conversation.title, "");
+  if (conversation.isRoom) return leave(context, conversation.name, "");
   await chat.close(conversation);
   if (conversation === here) return screen.close();
   return `${conversation.title} is off the list until there is a new message.`;

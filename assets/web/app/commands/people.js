@@ -14,7 +14,9 @@ export async function whois({ chat, model, here }, typed) {
   const key = userKey(user);
   const hasUser = (/** @type {Member[]} */ members) =>
     members.some((one) => userKey(one.user) === key && isPresent(one));
-  const rooms = [...model.conversations.values()].filter((one) => one.isRoom && !one.isInvitation);
+  const rooms = [...model.conversations.values()].filter(
+    (one) => !one.isPersonal && !one.isInvitation,
+  );
   const lists = await Promise.all(rooms.map((room) => loadMembers(chat, room, hasUser)));
   const shared = rooms.filter((_, at) => hasUser(lists[at])).map(({ title }) => title);
   const person = model.people.byKey.get(key);

@@ -24,6 +24,12 @@ export const directKey = (other) => DIRECT + userKey(other);
 export const isMember = (room) =>
   room !== undefined && room.role >= Role.MEMBER && room.role <= Role.OWNER;
 
+/**
+ * A group's title has at least two names, so that it differs from that of a direct conversation.
+ * @param {string[]} others
+ */
+export const groupTitle = (others) => (others.length > 1 ? others : [...others, "you"]).join(", ");
+
 export class Conversation {
   /** @type {RoomInfo | undefined} */
   room;
@@ -33,6 +39,9 @@ export class Conversation {
   timeline;
   /** @type {Map<string, string>} */
   memberNames = new Map();
+  /** Those of a group, by name. @type {Info["members"]} */
+  groupMembers = [];
+  #roomName = "";
   lastSeq = 0n;
   lastAtMs = 0;
   read = 0n;
@@ -61,6 +70,7 @@ export class Conversation {
   /** @param {Listed} listed */
   constructor({ key, title, id, other, closedAt, read }) {
     this.key = key;
+    /** What it is shown as: `#room`, a login, or the logins of the others in a group. */
     this.title = title;
     this.id = id;
     this.other = other;
@@ -81,6 +91,21 @@ export class Conversation {
 
   get isRoom() {
     return this.other === undefined;
+  }
+
+  /** A private room that is shown by its people's names. */
+  get isGroup() {
+    return this.isRoom && !this.title.startsWith("#");
+  }
+
+  /** A direct conversation or a group, in which every message is for the user. */
+  get isPersonal() {
+    return !this.isRoom || this.isGroup;
+  }
+
+  /** The `#room` or login by which the servers know it. Only a group's differs from its title. */
+  get name() {
+    return this.#roomName || this.title;
   }
 
   get isInvitation() {
@@ -104,6 +129,14 @@ export class Conversation {
 
   get isModerator() {
     return this.room?.role === Role.MODERATOR || this.room?.role === Role.OWNER;
+  }
+
+  /** The title of a notification of this sender's message. @param {string} sender */
+  describeSender(sender) {
+    const { title, isRoom, isGroup, invitedInWords } = this;
+    if (!isRoom) return sender;
+    const place = isGroup ? `the group with ${title}` : title;
+    return `${sender} in ${place}${invitedInWords ? ` (${invitedInWords})` : ""}`;
   }
 
   /** The first seq that the user can read, as far as is known. */
@@ -185,11 +218,18 @@ export class Conversation {
    * @param {string} me
    */
   describe({ id, room, members, lastSeq, lastAtMs, title }, me) {
-    if (this.lastSeq === 0n && room && !room.invitation) this.announced = lastSeq;
+    if (this.lastSeq === 0n && room && !room.invitation && !room.isGroup) this.announced = lastSeq;
     const other = members.find(({ user }) => userKey(user) !== me) ?? members.at(0);
     this.id = id;
     this.room = room;
-    this.title = room ? `#${title}` : (other?.name ?? "");
+    this.#roomName = room ? `#${title}` : "";
+    this.groupMembers = room?.isGroup ? members.toSorted((a, b) => (a.name < b.name ? -1 : 1)) : [];
+    const others = this.groupMembers.filter(({ user }) => userKey(user) !== me);
+    // The servers list no members for the group of another cluster, so that keeps its room name.
+    this.title =
+      this.groupMembers.length > 0
+        ? groupTitle(others.map(({ name }) => name))
+        : this.#roomName || (other?.name ?? "");
     this.memberNames = new Map(members.map(({ user, name }) => [userKey(user), name]));
     this.lastSeq = lastSeq;
     this.lastAtMs = Number(lastAtMs);

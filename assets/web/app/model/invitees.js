@@ -1,4 +1,4 @@
-// Reads lists of people, and names the private room that serves as their group.
+// Reads lists of people.
 
 import { fold } from "../text/names.js";
 import { namesIn } from "./members.js";
@@ -6,8 +6,6 @@ import { namesIn } from "./members.js";
 /** @typedef {{name: string, problem?: string}} Invitee */
 
 export const LIST_SEPARATOR = /[,;\t\r\n]/;
-/** With its random end, a group's name stays within the 32 characters of a room's. */
-const STEM_LENGTH = 26;
 const ADDRESS = / <[^<>]*>/g;
 /** Mail programs write `Lee, Ann <ann@example.org>`, and semicolons between the people. */
 const SURNAME_FIRST = /^ *\p{Lu}[^,<]*,[^,<]*<[^,]*$/u;
@@ -56,10 +54,4 @@ export function inviteesIn(text, people) {
       return { name, problem: "Nobody has this full name. Search for a part of it." };
     return words.map((word) => ({ name: login(word) || word }));
   });
-}
-
-/** The beginning of a group's name, whoever of them creates it. @param {string[]} names */
-export function groupStem(names) {
-  const parts = [...new Set(names)].flatMap((name) => /^[a-z\d]+/.exec(name)?.[0] ?? []);
-  return parts.sort().join("-").slice(0, STEM_LENGTH).replace(/-?$/, "-");
 }

@@ -29,7 +29,7 @@ export async function locate({ model, read }, { id, conversation: hint }) {
     .filter((one) => one.id !== undefined && !one.mustJoin)
     .sort(
       (a, b) =>
-        Number(b.title.includes("@")) - Number(a.title.includes("@")) || b.lastAtMs - a.lastAtMs,
+        Number(b.name.includes("@")) - Number(a.name.includes("@")) || b.lastAtMs - a.lastAtMs,
     );
   const others = all.filter((one) => one.id !== hint).slice(0, MOST_CONVERSATIONS);
   let failure;

@@ -11,8 +11,8 @@ import { isPresent } from "./members.js";
  */
 
 /** Only the cluster that owns a room changes it. @param {Conversation} conversation */
-export function actingRole({ title, room, isInvitation }) {
-  return !room || isInvitation || title.includes("@") ? Role.NONE : room.role;
+export function actingRole({ name, room, isInvitation }) {
+  return !room || isInvitation || name.includes("@") ? Role.NONE : room.role;
 }
 
 /** @param {Conversation} conversation */

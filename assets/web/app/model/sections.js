@@ -11,7 +11,7 @@ const byName = (a, b) => (a.title < b.title ? -1 : 1);
 const latestFirst = (a, b) => b.lastAtMs - a.lastAtMs;
 
 /** @param {Conversation} conversation */
-const isPersonal = ({ isRoom, mentions }) => !isRoom || mentions > 0;
+const isForUser = ({ isPersonal, mentions }) => isPersonal || mentions > 0;
 
 /** @param {Conversation[]} conversations */
 export const alertsIn = (conversations) => conversations.reduce((sum, one) => sum + one.alerts, 0);
@@ -34,13 +34,13 @@ export function inSections(all, { needs: before = [], open, keepsRead = false })
   const entering = listed
     .filter((one) => one.alerts > 0 && one !== open && !before.includes(one))
     .sort(latestFirst);
-  const needs = [...new Set([...entering.filter(isPersonal), ...staying, ...entering])];
+  const needs = [...new Set([...entering.filter(isForUser), ...staying, ...entering])];
   const rest = listed.filter((one) => !needs.includes(one)).sort(byName);
   const plain = rest.filter(({ details }) => !details?.favourite);
   return {
     needs,
     favourites: rest.filter(({ details }) => details?.favourite),
-    rooms: plain.filter(({ isRoom }) => isRoom),
-    people: plain.filter(({ isRoom }) => !isRoom).sort(latestFirst),
+    rooms: plain.filter(({ isPersonal }) => !isPersonal),
+    people: plain.filter(({ isPersonal }) => isPersonal).sort(latestFirst),
   };
 }

@@ -23,7 +23,7 @@ export function whomItRings(chat, conversation, text, answered) {
   const { title, isRoom, room, memberNames, isModerator, details } = conversation;
   if (chat.status.server && !model?.supports(Feature.PUSH))
     return { advice: "Urgent messages need newer servers, so this one will not repeat." };
-  if (title.includes("@"))
+  if (conversation.name.includes("@"))
     return { advice: "Urgent messages stay within one cluster: send a plain one.", isInVain: true };
   // Only the servers know whom `@Jürgen` or `@Max Li` means.
   const mayBeFullName = foreignMentions(text).length > 0 || /(^|\s)@\p{Lu}/u.test(text);

@@ -60,8 +60,7 @@ export const mayCallOff = (model, { isOpen, sender, conversation }) =>
   isOpen && (sender === model.myName || conversation.isModerator);
 
 /** @param {Call} call */
-export const senderAndPlace = ({ sender, conversation }) =>
-  conversation.isRoom ? `${sender} in ${conversation.title}` : sender;
+export const senderAndPlace = ({ sender, conversation }) => conversation.describeSender(sender);
 
 /** Such as `bob (push rejected)`. @param {import("../generated.js").UnreachedInfo} info */
 export const unreachedInWords = ({ name, cause, reason, untilMs }) =>

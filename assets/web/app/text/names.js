@@ -100,6 +100,9 @@ export function rank(search, name, fullName = "") {
   return Math.max(...ranks);
 }
 
+/** The highest rank of a group, which is below a match of the beginning of a person's name. */
+export const GROUP_RANK = Match.WORD_PREFIX * STEP;
+
 /** @param {number} rank */
 export const isExact = (rank) => rank >= Match.ROOM_WITHOUT_SIGN * STEP;
 

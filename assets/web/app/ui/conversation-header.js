@@ -7,7 +7,7 @@ import { h, spoken } from "./dom.js";
 import { icon, iconButton } from "./icons.js";
 import { tally } from "./list-row.js";
 import { menuButton } from "./menu.js";
-import { namesOf, presenceOf } from "./person.js";
+import { fullTitle, namesOf, presenceOf } from "./person.js";
 import { render } from "./render.js";
 import { TextView, excerpt, excerptElement } from "./text.js";
 import { avatar, foreign } from "./widgets.js";
@@ -34,8 +34,8 @@ export class ConversationHeader {
 
   /** @param {Model} model */
   draw(model) {
-    const { room, title } = this.#context.conversation;
-    this.#topic.draw({ text: room?.topic ?? "", author: title, isLine: true });
+    const { room, name } = this.#context.conversation;
+    this.#topic.draw({ text: room?.topic ?? "", author: name, isLine: true });
     render(this.element, this.props(model), barView);
     const count = alertsIn([...model.conversations.values()]) - this.#context.conversation.alerts;
     render(this.#elsewhere, { count }, ({ count }) => [tally(count)]);
@@ -50,14 +50,14 @@ export class ConversationHeader {
     const { fullName } = namesOf(model, conversation, { senderKey: user });
     const about = [fullName && title, chat.status.server && presenceOf(model, user)];
     return {
-      title: fullName || title,
+      title: fullName || fullTitle(model, conversation),
       person: other && {
         login: title,
         isOnline: model.people.online.has(user),
         about: about.filter(Boolean).join(" · "),
       },
       topic: Boolean(room?.topic) && this.#topic.element,
-      isPrivate: room?.private,
+      isPrivate: room?.private && !conversation.isGroup,
       members: room?.members.toLocaleString(),
       pins: details?.pins.length ?? 0,
       elsewhere: this.#elsewhere,

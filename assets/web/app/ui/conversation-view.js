@@ -163,14 +163,14 @@ export class ConversationView {
 
   /** In a large room, only a note tells that somebody has come or gone. */
   async #countMembers() {
-    const { id, title, room, timeline } = this.conversation;
+    const { id, name, room, timeline } = this.conversation;
     const note = timeline?.messages.findLast(({ kind }) => kind === Kind.NOTE);
     if (!room || !note || note.seq <= this.#countedAt || this.#isCounting) return;
     this.#countedAt = note.seq;
     this.#isCounting = true;
     // If this fails, the next session brings the number.
     const answer = await this.#chat.client
-      .request({ rooms: { search: title.slice(1) } })
+      .request({ rooms: { search: name.slice(1) } })
       .catch(() => undefined);
     room.members =
       answer?.roomList?.rooms.find((one) => one.id === id)?.room?.members ?? room.members;

@@ -33,7 +33,7 @@ export function followLink(chat, navigation, url) {
   const [bare, cluster] = written.split("@");
   const name = cluster === chat.model?.device.cluster?.name ? bare : written;
   const own = [...(chat.model?.conversations.values() ?? [])].find(
-    ({ title }) => title === `#${name}`,
+    (one) => one.name === `#${name}`,
   );
   if (own) navigation.open(own.key);
   else openRare((rare) => rare.offerRoom(chat, navigation, name));

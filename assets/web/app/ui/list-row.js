@@ -6,7 +6,7 @@ import { onContextMenu } from "./context-menu.js";
 import { h, spoken } from "./dom.js";
 import { icon } from "./icons.js";
 import { menuButton } from "./menu.js";
-import { personName } from "./person.js";
+import { fullTitle, personName } from "./person.js";
 import { render } from "./render.js";
 import { avatar, counted } from "./widgets.js";
 
@@ -41,6 +41,8 @@ function propsOf({ model, openKey, outbox, drafts, troubleSince }, conversation)
   const unsent = outbox.filter(({ place }) => place === key);
   return {
     title,
+    shownTitle: model ? fullTitle(model, conversation) : title,
+    isGroup: conversation.isGroup,
     fullName: model?.people.byKey.get(userKey(other))?.fullName,
     hidesLogin: model && isUnmistakable(model.people, userKey(other)),
     isRoom,
@@ -74,10 +76,11 @@ function rowView(row) {
     unread > 0 && `${unread} unread`,
     mentions > 0 && counted(mentions, "mention"),
   ];
+  const roomIcon = row.isGroup ? "people" : row.isPrivate ? "lock" : "room";
   const silent = { "aria-hidden": "true" };
   return [
-    row.isRoom ? icon(row.isPrivate ? "lock" : "room") : avatar(title, row.isOnline),
-    listedName(title, row.fullName, row.hidesLogin),
+    row.isRoom ? icon(roomIcon) : avatar(title, row.isOnline),
+    listedName(row.shownTitle, row.fullName, row.hidesLogin),
     outgoing && h("small", { ...silent, class: row.hasFailed && "problem" }, outgoing),
     row.hasDraft && icon("edit"),
     row.isSilent && icon("muted"),

@@ -152,11 +152,11 @@ export class Notifications {
    * @param {Message} message
    */
   #title(conversation, { kind, senderKey, senderName }) {
-    const { title, isRoom, invitedInWords } = conversation;
-    if (invitedInWords && kind === Kind.NOTE) return `${invitedInWords} to ${title}`;
+    const { title, isGroup, invitedInWords } = conversation;
+    if (invitedInWords && kind === Kind.NOTE)
+      return `${invitedInWords} to ${isGroup ? "a group with " : ""}${title}`;
     const name = this.#chat.model?.nameOf(conversation, senderKey, senderName) ?? "";
-    if (!isRoom) return name;
-    return `${name} in ${title}${invitedInWords ? ` (${invitedInWords})` : ""}`;
+    return conversation.describeSender(name);
   }
 
   /** @param {Conversation} conversation */

@@ -2,7 +2,9 @@
 // unless the full name is unmistakable.
 
 import { absenceOf } from "../model/away.js";
+import { groupTitle } from "../model/conversation.js";
 import { isUnmistakable } from "../model/unmistakable.js";
+import { userKey } from "../protocol/bytes.js";
 import { h } from "./dom.js";
 import { foreign } from "./widgets.js";
 
@@ -20,6 +22,23 @@ export function namesOf(model, conversation, { senderKey, senderName }) {
   const login = model.nameOf(conversation, senderKey, senderName);
   const hidesLogin = isUnmistakable(model.people, senderKey);
   return { login, fullName: fullName === login ? "" : fullName, hidesLogin, isBot: bot };
+}
+
+/**
+ * A conversation's title, in which the people of a group have their full names.
+ * @param {Model} model
+ * @param {Conversation} conversation
+ */
+export function fullTitle(model, conversation) {
+  if (conversation.groupMembers.length === 0) return conversation.title;
+  const keys = conversation.groupMembers.map(({ user }) => userKey(user));
+  const names = keys
+    .filter((key) => key !== model.me)
+    .map((senderKey) => {
+      const { login, fullName, hidesLogin } = namesOf(model, conversation, { senderKey });
+      return fullName && !hidesLogin ? `${fullName} (${login})` : fullName || login;
+    });
+  return groupTitle(names);
 }
 
 /** @param {{login: string, fullName: string, hidesLogin?: boolean}} names */

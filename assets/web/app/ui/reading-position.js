@@ -323,9 +323,9 @@ export class ReadingPosition {
    */
   #firstUnattended(to) {
     this.#followInput();
-    const { isRoom, unseenMentions, read } = this.#conversation;
+    const { isPersonal, unseenMentions, read } = this.#conversation;
     const from = (read > this.#attendedTo ? read : this.#attendedTo) + 1n;
-    const first = isRoom
+    const first = !isPersonal
       ? unseenMentions.find((seq) => seq >= from && !this.#isOwn(seq))
       : firstUnread(this.#timeline.messages, from, this.#chat.model?.me ?? "")?.seq;
     return first && first <= to ? first : undefined;

@@ -94,7 +94,8 @@ export class Shell {
       .filter(({ isClosed }) => !isClosed)
       .sort((a, b) => b.lastAtMs - a.lastAtMs);
     const first = all.find(
-      ({ isRoom, mayAlert, isSilent }) => !(mayAlert || isSilent) || (isRoom && all.length === 1),
+      ({ isPersonal, mayAlert, isSilent }) =>
+        !(mayAlert || isSilent) || (!isPersonal && all.length === 1),
     );
     if (first) this.#navigation.beginAt(first.key);
   }

@@ -73,10 +73,11 @@ export class TimelineView {
     /** @param {string} which */
     const waiting = (which) =>
       chat.status.server ? problem || "Loading…" : `${which} appear as soon as a server answers.`;
-    const isCut = conversation.firstSeq > 1n;
+    // The first members of a group miss only the system message about its creation.
+    const isCut = conversation.firstSeq > (conversation.isGroup ? 2n : 1n);
     const beginning = isCut
       ? "Any earlier messages are from before you joined, or were removed."
-      : `This is the beginning of ${conversation.isRoom ? "" : "your conversation with "}${conversation.title}.`;
+      : `This is the beginning of ${conversation.isPersonal ? "your conversation with " : ""}${conversation.title}.`;
     const top =
       !isLoaded || hasOlder ? waiting(isLoaded ? "Earlier messages" : "Messages") : beginning;
     const isBehind = isLoaded && chat.copy?.isShown && this.#timeline.to < conversation.lastSeq;

@@ -80,7 +80,7 @@ export function matchesOf(model, records, { words = [], author, place, afterMs =
   const found = [];
   for (const { description, kept } of records) {
     const conversation = model.byId(description.info.id);
-    if (!conversation || (place && fold(place) !== fold(conversation.title))) continue;
+    if (!conversation || (place && fold(place) !== fold(conversation.name))) continue;
     const messages = messagesOf(kept.runs);
     const byKey = new Map(messages.map((message) => [message.key, message]));
     for (const edit of messages) {

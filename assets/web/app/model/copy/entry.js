@@ -32,6 +32,12 @@ const signature = (value) =>
  */
 function describe(model, conversation, { runs }, before) {
   const { id = 0n, room, title, other, lastSeq, read, readByOther, details } = conversation;
+  // Nothing shows the read markers of a group's members, and they would cause needless writes.
+  const groupMembers = conversation.groupMembers.map((one) => ({
+    ...one,
+    read: 0n,
+    delivered: 0n,
+  }));
   const me = model.device.account?.user;
   const unread = BigInt(conversation.unread) - (details?.unreadMark?.count ?? 0n);
   const pair = [
@@ -41,11 +47,11 @@ function describe(model, conversation, { runs }, before) {
   const info = {
     id,
     kind: room ? ROOM_KIND : DIRECT_KIND,
-    title: room ? title.slice(1) : "",
+    title: room ? conversation.name.slice(1) : "",
     lastSeq,
     lastAtMs: BigInt(conversation.lastAtMs),
     room: room && { ...room, read, unread, pushedFrom: 0n },
-    members: room ? [] : pair.map((one) => ({ ...one, delivered: one.read, role: 0 })),
+    members: room ? groupMembers : pair.map((one) => ({ ...one, delivered: one.read, role: 0 })),
   };
   // The directory has only the users of this cluster.
   const numbers = new Set([me, other, ...runs.map(({ sender }) => sender)].map((id) => id?.number));

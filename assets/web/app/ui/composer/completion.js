@@ -97,7 +97,7 @@ export class Completion {
   #rooms() {
     const all = [...(this.#chat.model?.conversations.values() ?? [])];
     return all
-      .filter(({ isRoom }) => isRoom)
+      .filter(({ isPersonal }) => !isPersonal)
       .map(({ title, lastAtMs }) => ({ name: title, recency: lastAtMs }));
   }
 

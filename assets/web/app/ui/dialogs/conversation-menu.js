@@ -10,7 +10,8 @@ import { toast } from "../toast.js";
 import { counted } from "../widgets.js";
 import { confirm } from "./dialog.js";
 import { showExport } from "./export.js";
-import { createGroup, createRoom } from "./new-room.js";
+import { createGroup } from "./new-group.js";
+import { createRoom } from "./new-room.js";
 import { showPins } from "./pins.js";
 import { showRoom } from "./room.js";
 import { showSearch } from "./search.js";
@@ -57,7 +58,8 @@ function itemsFor(chat, conversation, navigation) {
   };
   const unmute = async () => {
     if (conversation.isMuted) await mute(chat, conversation, 0);
-    if (room?.notify === Notify.NOTHING) await chat.changeRoom(id, { notify: Notify.MENTIONS });
+    const notify = conversation.isGroup ? Notify.ALL : Notify.MENTIONS;
+    if (room?.notify === Notify.NOTHING) await chat.changeRoom(id, { notify });
     return `${title} notifies you again.`;
   };
   const close = async () => {
@@ -103,7 +105,9 @@ async function markEverythingRead(chat) {
   const all = [...(chat.model?.conversations.values() ?? [])].filter((one) => !one.mustJoin);
   const markRead = prepareMarkRead(chat, all);
   // A muted conversation has no alerts, but may have messages for the user.
-  const urgent = all.filter((one) => one.alerts + (one.isRoom ? one.mentions : one.unread)).length;
+  const urgent = all.filter(
+    (one) => one.alerts + (one.isPersonal ? one.unread : one.mentions),
+  ).length;
   const details = `Messages for you are waiting in ${counted(urgent, "conversation")}.`;
   if (urgent === 0 || (await confirm("Mark all as read?", details, "Mark all as read")))
     return markRead();

@@ -87,7 +87,7 @@ export function showTopic(context) {
   openCard(context, `Topic of ${conversation.title}`, topic.element, () =>
     topic.draw({
       text: conversation.room?.topic || "This room has no topic.",
-      author: conversation.title,
+      author: conversation.name,
       isLine: true,
     }),
   );

@@ -1,12 +1,10 @@
-// Creates a room and invites people to it. A group is a private room with a suggested name.
+// Creates a room and invites people to it.
 
-import { groupStem } from "../../model/invitees.js";
 import { findUser } from "../../model/members.js";
 import { Feature, Role, explain } from "../../protocol/codes.js";
 import { h } from "../dom.js";
 import { PeoplePicker } from "../people-picker.js";
-import { render } from "../render.js";
-import { button, field, verbatimInput } from "../widgets.js";
+import { field, verbatimInput } from "../widgets.js";
 import { form, openDialog, submit } from "./dialog.js";
 import { inviteChosen } from "./invite.js";
 
@@ -15,8 +13,6 @@ import { inviteChosen } from "./invite.js";
 /** @import { Navigation } from "../navigation.js" */
 /** @typedef {{name: string, topic?: string, private: boolean, sharesHistory: boolean}} Settings */
 
-const RANDOM_LENGTH = 5;
-
 /** @param {Chat} chat */
 const conversationsOf = ({ model }) => [...(model?.conversations.values() ?? [])];
 
@@ -24,11 +20,11 @@ const conversationsOf = ({ model }) => [...(model?.conversations.values() ?? [])
  * After a failure, the next attempt continues with the room that exists by then.
  * @param {Chat} chat
  * @param {Navigation} navigation
- * @param {{noun: string, picker: PeoplePicker, fields: HTMLElement[], read: () => Settings}} content
+ * @param {{picker: PeoplePicker, fields: HTMLElement[], read: () => Settings}} content
  */
-function openCreation(chat, navigation, { noun, picker, fields, read }) {
+function openCreation(chat, navigation, { picker, fields, read }) {
   const known = new Set(conversationsOf(chat).map(({ key }) => key));
-  const confirm = submit(`Create ${noun}`);
+  const confirm = submit("Create room");
   /** @type {{conversation: Conversation, sharesHistory: boolean} | undefined} */
   let created;
 
@@ -76,8 +72,7 @@ function openCreation(chat, navigation, { noun, picker, fields, read }) {
   const content = form(onSubmit, ...fields, confirm);
   content.className = "stack";
   confirm.classList.add("primary");
-  const dialog = openDialog(`New ${noun}`, [content], "small creation");
-  return dialog;
+  const dialog = openDialog("New room", [content], "small creation");
 }
 
 /**
@@ -114,43 +109,5 @@ export function createRoom(chat, navigation, suggestion) {
     private: isPrivate.checked,
     sharesHistory: shares.checked,
   });
-  openCreation(chat, navigation, { noun: "room", picker, fields, read });
-}
-
-/**
- * @param {Chat} chat
- * @param {Navigation} navigation
- */
-export function createGroup(chat, navigation, typed = "") {
-  // Anybody can test whether a name is taken, and would learn from a plain one who talks to whom.
-  const random = crypto.randomUUID().slice(0, RANDOM_LENGTH);
-  const picker = new PeoplePicker(chat, "People", true);
-  const name = verbatimInput({ name: "name" });
-  const similar = h("p", { class: "faint", hidden: true });
-  picker.input.autofocus = true;
-  picker.input.value = typed;
-  picker.onChange = () => {
-    const stem = groupStem([chat.model?.myName ?? "", ...picker.chosen.map((one) => one.name)]);
-    name.defaultValue = picker.chosen.length > 0 ? stem + random : "";
-    const existing = conversationsOf(chat).find(
-      ({ title, room }) => room?.private && title.slice(1, -RANDOM_LENGTH) === stem,
-    );
-    const open = () => {
-      dialog.close();
-      if (existing) navigation.open(existing.key);
-    };
-    similar.hidden = !existing;
-    render(similar, { title: existing?.title ?? "", open }, ({ title, open }) => [
-      "You already have",
-      button(title, open, { class: "link-button" }),
-    ]);
-  };
-  const hint =
-    "A group is a private room. All whom you invite, also later, can read it from its first message. Its name is no secret.";
-  const fields = [picker.element, similar, field("Name", name, hint)];
-  const read = () => {
-    if (picker.chosen.length === 0) throw new Error("choose at least one person");
-    return { name: name.value || name.defaultValue, private: true, sharesHistory: true };
-  };
-  const dialog = openCreation(chat, navigation, { noun: "group", picker, fields, read });
+  openCreation(chat, navigation, { picker, fields, read });
 }

@@ -36,7 +36,7 @@ function badgesElement({ names, urgency, opening, labels }) {
 export const resultProps = (model, conversation, message, click, pieces = [excerpt(message)]) => ({
   key: message.key,
   names: namesOf(model, conversation, message),
-  place: conversation.isRoom ? conversation.title : `with ${conversation.title}`,
+  place: conversation.isPersonal ? `with ${conversation.title}` : conversation.title,
   atMs: message.atMs,
   urgency: urgencyOf(conversation, message).word,
   opening: urgencyOf(conversation, message).rest.split("\n", OPENING_LINES).join("\n"),

@@ -4,11 +4,12 @@ import { awayUntil } from "../../model/away.js";
 import { userKey } from "../../protocol/bytes.js";
 import { Code, hasCode } from "../../protocol/codes.js";
 import { directKey, roomKey } from "../../model/conversation.js";
-import { fold, isExact, isScattered, rank } from "../../text/names.js";
+import { fold, GROUP_RANK, isExact, isScattered, rank } from "../../text/names.js";
 import { h, isComposing } from "../dom.js";
 import { icon, iconButton } from "../icons.js";
 import { followLink, isMessageLink } from "../jumps.js";
 import { listedName } from "../list-row.js";
+import { fullTitle } from "../person.js";
 import { render } from "../render.js";
 import { avatar, counted, foreign, verbatimInput } from "../widgets.js";
 import { openDialog } from "./dialog.js";
@@ -20,7 +21,8 @@ import { openRare } from "./rare.js";
 /** @import { Navigation } from "../navigation.js" */
 /**
  * @typedef {object} Choice
- * @property {string} title
+ * @property {string} title Is unique, so a group has its room name here.
+ * @property {string} [group] The names of a group's people, which are shown and searched instead.
  * @property {string} about
  * @property {string} [fullName]
  * @property {string} [topic]
@@ -48,10 +50,12 @@ function allChoices(chat, model, rooms) {
     (a, b) => b.alerts - a.alerts || b.lastAtMs - a.lastAtMs,
   );
   return [
-    ...own.map(({ key, title, room, other }) => {
+    ...own.map((conversation) => {
+      const { key, name, room, other, isGroup } = conversation;
       const person = byKey.get(userKey(other));
       return {
-        title,
+        title: name,
+        group: isGroup ? fullTitle(model, conversation) : undefined,
         about: room?.topic ?? (awayUntil(person) || person?.away) ?? "",
         fullName: person?.fullName,
         topic: room?.topic,
@@ -100,15 +104,17 @@ async function findRooms({ client }, name) {
  * @param {string} search
  * @param {Choice} choice
  */
-function rankOf(search, { title, fullName, topic = "" }) {
+function rankOf(search, { title, group, fullName, topic = "" }) {
+  // A person comes before the groups that they are in.
+  if (group) return search ? Math.min(rank(search, group), GROUP_RANK) : rank(search, title);
   if (!title.startsWith("#")) return rank(search, title, fullName);
   return rank(search, title) || (fold(topic).includes(fold(search)) ? TOPIC_RANK : 0);
 }
 
 /** @param {{choices: Choice[], selected: number, pick: (at: number) => unknown}} props */
 const choicesView = ({ choices, selected, pick }) =>
-  choices.map(({ title, fullName, about, isOnline }, at) => {
-    const sign = title.startsWith("#") ? icon("room") : avatar(title, isOnline);
+  choices.map(({ title, group, fullName, about, isOnline }, at) => {
+    const sign = title.startsWith("#") ? icon(group ? "people" : "room") : avatar(title, isOnline);
     const attributes = {
       id: `choice-${at}`,
       role: "option",
@@ -119,7 +125,7 @@ const choicesView = ({ choices, selected, pick }) =>
       "li",
       attributes,
       title === NEW_ROOM.title ? icon("plus") : sign,
-      listedName(title, fullName),
+      listedName(group ?? title, fullName),
       foreign(about, "faint"),
     );
   });

@@ -29,8 +29,8 @@ export async function confirmLeaving(chat, conversation) {
 }
 
 /** @param {Conversation} conversation */
-function rulesInWords({ room, title }) {
-  const [, cluster] = title.split("@");
+function rulesInWords({ room, name }) {
+  const [, cluster] = name.split("@");
   const rules = [
     cluster && `It belongs to the cluster ${cluster}, whose users run it.`,
     room?.archived && "It is archived: nobody can write or join.",
@@ -76,7 +76,7 @@ export function aboutPanel(context) {
     leave: () => attempt(() => confirmLeaving(chat, conversation)),
   };
   const draw = () => {
-    topic.draw({ text: read(), author: conversation.title, isLine: true });
+    topic.draw({ text: read(), author: conversation.name, isLine: true });
     level.draw();
     const props = {
       ...fixed,

@@ -89,10 +89,10 @@ function memberRow({ name, title, about, role, isOnline, write, manage }) {
 }
 
 /** @param {RoomContext} context */
-function summary({ model, conversation: { title, room }, roster }) {
+function summary({ model, conversation: { name, room }, roster }) {
   if (roster.problem || !roster.isLoaded) return roster.problem || "Loading…";
   const present = roster.members.filter(isPresent).map(({ user }) => userKey(user));
-  if (title.includes("@"))
+  if (name.includes("@"))
     return `${counted(room?.members ?? 0, "member")}. Only those of your cluster are listed.`;
   const online = present.filter((key) => key === model.me || model.people.online.has(key));
   return `${counted(present.length, "member")}, ${online.length} online`;

@@ -105,7 +105,7 @@ export function settingsPanel(context) {
       key: "name",
       label: "Name",
       hint: "Use a–z, digits, dots, hyphens and underscores. Scripts need the new name.",
-      read: () => conversation.title.slice(1),
+      read: () => conversation.name.slice(1),
     });
   const draw = () => {
     const own = actingRole(conversation);
