@@ -32,9 +32,13 @@ test("pinning, reacting and editing follow the member's rights", async (t) => {
   await becomes(offered, ["react", "pin", "edit"]);
   await cluster.run(["rooms", "set", "ops", "--moderated", "on"]);
   await becomes(offered, ["pin"]);
+  await becomes(() => alice.text(".closed"), /^Only moderators, and members whom they allow/);
+  assert.equal(await alice.count(".composer[hidden]"), 1);
   await alice.press("reaction 👀");
   await becomes(() => alice.text(".reacted dd"), "carol");
   await alice.press("close");
   for (const name of ["Members", "manage alice", "voice"]) await carol.press(name);
   await becomes(offered, ["react", "pin", "edit"]);
+  await alice.say("thanks");
+  assert.equal(await alice.text(".closed"), "");
 });

@@ -1,56 +1,25 @@
-// Loads the rights of an ordinary member that a room's description does not include.
+// What the user may do in a conversation. Old servers do not report it, so there the user may try.
 
-import { userKey } from "../protocol/bytes.js";
-import { Kind, Role } from "../protocol/codes.js";
-import { maySetTopic } from "./room-rights.js";
+import { Role } from "../protocol/codes.js";
+import { actingRole } from "./room-rights.js";
 
-/** @import { RoomInfo } from "../generated.js" */
-/** @import { Chat } from "./chat.js" */
 /** @import { Conversation } from "./conversation.js" */
-/**
- * Servers of 0.3.0 report neither `hasOpenTopic` nor `isVoiced`, so there a member may try.
- * @typedef {{hasOpenTopic?: boolean, isVoiced?: boolean}} Rights
- */
 
-const LAST_USER_NUMBER = 2n ** 64n - 1n;
+/** Whether the user may pin messages and set the topic. @param {Conversation} conversation */
+export const mayPin = (conversation) =>
+  conversation.room?.mayPin ?? actingRole(conversation) >= Role.MEMBER;
 
-/** @type {WeakMap<Conversation, Rights>} */
-const loaded = new WeakMap();
-/** The newest system message at the last request. @type {WeakMap<RoomInfo, bigint>} */
-const requestedAt = new WeakMap();
-
-/**
- * Requests the rights if they may have changed. Each session and each setting replaces the room's
- * description, but only a system message announces a change of voice.
- * @param {Chat} chat
- * @param {Conversation} conversation
- */
-export async function refreshMemberRights(chat, conversation) {
-  const { id, room, timeline } = conversation;
-  const user = chat.model?.device.account?.user;
-  if (room?.role !== Role.MEMBER || !user || !chat.status.server) return;
-  const note = room.moderated && timeline?.messages.findLast(({ kind }) => kind === Kind.NOTE);
-  const seq = note ? note.seq : 0n;
-  if (seq <= (requestedAt.get(room) ?? -1n)) return;
-  requestedAt.set(room, seq);
-  // The rights come with any page of the member list. Only voice needs the user to be on that page.
-  const after = { ...user, number: room.moderated ? user.number - 1n : LAST_USER_NUMBER };
-  const answer = await chat.client.request({ members: { room: id, after } }).catch(() => undefined);
-  // After a failure, the next session or setting repeats the request.
-  if (!answer?.memberList) return;
-  const { openTopic, voiced } = answer.memberList;
-  const isVoiced = voiced.some((one) => userKey(one) === userKey(user));
-  loaded.set(conversation, openTopic === undefined ? {} : { hasOpenTopic: openTopic, isVoiced });
-  chat.onChange();
+/** Whether the user may send, react and edit. @param {Conversation} conversation */
+export function mayWrite({ room, mustJoin }) {
+  if (mustJoin || room?.archived) return false;
+  // An invitee becomes an ordinary member by sending.
+  return room?.invitation ? !room.moderated : (room?.mayWrite ?? true);
 }
 
-/** @param {Conversation} conversation */
-export const mayPin = (conversation) =>
-  maySetTopic(conversation, loaded.has(conversation) && loaded.get(conversation)?.hasOpenTopic);
-
-/** Whether the user may react and edit. @param {Conversation} conversation */
-export function mayWrite(conversation) {
-  const { room, isModerator } = conversation;
-  if (room?.archived) return false;
-  return !room?.moderated || isModerator || loaded.get(conversation)?.isVoiced !== false;
+/** Is empty if the user may write, or only has to join. @param {Conversation} conversation */
+export function whyReadOnly(conversation) {
+  if (conversation.mustJoin || mayWrite(conversation)) return "";
+  return conversation.room?.archived
+    ? "This room is archived. It can only be read."
+    : "Only moderators, and members whom they allow, can write in this room.";
 }

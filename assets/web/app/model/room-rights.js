@@ -25,13 +25,6 @@ export function mayInvite(conversation) {
 
 /**
  * @param {Conversation} conversation
- * @param {boolean | undefined} isOpen Where the server does not report it, a member may try.
- */
-export const maySetTopic = (conversation, isOpen) =>
-  actingRole(conversation) >= (isOpen === false ? Role.MODERATOR : Role.MEMBER);
-
-/**
- * @param {Conversation} conversation
  * @param {Member} member
  * @param {{isSelf: boolean, hasSuccessor: boolean, isVoiced: boolean | undefined}} facts
  * @returns {MemberChange[]}

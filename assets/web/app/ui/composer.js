@@ -2,6 +2,7 @@
 
 import { LIMITS } from "../generated.js";
 import { prepare } from "../files/transfer.js";
+import { mayWrite } from "../model/member-rights.js";
 import { emojiPart } from "../parts.js";
 import { emojiReplacements, trackNames } from "../text/emoji.js";
 import { hasOpenFence } from "../text/fences.js";
@@ -100,6 +101,7 @@ export class Composer {
   draw() {
     const { input } = this;
     const { text } = this.#drafts.leaving ?? this.#drafts.current;
+    this.element.hidden = !mayWrite(this.#conversation);
     if (text !== this.#shown) {
       input.value = text;
       this.#shown = text;

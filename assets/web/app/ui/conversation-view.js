@@ -1,6 +1,6 @@
 // An open conversation: its header, its messages and its input, and beside or above them a thread.
 
-import { refreshMemberRights } from "../model/member-rights.js";
+import { whyReadOnly } from "../model/member-rights.js";
 import { rarePart } from "../parts.js";
 import { Kind, Role } from "../protocol/codes.js";
 import { parseMessageId } from "../text/message-link.js";
@@ -126,14 +126,12 @@ export class ConversationView {
 
   /** @param {Model} model */
   draw(model) {
-    const { room, mustJoin } = this.conversation;
+    const { mustJoin } = this.conversation;
     const { composer } = this.#main;
     void this.#countMembers();
-    void refreshMemberRights(this.#chat, this.conversation);
     this.#header.draw(model);
     this.#drawWriters(model);
     this.#drawNotice();
-    composer.element.hidden = mustJoin || Boolean(room?.archived);
     this.timeline.element.hidden = mustJoin;
     composer.draw();
     if (mustJoin) return;
@@ -179,13 +177,13 @@ export class ConversationView {
   }
 
   #drawNotice() {
-    const { id = 0n, title, room, isInvitation, mustJoin, invitedInWords } = this.conversation;
+    const { id = 0n, title, isInvitation, mustJoin, invitedInWords } = this.conversation;
     const accept = () => attempt(() => this.#chat.join(id));
     const decline = () => attempt(() => this.#chat.changeRoom(id, { role: { role: Role.NONE } }));
     const invitation = isInvitation && (invitedInWords ?? `You are invited to ${title}`);
-    const reason = room?.archived && "This room is archived. It can only be read.";
+    const text = `${invitation ? `${invitation}.` : ""} ${whyReadOnly(this.conversation)}`.trim();
     this.#notice.classList.toggle("alone", mustJoin);
-    const props = { text: invitation ? `${invitation}.` : reason, isInvitation, accept, decline };
+    const props = { text, isInvitation, accept, decline };
     render(this.#notice, props, ({ text, isInvitation, accept, decline }) => [
       text && h("p", {}, foreign(text)),
       isInvitation && button("Join", accept, { class: "button primary" }),

@@ -77,7 +77,7 @@ function actionsFor(context, message) {
   const { chat, conversation, navigation, thread, compose, openThread } = context;
   if (message.kind !== Kind.TEXT) return [];
   const isOwn = message.senderKey === chat.model?.me;
-  const isWritable = !conversation.room?.archived;
+  const isWritable = mayWrite(conversation);
   const link = messageFragment({ id: message.id, conversation: conversation.id });
   const on = !isPinned(conversation, message);
   const react = () =>

@@ -1,7 +1,7 @@
 // Shows a room's topic and kind, and the user's own choices for it.
 
+import { mayPin } from "../../model/member-rights.js";
 import { leavingWarning } from "../../model/members.js";
-import { maySetTopic } from "../../model/room-rights.js";
 import { Notify, Role } from "../../protocol/codes.js";
 import { confirm } from "../dialogs/dialog.js";
 import { showExport } from "../dialogs/export.js";
@@ -63,7 +63,7 @@ function levelChooser({ chat, conversation, attempt }) {
 
 /** @type {(context: RoomContext) => Panel} */
 export function aboutPanel(context) {
-  const { chat, conversation, roster, attempt } = context;
+  const { chat, conversation, attempt } = context;
   const element = h("div");
   const topic = new TextView();
   const level = levelChooser(context);
@@ -81,7 +81,7 @@ export function aboutPanel(context) {
     const props = {
       ...fixed,
       topic: read() ? topic.element : "This room has no topic.",
-      mayEdit: maySetTopic(conversation, roster.isLoaded && roster.hasOpenTopic),
+      mayEdit: mayPin(conversation),
       kind: conversation.room?.private ? "Private room" : "Public room",
       rules: rulesInWords(conversation),
       scope: `This holds on all your devices.${conversation.isMuted ? " The room is also muted for a while." : ""}`,
