@@ -218,7 +218,7 @@ test("users of a linked cluster are completed, checked and invited", async (t) =
   await west.run(["rooms", "role", "ops", "alice", "owner"]);
   const erin = await Tab.join(t, east, "erin");
   await isAnswered(alice, "@erin@east @bob@west hi", /^erin@east is not in #ops/);
-  await alice.say("/invite erin@east ");
+  await alice.press("Invite");
   await erin.page.waitForSelector('[name="#ops@west"]');
   await erin.say("/join #ops@west");
   await becomes(() => erin.text("main h1"), /#ops@west/);

@@ -250,6 +250,9 @@ impl State {
         self.resolve_seqs(&mut run, received.first_seq);
         let is_allowed = may_mention_all && self.supports(Feature::StrictMentions);
         self.name_inviter(changes, &run);
+        if is_own {
+            self.report_remote_mentions(changes, &run);
+        }
         self.append_with_right(changes, run, is_allowed);
         // An older owner says it only by this note.
         if is_note && received.bodies.contains(&Note::Deleted.body()) {

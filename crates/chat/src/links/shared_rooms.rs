@@ -346,7 +346,7 @@ impl State {
         id: ConversationId,
         written: Run,
     ) {
-        let run = Run {
+        let mut run = Run {
             conversation: id,
             first_seq: self.rooms.get(&id).map_or(Seq::FIRST, |room| room.row.last_seq.next()),
             // As in direct conversations: when the message was written, but not in the future.
@@ -354,6 +354,7 @@ impl State {
             sender_name: self.name_of(written.sender),
             ..written
         };
+        self.verify_mentions(&mut run);
         self.append_to_room(changes, run);
     }
 

@@ -4,7 +4,7 @@ use crate::changes::Changes;
 use crate::event::Event;
 use crate::ids::{ConversationId, DeviceId, UserId};
 use crate::limits;
-use crate::messages::{Body, BodyKind, MentionOutcome, Unnotified};
+use crate::messages::{Body, BodyKind, MentionOutcome, Run, Unnotified};
 use crate::name::{ALL, FullName, UserName};
 use crate::refusal::Refusal;
 use crate::rooms::Switch;
@@ -20,13 +20,29 @@ pub(crate) struct Post {
     pub device: DeviceId,
 }
 
+impl Post {
+    const fn of(run: &Run) -> Self {
+        Self { conversation: run.conversation, sender: run.sender, device: run.device }
+    }
+
+    fn report(self, changes: &mut Changes, unnotified: BTreeSet<Unnotified>) {
+        if !unnotified.is_empty() {
+            let Self { device, conversation, .. } = self;
+            let names = unnotified.into_iter().take(limits::MENTION_SPANS).collect();
+            changes.events.push(Event::Unnotified { device, conversation, names });
+        }
+    }
+}
+
 /// What a name stands for.
 enum Addressee {
     Everybody,
     Team,
     User(UserId),
     /// A user of another cluster who is not known here.
-    Stranger,
+    Stranger {
+        is_linked: bool,
+    },
     Nobody,
 }
 
@@ -57,7 +73,10 @@ impl State {
                     }
                     let is_absent = span.outcome == MentionOutcome::Absent;
                     let can_invite = is_absent && self.can_invite(post, &addressee);
-                    let is_told = span.outcome != MentionOutcome::Notified && !is_for_all;
+                    // The sender hears of an unverified mention when the room's owner has answered.
+                    let is_open = span.outcome == MentionOutcome::Unverified;
+                    let is_told =
+                        span.outcome != MentionOutcome::Notified && !is_for_all && !is_open;
                     if (is_told && warns) || (can_invite && is_urgent) {
                         let name = if is_absent { login } else { span.written(text).to_owned() };
                         unnotified.insert(Unnotified { outcome: span.outcome, name, can_invite });
@@ -65,11 +84,49 @@ impl State {
                 }
             });
         }
-        if !unnotified.is_empty() {
-            let Post { device, conversation, .. } = post;
-            let names = unnotified.into_iter().take(limits::MENTION_SPANS).collect();
-            changes.events.push(Event::Unnotified { device, conversation, names });
+        post.report(changes, unnotified);
+    }
+
+    /// Settles the mentions that a guest's cluster could not verify, in a room that is owned here.
+    pub(crate) fn verify_mentions(&self, run: &mut Run) {
+        let post = Post::of(run);
+        for body in run.bodies.iter_mut().filter(|body| !body.metadata().mentions.is_empty()) {
+            let data = body.data().clone();
+            let text = str::from_utf8(&data).unwrap_or_default();
+            body.edit_metadata(|metadata| {
+                let spans = metadata.mentions.iter_mut();
+                for span in spans.filter(|span| span.outcome == MentionOutcome::Unverified) {
+                    // A third cluster may have another name here.
+                    match self.addressee(&span.login(text).to_ascii_lowercase()) {
+                        Addressee::Stranger { .. } => {}
+                        addressee => span.outcome = self.outcome_of(post, &addressee),
+                    }
+                }
+            });
         }
+    }
+
+    /// Tells a local sender whom the owner of a copied room could not notify.
+    pub(crate) fn report_remote_mentions(&self, changes: &mut Changes, run: &Run) {
+        let mut unnotified = BTreeSet::new();
+        for body in run.bodies.iter().filter(|body| body.kind == BodyKind::Text) {
+            let text = str::from_utf8(body.data()).unwrap_or_default();
+            for span in &body.metadata().mentions {
+                let is_remote = match self.addressee(&span.login(text).to_ascii_lowercase()) {
+                    Addressee::User(user) => !self.is_local(user),
+                    addressee => matches!(addressee, Addressee::Stranger { .. }),
+                };
+                if is_remote && span.outcome != MentionOutcome::Notified {
+                    let name = span.written(text).to_owned();
+                    unnotified.insert(Unnotified {
+                        outcome: span.outcome,
+                        name,
+                        can_invite: false,
+                    });
+                }
+            }
+        }
+        Post::of(run).report(changes, unnotified);
     }
 
     fn addressee(&self, login: &str) -> Addressee {
@@ -82,7 +139,10 @@ impl State {
         let cluster = cluster.as_ref().map(UserName::as_str).filter(|it| *it != self.meta.name);
         match self.user_by_name(&name, cluster) {
             Some(user) => Addressee::User(user),
-            None if cluster.is_some() => Addressee::Stranger,
+            None if cluster.is_some() => {
+                let link = cluster.and_then(|alias| self.link_by_alias(alias));
+                Addressee::Stranger { is_linked: link.is_some() }
+            }
             None if self.team(name.as_str()).is_some() => Addressee::Team,
             None => Addressee::Nobody,
         }
@@ -105,24 +165,28 @@ impl State {
                 Err(Refusal::Disabled) => MentionOutcome::Disabled,
                 _ => notified_if(self.visibility(user, id).is_ok(), MentionOutcome::Absent),
             },
-            Addressee::User(_) | Addressee::Stranger if self.is_copy(id) => {
+            Addressee::User(_) | Addressee::Stranger { .. } if self.is_copy(id) => {
                 MentionOutcome::Unverified
             }
             Addressee::User(user) => {
                 notified_if(self.visibility(user, id).is_ok(), MentionOutcome::Absent)
             }
-            Addressee::Stranger => MentionOutcome::Absent,
+            Addressee::Stranger { .. } => MentionOutcome::Absent,
         }
     }
 
     /// Whether the sender could bring this addressee into the room.
     fn can_invite(&self, post: Post, addressee: &Addressee) -> bool {
-        let (Some(room), &Addressee::User(user)) = (self.room(post.conversation), addressee) else {
-            return false;
-        };
-        let is_open = !room.row.is(Switch::Private) && self.is_local(user);
-        room.row.original.is_none()
-            && room.role(user) != RoomRole::Banned
-            && (is_open || room.role(post.sender) >= RoomRole::Moderator)
+        let room = self.room(post.conversation).filter(|room| room.row.original.is_none());
+        let Some(room) = room else { return false };
+        let is_moderator = room.role(post.sender) >= RoomRole::Moderator;
+        match *addressee {
+            Addressee::User(user) => {
+                let is_open = !room.row.is(Switch::Private) && self.is_local(user);
+                room.role(user) != RoomRole::Banned && (is_open || is_moderator)
+            }
+            Addressee::Stranger { is_linked } => is_linked && is_moderator,
+            _ => false,
+        }
     }
 }

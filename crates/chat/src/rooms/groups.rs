@@ -18,6 +18,10 @@ const SUFFIX_DIGITS: usize = 5;
 /// Leaves space for a `-` and the suffix.
 const STEM_BYTES: usize = 26;
 
+fn is_suffix(text: &str) -> bool {
+    text.len() == SUFFIX_DIGITS && text.bytes().all(|c| c.is_ascii_hexdigit())
+}
+
 impl RoomState {
     /// Whether clients present the room as a group. They get the members of small rooms only.
     pub fn is_group(&self) -> bool {
@@ -102,9 +106,7 @@ impl State {
         let is_named_as_group = |room: &&RoomState| {
             let name = room.row.name.as_ref().map_or("", |name| name.as_str());
             let everybody = room.members().iter().map(|member| member.user);
-            name.strip_prefix(&self.group_stem(everybody)).is_some_and(|suffix| {
-                suffix.len() == SUFFIX_DIGITS && suffix.bytes().all(|c| c.is_ascii_hexdigit())
-            })
+            name.strip_prefix(&self.group_stem(everybody)).is_some_and(is_suffix)
         };
         let small = self.rooms.values().filter(|room| {
             room.row.is(Switch::Private)
@@ -113,6 +115,19 @@ impl State {
         for id in small.filter(is_named_as_group).map(|room| room.row.id).collect::<Vec<_>>() {
             self.make_group(changes, id);
         }
+    }
+
+    /// Whether a room of another cluster is named as a group with this user in it. A copy learns
+    /// neither the room's kind nor its members.
+    pub(crate) fn is_copy_of_group(&self, room: &RoomState, user: UserId) -> bool {
+        let name = room.row.name.as_ref().and_then(|name| name.as_str().split_once('@'));
+        let Some((stem, suffix)) = name.and_then(|(name, _)| name.rsplit_once('-')) else {
+            return false;
+        };
+        let own = self.group_stem(std::iter::once(user));
+        let is_cut = stem.len() + 1 >= STEM_BYTES;
+        let names_user = stem.split('-').any(|part| part == own.trim_end_matches('-'));
+        room.row.is(Switch::Private) && is_suffix(suffix) && (names_user || is_cut)
     }
 
     /// The room name that IRC clients and older clients show, such as `ann-ben-cho-38dfb`.

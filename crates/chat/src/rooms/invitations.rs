@@ -64,7 +64,7 @@ impl State {
         row.read = from.previous();
         row.notes_read = notes;
         row.mentions = prompts.iter().map(|it| it.seq).collect();
-        if room.row.is_group {
+        if room.row.is_group || self.is_copy_of_group(room, row.user) {
             row.notify = Notify::All;
         }
         let by = inviter.map_or_else(String::new, |inviter| self.name_of(inviter));

@@ -35,14 +35,14 @@ function fileObject({ name, sha256, size, width, height }) {
 
 export class JsonLines {
   #id;
-  #title;
+  #name;
   /** The IDs of the last messages, by seq. @type {Map<bigint, string>} */
   #ids = new Map();
 
-  /** @param {{id?: bigint, title: string}} conversation */
-  constructor({ id = 0n, title }) {
+  /** @param {{id?: bigint, name: string}} conversation */
+  constructor({ id = 0n, name }) {
     this.#id = id.toString(16);
-    this.#title = title;
+    this.#name = name;
   }
 
   /** Scripts that do not know pins take them for changes of the room. @param {Entry[]} pins */
@@ -97,11 +97,11 @@ export class JsonLines {
       note: message.kind === Kind.NOTE ? message.written : note,
       reacts,
       reply_to,
-      room: this.#title.startsWith("#") ? this.#title : undefined,
+      room: this.#name.startsWith("#") ? this.#name : undefined,
       seq: Number(message.seq),
       text: note ? null : (textOf(message) ?? null),
       thread,
-      to: this.#title,
+      to: this.#name,
     };
   }
 }

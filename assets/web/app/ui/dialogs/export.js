@@ -113,7 +113,7 @@ class ExportDialog {
     if (this.#running) return;
     if (fileName) this.#format.value = EXTENSIONS[formatOf(fileName)];
     const [today] = localTime(Date.now()).split("T");
-    const usual = `${this.#conversation.title.replace("#", "")}-${today}${this.#format.value}`;
+    const usual = `${this.#conversation.name.replace("#", "")}-${today}${this.#format.value}`;
     const { signal } = (this.#running = new AbortController());
     this.#result = undefined;
     this.#onProgress(0, 0);

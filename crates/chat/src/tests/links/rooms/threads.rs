@@ -2,9 +2,11 @@
 
 use super::super::Cluster;
 use super::{World, pair};
-use crate::command::{Command, Send, Target};
+use crate::command::{Command, RoomAction, Send, Target};
+use crate::event::Event;
 use crate::ids::{MessageId, Seq};
 use crate::messages::{Body, MentionOutcome, MentionSpan, Metadata};
+use crate::rows::Notify;
 use crate::rows::RoomRole::Invited;
 
 impl Cluster {
@@ -88,4 +90,45 @@ fn a_guest_reads_from_the_invitation_on_and_learns_who_sent_it() {
     assert_eq!((guest.visible_from, room.unread(guest)), (Seq::FIRST, 1));
     assert_eq!(guest.open_invitation().unwrap().by, east.history[0].sender_name);
     assert!(!east.history[0].sender_name.is_empty());
+}
+
+#[test]
+fn a_guest_is_told_only_of_the_mentions_that_the_owner_could_not_notify() {
+    let (mut west, mut east) = pair();
+    let names = ["user1", "user2", "nobody"].map(|name| format!("{name}@{}", west.name));
+    let mut text = String::new();
+    let mut mentions = Vec::new();
+    for name in &names {
+        let range = text.len()..text.len() + 1 + name.len();
+        mentions.push(MentionSpan { range, name: None, outcome: MentionOutcome::Notified });
+        text += &format!("@{name} ");
+    }
+    east.post(Body::text(text).with_metadata(Metadata { mentions, ..Metadata::default() }));
+    exchange(&mut west, &mut east);
+    assert!(west.is_told_of_last());
+    let told = east.events.iter().flat_map(|event| match event {
+        Event::Unnotified { names, .. } => names.as_slice(),
+        _ => &[],
+    });
+    let told: Vec<_> = told.map(|it| (it.outcome, &it.name)).collect();
+    assert_eq!(told, [(MentionOutcome::Unknown, &names[2]), (MentionOutcome::Absent, &names[1])]);
+}
+
+#[test]
+fn a_group_notifies_its_guest_of_every_message_and_a_private_room_does_not() {
+    for (is_group, expected) in [(true, Notify::All), (false, Notify::Mentions)] {
+        let mut world = World::new(2);
+        world.clusters.iter_mut().for_each(Cluster::upgrade);
+        let [west, east] = &mut world.clusters[..] else { unreachable!() };
+        west.add_remote_user(east, 1);
+        if is_group {
+            assert_eq!(west.order(1, RoomAction::CreateGroup(vec![east.user(1)])), Ok(()));
+        } else {
+            west.create(1, true);
+            assert_eq!(west.set_role(1, east.user(1), Invited), Ok(()));
+        }
+        exchange(west, east);
+        assert_eq!(east.set_role(1, east.user(1), super::Member), Ok(()));
+        assert_eq!(east.room().member(east.user(1)).unwrap().notify, expected);
+    }
 }
