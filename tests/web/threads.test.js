@@ -120,7 +120,6 @@ test("a conversation can be followed", async (t) => {
       await becomes(() => carol.count("nav .badge"), 0);
       await carol.act("Space is back", "t");
       await becomes(() => carol.text(".reply-count"), "3 replies");
-      await becomes(() => carol.text(".thread .edge[role=status]"), /notifies only the first/);
       await bob("#ops", "Not in the thread");
       await bob("#ops", "Thanks", "--reply-to", root);
       await becomes(

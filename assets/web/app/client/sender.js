@@ -2,6 +2,7 @@
 
 import { ONLY_GROUP } from "../generated.js";
 import { concat, hex, toUtf8 } from "../protocol/bytes.js";
+import { metadataWith } from "../protocol/codec.js";
 import { Code, Kind, disconnected, explain, hasCode } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
 import {
@@ -87,7 +88,7 @@ export class Sender {
       if (all.length === 0) return;
       const committed = await this.#change((stored) => settle(stored, all));
       if (!this.#isPaused) this.#resendAt = undefined;
-      // A server does not push a device's own messages to it.
+      // A server pushes a device's own message only if it has added metadata. That push comes first.
       const runs = committed.map((one) => this.#runOf(one));
       this.#emit({ type: "outbox", sent: committed.map(({ entry }) => entry.key), runs });
       this.pump();
@@ -95,7 +96,8 @@ export class Sender {
   }
 
   /**
-   * The push of an own message is the outcome of one that another cluster has ordered.
+   * The push of an own message is its outcome. The server has added metadata, or another cluster has
+   * ordered it.
    * @param {Run[]} runs
    */
   onPush(runs) {
@@ -133,9 +135,10 @@ export class Sender {
       const { number } = entry;
       if (number <= this.#sentNumber) continue;
       this.#sentNumber = number;
-      const { to, kind, text, refersTo, file, mustPage } = toSend(entry);
+      const { to, kind, text, refersTo, isUnquoted, file, mustPage } = toSend(entry);
       const data = file ? concat([file.id, toUtf8(text)]) : toUtf8(text);
-      const body = { kind: file ? Kind.FILE : kind, data, refersTo, mustPage };
+      const metadata = isUnquoted ? { isUnquoted } : undefined;
+      const body = { kind: file ? Kind.FILE : kind, data, refersTo, mustPage, metadata };
       const runs = [{ ...to, firstNumber: number, bodies: [body] }];
       this.#connection.send({ send: { runs, confirmed: confirmed(stored) } });
     }
@@ -191,6 +194,7 @@ export class Sender {
           data: toUtf8(text),
           refersTo: entry.refersTo,
           mustPage: entry.mustPage,
+          metadata: entry.isUnquoted ? metadataWith({ isUnquoted: true }) : undefined,
         },
       ],
     };

@@ -30,6 +30,7 @@ import { transact } from "./database.js";
  * @property {number} kind
  * @property {string} text
  * @property {MessageId} [refersTo]
+ * @property {boolean} [isUnquoted] `refersTo` is the root of its thread, which it does not quote.
  * @property {boolean} [mustPage] Sent with /urgent: the servers reject it if it pages nobody.
  * @property {Attachment} [file]
  * @property {number} [writtenAtMs] By the browser's clock. Versions up to 0.4.0 did not store it.

@@ -7,6 +7,7 @@ import { messageKey } from "../protocol/bytes.js";
 import { Code, Kind, Refusal, Role, explain } from "../protocol/codes.js";
 import { roomKey } from "./conversation.js";
 import { DraftStore } from "./draft-store.js";
+import { RETENTION_CHECK_MS } from "./history.js";
 import { reactionKey } from "./message.js";
 import { Model } from "./model.js";
 import { READ_STEP, Timeline } from "./timeline.js";
@@ -20,8 +21,6 @@ import { READ_STEP, Timeline } from "./timeline.js";
 
 /** Conversations whose messages stay in memory after they were open. */
 const KEPT_TIMELINES = 8;
-/** Servers do not report what retention removes, so messages are read again at this interval. */
-const RETENTION_CHECK_MS = 5 * 60_000;
 /** A failover is shorter than this, and needs neither a banner nor the saved copy. */
 export const QUIET_MS = 1500;
 /** The body of a deletion, which must not be empty. */
@@ -117,7 +116,7 @@ export class Chat {
 
   /**
    * @param {Conversation} conversation
-   * @param {Pick<Unsent, "kind" | "text" | "refersTo" | "file" | "mustPage">[]} bodies
+   * @param {Pick<Unsent, "kind" | "text" | "refersTo" | "isUnquoted" | "file" | "mustPage">[]} bodies
    * @param {storage.DraftChange} [drafts] Removes the draft that they were.
    */
   async write(conversation, bodies, drafts) {

@@ -116,17 +116,19 @@ export class Draft {
    * One message for each file; the first has the text.
    * @param {string} text
    * @param {import("../generated.js").MessageId} [root] That of the thread in which it was written.
+   * @returns {Parameters<import("./chat.js").Chat["write"]>[1]}
    */
   bodies(text, root) {
     const problem = this.attached.map(problemOf).find(Boolean);
     if (problem) throw new Error(problem);
     const [file, ...more] = this.attached.map((one) => one.file);
+    const inThread = root && { refersTo: root, isUnquoted: true };
     const first = {
       kind: this.isEdit ? Kind.EDIT : Kind.TEXT,
       text: editedText(this.subject?.fileLine ?? "", text),
-      refersTo: this.subject?.id ?? root,
+      ...(this.subject ? { refersTo: this.subject.id } : inThread),
       file,
     };
-    return [first, ...more.map((file) => ({ kind: Kind.TEXT, text: "", refersTo: root, file }))];
+    return [first, ...more.map((file) => ({ kind: Kind.TEXT, text: "", ...inThread, file }))];
   }
 }

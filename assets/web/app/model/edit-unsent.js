@@ -1,5 +1,6 @@
-// Returns a message that was not sent to the input of its conversation.
+// Returns a message that was not sent to the input of its conversation or thread.
 
+import { messageKey } from "../protocol/bytes.js";
 import { splitUrgency } from "../text/urgency.js";
 import { Draft } from "./draft.js";
 
@@ -10,7 +11,7 @@ import { Draft } from "./draft.js";
  * @param {Unsent} entry
  * @param {string} label Names the sender of the message that it replies to.
  */
-function draftOf({ text, mustPage, refersTo, file }, label) {
+function draftOf({ text, mustPage, refersTo, isUnquoted, file }, label) {
   const attached = file && {
     name: file.info.name,
     size: Number(file.info.size),
@@ -20,7 +21,8 @@ function draftOf({ text, mustPage, refersTo, file }, label) {
   return new Draft({
     text: mustPage ? `/urgent ${splitUrgency(text).rest}` : text,
     isLiteral: !mustPage && text.trimStart().startsWith("/"),
-    subject: refersTo && { mode: "reply", id: refersTo, label, before: "" },
+    subject:
+      refersTo && !isUnquoted ? { mode: "reply", id: refersTo, label, before: "" } : undefined,
     attached: attached ? [attached] : [],
   });
 }
@@ -32,7 +34,8 @@ function draftOf({ text, mustPage, refersTo, file }, label) {
  * @param {string} label Names the sender of the message that it replies to.
  */
 export async function editUnsent({ client, drafts: store }, entry, label) {
-  const drafts = store.of(entry.place);
+  const root = entry.isUnquoted && entry.refersTo;
+  const drafts = store.of(entry.place + (root ? `/${messageKey(root)}` : ""));
   const key = drafts.newKey();
   await client.moveToDrafts(store.user, entry, [key, draftOf(entry, label).record]);
   store.announce();

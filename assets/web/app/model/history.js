@@ -20,6 +20,8 @@ import { messagesOf } from "./message.js";
 
 /** A read that was refused is repeated after this time. */
 export const RETRY_MS = 1000;
+/** Servers do not report what retention removes, so messages are read again at this interval. */
+export const RETENTION_CHECK_MS = 5 * 60_000;
 
 /** @param {Run[]} runs Several answers may have the same change. */
 export function inOrder(runs) {

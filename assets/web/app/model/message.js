@@ -43,6 +43,14 @@ export class Message {
       group !== ONLY_GROUP &&
       BigInt(`0x0${hex(device)}`) === ((run.conversation << 64n) | PLACEHOLDER_DEVICE);
     this.isChange = refersTo !== undefined && CHANGES.includes(kind);
+    const answered = kind === Kind.TEXT ? refersTo : undefined;
+    /**
+     * The root of a reply's thread, which outlasts the reply's deletion. A reply that older servers
+     * have stored names only the message that it answers.
+     */
+    this.thread = this.isChange ? undefined : (metadata?.thread ?? answered);
+    /** Its `refersTo` is the root of its thread, which it does not quote. */
+    this.isUnquoted = metadata?.isUnquoted;
   }
 
   get isDeleted() {

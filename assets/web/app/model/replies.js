@@ -1,33 +1,23 @@
-// A thread is a message, the replies to it and the replies to those, as in the terminal client.
+// Relates the loaded messages to their threads. The servers' index has the rest.
 
 import { messageKey } from "../protocol/bytes.js";
-import { Kind } from "../protocol/codes.js";
 
 /** @import { MessageId } from "../generated.js" */
 /** @import { Message } from "./message.js" */
 
-/**
- * The servers forget what a deleted message has answered, so it begins a thread of its own.
- * @param {{kind: number, refersTo?: MessageId}} message
- */
-export const parentOf = ({ kind, refersTo }) => (kind === Kind.TEXT ? refersTo : undefined);
-
-/** Empty unless it is a reply. @param {Parameters<typeof parentOf>[0]} message */
-export function parentKeyOf(message) {
-  const parent = parentOf(message);
-  return parent ? messageKey(parent) : "";
-}
+/** Empty unless it is a reply. @param {Message} message */
+export const threadKeyOf = ({ thread }) => (thread ? messageKey(thread) : "");
 
 /**
- * The ID of the first message of a message's thread, as far as `find` knows it.
+ * The ID of the root of a message's thread, as far as `find` knows it.
  * @param {Message} message
  * @param {(id: MessageId) => Message | undefined} find
  */
 export function rootOf(message, find) {
-  for (let id = parentOf(message); id; id = parentOf(message)) {
+  for (let id = message.thread; id; id = message.thread) {
     const parent = find(id);
     if (!parent) return id;
-    // A sender can name a message that does not exist yet, and so make a circle.
+    // A sender can name a message that does not exist yet, and so make a cycle.
     if (parent.seq >= message.seq) break;
     message = parent;
   }
@@ -35,7 +25,8 @@ export function rootOf(message, find) {
 }
 
 /**
- * The replies of each thread that begins among these messages, by the key of its first message.
+ * The replies of each thread that begins among these messages, by the key of its root. Deleted
+ * replies are left out.
  * @param {Message[]} messages In order.
  */
 export function repliesByRoot(messages) {
@@ -44,11 +35,10 @@ export function repliesByRoot(messages) {
   /** @type {Map<string, Message[]>} */
   const byMember = new Map();
   for (const message of messages) {
-    const parent = parentKeyOf(message);
-    const replies = byMember.get(parent) ?? [];
+    const replies = byMember.get(threadKeyOf(message)) ?? [];
     byMember.set(message.key, replies);
-    if (parent) replies.push(message);
-    else byRoot.set(message.key, replies);
+    if (!message.thread) byRoot.set(message.key, replies);
+    else if (!message.isDeleted) replies.push(message);
   }
   return byRoot;
 }

@@ -1,94 +1,121 @@
-// The replies to a timeline's messages. Servers have no index of replies, so while the reader is
-// far back, this keeps those that the timeline has dropped, and reads on beyond them.
+// The sizes of the threads that begin in a timeline. The servers count them. Until they have, and
+// where they cannot, the loaded replies are counted.
 
 import { pause } from "../client/time.js";
-import { messageKey } from "../protocol/bytes.js";
-import { Kind } from "../protocol/codes.js";
-import { fetchPage } from "./history.js";
-import { parentOf, repliesByRoot } from "./replies.js";
+import { userKey } from "../protocol/bytes.js";
+import { Feature, Kind } from "../protocol/codes.js";
+import { repliesByRoot } from "./replies.js";
 
+/** @import { ReplyCount } from "../generated.js" */
+/** @import { Chat } from "./chat.js" */
 /** @import { Conversation } from "./conversation.js" */
-/** @import { Source } from "./history.js" */
 /** @import { Message } from "./message.js" */
 /** @import { Timeline } from "./timeline.js" */
 
-/** Replies are counted up to this many seqs beyond the timeline. */
-export const REACH = 1000n;
-/** Nobody has asked for these messages, so an answer must not delay new ones on a thin line. */
-const PAGE = 100n;
+/** The most seqs in one request. */
+const SPAN = 512n;
+/** The replies that arrive within this time share a request. */
+const COALESCE_MS = 300;
 const RETRY_MS = 5000;
 
 export class ReplyCounts {
-  /** Later messages have not been read. */
-  mayBeMore = false;
   /** Needs all pushes. @type {(conversation: Conversation, messages: Message[]) => void} */
   watcher = (conversation, messages) => {
-    if (conversation === this.#conversation) this.#add(messages);
+    const counted = conversation === this.#conversation && this.#counted;
+    for (const { seq, kind, thread } of messages) {
+      if (counted && seq === counted.upto + 1n && !thread && kind !== Kind.DELETION)
+        counted.upto = seq;
+    }
   };
+  #chat;
   #conversation;
   #timeline;
-  #source;
-  /** All replies from the seq `#from` to `#to`, in order. @type {Message[]} */
-  #replies = [];
-  #from = 0n;
-  #to = 0n;
-  #byRoot = repliesByRoot([]);
+  #loaded = repliesByRoot([]);
+  /** @type {Map<bigint, ReplyCount & {isIncomplete: boolean}>} */
+  #bySeq = new Map();
+  /**
+   * `#bySeq` is exact for the roots in a range, as of the seq `upto`. A missing `to` is the end.
+   * @type {{session: unknown, from: bigint, to?: bigint, upto: bigint} | undefined}
+   */
+  #counted;
   #isReading = false;
 
   /**
+   * @param {Chat} chat
    * @param {Conversation} conversation
    * @param {Timeline} timeline
-   * @param {Source} source
    */
-  constructor(conversation, timeline, source) {
+  constructor(chat, conversation, timeline) {
+    this.#chat = chat;
     this.#conversation = conversation;
     this.#timeline = timeline;
-    this.#source = source;
   }
 
-  /** @param {Message} root */
-  repliesTo({ key }) {
-    return this.#byRoot.get(key) ?? [];
+  /**
+   * Returns nothing for a message without replies. The latest writer comes first.
+   * @param {Message} root
+   */
+  of({ key, seq }) {
+    const loaded = this.#loaded.get(key) ?? [];
+    const known = this.#bySeq.get(seq);
+    if (!known && loaded.length === 0) return undefined;
+    const names = new Map(loaded.toReversed().map((one) => [one.senderKey, one.senderName]));
+    const writers = known?.writers.map(userKey) ?? [...names.keys()];
+    return {
+      count: Number(known?.replies ?? loaded.length),
+      mayBeMore: known?.isIncomplete ?? this.#timeline.to < this.#conversation.lastSeq,
+      lastAtMs: Number(known?.lastAtMs ?? loaded.at(-1)?.atMs),
+      writers: writers.map((senderKey) => ({ senderKey, senderName: names.get(senderKey) ?? "" })),
+    };
   }
 
-  /** Follows the timeline, and begins the read that is due. Call this after each change. */
+  /** Follows the timeline, and begins the request that is due. Call this after each change. */
   update() {
-    const { messages, from, to, hasNewer, isMoving } = this.#timeline;
-    const { firstSeq, lastSeq } = this.#conversation;
-    if (to + 1n < this.#from || this.#to < to) this.#to = to;
-    if (this.#to > to + REACH) this.#to = to + REACH;
-    this.#from = from;
-    const later = this.#replies.filter(({ seq }) => to < seq && seq <= this.#to);
-    const all = [...messages, ...later];
-    this.#replies = all.filter(parentOf);
-    this.#byRoot = repliesByRoot(all);
-    this.mayBeMore = hasNewer && this.#to < lastSeq;
-    const isDue = this.mayBeMore && firstSeq <= to && this.#to < to + REACH;
-    if (isDue && !isMoving && !this.#isReading) void this.#read();
+    const { messages, from, to, isMoving } = this.#timeline;
+    const { model, status } = this.#chat;
+    this.#loaded = repliesByRoot(messages);
+    if (!model?.supports(Feature.THREADS)) return this.#bySeq.clear();
+    const counted = this.#counted;
+    const isCurrent =
+      counted &&
+      counted.session === status.server &&
+      counted.upto >= this.#conversation.lastSeq &&
+      counted.from <= from &&
+      to <= (counted.to ?? to);
+    if (!isCurrent && status.server && !isMoving && !this.#isReading) void this.#read();
   }
 
   async #read() {
-    const { request, onChange } = this.#source;
     this.#isReading = true;
-    await fetchPage(request, this.#conversation, this.#to + 1n, this.#to + PAGE).then(
-      ({ messages }) => this.#add(messages),
-      () => pause(RETRY_MS),
-    );
+    const isExact = await this.#count().catch(() => false);
+    this.#chat.onChange();
+    await pause(isExact ? COALESCE_MS : RETRY_MS);
+    if (!isExact) this.#counted = undefined;
     this.#isReading = false;
-    onChange();
+    this.#chat.onChange();
   }
 
-  /** @param {Message[]} messages */
-  #add(messages) {
-    for (const message of messages) {
-      if (message.kind === Kind.DELETION && message.refersTo) {
-        // The timeline shares these messages, and must itself see the deletion of an edit.
-        const key = messageKey(message.refersTo);
-        this.#replies.find((one) => one.key === key)?.apply(message, this.#conversation.isRoom);
-      }
-      if (message.seq !== this.#to + 1n || message.seq > this.#timeline.to + REACH) continue;
-      this.#to = message.seq;
-      if (parentOf(message)) this.#replies.push(message);
+  /** Returns whether the counts are exact. */
+  async #count() {
+    const { id: conversation, lastSeq } = this.#conversation;
+    const { messages, from, to } = this.#timeline;
+    const session = this.#chat.status.server;
+    const counted = { session, from, to: to < lastSeq ? to : undefined, upto: lastSeq };
+    // Pushes during the requests advance `upto`.
+    this.#counted = counted;
+    const bySeq = new Map();
+    let isExact = true;
+    let next = 0n;
+    for (const { seq } of messages.filter(({ thread }) => !thread)) {
+      if (seq < next) continue;
+      next = seq + SPAN;
+      const countReplies = { conversation, from: seq, to: next <= to ? next - 1n : to };
+      const { replyCounts } = await this.#chat.read({ countReplies });
+      const { threads = [], isIncomplete = true, upto = 0n } = replyCounts ?? {};
+      for (const thread of threads) bySeq.set(thread.seq, { ...thread, isIncomplete });
+      isExact &&= !isIncomplete && upto >= lastSeq;
     }
+    this.#bySeq = bySeq;
+    return isExact;
   }
 }

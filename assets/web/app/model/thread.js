@@ -1,27 +1,20 @@
-// The messages of an open thread. Servers have no index of replies, so it reads the conversation
-// from the first message on, as far as the timeline does not have it, and then follows the pushes.
+// The messages of an open thread. It is read from the servers' index, and then follows the pushes.
+// Without a server, or with one that has no index, it has only what the timeline has loaded.
 
 import { pause } from "../client/time.js";
 import { messageKey } from "../protocol/bytes.js";
-import { Code, explain, hasCode } from "../protocol/codes.js";
-import { RETRY_MS, fetchMessage, fetchPage } from "./history.js";
-import { parentKeyOf, parentOf } from "./replies.js";
+import { Code, Feature, explain, hasCode } from "../protocol/codes.js";
+import { RETENTION_CHECK_MS, inOrder } from "./history.js";
+import { rootOf, threadKeyOf } from "./replies.js";
 
 /** @import { MessageId } from "../generated.js" */
+/** @import { Chat } from "./chat.js" */
 /** @import { Conversation } from "./conversation.js" */
-/** @import { Source } from "./history.js" */
 /** @import { Message } from "./message.js" */
 
-/** A larger answer would delay new messages on a thin line. */
-const PAGE = 400n;
-/** The user is asked before more of the conversation is read. */
-const PAGES_UNASKED = 25;
-export const MOST_IN_THREAD = 500;
-const RETENTION_CHECK_MS = 60_000;
-const MOST_ANCESTORS = 100;
-
-/** @type {(a: Message, b: Message) => number} */
-const bySeq = (a, b) => Number(a.seq - b.seq);
+/** The user is asked before more messages are read. */
+export const MESSAGES_UNASKED = 500;
+const RETRY_MS = 3000;
 
 /**
  * The timeline applies each change to its own messages.
@@ -36,36 +29,39 @@ export class Thread {
   problem = "";
   /** The ID of the first message, as far as it is known. That may be hidden or removed. */
   root;
+  /** Whether replies notify the user. Missing until a server has told. @type {boolean | undefined} */
+  isFollowing;
   /** Needs all pushes. @type {(conversation: Conversation, messages: Message[]) => void} */
   watcher = (conversation, messages) => {
-    if (conversation === this.#conversation) this.#onPush(messages);
+    if (conversation !== this.#conversation) return;
+    this.#overtaking?.push(...messages);
+    for (const message of messages) this.#onPush(message);
   };
-  /** @type {unknown} */
-  #session;
-  #refreshedAt = performance.now();
+  #chat;
   #conversation;
-  #source;
-  #anchor;
   /** @type {Map<string, Message>} */
   #found = new Map();
-  /** It has read up to this seq, once the first message is known. @type {bigint | undefined} */
-  #to;
-  #pagesLeft = PAGES_UNASKED;
-  #isReading = false;
-  /** These changes may be newer than the answer that is on its way. @type {Message[]} */
-  #pushedChanges = [];
-  /** Says which of the found messages must be read again. @type {Set<Message>} */
-  #stale = new Set();
+  /** How the last read ended. @type {"complete" | "paused" | "incomplete" | undefined} */
+  #outcome;
+  /** No message of the conversation up to this seq has been missed. */
+  #upto = 0n;
+  #limit = MESSAGES_UNASKED;
+  #isStale = true;
+  #readAt = 0;
+  /** @type {unknown} */
+  #session;
+  /** The pushes during a read, whose answer may be older. @type {Message[] | undefined} */
+  #overtaking;
+  #isBusy = false;
 
   /**
+   * @param {Chat} chat
    * @param {Conversation} conversation
-   * @param {Source} source
    * @param {MessageId} anchor Any message of the thread.
    */
-  constructor(conversation, source, anchor) {
+  constructor(chat, conversation, anchor) {
+    this.#chat = chat;
     this.#conversation = conversation;
-    this.#source = source;
-    this.#anchor = anchor;
     this.root = anchor;
   }
 
@@ -73,144 +69,143 @@ export class Thread {
     return messageKey(this.root);
   }
 
-  /** In order. Those that the timeline has appear before the reading gets to them. */
+  /** In order. Those that the timeline has appear before the server has answered. */
   get messages() {
     const { timeline, firstSeq } = this.#conversation;
-    const ahead = timeline?.messages.filter(({ key }) => !this.#found.has(key)) ?? [];
-    const keys = new Set([this.rootKey, messageKey(this.#anchor)]);
-    return [...this.#found.values(), ...ahead].sort(bySeq).filter((message) => {
-      if (keys.has(parentKeyOf(message))) keys.add(message.key);
+    const root = this.#hasIndex || this.#outcome ? undefined : timeline?.find(this.root);
+    const loaded = [...(root ? [root] : []), ...(timeline?.messages ?? [])];
+    const all = new Map([...loaded, ...this.#found.values()].map((one) => [one.key, one]));
+    const keys = new Set([this.rootKey, ...this.#found.keys()]);
+    const sorted = [...all.values()].sort((a, b) => Number(a.seq - b.seq));
+    return sorted.filter((message) => {
+      if (keys.has(threadKeyOf(message))) keys.add(message.key);
       return keys.has(message.key) && message.seq >= firstSeq;
     });
   }
 
   get state() {
-    if (this.#found.size >= MOST_IN_THREAD) return "full";
-    if (this.#to !== undefined && this.#to >= this.#conversation.lastSeq) return "complete";
-    return this.#pagesLeft > 0 ? "reading" : "paused";
+    const { timeline, lastSeq } = this.#conversation;
+    if (this.#outcome) return this.#outcome;
+    const hasRoot = timeline?.messages.some(({ key, thread }) => key === this.rootKey && !thread);
+    if (timeline && hasRoot && timeline.to >= lastSeq) return "complete";
+    if (this.#hasIndex) return "reading";
+    return this.#chat.status.server ? "unindexed" : "offline";
+  }
+
+  get #hasIndex() {
+    return Boolean(this.#chat.status.server && this.#chat.model?.supports(Feature.THREADS));
   }
 
   readOn() {
-    this.#pagesLeft = PAGES_UNASKED;
-    this.#source.onChange();
+    this.#limit = this.#found.size + MESSAGES_UNASKED;
+    this.#isStale = true;
+    this.#chat.onChange();
   }
 
-  /**
-   * Retention is not reported, and neither are changes while there is no session.
-   * @param {boolean} isNewSession
-   */
-  #refresh(isNewSession) {
-    this.#refreshedAt = performance.now();
-    const found = [...this.#found.values()].sort(bySeq);
-    const missesChanges = isNewSession && (this.state === "full" || this.state === "paused");
-    this.#stale = new Set([...this.#stale, ...(missesChanges ? found : found.slice(0, 1))]);
+  /** @param {boolean} on */
+  async follow(on) {
+    const followThread = { conversation: this.#conversation.id, root: this.root, on };
+    await this.#chat.setAttribute({ followThread });
+    this.isFollowing = on;
+    this.#chat.onChange();
   }
 
-  /** @param {Message[]} messages */
-  #onPush(messages) {
-    for (const message of messages) {
-      // A new reply, such as the user's own, appears even if the reading never gets to it.
-      if (message.seq > (this.#to ?? 0n) && !this.#found.has(message.key)) this.#offer(message);
-      this.#add(message);
-      if (this.#isReading && message.isChange) this.#pushedChanges.push(message);
+  /** Begins the read that is due. Call this after each change. */
+  update() {
+    const { timeline, lastSeq } = this.#conversation;
+    const session = this.#chat.status.server;
+    // Changes are pushed only while there is a session.
+    if (session && session !== this.#session) {
+      this.#session = session;
+      this.#isStale = true;
+      if (!this.#hasIndex) this.#replace([], undefined);
+    }
+    if (this.#hasIndex) {
+      const isOld = performance.now() - this.#readAt > RETENTION_CHECK_MS;
+      if (!this.#isBusy && (this.#isStale || isOld || this.#upto < lastSeq)) void this.#refresh();
+    } else if (!this.#outcome) {
+      const first = timeline?.find(this.root);
+      if (first) this.root = rootOf(first, (id) => timeline?.find(id));
     }
   }
 
-  /**
-   * Takes the step that is due, and reports a change after it. Call this after each change.
-   * @param {unknown} session Is another value in each session, and missing without one.
-   */
-  async advance(session) {
-    const isOld = performance.now() - this.#refreshedAt > RETENTION_CHECK_MS;
-    const isNewSession = session !== this.#session;
-    if (session && (isNewSession || isOld)) this.#refresh(isNewSession);
-    this.#session = session;
-    const [stale] = this.#stale;
-    if (this.#isReading || (!stale && this.state !== "reading")) return;
-    this.#isReading = true;
-    try {
-      if (stale) await this.#reread(stale);
-      else if (this.#to === undefined) await this.#findRoot();
-      else await this.#readPage(this.#to + 1n);
-      this.problem = "";
-    } catch (error) {
-      this.problem = hasCode(error, Code.DISCONNECTED) ? "No server answers." : explain(error);
+  async #refresh() {
+    this.#isBusy = true;
+    this.#isStale = false;
+    this.#readAt = performance.now();
+    const overtaking = (this.#overtaking = /** @type {Message[]} */ ([]));
+    this.problem = await this.#read().then(
+      () => "",
+      (error) => (hasCode(error, Code.DISCONNECTED) ? "No server answers." : explain(error)),
+    );
+    this.#overtaking = undefined;
+    for (const message of overtaking) this.#onPush(message);
+    this.#chat.onChange();
+    const isBehind = this.#upto < this.#conversation.lastSeq;
+    if (this.problem || isBehind || this.#outcome === "incomplete") {
       await pause(RETRY_MS);
+      this.#isStale = true;
+      this.#chat.onChange();
     }
-    this.#isReading = false;
-    this.#onPush(this.#pushedChanges.splice(0));
-    this.#source.onChange();
+    this.#isBusy = false;
   }
 
-  /** @param {MessageId} id */
-  #fetch(id) {
-    return fetchMessage(this.#source.request, this.#conversation, id).catch((error) => {
+  async #read() {
+    let page = await this.#fetch(0n);
+    if (!page) {
+      this.#upto = this.#conversation.lastSeq;
+      return this.#replace([], "complete");
+    }
+    const { root = this.root, upto, isFollowing, runs } = page;
+    let { isIncomplete } = page;
+    const count = () => inOrder(runs).filter(({ isChange }) => !isChange).length;
+    while (page?.moreAfter && count() < this.#limit) {
+      page = await this.#fetch(page.moreAfter);
+      runs.push(...(page?.runs ?? []));
+      isIncomplete ||= page?.isIncomplete ?? true;
+    }
+    const end = page?.moreAfter ? "paused" : "complete";
+    this.#replace(inOrder(runs), isIncomplete ? "incomplete" : end);
+    this.root = root;
+    this.isFollowing = isFollowing;
+    this.#upto = upto;
+  }
+
+  /** Returns nothing if the user can read no message of the thread. @param {bigint} after */
+  async #fetch(after) {
+    const fetchThread = { conversation: this.#conversation.id, message: this.root, after };
+    try {
+      return (await this.#chat.read({ fetchThread })).thread;
+    } catch (error) {
       if (!hasCode(error, Code.NO_SUCH_MESSAGE)) throw error;
-      return undefined;
-    });
-  }
-
-  async #findRoot() {
-    const { timeline } = this.#conversation;
-    /** @type {Message | undefined} */
-    let first;
-    /** @type {MessageId | undefined} */
-    let id = this.#anchor;
-    for (let depth = 0; id && depth < MOST_ANCESTORS; depth++) {
-      const key = messageKey(id);
-      const message = timeline?.messages.find((one) => one.key === key) ?? (await this.#fetch(id));
-      if (first && message && message.seq >= first.seq) break;
-      this.root = id;
-      first = message;
-      if (!first) break;
-      this.#found.set(key, copyOf(first));
-      id = parentOf(first);
     }
-    // The replies to a message that is hidden or removed can be anywhere.
-    this.#to = first?.seq ?? this.#conversation.firstSeq - 1n;
-    if (!first || !timeline?.messages.includes(first)) return;
-    for (const message of timeline.messages) this.#offer(message);
-    this.#to = timeline.to;
   }
 
-  /** @param {bigint} from */
-  async #readPage(from) {
-    const page = await fetchPage(this.#source.request, this.#conversation, from, from + PAGE - 1n);
-    const { lastSeq, firstSeq } = this.#conversation;
-    if (from < firstSeq) this.#to = firstSeq - 1n;
-    for (const message of page.messages) this.#add(message);
-    if (page.to - page.from + 1n === PAGE && page.to < lastSeq) this.#pagesLeft--;
-  }
-
-  /** @param {Message} stale */
-  async #reread(stale) {
-    const message = await this.#fetch(stale.id);
-    this.#stale.delete(stale);
-    if (message) {
-      this.#found.set(stale.key, message);
-    } else {
-      this.#found.clear();
-      this.#stale.clear();
-      this.#to = undefined;
-      this.#pagesLeft = PAGES_UNASKED;
+  /**
+   * @param {Message[]} messages With their changes, in order.
+   * @param {"complete" | "paused" | "incomplete" | undefined} outcome
+   */
+  #replace(messages, outcome) {
+    this.#found = new Map();
+    this.#outcome = outcome;
+    this.isFollowing = undefined;
+    for (const message of messages) {
+      if (message.isPlaceholder) this.#conversation.onRemoved(message.seq);
+      else if (message.isChange) message.applyTo(this.#found.values(), this.#conversation.isRoom);
+      else this.#found.set(message.key, message);
     }
   }
 
   /** @param {Message} message */
-  #add(message) {
-    if (message.isPlaceholder) this.#conversation.onRemoved(message.seq);
-    const { isRoom } = this.#conversation;
-    const stale = message.isChange && message.applyTo(this.#found.values(), isRoom);
-    if (stale) this.#stale.add(stale);
-    if (message.seq - 1n !== this.#to) return;
-    this.#to = message.seq;
-    this.#offer(message);
-  }
-
-  /** @param {Message} message */
-  #offer(message) {
-    const parent = parentKeyOf(message);
-    const belongs = parent === this.rootKey || this.#found.has(parent);
-    if (belongs && this.#found.size < MOST_IN_THREAD) this.#found.set(message.key, copyOf(message));
+  #onPush(message) {
+    if (message.seq === this.#upto + 1n) this.#upto = message.seq;
+    if (message.isChange && message.applyTo(this.#found.values(), this.#conversation.isRoom))
+      this.#isStale = true;
+    if (!message.thread || this.#found.has(message.key)) return;
+    const parent = threadKeyOf(message);
+    if (parent !== this.rootKey && !this.messages.some(({ key }) => key === parent)) return;
+    this.#found.set(message.key, copyOf(message));
+    // The user's reply may have made them a follower.
+    if (message.senderKey === this.#chat.model?.me && !this.isFollowing) this.#isStale = true;
   }
 }

@@ -148,3 +148,13 @@ export const encode = (frame) => encodeMessage("ClientFrame", frame);
  * @returns {ServerFrame}
  */
 export const decode = (bytes) => decodeMessage("ServerFrame", bytes);
+
+/**
+ * Metadata whose other fields have their defaults.
+ * @param {Partial<import("../generated.js").Metadata>} fields
+ */
+export const metadataWith = (fields) =>
+  /** @type {import("../generated.js").Metadata} */ ({
+    ...decodeMessage("Metadata", concat([])),
+    ...fields,
+  });

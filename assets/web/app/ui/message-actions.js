@@ -38,7 +38,7 @@ import { timeInWords } from "./widgets.js";
 /** @typedef {{icon: Icon, label: string, key: string, run: () => void, isDanger?: boolean}} Action */
 
 /** The keys of the actions that also have a button outside the menu. */
-const IN_TOOLBAR = ["+", "r", "t"];
+const IN_TOOLBAR = ["+", "t"];
 
 /** Held with an action's key. On a Mac, Option with a letter writes a sign. */
 export const ACTION_MODIFIER = IS_APPLE ? "Control" : "Alt";
@@ -97,7 +97,6 @@ function actionsFor(context, message) {
   /** @type {(Action | false)[]} */
   const all = [
     mayWrite(conversation) && { icon: "react", label: "React", key: "+", run: react },
-    isWritable && { icon: "reply", label: "Reply", key: "r", run: () => compose("reply", message) },
     thread
       ? {
           icon: "next",
@@ -105,7 +104,18 @@ function actionsFor(context, message) {
           key: "t",
           run: () => navigation.open(conversation.key, message.seq),
         }
-      : { icon: "thread", label: "Open the thread", key: "t", run: () => openThread(message) },
+      : {
+          icon: "thread",
+          label: isWritable ? "Reply in thread" : "Open the thread",
+          key: "t",
+          run: () => openThread(message),
+        },
+    isWritable && {
+      icon: "reply",
+      label: "Quote and reply",
+      key: "r",
+      run: () => compose("reply", message),
+    },
     { icon: "unread", label: "Mark as unread", key: "u", run: () => attempt(markUnread) },
     {
       icon: "copy",

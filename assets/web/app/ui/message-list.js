@@ -2,12 +2,12 @@
 
 import { ONLY_GROUP } from "../generated.js";
 import { noteOf } from "../model/outcomes.js";
-import { parentKeyOf } from "../model/replies.js";
-import { hex } from "../protocol/bytes.js";
+import { hex, messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { isOutcome } from "../text/notes.js";
 import { h } from "./dom.js";
 import { ACTION_MODIFIER, isPinned, runAction } from "./message-actions.js";
+import { relationOf } from "./message-parts.js";
 import { MessageRow } from "./message-row.js";
 import { NoteFold } from "./note-fold.js";
 import { warn } from "./notices.js";
@@ -21,7 +21,7 @@ import { timeInWords } from "./widgets.js";
 /** @import { Model } from "../model/model.js" */
 /** @import { Context } from "./message-actions.js" */
 /** @import { Scroller } from "./scroller.js" */
-/** @typedef {Pick<Message, "key" | "kind" | "senderKey" | "atMs"> & Pick<Unsent, "refersTo">} Grouped */
+/** @typedef {Pick<Message, "key" | "kind" | "senderKey" | "atMs"> & import("./message-parts.js").Reply} Grouped */
 
 /** A longer pause ends a group of one sender's messages. */
 const PAUSE_MS = 5 * 60_000;
@@ -37,6 +37,12 @@ const dayOf = ({ atMs }) => new Date(atMs).toDateString();
 
 /** @param {Message} message */
 const isFoldable = (message) => message.kind === Kind.NOTE && !isOutcome(message.written);
+
+/** Messages with the same key can share a quote or a thread marker. @param {Grouped} message */
+function relationKey(message) {
+  const { quoted, root } = relationOf(message);
+  return [quoted, root].map((id) => id && messageKey(id)).join();
+}
 
 /**
  * Drops each join once something else has followed it. The last message must keep its row, by which
@@ -168,7 +174,7 @@ export class MessageList {
       before.kind !== Kind.NOTE &&
       message.atMs - before.atMs < PAUSE_MS &&
       Math.floor(message.atMs / GROUP_MS) === Math.floor(before.atMs / GROUP_MS) &&
-      parentKeyOf(before) === parentKeyOf(message) &&
+      relationKey(before) === relationKey(message) &&
       !isPinned(this.#context.conversation, message)
     );
   }

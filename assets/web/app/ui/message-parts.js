@@ -1,6 +1,8 @@
 // The parts around a message's text: its head and quote above, its reactions and replies below.
 
-import { parentKeyOf, parentOf } from "../model/replies.js";
+import { messageKey } from "../protocol/bytes.js";
+import { Kind } from "../protocol/codes.js";
+import { formatMessageId } from "../text/message-link.js";
 import { printable } from "../text/printable.js";
 import { h, spoken } from "./dom.js";
 import { icon } from "./icons.js";
@@ -13,6 +15,7 @@ import { avatar, foreign, time, timeInWords } from "./widgets.js";
 /** @import { Model } from "../model/model.js" */
 /** @import { Context } from "./message-actions.js" */
 /** @import { Names } from "./person.js" */
+/** @typedef {Pick<Message, "kind"> & Partial<Pick<Message, "refersTo" | "isUnquoted" | "thread">>} Reply */
 
 const ACTION = "/me ";
 const MOST_REACTIONS = 30;
@@ -56,27 +59,43 @@ export function headView({ names, away, atMs, isContinuation, isPinned, click })
 }
 
 /**
- * A group has one quote. In a thread, an answer to its first message needs none.
+ * A reply either quotes a message, or only belongs to a thread.
+ * @param {Reply} reply
+ */
+export function relationOf({ kind, refersTo, isUnquoted, thread }) {
+  const answered = kind === Kind.TEXT ? refersTo : undefined;
+  return answered && !isUnquoted ? { quoted: answered } : { root: thread ?? answered };
+}
+
+/**
+ * A group has one quote or marker. A thread needs no marker, and no quote of its root.
  * @param {Model} model
  * @param {Context} context
- * @param {Parameters<typeof parentOf>[0]} reply
+ * @param {Reply} reply
  * @param {boolean} isContinuation
  */
 export function quoteProps(model, context, reply, isContinuation) {
-  const isImplied = isContinuation || parentKeyOf(reply) === context.thread?.rootKey;
-  const id = isImplied ? undefined : parentOf(reply);
-  const quoted = id && context.find(id);
+  const { conversation, navigation, thread } = context;
+  const { quoted: id, root } = isContinuation ? {} : relationOf(reply);
+  const isQuoting = id && messageKey(id) !== thread?.rootKey;
+  const quoted = isQuoting ? context.find(id) : undefined;
   const text = quoted
-    ? `${namesOf(model, context.conversation, quoted).login}: ${excerpt(quoted, !urgencyOf(context.conversation, quoted).word)}`
-    : id && "an earlier message";
-  return { text, click: () => quoted && context.jumpTo(quoted.seq) };
+    ? `${namesOf(model, conversation, quoted).login}: ${excerpt(quoted, !urgencyOf(conversation, quoted).word)}`
+    : isQuoting && "an earlier message";
+  return {
+    text,
+    click: () => quoted && context.jumpTo(quoted.seq),
+    openThread: root && !thread && (() => navigation.openThread(formatMessageId(root))),
+  };
 }
 
 /** @param {ReturnType<typeof quoteProps>} props */
-export function quoteView({ text, click }) {
+export function quoteView({ text, click, openThread }) {
   const attributes = { type: "button", class: "quoted", name: "quoted", click };
+  const marker = { type: "button", class: "in-thread", name: "in thread" };
   return [
     text && h("button", attributes, icon("reply"), spoken("In reply to "), excerptElement(text)),
+    openThread && h("button", { ...marker, click: openThread }, icon("thread"), "in thread"),
   ];
 }
 
@@ -127,7 +146,7 @@ export function reactionsView({ reactions, toggle, showPeople }) {
 
 /**
  * @param {number} count
- * @param {boolean} mayBeMore Later messages have not been read.
+ * @param {boolean} mayBeMore Not all replies could be counted.
  */
 export function repliesInWords(count, mayBeMore) {
   return count === 1 && !mayBeMore ? "1 reply" : `${count}${mayBeMore ? "+" : ""} replies`;
@@ -139,14 +158,13 @@ export function repliesInWords(count, mayBeMore) {
  * @param {Message} root
  */
 export function repliesProps(model, { chat, conversation, counts, openThread }, root) {
-  const replies = counts?.repliesTo(root) ?? [];
-  const last = replies.at(-1);
-  const mayBeMore = Boolean(counts?.mayBeMore);
-  const isSameDay = last && timeInWords(last.atMs, "day") === timeInWords(root.atMs, "day");
+  const { count = 0, mayBeMore = false, lastAtMs = 0, writers = [] } = counts?.of(root) ?? {};
+  const hasLast = count > 0 && !mayBeMore;
+  const isSameDay = hasLast && timeInWords(lastAtMs, "day") === timeInWords(root.atMs, "day");
   return {
-    count: last && repliesInWords(replies.length, mayBeMore),
-    faces: sendersOf(model, conversation, replies).slice(0, MOST_FACES),
-    lastAt: last && !mayBeMore && timeInWords(last.atMs, isSameDay ? "clock" : "date"),
+    count: count > 0 ? repliesInWords(count, mayBeMore) : undefined,
+    faces: writers.slice(0, MOST_FACES).map((writer) => namesOf(model, conversation, writer)),
+    lastAt: hasLast && timeInWords(lastAtMs, isSameDay ? "clock" : "date"),
     hasDraft: counts !== undefined && chat.drafts.isWaitingAt(`${conversation.key}/${root.key}`),
     click: () => openThread(root, true),
   };

@@ -1,9 +1,8 @@
 // A message with all its replies, and an input that answers it. It marks nothing as read, since the
 // conversation's one marker would pass over the messages between the replies.
 
-import { parentOf } from "../model/replies.js";
 import { alertsIn } from "../model/sections.js";
-import { MOST_IN_THREAD, Thread } from "../model/thread.js";
+import { Thread } from "../model/thread.js";
 import { messageKey } from "../protocol/bytes.js";
 import { Composer } from "./composer.js";
 import { arrange, h } from "./dom.js";
@@ -11,6 +10,7 @@ import { iconButton } from "./icons.js";
 import { tally } from "./list-row.js";
 import { MessageList } from "./message-list.js";
 import { repliesInWords } from "./message-parts.js";
+import { attempt } from "./notices.js";
 import { render } from "./render.js";
 import { Scroller } from "./scroller.js";
 import { button, foreign } from "./widgets.js";
@@ -20,13 +20,14 @@ import { button, foreign } from "./widgets.js";
 /** @import { Model } from "../model/model.js" */
 /** @import { Context } from "./message-actions.js" */
 
-const UNTOLD =
-  "A reply here notifies only the first message’s sender. To reach others, @mention them.";
 const STATES = {
   complete: "",
-  reading: "Looking for replies…",
-  paused: "Many messages have followed, and may have more replies.",
-  full: `Replies after the first ${MOST_IN_THREAD} may be missing here. The conversation has them.`,
+  reading: "Loading replies…",
+  paused: "This thread has more replies.",
+  incomplete: "Replies may be missing, because some servers do not answer.",
+  offline: "Replies may be missing until a server answers.",
+  unindexed:
+    "Replies may be missing here until the servers are upgraded. The conversation has all of them.",
 };
 
 export class ThreadView {
@@ -40,6 +41,7 @@ export class ThreadView {
   #scroller = new Scroller(() => this.#loadFiles());
   #place = h("p");
   #elsewhere = h("span", { class: "elsewhere" });
+  #follow = h("div", { class: "follow" });
   #missing = h(
     "p",
     { class: "edge" },
@@ -54,11 +56,10 @@ export class ThreadView {
    */
   constructor(context, root) {
     const { chat, conversation, navigation } = context;
-    const source = { request: chat.read, onChange: () => chat.onChange() };
     this.#chat = chat;
     this.#conversation = conversation;
     this.#rootKey = messageKey(root);
-    this.#thread = new Thread(conversation, source, root);
+    this.#thread = new Thread(chat, conversation, root);
     chat.model?.watchers.add(this.#thread.watcher);
     this.composer = new Composer(chat, conversation, navigation, this.#thread);
     /** @type {MessageList} */
@@ -89,6 +90,7 @@ export class ThreadView {
           this.#elsewhere,
         ),
         h("div", { class: "title" }, h("h1", {}, "Thread"), this.#place),
+        this.#follow,
         iconButton("close", "Close the thread (Esc)", () => navigation.closeThread()),
       ),
       h("div", { class: "timeline" }, this.#scroller.element),
@@ -105,12 +107,13 @@ export class ThreadView {
   /** @param {Model} model */
   draw(model) {
     const { title, room, isDescribed } = this.#conversation;
-    if (isDescribed) void this.#thread.advance(this.#chat.status.server);
+    if (isDescribed) this.#thread.update();
     const { messages, state, rootKey } = this.#thread;
     this.#messages = messages;
     this.#scroller.follow();
     render(this.#place, { title }, ({ title }) => [foreign(title)]);
     this.#drawElsewhere(model);
+    this.#drawFollow();
     this.#drawState();
     this.composer.element.hidden = Boolean(room?.archived);
     this.composer.draw();
@@ -121,7 +124,7 @@ export class ThreadView {
     const elements = this.list.draw(model, messages, outbox);
     const root = this.list.rows.find(({ message }) => message.key === rootKey);
     elements.splice(root ? elements.indexOf(root.element) + 1 : 0, 0, this.#count);
-    this.#missing.hidden = root !== undefined || state === "reading";
+    this.#missing.hidden = root !== undefined || !["complete", "paused"].includes(state);
     arrange(this.#scroller.rows, [this.#missing, ...elements, this.#state]);
     this.#scroller.restore();
     this.#loadFiles();
@@ -139,25 +142,37 @@ export class ThreadView {
     render(this.#elsewhere, { count }, ({ count }) => [tally(count)]);
   }
 
+  #drawFollow() {
+    const { isFollowing } = this.#thread;
+    const isOffered = this.#conversation.isRoom && isFollowing !== undefined;
+    const toggle = () => attempt(() => this.#thread.follow(!isFollowing));
+    render(
+      this.#follow,
+      { isOffered, isFollowing, toggle },
+      ({ isOffered, isFollowing, toggle }) => {
+        const title = `${isFollowing ? "Stop" : "Get"} notifications of replies in this thread`;
+        return [
+          isOffered &&
+            button(isFollowing ? "Unfollow" : "Follow", toggle, { name: "follow", title }),
+        ];
+      },
+    );
+  }
+
   #drawState() {
     const { state, problem, rootKey } = this.#thread;
     const isComplete = state === "complete";
-    const { length } = this.#messages.filter(parentOf);
+    const { length } = this.#messages.filter(({ key, isDeleted }) => key !== rootKey && !isDeleted);
     const count = length > 0 ? repliesInWords(length, !isComplete) : "No replies yet";
     this.#count.hidden = length === 0 && !isComplete;
     render(this.#count, { count }, ({ count }) => [count]);
-    const told = [this.#chat.model?.me, this.#find(rootKey)?.senderKey];
-    const hasUntold =
-      this.#conversation.room?.archived === false &&
-      this.#messages.some(({ senderKey }) => !told.includes(senderKey));
-    const note = isComplete && hasUntold ? UNTOLD : STATES[state];
     const props = {
-      text: problem ? `Replies may be missing. ${problem}` : note,
+      text: problem ? `Replies may be missing. ${problem}` : STATES[state],
       readOn: state === "paused" && (() => this.#thread.readOn()),
     };
     render(this.#state, props, ({ text, readOn }) => [
       text !== "" && foreign(text),
-      readOn && button("Look further", readOn, { class: "link-button" }),
+      readOn && button("Show more replies", readOn, { class: "link-button" }),
     ]);
   }
 

@@ -33,8 +33,7 @@ export class TimelineView {
     });
     this.#scroller = this.position.scroller;
     this.#context = context;
-    const source = { request: chat.read, onChange: () => chat.onChange() };
-    this.#counts = new ReplyCounts(conversation, this.#timeline, source);
+    this.#counts = new ReplyCounts(chat, conversation, this.#timeline);
     chat.model?.watchers.add(this.#counts.watcher);
     /** @type {MessageList} */
     this.list = new MessageList({ ...context, counts: this.#counts }, this.#scroller);

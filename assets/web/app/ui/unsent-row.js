@@ -3,6 +3,7 @@
 import { editUnsent } from "../model/edit-unsent.js";
 import { Kind, explain } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
+import { formatMessageId } from "../text/message-link.js";
 import { splitUrgency } from "../text/urgency.js";
 import { h, spoken } from "./dom.js";
 import { icon } from "./icons.js";
@@ -45,8 +46,9 @@ function stateOf(chat, { key, number, failure, isAccepted, isOverdue, writtenAtM
 async function edit({ chat, navigation, find }, entry) {
   const parent = entry.refersTo && find(entry.refersTo);
   await editUnsent(chat, entry, parent?.senderName || "a message");
-  // The draft is in the conversation's input, which a thread may cover.
-  navigation.closeThread();
+  // A thread may cover the input that has the draft.
+  if (entry.isUnquoted && entry.refersTo) navigation.openThread(formatMessageId(entry.refersTo));
+  else navigation.closeThread();
   restFocus();
 }
 

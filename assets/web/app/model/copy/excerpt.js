@@ -4,6 +4,7 @@
 // needed to bring an excerpt up to date.
 
 import { concat, messageKey } from "../../protocol/bytes.js";
+import { metadataWith } from "../../protocol/codec.js";
 import { Kind } from "../../protocol/codes.js";
 import { Message } from "../message.js";
 
@@ -51,9 +52,9 @@ const split = (run) =>
 
 /** @type {(run: Run) => Run} */
 function tombstone(run) {
-  const { isChange, refersTo } = messageOf(run);
+  const { isChange, refersTo, thread } = messageOf(run);
   const body = { kind: Kind.DELETED, data: concat([]), refersTo: isChange ? refersTo : undefined };
-  return { ...run, bodies: [body] };
+  return { ...run, bodies: [thread ? { ...body, metadata: metadataWith({ thread }) } : body] };
 }
 
 /** @type {(to: bigint) => Kept} */

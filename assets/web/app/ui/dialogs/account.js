@@ -28,8 +28,11 @@ const KEYS = [
   ["Ctrl B", "bold; likewise I italic, Shift C code, Shift X struck through"],
   ["↑", "edit your last message"],
   ["Shift ↑", "select a message; then ← → and Enter choose an action"],
-  [`${ACTION_MODIFIER} R`, "reply to it; likewise + reacts, E edits, D deletes, P pins, Y copies"],
-  [`${ACTION_MODIFIER} T`, "its thread; likewise L link, U unread, W who reacted, I sender"],
+  [`${ACTION_MODIFIER} R`, "quote it; likewise + reacts, E edits, D deletes, P pins, Y copies"],
+  [
+    `${ACTION_MODIFIER} T`,
+    "reply in its thread; likewise L link, U unread, W who reacted, I sender",
+  ],
   ["Esc", "back to the input"],
 ];
 
