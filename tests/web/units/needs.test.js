@@ -175,6 +175,23 @@ test("a mention needs the user until it was in view, however they move", () =>
     }
   }));
 
+test("a mention that was seen on another device needs nobody, at any notification level", () => {
+  for (const [notify, alerts] of [
+    [Notify.MENTIONS, 0],
+    [Notify.ALL, 1],
+  ]) {
+    const rooms = new Rooms(1);
+    const [ops] = rooms.all;
+    ops.room.notify = notify;
+    rooms.push(ops, "chatter");
+    const { seq } = rooms.push(ops, "@alice");
+    ops.details.seenMentions = [seq];
+    assert.deepEqual([ops.alerts, ops.isAlert(seq)], [alerts, false]);
+    ops.details.seenMentions = [];
+    assert.deepEqual([ops.alerts, ops.isAlert(seq)], [alerts + 1, true]);
+  }
+});
+
 test("a mention that arrives behind the question is not marked as read", async () => {
   const rooms = new Rooms(1);
   const [ops] = rooms.all;

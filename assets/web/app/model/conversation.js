@@ -56,8 +56,8 @@ export class Conversation {
   unanswered;
   /** Messages up to this seq were in view, but some stay unread until the user's next input. */
   displayed = 0n;
-  /** The user has seen these mentions, but not all that is before them. @type {bigint[]} */
-  seenMentions = [];
+  /** Mentions seen in this tab, until the servers confirm that. @type {Map<bigint, "unsent" | "sent">} */
+  seenHere = new Map();
   /** The keys of unread messages that were pushed, by seq. @type {Map<bigint, string>} */
   #unreadKeys = new Map();
   /** The number of other unread messages, and a seq that none of them is above. */
@@ -168,9 +168,15 @@ export class Conversation {
     return [...this.#unreadKeys.keys()].reduce((first, seq) => (seq < first ? seq : first));
   }
 
+  /** Mentions that the user has seen, although earlier messages are unread. */
+  get #seenMentions() {
+    return new Set([...(this.details?.seenMentions ?? []), ...this.seenHere.keys()]);
+  }
+
   get unseenMentions() {
+    const seen = this.#seenMentions;
     return (this.details?.mentions ?? []).filter(
-      (seq) => this.read < seq && seq <= this.lastSeq && !this.seenMentions.includes(seq),
+      (seq) => this.read < seq && seq <= this.lastSeq && !seen.has(seq),
     );
   }
 
@@ -199,17 +205,18 @@ export class Conversation {
   /** Unread messages that the user wants to be told of. */
   get alerts() {
     if (this.isSilent) return 0;
+    const seen = [...this.#seenMentions].filter((seq) => this.#unreadKeys.has(seq));
     const messages =
       this.room?.notify === Notify.MENTIONS
         ? this.mentions + this.#marked
-        : Math.max(this.unread, this.mentions);
+        : Math.max(this.unread - seen.length, this.mentions);
     return messages || Number(this.#hasUnreadInvitation);
   }
 
   /** @param {bigint} seq */
   isAlert(seq) {
     if (seq === this.room?.invitation?.seq) return this.#hasUnreadInvitation;
-    if (this.isSilent || !this.#unreadKeys.has(seq)) return false;
+    if (this.isSilent || !this.#unreadKeys.has(seq) || this.#seenMentions.has(seq)) return false;
     return this.room?.notify !== Notify.MENTIONS || this.unseenMentions.includes(seq);
   }
 

@@ -40,7 +40,8 @@ async function setMark(chat, conversation, findMark) {
   try {
     const mark = await findMark(conversation.read);
     await chat.setAttribute({ unreadMark: { conversation: conversation.id, ...mark } });
-    conversation.seenMentions = conversation.seenMentions.filter((seq) => seq < mark.first);
+    for (const seq of conversation.seenHere.keys())
+      if (seq >= mark.first) conversation.seenHere.delete(seq);
     return Number(mark.count);
   } catch (error) {
     conversation.isKeptUnread = wasKept;
@@ -90,11 +91,9 @@ export const markLastUnread = (chat, conversation, count = 1) =>
  * @param {bigint} to
  */
 export function seeMentions(chat, conversation, from, to) {
-  const { details, firstSeq, seenMentions, unseenMentions } = conversation;
-  const inView = unseenMentions.filter((seq) => from <= seq && seq <= to);
-  if (inView.length > 0) {
-    const listed = seenMentions.filter((seq) => details?.mentions.includes(seq));
-    conversation.seenMentions = [...listed, ...inView];
+  const { firstSeq, seenHere, unseenMentions } = conversation;
+  for (const seq of unseenMentions.filter((seq) => from <= seq && seq <= to)) {
+    seenHere.set(seq, "unsent");
     chat.onChange();
   }
   const passed = unseenMentions.find((seq) => firstSeq <= seq && seq < from);

@@ -1,5 +1,6 @@
-// The messages of all rooms that mention the user or answer them. The servers name only their seqs,
-// so they are read in rounds, from each room's newest on, until the first ones are certain.
+// The messages of all rooms that mention the user, answer them, or are in a thread that they follow.
+// The servers name only their seqs, so they are read in rounds, from each room's newest on, until the
+// first ones are certain.
 
 import { LIMITS } from "../generated.js";
 import { messageKey } from "../protocol/bytes.js";
@@ -109,7 +110,7 @@ export class Mentions {
    * @returns {Entry[]}
    */
   #entriesOf(conversation) {
-    const { details, firstSeq, lastSeq, unseenMentions } = conversation;
+    const { details, firstSeq, lastSeq, read, unseenMentions } = conversation;
     const known = this.#knownIn(conversation);
     const markedFrom = details?.unreadMark?.first ?? Infinity;
     let atMs = conversation.lastAtMs || Number.MAX_SAFE_INTEGER;
@@ -120,7 +121,7 @@ export class Mentions {
       atMs = Math.min(atMs, message?.atMs ?? atMs);
       // The servers also list the user's own @all.
       if (message?.senderKey === this.#model.me) return [];
-      const isUnread = unseenMentions.includes(seq) || seq >= markedFrom;
+      const isUnread = unseenMentions.includes(seq) || (markedFrom <= seq && seq <= read);
       return { conversation, seq, isUnread, atMs, message };
     });
   }

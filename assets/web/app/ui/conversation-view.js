@@ -154,6 +154,7 @@ export class ConversationView {
     }
     const isCovered = this.#thread !== undefined && !roomForThread.matches;
     this.#main.element.inert = isCovered;
+    this.timeline.position.isAboutToBeCovered = id !== this.#threadId && !roomForThread.matches;
     this.#thread?.draw(model);
     if (isOther || (isCovered && this.#active === this.#main))
       this.#activate(this.#thread ?? this.#main);

@@ -109,6 +109,7 @@ export class Notifications {
   draw() {
     const { model, open } = this.#chat;
     refreshTeamsOnMention(this.#chat);
+    rarePart.exports?.saveSeenMentions(this.#chat);
     const alerts = [...(model?.conversations.values() ?? [])].reduce(
       (sum, one) => sum + one.alerts,
       0,

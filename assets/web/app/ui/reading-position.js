@@ -32,6 +32,8 @@ export class ReadingPosition {
   newFrom;
   /** The view has passed over unread messages, which the read marker must not do. */
   isPastUnread = false;
+  /** A thread is loading that will cover the view, so the user has no time to read it. */
+  isAboutToBeCovered = false;
   /** Folded notes fill the memory, so another page would displace rows that are in view. */
   stalled = { older: false, newer: false };
   #chat;
@@ -293,7 +295,7 @@ export class ReadingPosition {
     this.isPastUnread &&= (this.#unreadFrom ?? Infinity) <= lastCut;
     this.#isAutoScrolled &&= scroller.isAtEnd;
     const maySlide = rows.some(({ attachment }) => attachment && !attachment.hasItsHeight);
-    if (!this.#drawn || maySlide || !isWatched()) return;
+    if (!this.#drawn || maySlide || this.isAboutToBeCovered || !isWatched()) return;
     const last = rows.findLast(({ element }) => scroller.isScrolledThrough(element));
     // The timeline may have messages that are not drawn yet.
     const isAllSeen = last === all.at(-1) && last?.message === this.#timeline.messages.at(-1);

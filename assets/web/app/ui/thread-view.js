@@ -1,5 +1,4 @@
-// A message with all its replies, and an input that answers it. It marks nothing as read, since the
-// conversation's one marker would pass over the messages between the replies.
+// A message with all its replies, and an input that writes in its thread.
 
 import { alertsIn } from "../model/sections.js";
 import { Thread } from "../model/thread.js";
@@ -13,6 +12,7 @@ import { repliesInWords } from "./message-parts.js";
 import { attempt } from "./notices.js";
 import { render } from "./render.js";
 import { Scroller } from "./scroller.js";
+import { ThreadReading } from "./thread-reading.js";
 import { button, foreign } from "./widgets.js";
 
 /** @import { MessageId } from "../generated.js" */
@@ -35,10 +35,11 @@ export class ThreadView {
   #chat;
   #thread;
   #rootKey;
+  #reading;
   /** @type {Message[]} */
   #messages = [];
   /** @type {Scroller} */
-  #scroller = new Scroller(() => this.#loadFiles());
+  #scroller = new Scroller(() => this.#onMove());
   #place = h("p");
   #elsewhere = h("span", { class: "elsewhere" });
   #follow = h("div", { class: "follow" });
@@ -60,6 +61,7 @@ export class ThreadView {
     this.#conversation = conversation;
     this.#rootKey = messageKey(root);
     this.#thread = new Thread(chat, conversation, root);
+    this.#reading = new ThreadReading(chat, conversation, this.#scroller);
     chat.model?.watchers.add(this.#thread.watcher);
     this.composer = new Composer(chat, conversation, navigation, this.#thread);
     /** @type {MessageList} */
@@ -127,7 +129,7 @@ export class ThreadView {
     this.#missing.hidden = root !== undefined || !["complete", "paused"].includes(state);
     arrange(this.#scroller.rows, [this.#missing, ...elements, this.#state]);
     this.#scroller.restore();
-    this.#loadFiles();
+    this.#onMove();
   }
 
   /** Counts on the Back button what needs the user outside this thread. @param {Model} model */
@@ -189,7 +191,9 @@ export class ThreadView {
     }
   }
 
-  #loadFiles() {
+  #onMove() {
+    // Until the thread has loaded, its rows may still be pushed out of view.
+    if (this.#thread.state !== "reading") this.#reading.update();
     const visible = new Set(document.hidden ? [] : this.#scroller.visibleRows);
     for (const row of this.list.rows) if (visible.has(row.element)) row.attachment?.onInView();
   }

@@ -1,17 +1,22 @@
 // The user's mentions and the replies to them, from all rooms.
 
+import { seeMentions } from "../../model/marks.js";
 import { Mentions } from "../../model/mentions.js";
 import { h } from "../dom.js";
+import { iconButton } from "../icons.js";
 import { render } from "../render.js";
 import { button, foreign } from "../widgets.js";
 import { openDialog } from "./dialog.js";
 import { moveInResults, resultItem, resultProps } from "./results.js";
 
 /** @import { Chat } from "../../model/chat.js" */
+/** @import { Conversation } from "../../model/conversation.js" */
 /** @import { Model } from "../../model/model.js" */
 
 const STEP = 20;
 const MOST = 100;
+/** The next mention takes the place of a dismissed one, where a double click would dismiss it too. */
+const DOUBLE_CLICK_MS = 400;
 /** Servers do not report what retention removes, so the messages are kept only this long. */
 const KEPT_MS = 5 * 60_000;
 
@@ -37,10 +42,19 @@ function keep(chat, model) {
   return { mentions, forget };
 }
 
-/** @param {{title: string, results: ReturnType<typeof resultProps>[]}} props */
+/** @typedef {ReturnType<typeof resultProps> & {dismiss: false | (() => void)}} Result */
+
+/** @param {Result} result */
+function mentionItem(result) {
+  const item = resultItem(result);
+  if (result.dismiss) item.append(iconButton("check", "Mark as read", result.dismiss));
+  return item;
+}
+
+/** @param {{title: string, results: Result[]}} props */
 const groupView = ({ title, results }) => [
   h("h3", {}, title),
-  h("ul", { class: "results" }, ...results.map(resultItem)),
+  h("ul", { class: "results" }, ...results.map(mentionItem)),
 ];
 
 /**
@@ -51,7 +65,8 @@ function summaryOf(chat, { entries, isLoading, hasMore, problem }) {
   if (isLoading) return "Loading…";
   if (!chat.status.server) return "No server answers, so some may be missing.";
   if (problem) return `Some are missing. ${problem}`;
-  if (entries.length === 0) return "Messages that mention you or reply to you appear here.";
+  if (entries.length === 0)
+    return "Mentions, replies to you and replies in threads that you follow appear here.";
   return hasMore && entries.length >= MOST
     ? `These are the last ${MOST}. Search finds others.`
     : "";
@@ -74,6 +89,14 @@ export function showMentions(chat, navigation) {
     count += STEP;
     chat.onChange();
   });
+  let dismissedAt = -Infinity;
+  /** @type {(conversation: Conversation, seq: bigint) => void} */
+  const dismiss = (conversation, seq) => {
+    if (performance.now() - dismissedAt < DOUBLE_CLICK_MS) return;
+    dismissedAt = performance.now();
+    seeMentions(chat, conversation, seq, seq);
+    list.focus({ preventScroll: true });
+  };
   const dialog = openDialog("Mentions and replies", [list, summary, retry, more], "tall inbox");
   dialog.element.addEventListener("keydown", (event) => moveInResults(list, list, event));
   dialog.follow(() => {
@@ -81,9 +104,12 @@ export function showMentions(chat, navigation) {
     for (const group of [unread, read]) {
       const results = state.entries
         .filter(({ isUnread }) => isUnread === (group === unread))
-        .map(({ conversation, message, seq }) =>
-          resultProps(model, conversation, message, () => navigation.open(conversation.key, seq)),
-        );
+        .map(({ conversation, message, seq }) => ({
+          ...resultProps(model, conversation, message, () =>
+            navigation.open(conversation.key, seq),
+          ),
+          dismiss: conversation.unseenMentions.includes(seq) && (() => dismiss(conversation, seq)),
+        }));
       group.hidden = results.length === 0;
       render(group, { title: group === unread ? "Unread" : "Read", results }, groupView);
     }

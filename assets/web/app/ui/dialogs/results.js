@@ -71,10 +71,10 @@ export function moveInResults(list, input, event) {
   const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
   if (!step || isComposing(event)) return;
   event.preventDefault();
-  const all = [...list.querySelectorAll("button")];
+  const all = /** @type {HTMLElement[]} */ ([...list.querySelectorAll("button:first-child")]);
   const from = list.contains(document.activeElement)
     ? document.activeElement
     : list.querySelector("[aria-current]");
-  const at = all.findIndex((one) => one === from);
+  const at = all.findIndex((one) => one.parentElement?.contains(from));
   (all[Math.min(at + step, all.length - 1)] ?? input).focus();
 }
