@@ -8,15 +8,18 @@ import { becomes } from "./support/wait.js";
 
 const outbox = (tab) => tab.call("client/storage.js", "loadOutbox");
 
-/** Makes all queued messages two days old. */
-const age = (tab) =>
-  tab.evaluateWith(["client/storage.js"], ({ change }) =>
-    change((stored) => {
-      stored.outbox = stored.outbox.map((entry) => ({
-        ...entry,
-        writtenAtMs: entry.writtenAtMs - 48 * 3_600_000,
-      }));
-    }),
+/** Makes all queued messages older, by two days unless told otherwise. */
+const age = (tab, hours = 48) =>
+  tab.evaluateWith(
+    ["client/storage.js"],
+    ({ change }, hours) =>
+      change((stored) => {
+        stored.outbox = stored.outbox.map((entry) => ({
+          ...entry,
+          writtenAtMs: entry.writtenAtMs - hours * 3_600_000,
+        }));
+      }),
+    hours,
   );
 
 async function begin(t) {
@@ -82,4 +85,32 @@ test("an old message that has a send number is held only if no server has it", a
   await alice.press("Send now");
   await becomes(() => outbox(alice), []);
   assert.deepEqual(await cluster.storedTexts("alice"), ["arrived", "new", "never arrived"]);
+});
+
+test("readers see when a delayed message was written", async (t) => {
+  const { cluster, alice } = await begin(t);
+  await alice.say("in time");
+  await becomes(() => alice.messages(), ["in time"]);
+  await cluster.kill(1);
+  await becomes(() => alice.text(".banner"), /No server/);
+  await alice.say("restart db2 now");
+  await becomes(async () => (await outbox(alice)).length, 1);
+  await age(alice, 0.1);
+  await alice.say("restart db1 now");
+  await becomes(async () => (await outbox(alice)).length, 2);
+  await alice.evaluateWith(["client/storage.js"], ({ change }) =>
+    change((stored) => {
+      const [first, second] = stored.outbox;
+      stored.outbox = [first, { ...second, writtenAtMs: Date.now() - 732 * 3_600_000 }];
+    }),
+  );
+  cluster.up(1);
+  await alice.press("Send now");
+  const carol = await Tab.join(t, cluster, "carol");
+  for (const tab of [carol, alice]) {
+    await tab.page.bringToFront();
+    await becomes(() => tab.messages(), ["in time", "restart db2 now", "restart db1 now"]);
+    await becomes(() => tab.texts(".delay"), /^written .*\d:\d\d.*,written 30 days ago$/);
+    assert.equal(await tab.count(".delay"), 2);
+  }
 });

@@ -60,7 +60,7 @@ export function holdOverdue(stored, nowMs) {
  * servers reject. They decide each number once, so the outcome is either that of the original, if
  * it has arrived, or a rejection, after which no delayed copy of the original can be committed.
  * @param {Numbered} entry
- * @returns {Pick<Unsent, "to" | "kind" | "text" | "refersTo" | "isUnquoted" | "file" | "mustPage">}
+ * @returns {Pick<Unsent, "to" | "kind" | "text" | "refersTo" | "isUnquoted" | "file" | "mustPage" | "writtenAtMs">}
  */
 export const toSend = (entry) =>
   entry.isOverdue

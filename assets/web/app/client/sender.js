@@ -135,9 +135,11 @@ export class Sender {
       const { number } = entry;
       if (number <= this.#sentNumber) continue;
       this.#sentNumber = number;
-      const { to, kind, text, refersTo, isUnquoted, file, mustPage } = toSend(entry);
+      const { to, kind, text, refersTo, isUnquoted, file, mustPage, writtenAtMs } = toSend(entry);
       const data = file ? concat([file.id, toUtf8(text)]) : toUtf8(text);
-      const metadata = isUnquoted ? { isUnquoted } : undefined;
+      // A duration, unlike a time, does not depend on the browser's clock being right.
+      const waitedMs = BigInt(Math.max(Date.now() - (writtenAtMs ?? Infinity), 0));
+      const metadata = kind === Kind.TEXT ? { isUnquoted, waitedMs } : undefined;
       const body = { kind: file ? Kind.FILE : kind, data, refersTo, mustPage, metadata };
       const runs = [{ ...to, firstNumber: number, bodies: [body] }];
       this.#connection.send({ send: { runs, confirmed: confirmed(stored) } });

@@ -206,8 +206,12 @@ export class MessageList {
         elements.push(fold.element);
         if (!fold.isUnfolded) return elements;
       }
+      // Only a full head has room to say when a delayed message was written.
       const continues =
-        elements.length === 0 && !noteOf(before, "") && this.#continues(before, first);
+        elements.length === 0 &&
+        !first.metadata?.writtenAtMs &&
+        !noteOf(before, "") &&
+        this.#continues(before, first);
       for (const message of run) {
         const row = this.#reuse(message.key, () => new MessageRow(this.#context, message));
         row.draw(model, message, continues);

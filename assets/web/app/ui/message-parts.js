@@ -36,11 +36,12 @@ export function withSubject(text, name) {
  * @param {Names} props.names
  * @param {string} props.away
  * @param {number} props.atMs
+ * @param {string} props.delay
  * @param {boolean} props.isContinuation
  * @param {boolean} props.isPinned
  * @param {() => void} props.click
  */
-export function headView({ names, away, atMs, isContinuation, isPinned, click }) {
+export function headView({ names, away, atMs, delay, isContinuation, isPinned, click }) {
   const clock = time(atMs, "clock");
   if (isContinuation) {
     // The margin has no room for AM and PM, which the head above has.
@@ -54,6 +55,7 @@ export function headView({ names, away, atMs, isContinuation, isPinned, click })
     names.isBot && h("span", { class: "tag" }, "bot"),
     away && h("span", { class: "tag" }, away),
     clock,
+    delay && h("span", { class: "tag delay" }, delay),
     isPinned && h("span", { class: "tag" }, "pinned"),
   ];
 }

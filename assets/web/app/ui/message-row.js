@@ -12,6 +12,7 @@ import { mentionsIn } from "../text/mention-spans.js";
 import { isOutcome, noteInWords } from "../text/notes.js";
 import { withoutColours } from "../text/printable.js";
 import { Attachment } from "./attachment.js";
+import { delayInWords } from "./delay.js";
 import { openRare } from "./dialogs/rare.js";
 import { arrange, h } from "./dom.js";
 import { drawToolbar, isPinned } from "./message-actions.js";
@@ -96,6 +97,7 @@ export class MessageRow {
       names,
       away: awayUntil(model.people.byKey.get(message.senderKey)),
       atMs,
+      delay: delayInWords(message),
       isContinuation,
       isPinned: isPinned(conversation, message),
       click: () => openRare((rare) => rare.showSender(context, message)),

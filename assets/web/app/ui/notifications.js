@@ -7,6 +7,7 @@ import { messageKey } from "../protocol/bytes.js";
 import { Kind } from "../protocol/codes.js";
 import { messageFragment } from "../text/message-link.js";
 import { isWatched } from "./attention.js";
+import { delayInWords } from "./delay.js";
 import { IS_IOS } from "./dom.js";
 import { announce } from "./notices.js";
 import { excerpt } from "./text.js";
@@ -176,7 +177,9 @@ export class Notifications {
     this.#shown.set(conversation, message);
     const title = this.#title(conversation, message);
     const link = { id: message.id, conversation: conversation.id };
-    const body = message.kind === Kind.NOTE ? conversation.room?.topic : excerpt(message);
+    const delay = delayInWords(message);
+    const text = (delay && `(${delay}) `) + excerpt(message);
+    const body = message.kind === Kind.NOTE ? conversation.room?.topic : text;
     await notify(title, link, { body, tag: conversation.key, silent });
   }
 

@@ -3,6 +3,7 @@
 import { headsFor, labelsIn } from "../../text/alert-labels.js";
 import { toCards } from "../../text/alerts.js";
 import { parse } from "../../text/markdown.js";
+import { delayInWords } from "../delay.js";
 import { h, isComposing } from "../dom.js";
 import { namesOf, personName } from "../person.js";
 import { excerpt, excerptElement, urgencyOf } from "../text.js";
@@ -38,6 +39,7 @@ export const resultProps = (model, conversation, message, click, pieces = [excer
   names: namesOf(model, conversation, message),
   place: conversation.isPersonal ? `with ${conversation.title}` : conversation.title,
   atMs: message.atMs,
+  delay: delayInWords(message),
   urgency: urgencyOf(conversation, message).word,
   opening: urgencyOf(conversation, message).rest.split("\n", OPENING_LINES).join("\n"),
   labels: labelsIn(message)?.slice(0, OPENING_LINES),
@@ -48,12 +50,13 @@ export const resultProps = (model, conversation, message, click, pieces = [excer
 
 /** @param {ReturnType<typeof resultProps>} props */
 export function resultItem(props) {
-  const { key, names, place, atMs, isCurrent, pieces, click } = props;
+  const { key, names, place, atMs, delay, isCurrent, pieces, click } = props;
   const head = h(
     "span",
     { class: "head" },
     personName(names),
     foreign(place, "faint"),
+    delay && h("span", { class: "tag delay" }, delay),
     time(atMs, "date"),
   );
   const state = badgesElement(props);
