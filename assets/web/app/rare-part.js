@@ -1,6 +1,7 @@
 // The entry of the part that the first room does not need. Views use it through ui/dialogs/rare.js.
 
 export { SavedCopy } from "./model/copy/saved-copy.js";
+export { editUnsent } from "./model/edit-unsent.js";
 export { saveSeenMentions } from "./model/seen-mentions.js";
 export { showAccount } from "./ui/dialogs/account.js";
 export { showExport } from "./ui/dialogs/export.js";

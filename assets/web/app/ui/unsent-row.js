@@ -1,6 +1,6 @@
 // A message in the outbox, with its state and what can be done about it.
 
-import { editUnsent } from "../model/edit-unsent.js";
+import { rarePart } from "../parts.js";
 import { Kind, explain } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
 import { formatMessageId } from "../text/message-link.js";
@@ -45,6 +45,7 @@ function stateOf(chat, { key, number, failure, isAccepted, isOverdue, writtenAtM
  */
 async function edit({ chat, navigation, find }, entry) {
   const parent = entry.refersTo && find(entry.refersTo);
+  const { editUnsent } = await rarePart.load();
   await editUnsent(chat, entry, parent?.senderName || "a message");
   // A thread may cover the input that has the draft.
   if (entry.isUnquoted && entry.refersTo) navigation.openThread(formatMessageId(entry.refersTo));
