@@ -32,7 +32,10 @@ for (const viewport of [DESKTOP, PHONE]) {
       await alice.press(control, within);
       await look(control.split(" ")[0].toLowerCase(), `dialog ${selector}`);
       await alice.press("close");
-      await becomes(() => page.evaluate(() => Boolean(history.state?.dialogs)), false);
+      // The dialog that opened this one may stay open, and keeps its entry in the history.
+      const isSettled = () =>
+        Boolean(history.state?.dialogs) === Boolean(document.querySelector("dialog[open]"));
+      await becomes(() => page.evaluate(isSettled), true);
     };
 
     await playIncident(cluster, await chart(alice), "--base", `http://${host(1)}:${HOOK_PORT}`);
