@@ -33,7 +33,8 @@ fn a_thread_keeps_its_root_its_followers_and_its_count(stores: Stores) {
     let (mut cluster, runtime) = start(stores, 3);
     let (ops, root) = runtime.block_on(async {
         let ben = Device::of(&cluster, "ben").await;
-        let ops = ben.create("ops").await;
+        ben.client.create_room("ops", "the outage", false).await.unwrap();
+        let ops = ben.client.join_room("ops").await.unwrap();
         let [ann, dan] = [Device::of(&cluster, "ann").await, Device::of(&cluster, "dan").await];
         for device in [&ann, &dan] {
             device.client.join_room("ops").await.unwrap();
@@ -57,6 +58,7 @@ fn a_thread_keeps_its_root_its_followers_and_its_count(stores: Stores) {
     });
     let exported = ends(&cluster.person("ann").command("export", &["#ops"]), 0);
     assert!(exported.contains("**ann** wrote in the thread a message (ben, "), "{exported}");
+    assert!(exported.ends_with("\n\nTopic: the outage\n"), "{exported}");
     restart(&mut cluster);
     runtime.block_on(async {
         let ann = Device::of(&cluster, "ann").await;

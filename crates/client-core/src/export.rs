@@ -90,7 +90,6 @@ async fn write_timeline(
     let mut transcript =
         Transcript::new(request.format, &request.conversation).read_by(&request.own_name);
     out.write_all(transcript.head(request.from_ms, request.to_ms.min(now_ms())).as_bytes())?;
-    out.write_all(transcript.topic(&topic).as_bytes())?;
     if client.is_read_only() && request.format == ExportFormat::Markdown {
         out.write_all(transcript.caveat(NO_MAJORITY).as_bytes())?;
     }
@@ -138,6 +137,7 @@ async fn write_timeline(
         }
     }
     out.write_all(transcript.finish().as_bytes())?;
+    out.write_all(transcript.missing_topic(&topic).as_bytes())?;
     out.flush()?;
     Ok(Exported { missing_files: files.missing, ..exported })
 }

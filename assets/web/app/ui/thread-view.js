@@ -108,7 +108,7 @@ export class ThreadView {
 
   /** @param {Model} model */
   draw(model) {
-    const { title, room, isDescribed } = this.#conversation;
+    const { title, isDescribed } = this.#conversation;
     if (isDescribed) this.#thread.update();
     const { messages, state, rootKey } = this.#thread;
     this.#messages = messages;
@@ -117,7 +117,6 @@ export class ThreadView {
     this.#drawElsewhere(model);
     this.#drawFollow();
     this.#drawState();
-    this.composer.element.hidden = Boolean(room?.archived);
     this.composer.draw();
     const keys = new Set([this.#rootKey, rootKey, ...messages.map(({ key }) => key)]);
     const outbox = this.#chat.outbox.filter(

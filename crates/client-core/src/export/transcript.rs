@@ -68,6 +68,7 @@ pub struct Transcript {
     /// The messages in `quotable`, oldest first.
     order: VecDeque<(Seq, MessageId)>,
     open: Option<OpenEntry>,
+    has_topic: bool,
     /// Describes or links the files of the messages that follow.
     pub files: BTreeMap<MessageId, FileObject>,
 }
@@ -122,6 +123,7 @@ impl Transcript {
             quotable: BTreeMap::new(),
             order: VecDeque::new(),
             open: None,
+            has_topic: false,
             files: BTreeMap::new(),
         }
     }
@@ -140,12 +142,13 @@ impl Transcript {
         format!("# {}\n\nFrom {from} to {}.\n\n", escaped(&self.title), at(to_ms))
     }
 
-    /// The room's topic, below the heading. The timeline lacks a topic that was set at the creation.
-    pub fn topic(&self, topic: &str) -> String {
-        if self.format != ExportFormat::Markdown || topic.is_empty() {
+    /// The last paragraph, if the timeline has no topic. One that was set at the room's creation has
+    /// no entry.
+    pub fn missing_topic(&self, topic: &str) -> String {
+        if self.format != ExportFormat::Markdown || topic.is_empty() || self.has_topic {
             return String::new();
         }
-        format!("Topic: {}\n\n", markdown::inline(&printable(topic)))
+        format!("\nTopic: {}\n", markdown::inline(&printable(topic)))
     }
 
     /// A paragraph below the heading that says why entries may be missing. JSON has none.
@@ -185,6 +188,7 @@ impl Transcript {
         for (offset, body) in (0..).zip(&run.bodies) {
             let note = self.outcome_as_note(run, body, author);
             let body = note.as_ref().unwrap_or(body);
+            self.has_topic |= matches!(Note::of(body), Some(Note::Topic(_)));
             if let Some(sentence) = self.foldable(body, author) {
                 out += &self.fold(run.at_ms, sentence);
             } else {

@@ -108,8 +108,8 @@ export async function exportConversation(chat, conversation, { format, fromMs, t
   }
   const caveats = [...source.caveats];
   if (writer instanceof Transcript) {
-    parts.unshift(toUtf8(writer.head(fromMs, endMs, conversation.room?.topic ?? "", caveats)));
-    parts.push(toUtf8(writer.finish()));
+    parts.unshift(toUtf8(writer.head(fromMs, endMs, caveats)));
+    parts.push(toUtf8(writer.finish() + writer.missingTopic(conversation.room?.topic ?? "")));
   }
   /** An export can wait for minutes, and its file can be saved again later. */
   const contents = () => {

@@ -52,6 +52,7 @@ export class Transcript {
   #previous;
   /** The next note may add a name to this entry. @type {{atMs: number, sentence: Sentence} | undefined} */
   #open;
+  #hasTopic = false;
 
   /**
    * @param {string} title
@@ -66,13 +67,11 @@ export class Transcript {
   /**
    * @param {number} fromMs
    * @param {number} toMs
-   * @param {string} topic The timeline lacks a topic that was set at the room's creation.
    * @param {string[]} caveats
    */
-  head(fromMs, toMs, topic, caveats) {
+  head(fromMs, toMs, caveats) {
     const from = fromMs === 0 ? "the beginning" : timestamp(fromMs);
     const heading = [`# ${escaped(this.#title)}`, `From ${from} to ${timestamp(toMs)}.`];
-    if (topic) heading.push(`Topic: ${inline(topic)}`);
     const paragraphs = [...(this.#isMarkdown ? heading : []), ...caveats.map(this.#bold, this)];
     return paragraphs.map((text) => `${text}\n\n`).join("");
   }
@@ -109,6 +108,11 @@ export class Transcript {
     return open ? this.#line(open.atMs, this.#plain(withAllNames(open.sentence))) : "";
   }
 
+  /** The last paragraph, if the timeline has no topic. @param {string} topic */
+  missingTopic(topic) {
+    return topic && this.#isMarkdown && !this.#hasTopic ? `\nTopic: ${inline(topic)}\n` : "";
+  }
+
   /** The quote of the previous message, if that is only this one's mention line. @param {Message} message */
   #headingOf({ key, atMs }) {
     const previous = this.#previous;
@@ -132,8 +136,10 @@ export class Transcript {
     const { atMs, refersTo } = message;
     const sentence = sentenceOf(author || "an administrator", written, this.#reference(message));
     // Only a topic has code and links.
-    if (written.startsWith("topic "))
+    if (written.startsWith("topic ")) {
+      this.#hasTopic = true;
       return this.finish() + this.#line(atMs, "", withAllNames(sentence));
+    }
     if (refersTo) return this.finish() + this.#line(atMs, this.#plain(withAllNames(sentence)));
     const open = this.#open;
     const isAlike =
