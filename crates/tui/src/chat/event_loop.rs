@@ -44,7 +44,10 @@ impl<'a> Events<'a> {
             self.receiver = None;
             return vec![Msg::Ended];
         }
-        let mut messages = vec![Msg::HasPaging(self.client.has_paging())];
+        let mut messages = vec![
+            Msg::HasPaging(self.client.has_paging()),
+            Msg::HasThreads(self.client.has_threads()),
+        ];
         for event in events {
             let sent = sent(self.client, &event);
             messages.extend(committed(self.client, &event));

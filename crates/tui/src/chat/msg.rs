@@ -29,6 +29,8 @@ pub(crate) enum Msg {
     Client(ClientEvent),
     /// See [`rustchat_client_core::Client::has_paging`].
     HasPaging(bool),
+    /// See [`rustchat_client_core::Client::has_threads`].
+    HasThreads(bool),
     /// The answer to `Effect::Request`.
     Answer(Answer<Effect>),
     /// The client stopped.

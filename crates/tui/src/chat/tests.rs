@@ -29,6 +29,7 @@ mod screens;
 mod scripts;
 mod search;
 mod seeds;
+mod seen_mentions;
 mod settings;
 mod start;
 mod timelines;
@@ -163,6 +164,18 @@ impl Bench {
         let taken = taken.iter().copied().map(LocalId).collect();
         let withdrawn = requests::Withdrawn { taken, had_failed: false, late, last };
         self.answer::<requests::Withdraw>(Ok(withdrawn));
+    }
+
+    /// Connected to servers that have threads, with #ops open. Bob owns it, and nothing is unread.
+    fn with_threads(last: u64) -> Self {
+        let mut bench = Self::new(80, 24, 0);
+        bench.msg(Msg::HasThreads(true));
+        bench.tell(ClientEvent::Conversation(room(2, "ops", &[BOB, ALICE], last, last)));
+        bench.tell(ClientEvent::Details(DetailsUpdate::All(Some(Default::default()))));
+        bench.keys("/switch_#ops enter");
+        bench.after(2_000);
+        bench.effects.clear();
+        bench
     }
 
     fn tell(&mut self, event: ClientEvent) {

@@ -1,6 +1,6 @@
 //! Gathers what is scattered over the history: the user's mentions, a room's pins, and threads.
 
-use super::{Outcome, list};
+use super::{Outcome, list, seen_mentions};
 use crate::chat::effect::Effect;
 use crate::chat::effects::requests::{Collect, Thread};
 use crate::chat::model::list::{Collection, Entry, List, ListKind, ListedMessage};
@@ -132,7 +132,10 @@ fn fill(
         )
     });
     let messages = result.iter().flatten().filter_map(|found| entry(model, of, found));
-    let (targets, entries) = invitations.chain(messages).unzip();
+    let (targets, entries): (Vec<_>, _) = invitations.chain(messages).unzip();
+    if of == Collection::Mentions {
+        model.input.mentions_listed.clone_from(&targets);
+    }
     let waiting = ListKind::Messages { of, targets: Vec::new() };
     let list = list::fill(model, &waiting, result.map(|_| entries))?;
     list.kind = ListKind::Messages { of, targets };
@@ -150,7 +153,11 @@ fn entry(model: &Model, of: Collection, found: &Found) -> Option<(ListedMessage,
         // `/unpin` counts the pins that a server has reported.
         Collection::Pins(_) if !chat.attention.has_details => ("-".to_owned(), ""),
         Collection::Pins(_) => (chat.pins.number_of(found.seq)?.to_string(), ""),
-        Collection::Mentions if found.seq > chat.read.upto => (chat.title.clone(), "new · "),
+        Collection::Mentions
+            if found.seq > chat.read.upto && !chat.attention.seen.contains(found.seq) =>
+        {
+            (chat.title.clone(), seen_mentions::NEW)
+        }
         Collection::Mentions => (chat.title.clone(), ""),
     };
     let detail = format!("{new}{time} · {}: {}", found.author, found.text);

@@ -2,7 +2,7 @@
 
 use super::events::members;
 use super::rooms::join;
-use super::{jump, navigation, queue, switcher};
+use super::{jump, navigation, queue, seen_mentions, switcher};
 use crate::chat::effect::Effect;
 use crate::chat::effects::requests::{Members, Rooms};
 use crate::chat::model::list::{Entry, List, ListKind, ListedMessage};
@@ -116,7 +116,7 @@ pub(super) fn type_text(model: &mut Model, text: &str) -> bool {
 
 /// Moves in the open list, chooses or closes it. Returns true if the key has its usual meaning.
 pub(super) fn press(model: &mut Model, action: Action, effects: &mut Vec<Effect>) -> bool {
-    if queue::press(model, action, effects) {
+    if queue::press(model, action, effects) || seen_mentions::press(model, action) {
         return false;
     }
     let page = usize::from(model.terminal.size.1.saturating_sub(2)).max(1);

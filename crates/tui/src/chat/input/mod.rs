@@ -27,6 +27,7 @@ mod queue;
 mod responses;
 mod rooms;
 mod search;
+mod seen_mentions;
 mod selection;
 mod sending;
 mod shortcut;

@@ -5,13 +5,13 @@ use super::commands::preferences;
 use super::events::{self, members, pages, waiting};
 use super::{
     attributes, downloads, jump, keys, list, lookups, mentions, mouse, navigation, notify,
-    presence, search, targets, teams, tray, typing, urgent, viewer,
+    presence, search, seen_mentions, targets, teams, tray, typing, urgent, viewer,
 };
 use crate::chat::effect::Effect;
 use crate::chat::model::activity::Viewing;
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::unread::{UNREAD_SHOWN, expire_mutes_and_marks, update_unread_line};
-use crate::chat::model::{Chat, Model, Scroll};
+use crate::chat::model::{Chat, Model, Scroll, UnreadLine};
 use crate::chat::msg::{FileMsg, Msg};
 use crate::chat::text::clipboard;
 use crate::chat::view::frame::Frame;
@@ -65,6 +65,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::Client(event) => events::on_event(model, event, &mut effects),
         Msg::HasPaging(has_paging) => model.has_paging = has_paging,
+        Msg::HasThreads(has_threads) => model.has_threads = has_threads,
         Msg::Answer(answer) => answer.apply(model, &mut effects),
         Msg::Ended => model.network.connection = Connection::Failed(ClientError::Closed),
         Msg::Committed { ids, first, conversation, first_seq, at_ms } => {
@@ -99,6 +100,7 @@ fn confirm_presence(model: &mut Model) -> Vec<Effect> {
     let waiting = model.chats.current().filter(|chat| chat.needs_input(model.me)).map(|it| it.key);
     model.chats.iter_mut().for_each(|chat| chat.attention.input_upto = chat.last_seq);
     let Some(key) = waiting else { return Vec::new() };
+    seen_mentions::watch(model, model.has_seen(key));
     update_unread_line(model, key);
     if model.has_seen(key) { settle_view(model) } else { Vec::new() }
 }
@@ -182,6 +184,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     effects.extend(attributes::send_changes(model));
     effects.extend(settle_view(model));
     // After the view, which changes what is unread.
+    effects.extend(seen_mentions::report(model));
     effects.extend(notify::watch(model));
     let paging = model.awaiting().iter().map(|it| it.info.message).collect();
     model.banner.show(paging, model.now_ms);
@@ -226,6 +229,7 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
     // A message that is to ring stays unread until it has.
     let seen =
         model.has_seen(key) && model.chats.current().is_some_and(|it| !notify::is_due(model, it));
+    seen_mentions::watch(model, touched || model.has_seen(key));
     let Some(chat) = model.chats.current_mut() else { return effects };
     if bottom {
         chat.viewport.scroll = Scroll::Bottom;
@@ -239,7 +243,8 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
     effects
 }
 
-/// Moves the read marker to the last message, unless that is not loaded and so was not seen.
+/// Moves the read marker to the last message, unless that is not loaded and so was not seen. The
+/// marker stops before a mention that the user has not seen.
 fn read_to_end(chat: &mut Chat, me: Option<UserId>) -> Option<Effect> {
     let last = chat.last_seq;
     if chat.read.upto >= last || !chat.messages.contains_key(&last) {
@@ -249,6 +254,12 @@ fn read_to_end(chat: &mut Chat, me: Option<UserId>) -> Option<Effect> {
     if chat.unread() == 0 && chat.messages.shown(chat.read.upto + 1..).all(|(_, m)| m.is_quiet()) {
         return None;
     }
-    chat.set_read(me, last);
-    Some(Effect::Mark { conversation: chat.id?, read: last })
+    let unseen = chat.unread_mentions().next();
+    let read = unseen.map_or(last, |mention| mention.previous());
+    let has_moved = read > chat.read.upto;
+    chat.set_read(me, read);
+    if let Some(first) = unseen {
+        chat.read.line = Some(UnreadLine { first, count: chat.unread() });
+    }
+    has_moved.then_some(Effect::Mark { conversation: chat.id?, read })
 }

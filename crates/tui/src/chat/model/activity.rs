@@ -1,7 +1,7 @@
 //! Whether the user is at the screen, and what was done to get their attention.
 
 use super::conversation::ChatKey;
-use rustchat_chat::ids::MessageId;
+use rustchat_chat::ids::{MessageId, Seq};
 use std::collections::BTreeMap;
 
 /// Messages that arrive within this time share a notification, in milliseconds.
@@ -24,6 +24,8 @@ pub(crate) struct Activity {
     /// Until when a second Ctrl+C quits.
     pub quit_until_ms: u64,
     pub viewing: Option<Viewing>,
+    /// The unread mentions that are on the screen, and since when.
+    pub mentions_in_view: BTreeMap<(ChatKey, Seq), u64>,
     /// A key was pressed in the open conversation since the last `settle`.
     pub touched: bool,
 }

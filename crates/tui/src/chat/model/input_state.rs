@@ -3,7 +3,7 @@
 use super::chats::Chats;
 use super::conversation::ChatKey;
 use super::conversation::draft::Intent;
-use super::list::QueuedMessage;
+use super::list::{ListedMessage, QueuedMessage};
 use crate::editor::Editor;
 
 /// The draft that a command replaced in plain mode.
@@ -22,6 +22,8 @@ pub(crate) struct InputState {
     pub cut: String,
     /// The messages that `/queue` listed last. Their numbers stay valid while others are sent.
     pub queue_listed: Vec<QueuedMessage>,
+    /// The entries of the last list of mentions, which `/dismiss` counts.
+    pub mentions_listed: Vec<ListedMessage>,
     aside: Option<SetAside>,
 }
 

@@ -3,6 +3,7 @@
 use super::conversation::read_state::UnreadAgain;
 use super::conversation::tray::{Blob, Tray};
 use crate::chat::settings::PresenceChoice;
+use rustchat_chat::ids::Seq;
 use rustchat_chat::limits;
 use rustchat_client_core::PresenceSettings;
 use serde::{Deserialize, Serialize};
@@ -47,6 +48,12 @@ pub(crate) struct SavedChat {
     pub synced_mute_ms: Option<u64>,
     /// Only while no server has it.
     pub unread_again: UnreadAgain,
+    /// The read marker stops before these, also until a server has reported the mentions.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unread_mentions: Vec<Seq>,
+    /// Only those that no server has.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub seen_mentions: Vec<Seq>,
 }
 
 impl SavedChat {

@@ -114,6 +114,8 @@ pub(crate) struct Model {
     pub banner: Banner,
     /// See [`rustchat_client_core::Client::has_paging`].
     pub has_paging: bool,
+    /// See [`rustchat_client_core::Client::has_threads`].
+    pub has_threads: bool,
     pub navigation: Navigation,
     pub input: InputState,
     pub overlays: Overlays,
@@ -140,6 +142,7 @@ impl Model {
             teams: Teams::default(),
             banner: Banner::default(),
             has_paging: false,
+            has_threads: false,
             navigation: Navigation::default(),
             input: InputState::default(),
             overlays: Overlays::default(),

@@ -121,7 +121,11 @@ impl Model {
         let Some(saved) = self.saved.memory.conversations.remove(name) else { return };
         let Some(chat) = self.chats.by_key_mut(key) else { return };
         chat.draft.tray.append(saved.tray);
+        chat.attention
+            .seen
+            .add(saved.seen_mentions.into_iter().filter(|seq| *seq > chat.read.upto));
         if !chat.attention.has_details {
+            saved.unread_mentions.into_iter().for_each(|seq| chat.attention.guess_mention(seq));
             chat.attention.synced_mute_ms = saved.synced_mute_ms;
             chat.listing.favourite.on_reported(saved.starred_on_servers, self.now_ms);
         }
@@ -226,6 +230,8 @@ impl Chat {
             muted_until_ms: self.attention.muted_until_ms,
             synced_mute_ms: self.attention.synced_mute_ms,
             unread_again: self.read.mark.unsent().unwrap_or_default(),
+            unread_mentions: self.unread_mentions().collect(),
+            seen_mentions: self.attention.seen.unsent().iter().copied().collect(),
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::Model;
 use super::overlay::Layer;
+use super::unread::SEEN_MS;
 
 /// Interval of updates while a short timeout runs, in milliseconds.
 pub(crate) const TICK_MS: u64 = 250;
@@ -18,6 +19,7 @@ impl Model {
         let absences = absences.filter(|until_ms| *until_ms > self.now_ms);
         let unsent =
             self.chats.iter().flat_map(|it| [it.read.mark.due_ms(), it.listing.favourite.due_ms()]);
+        let unsent = unsent.chain(self.chats.iter().map(|it| it.attention.seen.retry_ms()));
         // An overdue change waits for a server, not for a time.
         let retries = unsent.flatten().filter(|due_ms| *due_ms > self.now_ms);
         mutes
@@ -33,6 +35,11 @@ impl Model {
             || self.notifier.is_pending()
             || self.overlays.has(Layer::Search)
             || self.activity.viewing.is_some_and(|viewing| !self.has_seen(viewing.chat))
+            || self
+                .activity
+                .mentions_in_view
+                .values()
+                .any(|since_ms| self.now_ms < since_ms + SEEN_MS)
             || self.network.is_changing(self.now_ms)
             || self.chats.current().is_some_and(|chat| chat.paging.waits_to_retry(self.now_ms))
     }

@@ -7,8 +7,8 @@ use rustchat_chat::ids::{Seq, UserId};
 /// Unread messages shown when a conversation is opened. `/older` shows the others.
 pub(crate) const UNREAD_SHOWN: usize = 50;
 
-/// The end of a conversation counts as read after being visible for this long.
-const SEEN_MS: u64 = 1_500;
+/// A mention, or the end of a conversation, counts as read after being visible for this long.
+pub(crate) const SEEN_MS: u64 = 1_500;
 
 /// The user counts as present for this long after a key. A terminal keeps its focus when they walk
 /// away.
@@ -23,9 +23,14 @@ impl Model {
 
     /// Whether something hides the open conversation's timeline.
     pub(crate) fn is_covered(&self) -> bool {
+        self.hides_messages()
+            || self.chats.current().is_some_and(|chat| chat.viewport.thread.is_some())
+    }
+
+    /// Whether something hides both the timeline and an open thread.
+    pub(crate) fn hides_messages(&self) -> bool {
         self.overlays.has(Layer::FullScreen)
             || self.overlays.has(Layer::Search)
-            || self.chats.current().is_some_and(|chat| chat.viewport.thread.is_some())
             || self.terminal.is_composing
     }
 

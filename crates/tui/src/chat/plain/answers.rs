@@ -2,7 +2,7 @@
 
 use crate::chat::model::Model;
 use crate::chat::model::filter::Filter;
-use crate::chat::model::list::{List, ListKind};
+use crate::chat::model::list::{Collection, List, ListKind};
 use crate::chat::model::search::SearchProgress;
 use crate::chat::model::urgent::without_marker;
 use crate::chat::view::urgent::word;
@@ -79,6 +79,9 @@ pub(super) fn entries(model: &Model, list: &List) -> Vec<String> {
         matches!(list.kind, ListKind::Switcher { .. }) && !list.filter.text().is_empty();
     let next = match list.kind {
         _ if is_people => "/msg NAME writes to one",
+        ListKind::Messages { of: Collection::Mentions, .. } => {
+            "Type the /go command of one to read on from there. /dismiss NUMBER marks one as read"
+        }
         ListKind::Messages { .. } => "Type the /go command of one to read on from there",
         ListKind::Rooms(_) => "/join NAME joins one",
         ListKind::Members(_) => "/msg NAME writes to one",

@@ -44,6 +44,10 @@ pub(crate) struct Printer {
     /// Sequence numbers of the open conversation's messages that were printed; empty before the
     /// first.
     written: Range<Seq>,
+    /// The mentions that were printed in this batch.
+    mentions: Vec<Seq>,
+    /// How many unread mentions before the printed messages were pointed out.
+    earlier_mentions: usize,
     /// The last notice written.
     notice: Option<Notice>,
     /// The date and time of the last message written.
@@ -175,11 +179,15 @@ impl Printer {
         if let Some(chat) = model.chats.current() {
             self.older(model, chat, &mut out);
             self.messages(model, chat, &mut out);
+            self.point_to_mentions(chat, &mut out);
             self.urgent.print(model, chat, &self.written, &mut out);
             self.notices(chat, &mut out);
             self.selection(model, chat, &mut out);
             let state = (chat.own.last, own_state(model, chat));
             out.extend(self.state.report(state, now_ms, STATE_MS).and_then(|(_, text)| text));
+        }
+        for (key, seq) in self.mentions.drain(..).filter_map(|seq| Some((self.open?, seq))) {
+            model.activity.mentions_in_view.entry((key, seq)).or_insert(now_ms);
         }
         out.extend(model.flash.take().map(|flash| flash.text));
         let overdue = overdue_question(model);
@@ -295,6 +303,15 @@ impl Printer {
         }
     }
 
+    /// Points out unread mentions before the printed messages.
+    fn point_to_mentions(&mut self, chat: &Chat, out: &mut Vec<String>) {
+        let count = chat.unread_mentions().filter(|seq| *seq < self.written.start).count();
+        if count > self.earlier_mentions {
+            out.push(format!("Earlier unread mentions: {count}. /mentions lists them"));
+        }
+        self.earlier_mentions = count;
+    }
+
     /// Prints a thread once it is loaded, and closes it.
     fn thread(&mut self, model: &mut Model, out: &mut Vec<String>) {
         let is_loaded =
@@ -383,6 +400,7 @@ impl Printer {
         match &message.content {
             Content::Text(_) | Content::Deleted => {
                 let mentions = chat.attention.mentioned().contains(&seq);
+                self.mentions.extend(mentions.then_some(seq));
                 let mut begin =
                     format!("{stamp}{name}{}", if mentions { " mentions you" } else { "" });
                 let urgency = match &message.content {

@@ -158,9 +158,10 @@ fn messages_behind_another_view_ring_and_wait_to_be_seen() {
         b.after(4_000);
         let rings = |it: &Effect| matches!(it, Effect::Display(DisplayChange::Notify(_)));
         assert!(b.effects.iter().any(rings), "{keys}");
+        assert_eq!(ops(&b).mentions(), 1, "{keys}");
         b.keys("esc");
         shows(&b, &[" 61 new ", "roll back"]);
-        assert_eq!(ops(&b).mentions(), 1, "{keys}");
+        assert_eq!((ops(&b).unread(), ops(&b).mentions()), (61, 0), "{keys}");
     }
 }
 

@@ -15,6 +15,7 @@ use crate::paint;
 use crate::theme::Role;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
+use rustchat_chat::ids::Seq;
 
 /// Covers the input while it does not have the focus.
 const SELECTING: &str = "SELECT · ↑ ↓ move · typing or Esc returns to writing";
@@ -33,7 +34,10 @@ impl Painter<'_> {
         let start = self.hint(buf) + 1;
         let mut free = Rect { x: start, width: area.right().saturating_sub(start + 2), ..area };
         let Some((chat, window)) = self.model.chats.current().zip(window) else { return };
-        for (text, role) in self.below(chat, window).into_iter().chain(self.sideways(chat, window))
+        for (text, role) in
+            [self.above(chat, window), self.below(chat, window), self.sideways(chat, window)]
+                .into_iter()
+                .flatten()
         {
             if cells::width(&text) + 2 <= usize::from(free.width) {
                 let x = paint::put_right(buf, free, area.y, &format!(" {text} "), self.style(role));
@@ -72,6 +76,16 @@ impl Painter<'_> {
         let Some(text) = text else { return rule.x };
         let text = cells::clip(&text, usize::from(rule.width) - 4);
         paint::put(buf, rule, (rule.x + 1, rule.y), &format!(" {text} "), style)
+    }
+
+    /// Points to the unread mentions that are further up.
+    fn above(&self, chat: &Chat, window: &Window) -> Option<(String, Role)> {
+        let is_above = |seq: &Seq| *seq <= window.top.seq && !window.mentions.contains(seq);
+        let count = chat.unread_mentions().filter(is_above).count();
+        let key = self.model.settings.keymap.first_key(Action::FirstUnread);
+        let key = key.map(|key| format!(": {key}")).unwrap_or_default();
+        let is_shown = count > 0 && chat.viewport.thread.is_none();
+        is_shown.then(|| (format!("↑ @{count} unread{key}"), Role::Unread))
     }
 
     /// Says what is further down, while the user has scrolled up.

@@ -66,9 +66,10 @@ impl Painter<'_> {
             ListKind::Switcher { .. } => {
                 ("Enter opens, Esc closes", "No match. /msg NAME starts a conversation")
             }
-            ListKind::Messages { of: Collection::Mentions, .. } => {
-                ("Enter goes there, Esc closes", "Nobody has mentioned or answered you in a room")
-            }
+            ListKind::Messages { of: Collection::Mentions, .. } => (
+                "Enter goes there, Delete dismisses, Esc closes",
+                "Nobody has mentioned or answered you in a room",
+            ),
             ListKind::Messages { of: Collection::Pins(_), .. } => {
                 ("Enter goes there, Esc closes", "No pins. /pin pins the last message")
             }

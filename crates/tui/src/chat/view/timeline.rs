@@ -2,7 +2,7 @@
 
 use super::blocks::Byline;
 use super::frame::{Frame, TAIL};
-use super::row::Row;
+use super::row::{Row, Sign};
 use crate::cells;
 use crate::chat::model::{At, Chat, Scroll};
 use crate::chat::text::lines::LineKind;
@@ -27,6 +27,8 @@ pub(crate) struct Window {
     pub top: RowPosition,
     /// Highest sequence number of which a line is visible.
     pub last: Seq,
+    /// The messages that mention the user, and whose beginning is visible.
+    pub mentions: Vec<Seq>,
     /// Whether the very last row is visible.
     pub at_bottom: bool,
 }
@@ -76,6 +78,13 @@ impl Frame<'_> {
             let rows = self.block(chat, seq).rows;
             let shown = rows.len().saturating_sub(skip);
             let available = self.height - out.rows.len();
+            // The first row of a message may be only a quote, so the next one must fit too.
+            let whole = if shown > available { available.saturating_sub(1) } else { shown };
+            let is_mention =
+                |row: &Row| matches!(row, Row::Text(it) if it.sign == Some(Sign::Mention));
+            if rows.iter().skip(skip).take(whole).any(is_mention) {
+                out.mentions.push(seq);
+            }
             out.rows.extend(rows.into_iter().skip(skip).take(available));
             if seq != TAIL && available > 0 {
                 out.last = seq;

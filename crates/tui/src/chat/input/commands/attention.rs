@@ -4,6 +4,7 @@
 use super::named;
 use crate::chat::effect::Effect;
 use crate::chat::input::{Outcome, attributes, navigation};
+use crate::chat::model::conversation::seen::SeenMentions;
 use crate::chat::model::{Chat, Model, UnreadAgain, UnreadLine};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::UserId;
@@ -83,6 +84,7 @@ pub(super) fn mark_unread(model: &mut Model, count: &str) -> Outcome {
     let again =
         chat.last_read(model.me, count).ok_or("There are no read messages from others here")?;
     chat.read.mark.set(again);
+    chat.attention.seen = SeenMentions::default();
     let only_here = if chat.attention.has_details { "" } else { ", on this machine only" };
     chat.read.line = Some(UnreadLine { first: again.first, count: again.count });
     let title = chat.title.clone();

@@ -15,8 +15,8 @@ use super::intent::edit_unsent;
 use super::navigation::{self, open};
 use super::rooms::join;
 use super::{
-    Outcome, downloads, help, list, presence, queue, responses, search, sending, switcher, teams,
-    tray, unsent, uploads, urgent, viewer,
+    Outcome, downloads, help, list, presence, queue, responses, search, seen_mentions, sending,
+    switcher, teams, tray, unsent, uploads, urgent, viewer,
 };
 use crate::chat::effect::{DisplayChange, Effect};
 use crate::chat::model::commands::{Call, find, names, words};
@@ -67,6 +67,7 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outc
         Call::Close { name } => rooms::close(model, name, effects)?,
         Call::Clear => clear(model, effects),
         Call::Mentions => super::catch_up::open_list(model, Collection::Mentions, effects),
+        Call::Dismiss { number } => seen_mentions::dismiss(model, targets::number(number)?)?,
         Call::Thread { number } => catch_up::thread(model, number, effects)?,
         Call::Pin { number } => catch_up::pin(model, number, effects)?,
         Call::Unpin { number } => catch_up::unpin(model, number, effects)?,

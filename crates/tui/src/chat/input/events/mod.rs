@@ -243,6 +243,9 @@ fn on_messages(model: &mut Model, run: &Run) {
             }
         }
         chat.trim(model.me);
+        if chat.mentions_after(run.first_seq.previous()) > 0 {
+            model.mark_unsaved();
+        }
     }
     unread::update_unread_line(model, key);
 }

@@ -74,6 +74,8 @@ commands! {
     Unread "unread" => "next unread conversation";
     Older "older" => "earlier messages";
     Mentions "mentions" => "list your mentions and replies to you";
+    Dismiss "dismiss" (number: required("N", Kind::Number))
+        => "mark the N-th entry of /mentions as read";
     Thread "thread" (number: NUMBER) => "the last message, or the N-th last, with all replies";
     Read "read" (all: maybe(&["all"]), name: NAME) => "mark a conversation as read, or all";
     MarkUnread "markunread" (count: optional("COUNT", Kind::Number))

@@ -11,6 +11,7 @@ use rustchat_wire::message::Details;
 impl Chat {
     pub(crate) fn set_details(&mut self, details: &Details, now_ms: u64) {
         self.attention.set_mentions(&details.mentions);
+        self.attention.seen.on_reported(&details.seen_mentions);
         self.attention.synced_mute_ms =
             details.muted_until_ms.filter(|until_ms| *until_ms > now_ms);
         self.pins = Pins::new(details.pins.clone());
@@ -34,9 +35,16 @@ impl Chat {
 
     /// Unread mentions after this message.
     pub(crate) fn mentions_after(&self, seq: Seq) -> u64 {
-        let later = self.attention.mentioned().range(seq.max(self.read.upto).next()..);
+        self.unread_mentions().filter(|mention| *mention > seq).count() as u64
+    }
+
+    /// The mentions after the read marker that the user has neither seen nor dismissed, in order.
+    pub(crate) fn unread_mentions(&self) -> impl Iterator<Item = Seq> {
+        let later = self.attention.mentioned().range(self.read.upto.next()..).copied();
+        let is_gone = |seq| self.messages.get(&seq).is_some_and(|it| self.is_never_unread(it));
         // Details arrive before their message.
-        later.take_while(|seq| **seq <= self.last_seq).count() as u64
+        let arrived = later.take_while(|seq| *seq <= self.last_seq);
+        arrived.filter(move |seq| !self.attention.seen.contains(*seq) && !is_gone(*seq))
     }
 
     /// Unread messages that match the user's notification settings.

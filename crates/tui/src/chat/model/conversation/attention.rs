@@ -1,5 +1,6 @@
 //! The mentions of a conversation, whether it is muted, and how far the user was notified of it.
 
+use super::seen::SeenMentions;
 use rustchat_chat::ids::Seq;
 use rustchat_chat::limits;
 use std::collections::BTreeSet;
@@ -17,6 +18,7 @@ pub(crate) struct Attention {
     pub has_details: bool,
     /// The last messages that mention the user or answer them.
     mentioned: BTreeSet<Seq>,
+    pub seen: SeenMentions,
     /// The end of a mute on this machine alone. Unix time in milliseconds; 0 if there is none.
     pub muted_until_ms: u64,
     /// The end of the mute that the servers store for all devices.
@@ -40,7 +42,7 @@ impl Attention {
     /// Records a mention that was found in a text, because the server reports none.
     pub(crate) fn guess_mention(&mut self, seq: Seq) {
         self.mentioned.insert(seq);
-        if self.mentioned.len() > 2 * limits::KEPT_MENTIONS {
+        if self.mentioned.len() > limits::UNREAD_MENTIONS {
             self.mentioned.pop_first();
         }
     }
@@ -58,6 +60,7 @@ impl Attention {
 
     pub(super) fn forget(&mut self) {
         self.mentioned.clear();
+        self.seen = SeenMentions::default();
         self.input_upto = Seq::ZERO;
         self.notified = Notified::default();
     }

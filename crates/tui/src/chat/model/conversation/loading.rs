@@ -77,6 +77,7 @@ impl Chat {
             self.room.iter_mut().for_each(|room| room.subtract_read(quiet, mentions, read));
         }
         self.read.upto = read;
+        self.attention.seen.on_read(read);
         self.recount(me);
     }
 

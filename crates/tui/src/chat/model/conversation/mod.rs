@@ -17,6 +17,7 @@ mod pins;
 pub(crate) mod read_state;
 pub(crate) mod room;
 mod roster;
+pub(crate) mod seen;
 mod synced;
 pub(crate) mod tray;
 pub(crate) mod viewport;
