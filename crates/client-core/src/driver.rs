@@ -156,6 +156,7 @@ impl<E> Driver<E> {
             session: Session::new(identity)
                 .starting_at(shared.take_start_positions())
                 .recording_into(shared.log_entries.clone())
+                .reading_invitations(options.reads_invitations)
                 .naming_device(options.device_name.clone()),
             options: options.clone(),
             waiting_changes,

@@ -72,6 +72,15 @@ pub enum ClientEvent {
     /// An untrusted text for people. A warning about a message precedes its outcome, at which a
     /// script may exit. One about an outage follows [`Connection::Waiting`].
     Warning(String),
+    /// Mentions in messages of this device have notified nobody. Precedes the messages' outcome.
+    /// Needs [`crate::StartOptions::read_invitations`].
+    Unnotified {
+        conversation: ConversationId,
+        /// An untrusted text for people.
+        text: String,
+        /// The names of the users whom the sender could invite.
+        invitees: Vec<String>,
+    },
     /// Precedes the messages that cause it. Needs [`crate::StartOptions::report_details`].
     Details(DetailsUpdate),
     /// Needs [`crate::Client::watch_people`].

@@ -46,13 +46,13 @@ pub(super) struct EventQueue<E> {
 }
 
 impl<E> EventQueue<E> {
-    /// Begins with the events in `recent`, whose delivery an earlier process has reported.
+    /// Begins with the `cached` events, whose delivery an earlier process has reported.
     pub(super) fn new(
         sender: mpsc::Sender<E>,
         convert: Converter<E>,
         recent: Option<RecentCache>,
+        cached: Vec<ClientEvent>,
     ) -> Self {
-        let cached = recent.as_ref().map(RecentCache::events).unwrap_or_default();
         let mut queue = Self {
             sender,
             convert,
@@ -197,7 +197,7 @@ mod tests {
     #[tokio::test]
     async fn a_program_that_ends_behind_its_events_still_gets_the_warnings() {
         let (sender, mut receiver) = mpsc::channel(1);
-        let mut queue = EventQueue::new(sender, Box::new(Some), None);
+        let mut queue = EventQueue::new(sender, Box::new(Some), None, Vec::new());
         let other = ClientEvent::People(PeopleUpdate::Cleared);
         let warning = ClientEvent::Warning("the quota is nearly used up".to_owned());
         for event in [&other, &warning, &other] {

@@ -12,6 +12,7 @@ pub struct StartOptions {
     pub(super) presence: PresenceSettings,
     pub(super) device_name: Option<String>,
     pub(super) reads_in_outage: bool,
+    pub(super) reads_invitations: bool,
     pub(super) reports_details: bool,
     pub(super) reports_waiting: bool,
     pub(super) confirm_after: Option<Duration>,
@@ -72,6 +73,15 @@ impl StartOptions {
     /// that messages can be sent: see [`Client::is_read_only`](super::Client::is_read_only).
     pub const fn read_in_outage(mut self, reads: bool) -> Self {
         self.reads_in_outage = reads;
+        self
+    }
+
+    /// With `true`, the client also gets the messages of the rooms to which the user is invited, a
+    /// room's members include its invitees, and
+    /// [`ClientEvent::Unnotified`](super::ClientEvent::Unnotified) replaces the warning about
+    /// mentions.
+    pub const fn read_invitations(mut self, reads: bool) -> Self {
+        self.reads_invitations = reads;
         self
     }
 

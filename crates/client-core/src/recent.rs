@@ -436,3 +436,17 @@ fn put(out: &mut Vec<u8>, message: &Reply) {
         out.put_slice(&encode_reply(message));
     });
 }
+
+/// Removes what only a client with [`crate::StartOptions::read_invitations`] gets. Such a client
+/// may have written the cache.
+pub(crate) fn remove_invitations(events: &mut Vec<ClientEvent>) {
+    let mut invited = Vec::new();
+    events.retain_mut(|event| {
+        if let ClientEvent::Conversation(info) = event {
+            info.members.retain(|member| member.role != RoomRole::Invited);
+            let invitation = info.room.as_mut().and_then(|room| room.invitation.take());
+            invited.extend(invitation.map(|_| info.id));
+        }
+        !matches!(event, ClientEvent::Messages(run) if invited.contains(&run.conversation))
+    });
+}

@@ -114,6 +114,8 @@ pub struct Session {
     pub(super) cluster_state: ClusterState,
     /// `Resume` was sent directly behind the login.
     has_resumed_early: bool,
+    /// See [`crate::StartOptions::read_invitations`].
+    reads_invitations: bool,
     /// The next hello asks for a read-only session.
     pub(super) asks_read_only: bool,
     /// The latest hello got a read-only session.
@@ -160,6 +162,7 @@ impl Session {
             has_leader: false,
             cluster_state: ClusterState::default(),
             has_resumed_early: false,
+            reads_invitations: false,
             asks_read_only: false,
             is_read_only: false,
             marks: Marks::default(),
@@ -190,6 +193,12 @@ impl Session {
     /// Suggests this name for the device at the login.
     pub(super) fn naming_device(mut self, name: Option<String>) -> Self {
         self.feeds.device_name = name;
+        self
+    }
+
+    /// See [`crate::StartOptions::read_invitations`].
+    pub(super) const fn reading_invitations(mut self, reads: bool) -> Self {
+        self.reads_invitations = reads;
         self
     }
 

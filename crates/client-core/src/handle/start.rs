@@ -8,7 +8,7 @@ use crate::files::{Spool, free_copies};
 use crate::inbox::StartPositions;
 use crate::log_entries::LogEntries;
 use crate::presence::PresenceRequests;
-use crate::recent::RecentCache;
+use crate::recent::{RecentCache, remove_invitations};
 use crate::send_queue::SendQueue;
 use crate::server_finder::ServerFinder;
 use crate::shared::ClientShared;
@@ -102,7 +102,11 @@ impl Client {
         let (asked, questions) = mpsc::channel(limits::CLIENT_REQUESTS);
         let tasks = TaskTracker::new();
         let end = Arc::new(shared.stop.clone().drop_guard());
-        let events = EventQueue::new(events, Box::new(convert), shared.recent.clone());
+        let mut cached = shared.recent.as_ref().map(RecentCache::events).unwrap_or_default();
+        if !options.reads_invitations {
+            remove_invitations(&mut cached);
+        }
+        let events = EventQueue::new(events, Box::new(convert), shared.recent.clone(), cached);
         let driver = Driver::new(config, options, shared.clone(), finder, events, questions);
         tasks.spawn(driver.run());
         let turns = Arc::new(Semaphore::new(limits::CLIENT_REQUESTS));

@@ -50,6 +50,9 @@ impl Session {
                 self.close(None, why);
             }
             Reply::Warning { text, .. } => self.event(ClientEvent::Warning(text)),
+            Reply::Unnotified { conversation, text, invitees } => {
+                self.event(ClientEvent::Unnotified { conversation, text, invitees });
+            }
             Reply::Details(details) => {
                 if let Some(update) = self.feeds.on_details(details) {
                     self.event(ClientEvent::Details(update));

@@ -46,6 +46,7 @@ impl Session {
             | ClientFeatures::PUSH
             | ClientFeatures::MUST_PAGE
             | self.presence.features();
+        features.set(ClientFeatures::INVITATIONS, self.reads_invitations);
         features.set(ClientFeatures::READ_ONLY, self.asks_read_only);
         Hello {
             min: wire::VERSION,

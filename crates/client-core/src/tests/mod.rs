@@ -4,6 +4,7 @@ mod devices;
 mod driver;
 mod files;
 mod frames;
+mod invitations;
 mod login;
 mod outbox;
 mod photos;

@@ -244,6 +244,7 @@ impl Device {
             | ClientEvent::Conversation(_)
             | ClientEvent::Marked(_)
             | ClientEvent::Warning(_)
+            | ClientEvent::Unnotified { .. }
             | ClientEvent::Details(_)
             | ClientEvent::Presence(_)
             | ClientEvent::Waiting { .. } => {}

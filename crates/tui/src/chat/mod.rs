@@ -114,6 +114,7 @@ impl Chat {
             .read_in_outage(true)
             .presence(presence_settings(&memory));
         let start = start
+            .read_invitations(true)
             .report_details(true)
             .report_waiting(true)
             .confirm_after(CONFIRM_AFTER)

@@ -10,6 +10,7 @@ mod favourites;
 mod files;
 mod hostile;
 mod intents;
+mod invitations;
 mod logs;
 mod look;
 mod mentions;

@@ -53,7 +53,7 @@ async fn find(
     }
     let mut rooms = client.rooms("").await?.into_iter();
     let named = rooms.find(|info| Some(info.id) == link.conversation);
-    let unjoined = named.filter(|info| info.room.as_ref().is_some_and(|it| !it.role.is_present()));
+    let unjoined = named.filter(|info| info.room.as_ref().is_some_and(|it| !it.is_readable()));
     Ok(unjoined.map_or(LinkTarget::Missing, |info| LinkTarget::Room(info.title)))
 }
 

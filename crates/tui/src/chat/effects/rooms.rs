@@ -1,6 +1,5 @@
 //! Carries out what the user requests of rooms.
 
-use super::teams::Teams;
 use crate::chat::request::Request;
 use futures::future::try_join_all;
 use rustchat_chat::command::RoomAction;
@@ -129,27 +128,18 @@ async fn find(
     }
 }
 
-/// Finds the roles of some people in some rooms. The output begins with the names that were
-/// looked for.
+/// Finds the roles of some people in some rooms.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FindMembers {
     pub rooms: Vec<ConversationId>,
     pub names: Vec<String>,
-    /// Whether to leave out the names of teams. A team may be newer than the screen's list.
-    pub skips_teams: bool,
 }
 
 impl Request for FindMembers {
-    type Output = (Vec<String>, Result<Vec<(ConversationId, Member)>, ClientError>);
+    type Output = Result<Vec<(ConversationId, Member)>, ClientError>;
 
-    async fn run(mut self, client: Client) -> Self::Output {
-        if self.skips_teams
-            && let Ok(teams) = Teams.run(client.clone()).await
-        {
-            self.names.retain(|name| teams.iter().all(|team| team.name != *name));
-        }
-        let found = find_members(&client, &self).await;
-        (self.names, found)
+    async fn run(self, client: Client) -> Self::Output {
+        find_members(&client, &self).await
     }
 }
 

@@ -77,7 +77,7 @@ fn on_list(model: &mut Model, of: Collection, result: Result<Vec<Run>, ClientErr
 /// Returns false if none of the messages is loaded.
 fn fill_with_loaded(model: &mut Model, of: Collection) -> bool {
     let mut found = Vec::new();
-    for chat in model.chats.iter().filter(|chat| chat.is_joined()) {
+    for chat in model.chats.iter().filter(|chat| chat.is_readable()) {
         let seqs: Vec<Seq> = match of {
             Collection::Mentions => chat.attention.mentioned().iter().rev().copied().collect(),
             Collection::Pins(room) if chat.id != Some(room) => continue,

@@ -45,7 +45,7 @@ pub(super) fn follow(model: &mut Model, link: MessageLink, effects: &mut Vec<Eff
     if !model.ready() {
         return Err("No server answers now, and that message is not on this device".to_owned());
     }
-    let is_other = |chat: &&Chat| chat.is_joined() && chat.id != link.conversation;
+    let is_other = |chat: &&Chat| chat.is_readable() && chat.id != link.conversation;
     let mut others: Vec<_> = model.chats.iter().filter(is_other).collect();
     // Only a link from another cluster names the wrong conversation.
     others.sort_by_key(|chat| !chat.title.contains('@'));

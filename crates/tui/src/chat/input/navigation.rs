@@ -67,7 +67,7 @@ pub(super) fn open_at_start(model: &mut Model) {
         (only, None) if is_ready => only,
         _ => None,
     };
-    let last = model.last_open().filter(|chat| chat.is_joined() && !chat.listing.is_closed);
+    let last = model.last_open().filter(|chat| chat.is_readable() && !chat.listing.is_closed);
     // A draft without a conversation would be hidden.
     if model.input.home.is_empty()
         && let Some(chat) = last.or(room)

@@ -11,7 +11,7 @@ use crate::chat::settings::{NotifyMethod, When};
 use crate::chat::text::long::one_line;
 use crate::chat::view::urgent::word;
 use rustchat_chat::ids::UserId;
-use rustchat_chat::rows::{Notify, RoomRole};
+use rustchat_chat::rows::Notify;
 
 /// If the terminal reports no focus, a direct message is silent this long after a key, in
 /// milliseconds.
@@ -141,9 +141,14 @@ fn ring(model: &mut Model, round: RungRound) -> Option<Notification> {
 impl Chat {
     /// The newest message that matches the notification settings, in one line.
     fn newest(&self, me: Option<UserId>) -> Option<String> {
-        if self.role() == Some(RoomRole::Invited) {
-            return Some("You are invited".to_owned());
+        let message = self.newest_message(me).filter(|_| self.is_readable());
+        match (self.invitation_text(), message) {
+            (Some(invitation), Some(message)) => Some(format!("{invitation}. {message}")),
+            (invitation, message) => invitation.or(message),
         }
+    }
+
+    fn newest_message(&self, me: Option<UserId>) -> Option<String> {
         let only_mentions =
             self.room.as_ref().is_some_and(|room| room.info.notify == Notify::Mentions);
         let (_, message) = self.messages.shown(..).rev().find(|(seq, message)| {

@@ -54,13 +54,18 @@ pub(super) fn why_closed(chat: &Chat) -> Option<String> {
     let name = &chat.title;
     match room.info.role {
         _ if room.has_ended => Some(format!("{name} no longer exists")),
-        RoomRole::Invited => Some(format!("You are only invited to {name}: /join accepts")),
+        RoomRole::Invited if !chat.is_readable() => {
+            Some(format!("You are only invited to {name}: /join accepts"))
+        }
         RoomRole::Banned => Some(format!("You are banned from {name}: ask one of its moderators")),
         RoomRole::None => Some(format!("You are not in {name}: /join rejoins it")),
         _ if room.is(Switch::Archived) => Some(format!("{name} is archived: it can only be read")),
-        RoomRole::Member if room.is(Switch::Moderated) => {
+        RoomRole::Member | RoomRole::Invited
+            if room.is(Switch::Moderated) && room.info.may_write != Some(true) =>
+        {
             Some(format!("Only moderators write in {name}: /who lists them"))
         }
-        RoomRole::Member | RoomRole::Moderator | RoomRole::Owner => None,
+        // The client joins before it sends the message of an invitee.
+        RoomRole::Invited | RoomRole::Member | RoomRole::Moderator | RoomRole::Owner => None,
     }
 }

@@ -73,7 +73,7 @@ pub(crate) fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         }
         Msg::NotSent { chat, bodies, why } => waiting::not_sent(model, chat, &bodies, &why),
         Msg::Sent(run) => {
-            mentions::on_sent(model, &run, &mut effects);
+            mentions::on_sent(model, &run);
             effects.extend(urgent::on_sent(model, &run));
         }
         Msg::SearchPart { number, part } => search::on_part(model, number, part),

@@ -66,7 +66,7 @@ impl Model {
     /// A conversation's open and last ended urgent messages, the oldest first.
     pub(crate) fn urgent_in<'a>(&'a self, chat: &'a Chat) -> Vec<UrgentMessage<'a>> {
         let Some(conversation) = chat.id else { return Vec::new() };
-        if !chat.is_joined() {
+        if !chat.is_readable() {
             return Vec::new();
         }
         let details = self.chats.details().and_then(|all| all.get(&conversation));

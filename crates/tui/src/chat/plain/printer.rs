@@ -22,7 +22,6 @@ use crate::chat::view::row::Row;
 use crate::chat::view::{presence, status, tray, urgent};
 use rustchat_chat::ids::Seq;
 use rustchat_chat::push::Urgency;
-use rustchat_chat::rows::RoomRole;
 use rustchat_chat::text::markup;
 use std::ops::Range;
 
@@ -268,9 +267,9 @@ impl Printer {
         if chat.draft.editor.is_empty() {
             out.extend(intent_summary(model));
         }
-        if chat.role() == Some(RoomRole::Invited) {
-            out.push("You are invited: /join accepts, /leave declines".to_owned());
-        }
+        out.extend(
+            chat.invitation_text().map(|it| format!("{it}: /join accepts, /leave declines")),
+        );
         // Do not report the state of messages sent before the conversation was opened.
         self.state.reported = Some((chat.own.last, own_state(model, chat)));
         self.notice = answers(chat).next_back().cloned();

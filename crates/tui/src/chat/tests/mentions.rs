@@ -28,36 +28,28 @@ fn in_room() -> Bench {
 fn notices(b: &mut Bench, member: &Member) -> String {
     for request in b.take_requested::<requests::FindMembers>() {
         let found = Ok(request.rooms.iter().map(|room| (*room, member.clone())).collect());
-        b.answer_to(&request, (request.names.clone(), found));
+        b.answer_to(&request, found);
     }
     let all = b.model.chats.iter().flat_map(|chat| chat.notices.iter());
     all.flat_map(|notice| notice.parts.clone()).collect()
 }
 
 #[test]
-fn the_writer_learns_who_is_not_told() {
-    let outside = "carol is not in #ops and is not told. /invite carol invites them";
-    for (n, text, told) in [
-        (OPS, "note: @Bob. @bob@west @alice @here `@carol` me@carol.example @14:30", ""),
-        (OPS, "ask @Carol.", outside),
-        (OPS, "carol: the key? @carol", outside),
-        (OPS, "@bbo look", "Nobody is called @bbo. Did you mean @bob?"),
-        (OPS, "@dave look", "dave is invited to #ops, but has not joined and is not told"),
-        (1, "@bob look", ""),
-        (1, "@dave", "dave is not in this conversation and is not told. /msg dave writes to them"),
+fn with_old_servers_the_client_says_who_is_not_notified() {
+    let outside = "Not in this conversation, and not notified: carol";
+    for (has_threads, n, text, told) in [
+        (false, OPS, "note: @Bob. @bob@west @alice @here `@carol` me@carol.example @14:30", ""),
+        (false, OPS, "ask @Carol.", outside),
+        (false, OPS, "carol: the key? @carol", outside),
+        (false, 1, "@bob look", ""),
+        (false, 1, "@carol", outside),
+        (true, OPS, "@carol", ""),
     ] {
         let mut b = in_room();
+        b.msg(Msg::HasThreads(has_threads));
         b.msg(Msg::Sent(run(n, ALICE, 1, &[text])));
         assert_eq!(notices(&mut b, &member(DAVE, RoomRole::Invited)), told, "{text}");
     }
-}
-
-#[test]
-fn names_beyond_the_limit_of_a_message_are_pointed_out() {
-    let mut b = in_room();
-    let many: String = (0..16).map(|n| format!("@x{n} ")).collect();
-    b.msg(Msg::Sent(run(OPS, ALICE, 1, &[&format!("{many}@bob")])));
-    assert!(b.screen().contains("Not told: bob"), "{}", b.screen());
 }
 
 #[test]
@@ -76,7 +68,6 @@ fn the_servers_are_asked_about_a_room_whose_members_are_not_loaded() {
     let mut large = room(8, "oncall", &Vec::from_iter(1..=25), 0, 0);
     large.members.clear();
     b.tell(ClientEvent::Conversation(large));
-    b.msg(Msg::Sent(run(8, ALICE, 1, &["@bob look"])));
     b.keys("/whois_bob enter");
     assert_eq!(notices(&mut b, &member(BOB, RoomRole::Member)), "bob · in #oncall #ops");
 }
@@ -98,12 +89,16 @@ fn completion_makes_a_mention_in_a_message_for_a_room() {
 
 #[test]
 fn a_writer_who_is_in_a_thread_or_elsewhere_is_told_there() {
-    for (keys, told) in [("/thread enter", "/invite carol"), ("/switch_bob enter", "in #ops")] {
+    for (keys, told) in
+        [("/thread enter", "/invite carol invites"), ("/switch_bob enter", "/invite carol #ops")]
+    {
         let mut b = in_room();
         b.say(OPS, BOB, 1, &["who has the key?"]);
         b.keys(keys);
-        b.msg(Msg::Sent(run(OPS, ALICE, 2, &["@carol"])));
-        notices(&mut b, &member(BOB, RoomRole::Member));
+        let text = "carol is not in #ops.".to_owned();
+        let invitees = vec!["carol".to_owned()];
+        b.tell(ClientEvent::Unnotified { conversation: conversation(OPS), text, invitees });
+        assert!(notices(&mut b, &member(BOB, RoomRole::Member)).contains("carol is not in #ops."));
         assert!(b.flash().contains(told), "{}", b.screen());
     }
 }

@@ -322,7 +322,7 @@ impl Frame<'_> {
 
     fn tail(&self, chat: &Chat) -> Block {
         let last = chat.in_view(..).next_back();
-        let end = if chat.is_joined() { chat.last_seq.next() } else { Seq::ZERO };
+        let end = if chat.is_readable() { chat.last_seq.next() } else { Seq::ZERO };
         let mut rows = self.gaps(chat, last.map(|(seq, _)| *seq), end);
         let lead = rows.len();
         let mut above =

@@ -1,8 +1,8 @@
 //! The rows below the messages: hints and errors, the status line, and the input.
 
 use super::hints::{
-    attachment_summary, command_summary, command_usage, intent_summary, selection_summary,
-    thread_summary,
+    attachment_summary, command_summary, command_usage, intent_summary, invitation_summary,
+    selection_summary, thread_summary,
 };
 use super::layout::{PROMPT, input_width, long_hint};
 use super::timeline::Window;
@@ -72,7 +72,8 @@ impl Painter<'_> {
             .or_else(|| attachment_summary(model))
             .or_else(|| intent_summary(model))
             .or_else(|| thread_summary(model))
-            .or_else(|| command_usage(&model.editor().as_typed()));
+            .or_else(|| command_usage(&model.editor().as_typed()))
+            .or_else(|| invitation_summary(model));
         let Some(text) = text else { return rule.x };
         let text = cells::clip(&text, usize::from(rule.width) - 4);
         paint::put(buf, rule, (rule.x + 1, rule.y), &format!(" {text} "), style)

@@ -111,6 +111,18 @@ pub(crate) fn overdue_question(model: &Model) -> Option<String> {
     ))
 }
 
+/// Announces an invitation to a room that is not open.
+pub(crate) fn invitation_offer(chat: &Chat) -> Option<String> {
+    let name = &chat.title;
+    Some(format!("{} to {name}: /join {name} accepts", chat.invitation_text()?))
+}
+
+/// Says how to answer the invitation to the open room.
+pub(super) fn invitation_summary(model: &Model) -> Option<String> {
+    let chat = model.chats.current().filter(|chat| chat.is_readable())?;
+    Some(format!("{} · Enter joins · /leave declines", chat.invitation_text()?))
+}
+
 /// Says what Enter and Esc do in a thread.
 pub(super) fn thread_summary(model: &Model) -> Option<String> {
     model.chats.current()?.viewport.thread.as_ref()?;

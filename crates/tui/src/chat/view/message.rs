@@ -42,7 +42,7 @@ impl Painter<'_> {
             }
             Row::Gap(first, last) => {
                 let count = last.since(*first) + 1;
-                let text = match (count, self.model.ready() && chat.is_joined()) {
+                let text = match (count, self.model.ready() && chat.is_readable()) {
                     (1, true) => "loading 1 message".to_owned(),
                     (n, true) => format!("loading {n} messages"),
                     (1, false) => "1 message not loaded".to_owned(),

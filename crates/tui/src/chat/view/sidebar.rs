@@ -194,13 +194,16 @@ impl Painter<'_> {
         let open = self.model.chats.is_open(chat.key);
         let pen = if self.theme.letters { "e" } else { "✎" };
         let counted = if chat.alerts() > 0 { Role::Unread } else { Role::Dim };
+        // An invitation counts as a mention, but has a mark of its own.
+        let has_mentions = chat.mentions() > 0
+            && (chat.is_joined() || chat.is_readable() && chat.unread_mentions().next().is_some());
         let marks = [
             (!chat.draft.is_empty() && !open, pen.to_owned(), Role::Dim),
             (waiting > 0, ".".to_owned(), Role::Queued),
             (failed > 0, "!".to_owned(), Role::Error),
             (chat.role() == Some(RoomRole::Invited), "invited".to_owned(), Role::Unread),
             (chat.unread() > 0, chat.unread().to_string(), counted),
-            (chat.mentions() > 0 && chat.is_joined(), format!("@{}", chat.mentions()), counted),
+            (has_mentions, format!("@{}", chat.mentions()), counted),
         ];
         let shown = marks.into_iter().filter(|(is_shown, ..)| *is_shown);
         shown.map(|(_, text, role)| (text, role)).collect()
@@ -223,7 +226,7 @@ impl Painter<'_> {
                 free.width = start.saturating_sub(free.x + 1);
             }
         }
-        let role = match (chat.is_muted() || !chat.is_joined(), chat.unread()) {
+        let role = match (chat.is_muted() || !chat.is_readable(), chat.unread()) {
             (true, _) => Role::Dim,
             (false, 0) => Role::Text,
             (false, _) => Role::Title,

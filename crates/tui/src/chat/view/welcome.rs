@@ -2,6 +2,7 @@
 //! is open.
 
 use super::Painter;
+use super::hints::invitation_offer;
 use crate::chat::model::Chat;
 use crate::chat::model::network::Outage;
 use crate::paint;
@@ -33,11 +34,15 @@ impl Painter<'_> {
             .room
             .as_ref()
             .is_some_and(|room| (Seq::FIRST..chat.first()).contains(&room.info.since));
-        if chat.is_joined() && (is_cut || chat.paging.removed_upto > Seq::ZERO) {
+        if chat.is_readable() && (is_cut || chat.paging.removed_upto > Seq::ZERO) {
             return "Earlier messages are no longer kept".to_owned();
         }
         if let Some(room) = &chat.room {
             return match room.info.role {
+                RoomRole::Invited if chat.is_readable() && chat.first() > Seq::FIRST => {
+                    "Earlier messages are hidden".to_owned()
+                }
+                RoomRole::Invited if chat.is_readable() => format!("Start of {name}"),
                 RoomRole::Invited => {
                     format!("You are invited to {name}. Enter joins, /leave declines")
                 }
@@ -117,11 +122,7 @@ impl Painter<'_> {
 
     /// Invitations, and rooms for a user without conversations, in at most `most` lines.
     fn offers(&self, most: usize) -> Vec<String> {
-        let invited = |chat: &&Chat| chat.role() == Some(RoomRole::Invited);
-        let invitations = self.model.chats.iter().filter(invited);
-        let mut lines: Vec<String> = invitations
-            .map(|chat| format!("You are invited to {0}: /join {0} accepts", chat.title))
-            .collect();
+        let mut lines: Vec<_> = self.model.chats.iter().filter_map(invitation_offer).collect();
         let offers = self.model.navigation.offers.iter().flatten();
         let mut rooms = offers.map(|room| format!("  {}  {}", room.name, room.detail)).peekable();
         if self.model.chats.is_empty() && rooms.peek().is_some() {

@@ -114,7 +114,7 @@ pub(super) fn read(model: &mut Model, all: &str, name: &str, effects: &mut Vec<E
 /// Returns how many messages were unread.
 pub(super) fn mark_read(chat: &mut Chat, me: Option<UserId>, effects: &mut Vec<Effect>) -> u64 {
     let unread = chat.unread();
-    if unread == 0 || !chat.is_joined() {
+    if unread == 0 || !chat.is_readable() {
         return 0;
     }
     let Some(conversation) = chat.id else { return 0 };

@@ -30,8 +30,8 @@ pub(super) fn whois(model: &mut Model, name: &str, effects: &mut Vec<Effect>) ->
     if rooms.is_empty() {
         describe(model, user, &name, Some(&[]));
     } else if model.ready() {
-        let request = FindMembers { rooms, names: vec![name.clone()], skips_teams: false };
-        effects.push(Effect::request(request, move |model, (_, found), _| {
+        let request = FindMembers { rooms, names: vec![name.clone()] };
+        effects.push(Effect::request(request, move |model, found, _| {
             let present =
                 found.ok().map(|all| all.into_iter().filter(|(_, it)| it.role.is_present()));
             let rooms: Option<Vec<_>> = present.map(|all| all.map(|(room, _)| room).collect());

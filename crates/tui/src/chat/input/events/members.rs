@@ -20,7 +20,7 @@ pub(crate) fn request(model: &mut Model) -> Option<Effect> {
     let id = chat.id?;
     let room = chat.room.as_mut()?;
     let fits = usize::try_from(room.info.members).is_ok_and(|n| n <= limits::ROOM_PAGE);
-    if room.asked || !fits || room.shares_markers() || !room.info.role.is_present() {
+    if room.asked || !fits || room.shares_markers() || !room.info.is_readable() {
         return None;
     }
     room.asked = true;
@@ -103,8 +103,7 @@ fn follow_note(chat: &mut Chat, run: &Run, note: &Note) {
         // Recount, because a removed user may have been only invited, and thus never counted.
         *count = u32::try_from(members.len()).unwrap_or(u32::MAX);
     }
-    let members = std::mem::take(members);
-    chat.roster.set_members(members);
+    chat.roster.arrange();
 }
 
 /// Finds the user among the members. Conversations arrive before the first `Ready`, which has the

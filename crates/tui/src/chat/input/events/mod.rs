@@ -5,6 +5,7 @@ pub(super) mod pages;
 mod rooms;
 pub(super) mod waiting;
 
+use super::mentions;
 use crate::chat::effect::Effect;
 use crate::chat::model::network::quorum;
 use crate::chat::model::notices::{append_notice, notice};
@@ -34,6 +35,9 @@ pub(super) fn on_event(model: &mut Model, event: ClientEvent, effects: &mut Vec<
         ClientEvent::Marked(mark) => on_marked(model, mark),
         ClientEvent::Restored { backup, .. } => on_restored(model, backup),
         ClientEvent::Warning(text) => on_warning(model, text),
+        ClientEvent::Unnotified { conversation, text, invitees } => {
+            mentions::on_unnotified(model, conversation, &text, &invitees);
+        }
         ClientEvent::Details(update) => {
             for key in model.chats.update_details(update, model.now_ms) {
                 unread::update_unread_line(model, key);
@@ -255,7 +259,8 @@ fn on_marked(model: &mut Model, mark: MarkEntry) {
     let open = model.chats.open_key();
     let Some(chat) = model.chats.by_id_mut(mark.conversation) else { return };
     let user = mark.user.or(me);
-    if let Some(member) = chat.roster.members.iter_mut().find(|m| Some(m.user) == user) {
+    let mut readers = chat.roster.members.iter_mut().chain(&mut chat.roster.invitees);
+    if let Some(member) = readers.find(|m| Some(m.user) == user) {
         member.delivered = member.delivered.max(mark.delivered);
         member.read = member.read.max(mark.read);
     }

@@ -69,7 +69,7 @@ pub(crate) fn check_retention(model: &mut Model) -> Option<Effect> {
             chat.paging.retention_check = next;
         }
     }
-    let may_ask = |chat: &Chat| chat.is_joined() && chat.paging.may_fetch(now_ms);
+    let may_ask = |chat: &Chat| chat.is_readable() && chat.paging.may_fetch(now_ms);
     let is_ready = model.ready();
     let chat = model.chats.current_mut().filter(|chat| is_ready && may_ask(chat))?;
     let from = chat.messages.first_seq()?;

@@ -6,6 +6,7 @@ use crate::chat::model::conversation::room;
 use crate::chat::model::notices::notice;
 use crate::chat::model::unread::update_unread_line;
 use crate::chat::model::{Chat, ChatKey, Model, Room};
+use crate::chat::view::hints::invitation_offer;
 use rustchat_chat::ids::UserId;
 use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::Connection;
@@ -67,8 +68,8 @@ pub(super) fn on_room(model: &mut Model, mut info: ConversationInfo) {
         chat.listing.latest_ms = model.now_ms;
     }
     chat.describe(model.me, info, room);
-    if is_ready && role == RoomRole::Invited && before != role {
-        model.show_info(format!("You are invited to {name}: /join {name} accepts"));
+    if let Some(offer) = invitation_offer(chat).filter(|_| is_ready && before != role) {
+        model.show_info(offer);
     }
     if let Some(unresolved) = unresolved {
         model.chats.merge(unresolved, key);
@@ -94,6 +95,7 @@ fn on_left(model: &mut Model, key: ChatKey, role: RoomRole) {
     let last_seq = chat.last_seq;
     let room = chat.room.get_or_insert_default();
     let before = std::mem::replace(&mut room.info.role, role);
+    room.info.invitation = None;
     room.listed = true;
     let has_ended = room.has_ended;
     chat.set_read(model.me, last_seq);

@@ -23,14 +23,15 @@ impl Chat {
         self.listing.favourite.on_reported(details.is_favourite, now_ms);
     }
 
-    /// Unread messages that mention the user or answer them. An invitation counts as one.
+    /// Unread messages that mention the user or answer them. With an invitation, at least one.
     pub(crate) fn mentions(&self) -> u64 {
         let Some(room) = &self.room else { return 0 };
-        match room.info.role {
-            role if !role.is_present() => u64::from(role == RoomRole::Invited),
-            _ if self.attention.has_details => self.mentions_after(self.read.upto),
-            _ => room.mentions + self.mentions_after(room.counted_to),
-        }
+        let count = match self.attention.has_details {
+            _ if !self.is_readable() => 0,
+            true => self.mentions_after(self.read.upto),
+            false => room.mentions + self.mentions_after(room.counted_to),
+        };
+        count.max(u64::from(room.info.role == RoomRole::Invited))
     }
 
     /// Unread mentions after this message.

@@ -162,8 +162,22 @@ impl Chat {
         self.set_read(me, self.paging.removed_upto);
     }
 
-    /// Whether the user may read and write here: always, except in rooms that they have left or are
-    /// only invited to.
+    /// Whether the user gets the messages: as a member, or with an invitation that allows that.
+    pub(crate) fn is_readable(&self) -> bool {
+        self.room.as_ref().is_none_or(|room| room.info.is_readable())
+    }
+
+    /// Such as `ann invited you`; `None` unless the user is invited.
+    pub(crate) fn invitation_text(&self) -> Option<String> {
+        let info = &self.room.as_ref().filter(|room| room.info.role == RoomRole::Invited)?.info;
+        Some(match info.invitation.as_ref().filter(|it| !it.by.is_empty()) {
+            Some(invitation) => format!("{} invited you", invitation.by),
+            None => "You are invited".to_owned(),
+        })
+    }
+
+    /// Whether the user is a member: always, except in rooms that they have left or are only
+    /// invited to.
     pub(crate) fn is_joined(&self) -> bool {
         self.role().is_none_or(RoomRole::is_present)
     }
@@ -181,7 +195,7 @@ impl Chat {
     /// Whether every message that the user may see is loaded.
     pub(crate) fn is_fully_loaded(&self) -> bool {
         let visible = (self.last_seq + 1).since(self.first());
-        !self.is_joined() || u64::try_from(self.messages.len()).is_ok_and(|n| n >= visible)
+        !self.is_readable() || u64::try_from(self.messages.len()).is_ok_and(|n| n >= visible)
     }
 
     pub(crate) fn recipient(&self) -> Option<Recipient> {
@@ -215,11 +229,10 @@ impl Chat {
             return None;
         }
         // A conversation with oneself has no markers but one's own.
-        let alone = !self.roster.members.iter().any(|m| Some(m.user) != me);
+        let alone = !self.roster.readers().any(|m| Some(m.user) != me);
         // In rooms, read markers of users of other clusters are not available.
         let tells = |m: &&Member| self.room.is_none() || !m.name.contains('@');
-        let marks =
-            || self.roster.members.iter().filter(tells).filter(|m| alone || Some(m.user) != me);
+        let marks = || self.roster.readers().filter(tells).filter(|m| alone || Some(m.user) != me);
         let reach = Reach {
             delivered: marks().filter(|m| m.delivered.max(m.read) >= seq).count(),
             read: marks().filter(|m| m.read >= seq).count(),
