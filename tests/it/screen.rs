@@ -406,8 +406,8 @@ fn a_user_catches_up_on_a_reply_far_back_and_pins_it() {
     screen.wait_for(SOON, "bob: go ahead");
     screen.keys("\r");
     screen.wait_for(SOON, "> alice: shall I fail over?");
-    // The thread is the second entry of the action menu.
-    screen.keys("\x0f\x0f\x1b[B\r");
+    // The thread is the first entry of the action menu.
+    screen.keys("\x0f\x0f\r");
     screen.wait_for(SOON, "Start of the thread");
     assert!(!screen.text().contains("between"), "{}", screen.text());
     screen.keys("/pin\r");

@@ -31,6 +31,7 @@ pub struct NewFile {
     caption: String,
     must_page: bool,
     reply_to: Option<MessageId>,
+    thread: Option<MessageId>,
     cancel: CancellationToken,
 }
 
@@ -70,6 +71,7 @@ impl NewFile {
             caption: String::new(),
             must_page: false,
             reply_to: None,
+            thread: None,
             cancel: CancellationToken::new(),
         }
     }
@@ -83,6 +85,11 @@ impl NewFile {
     /// The message has this text before the line that names the file.
     pub fn caption(self, caption: &str) -> Self {
         Self { caption: caption.to_owned(), ..self }
+    }
+
+    /// See [`Body::in_thread`].
+    pub fn in_thread(self, root: MessageId) -> Self {
+        Self { thread: Some(root), ..self }
     }
 
     /// See [`Body::must_page`].
@@ -182,6 +189,7 @@ impl NewFile {
         }
         spool.sync(&draft).map_err(not_written)?;
         let text = Body::text(text).referring_to(self.reply_to).with_must_page(self.must_page);
+        let text = self.thread.into_iter().fold(text, Body::in_thread);
         Ok(Copied { draft, info, text })
     }
 }

@@ -33,6 +33,7 @@ mod seeds;
 mod seen_mentions;
 mod settings;
 mod start;
+mod threads;
 mod timelines;
 mod tray;
 mod typing;

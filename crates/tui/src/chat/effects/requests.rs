@@ -17,7 +17,7 @@ use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::messages::Run;
 use rustchat_client_core::{Client, ClientError, FoundUser, Saved};
-use rustchat_wire::message::{ConversationInfo, Member};
+use rustchat_wire::message::{self, ConversationInfo, Member, ReplyCounts};
 
 /// Mentions that are listed.
 const MENTIONS: usize = 100;
@@ -127,10 +127,25 @@ pub(crate) struct Thread {
 }
 
 impl Request for Thread {
-    type Output = Result<Vec<Run>, ClientError>;
+    type Output = Result<message::Thread, ClientError>;
 
     async fn run(self, client: Client) -> Self::Output {
-        client.thread(self.conversation, self.message).await.map(|thread| thread.runs)
+        client.thread(self.conversation, self.message).await
+    }
+}
+
+/// Counts the replies of the threads that begin at these sequence numbers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct CountReplies {
+    pub conversation: ConversationId,
+    pub seqs: SeqRange,
+}
+
+impl Request for CountReplies {
+    type Output = Result<ReplyCounts, ClientError>;
+
+    async fn run(self, client: Client) -> Self::Output {
+        client.reply_counts(self.conversation, self.seqs).await
     }
 }
 

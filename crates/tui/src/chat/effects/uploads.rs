@@ -2,10 +2,10 @@
 
 use super::named_files::{self, Arguments, Named};
 use super::{disk, programs};
+use crate::chat::model::Answered;
 use crate::chat::model::conversation::tray::{AttachedFiles, Blob, LocalFile, Upload};
 use crate::chat::msg::{FileMsg, Msg, UploadStep};
 use crate::chat::request::Request;
-use rustchat_chat::ids::MessageId;
 use rustchat_client_core::{Client, FileError, NewFile, Recipient};
 use rustchat_os::threads;
 use std::time::Duration;
@@ -38,7 +38,9 @@ impl Copier {
     }
 
     async fn store(&self, upload: Upload) -> Result<(), String> {
-        let Upload { id, mut files, mut caption, must_page, answers, command, .. } = upload;
+        let Upload { id, mut files, mut caption, must_page, answers, is_unquoted, command, .. } =
+            upload;
+        let answered = Answered::parse(&answers, is_unquoted);
         if files.is_empty()
             && let Some(text) = command
         {
@@ -56,7 +58,7 @@ impl Copier {
         }
         for file in files {
             let caption = std::mem::take(&mut caption);
-            self.write(file, &caption, must_page, &answers).await.map_err(|why| why.to_string())?;
+            self.write(file, &caption, must_page, answered).await.map_err(|why| why.to_string())?;
             self.report(id, UploadStep::Stored).await;
         }
         Ok(())
@@ -67,7 +69,7 @@ impl Copier {
         file: LocalFile,
         caption: &str,
         must_page: bool,
-        answers: &str,
+        answered: Option<Answered>,
     ) -> Result<(), FileError> {
         let file = match file {
             LocalFile::Path { path, .. } => NewFile::from_path(path),
@@ -76,7 +78,11 @@ impl Copier {
                 NewFile::from_bytes(&blob.name, blob.data)
             }
         };
-        let file = MessageId::parse(answers).into_iter().fold(file, NewFile::reply_to);
+        let file = match answered {
+            Some(Answered::Quote(message)) => file.reply_to(message),
+            Some(Answered::Thread(root)) => file.in_thread(root),
+            None => file,
+        };
         let file = file.caption(caption).must_page(must_page).cancelled_by(self.cancel.clone());
         let written = self.client.write_file(self.to.clone(), file).await?;
         if self.cancel.is_cancelled() && !self.stop.is_cancelled() {

@@ -1,12 +1,12 @@
-//! Gathers what is scattered over the history: the user's mentions, a room's pins, and threads.
+//! Gathers what is scattered over the history: the user's mentions, and a room's pins.
 
-use super::{Outcome, list, seen_mentions};
+use super::{list, seen_mentions};
 use crate::chat::effect::Effect;
-use crate::chat::effects::requests::{Collect, Thread};
+use crate::chat::effects::requests::Collect;
 use crate::chat::model::list::{Collection, Entry, List, ListKind, ListedMessage};
 use crate::chat::model::overlay::{Layer, Overlay};
-use crate::chat::model::runs::{body_text, messages_of};
-use crate::chat::model::{At, Chat, ChatKey, Content, Model, PageRequest};
+use crate::chat::model::runs::body_text;
+use crate::chat::model::{Chat, Content, Model};
 use crate::chat::text::long::one_line;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::messages::Run;
@@ -165,67 +165,4 @@ fn entry(model: &Model, of: Collection, found: &Found) -> Option<(ListedMessage,
         ListedMessage { chat: chat.key, seq: Some(found.seq) },
         Entry { name, detail, user: None },
     ))
-}
-
-/// Opens the thread of a message, and asks the server for what is not loaded.
-pub(super) fn open_thread(model: &mut Model, at: At, effects: &mut Vec<Effect>) -> Outcome {
-    let is_ready = model.ready();
-    let chat = model.chats.current_mut().ok_or("No conversation is open")?;
-    let At::Committed(seq) = at else {
-        return Err("That message has not been sent yet".to_owned());
-    };
-    let message = chat.messages.get(&seq).filter(|message| !message.is_note());
-    let message = message.ok_or("Only messages have threads")?.id;
-    chat.viewport.open_thread(&chat.messages, message);
-    if chat.is_fully_loaded() {
-        return Ok(());
-    }
-    let Some(conversation) = chat.id else { return Ok(()) };
-    match &mut chat.viewport.thread {
-        Some(thread) if is_ready => {
-            thread.is_loading = true;
-            let as_of = chat.last_seq;
-            let request = Thread { conversation, message };
-            effects.push(Effect::request(request, move |model, result, _| {
-                on_thread(model, message, as_of, result)
-            }));
-        }
-        _ => model.show_info("No server answers: replies that are not on this machine are missing"),
-    }
-    Ok(())
-}
-
-/// Handles the answer to [`Thread`], unless the user has left that thread.
-fn on_thread(
-    model: &mut Model,
-    message: MessageId,
-    as_of: Seq,
-    result: Result<Vec<Run>, ClientError>,
-) {
-    let Some(key) =
-        model.chats.current().filter(|chat| chat.viewport.is_in_thread(message)).map(|it| it.key)
-    else {
-        return;
-    };
-    let runs = result.unwrap_or_else(|error| {
-        model.show_error(format!("Replies may be missing: {error}"));
-        Vec::new()
-    });
-    put_thread(model, key, &runs, as_of);
-    let Some(chat) = model.chats.by_key_mut(key) else { return };
-    let view = (chat.viewport.scroll, chat.viewport.selection.take());
-    chat.viewport.open_thread(&chat.messages, message);
-    (chat.viewport.scroll, chat.viewport.selection) = view;
-}
-
-/// Puts the messages into the timeline, but not their changes: each would split a gap.
-fn put_thread(model: &mut Model, key: ChatKey, runs: &[Run], as_of: Seq) {
-    for run in runs {
-        let messages = messages_of(model, key, run);
-        let is_change = messages.iter().any(|(_, message)| message.is_change());
-        let to = if is_change { Seq::ZERO } else { Seq::MAX };
-        if let Some(chat) = model.chats.by_key_mut(key) {
-            chat.put_answer(model.me, messages, PageRequest { to, as_of });
-        }
-    }
 }

@@ -10,7 +10,7 @@ use crate::chat::model::conversation::message::MessageText;
 use crate::chat::model::runs::body_text;
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::urgent::without_marker;
-use crate::chat::model::{At, Chat, ChatKey, IntentKind, Message, Model};
+use crate::chat::model::{Answered, At, Chat, ChatKey, IntentKind, Message, Model};
 use crate::chat::text::{emoji, long};
 use crate::chat::view::hints::{self, intent_summary};
 use rustchat_chat::ids::MessageId;
@@ -185,7 +185,7 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
         None => text,
     };
     let done = match intent.kind {
-        IntentKind::Reply => return false,
+        IntentKind::Reply | IntentKind::Thread => return false,
         IntentKind::React => send_reaction(model, key, intent.message, text, effects),
         IntentKind::Edit if long::fits(text) => {
             let chat = model.chats.current();
@@ -212,26 +212,27 @@ pub(super) fn enter(model: &mut Model, text: &str, effects: &mut Vec<Effect>) ->
     true
 }
 
-/// Converts texts from the input to bodies. If a reply is in progress or a thread is open, the
-/// first body is a reply.
+/// Converts texts from the input to bodies, which are replies if one is in progress or a thread is
+/// open.
 pub(super) fn messages(model: &mut Model, key: ChatKey, texts: Vec<String>) -> Vec<Body> {
     answers(texts, model.chats.by_key_mut(key).and_then(take_answered))
 }
 
-/// The message that the next one answers. Ends a reply in progress.
-pub(super) fn take_answered(chat: &mut Chat) -> Option<MessageId> {
-    let intended = chat.draft.intent.take_if(|intent| intent.kind == IntentKind::Reply);
-    let root = chat.viewport.thread.as_ref().map(|thread| thread.root);
-    intended.map(|intent| intent.message).or(root)
+/// What the next message replies to. Ends a reply in progress.
+pub(super) fn take_answered(chat: &mut Chat) -> Option<Answered> {
+    let intended = chat.draft.answered();
+    chat.draft.intent.take_if(|_| intended.is_some());
+    intended.or(chat.viewport.thread.as_ref().map(|thread| Answered::Thread(thread.root)))
 }
 
-/// Converts texts to bodies, of which the first one replies to `message`.
-pub(super) fn answers(texts: Vec<String>, mut message: Option<MessageId>) -> Vec<Body> {
-    let body = |text: String| match message.take() {
-        Some(message) => Body::reply(text, message),
-        None => Body::text(text),
+/// Converts texts to bodies. All of them go into a thread, but only the first one has a quote.
+pub(super) fn answers(texts: Vec<String>, answered: Option<Answered>) -> Vec<Body> {
+    let body = |(at, text): (usize, String)| match answered {
+        Some(Answered::Quote(message)) if at == 0 => Body::reply(text, message),
+        Some(Answered::Thread(root)) => Body::text(text).in_thread(root),
+        _ => Body::text(text),
     };
-    texts.into_iter().map(body).collect()
+    texts.into_iter().enumerate().map(body).collect()
 }
 
 /// Restores the intent of a withdrawn message. Returns false if the caller still has to restore its
@@ -246,7 +247,9 @@ pub(super) fn restore(model: &mut Model, key: ChatKey, body: &Body) -> bool {
         BodyKind::Reaction => chat.draft.intend(IntentKind::React, message, &text),
         BodyKind::Deletion => {}
         _ => {
-            chat.draft.intend(IntentKind::Reply, message, "");
+            let is_unquoted = body.metadata().is_unquoted;
+            let kind = if is_unquoted { IntentKind::Thread } else { IntentKind::Reply };
+            chat.draft.intend(kind, message, "");
             // The caller restores the text, as for any message.
             return false;
         }

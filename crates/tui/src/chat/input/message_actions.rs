@@ -2,7 +2,7 @@
 
 use super::shortcut::Shortcut;
 use super::{
-    Outcome, attributes, catch_up, downloads, inspect, intent, message_links, selection, unsent,
+    Outcome, attributes, downloads, inspect, intent, message_links, selection, threads, unsent,
     viewer,
 };
 use crate::chat::effect::{Destination, DisplayChange, Effect};
@@ -18,8 +18,8 @@ use rustchat_chat::text::printable;
 /// In the order of the menu and the help. Actions that the web UI also has use its keys.
 pub(super) const ACTIONS: &[Shortcut<At>] = &[
     Shortcut::new('o', "show its file", view).only_if(has_sent_file),
-    Shortcut::new('r', "reply with what you write next", reply).only_if(is_committed),
-    Shortcut::new('t', "show it with all its replies", catch_up::open_thread).only_if(is_committed),
+    Shortcut::new('t', "reply in its thread", threads::open).only_if(is_committed),
+    Shortcut::new('r', "quote it in what you write next", reply).only_if(is_committed),
     Shortcut::new('+', "add or remove a reaction", react).only_if(is_committed),
     Shortcut::new('e', "edit it, if it is yours", intent::edit),
     Shortcut::new('y', "copy the text as it was written", copy),

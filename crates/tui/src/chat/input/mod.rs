@@ -34,6 +34,7 @@ mod shortcut;
 mod switcher;
 mod targets;
 mod teams;
+mod threads;
 mod tray;
 pub(super) mod typing;
 mod unsent;

@@ -1,11 +1,11 @@
-//! Optional mouse support: the wheel scrolls, and a click opens a conversation or a link.
+//! Optional mouse support: the wheel scrolls, and a click opens a conversation, a link or a thread.
 
-use super::{message_actions, navigation};
+use super::{message_actions, navigation, threads};
 use crate::chat::effect::Effect;
-use crate::chat::model::Model;
 use crate::chat::model::overlay::{Help, Layer, Overlay};
 use crate::chat::model::selection::end_selection;
 use crate::chat::model::viewer::Viewed;
+use crate::chat::model::{At, Model};
 use crate::chat::view::frame::Frame;
 use crate::chat::view::help;
 use crate::chat::view::layout::{Layout, viewer_area};
@@ -85,11 +85,14 @@ fn click(model: &mut Model, at: Position, effects: &mut Vec<Effect>) {
     }
     let Some((layout, chat)) = Layout::of(model).zip(model.chats.current()) else { return };
     let is_covered = model.overlays.has(Layer::Search) || model.overlays.has(Layer::Choice);
-    let link = Frame::new(model, layout.timeline).link_at(chat, layout.timeline, at);
-    if !is_covered
-        && layout.timeline.contains(at)
-        && let Some(link) = link
-    {
+    if is_covered || !layout.timeline.contains(at) {
+        return;
+    }
+    let frame = Frame::new(model, layout.timeline);
+    if let Some(link) = frame.link_at(chat, layout.timeline, at) {
         message_actions::open(model, (*link).to_owned(), effects);
+    } else if let Some(seq) = frame.thread_at(chat, layout.timeline, at) {
+        threads::open(model, At::Committed(seq), effects)
+            .unwrap_or_else(|why| model.show_info(why));
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::selection::end_selection;
-use crate::chat::model::{Chat, ChatKey, Model, Scroll, UnreadLine};
+use crate::chat::model::{Answered, Chat, ChatKey, Model, Scroll, UnreadLine};
 use crate::chat::view::frame::Frame;
 use crate::chat::view::layout::Layout;
 use crate::chat::view::sidebar::Sidebar;
@@ -42,6 +42,10 @@ pub(super) fn open(model: &mut Model, key: ChatKey) {
             left.read.line = None;
         }
         left.viewport.selection = None;
+        if left.draft.intent.is_none() && !left.draft.is_empty() {
+            let thread = left.viewport.thread.as_ref();
+            left.draft.restore_reply(thread.map(|thread| Answered::Thread(thread.root)));
+        }
         left.viewport.close_thread();
         left.viewport.code_column = 0;
     }

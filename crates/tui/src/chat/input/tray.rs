@@ -3,10 +3,9 @@
 use super::{Outcome, intent, rooms};
 use crate::chat::effect::{Effect, FileEffect};
 use crate::chat::model::conversation::tray::{AttachedFiles, Upload};
-use crate::chat::model::{Chat, IntentKind, Model, Scroll};
+use crate::chat::model::{Answered, Chat, Model, Scroll};
 use crate::chat::msg::UploadStep;
 use crate::chat::text::long;
-use rustchat_chat::ids::MessageId;
 use rustchat_chat::limits;
 
 /// Files that fail within this time after Enter return to an empty input, in milliseconds. Later
@@ -27,7 +26,7 @@ pub(super) fn send(model: &mut Model, mut upload: Upload, effects: &mut Vec<Effe
     }
     let to = chat.recipient().ok_or("This conversation is gone")?;
     chat.viewport.scroll = Scroll::Bottom;
-    upload.answers = intent::take_answered(chat).map(|id| id.to_string()).unwrap_or_default();
+    (upload.answers, upload.is_unquoted) = Answered::fields(intent::take_answered(chat));
     chat.draft.tray.uploads.push(upload.clone());
     effects.push(Effect::File(FileEffect::Upload { to, upload }));
     Ok(())
@@ -93,7 +92,7 @@ pub(super) fn on_step(model: &mut Model, id: u64, step: UploadStep) {
             upload.command = None;
         }
         UploadStep::Unclear(attachments) if is_free => {
-            attach_again(chat, attachments, &upload.answers);
+            attach_again(chat, attachments, Answered::parse(&upload.answers, upload.is_unquoted));
             return model
                 .show_error("Not sent yet: check the files and the caption. Enter sends them");
         }
@@ -114,23 +113,22 @@ pub(super) fn on_step(model: &mut Model, id: u64, step: UploadStep) {
 }
 
 fn give_back(chat: &mut Chat, upload: Upload, is_plain: bool) {
-    let Upload { files, caption, answers, command, .. } = upload;
+    let answered = Answered::parse(&upload.answers, upload.is_unquoted);
+    let Upload { files, caption, command, .. } = upload;
     let Some(text) = command else {
         let attachment = AttachedFiles { files, caption, replaced: String::new() };
-        return attach_again(chat, vec![attachment], &answers);
+        return attach_again(chat, vec![attachment], answered);
     };
-    attach_again(chat, Vec::new(), &answers);
+    attach_again(chat, Vec::new(), answered);
     // In line mode an empty line would run it again.
     if !is_plain {
         chat.draft.editor.set(&format!("/upload {text}"));
     }
 }
 
-fn attach_again(chat: &mut Chat, mut attachments: Vec<AttachedFiles>, answers: &str) {
+fn attach_again(chat: &mut Chat, mut attachments: Vec<AttachedFiles>, answered: Option<Answered>) {
     chat.draft.editor.set_pasted(attachments.last().map_or("", |last| &last.caption));
     attachments.retain(|attachment| !attachment.files.is_empty());
     chat.draft.tray.attached = attachments;
-    if let Some(message) = MessageId::parse(answers) {
-        chat.draft.intend(IntentKind::Reply, message, "");
-    }
+    chat.draft.restore_reply(answered);
 }

@@ -5,7 +5,7 @@ use super::commands::preferences;
 use super::events::{self, members, pages, waiting};
 use super::{
     attributes, downloads, jump, keys, list, lookups, mentions, mouse, navigation, notify,
-    presence, search, seen_mentions, targets, teams, tray, typing, urgent, viewer,
+    presence, search, seen_mentions, targets, teams, threads, tray, typing, urgent, viewer,
 };
 use crate::chat::effect::Effect;
 use crate::chat::model::activity::Viewing;
@@ -185,6 +185,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     effects.extend(settle_view(model));
     // After the view, which changes what is unread.
     effects.extend(seen_mentions::report(model));
+    effects.extend(threads::settle(model));
     effects.extend(notify::watch(model));
     let paging = model.awaiting().iter().map(|it| it.info.message).collect();
     model.banner.show(paging, model.now_ms);

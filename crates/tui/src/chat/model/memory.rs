@@ -39,6 +39,9 @@ pub(crate) struct SavedChat {
     pub tray: Tray,
     /// ID of the message that the draft answers; empty if there is none.
     pub answers: String,
+    /// `answers` is the root of a thread, and is not quoted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unquoted: bool,
     /// Newest last.
     pub sent: Vec<String>,
     /// 0 unless it is muted on this machine alone.

@@ -31,14 +31,14 @@ pub(super) mod unread;
 pub(super) mod urgent;
 pub(super) mod viewer;
 
-pub(crate) use conversation::draft::IntentKind;
+pub(crate) use conversation::draft::{Answered, IntentKind};
 pub(crate) use conversation::message::{At, Change, Content, Message, MessageState, Reach};
 pub(crate) use conversation::notices::Notice;
 pub(crate) use conversation::own::{Pending, UnsentCounts};
 pub(crate) use conversation::paging::{PageRequest, RetentionCheck};
 pub(crate) use conversation::read_state::{UnreadAgain, UnreadLine};
 pub(crate) use conversation::room::Room;
-pub(crate) use conversation::viewport::{Scroll, Selection};
+pub(crate) use conversation::viewport::{Scroll, Selection, ThreadState};
 pub(crate) use conversation::{Chat, ChatKey};
 
 use super::settings::{Graphics, Settings};

@@ -3,11 +3,11 @@
 use super::conversation::UnresolvedName;
 use super::conversation::tray::Tray;
 use super::memory::{HOME, Memory, SavedChat};
-use super::{Chat, ChatKey, Model};
+use super::{Answered, Chat, ChatKey, Model};
 use crate::chat::text::{bundle, long};
 use crate::editor::{Editor, is_command, unescaped};
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{ClusterId, ConversationId, MessageId, UserId};
+use rustchat_chat::ids::{ClusterId, ConversationId, UserId};
 use rustchat_client_core::Recipient;
 use std::collections::BTreeMap;
 
@@ -140,7 +140,7 @@ impl Model {
         }
         if chat.draft.editor.is_empty() && chat.draft.editor.history().is_empty() {
             chat.draft.editor = Editor::restored(&saved.draft, saved.sent);
-            chat.draft.restore_reply(MessageId::parse(&saved.answers));
+            chat.draft.restore_reply(Answered::parse(&saved.answers, saved.is_unquoted));
         }
     }
 
@@ -214,7 +214,11 @@ fn parse_user(text: &str) -> Option<UserId> {
 impl Chat {
     /// The state to save for the next start.
     fn saved(&self) -> SavedChat {
-        let (draft, answers) = self.draft.saved();
+        let (draft, answered) = self.draft.saved();
+        // The next start opens no thread, so the draft must remember it.
+        let thread = self.viewport.thread.as_ref().filter(|_| !draft.is_empty());
+        let (answers, is_unquoted) =
+            Answered::fields(answered.or(thread.map(|it| Answered::Thread(it.root))));
         let favourite = &self.listing.favourite;
         SavedChat {
             title: self.title.clone(),
@@ -225,7 +229,8 @@ impl Chat {
             latest_ms: self.listing.latest_ms,
             draft,
             tray: self.draft.tray.saved(),
-            answers: answers.map(|id| id.to_string()).unwrap_or_default(),
+            answers,
+            is_unquoted,
             sent: self.draft.editor.history().to_vec(),
             muted_until_ms: self.attention.muted_until_ms,
             synced_mute_ms: self.attention.synced_mute_ms,

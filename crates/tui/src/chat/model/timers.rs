@@ -21,7 +21,8 @@ impl Model {
             self.chats.iter().flat_map(|it| [it.read.mark.due_ms(), it.listing.favourite.due_ms()]);
         let unsent = unsent.chain(self.chats.iter().map(|it| it.attention.seen.retry_ms()));
         // An overdue change waits for a server, not for a time.
-        let retries = unsent.flatten().filter(|due_ms| *due_ms > self.now_ms);
+        let counts = self.chats.current().into_iter().flat_map(|chat| chat.thread_sizes.due_ms());
+        let retries = unsent.flatten().chain(counts).filter(|due_ms| *due_ms > self.now_ms);
         mutes
             .chain(retries)
             .chain(absences)

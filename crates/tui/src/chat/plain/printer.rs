@@ -12,11 +12,11 @@ use crate::chat::model::unread::UNREAD_SHOWN;
 use crate::chat::model::urgent::without_marker;
 use crate::chat::model::{
     At, Change, Chat, ChatKey, Content, IntentKind, Message, MessageState, Model, Notice, Reach,
-    Scroll, commands,
+    Scroll, ThreadState, commands,
 };
 use crate::chat::msg::Msg;
 use crate::chat::view::frame::Frame;
-use crate::chat::view::hints::{intent_summary, overdue_question, reactions};
+use crate::chat::view::hints::{intent_summary, missing_replies, overdue_question, reactions};
 use crate::chat::view::layout::Layout;
 use crate::chat::view::row::Row;
 use crate::chat::view::{presence, status, tray, urgent};
@@ -313,11 +313,13 @@ impl Printer {
 
     /// Prints a thread once it is loaded, and closes it.
     fn thread(&mut self, model: &mut Model, out: &mut Vec<String>) {
-        let is_loaded =
-            |chat: &&Chat| chat.viewport.thread.as_ref().is_some_and(|it| !it.is_loading);
+        let is_loaded = |chat: &&Chat| {
+            chat.viewport.thread.as_ref().is_some_and(|it| it.state != ThreadState::Loading)
+        };
         let Some(chat) = model.chats.current().filter(is_loaded) else { return };
         out.push("Start of the thread".to_owned());
         chat.in_view(..).for_each(|(seq, message)| self.message(model, chat, *seq, message, out));
+        out.extend(missing_replies(chat).map(str::to_owned));
         out.push("End of the thread".to_owned());
         model.close_thread();
     }
@@ -411,8 +413,12 @@ impl Printer {
                     _ => model.urgency_of(chat, message),
                 };
                 begin.extend(urgency.map(|it| format!(", {}", urgent::word(it))));
-                if message.about.is_some() {
+                if message.quoted().is_some() {
                     begin.push_str(&format!(", answering \"{}\"", quoted()));
+                }
+                if chat.viewport.thread.is_none() {
+                    begin.extend(message.is_unquoted().then_some(", in thread"));
+                    begin.extend(chat.replies_text(seq, message).map(|text| format!(", {text}")));
                 }
                 if let Some(ms) = chat.waited_since(seq) {
                     let time = model.settings.clock.text(&model.local(ms));

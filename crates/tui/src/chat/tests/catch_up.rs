@@ -203,6 +203,7 @@ fn a_thread_has_a_message_with_all_its_replies_and_nothing_else() {
         stored(BOB, 41, Body::edit("shall I fail over?", id(7))),
         stored(CAROL, 502, Body::reply("done", id(40))),
     ];
+    let thread = rustchat_wire::message::Thread { root: id(7), runs: thread, ..Default::default() };
     b.answer::<requests::Thread>(Ok(thread));
     b.post(OPS, BOB, 503, vec![Body::reply("thanks", id(502)), Body::text("pizza")]);
     shows(&b, &["› thread", "Start of the thread", "shall I fail over?", "yes please", "thanks"]);
@@ -215,7 +216,7 @@ fn a_thread_has_a_message_with_all_its_replies_and_nothing_else() {
     else {
         panic!()
     };
-    assert_eq!(bodies, &[Body::reply("good", id(7))]);
+    assert_eq!(bodies, &[Body::text("good").in_thread(id(7))]);
     assert!(!has_marked(&b), "the messages that are hidden were read");
     b.keys("esc");
     shows(&b, &["lunch?", "pizza"]);

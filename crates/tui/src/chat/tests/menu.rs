@@ -16,11 +16,11 @@ fn has_copied(b: &Bench) -> bool {
 fn the_menu_runs_an_action_without_alt() {
     let mut b = with(&["shall I restart?"]);
     b.keys("ctrl+o ctrl+o");
-    b.shows("> alt+r  reply with what you write next");
+    b.shows("> alt+t  reply in its thread");
     assert!(!b.screen().contains("its file"), "{}", b.screen());
     b.keys("down down down down enter");
     assert!(has_copied(&b));
-    b.keys("ctrl+o ctrl+o enter");
+    b.keys("ctrl+o ctrl+o down enter");
     b.shows("Answering bob: shall I restart?");
 }
 
@@ -46,7 +46,7 @@ fn a_key_that_the_user_has_bound_keeps_its_action_in_a_selection() {
     b.model.settings.keymap.set("alt+r", "rooms").unwrap();
     b.model.settings.keymap.set("f10", "select").unwrap();
     b.keys("f10 f10");
-    b.shows(">        reply with what you write next");
+    b.shows("│         quote it in what you write next");
     assert!(!b.screen().contains("alt+r"), "{}", b.screen());
     b.keys("esc alt+r");
     b.assert_requested(&requests::Rooms(String::new()));

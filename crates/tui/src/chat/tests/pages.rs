@@ -171,7 +171,7 @@ fn plain_mode_writes_a_message_once_its_changes_and_its_quote_are_known() {
     let lines = lines.join("\n");
     assert!(lines.contains("answering \"bob: cancelled\": why?"), "{lines}");
     assert!(
-        lines.contains("bob, edited, [ok 1]: cancelled") && !lines.contains("at 14"),
+        lines.contains("bob, 1 reply, edited, [ok 1]: cancelled") && !lines.contains("at 14"),
         "{lines}"
     );
 }

@@ -82,7 +82,7 @@ fn reading_screen_at_80x24() {
                      │   line 11
                      │   line 12
                      │   ▸ 18 more lines · enter shows them
-─ bob 14:02: read · ctrl+o menu · alt+r replies · alt+t thread ─────────────────
+─ bob 14:02: read · ctrl+o menu · alt+t thread · alt+r quotes ──────────────────
  connected                                                              F1 help
  SELECT · ↑ ↓ move · typing or Esc returns to writing",
     );

@@ -490,9 +490,12 @@ fn edits_and_reactions_are_shown_with_their_message() {
     assert_eq!(b.model.chats.unread(), 1);
     b.keys("ctrl+n");
     let screen = b.screen();
-    for text in
-        ["  deploy is out  edited [+1 1]\n", "  (deleted)\n", "✓ > bob: deploy is out\n", "great\n"]
-    {
+    for text in [
+        "  deploy is out  edited [+1 1] 1 reply\n",
+        "  (deleted)\n",
+        "✓ > bob: deploy is out\n",
+        "great\n",
+    ] {
         assert!(screen.contains(text), "{text}{screen}");
     }
     for text in ["aut", "wrong", "forged", "oops"] {

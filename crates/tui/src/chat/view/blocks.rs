@@ -58,7 +58,7 @@ struct MessageView<'a> {
     byline: Byline,
     /// Of the message directly above, unless another row is between them.
     above: Option<Byline>,
-    /// The message that it answers.
+    /// The message that it quotes.
     about: Option<MessageId>,
     text: &'a str,
     sign: Option<Sign>,
@@ -143,7 +143,7 @@ impl Frame<'_> {
             at,
             byline: Byline { author: Some(self.author(chat, message)), at_ms: message.at_ms },
             above,
-            about: message.about.filter(|about| !is_deleted && Some(*about) != root),
+            about: message.quoted().filter(|about| !is_deleted && Some(*about) != root),
             text: chat.text_at(at).unwrap_or_default(),
             sign: state.or(is_mention.then_some(Sign::Mention)),
             is_faint: is_deleted,
@@ -159,6 +159,7 @@ impl Frame<'_> {
 
     fn unsent<'a>(
         &self,
+        chat: &Chat,
         id: LocalId,
         pending: &'a Pending,
         above: Option<Byline>,
@@ -181,11 +182,11 @@ impl Frame<'_> {
             byline: Byline { author: Some(author), at_ms: pending.at_ms },
             above,
             // A change needs no quote, because its text describes it.
-            about: if pending.is_change { None } else { pending.about },
+            about: pending.about.filter(|_| !pending.is_change && !pending.is_unquoted),
             text: &pending.text,
             sign: Some(Sign::State(state)),
             is_faint: pending.refused.is_some(),
-            labels: Vec::from_iter(label),
+            labels: thread_marker(chat, pending.is_unquoted).into_iter().chain(label).collect(),
             receipt: None,
             urgency: if pending.is_change { None } else { Urgency::split(&pending.text).0 },
             states: None,
@@ -233,11 +234,12 @@ impl Frame<'_> {
             || self.model.local(a_ms).date() == self.model.local(b_ms).date()
     }
 
-    /// A message's labels: whether it was edited or pinned, its reactions, and when it was
+    /// A message's labels: its thread, whether it was edited or pinned, its reactions, and when it was
     /// written if it has waited.
     fn labels(&self, chat: &Chat, seq: Seq, message: &Message) -> Vec<Vec<Label>> {
         let dim = |text: String| vec![Label::new(text, Role::Dim)];
-        let mut labels = Vec::from_iter(chat.is_edited(message).then(|| dim("edited".to_owned())));
+        let mut labels = Vec::from_iter(thread_marker(chat, message.is_unquoted()));
+        labels.extend(chat.is_edited(message).then(|| dim("edited".to_owned())));
         labels.extend(chat.pins.has(seq).then(|| dim("pinned".to_owned())));
         let reactions = chat.reactions(message);
         let is_unfolded = chat.viewport.is_unfolded(At::Committed(seq));
@@ -254,6 +256,11 @@ impl Frame<'_> {
         }));
         if reactions.len() > most {
             labels.push(dim(format!("▸ {} more", reactions.len() - most)));
+        }
+        if chat.viewport.thread.is_none() {
+            labels.extend(
+                chat.replies_text(seq, message).map(|it| vec![Label::new(it, Role::Count)]),
+            );
         }
         labels.extend(chat.waited_since(seq).map(|ms| {
             dim(format!(
@@ -337,7 +344,7 @@ impl Frame<'_> {
                 rows.push(Row::Date(self.date(pending.at_ms)));
                 above = None;
             }
-            let view = self.unsent(*id, pending, above.take());
+            let view = self.unsent(chat, *id, pending, above.take());
             above = Some(view.byline.clone());
             self.push_message(chat, &mut rows, view);
             for notice in chat.notices.iter().filter(|it| preceding_unsent(chat, it) == Some(*id)) {
@@ -508,6 +515,12 @@ impl Frame<'_> {
         let first = lines.next().map(|line| Row::Notice(format!("~ {line}")));
         first.into_iter().chain(lines.map(|line| Row::Notice(format!("  {line}")))).collect()
     }
+}
+
+/// Marks a reply that quotes nothing, outside its thread.
+fn thread_marker(chat: &Chat, is_unquoted: bool) -> Option<Vec<Label>> {
+    (is_unquoted && chat.viewport.thread.is_none())
+        .then(|| vec![Label::new("in thread", Role::Dim)])
 }
 
 /// Appends labels to the last row, or to new ones if they do not fit.

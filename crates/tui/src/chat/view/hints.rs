@@ -8,7 +8,7 @@ use crate::chat::model::conversation::tray;
 use crate::chat::model::targets::{self, Openable, Usual};
 use crate::chat::model::transfers::NamedFile;
 use crate::chat::model::urgent::UrgentMessage;
-use crate::chat::model::{At, Chat, IntentKind, MessageState, Model};
+use crate::chat::model::{At, Chat, IntentKind, MessageState, Model, ThreadState};
 use crate::keymap::Action;
 use rustchat_chat::ids::UserId;
 
@@ -30,6 +30,7 @@ pub(crate) fn intent_summary(model: &Model) -> Option<String> {
     let intent = chat.draft.intent.as_ref()?;
     let what = match intent.kind {
         IntentKind::Reply => "Answering",
+        IntentKind::Thread => "In the thread of",
         IntentKind::Edit => "Editing",
         IntentKind::React => "Reacting to",
     };
@@ -63,7 +64,7 @@ pub(super) fn selection_summary(model: &Model) -> Option<String> {
     let shortcuts: &[_] = match at {
         At::Unsent(_) => &[('e', "edits"), ('x', "discards")],
         At::Committed(_) if model.has_file(at) => &[('o', "shows"), ('s', "saves")],
-        At::Committed(_) => &[('r', "replies"), ('t', "thread")],
+        At::Committed(_) => &[('t', "thread"), ('r', "quotes")],
     };
     let keys = if selection.has_focus { action_keys(model, shortcuts) } else { Vec::new() };
     let keys: String = keys.iter().flat_map(|key| [" · ", key]).collect();
@@ -125,8 +126,23 @@ pub(super) fn invitation_summary(model: &Model) -> Option<String> {
 
 /// Says what Enter and Esc do in a thread.
 pub(super) fn thread_summary(model: &Model) -> Option<String> {
-    model.chats.current()?.viewport.thread.as_ref()?;
-    Some("What you write answers this thread · Esc goes back".to_owned())
+    let chat = model.chats.current()?;
+    let follow = match chat.viewport.thread.as_ref()?.is_following {
+        Some(true) => " · /unfollow",
+        Some(false) => " · /follow",
+        None => "",
+    };
+    let state = missing_replies(chat).unwrap_or("What you write goes into this thread");
+    Some(format!("{state}{follow} · Esc goes back"))
+}
+
+/// A warning if the open thread may lack replies.
+pub(crate) fn missing_replies(chat: &Chat) -> Option<&'static str> {
+    match chat.viewport.thread.as_ref()?.state {
+        ThreadState::Unasked => Some("No server answers: replies may be missing"),
+        ThreadState::Incomplete => Some("Not all servers answered: replies may be missing"),
+        ThreadState::Loading | ThreadState::Complete => None,
+    }
 }
 
 /// The state of a message in words.
@@ -178,7 +194,10 @@ pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
         Call::Link { number } => ("Copies a link to", find(number, Usual::Last)),
         Call::Inspect { number } => ("Inspects", find(number, Usual::Last)),
         Call::Pin { number } => ("Pins", find(number, Usual::Last)),
-        Call::Thread { number } => ("Shows the thread of", find(number, Usual::Last)),
+        Call::Thread { number, text: "" } => ("Shows the thread of", find(number, Usual::Last)),
+        Call::Thread { number, .. } => ("Replies in the thread of", find(number, Usual::Last)),
+        Call::Follow { number } => ("Follows the thread of", find(number, Usual::Last)),
+        Call::Unfollow { number } => ("Unfollows the thread of", find(number, Usual::Last)),
         Call::Take => return with_urgent("Takes", model.to_take()?),
         Call::Ack { code: "" } => return with_urgent("Answers", model.to_acknowledge()?),
         Call::EndUrgent => return with_urgent("Calls off", model.to_call_off()?),

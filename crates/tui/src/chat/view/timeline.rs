@@ -243,6 +243,19 @@ impl Frame<'_> {
         row.line.link_at(column.checked_sub(self.columns(chat).of(&row.line))?)
     }
 
+    /// The message whose labels are at this position of the screen, if it has a thread.
+    pub(crate) fn thread_at(&self, chat: &Chat, area: Rect, at: Position) -> Option<Seq> {
+        let window = self.window(chat);
+        let index = usize::from(at.y.checked_sub(window.first_y(area))?);
+        let Some(Row::Text(row)) = window.rows.get(index) else { return None };
+        let column = usize::from(at.x.checked_sub(area.x)?);
+        let column = column.checked_sub(self.columns(chat).of(&row.line))?;
+        let seq = self.forward(chat, window.top, index).seq;
+        let message = chat.messages.get(&seq)?;
+        let has_thread = message.is_unquoted() || chat.replies_text(seq, message).is_some();
+        (has_thread && (row.line.width()..row.used()?).contains(&column)).then_some(seq)
+    }
+
     /// The gap in the window or within one window of it. Of several, the one nearest to the end.
     pub(crate) fn gap(&self, chat: &Chat) -> Option<Gap> {
         let top = self.window(chat).top;

@@ -3,8 +3,8 @@
 
 use super::Painter;
 use super::hints::invitation_offer;
-use crate::chat::model::Chat;
 use crate::chat::model::network::Outage;
+use crate::chat::model::{Chat, ThreadState};
 use crate::paint;
 use crate::theme::Role;
 use ratatui::buffer::Buffer;
@@ -22,8 +22,11 @@ impl Painter<'_> {
     /// The text above the first message.
     pub(super) fn start(&self, chat: &Chat) -> String {
         if let Some(thread) = &chat.viewport.thread {
-            let text =
-                if thread.is_loading { "Loading the thread …" } else { "Start of the thread" };
+            let text = if thread.state == ThreadState::Loading {
+                "Loading the thread …"
+            } else {
+                "Start of the thread"
+            };
             return text.to_owned();
         }
         let notes = chat.peer.is_some() && chat.peer == self.model.me;

@@ -1,4 +1,4 @@
-//! Slash commands for catching up: mentions, threads and pins.
+//! Slash commands for pins.
 
 use super::named;
 use crate::chat::effect::Effect;
@@ -7,10 +7,6 @@ use crate::chat::model::Model;
 use crate::chat::model::list::Collection;
 use crate::chat::model::targets::{self, Usual};
 use rustchat_chat::command::Attribute;
-
-pub(super) fn thread(model: &mut Model, number: &str, effects: &mut Vec<Effect>) -> Outcome {
-    catch_up::open_thread(model, targets::find(model, number, Usual::Last)?, effects)
-}
 
 pub(super) fn pins(model: &mut Model, effects: &mut Vec<Effect>) -> Outcome {
     let room = named::room(model, "")?.id;

@@ -1,11 +1,11 @@
-//! The commands `/reply`,  `/delete`, `/react` and `/me`.
+//! The commands `/reply`, `/thread`, `/delete`, `/react` and `/me`.
 
 use crate::chat::effect::Effect;
 use crate::chat::input::sending::{self, write};
-use crate::chat::input::{Outcome, intent, rooms};
-use crate::chat::model::Model;
+use crate::chat::input::{Outcome, intent, rooms, threads};
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::targets::{self, Usual};
+use crate::chat::model::{Answered, Model};
 use crate::chat::view::hints;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::text::markup::ACTION;
@@ -24,10 +24,30 @@ pub(super) fn reply(
     let (chat, message) = intent::committed_text(model, at)?;
     let key = chat.key;
     let id = message.id;
-    let bodies = intent::answers(sending::parts(model, text)?, Some(id));
+    let bodies = intent::answers(sending::parts(model, text)?, Some(Answered::Quote(id)));
     model.overlays.close(Layer::Confirmation);
     write(model, key, bodies, effects);
     name_target(model, "Answered", id);
+    Ok(())
+}
+
+/// Runs `/thread [N] [TEXT]`: opens the thread, or writes in it without opening it.
+pub(super) fn thread(
+    model: &mut Model,
+    number: &str,
+    text: &str,
+    effects: &mut Vec<Effect>,
+) -> Outcome {
+    let at = targets::find(model, number, Usual::Last)?;
+    if text.is_empty() {
+        return threads::open(model, at, effects);
+    }
+    let (chat, root) = threads::root_at(model, at)?;
+    let key = chat.key;
+    let bodies = intent::answers(sending::parts(model, text)?, Some(Answered::Thread(root)));
+    model.overlays.close(Layer::Confirmation);
+    write(model, key, bodies, effects);
+    name_target(model, "Replied in the thread of", root);
     Ok(())
 }
 

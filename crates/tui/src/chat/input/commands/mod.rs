@@ -16,7 +16,7 @@ use super::navigation::{self, open};
 use super::rooms::join;
 use super::{
     Outcome, downloads, help, list, presence, queue, responses, search, seen_mentions, sending,
-    switcher, teams, tray, unsent, uploads, urgent, viewer,
+    switcher, teams, threads, tray, unsent, uploads, urgent, viewer,
 };
 use crate::chat::effect::{DisplayChange, Effect};
 use crate::chat::model::commands::{Call, find, names, words};
@@ -68,7 +68,9 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outc
         Call::Clear => clear(model, effects),
         Call::Mentions => super::catch_up::open_list(model, Collection::Mentions, effects),
         Call::Dismiss { number } => seen_mentions::dismiss(model, targets::number(number)?)?,
-        Call::Thread { number } => catch_up::thread(model, number, effects)?,
+        Call::Thread { number, text } => intent::thread(model, number, text, effects)?,
+        Call::Follow { number } => threads::follow(model, number, true, effects)?,
+        Call::Unfollow { number } => threads::follow(model, number, false, effects)?,
         Call::Pin { number } => catch_up::pin(model, number, effects)?,
         Call::Unpin { number } => catch_up::unpin(model, number, effects)?,
         Call::Pins => catch_up::pins(model, effects)?,

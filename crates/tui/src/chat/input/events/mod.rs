@@ -5,7 +5,7 @@ pub(super) mod pages;
 mod rooms;
 pub(super) mod waiting;
 
-use super::mentions;
+use super::{mentions, threads};
 use crate::chat::effect::Effect;
 use crate::chat::model::network::quorum;
 use crate::chat::model::notices::{append_notice, notice};
@@ -83,6 +83,7 @@ fn on_connection(model: &mut Model, connection: Connection) {
             model.network.node_id = Some(*node_id);
             model.network.is_new_device = false;
             model.identify(*user);
+            threads::on_connected(model);
             if model.network.cluster.is_some_and(|state| state.leader.is_none()) {
                 let text = format!("reading from server {node_id}, which may be behind");
                 append_notice(model, &text);
@@ -231,6 +232,9 @@ fn on_messages(model: &mut Model, run: &Run) {
     }
     if let Some(chat) = model.chats.by_key_mut(key) {
         members::follow(chat, run);
+        if run.bodies.iter().any(|body| body.is_reply() || body.kind == BodyKind::Deletion) {
+            chat.thread_sizes.invalidate();
+        }
         model.teams.is_needed |= chat.mentions_after(run.first_seq.previous()) > 0;
         // Conversations normally arrive before their messages. If not, the other member is the
         // title.

@@ -4,7 +4,9 @@ use crate::chat::effect::Effect;
 use crate::chat::effects::requests::{History, Quote};
 use crate::chat::model::runs::messages_of;
 use crate::chat::model::unread::update_unread_line;
-use crate::chat::model::{Change, Chat, ChatKey, Content, Model, PageRequest, RetentionCheck};
+use crate::chat::model::{
+    Change, Chat, ChatKey, Content, Message, Model, PageRequest, RetentionCheck,
+};
 use crate::chat::view::timeline::{Gap, Window};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
 use rustchat_chat::messages::Run;
@@ -95,7 +97,7 @@ fn request_quotes(
     let quoting = messages.filter(|message| {
         matches!(message.content, Content::Text(_) | Content::Change(Change::Reaction(_)))
     });
-    let quoted = quoting.filter_map(|message| message.about);
+    let quoted = quoting.filter_map(Message::quoted);
     let missing = quoted.filter(|id| chat.messages.seq_of(*id).is_none_or(is_old));
     let needed: BTreeSet<_> = missing.chain(chat.missing_pin()).filter(may_ask).collect();
     needed.into_iter().map(|message| request_quote(chat, conversation, message)).collect()

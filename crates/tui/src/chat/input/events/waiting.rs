@@ -8,7 +8,7 @@ use crate::chat::model::runs::body_text;
 use crate::chat::model::{Change, Chat, ChatKey, Content, Message, Model, Pending};
 use crate::chat::view::hints::overdue_question;
 use rustchat_chat::ids::{ConversationId, MessageId, Seq};
-use rustchat_chat::messages::{Body, BodyKind};
+use rustchat_chat::messages::{Body, BodyKind, Metadata};
 use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::{ClientError, LocalId, Recipient, WaitingMessage, WaitingState};
 use std::collections::BTreeSet;
@@ -48,6 +48,7 @@ pub(super) fn on_waiting(
             at_ms,
             text: MessageText::new(waiting_text(chat, &message.body)),
             about: message.body.refers_to,
+            is_unquoted: message.body.metadata().is_unquoted,
             is_change: message.body.is_change(),
             sent: matches!(
                 message.state,
@@ -127,11 +128,9 @@ pub(crate) fn on_committed(
             let id = MessageId { number, ..first };
             let content = Content::Text(pending.text);
             let about = pending.about;
-            chat.put(
-                Some(me),
-                seq,
-                Message { id, at_ms, sender: me, about, content, metadata: None },
-            );
+            let unquoted = || Box::new(Metadata { is_unquoted: true, ..Metadata::default() });
+            let metadata = pending.is_unquoted.then(unquoted);
+            chat.put(Some(me), seq, Message { id, at_ms, sender: me, about, content, metadata });
         }
         chat.notices.on_committed(*id, seq);
     }

@@ -76,7 +76,10 @@ commands! {
     Mentions "mentions" => "list your mentions and replies to you";
     Dismiss "dismiss" (number: required("N", Kind::Number))
         => "mark the N-th entry of /mentions as read";
-    Thread "thread" (number: NUMBER) => "the last message, or the N-th last, with all replies";
+    Thread "thread" (number: NUMBER, text: MESSAGE)
+        => "open the thread of the last message, or reply in it";
+    Follow "follow" (number: NUMBER) => "get notified of the replies in a thread";
+    Unfollow "unfollow" (number: NUMBER) => "stop the notifications of a thread";
     Read "read" (all: maybe(&["all"]), name: NAME) => "mark a conversation as read, or all";
     MarkUnread "markunread" (count: optional("COUNT", Kind::Number))
         => "count the last messages as unread again";
@@ -134,7 +137,7 @@ commands! {
         => "save the last file, by default in Downloads";
     Queue "queue" (action: maybe(&["send", "edit", "drop"]), number: NUMBER)
         => "list your queued messages";
-    Reply "reply" (number: NUMBER, text: MESSAGE) => "answer the last message, or the N-th last";
+    Reply "reply" (number: NUMBER, text: MESSAGE) => "quote the last message, or the N-th last";
     Edit "edit" (number: NUMBER) => "edit your last message, or the N-th last";
     Delete "delete" (topic: maybe(&["topic"]), number: NUMBER)
         => "delete your last message, or the N-th last", asks Deleting;

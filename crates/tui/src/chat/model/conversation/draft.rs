@@ -9,8 +9,41 @@ use rustchat_chat::ids::{MessageId, Seq};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum IntentKind {
     Reply,
+    /// A reply in a thread that is not open. It quotes nothing.
+    Thread,
     Edit,
     React,
+}
+
+impl IntentKind {
+    /// Whether the text changes a message, instead of being a new one.
+    pub(crate) const fn is_change(self) -> bool {
+        matches!(self, Self::Edit | Self::React)
+    }
+}
+
+/// What a new message replies to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Answered {
+    Quote(MessageId),
+    /// The root of a thread.
+    Thread(MessageId),
+}
+
+impl Answered {
+    /// From the fields of a file of saved drafts.
+    pub(crate) fn parse(id: &str, is_unquoted: bool) -> Option<Self> {
+        MessageId::parse(id).map(if is_unquoted { Self::Thread } else { Self::Quote })
+    }
+
+    /// The inverse of [`Answered::parse`].
+    pub(crate) fn fields(answered: Option<Self>) -> (String, bool) {
+        match answered {
+            Some(Self::Quote(id)) => (id.to_string(), false),
+            Some(Self::Thread(id)) => (id.to_string(), true),
+            None => (String::new(), false),
+        }
+    }
 }
 
 /// A reply, an edit or a reaction that is being written.
@@ -40,7 +73,7 @@ impl Draft {
     pub(crate) fn intend(&mut self, kind: IntentKind, message: MessageId, text: &str) {
         self.forget_intent();
         let mut draft = String::new();
-        if kind != IntentKind::Reply {
+        if kind.is_change() {
             draft = self.editor.as_typed();
             self.editor.set_pasted(text);
         }
@@ -50,7 +83,7 @@ impl Draft {
     /// Returns the input to writing an ordinary message. Returns false if there was no intent.
     pub(crate) fn forget_intent(&mut self) -> bool {
         let Some(intent) = self.intent.take() else { return false };
-        if intent.kind != IntentKind::Reply {
+        if intent.kind.is_change() {
             self.editor.set(&intent.draft);
         }
         true
@@ -58,7 +91,7 @@ impl Draft {
 
     /// Whether the input holds an edit or a reaction.
     pub(crate) fn is_changing(&self) -> bool {
-        self.intent.as_ref().is_some_and(|intent| intent.kind != IntentKind::Reply)
+        self.intent.as_ref().is_some_and(|intent| intent.kind.is_change())
     }
 
     /// Cancels an edit or a reaction in progress, but not a reply.
@@ -72,7 +105,7 @@ impl Draft {
     /// the text appears once it ends.
     pub(crate) fn prepend(&mut self, text: &str) {
         match &mut self.intent {
-            Some(intent) if intent.kind != IntentKind::Reply => {
+            Some(intent) if intent.kind.is_change() => {
                 intent.draft = escaped(&above(text, unescaped(&intent.draft)));
             }
             _ => self.editor.set_pasted(&above(text, unescaped(&self.editor.as_typed()))),
@@ -80,23 +113,30 @@ impl Draft {
     }
 
     /// The draft, ignoring any edit or reaction in progress, and the message that it replies to.
-    pub(crate) fn saved(&self) -> (String, Option<MessageId>) {
+    pub(crate) fn saved(&self) -> (String, Option<Answered>) {
         match &self.intent {
-            Some(Intent { kind: IntentKind::Reply, message, .. }) => {
-                (self.editor.draft(), Some(*message))
-            }
-            Some(intent) => (intent.draft.clone(), None),
-            None => (self.editor.draft(), None),
+            Some(intent) if intent.kind.is_change() => (intent.draft.clone(), None),
+            _ => (self.editor.draft(), self.answered()),
         }
     }
 
-    /// Restores a saved draft as an answer to this message.
-    pub(crate) fn restore_reply(&mut self, message: Option<MessageId>) {
-        self.intent = message.map(|message| Intent {
-            kind: IntentKind::Reply,
-            message,
-            draft: String::new(),
-        });
+    /// The target of the reply in progress.
+    pub(crate) fn answered(&self) -> Option<Answered> {
+        let intent = self.intent.as_ref()?;
+        match intent.kind {
+            IntentKind::Reply => Some(Answered::Quote(intent.message)),
+            IntentKind::Thread => Some(Answered::Thread(intent.message)),
+            IntentKind::Edit | IntentKind::React => None,
+        }
+    }
+
+    /// Makes the draft a reply again.
+    pub(crate) fn restore_reply(&mut self, answered: Option<Answered>) {
+        match answered {
+            Some(Answered::Quote(message)) => self.intend(IntentKind::Reply, message, ""),
+            Some(Answered::Thread(root)) => self.intend(IntentKind::Thread, root, ""),
+            None => {}
+        }
     }
 
     /// The files that Enter sends: none while the input holds an edit or a reaction.

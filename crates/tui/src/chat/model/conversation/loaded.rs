@@ -21,6 +21,8 @@ pub(crate) struct Loaded {
     current_to: BTreeMap<Seq, Seq>,
     /// The sequence number of each loaded or detached message by its ID, and those of its changes.
     seqs_by_id: BTreeSet<(MessageId, Seq)>,
+    /// The loaded replies, by their [`Message::thread_parent`].
+    replies: BTreeSet<(MessageId, Seq)>,
     /// The changes of the messages that were shown since the last change arrived. A message can
     /// have any number of them. The key also says whether the conversation is known to be a room.
     changes_cache: RefCell<BTreeMap<(MessageId, bool), Changes>>,
@@ -104,6 +106,7 @@ impl Loaded {
         } else {
             self.shown.insert(seq);
         }
+        self.replies.extend(message.thread_parent().map(|parent| (parent, seq)));
         if self.all.insert(seq, message).is_some() {
             return;
         }
@@ -124,6 +127,7 @@ impl Loaded {
         self.detached = self.detached.split_off(&first);
         self.current_to = self.current_to.split_off(&first);
         self.seqs_by_id.retain(|(_, seq)| *seq >= first);
+        self.replies.retain(|(_, seq)| *seq >= first);
         self.changes_cache.get_mut().clear();
     }
 
@@ -146,6 +150,37 @@ impl Loaded {
     /// The sequence numbers of a message and its changes.
     pub(super) fn seqs_of(&self, id: MessageId) -> impl Iterator<Item = Seq> {
         self.seqs_by_id.range((id, Seq::ZERO)..=(id, Seq::MAX)).map(|(_, seq)| *seq)
+    }
+
+    /// The root of a message's thread, as far as the known messages tell.
+    pub(crate) fn root_of(&self, mut id: MessageId) -> MessageId {
+        let mut passed = BTreeSet::from([id]);
+        while let Some(parent) = self.by_id(id).and_then(Message::thread_parent)
+            && passed.insert(parent)
+        {
+            id = parent;
+        }
+        id
+    }
+
+    /// The loaded direct and indirect replies to a message, with the deleted ones.
+    pub(super) fn replies_to(&self, root: MessageId) -> impl Iterator<Item = (Seq, &Message)> {
+        let under = |id| self.replies.range((id, Seq::ZERO)..=(id, Seq::MAX));
+        let mut open = vec![under(root)];
+        // Another cluster may have sent replies that refer to each other.
+        let mut passed = BTreeSet::from([root]);
+        std::iter::from_fn(move || {
+            loop {
+                let Some((_, seq)) = open.last_mut()?.next() else {
+                    open.pop();
+                    continue;
+                };
+                if let Some(reply) = self.get(seq).filter(|reply| passed.insert(reply.id)) {
+                    open.push(under(reply.id));
+                    return Some((*seq, reply));
+                }
+            }
+        })
     }
 
     /// The known changes of a message, each with the message that carries it.

@@ -35,8 +35,13 @@ impl Chat {
         if Some(message.sender) == me && !message.is_quiet() {
             self.own.last = self.own.last.max(seq);
         }
-        if let Some(thread) = &mut self.viewport.thread {
-            thread.offer(seq, &message);
+        let is_new = seq > self.last_seq;
+        if let Some(thread) = &mut self.viewport.thread
+            && thread.offer(seq, &message)
+            && (is_new && Some(message.sender) == me)
+        {
+            // Writing in a thread follows it.
+            thread.is_following = thread.is_following.map(|_| true);
         }
         let changed =
             [Some(seq), deleted.and_then(|id| self.messages.seq_of(id))].into_iter().flatten();

@@ -85,6 +85,22 @@ impl Message {
         matches!(self.content, Content::Deleted | Content::Change(Change::Nothing))
     }
 
+    /// The root of this reply's thread. If the servers have stored none, the message that it answers.
+    pub(crate) fn thread_parent(&self) -> Option<MessageId> {
+        let stored = self.metadata.as_ref().and_then(|metadata| metadata.thread);
+        stored.or(self.about).filter(|_| !self.is_quiet())
+    }
+
+    /// Whether it is a reply in a thread that quotes nothing.
+    pub(crate) fn is_unquoted(&self) -> bool {
+        self.metadata.as_ref().is_some_and(|metadata| metadata.is_unquoted)
+    }
+
+    /// The message that is quoted with this one.
+    pub(crate) fn quoted(&self) -> Option<MessageId> {
+        self.about.filter(|_| !self.is_unquoted())
+    }
+
     /// The topic that this note has set, unless it is empty.
     pub(crate) fn topic(&self) -> Option<&str> {
         match &self.content {

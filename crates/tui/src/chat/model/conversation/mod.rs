@@ -1,5 +1,5 @@
 //! One conversation of the chat screen: each feature keeps its state in a type of its own.
-//! `alerts`, `edits`, `loading` and `pages` have the rules that concern several of them.
+//! `alerts`, `edits`, `loading`, `pages` and `replies` have the rules that concern several of them.
 
 mod alerts;
 mod attention;
@@ -15,6 +15,8 @@ mod pages;
 pub(crate) mod paging;
 mod pins;
 pub(crate) mod read_state;
+mod replies;
+mod reply_counts;
 pub(crate) mod room;
 mod roster;
 pub(crate) mod seen;
@@ -31,6 +33,7 @@ use own::{OwnMessages, UnsentCounts};
 use paging::Paging;
 use pins::Pins;
 use read_state::ReadState;
+use reply_counts::ThreadSizes;
 use room::Room;
 use roster::Roster;
 use rustchat_chat::command::Target;
@@ -101,6 +104,7 @@ pub(crate) struct Chat {
     pub notices: Notices,
     pub roster: Roster,
     pub pins: Pins,
+    pub thread_sizes: ThreadSizes,
     pub read: ReadState,
     pub attention: Attention,
     pub listing: Listing,
@@ -136,6 +140,7 @@ impl Chat {
         self.own.forget_committed();
         self.notices.clear();
         self.pins = Pins::default();
+        self.thread_sizes = ThreadSizes::default();
         self.read = ReadState::default();
         self.attention.forget();
         self.viewport.forget();

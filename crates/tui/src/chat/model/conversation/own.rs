@@ -16,6 +16,8 @@ pub(crate) struct Pending {
     pub text: MessageText,
     /// The message that this one answers or changes.
     pub about: Option<MessageId>,
+    /// It is a reply in a thread that quotes nothing.
+    pub is_unquoted: bool,
     /// The message is an edit, deletion or reaction, so `text` only describes it.
     pub is_change: bool,
     /// A server may have received it, so it can no longer be withdrawn.

@@ -64,6 +64,9 @@ pub(crate) struct Upload {
     pub must_page: bool,
     /// ID of the message that they answer; empty if there is none.
     pub answers: String,
+    /// `answers` is the root of a thread, and is not quoted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unquoted: bool,
     /// The text after `/upload`, until a file of it is stored.
     pub command: Option<String>,
     /// `None` while the files are read.

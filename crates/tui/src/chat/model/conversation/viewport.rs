@@ -31,13 +31,27 @@ pub(crate) struct Selection {
     pub has_focus: bool,
 }
 
+/// What is known about the replies of the open thread.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ThreadState {
+    /// It has only the loaded replies. A server is asked as soon as there is one.
+    Unasked,
+    Loading,
+    Complete,
+    /// The request has failed, or servers that store replies did not answer.
+    Incomplete,
+}
+
 /// A message with all its replies. While a thread is open, the timeline shows nothing else.
 #[derive(Clone, Debug)]
 pub(crate) struct Thread {
-    /// The message that began it, as far as that is known. What the user writes answers it.
+    /// The message that began it, as far as that is known.
     pub root: MessageId,
-    /// The server was asked for the parts that are not loaded.
-    pub is_loading: bool,
+    /// The message by which the user has opened it.
+    pub opened_at: MessageId,
+    pub state: ThreadState,
+    /// Whether its replies notify the user; `None` if that is unknown, or cannot be changed.
+    pub is_following: Option<bool>,
     /// Its messages, and those that they answer.
     ids: BTreeSet<MessageId>,
     /// Those of them that are loaded.
@@ -47,12 +61,26 @@ pub(crate) struct Thread {
 }
 
 impl Thread {
-    /// Adds a loaded message if it belongs here.
-    pub(super) fn offer(&mut self, seq: Seq, message: &Message) {
-        let belongs = [message.id].iter().chain(&message.about).any(|id| self.ids.contains(id));
-        if belongs && !message.is_quiet() {
+    /// Adds a loaded message if it belongs here. Returns whether it does.
+    pub(super) fn offer(&mut self, seq: Seq, message: &Message) -> bool {
+        let mut links = [Some(message.id), message.about, message.thread_parent()].into_iter();
+        let belongs =
+            !message.is_quiet() && links.any(|id| id.is_some_and(|id| self.ids.contains(&id)));
+        if belongs {
             self.ids.insert(message.id);
             self.seqs.insert(seq);
+        }
+        belongs
+    }
+
+    /// Adds a message of the thread, and the loaded replies to it.
+    pub(crate) fn include(&mut self, messages: &Loaded, id: MessageId) {
+        self.seqs.extend(messages.seq_of(id).filter(|seq| messages.contains_key(seq)));
+        if self.ids.insert(id) {
+            for (seq, reply) in messages.replies_to(id) {
+                self.ids.insert(reply.id);
+                self.seqs.insert(seq);
+            }
         }
     }
 }
@@ -72,16 +100,18 @@ impl Viewport {
     /// Opens the thread of a message with what is loaded of it.
     pub(crate) fn open_thread(&mut self, messages: &Loaded, message: MessageId) {
         let scroll = self.thread.take().map_or(self.scroll, |thread| thread.scroll);
-        let mut root = message;
-        let mut ids = BTreeSet::from([root]);
-        while let Some(parent) = messages.by_id(root).and_then(|message| message.about)
-            && ids.insert(parent)
-        {
-            root = parent;
-        }
-        let mut thread = Thread { root, is_loading: false, ids, seqs: BTreeSet::new(), scroll };
-        let later = messages.shown(messages.seq_of(root).unwrap_or_default()..);
-        later.for_each(|(seq, message)| thread.offer(*seq, message));
+        let root = messages.root_of(message);
+        let mut thread = Thread {
+            root,
+            opened_at: message,
+            state: ThreadState::Unasked,
+            is_following: None,
+            ids: BTreeSet::new(),
+            seqs: BTreeSet::new(),
+            scroll,
+        };
+        thread.include(messages, root);
+        thread.include(messages, message);
         self.thread = Some(thread);
         self.scroll = Scroll::Bottom;
         self.selection = None;
@@ -93,11 +123,6 @@ impl Viewport {
         self.scroll = thread.scroll;
         self.selection = None;
         true
-    }
-
-    /// Whether the open thread has this message.
-    pub(crate) fn is_in_thread(&self, message: MessageId) -> bool {
-        self.thread.as_ref().is_some_and(|thread| thread.ids.contains(&message))
     }
 
     pub(super) fn thread_seqs(&self) -> Option<&BTreeSet<Seq>> {

@@ -1,0 +1,136 @@
+//! Threads: what is written there, how the room shows them, and what the servers say about them.
+
+use super::*;
+use crate::chat::plain::printer::Printer;
+use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
+use rustchat_chat::command::Attribute;
+use rustchat_chat::ids::MessageId;
+use rustchat_wire::message::{ReplyCount, ReplyCounts, Thread};
+
+const OPS: u64 = 2;
+
+fn id(seq: u64) -> MessageId {
+    run(OPS, BOB, seq, &[]).id(0)
+}
+
+/// The body as the servers store it in the thread of message 1.
+fn stored(mut body: Body) -> Body {
+    body.edit_metadata(|metadata| metadata.thread = Some(id(1)));
+    body
+}
+
+fn reply(text: &str) -> Body {
+    stored(Body::text(text).in_thread(id(1)))
+}
+
+fn with_thread() -> Bench {
+    let mut b = Bench::with_threads(0);
+    b.post(OPS, BOB, 1, vec![Body::text("drop the table?"), reply("is it in use?"), reply("Yes")]);
+    b
+}
+
+fn written(b: &Bench) -> Vec<Body> {
+    let bodies = b.effects.iter().filter_map(|effect| match effect {
+        Effect::Write { bodies, .. } => Some(bodies.clone()),
+        _ => None,
+    });
+    bodies.flatten().collect()
+}
+
+fn count(b: &mut Bench, replies: u64, is_incomplete: bool) {
+    b.after(1_000);
+    assert_eq!(b.take_requested::<requests::CountReplies>().len(), 1);
+    let threads = vec![ReplyCount { seq: Seq(1), root: id(1), replies, ..ReplyCount::default() }];
+    let counts = ReplyCounts { threads, is_incomplete, ..ReplyCounts::default() };
+    b.answer::<requests::CountReplies>(Ok(counts));
+}
+
+#[test]
+fn a_message_in_a_thread_quotes_nothing() {
+    let mut b = with_thread();
+    b.shows("Yes  in thread");
+    assert!(!b.screen().contains("> bob"), "{}", b.screen());
+    b.keys("/thread_one enter /thread enter two enter");
+    assert_eq!(written(&b), ["one", "two"].map(|text| Body::text(text).in_thread(id(1))));
+    let lines = Printer::default().lines(&mut with_thread().model).join("\n");
+    assert!(
+        lines.contains("bob, 2 replies: drop") && lines.contains("bob, in thread: Yes"),
+        "{lines}"
+    );
+}
+
+#[test]
+fn a_draft_stays_in_its_thread_during_a_visit_to_another_conversation() {
+    let mut b = with_thread();
+    b.keys("/thread enter later ctrl+n alt+1 enter");
+    assert_eq!(written(&b), [Body::text("later").in_thread(id(1))]);
+}
+
+#[test]
+fn a_click_on_the_marker_opens_the_thread() {
+    let mut b = with_thread();
+    let screen = b.screen();
+    let (row, line) = (0..).zip(screen.lines()).find(|(_, it)| it.contains("Yes")).unwrap();
+    let column = u16::try_from(line.chars().count()).unwrap() - 1;
+    let kind = MouseEventKind::Down(MouseButton::Left);
+    b.msg(Msg::Mouse(MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE }));
+    b.shows("› thread");
+}
+
+#[test]
+fn a_draft_stays_in_its_thread_after_a_restart() {
+    let mut before = with_thread();
+    before.keys("/thread enter later");
+    let mut b = with_thread();
+    b.model.chats.current_mut().unwrap().draft = Default::default();
+    b.model.restore(before.model.memory());
+    b.keys("enter");
+    assert_eq!(written(&b), [Body::text("later").in_thread(id(1))]);
+}
+
+#[test]
+fn the_servers_count_the_replies_again_after_new_ones() {
+    let mut b = with_thread();
+    b.shows("drop the table?  2 replies");
+    count(&mut b, 2, false);
+    // Later messages are not loaded.
+    b.tell(ClientEvent::Conversation(room(OPS, "ops", &[BOB, ALICE], 50, 50)));
+    b.post(OPS, BOB, 51, vec![reply("one")]);
+    b.post(OPS, BOB, 52, vec![reply("two")]);
+    count(&mut b, 7, true);
+    b.shows("7+ replies");
+    b.after(10_000);
+    count(&mut b, 9, false);
+    b.shows("9 replies");
+}
+
+#[test]
+fn a_deleted_message_leaves_its_thread_intact() {
+    let mut b = Bench::with_threads(0);
+    let tombstone = Body::text("").deleted();
+    let answer = stored(Body::reply("WAIT", id(2)));
+    b.post(OPS, BOB, 1, vec![tombstone.clone(), stored(tombstone), answer, reply("fine by me")]);
+    b.shows("(deleted)  2 replies");
+    b.keys("/thread enter");
+    b.shows("WAIT");
+}
+
+#[test]
+fn a_thread_says_what_is_missing_and_can_be_unfollowed() {
+    let mut b = with_thread();
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.keys("/thread enter");
+    b.shows("No server answers: replies may be missing");
+    b.tell(ClientEvent::Conversation(room(OPS, "ops", &[BOB, ALICE], 3, 3)));
+    b.ready(2);
+    let thread =
+        Thread { root: id(1), is_following: true, is_incomplete: true, ..Thread::default() };
+    b.answer::<requests::Thread>(Ok(thread));
+    b.shows("Not all servers answered: replies may be missing · /unfollow");
+    b.keys("/unfollow enter");
+    let unfollow =
+        Attribute::FollowThread { conversation: conversation(OPS), root: id(1), on: false };
+    b.answer_to(&requests::SetAttribute(unfollow), Ok(()));
+    b.keys("x");
+    b.shows("· /follow");
+}
