@@ -25,6 +25,7 @@ mod people;
 mod plain;
 mod presence;
 mod reading;
+mod resolved_names;
 mod rooms;
 mod screens;
 mod scripts;

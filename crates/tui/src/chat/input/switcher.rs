@@ -4,8 +4,9 @@ use crate::chat::model::filter::Filter;
 use crate::chat::model::list::{Entry, List, ListKind};
 use crate::chat::model::overlay::Overlay;
 use crate::chat::model::{Chat, ChatKey, Model};
-use crate::chat::text::names::rank;
+use crate::chat::text::names::{Rank, rank};
 use rustchat_chat::ids::UserId;
+use rustchat_chat::name::FullName;
 use rustchat_chat::rows::RoomRole;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,7 +35,13 @@ pub(super) fn best(model: &Model, search: &str) -> Option<ChatKey> {
     let part = search.trim_start_matches(['#', '@']).to_lowercase();
     let chats = model.chats.iter().filter(|chat| !part.is_empty() && chat.title.contains(&part));
     let ranked = chats.filter_map(|chat| Some((rank(search, &chat.title, "")?, chat.key)));
+    let ranked = ranked.filter(|(rank, _)| *rank >= Rank::WordPrefix || !lacks_directory(model));
     ranked.min_by_key(|(rank, _)| Reverse(*rank)).map(|(_, key)| key)
+}
+
+/// The offline cache has only the users with whom there is a conversation.
+fn lacks_directory(model: &Model) -> bool {
+    !model.ready() && !model.people.is_known()
 }
 
 /// The matches, best first: conversations, then people from the directory or from rooms.
@@ -62,6 +69,16 @@ fn found(model: &Model, search: &str) -> (Vec<Option<ChatKey>>, Vec<Entry>) {
         Some((fit, (true, Reverse(0)), None, entry))
     });
     let mut found: Vec<_> = chats.chain(people).collect();
+    // A loose match must not win against a colleague whom only the servers know.
+    let best = found.iter().map(|(fit, ..)| *fit).max();
+    if lacks_directory(model)
+        && best.is_some_and(|best| best < Rank::WordPrefix)
+        && let Ok(login) = FullName::fold(search.trim().trim_start_matches('@'))
+    {
+        let detail = "write to this login, which is checked when a server answers".to_owned();
+        let entry = Entry { name: login.to_string(), detail, user: None };
+        found.push((Rank::Exact, (true, Reverse(0)), None, entry));
+    }
     found.sort_by_key(|(fit, order, key, _)| (Reverse(*fit), key.is_none(), *order));
     found.into_iter().map(|(_, _, key, entry)| (key, entry)).unzip()
 }

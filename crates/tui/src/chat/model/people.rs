@@ -18,6 +18,11 @@ impl People {
         update.apply_to(&mut self.directory);
     }
 
+    /// Whether a server has sent the directory.
+    pub(crate) fn is_known(&self) -> bool {
+        !self.directory.is_empty()
+    }
+
     pub(crate) fn get(&self, user: UserId) -> Option<&Person> {
         self.directory.get(&user)
     }

@@ -70,7 +70,7 @@ pub(crate) fn messages_of(model: &mut Model, key: ChatKey, run: &Run) -> Vec<(Se
     messages
 }
 
-/// A body's metadata, with its labels moved to where they are once colour codes are removed.
+/// A body's metadata, with its ranges moved to where they are once colour codes are removed.
 fn metadata_of(body: &Body) -> Option<Box<Metadata>> {
     let mut metadata = body.has_metadata().then(|| body.metadata().clone())?;
     let codes: Vec<_> = colours::find(&String::from_utf8_lossy(body.data())).collect();
@@ -79,6 +79,9 @@ fn metadata_of(body: &Body) -> Option<Box<Metadata>> {
     };
     for label in &mut metadata.labels {
         label.range = moved(label.range.start)..moved(label.range.end);
+    }
+    for mention in &mut metadata.mentions {
+        mention.range = moved(mention.range.start)..moved(mention.range.end);
     }
     Some(Box::new(metadata))
 }

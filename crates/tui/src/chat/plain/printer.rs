@@ -424,6 +424,7 @@ impl Printer {
                     let time = model.settings.clock.text(&model.local(ms));
                     begin.push_str(&format!(", written {}", time.trim_start()));
                 }
+                begin.extend(chat.failed_mentions(message).map(|text| format!(" ({text})")));
                 if chat.pins.has(seq) {
                     begin.push_str(", pinned");
                 }

@@ -87,7 +87,7 @@ fn a_thousand_conversations_are_searched_at_once() {
     for n in 0..1_000 {
         b.model.chats.add(format!("#room-{n}"));
     }
-    b.keys("ctrl+g r997 enter");
+    b.keys("ctrl+g #r997 enter");
     assert_eq!(title(&b), "#room-997");
 }
 

@@ -1,7 +1,7 @@
 //! The text of messages as lines of the timeline. Laying out a long text is slow, so the lines are
 //! cached until the width or the display options change.
 
-use super::markdown::{self, Line, Mark, Part};
+use super::markdown::{self, Line, Mark, MarkedMention, Part};
 use super::{bundle, emoji};
 use crate::cells;
 use crate::chat::settings::Reading;
@@ -124,10 +124,11 @@ pub(crate) fn folded(text: &str, lines: usize) -> usize {
     }
 }
 
-/// The lines of a text with these labels.
+/// The lines of a text with these labels and mentions.
 #[derive(Clone, Debug)]
 struct LaidOut {
     labels: Option<Vec<StateLabel>>,
+    mentions: Vec<MarkedMention>,
     lines: Arc<[MarkedLine]>,
 }
 
@@ -145,12 +146,14 @@ struct CachedLines {
 pub(crate) struct LineCache(RefCell<CachedLines>);
 
 impl LineCache {
-    /// The lines of a text. Without `labels`, alert states are guessed from its words. `reader` has
-    /// the names of the user and their teams; the cache must be replaced when they change.
+    /// The lines of a text. Without `labels`, alert states are guessed from its words. Without
+    /// `mentions`, those of `reader` are guessed. It has the names of the user and their teams; the
+    /// cache must be replaced when they change.
     pub(crate) fn lines(
         &self,
         text: &str,
         labels: Option<&[StateLabel]>,
+        mentions: &[MarkedMention],
         format: Format,
         reader: &[&str],
     ) -> Arc<[MarkedLine]> {
@@ -159,14 +162,22 @@ impl LineCache {
         if cached.by != by || cached.bytes + text.len() > BYTES {
             *cached = CachedLines { by, ..CachedLines::default() };
         }
-        let known =
-            cached.lines.get(text).into_iter().flatten().find(|it| it.labels.as_deref() == labels);
+        let known = cached
+            .lines
+            .get(text)
+            .into_iter()
+            .flatten()
+            .find(|it| it.labels.as_deref() == labels && it.mentions == mentions);
         if let Some(known) = known {
             return Arc::clone(&known.lines);
         }
-        let lines: Arc<[MarkedLine]> = lay_out(text, labels, format, reader).into();
+        let lines: Arc<[MarkedLine]> = lay_out(text, labels, mentions, format, reader).into();
         cached.bytes += text.len();
-        let laid_out = LaidOut { labels: labels.map(<[_]>::to_vec), lines: Arc::clone(&lines) };
+        let laid_out = LaidOut {
+            labels: labels.map(<[_]>::to_vec),
+            mentions: mentions.to_vec(),
+            lines: Arc::clone(&lines),
+        };
         cached.lines.entry(text.into()).or_default().push(laid_out);
         lines
     }
@@ -198,20 +209,29 @@ fn valid_labels(text: &str, labels: &[StateLabel]) -> Vec<StateLabel> {
 fn lay_out(
     text: &str,
     labels: Option<&[StateLabel]>,
+    mentions: &[MarkedMention],
     format: Format,
     reader: &[&str],
 ) -> Vec<MarkedLine> {
     let reading = format.reading;
     let mut states = labels.map_or_else(|| alert_state::find(text), |it| valid_labels(text, it));
+    let mut mentions = mentions.to_vec();
+    // Another cluster may have sent any range.
+    mentions.retain(|mention| text.get(mention.range.clone()).is_some());
     let text = if reading.emoji_names {
+        let moved = |at: usize| emoji::spelled(&text[..at]).len();
+        mentions.iter_mut().for_each(|it| it.range = moved(it.range.start)..moved(it.range.end));
         spell_emoji(text, &mut states).into()
     } else {
         Cow::Borrowed(text)
     };
+    if mentions.is_empty() {
+        mentions = markdown::guess_mentions(&text, reader);
+    }
     let lines = if reading.markdown {
-        markdown::parse(&text, reader, &states)
+        markdown::parse(&text, &mentions, &states)
     } else {
-        markdown::plain(&text, reader)
+        markdown::plain(&text, &mentions)
     };
     let is_same_block =
         |a: &Line<'_>, b: &Line<'_>| !matches!(a, Line::Prose(_)) && matches!(b, Line::Code(_));
@@ -338,7 +358,7 @@ mod tests {
     const PLAIN: Reading = Reading { markdown: false, folds: false, emoji_names: false };
 
     fn lines(text: &str, width: usize, reading: Reading) -> Vec<MarkedLine> {
-        lay_out(text, None, Format { width, link_width: width + 3, reading }, &["alice"])
+        lay_out(text, None, &[], Format { width, link_width: width + 3, reading }, &["alice"])
     }
 
     fn text(lines: &[MarkedLine]) -> Vec<String> {
@@ -380,7 +400,13 @@ mod tests {
     fn a_text_is_laid_out_once() {
         let cache = LineCache::default();
         let lines = |width| {
-            cache.lines("hello", None, Format { width, link_width: 9, reading: PLAIN }, &["alice"])
+            cache.lines(
+                "hello",
+                None,
+                &[],
+                Format { width, link_width: 9, reading: PLAIN },
+                &["alice"],
+            )
         };
         let first = lines(9);
         assert!(Arc::ptr_eq(&first, &lines(9)));

@@ -29,6 +29,16 @@ impl Mark {
     /// The reader's name or team, or a word for everybody.
     pub(crate) const MENTION: Self = Self(64);
 
+    /// A mention that the servers have resolved, of anybody.
+    pub(crate) const RESOLVED: Self = Self(1024);
+
+    /// A mention that has notified nobody.
+    pub(crate) const FAILED: Self = Self(2048);
+
+    pub(crate) const fn with(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+
     pub(crate) const fn of_alert(state: AlertState) -> Self {
         Self(128 << state as u16)
     }
@@ -36,6 +46,13 @@ impl Mark {
     pub(crate) const fn has(self, other: Self) -> bool {
         self.0 & other.0 != 0
     }
+}
+
+/// The bytes of a mention, and how it is shown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct MarkedMention {
+    pub range: Range<usize>,
+    pub mark: Mark,
 }
 
 /// A part of a line.
@@ -83,16 +100,20 @@ fn lines(text: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
-/// The lines of a text as it was written, in which only links and mentions of `reader` are marked.
-pub(super) fn plain<'a>(text: &'a str, reader: &[&str]) -> Vec<Line<'a>> {
-    let mut marks = mention_marks(text, reader);
+/// The lines of a text as it was written, in which only links and mentions are marked.
+pub(super) fn plain<'a>(text: &'a str, mentions: &[MarkedMention]) -> Vec<Line<'a>> {
+    let mut marks = mention_marks(text, mentions);
     let line = |range: Range<usize>| Line::Prose(unstyled(&text[range.clone()], &mut marks[range]));
     lines(text).map(line).collect()
 }
 
 /// The lines of a text with their marks applied.
-pub(super) fn parse<'a>(text: &'a str, reader: &[&str], states: &[StateLabel]) -> Vec<Line<'a>> {
-    let mut marks = mention_marks(text, reader);
+pub(super) fn parse<'a>(
+    text: &'a str,
+    mentions: &[MarkedMention],
+    states: &[StateLabel],
+) -> Vec<Line<'a>> {
+    let mut marks = mention_marks(text, mentions);
     let (blocks, spans): (Vec<_>, Vec<_>) =
         markup::code(text).into_iter().partition(|code| code.info.is_some());
     for span in spans {
@@ -135,17 +156,21 @@ fn is_language(info: &str) -> bool {
     (1..=LANGUAGE).contains(&info.len()) && info.bytes().all(is_part)
 }
 
-/// Marks for every byte of a text, of which those are set that may mention `reader`.
-fn mention_marks(text: &str, reader: &[&str]) -> Vec<u16> {
-    let mut marks = vec![0; text.len()];
+/// The mentions that may be for `reader`, in a text whose mentions no server has resolved.
+pub(super) fn guess_mentions(text: &str, reader: &[&str]) -> Vec<MarkedMention> {
     let names = || reader.iter().filter_map(|name| name.split('@').next());
-    for mention in mentions::find(text) {
+    let is_reader = |name: &str| names().any(|own| name.eq_ignore_ascii_case(own));
+    let own = mentions::find(text).into_iter().filter(|mention| {
         let written = text[mention.range.clone()].trim_start_matches('@');
-        let is_reader = |name: &str| names().any(|own| name.eq_ignore_ascii_case(own));
-        if mention.is_for_all() || is_reader(mention.word) || is_reader(written) {
-            set(&mut marks, mention.range, Mark::MENTION.0);
-        }
-    }
+        mention.is_for_all() || is_reader(mention.word) || is_reader(written)
+    });
+    own.map(|mention| MarkedMention { range: mention.range, mark: Mark::MENTION }).collect()
+}
+
+/// Marks for every byte of a text, of which those of the mentions are set.
+fn mention_marks(text: &str, mentions: &[MarkedMention]) -> Vec<u16> {
+    let mut marks = vec![0; text.len()];
+    mentions.iter().for_each(|mention| set(&mut marks, mention.range.clone(), mention.mark.0));
     marks
 }
 
@@ -283,12 +308,18 @@ mod tests {
         };
         let joined = |lines: Vec<Line<'_>>| lines.iter().map(line).collect::<Vec<_>>().join("\n");
         let written = text.replace("\r\n", "\n");
-        assert_eq!(joined(plain(text, &["a"])), written);
+        assert_eq!(joined(plain(text, &guess_mentions(text, &["a"]))), written);
         if markup::code(text).iter().all(|code| code.info.is_none()) {
-            assert_eq!(joined(parse(text, &["a"], &alert_state::find(text))), written);
+            assert_eq!(
+                joined(parse(text, &guess_mentions(text, &["a"]), &alert_state::find(text))),
+                written
+            );
         }
         let bare = |text: &str| text.replace(|c: char| c == '`' || c.is_whitespace(), "");
-        assert_eq!(bare(&joined(parse(text, &["a"], &alert_state::find(text)))), bare(text));
+        assert_eq!(
+            bare(&joined(parse(text, &guess_mentions(text, &["a"]), &alert_state::find(text)))),
+            bare(text)
+        );
     }
 
     #[test]

@@ -70,7 +70,9 @@ fn shown(lines: &[Line<'_>]) -> String {
 
 #[test]
 fn markdown_links_and_mentions_are_marked() {
-    check("text", "markdown", |text: String| json!(shown(&parse(&text, &["alice"], &[]))));
+    check("text", "markdown", |text: String| {
+        json!(shown(&parse(&text, &super::markdown::guess_mentions(&text, &["alice"]), &[])))
+    });
 }
 
 #[test]

@@ -7,18 +7,21 @@ use super::hints::reactions;
 use super::row::{Author, Label, Row, Sign, TextRow};
 use super::{files, urgent};
 use crate::cells;
+use crate::chat::model::conversation::edits::has_failed;
 use crate::chat::model::transfers::Progress;
 use crate::chat::model::urgent::without_marker;
 use crate::chat::model::{At, Chat, Message, MessageState, Notice, Pending, Reach};
 use crate::chat::text::emoji;
 use crate::chat::text::lines::{self, Format, LineKind, MarkedLine};
+use crate::chat::text::markdown::{Mark, MarkedMention};
 use crate::keymap::Action;
 use crate::theme::Role;
 use rustchat_chat::ids::{MessageId, Seq};
+use rustchat_chat::messages::MentionSpan;
 use rustchat_chat::push::Urgency;
 use rustchat_chat::rooms::note_text;
 use rustchat_chat::text::alert_state::StateLabel;
-use rustchat_chat::text::markup;
+use rustchat_chat::text::{markup, mentions};
 use rustchat_client_core::{LocalId, WaitingFile};
 use std::ops::Range;
 
@@ -69,6 +72,8 @@ struct MessageView<'a> {
     urgency: Option<Urgency>,
     /// The alert states in `text`; `None` without metadata.
     states: Option<&'a [StateLabel]>,
+    /// The mentions that the servers have found in `text`.
+    mentions: &'a [MentionSpan],
     /// The lists of an urgent message's recipients. Each begins a new row.
     answers: Vec<Label>,
 }
@@ -151,6 +156,7 @@ impl Frame<'_> {
             receipt: reach.filter(|reach| reach.others > 1).and_then(Reach::words),
             urgency: self.model.urgency_of(chat, message),
             states: chat.labels_of(message),
+            mentions: chat.mentions_in(message),
             answers: record
                 .map(|it| urgent::answers(self.model, it.info, is_unfolded))
                 .unwrap_or_default(),
@@ -190,6 +196,7 @@ impl Frame<'_> {
             receipt: None,
             urgency: if pending.is_change { None } else { Urgency::split(&pending.text).0 },
             states: None,
+            mentions: &[],
             answers: Vec::new(),
         }
     }
@@ -240,6 +247,7 @@ impl Frame<'_> {
         let dim = |text: String| vec![Label::new(text, Role::Dim)];
         let mut labels = Vec::from_iter(thread_marker(chat, message.is_unquoted()));
         labels.extend(chat.is_edited(message).then(|| dim("edited".to_owned())));
+        labels.extend(chat.failed_mentions(message).map(|it| vec![Label::new(it, Role::Warning)]));
         labels.extend(chat.pins.has(seq).then(|| dim("pinned".to_owned())));
         let reactions = chat.reactions(message);
         let is_unfolded = chat.viewport.is_unfolded(At::Committed(seq));
@@ -476,7 +484,12 @@ impl Frame<'_> {
         let is_bot = self.model.people.is_bot(view.byline.author.as_ref().and_then(|it| it.user));
         let states = (view.states.is_some() || !is_bot).then_some(states.as_slice());
         let reader = self.model.teams.names_for(&self.model.name);
-        let lines = self.model.terminal.lines.lines(text, states, format, &reader);
+        let marked = |span: &MentionSpan| MarkedMention {
+            range: moved(span.range.start)..moved(span.range.end),
+            mark: mention_mark(span, view.text, &reader),
+        };
+        let mentions: Vec<_> = view.mentions.iter().map(marked).collect();
+        let lines = self.model.terminal.lines.lines(text, states, &mentions, format, &reader);
         let is_whole = !self.reading.folds || chat.viewport.is_unfolded(view.at);
         let shown = if is_whole { lines.len() } else { lines::folded(text, lines.len()) };
         rows.extend(lines.iter().take(shown).map(|line| match line.kind {
@@ -514,6 +527,21 @@ impl Frame<'_> {
         let mut lines = cells::wrap(text, self.width.saturating_sub(4)).into_iter();
         let first = lines.next().map(|line| Row::Notice(format!("~ {line}")));
         first.into_iter().chain(lines.map(|line| Row::Notice(format!("  {line}")))).collect()
+    }
+}
+
+/// `reader` has the names of the user and their teams.
+fn mention_mark(span: &MentionSpan, text: &str, reader: &[&str]) -> Mark {
+    let login = span.login(text);
+    let is_reader =
+        |name: &&str| login.split('@').next().is_some_and(|it| it.eq_ignore_ascii_case(name));
+    let is_for_all = || mentions::find(&format!("@{login}")).iter().any(|it| it.is_for_all());
+    if has_failed(span) {
+        Mark::FAILED
+    } else if reader.iter().any(is_reader) || is_for_all() {
+        Mark::RESOLVED.with(Mark::MENTION)
+    } else {
+        Mark::RESOLVED
     }
 }
 

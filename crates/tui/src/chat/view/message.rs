@@ -167,6 +167,8 @@ impl Painter<'_> {
             (mark.has(Mark::DELIMITER), Role::Dim),
             (mark.has(Mark::LINK), Role::Link),
             (mark.has(Mark::MENTION) && row.mention, Role::Mention),
+            (mark.has(Mark::RESOLVED), Role::Link),
+            (mark.has(Mark::FAILED), Role::Warning),
             (mark.has(Mark::CODE), Role::Code),
             (mark.has(Mark::of_alert(AlertState::Bad)), Role::Error),
             (mark.has(Mark::of_alert(AlertState::Warning)), Role::Warning),
@@ -184,7 +186,7 @@ impl Painter<'_> {
         // A user's text must never have the style of the program's own lines or numbers.
         let is_taken =
             |style| [Role::System, Role::Count].iter().any(|it| self.style(*it) == style);
-        if mark.has(Mark::BOLD) {
+        if mark.has(Mark::BOLD.with(Mark::RESOLVED)) {
             style = style.add_modifier(Modifier::BOLD);
         }
         if mark.has(Mark::ITALIC) {

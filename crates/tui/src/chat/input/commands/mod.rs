@@ -8,6 +8,7 @@ mod named;
 mod new_room;
 pub(super) mod people;
 pub(super) mod preferences;
+mod recipient;
 mod rooms;
 mod text;
 
@@ -148,6 +149,7 @@ fn msg(model: &mut Model, name: &str, text: &str, effects: &mut Vec<Effect>) -> 
             all.join(" ")
         ));
     }
+    let (name, text) = recipient::split(model, name, text)?;
     let is_room = name.starts_with('#');
     let name = name.trim_start_matches('@');
     if name.is_empty() {

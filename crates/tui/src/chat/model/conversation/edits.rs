@@ -5,6 +5,7 @@ use super::Chat;
 use super::message::{Change, Changes, Content, Message, MessageText, Reaction};
 use crate::cells;
 use rustchat_chat::ids::{MessageId, UserId};
+use rustchat_chat::messages::{MentionOutcome, MentionSpan, Metadata};
 use rustchat_chat::push::Urgency;
 use rustchat_chat::rooms::note::Note;
 use rustchat_chat::rooms::note_text::Sentence;
@@ -16,7 +17,7 @@ use std::sync::Arc;
 
 /// Shown instead of a deleted message.
 const DELETED: &str = "(deleted)";
-/// Cells of an urgent message that a system message quotes.
+/// Cells of an urgent message that a system message quotes, and of a list of failed mentions.
 const QUOTED: usize = 40;
 /// Asks for the picture of an emoji. Some keyboards send it, others do not.
 const EMOJI_SELECTOR: char = '\u{fe0f}';
@@ -25,6 +26,11 @@ const EMOJI_SELECTOR: char = '\u{fe0f}';
 pub(crate) fn headline(text: &str) -> &str {
     let text = Urgency::split(without_mention_line(text)).1;
     text.lines().next().unwrap_or_default()
+}
+
+/// Whether a mention is known to have notified nobody.
+pub(crate) const fn has_failed(span: &MentionSpan) -> bool {
+    !matches!(span.outcome, MentionOutcome::Notified | MentionOutcome::Unverified)
 }
 
 /// Texts with the same key are one reaction.
@@ -104,9 +110,27 @@ impl Chat {
 
     /// The alert states in the present text; `None` if it has no metadata.
     pub(crate) fn labels_of<'a>(&'a self, message: &'a Message) -> Option<&'a [StateLabel]> {
+        self.present_metadata(message).map(|metadata| metadata.labels.as_slice())
+    }
+
+    /// The mentions that the servers have found in the present text.
+    pub(crate) fn mentions_in<'a>(&'a self, message: &'a Message) -> &'a [MentionSpan] {
+        self.present_metadata(message).map_or(&[], |metadata| &metadata.mentions)
+    }
+
+    /// Such as `not notified: @bbo`; `None` if no mention has failed.
+    pub(crate) fn failed_mentions(&self, message: &Message) -> Option<String> {
+        let text = self.present_text(message)?;
+        let failed = self.mentions_in(message).iter().filter(|span| has_failed(span));
+        let names: Vec<_> = failed.filter_map(|span| text.get(span.range.clone())).collect();
+        (!names.is_empty())
+            .then(|| format!("not notified: {}", cells::clip(&names.join(" "), QUOTED)))
+    }
+
+    fn present_metadata<'a>(&'a self, message: &'a Message) -> Option<&'a Metadata> {
         let Changes { is_deleted, last_edit, .. } = self.outcome(message);
         let version = last_edit.and_then(|seq| self.messages.find(seq)).unwrap_or(message);
-        version.metadata.as_ref().filter(|_| !is_deleted).map(|it| it.labels.as_slice())
+        version.metadata.as_deref().filter(|_| !is_deleted)
     }
 
     /// Quotes the urgent message that a system message is about, if it is loaded.

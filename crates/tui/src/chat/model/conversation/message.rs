@@ -20,7 +20,7 @@ pub(crate) struct Message {
     /// The message that this one answers or changes.
     pub about: Option<MessageId>,
     pub content: Content,
-    /// Its labels refer to the text without colour codes.
+    /// Its ranges refer to the text without colour codes.
     pub metadata: Option<Box<Metadata>>,
 }
 

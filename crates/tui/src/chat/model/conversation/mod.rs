@@ -5,7 +5,7 @@ mod alerts;
 mod attention;
 pub(crate) mod bundles;
 pub(crate) mod draft;
-pub(super) mod edits;
+pub(crate) mod edits;
 pub(crate) mod loaded;
 mod loading;
 pub(crate) mod message;
