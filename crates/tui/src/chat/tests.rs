@@ -8,6 +8,7 @@ mod costs;
 mod edits;
 mod favourites;
 mod files;
+mod groups;
 mod hostile;
 mod intents;
 mod invitations;

@@ -4,7 +4,9 @@ pub(crate) use super::downloads::{Draw, SaveUnsent};
 pub(crate) use super::message_links::{FollowLink, LinkTarget};
 pub(crate) use super::named_files::Named;
 pub(crate) use super::push::Push;
-pub(crate) use super::rooms::{ChangeRoom, FindMembers, Invite, RoleChange, RoomOrder};
+pub(crate) use super::rooms::{
+    ChangeRoom, CreateGroup, FindMembers, Invite, RoleChange, RoomOrder,
+};
 pub(crate) use super::search::{Export, ExportLoaded};
 pub(crate) use super::teams::{ReplaceTeam, Teams};
 pub(crate) use super::unsent::{Retry, Withdraw, Withdrawn};

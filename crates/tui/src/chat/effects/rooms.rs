@@ -8,6 +8,7 @@ use rustchat_chat::name::EVERYBODY;
 use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::{Client, ClientError};
 use rustchat_wire::message::Member;
+use std::collections::BTreeSet;
 
 /// Rooms whose members are requested at the same time.
 const ROOMS_AT_ONCE: usize = 4;
@@ -78,6 +79,24 @@ async fn change_room(
     };
     client.change_room(room, action).await.map_err(|error| error.to_string())?;
     Ok(done)
+}
+
+/// Creates the group of the user and these others, unless it exists. The output has their IDs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct CreateGroup(pub Vec<String>);
+
+impl Request for CreateGroup {
+    type Output = Result<BTreeSet<UserId>, String>;
+
+    async fn run(self, client: Client) -> Self::Output {
+        let mut users = BTreeSet::new();
+        for name in &self.0 {
+            users.insert(client.lookup(name).await.map_err(|why| format!("{name}: {why}"))?.user);
+        }
+        let action = RoomAction::CreateGroup(users.iter().copied().collect());
+        let created = client.change_room(ConversationId::default(), action).await;
+        created.map(|()| users).map_err(|why| why.to_string())
+    }
 }
 
 /// Invites one user after the other. The output has each name with its outcome.

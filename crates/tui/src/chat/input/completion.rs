@@ -170,8 +170,8 @@ fn candidates(model: &Model, typed: &TypedWord<'_>) -> Vec<Word> {
         )
     };
     let users = || {
-        let peers = model.chats.iter().map(|chat| chat.title.clone());
-        let peers = peers.filter(|title| !title.starts_with('#'));
+        let peers = model.chats.iter().filter(|chat| !chat.name().starts_with('#'));
+        let peers = peers.map(|chat| chat.title.clone());
         let directory = model.colleagues().map(|person| person.name.clone());
         model.chats.iter().flat_map(people).chain(peers).chain(directory)
     };

@@ -200,7 +200,8 @@ fn enter(model: &mut Model, effects: &mut Vec<Effect>) {
             return model.show_info("Cancelled. Your next line is an ordinary message");
         }
         let invited = |chat: &&Chat| chat.role() == Some(RoomRole::Invited);
-        if let Some(name) = model.chats.current().filter(invited).map(|chat| chat.title.clone()) {
+        if let Some(name) = model.chats.current().filter(invited).map(|chat| chat.name().to_owned())
+        {
             rooms::join(model, &name, effects);
         }
         return;

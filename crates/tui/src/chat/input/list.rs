@@ -58,8 +58,9 @@ pub(super) fn request_offers(model: &mut Model) -> Option<Effect> {
 }
 
 fn on_rooms(model: &mut Model, search: &str, result: Result<Vec<ConversationInfo>, ClientError>) {
+    let is_named = |info: &&ConversationInfo| !info.room.as_ref().is_some_and(|room| room.is_group);
     let entries = result.map(|infos| {
-        let mut rooms: Vec<_> = infos.iter().map(Entry::of_room).collect();
+        let mut rooms: Vec<_> = infos.iter().filter(is_named).map(Entry::of_room).collect();
         rooms.sort_by_cached_key(|room| Reverse(rank(search, &room.name, "")));
         rooms
     });

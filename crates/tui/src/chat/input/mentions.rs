@@ -16,7 +16,7 @@ pub(super) fn on_unnotified(
 ) {
     let Some(chat) = model.chats.by_id(id) else { return model.show_error(text) };
     let room =
-        if model.chats.is_open(chat.key) { String::new() } else { format!(" {}", chat.title) };
+        if model.chats.is_open(chat.key) { String::new() } else { format!(" {}", chat.name()) };
     let remark = match invitees {
         [] => text.to_owned(),
         _ => format!("{text} /invite {}{room} invites them", invitees.join(" ")),
@@ -52,7 +52,7 @@ fn is_checked_by_servers(model: &Model, chat: &Chat, body: &Body) -> bool {
         BodyKind::Edit => body.refers_to.is_some_and(|id| model.urgent_by_id(id).is_some()),
         _ => Urgency::of(body.data()) == Some(Urgency::Urgent),
     };
-    is_urgent && model.has_paging && chat.room.is_some() && !chat.title.contains('@')
+    is_urgent && model.has_paging && chat.room.is_some() && !chat.name().contains('@')
 }
 
 /// The other people whom a text addresses, each once.

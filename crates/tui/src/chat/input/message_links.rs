@@ -48,7 +48,7 @@ pub(super) fn follow(model: &mut Model, link: MessageLink, effects: &mut Vec<Eff
     let is_other = |chat: &&Chat| chat.is_readable() && chat.id != link.conversation;
     let mut others: Vec<_> = model.chats.iter().filter(is_other).collect();
     // Only a link from another cluster names the wrong conversation.
-    others.sort_by_key(|chat| !chat.title.contains('@'));
+    others.sort_by_key(|chat| !chat.name().contains('@'));
     let others = others.iter().filter_map(|chat| chat.id).take(limits::MESSAGE_LINK_LOOKUPS);
     let request = FollowLink { link, others: others.collect() };
     effects.push(Effect::request(request, move |model, result, _| {

@@ -7,6 +7,7 @@ mod commands;
 mod completion;
 mod downloads;
 mod events;
+mod groups;
 mod help;
 mod inspect;
 mod intent;

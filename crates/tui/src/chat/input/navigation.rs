@@ -2,7 +2,7 @@
 
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::selection::end_selection;
-use crate::chat::model::{Answered, Chat, ChatKey, Model, Scroll, UnreadLine};
+use crate::chat::model::{Answered, Chat, ChatKey, Model, NewGroup, Scroll, UnreadLine};
 use crate::chat::view::frame::Frame;
 use crate::chat::view::layout::Layout;
 use crate::chat::view::sidebar::Sidebar;
@@ -121,7 +121,8 @@ pub(super) fn close(model: &mut Model) {
 /// left. Text that was written there stays.
 pub(super) fn forget_blank(model: &mut Model, key: ChatKey) {
     let gone = |c: &Chat| {
-        let missing = c.is_empty() && c.is_missing();
+        let missing =
+            c.is_empty() && c.is_missing() || c.listing.new_group == Some(NewGroup::Failed);
         let left = c.role().is_some_and(|role| role <= RoomRole::None);
         c.key == key && c.draft.is_empty() && c.own.pending.is_empty() && (missing || left)
     };

@@ -3,7 +3,7 @@
 use super::lookups;
 use super::navigation;
 use crate::chat::effect::Effect;
-use crate::chat::model::{Chat, Model};
+use crate::chat::model::{Chat, Model, NewGroup};
 use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::RoomRole;
 
@@ -50,6 +50,13 @@ pub(super) fn on_invited(model: &mut Model, outcomes: Vec<(String, Result<(), St
 
 /// Why the user cannot write here; `None` if they can.
 pub(super) fn why_closed(chat: &Chat) -> Option<String> {
+    match chat.listing.new_group {
+        Some(NewGroup::Failed) => {
+            return Some("This group does not exist. /group NAME… creates it".to_owned());
+        }
+        Some(_) => return Some("The group is being created. Enter tries again".to_owned()),
+        None => {}
+    }
     let room = chat.room.as_ref()?;
     let name = &chat.title;
     match room.info.role {

@@ -4,7 +4,7 @@
 use super::commands::preferences;
 use super::events::{self, members, pages, waiting};
 use super::{
-    attributes, downloads, jump, keys, list, lookups, mentions, mouse, navigation, notify,
+    attributes, downloads, groups, jump, keys, list, lookups, mentions, mouse, navigation, notify,
     presence, search, seen_mentions, targets, teams, threads, tray, typing, urgent, viewer,
 };
 use crate::chat::effect::Effect;
@@ -173,6 +173,7 @@ pub(crate) fn settle(model: &mut Model) -> Vec<Effect> {
     navigation::open_at_start(model);
     navigation::settle_sidebar(model);
     let mut effects = lookups::look_up(model);
+    groups::settle(model, &mut effects);
     effects.extend(jump::settle(model));
     search::settle(model, &mut effects);
     viewer::settle(model, &mut effects);

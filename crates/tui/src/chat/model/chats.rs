@@ -118,7 +118,7 @@ impl Chats {
             (None, Some(peer)) => {
                 c.roster.name_of(peer) == name || c.roster.members.is_empty() && c.title == name
             }
-            (None, None) => name.starts_with('#') && c.title == name,
+            (None, None) => name.starts_with('#') && c.name() == name,
         };
         // The name of a conversation that no server lists may be out of date.
         let is_listed =

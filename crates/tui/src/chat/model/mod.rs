@@ -39,7 +39,7 @@ pub(crate) use conversation::paging::{PageRequest, RetentionCheck};
 pub(crate) use conversation::read_state::{UnreadAgain, UnreadLine};
 pub(crate) use conversation::room::Room;
 pub(crate) use conversation::viewport::{Scroll, Selection, ThreadState};
-pub(crate) use conversation::{Chat, ChatKey};
+pub(crate) use conversation::{Chat, ChatKey, NewGroup};
 
 use super::settings::{Graphics, Settings};
 use super::text::lines::LineCache;

@@ -1,8 +1,8 @@
 //! When the screen must be updated although nothing happens. An idle chat sleeps.
 
-use super::Model;
 use super::overlay::Layer;
 use super::unread::SEEN_MS;
+use super::{Model, NewGroup};
 
 /// Interval of updates while a short timeout runs, in milliseconds.
 pub(crate) const TICK_MS: u64 = 250;
@@ -34,6 +34,10 @@ impl Model {
         self.flash.is_some()
             || self.saved.is_behind()
             || self.notifier.is_pending()
+            || self
+                .chats
+                .iter()
+                .any(|it| matches!(it.listing.new_group, Some(NewGroup::Created { .. })))
             || self.overlays.has(Layer::Search)
             || self.activity.viewing.is_some_and(|viewing| !self.has_seen(viewing.chat))
             || self

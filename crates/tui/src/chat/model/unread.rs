@@ -72,8 +72,8 @@ impl Chat {
     pub(crate) fn needs_input(&self, me: Option<UserId>) -> bool {
         let after = self.attention.input_upto.max(self.read.upto);
         match self.room {
-            Some(_) => self.mentions_after(after) > 0,
-            None => self.messages.shown(after.next()..).any(|(_, it)| self.is_news(me, it)),
+            Some(_) if !self.is_group() => self.mentions_after(after) > 0,
+            _ => self.messages.shown(after.next()..).any(|(_, it)| self.is_news(me, it)),
         }
     }
 

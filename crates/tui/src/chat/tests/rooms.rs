@@ -435,10 +435,7 @@ fn commands_that_cannot_work_say_what_to_do() {
         ("/invite_bob_b&d", "b&d: the name contains '&'; allowed are a–z, 0–9, '.', '_' and '-'"),
         ("/part_#dev", "You are not in #dev. /rooms lists the rooms"),
         ("/j", "/join #ROOM: the name is missing. /rooms lists them"),
-        (
-            "/msg_bob,dave_hi",
-            "/msg takes one name. For a group: /create #NAME private, then /invite bob dave",
-        ),
+        ("/msg_bob,_dave_hi", "Write the names without spaces, as in /msg ann,ben hello"),
         (
             "/role_bob_king",
             "\"king\" does not fit here. Write /role [#ROOM] NAME owner|moderator|member",

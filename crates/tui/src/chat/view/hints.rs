@@ -114,8 +114,7 @@ pub(crate) fn overdue_question(model: &Model) -> Option<String> {
 
 /// Announces an invitation to a room that is not open.
 pub(crate) fn invitation_offer(chat: &Chat) -> Option<String> {
-    let name = &chat.title;
-    Some(format!("{} to {name}: /join {name} accepts", chat.invitation_text()?))
+    Some(format!("{} to {}: /join {} accepts", chat.invitation_text()?, chat.title, chat.name()))
 }
 
 /// Says how to answer the invitation to the open room.

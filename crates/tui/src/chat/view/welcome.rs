@@ -42,6 +42,13 @@ impl Painter<'_> {
         }
         if let Some(room) = &chat.room {
             return match room.info.role {
+                // Only the note about its creation is hidden.
+                role if role.is_present()
+                    && chat.is_group()
+                    && chat.first() <= Seq::FIRST.next() =>
+                {
+                    format!("Start of your conversation with {name}")
+                }
                 RoomRole::Invited if chat.is_readable() && chat.first() > Seq::FIRST => {
                     "Earlier messages are hidden".to_owned()
                 }

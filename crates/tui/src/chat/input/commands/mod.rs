@@ -16,8 +16,8 @@ use super::intent::edit_unsent;
 use super::navigation::{self, open};
 use super::rooms::join;
 use super::{
-    Outcome, downloads, help, list, presence, queue, responses, search, seen_mentions, sending,
-    switcher, teams, threads, tray, unsent, uploads, urgent, viewer,
+    Outcome, downloads, groups, help, list, presence, queue, responses, search, seen_mentions,
+    sending, switcher, teams, threads, tray, unsent, uploads, urgent, viewer,
 };
 use crate::chat::effect::{DisplayChange, Effect};
 use crate::chat::model::commands::{Call, find, names, words};
@@ -60,6 +60,7 @@ pub(super) fn run(model: &mut Model, text: &str, effects: &mut Vec<Effect>) {
 fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outcome {
     match call {
         Call::Msg { name, text } => msg(model, name, text, effects)?,
+        Call::Group { names } => group(model, names, "", effects)?,
         Call::Switch { name } => switch(model, name)?,
         Call::Unread => urgent::open_next(model),
         Call::Older => navigation::scroll_page_up(model),
@@ -143,11 +144,7 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outc
 
 fn msg(model: &mut Model, name: &str, text: &str, effects: &mut Vec<Effect>) -> Outcome {
     if name.contains(',') {
-        let all: Vec<_> = names(name).collect();
-        return Err(format!(
-            "/msg takes one name. For a group: /create #NAME private, then /invite {}",
-            all.join(" ")
-        ));
+        return group(model, name, text, effects);
     }
     let (name, text) = recipient::split(model, name, text)?;
     let is_room = name.starts_with('#');
@@ -182,6 +179,14 @@ fn msg(model: &mut Model, name: &str, text: &str, effects: &mut Vec<Effect>) -> 
         effects.push(Effect::Write { chat: key, to: Recipient::Named(name), bodies });
     }
     Ok(())
+}
+
+fn group(model: &mut Model, list: &str, text: &str, effects: &mut Vec<Effect>) -> Outcome {
+    if list.ends_with(',') {
+        return Err("Write the names without spaces, as in /msg ann,ben hello".to_owned());
+    }
+    let names: Result<_, _> = names(list).map(|name| named::user_name("/group", name)).collect();
+    groups::open(model, names?, text, effects)
 }
 
 /// A whole name wins, then a number of the list, then the best match of a part.

@@ -11,7 +11,9 @@ use rustchat_wire::message::RoomInfo;
 pub(super) fn exact<'a>(model: &'a Model, name: &str) -> Result<Option<&'a Chat>, String> {
     let is_exact = |title: &str| rank(name, title, "").is_some_and(Rank::is_exact);
     let is_named = |chat: &&Chat| {
-        is_exact(&chat.title) || chat.peer.is_some_and(|peer| is_exact(&chat.roster.name_of(peer)))
+        is_exact(&chat.title)
+            || is_exact(chat.name())
+            || chat.peer.is_some_and(|peer| is_exact(&chat.roster.name_of(peer)))
     };
     let (rooms, users): (Vec<_>, Vec<_>) =
         model.chats.iter().filter(is_named).partition(|chat| chat.title.starts_with('#'));

@@ -20,7 +20,7 @@ use rustchat_client_core::Recipient;
 
 pub(super) fn join(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Outcome {
     let closed =
-        model.chats.current().filter(|chat| !chat.is_joined()).map(|chat| chat.title.clone());
+        model.chats.current().filter(|chat| !chat.is_joined()).map(|chat| chat.name().to_owned());
     let name = match (rest, closed) {
         ("", Some(name)) => name,
         ("", None) => return Err("/join #ROOM: the name is missing. /rooms lists them".to_owned()),

@@ -16,7 +16,7 @@ use rustchat_wire::message::Member;
 pub(crate) fn request(model: &mut Model) -> Option<Effect> {
     let is_ready = model.ready();
     // For a room of another cluster, the servers know only the local members.
-    let chat = model.chats.current_mut().filter(|chat| is_ready && !chat.title.contains('@'))?;
+    let chat = model.chats.current_mut().filter(|chat| is_ready && !chat.name().contains('@'))?;
     let id = chat.id?;
     let room = chat.room.as_mut()?;
     let fits = usize::try_from(room.info.members).is_ok_and(|n| n <= limits::ROOM_PAGE);
@@ -33,7 +33,7 @@ pub(crate) fn request(model: &mut Model) -> Option<Effect> {
 
 /// Handles the answer to [`Members`].
 pub(crate) fn learn(model: &mut Model, id: ConversationId, members: &[Member]) {
-    let Some(chat) = model.chats.by_id_mut(id).filter(|chat| !chat.title.contains('@')) else {
+    let Some(chat) = model.chats.by_id_mut(id).filter(|chat| !chat.name().contains('@')) else {
         return;
     };
     let Some(room) = &mut chat.room else { return };

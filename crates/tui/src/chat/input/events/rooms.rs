@@ -1,7 +1,7 @@
 //! Applies what a server reports about a room and the user's role in it.
 
 use super::members::find_user;
-use crate::chat::input::navigation;
+use crate::chat::input::{groups, navigation};
 use crate::chat::model::conversation::room;
 use crate::chat::model::notices::notice;
 use crate::chat::model::unread::update_unread_line;
@@ -67,7 +67,13 @@ pub(super) fn on_room(model: &mut Model, mut info: ConversationInfo) {
     if is_ready && (before <= RoomRole::None || before.is_present() != role.is_present()) {
         chat.listing.latest_ms = model.now_ms;
     }
+    let is_group = room.is_group;
     chat.describe(model.me, info, room);
+    chat.listing.group_room = is_group.then(|| name.clone());
+    if is_group {
+        let others = chat.roster.readers().filter(|member| Some(member.user) != model.me);
+        chat.title = groups::title(others.map(|member| member.name.as_str())).unwrap_or(name);
+    }
     if let Some(offer) = invitation_offer(chat).filter(|_| is_ready && before != role) {
         model.show_info(offer);
     }

@@ -67,6 +67,7 @@ const SWITCH: Parameter = maybe(&["on", "off"]);
 commands! {
     Msg "msg" | "query" | "dm" (name: required("NAME", Kind::Name), text: MESSAGE)
         => "write to somebody, or to a #ROOM";
+    Group "group" (names: required("NAME…", Kind::Users)) => "write to several people at once";
     Switch "switch" | "buffer" (name: optional("NAME|NUMBER", Kind::Name)) => "open a conversation";
     Favourite "favourite" | "favorite" (name: NAME) => "keep a conversation at the top of the list";
     Unfavourite "unfavourite" | "unfavorite" | "unstar" (name: NAME) => "remove a favourite";

@@ -41,6 +41,7 @@ use rustchat_chat::ids::{ConversationId, Seq, UserId};
 use rustchat_chat::rows::{Notify, RoomRole};
 use rustchat_client_core::Recipient;
 use rustchat_wire::message::Member;
+use std::collections::BTreeSet;
 use std::ops::{Range, RangeBounds};
 use synced::Synced;
 use viewport::Viewport;
@@ -70,6 +71,23 @@ impl UnresolvedName {
     }
 }
 
+/// The progress of a group that the user has asked for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum NewGroup {
+    Requested,
+    /// The servers have it, and its description is on its way.
+    Created {
+        /// The other people.
+        users: BTreeSet<UserId>,
+        /// The first messages.
+        texts: Vec<String>,
+        /// The command to return to the input if the group has not arrived by `until_ms`.
+        command: String,
+        until_ms: u64,
+    },
+    Failed,
+}
+
 /// How a conversation appears in the list.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Listing {
@@ -79,6 +97,10 @@ pub(crate) struct Listing {
     pub is_closed: bool,
     /// Whether the title is a placeholder, because only the ID is known.
     pub is_untitled: bool,
+    /// The room name of a group, with the `#`. Its title has the names of its people.
+    pub group_room: Option<String>,
+    /// Set while this is a placeholder for a group.
+    pub new_group: Option<NewGroup>,
     /// When the newest message arrived or was written. Unix time in milliseconds.
     pub latest_ms: u64,
 }
@@ -116,6 +138,15 @@ impl Chat {
     /// Whether the conversation is known only by this name.
     pub(crate) fn is_unresolved_as(&self, name: &str) -> bool {
         self.unresolved.as_ref().is_some_and(|unresolved| unresolved.name == name)
+    }
+
+    /// The name by which the servers know the conversation: the title, except for a group.
+    pub(crate) fn name(&self) -> &str {
+        self.listing.group_room.as_deref().unwrap_or(&self.title)
+    }
+
+    pub(crate) const fn is_group(&self) -> bool {
+        self.listing.group_room.is_some()
     }
 
     /// Whether it was started with a name that no user or room has.
@@ -206,7 +237,7 @@ impl Chat {
     pub(crate) fn recipient(&self) -> Option<Recipient> {
         if !self.is_joined() {
             // The client joins a room that it knows by name.
-            return Some(Recipient::Named(self.title.clone()));
+            return Some(Recipient::Named(self.name().to_owned()));
         }
         let target = self.id.map(Target::Conversation).or(self.peer.map(Target::User));
         let named =
