@@ -29,6 +29,7 @@ use rustchat_net::security::Security;
 use rustchat_net::tls::{Fingerprint, KeyChanged};
 use rustchat_wire::client::{decode_reply, encode_request};
 use rustchat_wire::message::OutcomeRun;
+use rustchat_wire::message::Request;
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::io::ErrorKind::{ConnectionRefused, ConnectionReset, UnexpectedEof};
@@ -452,7 +453,14 @@ impl<E> Driver<E> {
         }
         while let Some(output) = self.session.pop() {
             match output {
-                Output::Send(request) => {
+                Output::Send(mut request) => {
+                    if let Request::Send { runs, .. } = &mut request
+                        && self.options.reports_delays
+                        && self.session.has_threads()
+                    {
+                        // By the wall clock: the session's clock stops while the machine sleeps.
+                        self.shared.queue().outbox().add_delays(runs, rustchat_os::clock::now_ms());
+                    }
                     if let Some(conn) = self.link.conn() {
                         conn.writer.push(&encode_request(&request));
                     }

@@ -13,6 +13,7 @@ pub struct StartOptions {
     pub(super) device_name: Option<String>,
     pub(super) reads_in_outage: bool,
     pub(super) reads_invitations: bool,
+    pub(super) reports_delays: bool,
     pub(super) reports_details: bool,
     pub(super) reports_waiting: bool,
     pub(super) confirm_after: Option<Duration>,
@@ -90,6 +91,13 @@ impl StartOptions {
     /// [`ClientEvent::Waiting`](super::ClientEvent::Waiting) lists the overdue messages.
     pub const fn confirm_after(mut self, age: Duration) -> Self {
         self.confirm_after = Some(age);
+        self
+    }
+
+    /// With `true`, the servers learn how long each message has waited in the outbox, so that
+    /// readers see when a delayed one was written.
+    pub const fn report_delays(mut self, reports: bool) -> Self {
+        self.reports_delays = reports;
         self
     }
 

@@ -17,6 +17,7 @@ use rustchat_chat::command::Target;
 use rustchat_chat::limits;
 use rustchat_chat::messages::Body;
 use rustchat_chat::refusal::Refusal;
+use rustchat_wire::message::SendRun;
 use std::io;
 use std::ops::RangeBounds;
 
@@ -169,6 +170,18 @@ impl Outbox {
             self.commit(vec![Record::Became(id, WaitingState::Held)], true)?;
         }
         Ok(to)
+    }
+
+    /// Records in the messages of a frame how long ago they were written.
+    pub(crate) fn add_delays(&self, runs: &mut [SendRun], now_ms: u64) {
+        let numbered = runs.iter_mut().flat_map(|run| (run.first_number..).zip(&mut run.bodies));
+        for (number, body) in numbered.filter(|(_, body)| !body.is_change()) {
+            // The time of writing is 0 if it is unknown.
+            if let Some(message) = self.with_number(number).filter(|it| it.written_ms > 0) {
+                let waited_ms = now_ms.saturating_sub(message.written_ms);
+                body.edit_metadata(|metadata| metadata.waited_ms = Some(waited_ms));
+            }
+        }
     }
 
     /// The written message that has this number now.

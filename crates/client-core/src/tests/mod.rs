@@ -1,5 +1,6 @@
 //! Tests the session with scripted frames, and the files of a device against crashes.
 
+mod delays;
 mod devices;
 mod driver;
 mod files;

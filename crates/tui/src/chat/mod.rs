@@ -115,6 +115,7 @@ impl Chat {
             .presence(presence_settings(&memory));
         let start = start
             .read_invitations(true)
+            .report_delays(true)
             .report_details(true)
             .report_waiting(true)
             .confirm_after(CONFIRM_AFTER)

@@ -16,7 +16,9 @@ use crate::chat::model::{
 };
 use crate::chat::msg::Msg;
 use crate::chat::view::frame::Frame;
-use crate::chat::view::hints::{intent_summary, missing_replies, overdue_question, reactions};
+use crate::chat::view::hints::{
+    intent_summary, missing_replies, overdue_question, reactions, written_text,
+};
 use crate::chat::view::layout::Layout;
 use crate::chat::view::row::Row;
 use crate::chat::view::{presence, status, tray, urgent};
@@ -421,8 +423,7 @@ impl Printer {
                     begin.extend(chat.replies_text(seq, message).map(|text| format!(", {text}")));
                 }
                 if let Some(ms) = chat.waited_since(seq) {
-                    let time = model.settings.clock.text(&model.local(ms));
-                    begin.push_str(&format!(", written {}", time.trim_start()));
+                    begin.push_str(&format!(", {}", written_text(model, ms)));
                 }
                 begin.extend(chat.failed_mentions(message).map(|text| format!(" ({text})")));
                 if chat.pins.has(seq) {

@@ -52,3 +52,18 @@ fn plain_mode_asks_once() {
     assert!(lines.iter().any(|line| line.starts_with("/queue send NUMBER")), "{lines:?}");
     b.assert_requested(&requests::Retry(vec![LocalId(1)]));
 }
+
+#[test]
+fn readers_see_when_a_delayed_message_was_written() {
+    let mut b = Bench::with_threads(0);
+    for (seq, minutes, text) in
+        [(1, 2, "14:00"), (2, 15 * 60, "Sun 23:02"), (3, 30 * 24 * 60, "30 days ago")]
+    {
+        let mut body = Body::text("restart db2");
+        body.edit_metadata(|metadata| metadata.written_at_ms = Some(START_MS - minutes * 60_000));
+        b.post(2, BOB, seq, vec![body]);
+        b.shows(&format!("restart db2  written {text}"));
+    }
+    let lines = Printer::default().lines(&mut b.model);
+    assert!(lines.contains(&"bob, written 30 days ago: restart db2".to_owned()), "{lines:?}");
+}

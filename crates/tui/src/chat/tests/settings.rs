@@ -123,7 +123,7 @@ fn queued_messages_can_be_read_edited_and_withdrawn() {
     let first = run(1, ALICE, 1, &[]).id(0);
     let conversation = conversation(1);
     b.msg(Msg::Committed { ids, first, conversation, first_seq: Seq(1), at_ms });
-    assert!(b.screen().contains("│ ✓ to bob  written Mon 14:02"), "{}", b.screen());
+    assert!(b.screen().contains("│ ✓ to bob  written 14:02"), "{}", b.screen());
 }
 
 #[test]

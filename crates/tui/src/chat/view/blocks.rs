@@ -3,7 +3,7 @@
 //! after the last message. Changes of messages have no block.
 
 use super::frame::{Frame, TAIL};
-use super::hints::reactions;
+use super::hints::{reactions, written_text};
 use super::row::{Author, Label, Row, Sign, TextRow};
 use super::{files, urgent};
 use crate::cells;
@@ -270,13 +270,8 @@ impl Frame<'_> {
                 chat.replies_text(seq, message).map(|it| vec![Label::new(it, Role::Count)]),
             );
         }
-        labels.extend(chat.waited_since(seq).map(|ms| {
-            dim(format!(
-                "written {} {}",
-                self.model.local(ms).strftime("%a"),
-                self.time(ms).trim_start()
-            ))
-        }));
+        let written = chat.waited_since(seq).map(|ms| written_text(self.model, ms));
+        labels.extend(written.map(|text| vec![Label::new(text, Role::Warning)]));
         labels
     }
 

@@ -144,6 +144,19 @@ pub(crate) fn missing_replies(chat: &Chat) -> Option<&'static str> {
     }
 }
 
+/// Says when a delayed message was written, such as `written 14:02` or `written 30 days ago`.
+pub(crate) fn written_text(model: &Model, written_ms: u64) -> String {
+    const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+    let at = model.local(written_ms);
+    let time = model.settings.clock.text(&at);
+    let time = time.trim_start();
+    match model.now_ms.saturating_sub(written_ms) / DAY_MS {
+        days @ 2.. => format!("written {days} days ago"),
+        _ if at.date() == model.local(model.now_ms).date() => format!("written {time}"),
+        _ => format!("written {} {time}", at.strftime("%a")),
+    }
+}
+
 /// The state of a message in words.
 pub(crate) fn message_state(model: &Model, chat: &Chat, at: At) -> String {
     let seq = match at {

@@ -285,10 +285,12 @@ impl Chat {
         UnsentCounts { waiting: waits.count() + reading, failed: failed + uploads.len() - reading }
     }
 
-    /// When own message `seq` was written, if it was queued for at least [`WAITED_MS`].
+    /// When a message was written, if it was delayed for at least [`WAITED_MS`]. With old servers,
+    /// only its sender knows.
     pub(crate) fn waited_since(&self, seq: Seq) -> Option<u64> {
-        let written_ms = self.own.written_ms(seq)?;
         let message = self.messages.get(&seq)?;
+        let stored = message.metadata.as_ref().and_then(|metadata| metadata.written_at_ms);
+        let written_ms = stored.or_else(|| self.own.written_ms(seq))?;
         (message.at_ms.saturating_sub(written_ms) >= WAITED_MS).then_some(written_ms)
     }
 
