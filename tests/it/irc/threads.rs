@@ -45,10 +45,23 @@ fn an_invitee_is_paged_and_gets_the_briefing_when_they_join() {
     bob.ask("JOIN #war\nMODE #war +i\nPRIVMSG #war :an old secret", "an old secret");
     bob.ask("INVITE eve #war\nPRIVMSG #war :the briefing", "the briefing");
     eve.expect(" INVITE eve #war");
+    bob.send("PRIVMSG #war :@eve are you there?");
+    eve.expect(" NOTICE eve :eve: you were mentioned in #war");
     bob.send("PRIVMSG #war :[!urgent] @eve db2 is down");
-    eve.expect("URGENT from bob");
+    assert!(eve.expect("URGENT from bob").contains("JOIN #war and send"));
 
     eve.send("JOIN #war");
     let lines = eve.until("@eve db2 is down").concat();
     assert!(lines.contains("the briefing") && !lines.contains("an old secret"), "{lines}");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_kick_withdraws_an_invitation() {
+    let cluster = start();
+    let mut bob = Irc::register(address(&cluster, 1), "bob", MODERN);
+    let mut eve = Irc::register(address(&cluster, 1), "eve", "");
+    bob.ask("JOIN #war\nMODE #war +i\nINVITE eve #war", " 341 ");
+    bob.ask("KICK #war eve", " KICK #war eve");
+    eve.ask("JOIN #war", " 473 ");
 }

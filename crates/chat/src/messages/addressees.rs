@@ -168,8 +168,10 @@ impl State {
             Addressee::User(_) | Addressee::Stranger { .. } if self.is_copy(id) => {
                 MentionOutcome::Unverified
             }
+            // The cluster of an invited guest lets them read.
             Addressee::User(user) => {
-                notified_if(self.visibility(user, id).is_ok(), MentionOutcome::Absent)
+                let is_invited = room.is_some_and(|room| room.role(user) == RoomRole::Invited);
+                notified_if(is_invited || self.visibility(user, id).is_ok(), MentionOutcome::Absent)
             }
             Addressee::Stranger { .. } => MentionOutcome::Absent,
         }

@@ -30,8 +30,8 @@ pub struct RoomInvitation {
     pub from: Seq,
 }
 
-/// A hash of the ID of a thread's root. Every read marker rewrites the member's row, so the row does
-/// not list whole IDs.
+/// A hash of a message's ID, usually that of a thread's root. Every read marker rewrites the
+/// member's row, so the row does not list whole IDs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ThreadKey(pub u64);
 
@@ -53,6 +53,8 @@ impl ThreadKey {
 pub struct MissedMention {
     pub user: UserId,
     pub sender: UserId,
+    /// Lets an edit find the mention.
+    pub message: ThreadKey,
     pub seq: Seq,
     /// Number of notes before `seq`.
     pub notes: u64,

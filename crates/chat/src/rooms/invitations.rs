@@ -5,42 +5,54 @@ use crate::changes::Changes;
 use crate::feature::Feature;
 use crate::ids::{ConversationId, Seq, UserId};
 use crate::limits;
-use crate::messages::Run;
+use crate::messages::{Body, BodyKind, Run};
+use crate::name::UserName;
 use crate::rooms::note::Note;
-use crate::rooms::{MissedMention, RoomInvitation, RoomState};
+use crate::rooms::{MissedMention, RoomInvitation, RoomState, ThreadKey};
 use crate::rows::{Notify, RoomMember, RoomRole};
 use crate::state::State;
 
 impl RoomState {
     /// Remembers that a message mentions somebody who cannot read it.
-    pub(crate) fn add_missed_mention(
-        &mut self,
-        user: UserId,
-        sender: UserId,
-        seq: Seq,
-        at_ms: u64,
-    ) {
-        let missed = MissedMention { user, sender, seq, notes: self.notes_upto(seq), at_ms };
+    pub(crate) fn add_missed_mention(&mut self, user: UserId, run: &Run, seq: Seq, at_ms: u64) {
+        let message = ThreadKey::of(run.id(seq.since(run.first_seq)));
+        let notes = self.notes_upto(seq);
+        let missed = MissedMention { user, sender: run.sender, message, seq, notes, at_ms };
         if !self.row.missed_mentions.contains(&missed) {
             limits::push(&mut self.row.missed_mentions, missed, limits::ROOM_MENTIONS);
         }
     }
 
-    /// The recent mentions that an invitation brings along. Only a mention's writer can reveal it,
-    /// and with it the later messages, in a room that hides its history.
+    /// The recent mentions that an invitation brings along. In a room that hides its history, only
+    /// the inviter's last mention is revealed, and with it the later messages.
     fn prompts(&self, user: UserId, inviter: Option<UserId>, now_ms: u64) -> Vec<MissedMention> {
         let row = &self.row;
         let is_shared = |seq| row.shared_from.is_some_and(|from| from <= seq);
         let is_deleted = |seq| row.deleted.iter().any(|seqs| seqs.contains(seq));
         let missed = row.missed_mentions.iter().copied();
-        missed
+        let mut missed: Vec<_> = missed
             .filter(|it| it.user == user && it.is_recent(now_ms) && !is_deleted(it.seq))
-            .skip_while(|it| Some(it.sender) != inviter && !is_shared(it.seq))
-            .collect()
+            .collect();
+        let own = missed.iter().rfind(|it| Some(it.sender) == inviter).map(|it| it.seq);
+        missed.retain(|it| is_shared(it.seq) || own.is_some_and(|own| own <= it.seq));
+        missed
     }
 }
 
 impl State {
+    /// Forgets the missed mentions that an edit removes from its message.
+    pub(crate) fn retract_missed_mentions(&mut self, id: ConversationId, edit: &Body) {
+        let Some(message) = edit.refers_to.filter(|_| edit.kind == BodyKind::Edit) else { return };
+        let text = str::from_utf8(edit.data()).unwrap_or_default();
+        let logins = edit.metadata().mentions.iter().map(|span| span.login(text));
+        let logins = logins.filter_map(|login| UserName::exact(&login.to_ascii_lowercase()).ok());
+        let named: Vec<UserId> = logins.filter_map(|name| self.names.get(&name).copied()).collect();
+        if let Some(room) = self.rooms.get_mut(&id) {
+            let message = ThreadKey::of(message);
+            room.row.missed_mentions.retain(|it| it.message != message || named.contains(&it.user));
+        }
+    }
+
     /// Whether inviting this user again would let them read: their invitation is from before
     /// format 8.
     pub(crate) fn has_old_invitation(&self, room: &RoomState, user: UserId) -> bool {

@@ -92,6 +92,7 @@ impl State {
         changes.index.push(SentIndex::of(&run));
         for (seq, body) in run.messages() {
             self.mention(changes, &run, seq, body, has_right);
+            self.retract_missed_mentions(id, body);
             self.notify_followers(changes, &run, seq, body);
             self.follow_reference(changes, id, seq, body);
         }
@@ -175,7 +176,7 @@ impl State {
         for user in named {
             let Some(member) = room.member_mut(user).filter(|member| member.is_reader()) else {
                 if keeps_unread {
-                    room.add_missed_mention(user, run.sender, seq, at_ms);
+                    room.add_missed_mention(user, run, seq, at_ms);
                 }
                 continue;
             };

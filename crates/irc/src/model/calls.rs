@@ -19,6 +19,8 @@ pub(crate) struct Calls {
     pub rounds: BTreeMap<Call, u32>,
     /// The user's own calls whose recipient is known to be unreachable, each with the cause.
     pub unreached: BTreeSet<(Call, Cause)>,
+    /// The last mention that the user was told of, in each room to which they are only invited.
+    pub mentions_of_invitee: BTreeMap<ConversationId, Seq>,
     /// Nothing has happened since `rounds` was compared with the state.
     pub is_current: bool,
 }

@@ -207,6 +207,10 @@ impl Translator {
             }
             MemberChange::Ban(false) if before != RoomRole::Banned => return Ok(None),
             MemberChange::Ban(false) => RoomRole::None,
+            // An invitee can read, so a kick withdraws the invitation.
+            MemberChange::Kick(reason) if before == RoomRole::Invited => {
+                return Ok(Some(removal(state, user, reason)));
+            }
             _ if !before.is_present() => {
                 let text = "is not in this room";
                 return Err(self.numeric(ERR_USERNOTINCHANNEL, &[nick, channel], text));

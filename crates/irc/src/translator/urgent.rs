@@ -5,6 +5,7 @@ use super::Translator;
 use crate::capabilities::Cap;
 use crate::line::Line;
 use crate::model::calls::Call;
+use crate::model::update::Channel;
 use crate::names;
 use rustchat_chat::ids::{ConversationId, MessageId};
 use rustchat_chat::messages::{Body, Run};
@@ -21,6 +22,7 @@ impl Translator {
     }
 
     pub(super) fn write_calls(&mut self, state: &State) {
+        self.write_mentions_of_invitee(state);
         let mut before = std::mem::take(&mut self.calls.rounds);
         let known = std::mem::take(&mut self.calls.unreached);
         for (call, (urgent, round)) in self.open_calls(state) {
@@ -50,6 +52,23 @@ impl Translator {
                 && state.visibility(self.user, call.conversation).is_ok()
             {
                 self.write_about(urgent, &text);
+            }
+        }
+    }
+
+    /// An IRC client gets a room's messages only after it has joined.
+    fn write_mentions_of_invitee(&mut self, state: &State) {
+        let told = std::mem::take(&mut self.calls.mentions_of_invitee);
+        let invited = self.rooms.iter().filter(|(_, channel)| matches!(channel, Channel::Invited));
+        for room in Vec::from_iter(invited.filter_map(|(id, _)| state.room(*id))) {
+            let unread = room.reader(self.user).map(|member| room.unread_mentions(member));
+            let Some(last) = unread.and_then(|seqs| seqs.last().copied()) else { continue };
+            self.calls.mentions_of_invitee.insert(room.row.id, last);
+            if told.get(&room.row.id).is_none_or(|told| *told < last) {
+                let channel = names::channel(room);
+                let nick = &self.nick;
+                let text = format!("{nick}: you were mentioned in {channel}. JOIN it to read");
+                self.write(Line::new(&self.server, "NOTICE").param(nick).text(&text), false);
             }
         }
     }
@@ -87,8 +106,11 @@ impl Translator {
         } else {
             String::new()
         };
+        let room = state.room(call.conversation);
+        let is_invitee = room.is_some_and(|room| !room.role(self.user).is_present());
+        let join = if is_invitee { format!("JOIN {target} and ") } else { String::new() };
         format!(
-            "{}: {kind} from {sender} ({round} of {rounds}){merged}. To acknowledge, send \
+            "{}: {kind} from {sender} ({round} of {rounds}){merged}. To acknowledge, {join}send \
              \"ack\"{code} to {target}",
             self.nick
         )

@@ -57,7 +57,8 @@ impl Session {
         let mut sentences: Vec<String> = names.iter().map(|name| name.sentence(&place)).collect();
         let invitees = names.iter().filter(|name| name.can_invite);
         let invitees: Vec<String> = invitees.map(|name| name.name.clone()).collect();
-        if !invitees.is_empty() && hides_history {
+        // Another cluster gets no message from before the invitation.
+        if hides_history && !invitees.is_empty() && !invitees.iter().any(|it| it.contains('@')) {
             sentences.push(format!(
                 "If you invite them within {} minutes, they can read from this message on.",
                 limits::INVITATION_PROMPT_MS / 60_000

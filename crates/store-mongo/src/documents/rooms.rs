@@ -127,7 +127,7 @@ document!(Attention { invitation, replies, seen, followed, unfollowed });
 
 document!(RoomInvitation { by, seq, from });
 
-document!(MissedMention { user, sender, seq, notes, at_ms as "at": Date });
+document!(MissedMention { user, sender, message, seq, notes, at_ms as "at": Date });
 
 value!(ThreadKey wraps u64);
 

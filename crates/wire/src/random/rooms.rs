@@ -88,6 +88,7 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
         missed_mentions: list(rng, 0, |rng| MissedMention {
             user: user(rng),
             sender: user(rng),
+            message: ThreadKey(rng.random()),
             seq: seq(rng),
             notes: rng.random(),
             at_ms: rng.random(),

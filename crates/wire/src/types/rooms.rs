@@ -93,7 +93,14 @@ conversion!(struct Attention = pb::AttentionRow {
 });
 conversion!(struct RoomInvitation = pb::RoomInvitation { by, seq: _, from: _ });
 conversion!(newtype ThreadKey = u64);
-conversion!(struct MissedMention = pb::MissedMentionRow { user: _, sender: _, seq: _, notes, at_ms });
+conversion!(struct MissedMention = pb::MissedMentionRow {
+    user: _,
+    sender: _,
+    message: _,
+    seq: _,
+    notes,
+    at_ms,
+});
 
 impl Convert<Bytes> for [ChangeId; 2] {
     fn to_pb(&self) -> Bytes {

@@ -70,6 +70,21 @@ fn an_invitation_brings_along_the_recent_mention_that_prompted_it() {
 }
 
 #[test]
+fn an_invitation_reveals_neither_an_earlier_mention_nor_one_that_was_edited_away() {
+    let mut world = ops(true);
+    world.post(ALICE, Body::text("do not tell @bob yet"));
+    let request = world.post(ALICE, Body::text("@bob please look")).seq;
+    assert_eq!(world.role(ALICE, OPS, BOB, Invited), Ok(()));
+    assert_eq!((world.first_visible(BOB), world.mentioned(BOB)), (Ok(request), vec![request]));
+
+    let suspicion = world.post(ALICE, Body::text("@carol did it"));
+    world.post(ALICE, Body::edit("never mind", suspicion.message));
+    let invitation = world.next_seq();
+    assert_eq!(world.role(ALICE, OPS, CAROL, Invited), Ok(()));
+    assert_eq!((world.first_visible(CAROL), world.mentioned(CAROL)), (Ok(invitation), vec![]));
+}
+
+#[test]
 fn only_a_shared_history_reveals_the_mention_of_another_writer() {
     for private in [true, false] {
         let mut world = ops(private);

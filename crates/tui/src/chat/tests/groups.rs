@@ -50,3 +50,11 @@ fn a_failure_returns_the_text_to_the_input() {
     assert_eq!(b.text(), "/msg bob,carl hello");
     b.shows("carl: no such user");
 }
+
+#[test]
+fn closing_a_group_hides_it_without_leaving_it() {
+    let mut b = Bench::with_threads(0);
+    describe(&mut b, true);
+    b.keys("/group_carol_bob enter /close enter");
+    assert!(b.screen().contains("bob,carol is off the list until there is a new message"));
+}

@@ -90,6 +90,13 @@ fn a_guest_reads_from_the_invitation_on_and_learns_who_sent_it() {
     assert_eq!((guest.visible_from, room.unread(guest)), (Seq::FIRST, 1));
     assert_eq!(guest.open_invitation().unwrap().by, east.history[0].sender_name);
     assert!(!east.history[0].sender_name.is_empty());
+
+    let text = format!("@{}", west.state.name_of(east.user(1)));
+    let span = MentionSpan { range: 0..text.len(), name: None, outcome: MentionOutcome::Notified };
+    let metadata = Metadata { mentions: vec![span], ..Metadata::default() };
+    west.post(Body::text(text).with_metadata(metadata.clone()));
+    exchange(west, east);
+    assert!(east.is_told_of_last() && west.last_metadata() == metadata);
 }
 
 #[test]

@@ -290,12 +290,12 @@ fn request(model: &mut Model, effects: &mut Vec<Effect>, change: Effect) -> Outc
     Ok(())
 }
 
-/// Takes a direct conversation off the list. As in IRC clients, closing a room leaves it.
+/// Takes a direct conversation or a group off the list. As in IRC clients, closing a room leaves it.
 pub(super) fn close(model: &mut Model, name: &str, effects: &mut Vec<Effect>) -> Outcome {
     let me = model.me;
     let chat = named::chat_mut(model, name)?;
     let key = chat.key;
-    if chat.role().is_some_and(|role| role > RoomRole::None) {
+    if !chat.is_group() && chat.role().is_some_and(|role| role > RoomRole::None) {
         return leave(model, name, "", effects);
     }
     if !chat.own.pending.is_empty() {
