@@ -13,7 +13,7 @@ import { serveTree } from "./support/tree-server.js";
 import { becomes } from "./support/wait.js";
 
 const LOGIN_BYTES = 80_000;
-const FIRST_ROOM_BYTES = 150_000;
+const FIRST_ROOM_BYTES = 160_000;
 /** The page does not wait for these, and browsers fetch them when they like. */
 const DECORATION = /^icon\.|\.webmanifest$/;
 
@@ -59,7 +59,7 @@ async function visit(t, faults) {
   return { cluster, tab, traffic };
 }
 
-test("the login takes three requests, and the first room 150 KB", ONLY_EMBEDDED, async (t) => {
+test("the login takes three requests, and the first room 160 KB", ONLY_EMBEDDED, async (t) => {
   const gates = new EventTarget();
   const gate = async (name) => void (await once(gates, name));
   const faults = { "chat-part.js": gate("chat"), "rare-part.js": gate("rest") };

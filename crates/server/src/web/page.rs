@@ -52,7 +52,7 @@ impl PageFile {
     fn compressed(&self) -> Option<Bytes> {
         let compress = || {
             let mut bytes = Vec::new();
-            GzEncoder::new(&*self.content, Compression::default()).read_to_end(&mut bytes).ok()?;
+            GzEncoder::new(&*self.content, Compression::best()).read_to_end(&mut bytes).ok()?;
             (bytes.len() < self.content.len()).then(|| bytes.into())
         };
         self.compressed.get_or_init(compress).clone()
