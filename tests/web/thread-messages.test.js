@@ -89,3 +89,16 @@ test("messages in a thread", async (t) => {
     await becomes(() => alice.text(`${ROOM} .message:last-of-type .in-thread`), "in thread");
   });
 });
+
+test("a long thread opens at its end, and shows earlier replies on request", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const [{ id }] = await cluster.send("bob", "#ops", ["the checklist"]);
+  const steps = Array.from({ length: 600 }, (_, at) => `step ${at + 1}`);
+  await cluster.send("bob", "#ops", steps, "--reply-to", id);
+  const alice = await Tab.join(t, cluster, "alice");
+  await alice.act("step 600", "t");
+  await becomes(() => inThread(alice), ["the checklist", ...steps.slice(400)]);
+  await becomes(() => alice.text(".thread .reply-count"), "600 replies");
+  await alice.press("earlier");
+  await becomes(() => inThread(alice), ["the checklist", ...steps.slice(200)]);
+});

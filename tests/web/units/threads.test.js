@@ -8,7 +8,7 @@ import { emptyAt, merge } from "../../../assets/web/app/model/copy/excerpt.js";
 import { messagesOf } from "../../../assets/web/app/model/message.js";
 import { ReplyCounts } from "../../../assets/web/app/model/reply-counts.js";
 import { Search } from "../../../assets/web/app/model/search.js";
-import { MESSAGES_UNASKED, Thread } from "../../../assets/web/app/model/thread.js";
+import { Thread } from "../../../assets/web/app/model/thread.js";
 import { Timeline } from "../../../assets/web/app/model/timeline.js";
 import { toUtf8 } from "../../../assets/web/app/protocol/bytes.js";
 import { Code, Feature, Kind, Refusal } from "../../../assets/web/app/protocol/codes.js";
@@ -265,16 +265,14 @@ inRooms(
   },
 );
 
-inRooms("a very long thread asks before it reads on", async (newRoom) => {
+inRooms("a very long thread is read to its end", async (newRoom) => {
   const room = newRoom();
-  const length = 2 * MESSAGES_UNASKED;
+  const length = 1000;
   for (let seq = 1; seq < length; seq++) room.push(Kind.TEXT, seq > 1 ? 1 : undefined, false);
   const thread = room.open(1);
   await room.settle();
-  assert.equal(thread.state, "paused");
   room.push(Kind.TEXT, 1);
   assert.equal(seqsOf(thread).at(-1), length, "a new reply appears at once");
-  thread.readOn();
   await room.settle();
   assert.deepEqual([thread.state, thread.messages.length], ["complete", length]);
 });

@@ -12,8 +12,6 @@ import { rootOf, threadKeyOf } from "./replies.js";
 /** @import { Conversation } from "./conversation.js" */
 /** @import { Message } from "./message.js" */
 
-/** The user is asked before more messages are read. */
-export const MESSAGES_UNASKED = 500;
 const RETRY_MS = 3000;
 
 /**
@@ -41,11 +39,10 @@ export class Thread {
   #conversation;
   /** @type {Map<string, Message>} */
   #found = new Map();
-  /** How the last read ended. @type {"complete" | "paused" | "incomplete" | undefined} */
+  /** How the last read ended. @type {"complete" | "incomplete" | undefined} */
   #outcome;
   /** No message of the conversation up to this seq has been missed. */
   #upto = 0n;
-  #limit = MESSAGES_UNASKED;
   #isStale = true;
   #readAt = 0;
   /** @type {unknown} */
@@ -94,12 +91,6 @@ export class Thread {
 
   get #hasIndex() {
     return Boolean(this.#chat.status.server && this.#chat.model?.supports(Feature.THREADS));
-  }
-
-  readOn() {
-    this.#limit = this.#found.size + MESSAGES_UNASKED;
-    this.#isStale = true;
-    this.#chat.onChange();
   }
 
   /** @param {boolean} on */
@@ -158,14 +149,12 @@ export class Thread {
     }
     const { root = this.root, upto, isFollowing, runs } = page;
     let { isIncomplete } = page;
-    const count = () => inOrder(runs).filter(({ isChange }) => !isChange).length;
-    while (page?.moreAfter && count() < this.#limit) {
+    while (page?.moreAfter) {
       page = await this.#fetch(page.moreAfter);
       runs.push(...(page?.runs ?? []));
       isIncomplete ||= page?.isIncomplete ?? true;
     }
-    const end = page?.moreAfter ? "paused" : "complete";
-    this.#replace(inOrder(runs), isIncomplete ? "incomplete" : end);
+    this.#replace(inOrder(runs), isIncomplete ? "incomplete" : "complete");
     this.root = root;
     this.isFollowing = isFollowing;
     this.#upto = upto;
@@ -183,7 +172,7 @@ export class Thread {
 
   /**
    * @param {Message[]} messages With their changes, in order.
-   * @param {"complete" | "paused" | "incomplete" | undefined} outcome
+   * @param {"complete" | "incomplete" | undefined} outcome
    */
   #replace(messages, outcome) {
     this.#found = new Map();

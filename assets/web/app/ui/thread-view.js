@@ -20,10 +20,12 @@ import { button, foreign } from "./widgets.js";
 /** @import { Model } from "../model/model.js" */
 /** @import { Context } from "./message-actions.js" */
 
+/** A long thread shows its last replies, and as many more at each click. */
+const REPLIES_AT_ONCE = 200;
+
 const STATES = {
   complete: "",
   reading: "Loading replies…",
-  paused: "This thread has more replies.",
   incomplete: "Replies may be missing, because some servers do not answer.",
   offline: "Replies may be missing until a server answers.",
   unindexed:
@@ -49,6 +51,15 @@ export class ThreadView {
     "The first message is from before you joined, or was removed.",
   );
   #count = h("p", { class: "divider reply-count" });
+  #shown = REPLIES_AT_ONCE;
+  #earlier = h(
+    "p",
+    { class: "edge" },
+    button("Show earlier replies", () => this.#show(this.#shown + REPLIES_AT_ONCE), {
+      class: "link-button",
+      name: "earlier",
+    }),
+  );
   #state = h("div", { class: "edge", role: "status" });
 
   /**
@@ -122,10 +133,13 @@ export class ThreadView {
     const outbox = this.#chat.outbox.filter(
       ({ refersTo }) => refersTo && keys.has(messageKey(refersTo)),
     );
-    const elements = this.list.draw(model, messages, outbox);
+    const first = messages.length - this.#shown;
+    const shown = messages.filter(({ key }, at) => at >= first || key === rootKey);
+    this.#earlier.hidden = shown.length === messages.length;
+    const elements = this.list.draw(model, shown, outbox);
     const root = this.list.rows.find(({ message }) => message.key === rootKey);
-    elements.splice(root ? elements.indexOf(root.element) + 1 : 0, 0, this.#count);
-    this.#missing.hidden = root !== undefined || !["complete", "paused"].includes(state);
+    elements.splice(root ? elements.indexOf(root.element) + 1 : 0, 0, this.#count, this.#earlier);
+    this.#missing.hidden = root !== undefined || state !== "complete";
     arrange(this.#scroller.rows, [this.#missing, ...elements, this.#state]);
     this.#scroller.restore();
     this.#onMove();
@@ -167,14 +181,14 @@ export class ThreadView {
     const count = length > 0 ? repliesInWords(length, !isComplete) : "No replies yet";
     this.#count.hidden = length === 0 && !isComplete;
     render(this.#count, { count }, ({ count }) => [count]);
-    const props = {
-      text: problem ? `Replies may be missing. ${problem}` : STATES[state],
-      readOn: state === "paused" && (() => this.#thread.readOn()),
-    };
-    render(this.#state, props, ({ text, readOn }) => [
-      text !== "" && foreign(text),
-      readOn && button("Show more replies", readOn, { class: "link-button" }),
-    ]);
+    const text = problem ? `Replies may be missing. ${problem}` : STATES[state];
+    render(this.#state, { text }, ({ text }) => [text !== "" && foreign(text)]);
+  }
+
+  /** @param {number} count Of the last messages. */
+  #show(count) {
+    this.#shown = count;
+    if (this.#chat.model) this.draw(this.#chat.model);
   }
 
   /** @param {string} key */
@@ -184,6 +198,8 @@ export class ThreadView {
 
   /** @param {bigint} seq */
   #pointOut(seq) {
+    const later = this.#messages.filter((message) => message.seq >= seq).length;
+    if (later > this.#shown && seq !== this.#messages[0].seq) this.#show(later);
     for (const { element, message } of this.list.rows) {
       if (element.classList.toggle("found", message.seq === seq))
         element.scrollIntoView({ block: "nearest" });
