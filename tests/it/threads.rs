@@ -57,7 +57,7 @@ fn a_thread_keeps_its_root_its_followers_and_its_count(stores: Stores) {
         (ops, root)
     });
     let exported = ends(&cluster.person("ann").command("export", &["#ops"]), 0);
-    assert!(exported.contains("**ann** wrote in the thread a message (ben, "), "{exported}");
+    assert!(exported.contains("**ann** wrote in the thread of a message (ben, "), "{exported}");
     assert!(exported.ends_with("\n\nTopic: the outage\n"), "{exported}");
     restart(&mut cluster);
     runtime.block_on(async {

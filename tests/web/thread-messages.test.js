@@ -102,3 +102,14 @@ test("a long thread opens at its end, and shows earlier replies on request", asy
   await alice.press("earlier");
   await becomes(() => inThread(alice), ["the checklist", ...steps.slice(200)]);
 });
+
+test("a reply below another question names its thread", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  await cluster.send("bob", "#ops", ["Is the backup done?", "Shall I wipe db2?"]);
+  const alice = await Tab.join(t, cluster, "alice");
+  await alice.act("Is the backup", "t");
+  await alice.page.keyboard.type("Yes\n");
+  const marker = () => alice.text(`${ROOM} .message:last-of-type .in-thread`);
+  await becomes(marker, /^in thread\s*“bob: Is the backup done\?”$/);
+  await inspect(alice, "thread-named");
+});

@@ -27,7 +27,14 @@ const runAt = (seq) => ({
 
 /** `serve` may change each page on its way. */
 async function exported(length, serve, request = {}) {
-  const room = { key: "ops", title: "#ops", isRoom: true, firstSeq: 1n, lastSeq: BigInt(length) };
+  const room = {
+    key: "ops",
+    name: "#ops",
+    title: "#ops",
+    isRoom: true,
+    firstSeq: 1n,
+    lastSeq: BigInt(length),
+  };
   const stop = new AbortController();
   const read = async ({ fetch }) => {
     if (!fetch) throw new Refusal(Code.HISTORY_UNAVAILABLE);

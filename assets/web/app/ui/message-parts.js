@@ -11,6 +11,7 @@ import { excerpt, excerptElement, urgencyOf } from "./text.js";
 import { avatar, foreign, time, timeInWords } from "./widgets.js";
 
 /** @import { Conversation } from "../model/conversation.js" */
+/** @import { MessageId } from "../generated.js" */
 /** @import { Message } from "../model/message.js" */
 /** @import { Model } from "../model/model.js" */
 /** @import { Context } from "./message-actions.js" */
@@ -70,6 +71,17 @@ export function relationOf({ kind, refersTo, isUnquoted, thread }) {
 }
 
 /**
+ * A reply below a message of another thread would read as the answer to that message.
+ * @param {Conversation} conversation
+ * @param {Reply & {seq?: bigint}} reply
+ * @param {MessageId} root
+ */
+function followsItsThread({ timeline }, { seq }, root) {
+  const above = timeline?.messages.findLast((it) => seq === undefined || it.seq < seq);
+  return above && messageKey(above.thread ?? above.id) === messageKey(root);
+}
+
+/**
  * A group has one quote or marker. A thread needs no marker, and no quote of its root.
  * @param {Model} model
  * @param {Context} context
@@ -81,23 +93,33 @@ export function quoteProps(model, context, reply, isContinuation) {
   const { quoted: id, root } = isContinuation ? {} : relationOf(reply);
   const isQuoting = id && messageKey(id) !== thread?.rootKey;
   const quoted = isQuoting ? context.find(id) : undefined;
-  const text = quoted
-    ? `${namesOf(model, conversation, quoted).login}: ${excerpt(quoted, !urgencyOf(conversation, quoted).word)}`
-    : isQuoting && "an earlier message";
+  const inWords = (/** @type {Message | undefined} */ message) =>
+    message
+      ? `${namesOf(model, conversation, message).login}: ${excerpt(message, !urgencyOf(conversation, message).word)}`
+      : "an earlier message";
+  const isNamed = root && !thread && !followsItsThread(conversation, reply, root);
   return {
-    text,
+    text: isQuoting && inWords(quoted),
+    rootText: isNamed && inWords(context.find(root)),
     click: () => quoted && context.jumpTo(quoted.seq),
     openThread: root && !thread && (() => navigation.openThread(formatMessageId(root))),
   };
 }
 
 /** @param {ReturnType<typeof quoteProps>} props */
-export function quoteView({ text, click, openThread }) {
+export function quoteView({ text, rootText, click, openThread }) {
   const attributes = { type: "button", class: "quoted", name: "quoted", click };
   const marker = { type: "button", class: "in-thread", name: "in thread" };
   return [
     text && h("button", attributes, icon("reply"), spoken("In reply to "), excerptElement(text)),
-    openThread && h("button", { ...marker, click: openThread }, icon("thread"), "in thread"),
+    openThread &&
+      h(
+        "button",
+        { ...marker, click: openThread },
+        icon("thread"),
+        "in thread",
+        rootText && excerptElement(` “${rootText}”`),
+      ),
   ];
 }
 

@@ -141,10 +141,17 @@ impl State {
         let answered = quoted.filter(|_| is_reply);
         let author = answered.and_then(|message| self.owner(message.device));
         let author = author.filter(|author| self.is_local(*author));
+        let mut users = self.users_in(mentions, sender);
+        users.extend(author.filter(|author| *author != sender));
+        users
+    }
+
+    /// The local users whom these mentions name, directly or by their team.
+    fn users_in(&self, mentions: &Mentions, sender: UserId) -> Vec<UserId> {
         let names = mentions.names_in(&self.meta.name, self.is_local(sender));
         let named = names.filter_map(|name| self.names.get(name).copied());
         let members = self.teams_in(mentions, sender).flat_map(|team| &team.members).copied();
-        named.chain(members).chain(author).filter(|user| *user != sender).collect()
+        named.chain(members).filter(|user| *user != sender).collect()
     }
 
     /// Records who a message mentions.
@@ -162,6 +169,7 @@ impl State {
         let mentions = Mentions::in_body(body, self.meta.format);
         let is_local = self.is_local(run.sender);
         let named = self.named_in(&mentions, run.sender, body);
+        let by_name = self.users_in(&mentions, run.sender);
         self.warn_of_absent_members(changes, run, body, &mentions);
         let keeps_unread = self.supports(Feature::SeenMentions);
         let at_ms = self.meta.last_at_ms;
@@ -181,11 +189,20 @@ impl State {
                 continue;
             };
             if member.mentions.last() != Some(&seq) {
-                let mut mentions = std::mem::take(&mut member.mentions).into_vec();
-                let unread = mentions.iter().filter(|seq| keeps_unread && **seq > member.read);
-                let kept = (unread.count() + 1).clamp(kept, limits::UNREAD_MENTIONS);
-                limits::push(&mut mentions, seq, kept);
-                member.mentions = mentions.into();
+                let is_unread = |seq: &&Seq| keeps_unread && **seq > member.read;
+                let unread = member.mentions.iter().filter(is_unread).count();
+                // A flood of replies must not displace an unread mention by name.
+                if unread >= limits::UNREAD_MENTIONS / 2 && !by_name.contains(&user) {
+                    member.add_reply(seq);
+                } else {
+                    let mut mentions = std::mem::take(&mut member.mentions).into_vec();
+                    limits::push(
+                        &mut mentions,
+                        seq,
+                        (unread + 1).clamp(kept, limits::UNREAD_MENTIONS),
+                    );
+                    member.mentions = mentions.into();
+                }
                 changes.room_members.insert((id, user));
                 changes.details.insert((id, Some(user)));
             }

@@ -22,6 +22,12 @@ impl RoomMember {
         attention.followed.contains(&key) || (has_written && !attention.unfollowed.contains(&key))
     }
 
+    pub(super) fn add_reply(&mut self, seq: Seq) {
+        if self.attention().replies.last() != Some(&seq) {
+            self.edit_attention(|it| limits::push(&mut it.replies, seq, limits::KEPT_MENTIONS));
+        }
+    }
+
     fn set_following(&mut self, key: ThreadKey, on: bool) {
         self.edit_attention(|attention| {
             attention.followed.retain(|other| *other != key);
@@ -91,8 +97,7 @@ impl State {
         for member in room.members_mut() {
             if member.user != run.sender && member.attention().followed.contains(&key) {
                 member.set_following(key, true);
-                member
-                    .edit_attention(|it| limits::push(&mut it.replies, seq, limits::KEPT_MENTIONS));
+                member.add_reply(seq);
                 changes.room_members.insert((id, member.user));
                 changes.details.insert((id, Some(member.user)));
             }

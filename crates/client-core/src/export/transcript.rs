@@ -364,7 +364,7 @@ impl Transcript {
             }
             BodyKind::Edit => format!("{author} edited {of}: "),
             BodyKind::Reaction => format!("{author} reacted to {of}: "),
-            _ if body.metadata().is_unquoted => format!("{author} wrote in the thread {of}: "),
+            _ if body.metadata().is_unquoted => format!("{author} wrote in the thread of {of}: "),
             _ => format!("{author} answered {of}: "),
         };
         let other = if body.is_deleted() { "(deleted)" } else { "(not a text)" };

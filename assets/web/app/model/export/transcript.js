@@ -168,7 +168,7 @@ export class Transcript {
       return this.#line(atMs, action ? `${this.#plain("*")} ${who} ` : `${who}: `, action ?? text);
     }
     if (kind === Kind.DELETION) return this.#line(atMs, `${who} deleted ${subject}`);
-    const verb = VERBS[kind] ?? (metadata?.isUnquoted ? "wrote in the thread" : "answered");
+    const verb = VERBS[kind] ?? (metadata?.isUnquoted ? "wrote in the thread of" : "answered");
     return this.#line(atMs, `${who} ${verb} ${subject}: `, text);
   }
 

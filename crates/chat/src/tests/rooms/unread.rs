@@ -31,6 +31,20 @@ fn a_seen_mention_is_read_although_earlier_messages_are_not() {
 }
 
 #[test]
+fn a_flood_of_replies_displaces_no_unread_mention() {
+    let mut world = three();
+    world.has_no_model = true;
+    let root = world.post(BOB, Body::text("status?")).message;
+    let question = world.post(ALICE, Body::text("@bob may I deploy?")).seq;
+    for _ in 0..limits::UNREAD_MENTIONS / 50 + 1 {
+        assert_eq!(world.send(ALICE, OPS, vec![Body::reply("chatter", root); 50]), Ok(()));
+    }
+    let last = world.post(ALICE, Body::reply("done", root)).seq;
+    let mentioned = world.mentioned(BOB);
+    assert_eq!([mentioned.first(), mentioned.last()], [Some(&question), Some(&last)]);
+}
+
+#[test]
 fn later_mentions_displace_no_unread_one() {
     let mut world = three();
     let first = world.post(ALICE, Body::text("@bob do not deploy")).seq;

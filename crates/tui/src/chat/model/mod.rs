@@ -59,12 +59,14 @@ use network::Network;
 use overlay::{Layer, Overlays};
 use people::People;
 use rustchat_chat::command::Target;
-use rustchat_chat::ids::{MessageId, UserId};
+use rustchat_chat::ids::{MessageId, Seq, UserId};
 use rustchat_client_core::Recipient;
 use rustchat_wire::message::Person;
 use search::Search;
 use teams::Teams;
 use transfers::Transfers;
+
+pub(crate) const IN_THREAD: &str = "in thread";
 
 /// How long a hint or an error is shown.
 const FLASH_MS: u64 = 8_000;
@@ -342,5 +344,19 @@ impl Model {
         };
         let author = self.author(chat, message);
         format!("{author}: {}", headline(text))
+    }
+
+    /// Marks a reply that quotes nothing. It names the thread unless the message above is in it,
+    /// since the reply would read as an answer to that message.
+    pub(crate) fn thread_marker(&self, chat: &Chat, seq: Seq, message: &Message) -> Option<String> {
+        const ROOT_CELLS: usize = 40;
+        let root =
+            chat.messages.root_of(message.thread_parent().filter(|_| message.is_unquoted())?);
+        let above = chat.messages.shown(..seq).next_back();
+        if above.is_some_and(|(_, above)| chat.messages.root_of(above.id) == root) {
+            return Some(IN_THREAD.to_owned());
+        }
+        let root = crate::cells::clip(&self.quoted(chat, root), ROOT_CELLS);
+        Some(format!("{IN_THREAD} \"{root}\""))
     }
 }

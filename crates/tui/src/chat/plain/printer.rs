@@ -419,7 +419,9 @@ impl Printer {
                     begin.push_str(&format!(", answering \"{}\"", quoted()));
                 }
                 if chat.viewport.thread.is_none() {
-                    begin.extend(message.is_unquoted().then_some(", in thread"));
+                    begin.extend(
+                        model.thread_marker(chat, seq, message).map(|it| format!(", {it}")),
+                    );
                     begin.extend(chat.replies_text(seq, message).map(|text| format!(", {text}")));
                 }
                 if let Some(ms) = chat.waited_since(seq) {

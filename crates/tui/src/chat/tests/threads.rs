@@ -46,6 +46,13 @@ fn count(b: &mut Bench, replies: u64, is_incomplete: bool) {
 }
 
 #[test]
+fn a_reply_below_another_question_names_its_thread() {
+    let mut b = with_thread();
+    b.post(OPS, BOB, 4, vec![Body::text("wipe db2?"), reply("Sure")]);
+    b.shows("Sure  in thread \"bob: drop the table?\"");
+}
+
+#[test]
 fn a_message_in_a_thread_quotes_nothing() {
     let mut b = with_thread();
     b.shows("Yes  in thread");

@@ -181,6 +181,7 @@ impl Frame<'_> {
             let progress = Progress { done: file.stored, size: file.info.size };
             vec![Label::new(files::bar(progress), Role::Queued)]
         };
+        let marker = pending.is_unquoted.then(|| crate::chat::model::IN_THREAD.to_owned());
         let upload = self.model.transfers.upload(id);
         let label = pending.refused.as_ref().map(failure).or_else(|| upload.map(bar));
         MessageView {
@@ -192,7 +193,7 @@ impl Frame<'_> {
             text: &pending.text,
             sign: Some(Sign::State(state)),
             is_faint: pending.refused.is_some(),
-            labels: thread_marker(chat, pending.is_unquoted).into_iter().chain(label).collect(),
+            labels: thread_label(chat, marker).into_iter().chain(label).collect(),
             receipt: None,
             urgency: if pending.is_change { None } else { Urgency::split(&pending.text).0 },
             states: None,
@@ -245,7 +246,8 @@ impl Frame<'_> {
     /// written if it has waited.
     fn labels(&self, chat: &Chat, seq: Seq, message: &Message) -> Vec<Vec<Label>> {
         let dim = |text: String| vec![Label::new(text, Role::Dim)];
-        let mut labels = Vec::from_iter(thread_marker(chat, message.is_unquoted()));
+        let mut labels =
+            Vec::from_iter(thread_label(chat, self.model.thread_marker(chat, seq, message)));
         labels.extend(chat.is_edited(message).then(|| dim("edited".to_owned())));
         labels.extend(chat.failed_mentions(message).map(|it| vec![Label::new(it, Role::Warning)]));
         labels.extend(chat.pins.has(seq).then(|| dim("pinned".to_owned())));
@@ -540,10 +542,9 @@ fn mention_mark(span: &MentionSpan, text: &str, reader: &[&str]) -> Mark {
     }
 }
 
-/// Marks a reply that quotes nothing, outside its thread.
-fn thread_marker(chat: &Chat, is_unquoted: bool) -> Option<Vec<Label>> {
-    (is_unquoted && chat.viewport.thread.is_none())
-        .then(|| vec![Label::new("in thread", Role::Dim)])
+/// A reply needs its marker only outside its thread.
+fn thread_label(chat: &Chat, marker: Option<String>) -> Option<Vec<Label>> {
+    marker.filter(|_| chat.viewport.thread.is_none()).map(|it| vec![Label::new(it, Role::Dim)])
 }
 
 /// Appends labels to the last row, or to new ones if they do not fit.
