@@ -33,6 +33,13 @@ test("names", async (t) => {
     await becomes(() => alice.text(".remark:last-child bdi"), /^An edit notifies nobody/);
   });
 
+  await t.test("Ctrl+Enter sends a message that ends with a full name", async () => {
+    await alice.click("main textarea");
+    await alice.page.keyboard.type("thanks @Max Li");
+    await alice.keys("Control-Enter");
+    await becomes(async () => (await jurgen.messages()).at(-1), "thanks @Max Li");
+  });
+
   await t.test("an urgent message pages a person by their full name", async () => {
     await alice.say("/urgent @Jürgen the rack is on fire");
     await becomes(() => jurgen.texts(".text .mention"), ["@Jürgen"]);

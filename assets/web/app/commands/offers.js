@@ -27,7 +27,7 @@ import { COMMANDS } from "./table.js";
 const MOST_NAMES = 8;
 /** Further words may belong to a full name. */
 const MENTION =
-  /(?<![\p{L}\w./`@-])@(?:[\p{L}\w][\p{L}\p{M}\w.@'’-]*(?: [\p{L}\p{M}.'’-]*){0,3})?$/u;
+  /(?<![\p{L}\w./`@-])[@＠](?:[\p{L}\w][\p{L}\p{M}\w.@'’-]*(?: [\p{L}\p{M}.'’-]*){0,3})?$/u;
 const ROOM = /(?<![^(["])#[\w.@-]*$/;
 /** Ports and smileys, such as `:80` and `:-D`, are no names. */
 const EMOJI = /(?<![^\s(]):(?:[a-z][a-z\d_+-]+|[+-]1)$/;
@@ -159,7 +159,10 @@ export function offersFor(before, isLiteral, { people, teams = () => [], rooms, 
   }
   if (endsInCode(before)) return { word, all: [] };
   const mention = MENTION.exec(before)?.[0];
-  if (mention) return mentions(mention, [...people(), ...(isDirect ? [] : teams())], isDirect);
+  if (mention) {
+    const named = [...people(), ...(isDirect ? [] : teams())];
+    return { ...mentions(`@${mention.slice(1)}`, named, isDirect), word: mention };
+  }
   const name = EMOJI.exec(before)?.[0];
   if (name) return emojiOffers(name, emoji);
   const room = ROOM.exec(word)?.[0] ?? "";

@@ -18,9 +18,15 @@ export function splitRecipient(people, first, rest) {
   if (/^[@#]/.test(first)) return { name: first, text: rest };
   const words = [first, ...wordsOf(rest)];
   const folded = words.map(fold);
-  const matches = people
-    .map(({ name, fullName }) => ({ name, parts: wordsOf(fullName).map(fold) }))
-    .filter(({ parts }) => parts.length > 0 && parts.every((part, at) => part === folded[at]));
+  const all = people.map(({ name, fullName }) => ({ name, parts: wordsOf(fullName).map(fold) }));
+  let matches = all.filter(
+    ({ parts }) => parts.length > 0 && parts.every((part, at) => part === folded[at]),
+  );
+  // A word that cannot be a login may be one word of a full name.
+  if (matches.length === 0 && /\P{ASCII}/u.test(first))
+    matches = all
+      .filter(({ parts }) => parts.includes(folded[0]))
+      .map(({ name }) => ({ name, parts: [folded[0]] }));
   if (matches.length === 0) return { name: first, text: rest };
 
   const length = Math.max(...matches.map(({ parts }) => parts.length));

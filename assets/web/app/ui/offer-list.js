@@ -57,10 +57,10 @@ export class OfferList {
   }
 
   /** Returns whether the key was used. @param {KeyboardEvent} event */
-  onKey({ key, shiftKey }) {
+  onKey({ key, shiftKey, ctrlKey, metaKey }) {
     const { length } = this.#offers;
     const at = this.#highlighted;
-    if (length === 0 || shiftKey) return false;
+    if (length === 0 || shiftKey || ctrlKey || metaKey) return false;
     if (key === "Tab" || (key === "Enter" && at >= 0)) this.#accept(this.#offers[Math.max(at, 0)]);
     else if (key === "ArrowDown") this.#highlight((at + 1) % length);
     else if (key === "ArrowUp") this.#highlight((at > 0 ? at : length) - 1);

@@ -34,7 +34,7 @@ impl<'a> TypedWord<'a> {
         let before =
             text.trim_end_matches(|c: char| !c.is_whitespace() && !BEFORE_WORD.contains(&c));
         let word = &text[before.len()..];
-        let name = word.strip_prefix('@');
+        let name = word.strip_prefix(['@', '＠']);
         Self { before, has_sign: name.is_some(), word: name.unwrap_or(word) }
     }
 

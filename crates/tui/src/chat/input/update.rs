@@ -231,7 +231,9 @@ fn settle_view(model: &mut Model) -> Vec<Effect> {
     // A message that is to ring stays unread until it has.
     let seen =
         model.has_seen(key) && model.chats.current().is_some_and(|it| !notify::is_due(model, it));
-    seen_mentions::watch(model, touched || model.has_seen(key));
+    // Somebody who is typing looks at the input, and not at what has scrolled into view.
+    let is_reading = touched && model.editor().text().is_empty();
+    seen_mentions::watch(model, is_reading || model.has_seen(key));
     let Some(chat) = model.chats.current_mut() else { return effects };
     if bottom {
         chat.viewport.scroll = Scroll::Bottom;

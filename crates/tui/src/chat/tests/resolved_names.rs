@@ -55,6 +55,7 @@ fn msg_takes_a_full_name_unless_it_is_ambiguous() {
     };
     for (typed, sent) in [
         ("jurgen_weiss_hi", Some(("jw", "hi"))),
+        ("Jürgen_hi", Some(("jw", "hi"))),
         ("Max_Brandt_hi", Some(("max", "hi"))),
         ("@max_Li_asks", Some(("max", "Li asks"))),
         ("max_hi", Some(("max", "hi"))),

@@ -100,6 +100,23 @@ fn an_unattended_room_follows_its_end_and_reads_nothing() {
 }
 
 #[test]
+fn a_mention_that_appears_briefly_while_the_user_types_stays_unread() {
+    let mut b = Bench::with_threads(0);
+    b.post(OPS, BOB, 1, vec![Body::text("chatter"); 78]);
+    b.keys("end");
+    b.after(60_000);
+    report(&mut b, Vec::new());
+    let text = |seq| Body::text(if Seq(seq) == MENTION { "do not deploy" } else { "chatter" });
+    b.post(OPS, BOB, 79, (79..=161).map(text).collect());
+    b.after(5_000);
+    b.keys("back");
+    b.shows("do not deploy");
+    b.keys("enter");
+    b.after(5_000);
+    assert_eq!(ops(&b).mentions(), 1);
+}
+
+#[test]
 fn plain_mode_reads_only_the_mentions_that_it_prints() {
     let mut b = with_buried_mention();
     b.model.terminal.is_plain = true;

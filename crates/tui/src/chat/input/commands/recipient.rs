@@ -23,7 +23,12 @@ pub(super) fn split<'a>(
     }
     let named =
         model.people.all().filter_map(|it| Some((it, after_name(&it.full_name, first, rest)?)));
-    let named: Vec<_> = named.collect();
+    let mut named: Vec<_> = named.collect();
+    // A word that cannot be a login may be one word of a full name.
+    if named.is_empty() && !first.is_ascii() {
+        let has_word = |name: &str| name.split_whitespace().any(|word| fold(word) == fold(first));
+        named.extend(model.people.all().filter(|it| has_word(&it.full_name)).map(|it| (it, rest)));
+    }
     let Some(text) = named.iter().map(|(_, text)| *text).min_by_key(|text| text.len()) else {
         return Ok((first.to_owned(), rest));
     };
