@@ -38,7 +38,18 @@ for (const viewport of [DESKTOP, PHONE]) {
       await becomes(() => page.evaluate(isSettled), true);
     };
 
-    await playIncident(cluster, await chart(alice), "--base", `http://${host(1)}:${HOOK_PORT}`);
+    const reply = async (name, root, text) => {
+      const tab = await Tab.open(t, await profile(t), cluster.url(1));
+      await tab.logIn(name);
+      await tab.press(INCIDENT);
+      await tab.act(root, "t");
+      await tab.page.waitForSelector(".thread textarea:focus");
+      await tab.page.keyboard.type(`${text}\n`);
+      await becomes(async () => (await tab.texts(".thread .message .text")).at(-1), text);
+      await tab.page.close();
+    };
+    const base = `http://${host(1)}:${HOOK_PORT}`;
+    await playIncident(cluster, await chart(alice), reply, "--base", base);
     await look("login", "[name=username]");
     await alice.logIn("alice");
     await look("list", "nav [name=carol]");

@@ -73,8 +73,11 @@ export async function addTeam(cluster) {
   }
 }
 
-/** Server 1 must accept webhooks. `hookOptions` are further options of `hook add`. */
-export async function playIncident(cluster, chartBytes, ...hookOptions) {
+/**
+ * Server 1 must accept webhooks. `reply` writes in a thread, which scripts cannot do. `hookOptions`
+ * are further options of `hook add`.
+ */
+export async function playIncident(cluster, chartBytes, reply, ...hookOptions) {
   const say = async (name, to, text, ...options) =>
     (await cluster.send(name, to, [text], "--whole", ...options))[0].id;
   const attach = (name, file, content, caption) => {
@@ -92,9 +95,9 @@ export async function playIncident(cluster, chartBytes, ...hookOptions) {
   await say("eva", INCIDENT, "**SEV1 declared.** @alice leads, next update in 15 minutes.");
   await attach("carol", "latency.png", chartBytes, "It began with the deploy of `payments` 4.12");
   await attach("dave", "pgbouncer.log", poolLog(), "The last quarter of an hour");
-  const pods = await say("dave", INCIDENT, PODS);
-  await say("grace", INCIDENT, "Only the new pod crashes?", "--reply-to", pods);
-  await say("dave", INCIDENT, "Yes, it gets no connection.", "--reply-to", pods);
+  await say("dave", INCIDENT, PODS);
+  await reply("grace", "CrashLoopBackOff", "Only the new pod crashes?");
+  await reply("dave", "CrashLoopBackOff", "Yes, it gets no connection.");
   await say("nia", INCIDENT, IMPACT);
   const plan = await say("grace", INCIDENT, PLAN);
   for (const name of ["eva", "dave", "nia"])
