@@ -304,7 +304,10 @@ impl Visit {
 
     async fn irc(&self) {
         let path = self.path("CHATHISTORY");
-        let (ids, names): (Vec<_>, Vec<_>) = self.rooms().into_iter().unzip();
+        // An invitee on IRC must join first.
+        let is_member =
+            |(id, _): &(u64, String)| self.with(*id, |it| it.has_member(self.reader.person));
+        let (ids, names): (Vec<_>, Vec<_>) = self.rooms().into_iter().filter(is_member).unzip();
         let lines = read_over_irc(self.reader, self.server, &names).await;
         let lines = lines.unwrap_or_else(|why| fail!("{path}: {why}"));
         for id in ids {
