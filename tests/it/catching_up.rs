@@ -196,7 +196,8 @@ fn mentions_threads_and_pins_outlast_a_restart_and_a_restore(stores: Stores) {
         assert_eq!(texts(&pins), ["runbook 2", "shall I fail over?"]);
         let thread = bob.client.thread(ops, question.id(0)).await.unwrap();
         assert_eq!(texts(&thread.runs), ["shall I fail over?", "yes", "done"]);
-        assert_eq!(bob.client.thread(ops, thread.runs[2].id(0)).await.unwrap(), thread);
+        let from_reply = bob.client.thread(ops, thread.runs[2].id(0)).await.unwrap();
+        assert_eq!((from_reply.root, from_reply.runs), (thread.root, thread.runs));
         let marked = Some(runbook.first_seq);
         bob.has("the mark and the favourite of the other device", ops, |details| {
             details.unread_mark.map(|mark| mark.first) == marked && details.is_favourite

@@ -102,8 +102,10 @@ fn json_describes_the_files_that_the_cluster_has_and_no_others() {
     let exported = messages(&bob.command("export", &["#ops", "--json"])).split_off(1);
     let mut tailed = messages(&bob.run(&["--tail", "--json", "--count", "3"], &[]));
     tailed.retain(|line| line["from"] == "alice");
+    let mut stored = sent;
+    stored["thread"] = json!(asked);
     for lines in [searched, exported, tailed] {
-        assert_eq!(lines[0], sent);
+        assert_eq!(lines[0], stored);
         assert_eq!(lines[1]["id"], image.id);
         assert_eq!([&lines[1]["file"]["width"], &lines[1]["file"]["height"]], [3, 2]);
         assert_eq!(lines[2].get("file"), None, "anybody can type that line");

@@ -103,7 +103,7 @@ impl Bridge {
                     SessionEvent::Event(Event::ProfileChanged { user, text }) => {
                         self.translator.on_profile(user, text);
                     }
-                    SessionEvent::Event(Event::DetailsChanged { user: None, .. }) => {
+                    SessionEvent::Event(Event::DetailsChanged { .. }) => {
                         self.translator.on_details_changed();
                     }
                     SessionEvent::Event(Event::PersonChanged { .. }) => {
