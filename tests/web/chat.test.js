@@ -91,7 +91,7 @@ test("unread counts, mentions, direct messages, presence and search", async (t) 
   await alice.page.bringToFront();
   await alice.press("carol");
   await becomes(() => carol.text(".seen"), "Seen");
-  await alice.page.close();
+  await alice.close();
   await becomes(() => carol.text("main .title p"), "offline");
 });
 
@@ -227,7 +227,7 @@ test("an invitation's link registers once, and a device's link logs in once", as
   await phone.fill("message", "a draft");
   await phone.press("account");
   await phone.press("Log out");
-  await Promise.all([phone.page.waitForNavigation(), phone.press("Log out", "dialog.small")]);
+  await phone.pressAndLoad("Log out", "dialog.small");
   await phone.logIn("bob");
   await phone.page.waitForSelector(".message");
   assert.equal(await phone.input(), "");
@@ -262,7 +262,7 @@ test("a mention elsewhere notifies, until it is read or deleted", ONLY_CHROMIUM,
   const context = (await profile(t)).browser().defaultBrowserContext();
   await context.overridePermissions(cluster.url(1), ["notifications"]);
   const alice = await Tab.join(t, cluster, "alice", { context });
-  t.after(() => alice.page.close());
+  t.after(() => alice.close());
   await alice.goTo("alice");
   const shown = () =>
     alice.page.evaluate(async () => {

@@ -135,7 +135,7 @@ test("the saved copy", async (t) => {
     await alice.press("account");
     await becomes(isChecked, false);
     await alice.press("Log out");
-    await Promise.all([alice.page.waitForNavigation(), alice.press("Log out", "dialog.small")]);
+    await alice.pressAndLoad("Log out", "dialog.small");
     await becomes(isChecked, false);
   });
 });

@@ -34,7 +34,7 @@ test("a login outlasts reloads, and two tabs share it", async (t) => {
     await tab.page.reload();
     await becomes(() => tab.messages(), texts);
   }
-  await second.page.close();
+  await second.close();
   await first.page.bringToFront();
   await first.say("five");
   await becomes(() => first.messages(), [...texts, "five"]);
@@ -121,7 +121,7 @@ test("a page that is left in the middle of a write blocks no other, and works af
   const other = await Tab.open(t, left.context, cluster.url(1));
   await other.say("one");
   await becomes(() => other.messages(), ["one"]);
-  await other.page.close();
+  await other.close();
   await left.page.bringToFront();
   await left.page.goBack();
   await left.say("two");

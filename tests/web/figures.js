@@ -42,7 +42,7 @@ for (const signal of ["SIGKILL", "SIGSTOP"]) {
         cluster.signal(victim, signal);
         const [at] = await Promise.all([shownAt(alice, "after"), alice.say("after")]);
         times.push(at - began);
-        await alice.page.close();
+        await alice.close();
         await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
       }
       report(t, times);

@@ -59,7 +59,7 @@ test("Safari spends no link, and the Home Screen app takes each kind", async (t)
       await app.fill(field, passwordOf(name));
     await app.press("submit");
     await becomes(() => app.text(".account strong"), name);
-    await app.page.close();
+    await app.close();
   }
 });
 

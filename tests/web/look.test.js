@@ -16,7 +16,7 @@ for (const viewport of [DESKTOP, PHONE]) {
     });
     await guest.page.waitForSelector("[name=username]");
     await inspect(guest, "register");
-    await guest.page.close();
+    await guest.close();
     const alice = await incident(t, cluster, { viewport });
     await inspect(alice, "room");
     const inDialog = async (name, open, shown) => {
@@ -92,7 +92,7 @@ test("the page can be installed as an app", ONLY_CHROMIUM, async (t) => {
   const cluster = await Cluster.start(t, { size: 1 });
   const context = (await profile(t)).browser().defaultBrowserContext();
   const tab = await Tab.open(t, context, cluster.url(1));
-  t.after(() => tab.page.close());
+  t.after(() => tab.close());
   await tab.installed();
   const control = await tab.page.createCDPSession();
   assert.deepEqual((await control.send("Page.getAppManifest")).errors, []);

@@ -170,7 +170,7 @@ test("two tabs send 100 messages each, and one of them is closed", async (t) => 
   // One deadline for all 200 messages would test the machine's speed.
   await becomes(async () => (await second.messages()).length >= 100, true);
   await becomes(() => second.input(), "");
-  await second.page.close();
+  await second.close();
   await first.page.bringToFront();
   await becomes(() => first.input(), "");
   await becomes(() => first.call("client/storage.js", "loadOutbox"), []);
@@ -295,7 +295,7 @@ test("a rolling upgrade mixes no versions, never goes back, and keeps the draft"
   for (const id of cluster.ids) await upgrade(id, "--page-release", 999_000_000);
   await becomes(() => alice.text(".banner"), /A new version of this page is ready/);
   assert.deepEqual(await versions(alice), old);
-  await Promise.all([alice.page.waitForNavigation(), alice.press("Reload")]);
+  await alice.pressAndLoad("Reload");
   await becomes(() => alice.input(), "half a sentence");
   assert.deepEqual(await versions(alice), ["999000000"]);
   await becomes(() => other.text("h1"), "A newer version is open in another tab");

@@ -203,7 +203,7 @@ test(
     // Private profiles show no notifications.
     const context = (await profile(t)).browser().defaultBrowserContext();
     const { cluster, alice } = await begin(t, { context });
-    t.after(() => alice.page.close());
+    t.after(() => alice.close());
     await context.overridePermissions(cluster.url(1), ["notifications"]);
     await alice.page.evaluate(() => {
       const { now } = Date;

@@ -145,7 +145,7 @@ test("a part that an upgrade has removed leads to a reload, which keeps the draf
   await tab.logIn("bob");
   await tab.writeDraft("half a sentence");
   await tab.press("search");
-  await Promise.all([tab.page.waitForNavigation(), tab.press("Reload")]);
+  await tab.pressAndLoad("Reload");
   delete faults["rare-part.js"];
   await becomes(() => tab.input(), "half a sentence");
   await tab.press("search");

@@ -46,7 +46,7 @@ for (const viewport of [DESKTOP, PHONE]) {
       await tab.page.waitForSelector(".thread textarea:focus");
       await tab.page.keyboard.type(`${text}\n`);
       await becomes(async () => (await tab.texts(".thread .message .text")).at(-1), text);
-      await tab.page.close();
+      await tab.close();
     };
     const base = `http://${host(1)}:${HOOK_PORT}`;
     await playIncident(cluster, await chart(alice), reply, "--base", base);

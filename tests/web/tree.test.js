@@ -86,7 +86,7 @@ test("a change in the tree reaches the browser without a build", async (t) => {
 
   fs.appendFileSync(`${root}/app/main.js`, 'window.change = "geändert";');
   await alice.page.reload();
-  await Promise.all([alice.page.waitForNavigation(), alice.press("Reload")]);
+  await alice.pressAndLoad("Reload");
   await becomes(() => alice.page.evaluate(() => window.change), "geändert");
   await alice.say("from the changed page");
   await becomes(() => cluster.storedTexts("alice"), ["from the changed page"]);

@@ -154,7 +154,7 @@ for (const viewport of [DESKTOP, PHONE]) {
           });
         }
         t.diagnostic(`typed in ${[...views].join(", ")}`);
-        await Promise.all([alice.page.close(), cluster.kill(1)]);
+        await Promise.all([alice.close(), cluster.kill(1)]);
       }),
   );
 }

@@ -160,7 +160,7 @@ test("each round notifies, and a note names who gave no answer", ONLY_CHROMIUM, 
   const context = (await profile(t)).browser().defaultBrowserContext();
   await context.overridePermissions(cluster.url(1), ["notifications"]);
   const alice = await Tab.join(t, cluster, "alice", { context });
-  t.after(() => alice.page.close());
+  t.after(() => alice.close());
   await alice.installed();
   await alice.say("/mute");
   await alice.page.evaluate(() => {

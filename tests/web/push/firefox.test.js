@@ -124,7 +124,7 @@ async function ringOnce({ alice, cluster, service }) {
 
 async function outliveLeader(scene) {
   const { cluster, service, url, open } = scene;
-  await scene.alice.page.close();
+  await scene.alice.close();
   const alice = (scene.alice = await open("about:blank"));
   await cluster.send("bob", "#ops", ["this mentions nobody"]);
   const leader = await cluster.ready();

@@ -73,13 +73,7 @@ for (const version of versions) {
       const alice = await Tab.open(t, browser, cluster.url(1), { before: blockConnections });
       assert.equal(await mainModule(alice), releasedModule);
       await alice.page.evaluate(async () => void (await navigator.serviceWorker.ready).update());
-      // waitForNavigation would also end when the old page changes its URL fragment.
-      await alice.press("Reload");
-      await alice.page.waitForFunction(
-        (old) => (document.querySelector("script[type=module]")?.src ?? old) !== old,
-        {},
-        releasedModule,
-      );
+      await alice.pressAndLoad("Reload");
       assert.notEqual(await mainModule(alice), releasedModule);
       await alice.press("bob");
       await becomes(() => alice.input(), "two\nlines");

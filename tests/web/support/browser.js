@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import path from "node:path";
 import { after } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import puppeteer from "puppeteer-core";
 import { click } from "./click.js";
 import { passwordOf } from "./cluster.js";
@@ -31,6 +32,8 @@ const ACTIONS = {
   u: "unread",
   l: "link",
 };
+/** A request to close a page is repeated after this time. */
+const CLOSE_AGAIN_MS = 1000;
 /** The topmost dialog, or the page if none is open. */
 const ON_TOP = ":is(dialog[open]:not(:has(~ dialog[open])), body:not(:has(> dialog[open])))";
 
@@ -80,6 +83,19 @@ export async function withBrowser(options, use) {
   }
 }
 
+/**
+ * Closes a page, even if it is navigating. Chromium forgets a request to close a page if a navigation
+ * replaces the document before the old one has unloaded, so the request is repeated.
+ */
+function closePage(page) {
+  if (!IS_CHROMIUM) return page.close();
+  return eventually(async () => {
+    if (page.isClosed()) return;
+    await Promise.race([page.close(), setTimeout(CLOSE_AGAIN_MS, undefined, { ref: false })]);
+    assert(page.isClosed(), `${page.url()} does not close`);
+  });
+}
+
 let shared;
 after(async () => (await shared)?.close());
 
@@ -93,6 +109,8 @@ export async function profile(t, options) {
       const shown = await page.evaluate(() => document.body.innerText.slice(-600)).catch(String);
       t.diagnostic(`${page.url()} shows: ${shown.replace(/\s+/g, " ")}`);
     }
+    // Chromium would ask each page to close only once, and could then wait forever.
+    if (IS_CHROMIUM) await Promise.all((await context.pages()).map(closePage));
     await context.close();
   });
   return context;
@@ -196,6 +214,22 @@ export class Tab {
   /** Clicks the control with this name; in the topmost dialog, if one is open. */
   press(name, within = "") {
     return this.click(`${within || ON_TOP} [name="${name}"]`);
+  }
+
+  /**
+   * Presses a control that loads another document, and waits for that. `waitForNavigation` would
+   * also return when the old document changes its history, as it does when a dialog closes.
+   */
+  async pressAndLoad(name, within) {
+    await this.page.evaluate(() => void (window.isOldDocument = true));
+    await this.press(name, within);
+    const hasLoaded = () => !window.isOldDocument && document.readyState === "complete";
+    await becomes(() => this.page.evaluate(hasLoaded), true);
+  }
+
+  /** Use this instead of `page.close()`, which can hang. */
+  close() {
+    return closePage(this.page);
   }
 
   /** Waits until the element can be clicked. */

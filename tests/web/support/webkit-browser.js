@@ -42,7 +42,6 @@ function openWindow(context) {
     const [name, ...values] = JSON.parse(message.get_js_value().to_json(0));
     commands[name](...values);
   });
-  view.connect("load-changed", (_, step) => step === WebKit.LoadEvent.FINISHED && emit("load"));
   view.connect("resource-load-started", (_, resource) => emit("request", resource.uri));
   view.connect("web-process-terminated", () => emit("pageerror", "its process has ended"));
   view.connect("close", () => window.destroy());

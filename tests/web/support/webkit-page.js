@@ -141,10 +141,6 @@ export class WebKitPage extends EventEmitter {
     });
   }
 
-  waitForNavigation() {
-    return once(this, "load", { signal: AbortSignal.timeout(DEADLINE_MS) });
-  }
-
   async hover(selector) {
     await this.mouse.move(...(await eventually(() => this.evaluate(middleOf, selector))));
   }
