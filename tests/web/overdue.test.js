@@ -39,7 +39,8 @@ test("old messages are sent, edited or discarded on request, and newer ones pass
   await alice.say("new");
   cluster.up(1);
   await becomes(() => alice.messages(), ["new"]);
-  await becomes(() => alice.text(".banner"), /3 messages waited for more than a day/);
+  await becomes(() => alice.text(".banner"), /^3 messages waited for more than a day/);
+  await becomes(() => alice.text('nav [name="#ops"] small'), "confirm");
 
   const second = await Tab.open(t, alice.context, cluster.url(1));
   await becomes(() => second.count('[name="Send now"]'), 3);
@@ -85,6 +86,24 @@ test("an old message that has a send number is held only if no server has it", a
   await alice.press("Send now");
   await becomes(() => outbox(alice), []);
   assert.deepEqual(await cluster.storedTexts("alice"), ["arrived", "new", "never arrived"]);
+});
+
+test("a message without a writing time waits for confirmation", async (t) => {
+  const { cluster, alice } = await begin(t);
+  await cluster.kill(1);
+  await becomes(() => alice.text(".banner"), /No server/);
+  await alice.say("from an older release");
+  await becomes(async () => (await outbox(alice)).length, 1);
+  await alice.evaluateWith(["client/storage.js"], ({ change }) =>
+    change((stored) => (stored.outbox = [{ ...stored.outbox[0], writtenAtMs: undefined }])),
+  );
+  await alice.say("new");
+  cluster.up(1);
+  await becomes(() => alice.messages(), ["new"]);
+  await becomes(() => alice.text(".unsent .state"), /writing time is unknown/);
+  await becomes(() => alice.text(".banner"), /^1 message may have waited for more than a day/);
+  await alice.press("Send now");
+  await becomes(() => cluster.storedTexts("alice"), ["new", "from an older release"]);
 });
 
 test("readers see when a delayed message was written", async (t) => {

@@ -34,6 +34,7 @@ for (const version of versions) {
   // CI selects releases by this part of a test's name.
   const release = `v${version.replaceAll(".", "_")}`;
   const hasOfflineCache = version !== "0.3.0";
+  const storesWritingTime = !["0.3.0", "0.4.0"].includes(version);
 
   test(`a profile of ${release} keeps its login, drafts, unsent text and unsent file`, async (t) => {
     const program = `${ROOT}/target/released/${version}/rustchat`;
@@ -84,6 +85,11 @@ for (const version of versions) {
         await becomes(() => alice.messages().then(([first]) => first), "sent before");
 
       await alice.page.evaluate(() => (window.mayConnect = true));
+      for (let left = storesWritingTime ? 0 : UNSENT.length; left > 0; left--) {
+        await becomes(() => alice.count('[name="Send now"]'), left);
+        await becomes(() => alice.count(".unsent"), left);
+        await alice.press("Send now");
+      }
       await becomes(() => alice.count(".unsent"), 0);
       await alice.say(" that is sent");
       await becomes(() => alice.text(".quoted bdi"), "alice: sent before");

@@ -207,7 +207,7 @@ test("a deletion is sent although many texts before it have no outcome", () => {
   assert.equal(sentOf("x".repeat(16_000), Kind.DELETION), 32, "within the server's window");
 });
 
-test("only messages that have waited for more than a day are held", () => {
+test("only messages that may have waited for more than a day are held", () => {
   const nowMs = 48 * 3_600_000;
   const old = { kind: Kind.TEXT, writtenAtMs: 0 };
   for (const [entry, isHeld] of [
@@ -218,7 +218,8 @@ test("only messages that have waited for more than a day are held", () => {
     [{ ...old, number: 1n, isAccepted: true }, false],
     [{ ...old, kind: Kind.DELETION }, false],
     // Released versions store no time.
-    [{ kind: Kind.TEXT }, false],
+    [{ kind: Kind.TEXT }, true],
+    [{ kind: Kind.TEXT, retriedAtMs: nowMs - 1 }, false],
   ]) {
     const stored = { outbox: [entry] };
     assert.equal(holdOverdue(stored, nowMs), isHeld);

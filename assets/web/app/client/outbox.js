@@ -34,8 +34,9 @@ export const held = (entry, failure) => ({
 });
 
 /**
- * Holds back the messages that have waited too long. Edits, deletions and reactions are still sent.
- * A message keeps its number, because a server may have it (see `toSend`).
+ * Holds back the messages that have waited too long, and those whose age is unknown. Edits, deletions
+ * and reactions are still sent. A message keeps its number, because a server may have it (see
+ * `toSend`).
  * @param {Outbox} stored
  * @param {number} nowMs
  * @returns {boolean} Whether it has held any.
@@ -46,9 +47,9 @@ export function holdOverdue(stored, nowMs) {
     kind === Kind.TEXT &&
     !failure &&
     !isAccepted &&
-    nowMs - (retriedAtMs ?? writtenAtMs ?? nowMs) > OVERDUE_MS;
+    nowMs - (retriedAtMs ?? writtenAtMs ?? -Infinity) > OVERDUE_MS;
   if (!stored.outbox.some(isDue)) return false;
-  const failure = "it has waited for more than a day";
+  const failure = "it may have waited for more than a day";
   stored.outbox = stored.outbox.map((entry) =>
     isDue(entry) ? { ...entry, failure, isOverdue: true } : entry,
   );

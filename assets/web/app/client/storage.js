@@ -35,7 +35,7 @@ import { transact } from "./database.js";
  * @property {Attachment} [file]
  * @property {number} [writtenAtMs] By the browser's clock. Versions up to 0.4.0 did not store it.
  * @property {number} [retriedAtMs] When the user last asked to send it.
- * @property {boolean} [isOverdue] Its failure is that it has waited too long.
+ * @property {boolean} [isOverdue] It has waited too long, or for an unknown time. Has a `failure`.
  * @property {bigint} [number] Stored before it is first sent.
  * @property {boolean} [isAccepted] The cluster that owns its room has not ordered it yet.
  * @property {string} [failure] It is sent again only if the user asks for that.

@@ -55,7 +55,8 @@ function propsOf({ model, openKey, outbox, drafts, troubleSince }, conversation)
     unread: conversation.listedUnread,
     mentions: conversation.mustJoin ? 0 : mentions,
     hasDraft: !isOpen && drafts.isWaitingIn(key),
-    hasFailed: unsent.some(({ failure }) => failure),
+    hasFailed: unsent.some(({ failure, isOverdue }) => failure && !isOverdue),
+    hasOverdue: unsent.some(({ isOverdue }) => isOverdue),
     // The mark would otherwise flash with each message that the user sends.
     hasUnsent: unsent.length > 0 && (!isOpen || troubleSince !== undefined),
   };
@@ -66,13 +67,14 @@ function rowView(row) {
   const { title, unread, mentions } = row;
   const news = mentions > 0 ? `@${capped(mentions)}` : unread > 0 && capped(unread);
   const badge = news || (row.isInvitation && "invited");
-  const outgoing = row.hasFailed ? "failed" : row.hasUnsent && "unsent";
+  const held = row.hasFailed ? "failed" : row.hasOverdue && "confirm";
+  const outgoing = held || (row.hasUnsent && "unsent");
   const words = [
     row.isOnline && "online",
     row.isInvitation && "invited",
     row.isSilent && "muted",
     row.hasDraft && "draft",
-    outgoing && `${outgoing} message`,
+    outgoing && (outgoing === "confirm" ? "message to confirm" : `${outgoing} message`),
     unread > 0 && `${unread} unread`,
     mentions > 0 && counted(mentions, "mention"),
   ];
@@ -81,7 +83,7 @@ function rowView(row) {
   return [
     row.isRoom ? icon(roomIcon) : avatar(title, row.isOnline),
     listedName(row.shownTitle, row.fullName, row.hidesLogin),
-    outgoing && h("small", { ...silent, class: row.hasFailed && "problem" }, outgoing),
+    outgoing && h("small", { ...silent, class: held && "problem" }, outgoing),
     row.hasDraft && icon("edit"),
     row.isSilent && icon("muted"),
     badge && h("span", { ...silent, class: row.isUrgent ? "badge urgent" : "badge" }, badge),

@@ -29,6 +29,20 @@ function trouble({ status: { server, problem }, copy }) {
   return `No majority (${cluster.live} of ${cluster.voters} servers up). You can read and search.`;
 }
 
+/** Counts the messages that wait for the user's decision. Empty if there are none. @param {Chat} chat */
+function heldInWords({ outbox }) {
+  const failed = outbox.filter(({ failure, isOverdue }) => failure && !isOverdue);
+  const overdue = outbox.filter(({ isOverdue }) => isOverdue);
+  const isAgeKnown = overdue.every(({ writtenAtMs }) => writtenAtMs !== undefined);
+  const waited = `${isAgeKnown ? "waited" : "may have waited"} for more than a day`;
+  const sentences = [
+    failed.length > 0 && `${counted(failed.length, "message")} could not be sent.`,
+    overdue.length > 0 &&
+      `${counted(overdue.length, "message")} ${waited}. Please send or discard ${overdue.length === 1 ? "it" : "them"}.`,
+  ];
+  return sentences.filter(Boolean).join(" ");
+}
+
 export class Banner {
   element = h("div", { class: "banner", role: "status" });
   #chat;
@@ -47,15 +61,11 @@ export class Banner {
       chat.troubleSince === undefined ? Infinity : chat.troubleSince + QUIET_MS - performance.now();
     clearTimeout(this.#timer);
     if (quietMs > 0 && quietMs < Infinity) this.#timer = setTimeout(() => chat.onChange(), quietMs);
-    const failed = chat.outbox.filter(({ failure }) => failure).length;
-    const overdue = chat.outbox.filter(({ isOverdue }) => isOverdue).length;
-    let text = "";
+    let text;
     if (chat.copy?.isShown && chat.outbox.length === 0) text = trouble(chat);
     else if (quietMs <= 0 || chat.copy?.isShown)
       text = `${trouble(chat)} New messages wait here. Keep this page open to send them.`;
-    else if (failed > overdue) text = `${counted(failed, "message")} could not be sent.`;
-    else if (overdue > 0)
-      text = `${counted(overdue, "message")} waited for more than a day. Please send or discard ${overdue === 1 ? "it" : "them"}.`;
+    else text = heldInWords(chat);
     const unsent = text ? chat.outbox.length : 0;
     const { copy, model } = chat;
     const props = {

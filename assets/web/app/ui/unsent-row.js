@@ -21,15 +21,20 @@ import { avatar, button, foreign, timeInWords } from "./widgets.js";
 const SENDING = "Sending…";
 const KINDS = { [Kind.EDIT]: "Edit: ", [Kind.REACTION]: "Reaction: " };
 
+/** @param {number | undefined} writtenAtMs */
+const overdueAgeInWords = (writtenAtMs) =>
+  writtenAtMs === undefined
+    ? "Its writing time is unknown, so it may be more than a day old."
+    : `You wrote this more than a day ago (${timeInWords(writtenAtMs, "date")}).`;
+
 /**
  * Empty while it is simply on its way.
  * @param {Chat} chat
  * @param {Unsent} entry
  */
-function stateOf(chat, { key, number, failure, isAccepted, isOverdue, writtenAtMs = 0, file }) {
+function stateOf(chat, { key, number, failure, isAccepted, isOverdue, writtenAtMs, file }) {
   if (isOverdue && number !== undefined) return "Checking whether this was sent…";
-  if (isOverdue)
-    return `Not sent. You wrote this more than a day ago (${timeInWords(writtenAtMs, "date")}). Send it now?`;
+  if (isOverdue) return `Not sent. ${overdueAgeInWords(writtenAtMs)} Send it now?`;
   if (failure) return `Not sent. ${explain(failure)}`;
   if (isAccepted) return "Waits for the cluster that owns this room";
   if (chat.troubleSince !== undefined)
