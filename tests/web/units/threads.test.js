@@ -233,6 +233,23 @@ inRooms("an incomplete answer says so, and is requested again", async (newRoom) 
   assert.deepEqual([thread.state, room.counts.of(root).mayBeMore], ["complete", false]);
 });
 
+inRooms("without a server, a count is exact or says that it is not", async (newRoom) => {
+  for (const [others, expected] of [
+    [0, [2, false]],
+    [200, [1, true]],
+  ]) {
+    const room = newRoom();
+    for (const target of [undefined, 1, ...Array(others)]) room.push(Kind.TEXT, target);
+    const [root] = (await room.show(1n)).messages;
+    // The server fails before it has counted this reply.
+    room.chat.status = {};
+    room.push(Kind.TEXT, 1);
+    await room.settle();
+    const { count, mayBeMore } = room.counts.of(root);
+    assert.deepEqual([count, mayBeMore], expected);
+  }
+});
+
 inRooms("without an index, a thread has the loaded replies, and says so", async (newRoom) => {
   const room = newRoom();
   room.hasIndex = false;

@@ -57,13 +57,16 @@ export class ReplyCounts {
    */
   of({ key, seq }) {
     const loaded = this.#loaded.get(key) ?? [];
-    const known = this.#bySeq.get(seq);
+    const isOffline = !this.#chat.status.server;
+    const hasAllLoaded = this.#timeline.to >= this.#conversation.lastSeq;
+    // Without a server, nothing updates the last count that a server has sent.
+    const known = isOffline && hasAllLoaded ? undefined : this.#bySeq.get(seq);
     if (!known && loaded.length === 0) return undefined;
     const names = new Map(loaded.toReversed().map((one) => [one.senderKey, one.senderName]));
     const writers = known?.writers.map(userKey) ?? [...names.keys()];
     return {
       count: Number(known?.replies ?? loaded.length),
-      mayBeMore: known?.isIncomplete ?? this.#timeline.to < this.#conversation.lastSeq,
+      mayBeMore: known && !isOffline ? known.isIncomplete : !hasAllLoaded,
       lastAtMs: Number(known?.lastAtMs ?? loaded.at(-1)?.atMs),
       writers: writers.map((senderKey) => ({ senderKey, senderName: names.get(senderKey) ?? "" })),
     };
