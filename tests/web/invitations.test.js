@@ -76,3 +76,39 @@ test("invitations", async (t) => {
     assert.equal((await carol.messages())[0], "@carol rotate the key");
   });
 });
+
+test("without a majority, an invitee's messages are queued, and join the room later", async (t) => {
+  const cluster = await Cluster.start(t, { size: 3 });
+  const carol = await Tab.join(t, cluster, "carol");
+  const alice = await Tab.join(t, cluster, "alice");
+  for (const room of ["#breach", "#closed"]) {
+    await alice.say(`/create ${room} private`);
+    await becomes(() => alice.text("main h1 bdi"), room);
+    await alice.say("/invite carol ");
+    await carol.page.waitForSelector(`nav [name="${room}"]`);
+  }
+  await alice.close();
+  const writeIn = async (room, ...texts) => {
+    await carol.press(room);
+    await becomes(() => carol.text("main h1 bdi"), room);
+    await carol.say(...texts);
+    await becomes(() => carol.texts("main .unsent .text"), texts);
+  };
+  await Promise.all([cluster.kill(2), cluster.kill(3)]);
+  await becomes(() => carol.text(".banner"), /No majority.*New messages wait here/);
+  await writeIn("#closed", "too late");
+  await writeIn("#breach", "on it", "done");
+
+  await carol.page.goto("about:blank");
+  cluster.up(2);
+  cluster.up(3);
+  await cluster.ready();
+  await cluster.run(["rooms", "archive", "closed"]);
+  await carol.page.goto(cluster.url(1));
+  await carol.press("#breach");
+  await becomes(() => carol.messages(), ["on it", "done"]);
+  assert.match(await cluster.run(["rooms", "members", "breach"]), /member +carol/);
+  await carol.press("#closed");
+  await becomes(() => carol.text(".unsent .state"), /^Not sent\. This room is archived/);
+  assert.equal(await carol.text('nav [name="#closed"] small'), "failed");
+});

@@ -99,12 +99,16 @@ export const confirmed = (stored) =>
 /**
  * Numbers the messages that are ready. That of a file waits for its upload, and delays no other.
  * @param {Outbox} stored
+ * @param {(entry: Unsent) => boolean} awaitsJoin
  */
-export function assignNumbers(stored) {
+export function assignNumbers(stored, awaitsJoin) {
   let { nextNumber } = stored.device;
   stored.outbox = stored.outbox.map((entry) => {
     const isReady =
-      entry.number === undefined && !entry.failure && (entry.file?.isUploaded ?? true);
+      entry.number === undefined &&
+      !entry.failure &&
+      (entry.file?.isUploaded ?? true) &&
+      !awaitsJoin(entry);
     return isReady ? { ...entry, number: nextNumber++ } : entry;
   });
   if (nextNumber !== stored.device.nextNumber) stored.device = { ...stored.device, nextNumber };

@@ -16,10 +16,12 @@ import {
   toSend,
 } from "./outbox.js";
 import * as storage from "./storage.js";
+import { pause } from "./time.js";
 
 /** @import { Ack, Outcome, Run } from "../generated.js" */
 /** @import { Connection } from "../protocol/connection.js" */
 /** @import { ClientEvent } from "./events.js" */
+/** @import { Invitations } from "./invitations.js" */
 /** @import { Committed, Outbox } from "./outbox.js" */
 /** @import { Device, Unsent } from "./storage.js" */
 
@@ -31,6 +33,7 @@ const UNDECIDED_MS = 500;
 export class Sender {
   #connection;
   #device;
+  #invitations;
   #emit;
   #upload;
   /** The steps run one after the other, in the order of the frames that cause them. */
@@ -39,6 +42,7 @@ export class Sender {
   #outcomes = [];
   #isPumpDue = false;
   #isUploading = false;
+  #isJoining = false;
   #sentNumber = 0n;
   /** @type {number | undefined} */
   #resendAt;
@@ -47,12 +51,14 @@ export class Sender {
   /**
    * @param {Connection} connection
    * @param {Device} device
+   * @param {Invitations} invitations
    * @param {(event: ClientEvent) => void} emit
    * @param {(entry: Unsent) => Promise<void>} upload
    */
-  constructor(connection, device, emit, upload) {
+  constructor(connection, device, invitations, emit, upload) {
     this.#connection = connection;
     this.#device = device;
+    this.#invitations = invitations;
     this.#emit = emit;
     this.#upload = upload;
   }
@@ -66,15 +72,17 @@ export class Sender {
       const { stored, isChanged } = await this.#change((stored) => {
         const before = stored.device;
         const hasHeld = holdOverdue(stored, Date.now());
-        assignNumbers(stored);
+        assignNumbers(stored, this.#awaitsJoin);
         return { stored, isChanged: hasHeld || stored.device !== before };
       });
       if (isChanged) this.#emit({ type: "outbox" });
       if (!this.#isPaused) this.#send(stored);
       const file = stored.outbox.find(
-        (entry) => entry.file?.isUploaded === false && !entry.failure,
+        (entry) => entry.file?.isUploaded === false && !entry.failure && !this.#awaitsJoin(entry),
       );
       if (file && !this.#isUploading) void this.#uploadFile(file);
+      const blocked = stored.outbox.find(this.#awaitsJoin);
+      if (blocked && !this.#isJoining) void this.#join(blocked.to.conversation);
     });
   }
 
@@ -145,6 +153,40 @@ export class Sender {
       this.#connection.send({ send: { runs, confirmed: confirmed(stored) } });
     }
     if (window.length > 0) this.#resendAt ??= performance.now() + RESEND_MS;
+  }
+
+  /** @param {Unsent} entry */
+  #awaitsJoin = ({ number, failure, to }) =>
+    number === undefined && !failure && this.#invitations.has(to.conversation);
+
+  /**
+   * Accepts the invitation to a room. If the servers reject that, the messages to the room fail.
+   * @param {bigint | undefined} room
+   */
+  async #join(room) {
+    this.#isJoining = true;
+    let failure = "";
+    try {
+      await this.#invitations.accept(room);
+    } catch (error) {
+      if (hasCode(error, Code.DISCONNECTED)) return;
+      if (hasCode(error, Code.OVERLOADED)) await pause(UNDECIDED_MS);
+      else failure = explain(error);
+    }
+    this.#step(async () => {
+      if (failure) {
+        await this.#change((stored) => {
+          stored.outbox = stored.outbox.map((entry) =>
+            entry.to.conversation === room && this.#awaitsJoin(entry)
+              ? held(entry, failure)
+              : entry,
+          );
+        });
+        this.#emit({ type: "outbox" });
+      }
+      this.#isJoining = false;
+      this.pump();
+    });
   }
 
   /** @param {Unsent} entry */

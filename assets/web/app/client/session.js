@@ -4,6 +4,7 @@ import { ONLY_GROUP, WARNING } from "../generated.js";
 import { hex } from "../protocol/bytes.js";
 import { Code, Feature, Refusal, disconnected } from "../protocol/codes.js";
 import { FileParts } from "./file-parts.js";
+import { Invitations } from "./invitations.js";
 import { Keepalive } from "./keepalive.js";
 import { logIn, newDevice } from "./login.js";
 import { resume } from "./outbox.js";
@@ -49,6 +50,7 @@ export class Session {
   /** @type {AskEarly} */
   askEarly = () => {};
   #emit;
+  #invitations;
   #hasResumed = false;
 
   /**
@@ -66,6 +68,7 @@ export class Session {
     this.requests = new Requests(connection);
     this.fileParts = new FileParts({ connection, welcome }, this.requests);
     this.keepalive = new Keepalive(connection, this.fileParts);
+    this.#invitations = new Invitations(this.requests);
     this.#emit = emit;
   }
 
@@ -173,7 +176,10 @@ export class Session {
     if (!device) throw new Renewed();
     this.device = device;
     this.cursor = ready.cursor;
-    this.sender = new Sender(this.connection, device, this.#emit, (entry) => this.#upload(entry));
+    for (const frame of frames) this.#invitations.onFrame(frame);
+    this.sender = new Sender(this.connection, device, this.#invitations, this.#emit, (entry) =>
+      this.#upload(entry),
+    );
     this.sender.pump();
   }
 
@@ -190,6 +196,7 @@ export class Session {
     for (const position of this.cursor?.positions ?? []) {
       if (!this.isReadOnly && index > position.index) position.index = index;
     }
+    this.#invitations.onFrame(frame);
     if (push) this.sender?.onPush(push.runs);
     if (ack) this.sender?.onAck(ack);
     else if (busy) this.sender?.resendAfter(busy.retryAfterMs);

@@ -126,8 +126,7 @@ export class Chat {
     // A server would end each session in which such a message is sent.
     const hasChange = bodies.some(({ kind }) => kind !== Kind.TEXT);
     if (hasChange && !model.acceptsChanges) throw new Refusal(Code.NO_EDITS_YET);
-    const { id = 0n, key: place, title, target: to } = conversation;
-    if (conversation.isInvitation) await this.join(id);
+    const { key: place, title, target: to } = conversation;
     return this.client.write(
       model.me,
       bodies.map((body) => ({ ...body, place, title, to })),
