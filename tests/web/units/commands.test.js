@@ -77,6 +77,19 @@ test("an exact name comes first, and Enter completes only a word that means noth
   }
 });
 
+test("a full name cannot divert /msg from a remote or disabled user", () => {
+  const people = [
+    { name: "eve", fullName: "ann@east" },
+    { name: "mallory", fullName: "bob" },
+    { name: "bob", fullName: "Bob Lee", disabled: true },
+    { name: "oldkim", fullName: "Kim Berg", disabled: true },
+    { name: "kim2", fullName: "Kim Berg" },
+  ];
+  assert.deepEqual(splitRecipient(people, "ann@east", "hi"), { name: "ann@east", text: "hi" });
+  assert.throws(() => splitRecipient(people, "bob", "hi"), /ambiguous/);
+  assert.deepEqual(splitRecipient(people, "Kim", "Berg hi"), { name: "kim2", text: "hi" });
+});
+
 test("/msg takes a full name, and sends nothing if several users may be meant", () => {
   const people = Object.entries({
     max: "Max Brandt",

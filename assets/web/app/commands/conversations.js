@@ -13,7 +13,7 @@ import { askLeaving, joined, leave } from "./rooms.js";
 /** @type {Run} */
 export async function msg(context, first, rest) {
   const { chat, model, screen } = context;
-  const { name: typed, text } = splitRecipient(model.people.active, first, rest);
+  const { name: typed, text } = splitRecipient([...model.people.byKey.values()], first, rest);
   if (typed.includes(","))
     throw new Error("/msg takes one name. For a group, choose “New group…” in the list's menu");
   const to = typed.startsWith("#")

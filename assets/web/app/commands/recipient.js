@@ -2,7 +2,7 @@
 
 import { fold } from "../text/names.js";
 
-/** @typedef {{name: string, fullName: string}} Named */
+/** @typedef {{name: string, fullName: string, disabled?: boolean}} Named */
 
 /** @param {string} text */
 const wordsOf = (text) => text.split(/\s+/).filter(Boolean);
@@ -10,15 +10,18 @@ const wordsOf = (text) => text.split(/\s+/).filter(Boolean);
 /**
  * Splits the arguments of `/msg` into a login or room, and the message. The longest leading words
  * that are somebody's full name take priority. Throws if more than one user may be meant.
- * @param {Named[]} people
+ * @param {Named[]} people Includes disabled users, whose logins a full name must not take over.
  * @param {string} first The first word.
  * @param {string} rest
  */
 export function splitRecipient(people, first, rest) {
-  if (/^[@#]/.test(first)) return { name: first, text: rest };
+  // Any user can choose a full name such as `ann@east`.
+  if (/^#|@/.test(first)) return { name: first, text: rest };
   const words = [first, ...wordsOf(rest)];
   const folded = words.map(fold);
-  const all = people.map(({ name, fullName }) => ({ name, parts: wordsOf(fullName).map(fold) }));
+  const all = people
+    .filter(({ name, disabled }) => name && !disabled)
+    .map(({ name, fullName }) => ({ name, parts: wordsOf(fullName).map(fold) }));
   let matches = all.filter(
     ({ parts }) => parts.length > 0 && parts.every((part, at) => part === folded[at]),
   );
