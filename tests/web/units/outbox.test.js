@@ -193,6 +193,15 @@ test("after a restore, messages that the cluster does not know wait for their us
   assert.deepEqual(restore(3n), { isIntact: false, outbox: ["held", "held", "held"] });
 });
 
+test("after a restore, an overdue message also warns that its room may be another one", () => {
+  const stored = { device: DEVICE, outbox: [{ kind: Kind.TEXT, writtenAtMs: 0 }] };
+  holdOverdue(stored, 48 * 3_600_000);
+  resume(stored, { lastNumber: 0n, unplaced: [], cluster: { ...CLUSTER, generation: 2n } });
+  const [{ failure, isOverdue }] = stored.outbox;
+  assert.match(failure, /restored/);
+  assert(!isOverdue);
+});
+
 test("a deletion is sent although many texts before it have no outcome", () => {
   const sentOf = (text, lastKind) => {
     const outbox = Array.from({ length: 100 }, (_, at) => ({

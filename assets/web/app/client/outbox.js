@@ -173,7 +173,10 @@ export function resume(stored, { lastNumber, unplaced, cluster }) {
   if (isRestored || !isIntact) {
     // The ID of a conversation that was lost may now be that of another one.
     const why = "the cluster was restored to an earlier state; check where this goes";
-    stored.outbox = stored.outbox.map((entry) => (isKnown(entry) ? entry : held(entry, why)));
+    // The question about an overdue message would hide this warning.
+    const warned = (/** @type {Unsent} */ entry) =>
+      held(entry.isOverdue ? { ...entry, isOverdue: false, failure: why } : entry, why);
+    stored.outbox = stored.outbox.map((entry) => (isKnown(entry) ? entry : warned(entry)));
     nextNumber = 0n;
   }
   if (nextNumber <= lastNumber) nextNumber = lastNumber + 1n;
