@@ -42,3 +42,17 @@ test("pinning, reacting and editing follow the member's rights", async (t) => {
   await alice.say("thanks");
   assert.equal(await alice.text(".closed"), "");
 });
+
+test("a failed message cannot be moved to an input that is hidden", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const alice = await Tab.join(t, cluster, "alice");
+  await cluster.kill(1);
+  await alice.say("queued");
+  await alice.page.goto("about:blank");
+  cluster.up(1);
+  await cluster.ready();
+  await cluster.run(["rooms", "archive", "ops"]);
+  await alice.page.goto(cluster.url(1));
+  await becomes(() => alice.text(".closed"), /archived/);
+  await becomes(() => alice.texts(".unsent .state button"), ["Send again", "Discard"]);
+});

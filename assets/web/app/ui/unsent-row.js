@@ -1,5 +1,6 @@
 // A message in the outbox, with its state and what can be done about it.
 
+import { mayWrite } from "../model/member-rights.js";
 import { rarePart } from "../parts.js";
 import { Kind, explain } from "../protocol/codes.js";
 import { textWithFile } from "../text/file-line.js";
@@ -120,12 +121,14 @@ export class UnsentRow {
     const isHeld = Boolean(entry.failure) && entry.number === undefined;
     const isHeldText = isHeld && entry.kind === Kind.TEXT;
     const context = this.#context;
+    // A read-only conversation hides its input, so the message would seem to vanish.
+    const mayEdit = isHeldText && context !== undefined && mayWrite(context.conversation);
     const props = {
       state,
       retryLabel: entry.isOverdue ? "Send now" : "Send again",
       retry: isHeld && resolve("retry"),
       plain: isHeldText && marker !== "" && resolve("retry", rest),
-      edit: isHeldText && context !== undefined && (() => attempt(() => edit(context, entry))),
+      edit: mayEdit && (() => attempt(() => edit(context, entry))),
       discard: entry.number === undefined && state !== "" && resolve("discard"),
     };
     render(this.#state, props, ({ state, retryLabel, retry, plain, edit, discard }) => [
