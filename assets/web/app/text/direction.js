@@ -1,12 +1,11 @@
 // Chooses the direction of a block of text. Browsers go by its first letter, which is wrong for a
 // right-to-left sentence that begins with a name such as `db1`.
 
-import { Mark } from "./markdown.js";
+import { LITERAL_MARKS } from "./markdown.js";
 
 /** @import { Line } from "./markdown.js" */
 
 export const RIGHT_TO_LEFT = /[\u0590-\u08ff\u200f\ufb1d-\ufdff\ufe70-\ufefc]/;
-const LITERAL = Mark.CODE | Mark.LINK | Mark.MENTION | Mark.ROOM;
 /** Mentions, `bob:`, and identifiers such as `db1` or `pg_dump` belong to no language. */
 const NAME = /^[a-z][\w.-]*:$|[@\d_]|\w[./=]\w/;
 
@@ -15,9 +14,10 @@ const NAME = /^[a-z][\w.-]*:$|[@\d_]|\w[./=]\w/;
  * @param {Line[]} lines
  */
 export function directionOf(lines) {
+  if (!lines.some(({ text }) => RIGHT_TO_LEFT.test(text))) return "ltr";
   const words = lines
     .flatMap(({ kind, parts }) => (kind === "prose" ? parts : []))
-    .flatMap(({ text, marks }) => (marks & LITERAL ? [] : text.split(/\s+/)))
+    .flatMap(({ text, marks }) => (marks & LITERAL_MARKS ? [] : text.split(/\s+/)))
     .filter((word) => RIGHT_TO_LEFT.test(word) || (/\p{L}/u.test(word) && !NAME.test(word)));
   const { length } = words.filter((word) => RIGHT_TO_LEFT.test(word));
   return RIGHT_TO_LEFT.test(words[0] ?? "") || 2 * length > words.length ? "rtl" : "ltr";

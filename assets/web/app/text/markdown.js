@@ -34,6 +34,9 @@ export const Mark = {
   /** A mention that has notified nobody. */
   UNNOTIFIED: 1024,
 };
+/** The marks of code, links and names, which are not prose. */
+export const LITERAL_MARKS =
+  Mark.CODE | Mark.LINK | Mark.ROOM | Mark.MENTION | Mark.ADDRESSEE | Mark.UNNOTIFIED;
 
 /** @type {Record<string, number | undefined>} */
 const EMPHASIS = {

@@ -1,6 +1,6 @@
 // Reads a time as people type it. Cases: tests/shared/search.json.
 
-const DAY_MS = 86_400_000;
+export const DAY_MS = 86_400_000;
 /** @type {[RegExp, number][]} */
 const UNITS = [
   [/^(y|years?)$/, 365 * DAY_MS],

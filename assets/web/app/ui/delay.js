@@ -1,8 +1,7 @@
 // Tells readers that a message was written long before it arrived, as after an outage.
 
+import { DAY_MS } from "../text/time.js";
 import { timeInWords } from "./widgets.js";
-
-const DAY_MS = 86_400_000;
 
 /**
  * Empty unless the message was delayed.

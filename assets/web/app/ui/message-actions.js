@@ -96,7 +96,7 @@ function actionsFor(context, message) {
   };
   /** @type {(Action | false)[]} */
   const all = [
-    mayWrite(conversation) && { icon: "react", label: "React", key: "+", run: react },
+    isWritable && { icon: "react", label: "React", key: "+", run: react },
     thread
       ? {
           icon: "next",
@@ -148,12 +148,7 @@ function actionsFor(context, message) {
       run: () => attempt(pin),
     },
     isOwn &&
-      mayWrite(conversation) && {
-        icon: "edit",
-        label: "Edit",
-        key: "e",
-        run: () => compose("edit", message),
-      },
+      isWritable && { icon: "edit", label: "Edit", key: "e", run: () => compose("edit", message) },
     (isOwn || conversation.isModerator) && {
       icon: "delete",
       label: "Delete",

@@ -153,10 +153,11 @@ export class MessageRow {
     const { word: urgency, rest: text } = urgencyOf(this.#context.conversation, this.message);
     const file = fileLine(text);
     if (file) this.attachment ??= new Attachment(this.#context.chat, id, file);
+    const reader = ownNames(model);
     this.#text.draw({
       ...withSubject(file?.caption ?? text, login),
-      reader: ownNames(model),
-      mentions: mentionsIn(this.message, ownNames(model)),
+      reader,
+      mentions: mentionsIn(this.message, reader),
       labels: labelsIn(this.message),
       isBot,
       urgency,

@@ -149,10 +149,8 @@ export class ThreadView {
   #drawElsewhere(model) {
     const conversation = this.#conversation;
     // `isAlert` knows only the messages that were pushed in this session.
-    const isAlert = (/** @type {bigint} */ seq) =>
-      conversation.isAlert(seq) ||
-      (!conversation.isSilent && conversation.unseenMentions.includes(seq));
-    const here = this.#messages.filter(({ seq }) => isAlert(seq));
+    const mentions = new Set(conversation.isSilent ? [] : conversation.unseenMentions);
+    const here = this.#messages.filter(({ seq }) => mentions.has(seq) || conversation.isAlert(seq));
     const count = alertsIn([...model.conversations.values()]) - here.length;
     render(this.#elsewhere, { count }, ({ count }) => [tally(count)]);
   }

@@ -7,7 +7,7 @@ import { Feature, Kind, disconnected } from "../../protocol/codes.js";
 import { Entry } from "./entry.js";
 import { STEPS } from "./steps.js";
 
-/** @import { Person, Run } from "../../generated.js" */
+/** @import { Run } from "../../generated.js" */
 /** @import { CopyRecord, Head } from "../../client/copy-store.js" */
 /** @import { Chat } from "../chat.js" */
 /** @import { Source } from "../history.js" */
@@ -42,8 +42,8 @@ export class Keeper {
   #head;
   /** As they are stored. @type {Map<bigint, CopyRecord>} */
   #records = new Map();
-  /** As this keeper last stored it. @type {Person[]} */
-  #directory = [];
+  /** The revision of the user directory that this keeper last stored. @type {object | undefined} */
+  #directoryRevision;
   /** The most recently used first. @type {Map<bigint, Entry>} */
   #entries = new Map();
   /** @type {Run[]} */
@@ -187,9 +187,11 @@ export class Keeper {
 
   /** Returns the user directory if it must be stored. The model's is empty until it has arrived. */
   #takeChangedDirectory() {
-    const people = [...this.#model.people.byKey.values()];
-    const isStored = people.every((person, index) => person === this.#directory[index]);
-    return isStored || this.#isReadOnly ? undefined : (this.#directory = people);
+    const { byKey, revision } = this.#model.people;
+    if (byKey.size === 0 || revision === this.#directoryRevision || this.#isReadOnly)
+      return undefined;
+    this.#directoryRevision = revision;
+    return [...byKey.values()];
   }
 
   async #fill() {

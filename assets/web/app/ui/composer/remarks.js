@@ -3,7 +3,7 @@
 import { invite } from "../../model/members.js";
 import { rarePart } from "../../parts.js";
 import { Feature, Kind } from "../../protocol/codes.js";
-import { fill, h } from "../dom.js";
+import { h } from "../dom.js";
 import { iconButton } from "../icons.js";
 import { attempt, warn } from "../notices.js";
 import { button, foreign } from "../widgets.js";
@@ -88,9 +88,22 @@ export class Remarks {
    */
   add(kind, text, invitees = []) {
     const { element } = this;
-    const row = h("div", { class: `remark ${kind}` });
-    this.#fill(row, text, invitees);
+    const accept = async () => {
+      const done = await invite(this.#chat, this.#conversation, invitees);
+      row.remove();
+      this.add("answer", done);
+    };
+    const words = foreign(text);
+    /** @type {HTMLElement} */
+    const row = h(
+      "div",
+      { class: `remark ${kind}` },
+      words,
+      invitees.length > 0 && button("Invite", () => attempt(accept)),
+      iconButton("close", "Dismiss", () => row.remove()),
+    );
     if (invitees.length > 0) this.#invitees.set(row, invitees);
+    [...element.children].find((old) => old.firstChild?.isEqualNode(words))?.remove();
     element.append(row);
     if (element.children.length > MOST) element.firstElementChild?.remove();
     element.scrollTop = element.scrollHeight;
@@ -98,34 +111,12 @@ export class Remarks {
     if (kind !== "answer" && isHidden) warn(`${this.#conversation.title}: ${text}`);
   }
 
-  /**
-   * Sets the content of a remark, and removes an older one that says the same.
-   * @param {HTMLElement} row
-   * @param {string} text
-   * @param {string[]} invitees
-   */
-  #fill(row, text, invitees) {
-    const accept = async () => {
-      const done = await invite(this.#chat, this.#conversation, invitees);
-      row.remove();
-      this.add("answer", done);
-    };
-    const words = foreign(text);
-    const others = [...this.element.children].filter((other) => other !== row);
-    others.find((other) => other.firstChild?.isEqualNode(words))?.remove();
-    fill(
-      row,
-      words,
-      invitees.length > 0 && button("Invite", () => attempt(accept)),
-      iconButton("close", "Dismiss", () => row.remove()),
-    );
-  }
-
   /** Removes the offers to invite people who have meanwhile been invited, or have joined. */
   refresh() {
-    const members = [...this.#conversation.memberNames.values()];
-    for (const row of this.element.querySelectorAll("div"))
-      if (this.#invitees.get(row)?.every((name) => members.includes(name))) row.remove();
+    const isMember = (/** @type {string} */ name) =>
+      [...this.#conversation.memberNames.values()].includes(name);
+    for (const row of [...this.element.children])
+      if (this.#invitees.get(row)?.every(isMember)) row.remove();
   }
 
   /** Call this for each message that is sent from this input. @param {string} text */

@@ -75,7 +75,7 @@ export class Submitter {
     this.#remarks.clearAnswers();
     // The servers post a typed marker that pages nobody as an ordinary message.
     if (text.startsWith("/") && this.whomItRings(drafts.current)?.isInVain)
-      return void this.#remarks.add("refusal unrung", "Not sent: that would ring nobody.");
+      return this.#remarks.add("refusal unrung", "Not sent: that would ring nobody.");
     let draft;
     let meant;
     try {

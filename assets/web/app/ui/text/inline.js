@@ -2,7 +2,7 @@
 // unseen, so that a selection copies the text as it was written.
 
 import { shorten } from "../../text/links.js";
-import { Mark } from "../../text/markdown.js";
+import { LITERAL_MARKS, Mark } from "../../text/markdown.js";
 import { messageFragment, parseMessageLink } from "../../text/message-link.js";
 import { printable, printableProse } from "../../text/printable.js";
 import { h } from "../dom.js";
@@ -16,7 +16,6 @@ import { h } from "../dom.js";
  */
 
 const STYLES = Object.entries(Mark).map(([name, mark]) => ({ name: name.toLowerCase(), mark }));
-const LITERAL = Mark.CODE | Mark.LINK | Mark.ROOM | Mark.MENTION | Mark.ADDRESSEE | Mark.UNNOTIFIED;
 const NEW_TAB = { target: "_blank", rel: "noopener noreferrer" };
 /** Behind a label, a path could hide a command from somebody who copies the line. */
 const WITHOUT_PATH = /^\w+:\/\/[\w.:-]+\/#/;
@@ -58,7 +57,7 @@ function shortLink(address, names) {
 
 /** @type {(part: Part, isProse: boolean, style: Style) => (Node | string)[]} */
 function partNodes({ text, marks, link }, isProse, { isMixed, hasShortLinks, cluster }) {
-  const isLiteral = !isProse || marks & LITERAL;
+  const isLiteral = !isProse || marks & LITERAL_MARKS;
   const shown = isLiteral ? printable(text) : printableProse(text);
   const isolated = () => (isLiteral ? [h("bdi", {}, shown)] : isolateNames(shown));
   const nodes = isMixed && isProse ? isolated() : [shown];
