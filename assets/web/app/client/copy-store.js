@@ -1,5 +1,4 @@
-// Stores the saved copy of the conversations: a head, the user directory, and one record for each
-// conversation.
+// Stores the offline cache: a head, the user directory, and one record for each conversation.
 //
 // The head names the only writer. Whatever removes the copy removes the head with it, so neither a
 // late write nor another tab can bring the copy back.

@@ -57,9 +57,9 @@ export function holdOverdue(stored, nowMs) {
 }
 
 /**
- * What to send under an entry's number. For an overdue message, that is a placeholder which the
- * servers reject. They decide each number once, so the outcome is either that of the original, if
- * it has arrived, or a rejection, after which no delayed copy of the original can be committed.
+ * Returns the message to send under an entry's number. An overdue message is replaced by a
+ * placeholder that the servers reject. The servers decide each number once. If the original has
+ * arrived, they return its outcome. Otherwise the rejection keeps a delayed copy from committing.
  * @param {Numbered} entry
  * @returns {Pick<Unsent, "to" | "kind" | "text" | "refersTo" | "isUnquoted" | "file" | "mustPage" | "writtenAtMs">}
  */

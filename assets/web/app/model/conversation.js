@@ -39,7 +39,7 @@ export class Conversation {
   timeline;
   /** @type {Map<string, string>} */
   memberNames = new Map();
-  /** Those of a group, by name. @type {Info["members"]} */
+  /** The members of a group, sorted by login. Empty in other conversations. @type {Info["members"]} */
   groupMembers = [];
   #roomName = "";
   lastSeq = 0n;
@@ -70,7 +70,7 @@ export class Conversation {
   /** @param {Listed} listed */
   constructor({ key, title, id, other, closedAt, read }) {
     this.key = key;
-    /** What it is shown as: `#room`, a login, or the logins of the others in a group. */
+    /** The displayed name: `#room`, a login, or the logins of the others in a group. */
     this.title = title;
     this.id = id;
     this.other = other;

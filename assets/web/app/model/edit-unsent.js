@@ -28,7 +28,7 @@ function draftOf({ text, mustPage, refersTo, isUnquoted, file }, label) {
 }
 
 /**
- * A draft that is in the input is set aside.
+ * Moves a failed message to the input. A draft that is already there is set aside.
  * @param {Chat} chat
  * @param {Unsent} entry
  * @param {string} label Names the sender of the message that it replies to.

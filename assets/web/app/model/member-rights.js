@@ -1,4 +1,4 @@
-// What the user may do in a conversation. Old servers do not report it, so there the user may try.
+// Checks the user's permissions in a conversation. Old servers report none, so the user may try.
 
 import { Role } from "../protocol/codes.js";
 import { actingRole } from "./room-rights.js";
@@ -16,7 +16,10 @@ export function mayWrite({ room, mustJoin }) {
   return room?.invitation ? !room.moderated : (room?.mayWrite ?? true);
 }
 
-/** Is empty if the user may write, or only has to join. @param {Conversation} conversation */
+/**
+ * Explains why the user cannot write. Empty if the user may write, or only has to join.
+ * @param {Conversation} conversation
+ */
 export function whyReadOnly(conversation) {
   if (conversation.mustJoin || mayWrite(conversation)) return "";
   return conversation.room?.archived

@@ -49,7 +49,7 @@ export class Message {
      * have stored names only the message that it answers.
      */
     this.thread = this.isChange ? undefined : (metadata?.thread ?? answered);
-    /** Its `refersTo` is the root of its thread, which it does not quote. */
+    /** Whether this reply only belongs to the thread at `refersTo`, without quoting its root. */
     this.isUnquoted = metadata?.isUnquoted;
   }
 

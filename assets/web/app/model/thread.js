@@ -27,7 +27,7 @@ export class Thread {
   problem = "";
   /** The ID of the first message, as far as it is known. That may be hidden or removed. */
   root;
-  /** Whether replies notify the user. Missing until a server has told. @type {boolean | undefined} */
+  /** Whether replies notify the user. Missing until the thread is read. @type {boolean | undefined} */
   isFollowing;
   /** Needs all pushes. @type {(conversation: Conversation, messages: Message[]) => void} */
   watcher = (conversation, messages) => {
@@ -39,7 +39,7 @@ export class Thread {
   #conversation;
   /** @type {Map<string, Message>} */
   #found = new Map();
-  /** How the last read ended. @type {"complete" | "incomplete" | undefined} */
+  /** The outcome of the last read. @type {"complete" | "incomplete" | undefined} */
   #outcome;
   /** No message of the conversation up to this seq has been missed. */
   #upto = 0n;

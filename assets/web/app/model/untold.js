@@ -1,7 +1,7 @@
 // Checks the mentions for which no server warns the writer: those in edits, and all on old servers.
 
 import { Code, Feature, explain, hasCode } from "../protocol/codes.js";
-import { allMentions, foreignMentions, isForAll } from "../text/mentions.js";
+import { allMentions, nonAsciiMentions, isForAll } from "../text/mentions.js";
 import { URGENT } from "../text/urgency.js";
 import { isPresent, loadMembers, userName } from "./members.js";
 import { loadTeams, teamNamed } from "./teams.js";
@@ -30,7 +30,7 @@ export function mentioned(chat, text) {
 export function addsMention(chat, before, after) {
   const namesIn = (/** @type {string} */ text) => [
     ...mentioned(chat, text),
-    ...foreignMentions(text),
+    ...nonAsciiMentions(text),
   ];
   const earlier = namesIn(before);
   return namesIn(after).some((name) => !earlier.includes(name));
@@ -52,7 +52,7 @@ async function findOutsiders(chat, conversation, text) {
     .filter((name) => isHome || !isRoom || !name.includes("@"));
   const members = isRoom && names.length > 0 ? await loadMembers(chat, conversation) : [];
   const present = members.filter(isPresent).map(({ name }) => `@${name}`);
-  const written = [...names.map((name) => `@${name}`), ...foreignMentions(text)];
+  const written = [...names.map((name) => `@${name}`), ...nonAsciiMentions(text)];
   return written.filter((name) => !present.includes(name));
 }
 

@@ -2,7 +2,7 @@
 
 import { LIMITS } from "../generated.js";
 import { Feature } from "../protocol/codes.js";
-import { foreignMentions } from "../text/mentions.js";
+import { nonAsciiMentions } from "../text/mentions.js";
 import { awayUntil } from "./away.js";
 import { teamNamed } from "./teams.js";
 import { mentioned } from "./untold.js";
@@ -26,7 +26,7 @@ export function whomItRings(chat, conversation, text, answered) {
   if (conversation.name.includes("@"))
     return { advice: "Urgent messages stay within one cluster: send a plain one.", isInVain: true };
   // Only the servers know whom `@Jürgen` or `@Max Li` means.
-  const mayBeFullName = foreignMentions(text).length > 0 || /(^|\s)@\p{Lu}/u.test(text);
+  const mayBeFullName = nonAsciiMentions(text).length > 0 || /(^|\s)@\p{Lu}/u.test(text);
   if (isRoom && mayBeFullName && model?.supports(Feature.THREADS))
     return { advice: "Rings the people you name until they answer." };
   const written = isRoom ? mentioned(chat, text).slice(0, LIMITS.mentions) : [title];

@@ -29,7 +29,7 @@ const LINE_LENGTH = 120;
 const WORDS = { bad: "Alert", warning: "Warning", good: "OK", neutral: "Info" };
 const MIXED = /^\[(FIRING:[1-9]\d*), (RESOLVED:\d+)\]$/;
 const LINK_LINE = /^(?:.{1,30}(?:: | \())?https?:\/\/\S+$/;
-/** The message has a time of its own. */
+/** Matches an alert's start time or duration. It is folded, because the message shows a time. */
 const TIME_LINE = /^(?:since|after) \d[\d:\-dhms ]*(?:UTC)?$/;
 const MAIN_LABEL = /^(?:severity|instance|host|pod|service)=/;
 

@@ -10,7 +10,7 @@ export const RIGHT_TO_LEFT = /[\u0590-\u08ff\u200f\ufb1d-\ufdff\ufe70-\ufefc]/;
 const NAME = /^[a-z][\w.-]*:$|[@\d_]|\w[./=]\w/;
 
 /**
- * A text runs right to left if its first word does, or if most of its words do.
+ * Returns "rtl" if the first word or most words run right to left, and otherwise "ltr".
  * @param {Line[]} lines
  */
 export function directionOf(lines) {

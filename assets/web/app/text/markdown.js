@@ -175,7 +175,7 @@ function codeLine(line, block) {
 /**
  * @param {string} written
  * @param {string | string[]} reader The names whose mentions are marked.
- * @param {import("./mention-spans.js").MarkedMention[]} [mentions] Replace the search for `reader`.
+ * @param {import("./mention-spans.js").MarkedMention[]} [mentions] If given, `reader` is ignored.
  */
 export function parse(written, reader, mentions) {
   const text = written.replaceAll("\r\n", "\n");

@@ -11,7 +11,7 @@ import { findCode } from "./code.js";
 
 export const FOR_ALL = ["all", "here", "channel", "everyone"];
 const SIGN = /(?<![\w.-])@(?=([\w.-]*)(?:@([\w.-]*))?)/g;
-const FOREIGN = /(?<![\w./-])(?:＠|@(?=\w*[^\P{L}\p{ASCII}]))[\p{L}\p{N}]+/gu;
+const NON_ASCII_MENTION = /(?<![\w./-])(?:＠|@(?=\w*[^\P{L}\p{ASCII}]))[\p{L}\p{N}]+/gu;
 const ADDRESS = /^([\w.-]+):(?=[ \t\n\f\r]|$)/;
 /** Latin, Greek and Cyrillic, which put spaces between words. */
 const LETTER = /(?![×÷])[\u00c0-\u052f\u1e00-\u1fff]/;
@@ -85,9 +85,9 @@ export function allMentions(text) {
  * The mentions that cannot be logins, such as `@Jürgen` and `＠jurgen`. Only the servers resolve them.
  * @param {string} text
  */
-export function foreignMentions(text) {
+export function nonAsciiMentions(text) {
   const code = findCode(text);
-  return [...text.matchAll(FOREIGN)]
+  return [...text.matchAll(NON_ASCII_MENTION)]
     .filter(({ index }) => !code.some(({ whole }) => whole.start <= index && index < whole.end))
     .map(([written]) => written);
 }

@@ -80,7 +80,8 @@ function inWords({ before, names, after, plural }) {
 }
 
 /**
- * People who did the same share a sentence, unless that would reorder what happened to one of them.
+ * Turns system messages into sentences. People who did the same share a sentence, unless that would
+ * reorder what happened to one of them.
  * @param {{by: string, text: string}[]} notes
  */
 function sentencesOf(notes) {
@@ -99,7 +100,7 @@ function sentencesOf(notes) {
 }
 
 /**
- * Whether the line for these notes leaves out a name or a sentence.
+ * Whether the summary of these system messages leaves out a name or a sentence.
  * @param {{by: string, text: string}[]} notes
  */
 export function isAbridged(notes) {
@@ -108,7 +109,7 @@ export function isAbridged(notes) {
 }
 
 /**
- * The line for consecutive notes.
+ * Summarizes consecutive system messages in one line.
  * @param {{by: string, text: string}[]} notes
  */
 export function notesInWords(notes) {

@@ -307,13 +307,16 @@ export class Composer {
     event.preventDefault();
   }
 
-  /** A draft that has a file or a reply is not replaced by an edit. @param {KeyboardEvent} event */
+  /**
+   * Edits the last message, or selects it if an edit would replace the draft's file or quote.
+   * @param {KeyboardEvent} event
+   */
   #onArrowUp({ shiftKey }) {
     if (shiftKey || !this.#drafts.current.isEmpty) this.onSelectLast();
     else this.onEditLast();
   }
 
-  /** If not, Enter starts a new line. @param {KeyboardEvent} event */
+  /** Whether Enter sends, instead of starting a new line. @param {KeyboardEvent} event */
   #sendsOnEnter({ ctrlKey, metaKey, shiftKey }) {
     if (ctrlKey || metaKey) return true;
     const { value, selectionStart } = this.input;

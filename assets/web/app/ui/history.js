@@ -10,12 +10,15 @@ let waiting;
 const dialogDepth = () => history.state?.dialogs ?? 0;
 
 /**
- * Going back takes time, and would undo a change that is made meanwhile.
+ * Defers a change while the browser is going back, which would undo the change.
  * @param {() => void} change
  */
 const inTurn = (change) => (waiting ? void waiting.push(change) : change());
 
-/** Call this only within `changeHistory`. @param {(() => void)[]} next Run first afterwards. */
+/**
+ * Goes back by one entry. Call this only within `changeHistory`.
+ * @param {(() => void)[]} next The changes to make first afterwards.
+ */
 export function goBack(...next) {
   waiting = next;
   history.back();
@@ -38,7 +41,7 @@ export function pushEntry(state, address) {
   changeHistory(() => history[dialogDepth() ? "replaceState" : "pushState"](state, "", address), 1);
 }
 
-/** Call this whenever a dialog has opened or closed. */
+/** Keeps one history entry for each open dialog. Call this whenever one has opened or closed. */
 export function syncDialogEntries() {
   inTurn(() => {
     const count = openDialogs().length;

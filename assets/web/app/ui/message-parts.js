@@ -62,7 +62,7 @@ export function headView({ names, away, atMs, delay, isContinuation, isPinned, c
 }
 
 /**
- * A reply either quotes a message, or only belongs to a thread.
+ * Returns the message that a reply quotes, or else the root of the thread that it belongs to.
  * @param {Reply} reply
  */
 export function relationOf({ kind, refersTo, isUnquoted, thread }) {
@@ -71,7 +71,8 @@ export function relationOf({ kind, refersTo, isUnquoted, thread }) {
 }
 
 /**
- * A reply below a message of another thread would read as the answer to that message.
+ * Whether the message above a reply is in the same thread. If it is not, the reply must name its
+ * thread, or it would read as the answer to that message.
  * @param {Conversation} conversation
  * @param {Reply & {seq?: bigint}} reply
  * @param {MessageId} root

@@ -32,7 +32,7 @@ export class ThreadReading {
     this.#attendedTo = this.#lastSeq = conversation.lastSeq;
   }
 
-  /** Call this after each drawing and each scroll. */
+  /** Marks the messages in view as seen. Call this after each render and each scroll. */
   update() {
     const conversation = this.#conversation;
     const scroller = this.#scroller;

@@ -145,7 +145,7 @@ export class ThreadView {
     this.#onMove();
   }
 
-  /** Counts on the Back button what needs the user outside this thread. @param {Model} model */
+  /** Shows the number of notifications outside this thread on the Back button. @param {Model} model */
   #drawElsewhere(model) {
     const conversation = this.#conversation;
     // `isAlert` knows only the messages that were pushed in this session.
@@ -183,7 +183,7 @@ export class ThreadView {
     render(this.#state, { text }, ({ text }) => [text !== "" && foreign(text)]);
   }
 
-  /** @param {number} count Of the last messages. */
+  /** Shows the last `count` messages. @param {number} count */
   #show(count) {
     this.#shown = count;
     if (this.#chat.model) this.draw(this.#chat.model);

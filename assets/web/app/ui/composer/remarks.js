@@ -15,7 +15,10 @@ const MOST = 3;
 
 /** They outlive the view. @type {WeakMap<Conversation, Remarks>} */
 const byConversation = new WeakMap();
-/** Those of the input that sent last, which may be a thread's. @type {WeakMap<Conversation, Remarks>} */
+/**
+ * The remarks of the input that was last used for sending, which may be a thread's.
+ * @type {WeakMap<Conversation, Remarks>}
+ */
 const lastUsed = new WeakMap();
 
 /** @type {(chat: Chat, conversation: Conversation) => Remarks} */
@@ -119,7 +122,10 @@ export class Remarks {
       if (this.#invitees.get(row)?.every(isMember)) row.remove();
   }
 
-  /** Call this for each message that is sent from this input. @param {string} text */
+  /**
+   * Arranges for warnings about a message's mentions to appear here. Call this for each sent message.
+   * @param {string} text
+   */
   async checkMentions(text) {
     lastUsed.set(this.#conversation, this);
     if (this.#chat.model?.supports(Feature.THREADS)) return;
