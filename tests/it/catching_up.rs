@@ -11,7 +11,6 @@ use rustchat_client_core::{
     Account, AllDetails, Client, ClientConfig, ClientError, ClientEvent, Connection, Finding,
     Presence, PresenceSettings, StartOptions,
 };
-use rustchat_net::security::Security;
 use rustchat_wire::message::{Details, Person, RoomInfo};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -60,7 +59,7 @@ impl Device {
             home: None,
             discovery_port: 0,
             ask: Vec::new(),
-            security: Security::PLAIN,
+            security: cluster.security(),
             from: None,
         };
         let password = Some(format!("the password of {name}"));
@@ -105,6 +104,13 @@ impl Device {
         let is_it = |run: &Run| run.device == self.client.device() && run.first_number == number;
         until("the own message", self.seen.clone(), |seen| seen.messages.iter().any(is_it)).await;
         self.seen.borrow().messages.iter().find(|run| is_it(run)).unwrap().clone()
+    }
+
+    /// Waits for a message with this text, and returns the last one.
+    pub(crate) async fn received(&self, text: &str) -> Run {
+        let is_it = |run: &&Run| run.bodies[0].data() == text;
+        until(text, self.seen.clone(), |seen| seen.messages.iter().any(|run| is_it(&run))).await;
+        self.seen.borrow().messages.iter().rfind(is_it).unwrap().clone()
     }
 
     async fn pin(&self, room: ConversationId, run: &Run) -> Result<(), ClientError> {

@@ -1,7 +1,7 @@
 //! Threads, displayed names and unread counts, through the client and real servers.
 
-use crate::catching_up::{Device, restart, start, texts, until};
-use crate::harness::{Stores, ends, over_every_store};
+use crate::catching_up::{Device, SOON, restart, start, texts, until};
+use crate::harness::{Cluster, Stores, ends, over_every_store, wait_until};
 use rustchat_chat::command::{Attribute, RoomAction, Target};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
@@ -9,6 +9,7 @@ use rustchat_chat::messages::{Body, Metadata};
 use rustchat_chat::refusal::Refusal;
 use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::ClientError;
+use tokio::runtime::Runtime;
 
 impl Device {
     pub(crate) async fn thread_texts(
@@ -113,7 +114,7 @@ fn the_unread_count_is_exact_among_many_reactions(stores: Stores) {
                 }
             }
         };
-        assert_eq!(tokio::time::timeout(crate::catching_up::SOON, read).await, Ok(30));
+        assert_eq!(tokio::time::timeout(SOON, read).await, Ok(30));
     });
 }
 
@@ -131,6 +132,11 @@ fn a_script_reaches_a_displayed_name_or_is_warned_and_a_delay_is_stored() {
         jw.has("the mention", ops, |it| it.mentions == [seq]).await;
         let warning = "Nobody is called @Victoria, so nobody was notified.";
         until("the warning", ann.seen.clone(), |seen| seen.warnings == [warning]).await;
+        let typo = ann.say(ops, Body::text("@Jürgen and @an")).await.id(0);
+        ann.say(ops, Body::edit("@jw and @ann", typo)).await;
+        let warning = "An edit notifies nobody. To notify ann, send a new message.";
+        until("the warning", ann.seen.clone(), |seen| seen.warnings.ends_with(&[warning.into()]))
+            .await;
 
         for waited_ms in [0, HOUR_MS] {
             let forged = Some(1);
@@ -147,6 +153,61 @@ fn a_script_reaches_a_displayed_name_or_is_warned_and_a_delay_is_stored() {
             let hours = written_ms.map(|written_ms| (run.at_ms + 1000 - written_ms) / HOUR_MS);
             assert_eq!(hours, (waited_ms > 0).then_some(1));
         }
+    });
+}
+
+/// Links the clusters, and returns a member in each with their ID of a room that `west` owns.
+pub(crate) async fn in_shared_room(
+    west: &Cluster,
+    east: &Cluster,
+) -> [(Device, ConversationId); 2] {
+    west.trusts(east.address(1), &east.fingerprint());
+    east.trusts(west.address(1), &west.fingerprint());
+    let [ann, ben] = [Device::of(west, "ann").await, Device::of(east, "ben").await];
+    let ops = ann.create("ops").await;
+    wait_until(SOON, "the east is invited", || {
+        west.rustchat(&["rooms", "role", "ops", "*@east", "member"]).status.success().then_some(())
+    });
+    wait_until(SOON, "ben joins", || {
+        east.person("ben").run(&["--send", "#ops@west"], &["hello"]).status.success().then_some(())
+    });
+    let copy = ben.client.join_room("ops@west").await.unwrap();
+    [(ann, ops), (ben, copy)]
+}
+
+/// `writer` writes in a thread, and then in so many others that their row forgets the first.
+/// `replier` answers another of its replies. Waits until that has notified `writer`.
+pub(crate) async fn a_forgotten_thread_notifies(
+    (writer, writers_room): &(Device, ConversationId),
+    (replier, repliers_room): &(Device, ConversationId),
+) {
+    let root = replier.say(*repliers_room, Body::text("Shall I drop the table?")).await.id(0);
+    let text = format!("{root} looks unused");
+    let own = replier.say(*repliers_room, Body::reply(&text, root)).await.id(0);
+    writer.received(&text).await;
+    writer.say(*writers_room, Body::text("Wait").in_thread(root)).await;
+    for number in 1..=limits::FOLLOWED_THREADS as u64 {
+        let other = MessageId { number: 1_000_000 + number, ..root };
+        let reply = Body::text("elsewhere").in_thread(other);
+        writer.client.send(Target::Conversation(*writers_room), reply).await.unwrap();
+    }
+    writer.say(*writers_room, Body::text("done elsewhere")).await;
+    let text = format!("Dropping {own}");
+    replier.say(*repliers_room, Body::reply(&text, own)).await;
+    let seq = writer.received(&text).await.first_seq;
+    writer.has("the reply", *writers_room, |it| it.mentions.contains(&seq)).await;
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_reply_from_another_cluster_notifies_the_writers_of_an_old_thread() {
+    let [west, east] = ["west", "east"].map(|name| Cluster::setup().named(name).start(1));
+    west.newest_format();
+    east.newest_format();
+    Runtime::new().unwrap().block_on(async {
+        let [owner, guest] = in_shared_room(&west, &east).await;
+        a_forgotten_thread_notifies(&owner, &guest).await;
+        a_forgotten_thread_notifies(&guest, &owner).await;
     });
 }
 

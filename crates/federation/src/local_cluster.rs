@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use rustchat_chat::command::Command;
+use rustchat_chat::command::{Command, Import};
 use rustchat_chat::ids::{ClusterId, NodeId, UserId};
 use rustchat_chat::links::{Link, LinkFeatures, LinkNumber};
 use rustchat_chat::name::UserName;
@@ -77,6 +77,9 @@ pub trait LocalCluster: Send + Sync + 'static {
     /// Waits until this node has applied everything that a majority had at the time of the call;
     /// false if that is not possible now.
     async fn catch_up(&self) -> bool;
+
+    /// Adds the metadata that only this cluster's history has. May drop items from the end.
+    async fn annotate(&self, _import: &mut Import) {}
 
     /// Proposes a command; false if it is not accepted now.
     fn propose(&self, command: &Command) -> bool;

@@ -86,7 +86,12 @@ async fn session(
         }
         match pull_protocol::on_answer(&link, answer) {
             PullStep::Ask => {}
-            PullStep::Propose(command) => commit(local, &link, &[*command]).await,
+            PullStep::Propose(mut command) => {
+                if let Command::Import(import) = &mut *command {
+                    local.annotate(import).await;
+                }
+                commit(local, &link, &[*command]).await;
+            }
             PullStep::Wait(wait, why) => {
                 statuses
                     .update(link.number, |status| status.connection = ConnectionState::Down(why));

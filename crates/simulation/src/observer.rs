@@ -109,8 +109,9 @@ fn entry(applied: &AppliedEntry<'_>) -> Entry {
         if let Write::RoomMember(row) = write {
             let invitation = row.attention().invitation.iter();
             entry.invited_from.extend(invitation.map(|it| ((row.room.0, it.seq.0), it.from.0)));
-            let outsider = person(state, row.user).filter(|_| !row.is_reader());
-            entry.outsiders.extend(outsider.map(|person| (row.room.0, person)));
+            if !row.is_reader() {
+                entry.outsiders.extend(person(state, row.user).map(|person| (row.room.0, person)));
+            }
         }
         if let Write::History { conversation, runs } = write
             && !conversation.is_shelf()

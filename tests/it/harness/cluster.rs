@@ -410,7 +410,7 @@ impl Cluster {
         block_on_thread(status(&address, Duration::from_secs(5), self.security())).ok()
     }
 
-    fn security(&self) -> Security {
+    pub fn security(&self) -> Security {
         Security { plain: self.plain, ..Security::default() }
     }
 

@@ -1,4 +1,4 @@
-//! What IRC clients see of threads, delayed messages and invitations.
+//! Tests threads, delayed messages and invitations over IRC.
 
 use super::socket::{Irc, tag};
 use super::{MODERN, address, up};

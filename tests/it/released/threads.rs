@@ -1,8 +1,9 @@
 //! Replies from before the upgrade form threads, and older clients see newer thread messages.
 
 use super::{V0_4_0, replace};
-use crate::catching_up::Device;
+use crate::catching_up::{Device, until};
 use crate::harness::{Cluster, PROGRAM, ends};
+use crate::threads::{a_forgotten_thread_notifies, in_shared_room};
 use rustchat_chat::messages::Body;
 use std::path::Path;
 use tokio::runtime::Runtime;
@@ -42,4 +43,23 @@ fn the_replies_that_v0_4_0_has_stored_form_threads() {
     let dan = cluster.person("dan").with_program(&old);
     let exported = ends(&dan.command("export", &["#ops", "--format", "json"]), 0);
     assert!(exported.lines().any(|line| line.contains("done") && line.contains(&format!("\"reply_to\":\"{root}\""))));
+}
+
+#[test]
+#[ignore = "needs released programs: tests/all"]
+fn a_room_of_v0_4_0_notifies_the_writers_of_a_thread_and_verifies_no_mention() {
+    let mut west = Cluster::setup().named("west").of(1);
+    west.node(1).runs_on(&V0_4_0.program());
+    west.start_all();
+    west.healthy();
+    let east = Cluster::setup().named("east").start(1);
+    east.newest_format();
+    Runtime::new().unwrap().block_on(async {
+        let [owner, guest] = in_shared_room(&west, &east).await;
+        a_forgotten_thread_notifies(&guest, &owner).await;
+        let (ben, copy) = guest;
+        ben.say(copy, Body::text("@cho@west are you there?")).await;
+        let warning = "cho@west is notified only if they are in #ops@west.";
+        until("the warning", ben.seen.clone(), |seen| seen.warnings == [warning]).await;
+    });
 }

@@ -67,7 +67,12 @@ impl State {
             return;
         }
         for item in &import.items {
-            let item = &item.clone().with_portable_metadata(self.meta.format);
+            let item = &match item {
+                Export::Room(_) | Export::DeletedInRoom { .. } => {
+                    item.clone().with_imported_metadata(self.meta.format)
+                }
+                _ => item.clone().with_portable_metadata(self.meta.format),
+            };
             let result = match item {
                 Export::Messages(messages) | Export::Deleted { messages, .. } => {
                     self.import_messages(changes, number, at_ms, messages).map_err(|refusal| {

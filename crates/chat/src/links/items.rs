@@ -3,7 +3,8 @@
 use super::{ChainHash, LinkFeatures};
 use crate::feature::Feature;
 use crate::ids::{ChangeId, ClusterId, ConversationId, DeviceId, Format, Seq, UserId};
-use crate::messages::{Body, Run};
+use crate::limits;
+use crate::messages::{Body, Metadata, Run};
 use crate::refusal::Refusal;
 use crate::rooms::role::RoomRole;
 
@@ -30,7 +31,20 @@ pub enum Export {
 impl Export {
     /// Removes the metadata that has a meaning only in one cluster, or that this format cannot
     /// store. Metadata is not part of the chain's hash, since older clusters drop it.
-    pub(crate) fn with_portable_metadata(mut self, format: Format) -> Self {
+    pub(crate) fn with_portable_metadata(self, format: Format) -> Self {
+        self.with_metadata(format, Metadata::portable)
+    }
+
+    /// Like [`Self::with_portable_metadata`], but keeps the earlier writers of threads, which this
+    /// cluster's leader has added.
+    pub(crate) fn with_imported_metadata(self, format: Format) -> Self {
+        self.with_metadata(format, |metadata| {
+            let writers = metadata.thread_writers.iter().take(limits::THREAD_WRITERS);
+            Metadata { thread_writers: writers.copied().collect(), ..metadata.portable() }
+        })
+    }
+
+    fn with_metadata(mut self, format: Format, keep: fn(&Metadata) -> Metadata) -> Self {
         let bodies = match &mut self {
             Self::Messages(messages) | Self::Deleted { messages, .. } => Some(&mut messages.bodies),
             Self::Room(room) | Self::DeletedInRoom { room, .. } => {
@@ -40,7 +54,7 @@ impl Export {
         };
         for body in bodies.into_iter().flatten().filter(|body| body.has_metadata()) {
             if format.supports(Feature::Threads) {
-                body.edit_metadata(|metadata| *metadata = metadata.portable());
+                body.edit_metadata(|metadata| *metadata = keep(metadata));
             } else {
                 body.remove_metadata();
             }

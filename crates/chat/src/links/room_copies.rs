@@ -11,7 +11,7 @@ use crate::ids::{
 use crate::limits;
 use crate::links::exports::parts;
 use crate::links::imports::{LAST_NUMBER, Rejected};
-use crate::links::{Link, LinkNumber, RoomUpdate, SharedSettings};
+use crate::links::{Link, LinkNumber, RoomExport, RoomUpdate, SharedSettings};
 use crate::messages::edits::is_short;
 use crate::messages::sends::{Batch, fits};
 use crate::messages::{Body, Run};
@@ -138,6 +138,15 @@ impl State {
         original: ConversationId,
     ) -> Result<ConversationId, Rejected> {
         self.copies.get(&(number, original)).copied().ok_or(Rejected)
+    }
+
+    /// The room here to which an export of another cluster adds messages, if any.
+    pub fn room_of_export(&self, link: LinkNumber, export: &RoomExport) -> Option<ConversationId> {
+        match export.update {
+            RoomUpdate::Posted { .. } => self.copy_of(link, export.room).ok(),
+            RoomUpdate::Written(_) => Some(export.room),
+            _ => None,
+        }
     }
 
     /// The copies of a cluster's rooms.

@@ -1,15 +1,17 @@
-//! Decides whom the mentions in a new message reach, and tells its sender about the others.
+//! Resolves the recipients of the mentions in a new message, and warns its sender of failed ones.
 
 use crate::changes::Changes;
 use crate::event::Event;
+use crate::feature::Feature;
 use crate::ids::{ConversationId, DeviceId, UserId};
 use crate::limits;
-use crate::messages::{Body, BodyKind, MentionOutcome, Run, Unnotified};
+use crate::messages::{Body, BodyKind, MentionOutcome, MentionSpan, Run, Unnotified};
 use crate::name::{ALL, FullName, UserName};
 use crate::refusal::Refusal;
 use crate::rooms::Switch;
 use crate::rows::RoomRole;
 use crate::state::State;
+use crate::text::mentions;
 use std::collections::BTreeSet;
 
 /// The sender of a message, and its conversation.
@@ -34,7 +36,7 @@ impl Post {
     }
 }
 
-/// What a name stands for.
+/// The user or group that a name refers to.
 enum Addressee {
     Everybody,
     Team,
@@ -46,45 +48,69 @@ enum Addressee {
     Nobody,
 }
 
+fn unverified_spans(text: &str) -> Vec<MentionSpan> {
+    let found = mentions::find(text).into_iter().take(limits::MENTION_SPANS);
+    let outcome = MentionOutcome::Unverified;
+    found.map(|mention| MentionSpan { range: mention.range, name: None, outcome }).collect()
+}
+
 impl State {
-    /// Gives the mentions of these bodies their outcomes.
+    /// Gives the mentions of these bodies their outcomes, and warns the sender of the failures.
     pub(crate) fn settle_mentions(&self, changes: &mut Changes, post: Post, bodies: &mut [Body]) {
         let mut unnotified = BTreeSet::new();
         for body in bodies.iter_mut().filter(|body| !body.metadata().mentions.is_empty()) {
             let data = body.data().clone();
             let text = str::from_utf8(&data).unwrap_or_default();
-            // An edit notifies nobody. An urgent message has its own warnings, but they offer no
-            // invitation.
+            let is_edit = body.kind == BodyKind::Edit;
             let is_urgent = body.metadata().urgency.is_some();
-            let warns = body.kind == BodyKind::Text && !is_urgent;
-            let mut names = BTreeSet::new();
-            body.edit_metadata(|metadata| {
-                for span in &mut metadata.mentions {
-                    let login = span.login(text).to_ascii_lowercase();
-                    let addressee = self.addressee(&login);
-                    // An ignored `@all` has a warning of its own, and takes no name's place.
-                    let is_for_all = matches!(addressee, Addressee::Everybody);
-                    if span.outcome == MentionOutcome::Notified {
-                        names.extend((!is_for_all).then(|| login.clone()));
-                        span.outcome = match names.len() > limits::ROOM_MENTIONS && warns {
-                            true => MentionOutcome::Ignored,
-                            false => self.outcome_of(post, &addressee),
-                        };
-                    }
-                    let is_absent = span.outcome == MentionOutcome::Absent;
-                    let can_invite = is_absent && self.can_invite(post, &addressee);
-                    // The sender hears of an unverified mention when the room's owner has answered.
-                    let is_open = span.outcome == MentionOutcome::Unverified;
-                    let is_told =
-                        span.outcome != MentionOutcome::Notified && !is_for_all && !is_open;
-                    if (is_told && warns) || (can_invite && is_urgent) {
-                        let name = if is_absent { login } else { span.written(text).to_owned() };
-                        unnotified.insert(Unnotified { outcome: span.outcome, name, can_invite });
-                    }
-                }
-            });
+            // An urgent message pages everyone whom it names.
+            let limit = if is_urgent { usize::MAX } else { limits::ROOM_MENTIONS };
+            body.edit_metadata(|it| self.settle_spans(post, text, &mut it.mentions, limit));
+            let spans = body.metadata().mentions.iter();
+            let failures = spans.filter_map(|span| self.failure(post, text, span));
+            unnotified.extend(failures.filter(|failure| match (is_edit, is_urgent) {
+                // The sender was told of the other failures with the original message.
+                (true, _) => failure.outcome == MentionOutcome::AddedInEdit,
+                // An urgent message has its own warnings for the other failures.
+                (_, true) => failure.can_invite || failure.outcome == MentionOutcome::Shadowed,
+                _ => true,
+            }));
         }
         post.report(changes, unnotified);
+    }
+
+    /// Decides the outcomes that the sender's server has left to apply. Up to `limit` names count.
+    fn settle_spans(&self, post: Post, text: &str, spans: &mut [MentionSpan], limit: usize) {
+        let mut names = BTreeSet::new();
+        for span in spans.iter_mut().filter(|span| span.outcome == MentionOutcome::Notified) {
+            let login = span.login(text).to_ascii_lowercase();
+            let addressee = self.addressee(&login);
+            let is_name = !matches!(addressee, Addressee::Everybody);
+            if is_name {
+                names.insert(login);
+            }
+            span.outcome = match is_name && names.len() > limit {
+                true => MentionOutcome::Ignored,
+                false => self.outcome_of(post, &addressee),
+            };
+        }
+    }
+
+    /// Describes a mention that has notified nobody, unless the sender is told in another way.
+    fn failure(&self, post: Post, text: &str, span: &MentionSpan) -> Option<Unnotified> {
+        let outcome = span.outcome;
+        let login = span.login(text).to_ascii_lowercase();
+        let addressee = self.addressee(&login);
+        let (name, can_invite) = match (outcome, &addressee) {
+            // An unverified mention is reported when the room's owner has answered.
+            (MentionOutcome::Notified | MentionOutcome::Unverified, _) => return None,
+            // An ignored `@all` has a warning of its own.
+            (MentionOutcome::Ignored, Addressee::Everybody) => return None,
+            (MentionOutcome::Absent, _) => (login, self.can_invite(post, &addressee)),
+            (MentionOutcome::Shadowed, _) => (login, false),
+            _ => (span.written(text).to_owned(), false),
+        };
+        Some(Unnotified { outcome, name, can_invite })
     }
 
     /// Settles the mentions that a guest's cluster could not verify, in a room that is owned here.
@@ -108,15 +134,23 @@ impl State {
 
     /// Tells a local sender whom the owner of a copied room could not notify.
     pub(crate) fn report_remote_mentions(&self, changes: &mut Changes, run: &Run) {
+        if !self.supports(Feature::SeenMentions) || self.is_bot(run.sender) {
+            return;
+        }
         let mut unnotified = BTreeSet::new();
         for body in run.bodies.iter().filter(|body| body.kind == BodyKind::Text) {
             let text = str::from_utf8(body.data()).unwrap_or_default();
-            for span in &body.metadata().mentions {
+            // An owner from before format 8 drops the spans, and verifies nothing.
+            let spans = match body.metadata().mentions.as_slice() {
+                [] => unverified_spans(text),
+                spans => spans.to_vec(),
+            };
+            for span in spans.iter().filter(|span| span.outcome != MentionOutcome::Notified) {
                 let is_remote = match self.addressee(&span.login(text).to_ascii_lowercase()) {
                     Addressee::User(user) => !self.is_local(user),
                     addressee => matches!(addressee, Addressee::Stranger { .. }),
                 };
-                if is_remote && span.outcome != MentionOutcome::Notified {
+                if is_remote {
                     let name = span.written(text).to_owned();
                     unnotified.insert(Unnotified {
                         outcome: span.outcome,

@@ -2,8 +2,10 @@
 
 use crate::files::Attachment;
 use crate::ids::MessageId;
-use crate::messages::mention_spans::with_logins;
+use crate::messages::mention_spans::{MentionOutcome, with_logins};
 use crate::messages::metadata::Metadata;
+use crate::push::Urgency;
+use crate::text::mentions;
 use bytes::Bytes;
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -221,23 +223,42 @@ impl Body {
 
     /// The message that this reply quotes.
     pub fn quoted(&self) -> Option<MessageId> {
-        self.refers_to.filter(|_| self.is_reply() && !self.metadata().is_unquoted)
+        if self.is_reply() && !self.metadata().is_unquoted { self.refers_to } else { None }
     }
 
     /// The message under which the stores index this one: the root of its thread. A reply that
     /// stores no root, such as one from before format 8, is indexed under the message it answers.
     pub fn thread_parent(&self) -> Option<MessageId> {
-        self.metadata().thread.or(self.refers_to.filter(|_| self.kind == BodyKind::Text))
+        match self.kind {
+            BodyKind::Text => self.metadata().thread.or(self.refers_to),
+            _ => self.metadata().thread,
+        }
     }
 
     /// Like [`Self::thread_parent`], but `None` for tombstones and deletions.
     pub fn thread_of_text(&self) -> Option<MessageId> {
-        self.thread_parent().filter(|_| self.kind == BodyKind::Text)
+        if self.kind == BodyKind::Text { self.thread_parent() } else { None }
     }
 
     /// The text in which mentions are found: displayed names are replaced with logins.
     pub(crate) fn text_with_logins(&self) -> Option<Cow<'_, str>> {
         Some(with_logins(str::from_utf8(&self.data).ok()?, &self.metadata().mentions))
+    }
+
+    /// Marks the mentions in this edit that the original message does not have.
+    pub fn mark_added_mentions(&mut self, original: &Self) {
+        let before = original.text_with_logins().unwrap_or_default();
+        let found = mentions::find(Urgency::split(&before).1);
+        let was_mentioned = |login: &str| found.iter().any(|mention| mention.names(login));
+        let data = self.data.clone();
+        let text = str::from_utf8(&data).unwrap_or_default();
+        self.edit_metadata(|metadata| {
+            for span in &mut metadata.mentions {
+                if span.outcome == MentionOutcome::Notified && !was_mentioned(span.login(text)) {
+                    span.outcome = MentionOutcome::AddedInEdit;
+                }
+            }
+        });
     }
 
     /// The new text of a message.

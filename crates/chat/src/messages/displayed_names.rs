@@ -11,8 +11,8 @@ use crate::name::{ALL, UserName};
 use crate::push::Urgency;
 use crate::search::fold::fold_char;
 use crate::state::State;
-use crate::text::mentions::{self, Mention, is_letter};
-use std::cell::OnceCell;
+use crate::text::mentions::{self, is_letter};
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 const WIDE_AT: char = '＠';
@@ -25,11 +25,14 @@ const BYTES_PER_LOGIN: usize = 8;
 /// Resolves the mentions in the texts of one request.
 pub struct NameResolver<'a> {
     state: &'a State,
-    /// The local users by their folded logins, full names and the words of those.
-    directory: OnceCell<BTreeMap<String, BTreeSet<UserId>>>,
+    /// By the first letter of the names. A request usually needs few of them.
+    directories: RefCell<BTreeMap<char, Directory>>,
 }
 
-/// A name at the start of a text.
+/// Local users by their folded logins, full names and the words of those.
+type Directory = BTreeMap<String, BTreeSet<UserId>>;
+
+/// A displayed name at the start of a text.
 struct Found {
     bytes: usize,
     users: BTreeSet<UserId>,
@@ -38,7 +41,7 @@ struct Found {
 
 impl<'a> NameResolver<'a> {
     pub const fn new(state: &'a State) -> Self {
-        Self { state, directory: OnceCell::new() }
+        Self { state, directories: RefCell::new(BTreeMap::new()) }
     }
 
     /// The mentions in a text, in order. Apply settles those that are `Notified` here.
@@ -47,59 +50,67 @@ impl<'a> NameResolver<'a> {
         let offset = whole.len() - text.len();
         let mut logins_left = limits::METADATA_ITEMS + whole.len() / BYTES_PER_LOGIN;
         let mut spans: Vec<MentionSpan> = Vec::new();
-        for at in starts(text) {
-            if spans.len() == limits::MENTION_SPANS {
+        for (start, is_released) in starts(text) {
+            if spans.len() >= limits::MENTION_SPANS {
                 break;
             }
-            let is_free = spans.last().is_none_or(|last| last.range.end <= offset + at);
-            let rest = text.get(at..).filter(|_| is_free);
-            let Some(mut span) = rest.and_then(|rest| self.span(conversation, rest)) else {
+            let Some(rest) = text.get(start..) else { continue };
+            let start = offset + start;
+            if spans.last().is_some_and(|last| last.range.end > start) {
                 continue;
-            };
-            span.range = offset + at..offset + at + span.range.end;
-            if span.name.is_some() && logins_left == 0 {
-                span = MentionSpan { name: None, outcome: MentionOutcome::Ignored, ..span };
             }
-            logins_left -= usize::from(span.name.is_some());
-            spans.push(span);
+            for mut span in self.spans_at(conversation, rest, is_released) {
+                span.range = start + span.range.start..start + span.range.end;
+                if span.name.is_some() && logins_left == 0 {
+                    span = MentionSpan { name: None, outcome: MentionOutcome::Ignored, ..span };
+                }
+                logins_left -= usize::from(span.name.is_some());
+                spans.push(span);
+            }
         }
+        spans.truncate(limits::MENTION_SPANS);
         spans
     }
 
-    /// The mention at the start of a text.
-    fn span(&self, conversation: Option<ConversationId>, text: &str) -> Option<MentionSpan> {
-        let narrow: String = text.chars().take(LONGEST_NAME).map(narrowed).collect();
-        let by_login = mentions::find(&narrow).into_iter().find(|it| it.range.start == 0);
-        let by_login = by_login.and_then(|mention| self.login_span(text, &narrow, &mention));
-        let Some(name) = text.strip_prefix(['@', WIDE_AT]) else { return by_login };
-        // Completion inserts a login, which is in lower case. Nobody may capture such a mention by
-        // taking the full name "ben please".
-        if by_login.is_some() && !name.starts_with(char::is_uppercase) {
-            return by_login;
-        }
+    /// Resolves the mention at the start of a text. `is_released` says whether the released rule
+    /// finds a mention there. A second span marks the rest of a full name that a login has shadowed.
+    fn spans_at(
+        &self,
+        conversation: Option<ConversationId>,
+        text: &str,
+        is_released: bool,
+    ) -> Vec<MentionSpan> {
+        let by_login = self.login_span(text, is_released);
+        let Some(name) = text.strip_prefix(['@', WIDE_AT]) else {
+            return Vec::from_iter(by_login.or_else(|| self.address_span(conversation, text)));
+        };
         let sign_bytes = text.len() - name.len();
-        match self.displayed(name) {
-            Some(found) if by_login.is_none() || found.has_space => {
-                let name = self.meant(conversation, &found.users);
-                let outcome = if name.is_some() {
-                    MentionOutcome::Notified
-                } else {
-                    MentionOutcome::Ambiguous
-                };
-                Some(MentionSpan { range: 0..sign_bytes + found.bytes, name, outcome })
+        // A login can lose only to a full name of several words.
+        let by_name = self
+            .displayed(name)
+            .filter(|found| by_login.is_none() || found.has_space)
+            .map(|found| self.name_span(conversation, sign_bytes + found.bytes, &found.users));
+        match (by_login, by_name) {
+            // Completion inserts a login, which is in lower case. Nobody may capture such a mention
+            // by taking the full name "ben please", so the login wins, and the writer is warned.
+            (Some(login), Some(full)) if !name.starts_with(char::is_uppercase) => {
+                let shadowed = shadowed_span(text, &login, full);
+                [login].into_iter().chain(shadowed).collect()
             }
-            _ if by_login.is_some() => by_login,
+            (_, Some(span)) | (Some(span), None) => vec![span],
+            (None, None) if name.starts_with(char::is_alphabetic) => {
+                let range = 0..sign_bytes + word_bytes(name);
+                vec![MentionSpan { range, name: None, outcome: MentionOutcome::Unknown }]
+            }
             // `@5pm` is no name.
-            _ => name.starts_with(char::is_alphabetic).then(|| MentionSpan {
-                range: 0..sign_bytes + word_bytes(name),
-                name: None,
-                outcome: MentionOutcome::Unknown,
-            }),
+            (None, None) => Vec::new(),
         }
     }
 
-    /// The span of a mention in `narrow`, if it names a user, a team, everybody or another cluster.
-    fn login_span(&self, text: &str, narrow: &str, mention: &Mention<'_>) -> Option<MentionSpan> {
+    /// Resolves a mention of a login, a team, everybody or a user of another cluster.
+    fn login_span(&self, text: &str, is_released: bool) -> Option<MentionSpan> {
+        let narrow: String = text.chars().take(LONGEST_NAME).map(narrowed).collect();
+        let mention = mentions::find(&narrow).into_iter().find(|it| it.range.start == 0)?;
         let written = narrow.get(mention.range.clone())?.trim_start_matches('@');
         let is_known = |name: &UserName| {
             self.state.user_named(name).is_some()
@@ -117,24 +128,58 @@ impl<'a> NameResolver<'a> {
             (Some(login), chars)
         };
         let bytes = text.chars().take(chars).map(char::len_utf8).sum();
-        let is_wide = bytes != chars;
-        // A login cannot stand for a user of another cluster.
-        let outcome = match is_wide && login.is_none() {
-            true => MentionOutcome::Unknown,
-            false => MentionOutcome::Notified,
+        let is_ascii = bytes == chars;
+        let (name, outcome) = match login {
+            // Apply finds this mention in the text.
+            _ if is_released && is_ascii => (None, MentionOutcome::Notified),
+            Some(login) => (Some(login), MentionOutcome::Notified),
+            // A span's name cannot stand for a user of another cluster.
+            None => (None, MentionOutcome::Unknown),
         };
-        Some(MentionSpan { range: 0..bytes, name: login.filter(|_| is_wide), outcome })
+        Some(MentionSpan { range: 0..bytes, name, outcome })
+    }
+
+    /// Resolves a displayed name and a colon at the start of a message, as in `Max Li: hello`.
+    fn address_span(
+        &self,
+        conversation: Option<ConversationId>,
+        text: &str,
+    ) -> Option<MentionSpan> {
+        let mut start = text.char_indices().take(LONGEST_NAME);
+        let (bytes, colon) = start.find(|(_, c)| narrowed(*c) == ':')?;
+        let after = &text[bytes + colon.len_utf8()..];
+        let is_spaced = colon != ':' || after.chars().next().is_none_or(char::is_whitespace);
+        // `mark: done` is a label.
+        if !is_spaced || text.starts_with(char::is_lowercase) {
+            return None;
+        }
+        let found = self.displayed(&text[..bytes]).filter(|found| found.bytes == bytes)?;
+        Some(self.name_span(conversation, bytes, &found.users))
+    }
+
+    fn name_span(
+        &self,
+        conversation: Option<ConversationId>,
+        bytes: usize,
+        users: &BTreeSet<UserId>,
+    ) -> MentionSpan {
+        let name = self.meant(conversation, users);
+        let outcome =
+            if name.is_some() { MentionOutcome::Notified } else { MentionOutcome::Ambiguous };
+        MentionSpan { range: 0..bytes, name, outcome }
     }
 
     /// The longest displayed name at the start of a text.
     fn displayed(&self, text: &str) -> Option<Found> {
-        let directory = self.directory.get_or_init(|| self.build_directory());
+        let initial = folded_initial(text, &mut String::new())?;
+        let mut directories = self.directories.borrow_mut();
+        let directory = directories.entry(initial).or_insert_with(|| self.build_directory(initial));
         let mut folded = String::new();
-        let mut has_space = false;
         let mut longest = None;
         for (at, c) in text.char_indices().take(LONGEST_NAME).take_while(|(_, c)| *c != '\n') {
             if c.is_whitespace() {
-                has_space = true;
+                folded.truncate(folded.trim_end().len());
+                folded.push(' ');
                 continue;
             }
             fold_char(c, &mut folded);
@@ -143,23 +188,29 @@ impl<'a> NameResolver<'a> {
             let next = text[bytes..].trim_start_matches(['.', '-', '_']);
             let ends_word = !is_spaced_script(c) || !next.starts_with(is_spaced_script);
             if ends_word && let Some(users) = directory.get(&folded) {
+                let has_space = folded.contains(' ');
                 longest = Some(Found { bytes, users: users.clone(), has_space });
             }
         }
         longest
     }
 
-    fn build_directory(&self) -> BTreeMap<String, BTreeSet<UserId>> {
-        let mut directory = BTreeMap::<_, BTreeSet<_>>::new();
+    fn build_directory(&self, initial: char) -> Directory {
+        let mut directory = Directory::new();
+        let mut buffer = String::new();
         for user in self.state.names.values().filter_map(|id| self.state.user(*id)) {
-            let full_name = user.profile.full_name.as_str();
-            for name in full_name.split_whitespace().chain([full_name, user.name.as_str()]) {
-                let mut folded = String::new();
-                name.chars().filter(|c| !c.is_whitespace()).for_each(|c| fold_char(c, &mut folded));
-                directory.entry(folded).or_default().insert(user.id);
+            let words = user.profile.full_name.split_whitespace();
+            let mut names = words.clone().chain([user.name.as_str()]);
+            if !names.any(|name| folded_initial(name, &mut buffer) == Some(initial)) {
+                continue;
+            }
+            let words = Vec::from_iter(words.map(folded));
+            // Names in scripts without spaces are written both ways.
+            let whole = [words.join(" "), words.concat(), folded(user.name.as_str())];
+            for name in words.into_iter().chain(whole) {
+                directory.entry(name).or_default().insert(user.id);
             }
         }
-        directory.remove("");
         directory
     }
 
@@ -175,35 +226,67 @@ impl<'a> NameResolver<'a> {
     }
 }
 
-/// The offsets at which a mention may begin. The released rule finds them, and so skips code, links
-/// and addresses, in a copy of the text in which names are ASCII. The copy keeps all offsets.
-fn starts(text: &str) -> Vec<usize> {
+/// The span for the words of a full name that follow a login, unless both name the same user.
+fn shadowed_span(text: &str, login: &MentionSpan, full_name: MentionSpan) -> Option<MentionSpan> {
+    let is_same_user = full_name.login(text).eq_ignore_ascii_case(login.login(text));
+    let rest = text.get(login.range.end..full_name.range.end)?.trim_start();
+    let range = full_name.range.end - rest.len()..full_name.range.end;
+    (!is_same_user).then_some(MentionSpan { range, outcome: MentionOutcome::Shadowed, ..full_name })
+}
+
+/// The offsets at which a mention may begin, each with whether the released rule finds one there.
+///
+/// That rule also finds the others, and so skips code, links and addresses, in a copy of the text in
+/// which names are ASCII. The copy keeps all offsets.
+fn starts(text: &str) -> BTreeMap<usize, bool> {
     let mut masked = String::with_capacity(text.len());
     let mut is_in_name = false;
+    let mut is_in_word = false;
     for c in text.chars() {
         let is_part = c.is_alphanumeric() || is_letter(c) || matches!(narrowed(c), '.' | '-' | '_');
+        // The underscores of `_@ben_` are emphasis. Those of `ann_@example.org` are not.
+        let is_emphasis = c == '_' && !is_in_word && !is_in_name;
         match c {
             WIDE_AT => masked.push_str("@xx"),
+            _ if is_emphasis => masked.push('*'),
             _ if is_in_name && is_part && !c.is_ascii() => {
                 masked.push_str(&"x".repeat(c.len_utf8()))
             }
             _ => masked.push(c),
         }
         is_in_name = narrowed(c) == '@' || (is_in_name && is_part);
+        is_in_word = is_part && !is_emphasis;
     }
+    let mut starts = BTreeMap::new();
+    // A message may begin with a name and a colon.
+    if text.starts_with(char::is_alphabetic) {
+        starts.insert(0, false);
+    }
+    starts.extend(mentions::find(&masked).iter().map(|mention| (mention.range.start, false)));
     // Only the original separates mentions that follow each other in a script without spaces.
-    let found = mentions::find(text).into_iter().chain(mentions::find(&masked));
-    let mut starts: Vec<usize> = found.map(|mention| mention.range.start).collect();
-    starts.sort_unstable();
-    starts.dedup();
+    starts.extend(mentions::find(text).iter().map(|mention| (mention.range.start, true)));
     starts
+}
+
+fn folded(name: &str) -> String {
+    let mut folded = String::new();
+    name.chars().for_each(|c| fold_char(c, &mut folded));
+    folded
+}
+
+fn folded_initial(name: &str, buffer: &mut String) -> Option<char> {
+    buffer.clear();
+    fold_char(name.chars().next()?, buffer);
+    buffer.chars().next()
 }
 
 /// The ASCII character for a full-width one.
 fn narrowed(c: char) -> char {
     const WIDE_OFFSET: u32 = 0xfee0;
-    let is_wide = ('！'..='～').contains(&c);
-    char::from_u32(u32::from(c).wrapping_sub(WIDE_OFFSET)).filter(|_| is_wide).unwrap_or(c)
+    match c {
+        '！'..='～' => char::from_u32(u32::from(c) - WIDE_OFFSET).unwrap_or(c),
+        _ => c,
+    }
 }
 
 /// Whether this is a letter or digit of a script that puts spaces between words. Thai and the East

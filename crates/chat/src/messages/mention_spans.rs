@@ -29,6 +29,10 @@ pub enum MentionOutcome {
     Ignored,
     /// Only the cluster that owns the room knows whether the user is in it.
     Unverified,
+    /// The rest of a full name whose first word was read as another user's login.
+    Shadowed,
+    /// An edit added the mention, and edits notify nobody.
+    AddedInEdit,
 }
 
 impl MentionSpan {
@@ -50,6 +54,7 @@ pub(crate) fn with_logins<'a>(text: &'a str, spans: &[MentionSpan]) -> Cow<'a, s
     for span in spans {
         // Another cluster may have sent any range.
         if let Some(name) = &span.name
+            && span.outcome != MentionOutcome::Shadowed
             && let Some(before) = text.get(from..span.range.start)
             && text.get(span.range.clone()).is_some()
         {
@@ -87,6 +92,13 @@ impl Unnotified {
             }
             MentionOutcome::Unverified => {
                 format!("{name} is notified only if they are in {place}.")
+            }
+            MentionOutcome::Shadowed => format!(
+                "{name} was not notified, because a name in lower case is read as a login. Use \
+                 their login, or write the full name with its capitals."
+            ),
+            MentionOutcome::AddedInEdit => {
+                format!("An edit notifies nobody. To notify {name}, send a new message.")
             }
         }
     }

@@ -179,7 +179,7 @@ impl State {
 
     /// Acts on the metadata that the sender's server has added, and returns the bodies to store.
     fn settle_metadata<'a>(
-        &mut self,
+        &self,
         changes: &mut Changes,
         device: DeviceId,
         batch: Batch<'a>,
@@ -189,12 +189,12 @@ impl State {
             return Cow::Borrowed(batch.bodies);
         }
         let mut bodies = batch.bodies.to_vec();
+        let is_room = self.rooms.contains_key(&conversation);
         let is_delayed = |written_ms: &u64| at_ms.saturating_sub(*written_ms) >= limits::DELAYED_MS;
         for body in bodies.iter_mut().filter(|body| body.has_metadata()) {
             body.edit_metadata(|metadata| {
-                let writers = std::mem::take(&mut metadata.thread_writers);
-                if let Some(root) = metadata.thread {
-                    self.add_thread_writers(changes, conversation, root, &writers);
+                if !is_room {
+                    metadata.thread_writers.clear();
                 }
                 metadata.waited_ms = None;
                 metadata.written_at_ms = metadata.written_at_ms.filter(is_delayed);

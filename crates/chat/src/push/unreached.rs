@@ -110,6 +110,8 @@ pub enum PagingWarning {
     PushRejected,
     /// The name for which a team's new members were rejected.
     InvalidMember(String),
+    /// The user has chosen to follow more threads in a room than their row can list.
+    OldestThreadUnfollowed,
 }
 
 impl fmt::Display for PagingWarning {
@@ -153,6 +155,12 @@ impl fmt::Display for PagingWarning {
             Self::InvalidMember(name) => {
                 write!(f, "{name} is unknown, disabled or a bot, so the team is unchanged")
             }
+            Self::OldestThreadUnfollowed => write!(
+                f,
+                "you can follow {} threads in a room without writing in them, so you no longer \
+                 follow the least recently active one",
+                crate::limits::FOLLOWED_THREADS
+            ),
             Self::PushLost => f.write_str(
                 "your push subscription has ended, so pages do not reach your phone: turn push on \
                  again, in a browser or with ntfy",

@@ -1,5 +1,4 @@
-//! Tracks what calls for a member's attention in a room: mentions, replies in followed threads, and
-//! the invitation.
+//! Tracks a member's mentions in a room, the replies to them, and their invitation.
 
 use crate::changes::Changes;
 use crate::ids::{ConversationId, Seq, UserId};
@@ -14,8 +13,17 @@ static NO_ATTENTION: Attention = Attention {
     replies: Vec::new(),
     seen: Vec::new(),
     followed: Vec::new(),
+    subscribed: Vec::new(),
     unfollowed: Vec::new(),
 };
+
+/// Appends to a list of mentions or replies, which grows beyond its usual size while they are unread.
+fn push_unread(seqs: &mut Vec<Seq>, seq: Seq, read: Seq) {
+    if seqs.last() != Some(&seq) {
+        let unread = seqs.len() - seqs.partition_point(|seq| *seq <= read);
+        limits::push(seqs, seq, (unread + 1).clamp(limits::KEPT_MENTIONS, limits::UNREAD_MENTIONS));
+    }
+}
 
 impl RoomMember {
     pub fn attention(&self) -> &Attention {
@@ -28,9 +36,20 @@ impl RoomMember {
         self.attention = (*attention != NO_ATTENTION).then_some(attention);
     }
 
+    pub(super) fn add_mention(&mut self, seq: Seq) {
+        let mut mentions = std::mem::take(&mut self.mentions).into_vec();
+        push_unread(&mut mentions, seq, self.read);
+        self.mentions = mentions.into();
+    }
+
+    pub(super) fn add_reply(&mut self, seq: Seq) {
+        let read = self.read;
+        self.edit_attention(|attention| push_unread(&mut attention.replies, seq, read));
+    }
+
     /// The invitation, until the user joins. Invitations from before format 8 have none.
     pub fn open_invitation(&self) -> Option<&RoomInvitation> {
-        self.attention().invitation.as_ref().filter(|_| self.role == RoomRole::Invited)
+        if self.role == RoomRole::Invited { self.attention().invitation.as_ref() } else { None }
     }
 
     /// Whether the user can read the room, be mentioned and be paged: a member or an invitee.
@@ -46,14 +65,11 @@ impl RoomMember {
 
 impl RoomState {
     /// Seqs of the last messages that mention a member or reply in a thread that they follow, in
-    /// order. `@all` counts only from the join on.
+    /// order.
     pub fn mentioned(&self, member: &RoomMember) -> Vec<Seq> {
         let own = member.mentions.iter().chain(&member.attention().replies);
-        let own = own.filter(|seq| **seq >= member.start());
-        let of_all = self.row.all_mentions.iter();
-        let of_all = of_all.filter(|seq| member.role.is_present() && **seq >= member.since);
-        let mut seqs: Vec<Seq> = own.chain(of_all).copied().collect();
-        seqs.retain(|seq| self.shows(member, *seq));
+        let mut seqs: Vec<Seq> = own.chain(&self.row.all_mentions).copied().collect();
+        seqs.retain(|seq| *seq >= member.start() && self.shows(member, *seq));
         seqs.sort_unstable();
         seqs.dedup();
         seqs
@@ -65,6 +81,18 @@ impl RoomState {
         let mut seqs = self.mentioned(member);
         seqs.retain(|seq| *seq > member.read && seen.binary_search(seq).is_err());
         seqs
+    }
+
+    /// Whether unread mentions or replies may be missing from [`Self::mentioned`], because one of
+    /// the lists is full of unread ones.
+    pub fn has_unlisted_mentions(&self, member: &RoomMember) -> bool {
+        let first_unread = self.read_position(member).0.next().max(member.start());
+        let overflows = |seqs: &[Seq], limit: usize| {
+            seqs.len() >= limit && seqs.first().is_some_and(|first| *first > first_unread)
+        };
+        overflows(&member.mentions, limits::UNREAD_MENTIONS)
+            || overflows(&member.attention().replies, limits::UNREAD_MENTIONS)
+            || overflows(&self.row.all_mentions, limits::KEPT_MENTIONS)
     }
 
     /// The number of unread mentions, at most `limits::ROOM_MENTIONS`. An invitation counts as one

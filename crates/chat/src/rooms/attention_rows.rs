@@ -8,15 +8,19 @@ use crate::limits;
 pub struct Attention {
     /// Stays after the invitee has joined, and ends when they leave.
     pub invitation: Option<RoomInvitation>,
-    /// Seqs of the last replies in followed threads. They are kept apart from the mentions, so that
-    /// a busy thread cannot displace one.
+    /// Seqs of the last replies to the member and in followed threads. They are kept apart from the
+    /// mentions, so that a busy thread cannot displace one.
     pub replies: Vec<Seq>,
     /// Mentions and replies after the read marker that the member has seen, in order.
     pub seen: Vec<Seq>,
-    /// The threads that the member follows, the most recently active last.
-    pub followed: Vec<ThreadKey>,
+    /// The threads that the member follows as a writer, the most recently active last. Older ones
+    /// are found in the history.
+    pub followed: Vec<MessageKey>,
+    /// The threads that the member has chosen to follow, the most recently active last. Only this
+    /// list records that choice, so other threads must not displace it.
+    pub subscribed: Vec<MessageKey>,
     /// The threads that the member has unfollowed, the most recent last.
-    pub unfollowed: Vec<ThreadKey>,
+    pub unfollowed: Vec<MessageKey>,
 }
 
 /// An invitation that lets its invitee read the room.
@@ -26,16 +30,16 @@ pub struct RoomInvitation {
     pub by: String,
     /// Seq of the system message about the invitation.
     pub seq: Seq,
-    /// Where the invitee starts to read: at `seq`, or at the mention that prompted the invitation.
+    /// The invitee's first message: `seq`, or the mention that prompted the invitation.
     pub from: Seq,
 }
 
 /// A hash of a message's ID, usually that of a thread's root. Every read marker rewrites the
 /// member's row, so the row does not list whole IDs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ThreadKey(pub u64);
+pub struct MessageKey(pub u64);
 
-impl ThreadKey {
+impl MessageKey {
     /// The origin is left out, since device, group and number identify a message within a cluster.
     pub fn of(root: MessageId) -> Self {
         let mut hasher = blake3::Hasher::new_derive_key("rustchat 2027 thread key v1");
@@ -54,9 +58,9 @@ pub struct MissedMention {
     pub user: UserId,
     pub sender: UserId,
     /// Lets an edit find the mention.
-    pub message: ThreadKey,
+    pub message: MessageKey,
     pub seq: Seq,
-    /// Number of notes before `seq`.
+    /// Number of system messages before `seq`.
     pub notes: u64,
     /// Log time, in milliseconds of UNIX time.
     pub at_ms: u64,

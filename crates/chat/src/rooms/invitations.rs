@@ -8,14 +8,14 @@ use crate::limits;
 use crate::messages::{Body, BodyKind, Run};
 use crate::name::UserName;
 use crate::rooms::note::Note;
-use crate::rooms::{MissedMention, RoomInvitation, RoomState, ThreadKey};
+use crate::rooms::{MessageKey, MissedMention, RoomInvitation, RoomState};
 use crate::rows::{Notify, RoomMember, RoomRole};
 use crate::state::State;
 
 impl RoomState {
     /// Remembers that a message mentions somebody who cannot read it.
     pub(crate) fn add_missed_mention(&mut self, user: UserId, run: &Run, seq: Seq, at_ms: u64) {
-        let message = ThreadKey::of(run.id(seq.since(run.first_seq)));
+        let message = MessageKey::of(run.id(seq.since(run.first_seq)));
         let notes = self.notes_upto(seq);
         let missed = MissedMention { user, sender: run.sender, message, seq, notes, at_ms };
         if !self.row.missed_mentions.contains(&missed) {
@@ -42,32 +42,32 @@ impl RoomState {
 impl State {
     /// Forgets the missed mentions that an edit removes from its message.
     pub(crate) fn retract_missed_mentions(&mut self, id: ConversationId, edit: &Body) {
-        let Some(message) = edit.refers_to.filter(|_| edit.kind == BodyKind::Edit) else { return };
+        let (BodyKind::Edit, Some(message)) = (edit.kind, edit.refers_to) else { return };
         let text = str::from_utf8(edit.data()).unwrap_or_default();
         let logins = edit.metadata().mentions.iter().map(|span| span.login(text));
         let logins = logins.filter_map(|login| UserName::exact(&login.to_ascii_lowercase()).ok());
         let named: Vec<UserId> = logins.filter_map(|name| self.names.get(&name).copied()).collect();
         if let Some(room) = self.rooms.get_mut(&id) {
-            let message = ThreadKey::of(message);
+            let message = MessageKey::of(message);
             room.row.missed_mentions.retain(|it| it.message != message || named.contains(&it.user));
         }
     }
 
     /// Whether inviting this user again would let them read: their invitation is from before
     /// format 8.
-    pub(crate) fn has_old_invitation(&self, room: &RoomState, user: UserId) -> bool {
+    pub fn has_old_invitation(&self, room: &RoomState, user: UserId) -> bool {
         self.supports(Feature::ReadingInvitees)
             && self.is_local(user)
             && room.member(user).is_some_and(|it| it.role == RoomRole::Invited && !it.is_reader())
     }
 
-    /// Turns the row of a local user into that of an invitee. The note about the invitation must be
-    /// the room's next message.
+    /// Turns the row of a local user into that of an invitee. The system message about the
+    /// invitation must be the room's next message.
     pub(crate) fn invitee(&self, mut row: RoomMember, inviter: Option<UserId>) -> RoomMember {
-        let Some(room) = self.room(row.room).filter(|_| self.supports(Feature::ReadingInvitees))
-        else {
+        if !self.supports(Feature::ReadingInvitees) {
             return row;
-        };
+        }
+        let Some(room) = self.room(row.room) else { return row };
         let seq = room.row.last_seq.next();
         let prompts = room.prompts(row.user, inviter, self.meta.last_at_ms);
         let (from, notes) = prompts.first().map_or((seq, room.row.notes), |it| (it.seq, it.notes));
@@ -85,7 +85,8 @@ impl State {
         row
     }
 
-    /// Names the inviter in the copy of a room. The owner sends that name only with its note.
+    /// Names the inviter in the copy of a room. The owner sends that name only with its system
+    /// message.
     pub(crate) fn name_inviter(&mut self, changes: &mut Changes, run: &Run) {
         let Some(Note::Invited(_)) = run.bodies.first().and_then(Note::of) else { return };
         let is_about =

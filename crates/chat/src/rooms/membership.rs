@@ -182,7 +182,7 @@ impl State {
         let next = room.row.last_seq.next();
         let role = if is_first { RoomRole::Owner } else { role };
         if let Some(invitee) = earlier.filter(|earlier| earlier.open_invitation().is_some()) {
-            // What they could read and had not read carries over.
+            // The invitee keeps their visible history and their unread messages.
             let row = RoomMember { role, since: next, added_by: 0, ..invitee.clone() };
             self.put_member(changes, row);
             return Ok(());

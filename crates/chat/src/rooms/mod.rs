@@ -19,6 +19,6 @@ mod room_state;
 mod switch;
 mod threads;
 
-pub use attention_rows::{Attention, MissedMention, RoomInvitation, ThreadKey};
+pub use attention_rows::{Attention, MessageKey, MissedMention, RoomInvitation};
 pub use room_state::{ListedRoom, RoomState};
 pub use switch::{Switch, Switches};

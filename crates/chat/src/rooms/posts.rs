@@ -60,7 +60,12 @@ impl State {
     }
 
     /// The same; `has_right` says whether the sender may mention everybody in a room of any size.
-    pub(crate) fn append_with_right(&mut self, changes: &mut Changes, run: Run, has_right: bool) {
+    pub(crate) fn append_with_right(
+        &mut self,
+        changes: &mut Changes,
+        mut run: Run,
+        has_right: bool,
+    ) {
         let id = run.conversation;
         let sender = run.sender;
         let bytes = self.count_run(changes, &run);
@@ -95,6 +100,9 @@ impl State {
             self.retract_missed_mentions(id, body);
             self.notify_followers(changes, &run, seq, body);
             self.follow_reference(changes, id, seq, body);
+        }
+        for body in run.bodies.iter_mut().filter(|it| !it.metadata().thread_writers.is_empty()) {
+            body.edit_metadata(|metadata| metadata.thread_writers.clear());
         }
         self.export_posted(changes, &run, has_right);
         let deletes_topic = self.deletes_topic(&run);
@@ -136,9 +144,12 @@ impl State {
     /// The local users whom a body names, and the author of the message that it answers.
     pub(crate) fn named_in(&self, mentions: &Mentions, sender: UserId, body: &Body) -> Vec<UserId> {
         let is_reply = self.supports(Feature::StrictMentions) && body.kind == BodyKind::Text;
-        // Before format 8, every reply quotes.
-        let quoted = if self.supports(Feature::Threads) { body.quoted() } else { body.refers_to };
-        let answered = quoted.filter(|_| is_reply);
+        let answered = match (is_reply, self.supports(Feature::Threads)) {
+            (true, true) => body.quoted(),
+            // Before format 8, every reply quotes.
+            (true, false) => body.refers_to,
+            (false, _) => None,
+        };
         let author = answered.and_then(|message| self.owner(message.device));
         let author = author.filter(|author| self.is_local(*author));
         let mut users = self.users_in(mentions, sender);
@@ -189,19 +200,14 @@ impl State {
                 continue;
             };
             if member.mentions.last() != Some(&seq) {
-                let is_unread = |seq: &&Seq| keeps_unread && **seq > member.read;
-                let unread = member.mentions.iter().filter(is_unread).count();
-                // A flood of replies must not displace an unread mention by name.
-                if unread >= limits::UNREAD_MENTIONS / 2 && !by_name.contains(&user) {
-                    member.add_reply(seq);
-                } else {
+                if !keeps_unread {
                     let mut mentions = std::mem::take(&mut member.mentions).into_vec();
-                    limits::push(
-                        &mut mentions,
-                        seq,
-                        (unread + 1).clamp(kept, limits::UNREAD_MENTIONS),
-                    );
+                    limits::push(&mut mentions, seq, kept);
                     member.mentions = mentions.into();
+                } else if by_name.contains(&user) {
+                    member.add_mention(seq);
+                } else {
+                    member.add_reply(seq);
                 }
                 changes.room_members.insert((id, user));
                 changes.details.insert((id, Some(user)));

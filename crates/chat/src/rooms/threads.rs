@@ -1,5 +1,5 @@
-//! Who follows a thread in a room. Everyone who writes in a thread follows it, until they unfollow
-//! it.
+//! Tracks the followers of threads in rooms. Everyone who writes in a thread follows it, until they
+//! unfollow it.
 //!
 //! The state holds no messages, so each member's row remembers only their recently active threads.
 //! For the others, the server that receives a reply lists the thread's writers in its metadata.
@@ -9,32 +9,41 @@ use crate::feature::Feature;
 use crate::ids::{ConversationId, MessageId, Seq, UserId};
 use crate::limits;
 use crate::messages::{Body, Run};
+use crate::push::{PagingWarning, Responder};
 use crate::refusal::Refusal;
-use crate::rooms::ThreadKey;
+use crate::rooms::{Attention, MessageKey};
 use crate::rows::RoomMember;
 use crate::state::State;
 
 impl RoomMember {
     /// Whether replies in this thread notify the member.
     pub fn follows(&self, root: MessageId, has_written: bool) -> bool {
-        let key = ThreadKey::of(root);
-        let attention = self.attention();
-        attention.followed.contains(&key) || (has_written && !attention.unfollowed.contains(&key))
+        let key = MessageKey::of(root);
+        self.attention().follows(key)
+            || (has_written && !self.attention().unfollowed.contains(&key))
+    }
+}
+
+impl Attention {
+    fn follows(&self, key: MessageKey) -> bool {
+        self.followed.contains(&key) || self.subscribed.contains(&key)
     }
 
-    pub(super) fn add_reply(&mut self, seq: Seq) {
-        if self.attention().replies.last() != Some(&seq) {
-            self.edit_attention(|it| limits::push(&mut it.replies, seq, limits::KEPT_MENTIONS));
+    /// Removes a thread from all lists, and appends it to one of them.
+    fn move_thread(&mut self, key: MessageKey, list: fn(&mut Self) -> &mut Vec<MessageKey>) {
+        for keys in [&mut self.followed, &mut self.subscribed, &mut self.unfollowed] {
+            keys.retain(|other| *other != key);
         }
+        limits::push(list(self), key, limits::FOLLOWED_THREADS);
     }
 
-    fn set_following(&mut self, key: ThreadKey, on: bool) {
-        self.edit_attention(|attention| {
-            attention.followed.retain(|other| *other != key);
-            attention.unfollowed.retain(|other| *other != key);
-            let list = if on { &mut attention.followed } else { &mut attention.unfollowed };
-            limits::push(list, key, limits::FOLLOWED_THREADS);
-        });
+    /// Follows a thread, as the most recently active one.
+    fn touch_thread(&mut self, key: MessageKey) {
+        if self.subscribed.contains(&key) {
+            self.move_thread(key, |it| &mut it.subscribed);
+        } else {
+            self.move_thread(key, |it| &mut it.followed);
+        }
     }
 }
 
@@ -42,37 +51,26 @@ impl State {
     pub(crate) fn follow_thread(
         &mut self,
         changes: &mut Changes,
-        user: UserId,
-        id: ConversationId,
+        by: Responder,
         root: MessageId,
         on: bool,
     ) -> Result<(), Refusal> {
+        let Responder { user, device, conversation: id } = by;
         self.visibility(user, id)?;
         // A direct conversation notifies of every message.
         let member = self.rooms.get_mut(&id).and_then(|room| room.member_mut(user));
-        member.ok_or(Refusal::NotAllowed)?.set_following(ThreadKey::of(root), on);
+        let member = member.ok_or(Refusal::NotAllowed)?;
+        let key = MessageKey::of(root);
+        let subscribed = &member.attention().subscribed;
+        if on && subscribed.len() >= limits::FOLLOWED_THREADS && !subscribed.contains(&key) {
+            changes.warn(device, PagingWarning::OldestThreadUnfollowed);
+        }
+        member.edit_attention(|attention| match on {
+            true => attention.move_thread(key, |it| &mut it.subscribed),
+            false => attention.move_thread(key, |it| &mut it.unfollowed),
+        });
         changes.room_members.insert((id, user));
         Ok(())
-    }
-
-    /// Lets earlier writers in a thread follow it, unless they have unfollowed it.
-    pub(crate) fn add_thread_writers(
-        &mut self,
-        changes: &mut Changes,
-        id: ConversationId,
-        root: MessageId,
-        writers: &[UserId],
-    ) {
-        let key = ThreadKey::of(root);
-        for &user in writers {
-            if let Some(member) = self.local_reader_mut(id, user)
-                && !member.attention().followed.contains(&key)
-                && !member.attention().unfollowed.contains(&key)
-            {
-                member.set_following(key, true);
-                changes.room_members.insert((id, user));
-            }
-        }
     }
 
     /// Notifies the followers of a reply's thread, and lets its sender follow the thread.
@@ -83,20 +81,25 @@ impl State {
         seq: Seq,
         body: &Body,
     ) {
-        let Some(root) = body.thread_of_text().filter(|_| self.supports(Feature::Threads)) else {
+        let Some(root) = body.thread_of_text() else { return };
+        if !self.supports(Feature::Threads) {
             return;
-        };
+        }
         let id = run.conversation;
-        let key = ThreadKey::of(root);
-        self.add_thread_writers(changes, id, root, self.owner(root.device).as_slice());
-        if let Some(sender) = self.local_reader_mut(id, run.sender) {
-            sender.set_following(key, true);
-            changes.room_members.insert((id, run.sender));
+        let key = MessageKey::of(root);
+        let earlier = body.metadata().thread_writers.iter().copied().chain(self.owner(root.device));
+        for user in earlier.chain([run.sender]) {
+            if let Some(member) = self.local_reader_mut(id, user)
+                && (user == run.sender || !member.attention().unfollowed.contains(&key))
+            {
+                member.edit_attention(|attention| attention.touch_thread(key));
+                changes.room_members.insert((id, user));
+            }
         }
         let Some(room) = self.rooms.get_mut(&id) else { return };
         for member in room.members_mut() {
-            if member.user != run.sender && member.attention().followed.contains(&key) {
-                member.set_following(key, true);
+            if member.user != run.sender && member.attention().follows(key) {
+                member.edit_attention(|attention| attention.touch_thread(key));
                 member.add_reply(seq);
                 changes.room_members.insert((id, member.user));
                 changes.details.insert((id, Some(member.user)));

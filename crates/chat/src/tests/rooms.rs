@@ -51,6 +51,7 @@ struct HistoryEntry {
     is_quiet: bool,
     /// Later members may see it.
     is_shared: bool,
+    is_for_all: bool,
 }
 
 /// A state, and a reference model of its rooms' histories.
@@ -127,7 +128,9 @@ impl World {
         for (seq, body) in (run.first_seq.0..).zip(&run.bodies) {
             assert_eq!(seq, lines.len() as u64 + 1, "the seqs have a gap");
             let is_shared = room.row.shared_from.is_some_and(|from| from <= Seq(seq));
+            let mentions = Mentions::in_body(body, self.state.meta().format);
             lines.push(HistoryEntry {
+                is_for_all: mentions.all,
                 is_quiet: body.kind == BodyKind::Note || body.is_change(),
                 is_shared,
             });
@@ -151,13 +154,12 @@ impl World {
             };
             assert!(may_change, "{role:?} changed a message of {author:?}");
             self.authors.insert(run.id(seq - run.first_seq.0), run.sender);
-            let mentions = Mentions::in_body(body, self.state.meta().format);
             let is_reply =
                 body.kind == BodyKind::Text && self.state.supports(Feature::StrictMentions);
             let answered = if is_reply { body.refers_to } else { None };
             let answered = answered.and_then(|id| self.state.owner(id.device));
             let has_threads = self.state.supports(Feature::Threads);
-            let root = body.refers_to.filter(|_| is_reply && has_threads);
+            let root = if is_reply && has_threads { body.refers_to } else { None };
             let root = root.map(|id| (id.device, id.number));
             for user in self.state.users.values() {
                 let key = (id, user.id);
@@ -169,9 +171,11 @@ impl World {
                     continue;
                 }
                 let followed = self.followed.entry(key).or_default();
-                followed.extend(root.filter(|_| !is_other || answered == Some(user.id)));
+                if !is_other || answered == Some(user.id) {
+                    followed.extend(root);
+                }
                 let is_told = is_meant || root.is_some_and(|root| followed.contains(&root));
-                if (mentions.all && room.role(user.id).is_present()) || (is_told && is_other) {
+                if mentions.all || (is_told && is_other) {
                     self.mentions.entry(key).or_default().insert(seq);
                 }
             }
@@ -188,12 +192,15 @@ impl World {
                     self.followed.remove(&key);
                     self.mentions.remove(&key);
                 }
-                let Some(invitation) = member.open_invitation().filter(|_| !was_reader) else {
+                let Some(invitation) = member.open_invitation() else { continue };
+                if was_reader {
                     continue;
-                };
+                }
                 let missed = self.missed.entry(key).or_default();
                 let prompts = missed.range(invitation.from.0..).map(|(seq, _)| *seq);
-                self.mentions.insert(key, prompts.collect());
+                let for_all = (1..).zip(&self.lines[id]).filter(|(_, line)| line.is_for_all);
+                let for_all = for_all.map(|(seq, _)| seq).filter(|seq| *seq >= invitation.from.0);
+                self.mentions.insert(key, prompts.chain(for_all).collect());
                 let Command::ChangeRoom(ChangeRoom { by, .. }) = command else { panic!() };
                 let is_by_inviter =
                     |writer| matches!(by, Requester::User { user, .. } if user == writer);

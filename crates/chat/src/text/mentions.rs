@@ -37,6 +37,15 @@ impl<'a> Mention<'a> {
         Self { range: at..at + 1 + length, word, cluster, has_sign: true }
     }
 
+    /// Whether it spells out this `name` or `name@cluster`.
+    pub(crate) fn names(&self, full_name: &str) -> bool {
+        let (name, cluster) = full_name.split_once('@').unwrap_or((full_name, ""));
+        let spells = |word: &str, name| {
+            word.eq_ignore_ascii_case(name) || without_end(word).eq_ignore_ascii_case(name)
+        };
+        spells(self.word, name) && spells(self.cluster, cluster)
+    }
+
     /// Whether it is `@all` or another word for everybody in the room.
     pub fn is_for_all(&self) -> bool {
         let name = without_end(self.word);

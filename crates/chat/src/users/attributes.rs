@@ -175,7 +175,7 @@ impl State {
                 self.see_mentions(changes, user, *conversation, seqs)?
             }
             Attribute::FollowThread { conversation, root, on } => {
-                self.follow_thread(changes, user, *conversation, *root, *on)?
+                self.follow_thread(changes, responder(*conversation), *root, *on)?
             }
             Attribute::UnreadMark(mark) => self.mark_unread(changes, user, *mark)?,
             Attribute::Favourite { conversation, on: true } => {

@@ -1,12 +1,13 @@
 //! Gives the links to other clusters access to this server's state, and runs them while it leads.
 
 use super::handle::Federation;
+use super::imported_replies;
 use crate::listener::Connection;
 use crate::succession::is_copy;
 use crate::{files, presence};
 use async_trait::async_trait;
 use bytes::Bytes;
-use rustchat_chat::command::{AddRemoteUser, Command};
+use rustchat_chat::command::{AddRemoteUser, Command, Import};
 use rustchat_chat::ids::{ClusterId, UserId};
 use rustchat_chat::limits;
 use rustchat_chat::links::{Link, LinkFeatures, LinkNumber};
@@ -95,6 +96,10 @@ impl LocalCluster for Federation {
 
     async fn catch_up(&self) -> bool {
         self.server.node.read_barrier().await.is_ok()
+    }
+
+    async fn annotate(&self, import: &mut Import) {
+        imported_replies::annotate(&self.history, &self.server.state, import).await;
     }
 
     fn propose(&self, command: &Command) -> bool {

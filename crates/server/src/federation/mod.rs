@@ -2,6 +2,7 @@
 
 pub(super) mod discovery;
 pub(super) mod handle;
+mod imported_replies;
 pub(super) mod links;
 pub(super) mod relay;
 pub(super) mod status;

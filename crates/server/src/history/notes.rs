@@ -11,9 +11,12 @@ use rustchat_chat::messages::Run;
 impl History {
     /// The value for [`Advance::notes`]. `None` if apply needs none, or the history cannot be read.
     pub(crate) async fn notes_upto(&self, advance: Advance) -> Option<u64> {
+        if !self.state.supports(Feature::SeenMentions) {
+            return None;
+        }
         let id = advance.conversation;
         let (mut notes, mut seqs) = self.state.read(|r| {
-            let room = r.state.room(id).filter(|_| r.state.supports(Feature::SeenMentions))?;
+            let room = r.state.room(id)?;
             let (read, notes) = room.read_position(room.reader(advance.user)?);
             let is_needed = advance.read > read && !room.knows_notes_upto(advance.read);
             is_needed.then(|| (notes, SeqRange::new(read.next(), advance.read)))

@@ -103,10 +103,9 @@ impl History {
                     continue;
                 };
                 // A deletion links the replies to its message to the thread.
-                let is_deletion = body.kind == BodyKind::Deletion;
-                let (id, seq) = match body.refers_to.filter(|_| is_deletion) {
-                    Some(deleted) => (deleted, after),
-                    None => (run.id(0), run.first_seq),
+                let (id, seq) = match (body.kind, body.refers_to) {
+                    (BodyKind::Deletion, Some(deleted)) => (deleted, after),
+                    _ => (run.id(0), run.first_seq),
                 };
                 if members.insert(id, (root, seq)).is_none() {
                     parents.push(id);
@@ -178,7 +177,9 @@ impl ReplyPage {
     }
 
     fn add(&mut self, runs: Vec<Run>, held: Slots) {
-        if let Some(last) = runs.last().filter(|_| runs.len() >= REPLIES_PER_READ) {
+        if runs.len() >= REPLIES_PER_READ
+            && let Some(last) = runs.last()
+        {
             self.upto = self.upto.min(last.first_seq);
         }
         let new = self.missing & held;

@@ -97,7 +97,8 @@ impl Words {
             },
             Occasion::Unread { conversation, .. } => {
                 let other = other_member(state, notice.user, conversation);
-                let inviter = inviter(state, notice.user, conversation).filter(|_| with_names);
+                let inviter =
+                    if with_names { inviter(state, notice.user, conversation) } else { None };
                 let sender = match other {
                     Some(other) => Some(state.name_of(other)),
                     None => quoted.map(|run| sender_name(state, run)),
@@ -148,7 +149,7 @@ fn other_member(state: &State, user: UserId, id: ConversationId) -> Option<UserI
     state.conversation(id)?.row.members.iter().copied().find(|member| *member != user)
 }
 
-/// Who has invited the user to this room, until they join.
+/// The name of the user's inviter, until they join the room.
 fn inviter(state: &State, user: UserId, id: ConversationId) -> Option<&str> {
     let by = &state.room(id)?.member(user)?.open_invitation()?.by;
     Some(if by.is_empty() { "An administrator" } else { by })

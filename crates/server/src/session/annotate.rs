@@ -30,7 +30,7 @@ pub(super) fn annotate(state: &State, sender: UserId, runs: &mut [SendRun], now_
             let text = text.as_deref().and_then(|text| str::from_utf8(text).ok());
             let mentions = text.map(|text| names.spans(conversation, text)).unwrap_or_default();
             // The session looks the root up before it submits the reply.
-            let thread = body.refers_to.filter(|_| body.is_reply());
+            let thread = if body.is_reply() { body.refers_to } else { None };
             if body.has_metadata() || thread.is_some() || !mentions.is_empty() {
                 body.edit_metadata(|metadata| {
                     metadata.mentions = mentions;

@@ -49,11 +49,15 @@ pub(crate) struct Placed {
     pub writers: Vec<UserId>,
 }
 
-/// The result of checking changes and replies. Both lists are in order.
+/// The result of checking changes and replies. The lists are in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Checked {
     pub futile: Vec<Change>,
     pub placed: Vec<Placed>,
+    /// The send number of each edit in a room, and the message that it changes.
+    pub edited: Vec<(u64, Body)>,
+    /// The thread of a reply could not be read, so its followers may not be notified.
+    pub has_unplaced_reply: bool,
 }
 
 /// The message that must be looked up before this body is submitted.

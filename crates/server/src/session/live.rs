@@ -443,7 +443,12 @@ impl Session {
     pub(super) fn on_futile(&mut self, result: Result<Checked, Failure>, now: Instant) {
         let Phase::Live(live) = &mut self.phase else { return };
         match result {
-            Ok(checked) => live.sends.on_checked(&checked),
+            Ok(checked) => {
+                live.sends.on_checked(&checked);
+                if checked.has_unplaced_reply {
+                    self.warn_of_unplaced_reply();
+                }
+            }
             Err(Failure::NoQuorum) => {
                 live.sends.check_again();
                 live.paused_until = Some(now + CHECK_RETRY);

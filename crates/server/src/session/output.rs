@@ -107,7 +107,7 @@ pub(crate) enum Query {
         from: u64,
         to: u64,
     },
-    /// Which of this user's changes would have no effect, and the threads of their replies.
+    /// Find this user's changes that would have no effect, and the threads of their replies.
     Futile(UserId, Vec<Change>),
     /// A page of history for this user. Answered with [`QueryResult::Request`].
     History(UserId, Fetch),

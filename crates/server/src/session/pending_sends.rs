@@ -291,7 +291,7 @@ impl PendingSends {
     }
 
     /// Ends the running check. Futile changes will be refused, and replies get their threads.
-    pub(super) fn on_checked(&mut self, Checked { futile, placed }: &Checked) {
+    pub(super) fn on_checked(&mut self, Checked { futile, placed, edited, .. }: &Checked) {
         self.is_checking = false;
         for pending in self.pending.values_mut().filter(|p| p.check == ChangeCheck::Running) {
             pending.check = ChangeCheck::Done;
@@ -303,6 +303,8 @@ impl PendingSends {
                         metadata.thread = Some(placed[at].root);
                         metadata.thread_writers.clone_from(&placed[at].writers);
                     });
+                } else if let Ok(at) = edited.binary_search_by_key(&number, |(number, _)| *number) {
+                    body.mark_added_mentions(&edited[at].1);
                 }
             }
         }

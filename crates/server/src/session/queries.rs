@@ -203,9 +203,9 @@ async fn surely_futile(
     let futile = futile(history, state, user, &suspects).await.map_err(failed)?;
     let placed = match state.supports(Feature::Threads) {
         true => threads::place(history, state, user, changes).await,
-        false => Vec::new(),
+        false => Checked::default(),
     };
-    Ok(Checked { futile, placed })
+    Ok(Checked { futile, ..placed })
 }
 
 /// The result of a client's request for history.

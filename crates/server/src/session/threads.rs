@@ -1,7 +1,8 @@
 //! Answers a client's requests for threads and reply counts, and finds the threads of its replies.
 
-use super::futile::{Change, Placed};
-use crate::history::{History, HistoryError, Locator, PARALLEL_READS, Root};
+use super::futile::{Change, Checked, Placed};
+use crate::history::{History, HistoryError, Locator, PARALLEL_READS, PLACING_TIME};
+use crate::history::{Root, ThreadFinder, last_writers};
 use crate::state_reader::StateReader;
 use futures::{StreamExt, TryStreamExt, stream};
 use rustchat_chat::ids::{ConversationId, Seq, SeqRange, UserId};
@@ -10,60 +11,51 @@ use rustchat_chat::messages::visibility::Visibility;
 use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
 use rustchat_wire::message::{CountReplies, FetchThread, Reply, ReplyCount, ReplyCounts, Thread};
-use std::collections::BTreeSet;
-use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout_at};
 
-/// A reply does not wait longer for its thread. It is then indexed under the message that it answers,
-/// and notifies the followers whom the state knows.
-const PLACING_TIME: Duration = Duration::from_secs(2);
 /// Messages of a thread are read together if no more than this many others lie between them.
 const SKIPPED_SEQS: u64 = 4;
 /// Writers that a reply count names.
 const LAST_WRITERS: usize = 3;
 
-/// Finds the threads of a device's messages, in order, as far as the history answers in time.
+/// Looks up the threads of a device's replies and deletions, and the originals of its edits, as far
+/// as the history answers in time.
 pub(super) async fn place(
     history: &History,
     state: &StateReader,
     user: UserId,
-    messages: &[Change],
-) -> Vec<Placed> {
-    let mut placed = Vec::new();
-    let place_all = async {
-        let mut locator = Locator::default();
-        let mut listed = BTreeSet::new();
-        for message in messages.iter().filter(|it| it.is_reply() || it.kind == BodyKind::Deletion) {
-            let Some(id) = state.read(|r| message.conversation(&r.state, user)) else { continue };
-            let root = history.root_of(&mut locator, id, message.message).await?;
-            if message.is_reply() || root.id != message.message {
-                placed.push(Placed { number: message.number, root: root.id, writers: Vec::new() });
+    changes: &[Change],
+) -> Checked {
+    let mut checked = Checked::default();
+    let mut finder = ThreadFinder::new(history);
+    let deadline = Instant::now() + PLACING_TIME;
+    for change in changes {
+        let Some(id) = state.read(|r| change.conversation(&r.state, user)) else { continue };
+        let is_room = state.read(|r| r.state.room(id).is_some());
+        let number = change.number;
+        if change.kind == BodyKind::Edit && is_room {
+            if let Ok(Ok(Some(original))) = timeout_at(deadline, finder.body(change.message)).await
+            {
+                checked.edited.push((number, original));
             }
-            let last = state.read(|r| r.state.room(id).map(|room| room.row.last_seq));
-            if let Some(last) = last.filter(|_| message.is_reply() && listed.insert(root.id)) {
-                let threads = history.threads(id, &[root], last).await?;
-                let replies = threads.replies.get(&root.id).map_or(&[][..], Vec::as_slice);
-                if let Some(reply) = placed.last_mut() {
-                    reply.writers = last_writers(replies, limits::THREAD_WRITERS);
-                }
-            }
+        } else if change.is_reply() {
+            let found = timeout_at(deadline, finder.thread(id, change.message)).await;
+            let thread = found.ok().and_then(Result::ok);
+            checked.has_unplaced_reply |=
+                is_room && thread.as_ref().is_none_or(|it| it.is_incomplete);
+            let placed = thread.map(|it| Placed { number, root: it.root.id, writers: it.writers });
+            checked.placed.extend(placed);
+        } else if change.kind == BodyKind::Deletion
+            && let Ok(Ok(root)) = timeout_at(deadline, finder.root(id, change.message)).await
+            && root.id != change.message
+        {
+            checked.placed.push(Placed { number, root: root.id, writers: Vec::new() });
         }
-        Ok::<(), HistoryError>(())
-    };
-    if !matches!(timeout(PLACING_TIME, place_all).await, Ok(Ok(()))) {
-        tracing::debug!("a reply is sent before its thread could be read");
     }
-    placed
+    checked
 }
 
-/// The senders of the last replies, each once, the latest first.
-fn last_writers(replies: &[Run], most: usize) -> Vec<UserId> {
-    let mut known = BTreeSet::new();
-    let senders = replies.iter().rev().map(|run| run.sender);
-    senders.filter(|sender| known.insert(*sender)).take(most).collect()
-}
-
-/// What a user may read now, and the conversation's last seq.
+/// The messages that a user may read now: their visibility, and their seqs.
 fn readable(
     state: &StateReader,
     user: UserId,

@@ -42,6 +42,14 @@ impl Session {
         }
     }
 
+    pub(super) fn warn_of_unplaced_reply(&mut self) {
+        if self.knows(ClientFeatures::WARNINGS) {
+            let text = "the thread could not be read completely, so your reply may not notify \
+                        everyone in it: mention those who must see it";
+            self.send(Reply::Warning { cause: Refusal::NotAllowed, text: text.to_owned() });
+        }
+    }
+
     /// Tells the sender which of the names in their messages have notified nobody.
     pub(super) fn warn_of_unnotified(
         &mut self,
@@ -57,6 +65,12 @@ impl Session {
         let mut sentences: Vec<String> = names.iter().map(|name| name.sentence(&place)).collect();
         let invitees = names.iter().filter(|name| name.can_invite);
         let invitees: Vec<String> = invitees.map(|name| name.name.clone()).collect();
+        for name in invitees.iter().filter(|name| self.has_old_invitation(conversation, name)) {
+            sentences.push(format!(
+                "{name} was invited before the upgrade, and can read the room only after joining \
+                 it or after a new invitation."
+            ));
+        }
         // Another cluster gets no message from before the invitation.
         if hides_history && !invitees.is_empty() && !invitees.iter().any(|it| it.contains('@')) {
             sentences.push(format!(
@@ -70,6 +84,14 @@ impl Session {
         } else if self.knows(ClientFeatures::WARNINGS) {
             self.send(Reply::Warning { cause: Refusal::NotAllowed, text });
         }
+    }
+
+    fn has_old_invitation(&self, conversation: ConversationId, name: &str) -> bool {
+        self.context.state.read(|r| {
+            let user = UserName::exact(name).ok().and_then(|name| r.state.user_named(&name));
+            let room = r.state.room(conversation);
+            room.zip(user).is_some_and(|(room, user)| r.state.has_old_invitation(room, user.id))
+        })
     }
 
     pub(super) fn warn_about_paging(&mut self, warning: &PagingWarning) {

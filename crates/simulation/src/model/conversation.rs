@@ -81,7 +81,7 @@ impl Conversation {
     /// The first message of a reply's thread; `None` if the message is no reply to one here.
     pub(crate) fn root_of(&self, reply: &Message) -> Option<&Message> {
         let parent = |child: &Message| {
-            let parent = self.find(child.refers_to.filter(|_| child.kind == Kind::Text)?);
+            let parent = self.find(child.answered()?);
             parent.filter(|parent| parent.seq < child.seq)
         };
         std::iter::successors(parent(reply), |message| parent(message)).last()
@@ -93,7 +93,7 @@ impl Conversation {
         let top = |it: &Message| match self.root_of(it) {
             Some(root) if root.kind != Kind::Text => Some(root.id),
             Some(root) => root.refers_to.or(Some(root.id)),
-            None => it.refers_to.filter(|_| it.kind == Kind::Text),
+            None => it.answered(),
         };
         let Some((room, thread)) = self.room.as_ref().zip(top(reply)) else { return Vec::new() };
         let earlier = self.messages.iter().filter(|it| it.id == thread || top(it) == Some(thread));

@@ -321,12 +321,6 @@ impl History {
             .iter()
             .filter(|person| renamed.contains_key(person) || entry.teams().is_some());
         conversation.unsure_mentions.extend(unsure.map(|person| (message.seq, *person)));
-        // `@all` does not mention invitees.
-        let has_all = message.text.split_whitespace().any(|word| word.starts_with("@all"));
-        let is_invitee = |person: &&Person| has_all && !conversation.has_member(**person);
-        let unsure =
-            Vec::from_iter(mentioned.iter().filter(is_invitee).map(|it| (message.seq, *it)));
-        conversation.unsure_mentions.extend(unsure);
         let mut followers = conversation.followers(message);
         followers.sort_by_key(|(_, is_certain)| !is_certain);
         for (follower, is_certain) in followers {
@@ -339,12 +333,12 @@ impl History {
         }
         conversation.append(message.clone(), mentioned, entry.is_sharded || is_imported)?;
         let invitee = message.invitee().filter(|it| self.accounts.contains_key(it));
-        match invitee.filter(|_| !conversation.is_copy()) {
-            Some(person) => {
+        match invitee {
+            Some(person) if !conversation.is_copy() => {
                 let from = entry.invited_from.get(&message.place()).copied();
                 conversation.invite(person, message, from.unwrap_or(message.seq))
             }
-            None => Ok(()),
+            _ => Ok(()),
         }
     }
 

@@ -73,9 +73,15 @@ impl Message {
         self.kind == Kind::Note || (self.kind == Kind::Tombstone && self.is_from_system())
     }
 
-    /// Whom this note invites.
+    /// The user whom this system message invites.
     pub(super) fn invitee(&self) -> Option<Person> {
-        Person::named(self.text.strip_prefix("invited ").filter(|_| self.kind == Kind::Note)?)
+        let name = self.text.strip_prefix("invited ")?;
+        if self.kind == Kind::Note { Person::named(name) } else { None }
+    }
+
+    /// The message that this text replies to.
+    pub(super) fn answered(&self) -> Option<Id> {
+        if self.kind == Kind::Text { self.refers_to } else { None }
     }
 
     /// Whether it changes another message.

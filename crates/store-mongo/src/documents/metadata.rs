@@ -108,6 +108,8 @@ words!(MentionOutcome {
     "disabled": Disabled,
     "ignored": Ignored,
     "unverified": Unverified,
+    "shadowed": Shadowed,
+    "added_in_edit": AddedInEdit,
 });
 
 document!(Acknowledgement { seq, name, at_ms as "at": Date, is_taken as "taken" });

@@ -9,7 +9,9 @@ use mongodb::bson::{Document, doc};
 use rustchat_chat::ids::{ChangeId, ConversationId, Seq, SeqRange, UserId};
 use rustchat_chat::name::RoomName;
 use rustchat_chat::rooms::note::{role_of_word, role_word};
-use rustchat_chat::rooms::{Attention, MissedMention, RoomInvitation, Switch, Switches, ThreadKey};
+use rustchat_chat::rooms::{
+    Attention, MessageKey, MissedMention, RoomInvitation, Switch, Switches,
+};
 use rustchat_chat::rows::{Notify, OriginalRoom, Pin, Room, RoomMember, RoomRole};
 
 document!(Room {
@@ -123,13 +125,13 @@ document!(RoomMember, names: Directory {
     ..changes,
 });
 
-document!(Attention { invitation, replies, seen, followed, unfollowed });
+document!(Attention { invitation, replies, seen, followed, subscribed, unfollowed });
 
 document!(RoomInvitation { by, seq, from });
 
 document!(MissedMention { user, sender, message, seq, notes, at_ms as "at": Date });
 
-value!(ThreadKey wraps u64);
+value!(MessageKey wraps u64);
 
 document!([ChangeId; 2] as [latest, before] { latest as "last_change", before as "change_before" });
 

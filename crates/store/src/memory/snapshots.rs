@@ -30,7 +30,7 @@ impl SnapshotStore for Memory {
     async fn import(&self, rows: Vec<Row>) -> Result<(), StoreError> {
         let changes = changes::changes_in_rows(&rows)?;
         let written = change_index::written_in_rows(&rows)?;
-        let reactions = change_index::references_in_rows(&rows)?;
+        let references = change_index::references_in_rows(&rows)?;
         self.received.add(&changes);
         let mut inner = self.writable()?;
         inner.space.take(bytes_of(&rows), 0)?;
@@ -38,7 +38,7 @@ impl SnapshotStore for Memory {
         put(&mut data.tables, rows);
         put(
             &mut data.tables,
-            change_index::index_rows(&changes).chain(written).chain(reactions).collect(),
+            change_index::index_rows(&changes).chain(written).chain(references).collect(),
         );
         Ok(())
     }

@@ -72,7 +72,7 @@ pub struct RoomInfo {
     pub unread: u64,
     /// How many of them mention the user, at most `limits::ROOM_MENTIONS`.
     pub mentions: u32,
-    /// Seq at which the user joined.
+    /// Seq at which the user joined, or from which their invitation let them read.
     pub since: Seq,
     /// Set while the user is invited and can read the room.
     pub invitation: Option<RoomInvitation>,
@@ -99,6 +99,8 @@ pub struct Details {
     pub mentions: Vec<Seq>,
     /// Those of them after the read marker that the user has seen.
     pub seen_mentions: Vec<Seq>,
+    /// There are too many unread ones, so the oldest may be missing from `mentions`.
+    pub has_unlisted_mentions: bool,
     /// The newest last.
     pub pins: Vec<Pin>,
     /// Messages that the user has marked as unread.
@@ -125,6 +127,7 @@ impl Details {
         {
             details.mentions = own.room.mentioned(own.member);
             details.seen_mentions.clone_from(&own.member.attention().seen);
+            details.has_unlisted_mentions = own.room.has_unlisted_mentions(own.member);
             details.pins = own.room.pins(own.member).collect();
             details.switches.set(Switch::MentionAll, own.room.row.is(Switch::MentionAll));
         }

@@ -130,6 +130,7 @@ pub(super) fn reply(rng: &mut StdRng) -> Reply {
             conversation: conversation(rng),
             mentions: list(rng, 0, seq),
             seen_mentions: list(rng, 0, seq),
+            has_unlisted_mentions: rng.random(),
             pins: list(rng, 0, pin),
             unread_mark: some(rng, unread_mark),
             is_favourite: rng.random(),

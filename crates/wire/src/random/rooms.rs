@@ -8,7 +8,9 @@ use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting, Ses
 use rustchat_chat::ids::{ChangeId, Seq, UserId};
 use rustchat_chat::links::LinkNumber;
 use rustchat_chat::name::RoomName;
-use rustchat_chat::rooms::{Attention, MissedMention, RoomInvitation, Switch, Switches, ThreadKey};
+use rustchat_chat::rooms::{
+    Attention, MessageKey, MissedMention, RoomInvitation, Switch, Switches,
+};
 use rustchat_chat::rows::{Notify, OriginalRoom, Room, RoomMember};
 
 fn notify(rng: &mut StdRng) -> Notify {
@@ -88,7 +90,7 @@ pub(super) fn room(rng: &mut StdRng) -> Room {
         missed_mentions: list(rng, 0, |rng| MissedMention {
             user: user(rng),
             sender: user(rng),
-            message: ThreadKey(rng.random()),
+            message: MessageKey(rng.random()),
             seq: seq(rng),
             notes: rng.random(),
             at_ms: rng.random(),
@@ -129,8 +131,9 @@ pub(super) fn room_member(rng: &mut StdRng) -> RoomMember {
                 invitation: some(rng, invitation),
                 replies: list(rng, 0, seq),
                 seen: list(rng, 0, seq),
-                followed: list(rng, 0, |rng| ThreadKey(rng.random())),
-                unfollowed: list(rng, 0, |rng| ThreadKey(rng.random())),
+                followed: list(rng, 0, |rng| MessageKey(rng.random())),
+                subscribed: list(rng, 0, |rng| MessageKey(rng.random())),
+                unfollowed: list(rng, 0, |rng| MessageKey(rng.random())),
             })
         }),
     }

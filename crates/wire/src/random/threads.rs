@@ -13,8 +13,20 @@ pub(super) fn root(rng: &mut StdRng) -> MessageId {
 }
 
 pub(super) fn mention(rng: &mut StdRng) -> MentionSpan {
-    use MentionOutcome::{Absent, Ambiguous, Disabled, Ignored, Notified, Unknown, Unverified};
-    let outcomes = [Notified, Unknown, Ambiguous, Absent, Disabled, Ignored, Unverified];
+    use MentionOutcome::{
+        Absent, AddedInEdit, Ambiguous, Disabled, Ignored, Notified, Shadowed, Unknown, Unverified,
+    };
+    let outcomes = [
+        Notified,
+        Unknown,
+        Ambiguous,
+        Absent,
+        Disabled,
+        Ignored,
+        Unverified,
+        Shadowed,
+        AddedInEdit,
+    ];
     MentionSpan {
         range: rng.random_range(0..40)..rng.random_range(0..40),
         name: some(rng, |_| UserName::exact("jurgen").unwrap()),

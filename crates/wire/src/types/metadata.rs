@@ -29,6 +29,8 @@ conversion!(numbers MentionOutcome, "outcome of a mention" {
     Disabled = 4,
     Ignored = 5,
     Unverified = 6,
+    Shadowed = 7,
+    AddedInEdit = 8,
 });
 conversion!(numbers Urgency, "urgency" { Urgent = 0, Drill = 1 });
 conversion!(enum Response = pb::metadata::Response {

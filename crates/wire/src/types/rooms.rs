@@ -8,7 +8,9 @@ use crate::{WireError, pb};
 use bytes::Bytes;
 use rustchat_chat::command::{ChangeRoom, Requester, RoomAction, RoomSetting, SessionRef};
 use rustchat_chat::ids::{ChangeId, ConversationId, UserId};
-use rustchat_chat::rooms::{Attention, MissedMention, RoomInvitation, Switch, Switches, ThreadKey};
+use rustchat_chat::rooms::{
+    Attention, MessageKey, MissedMention, RoomInvitation, Switch, Switches,
+};
 use rustchat_chat::rows::{Notify, OriginalRoom, Room, RoomMember, RoomRole};
 
 conversion!(numbers RoomRole, "role" {
@@ -89,10 +91,11 @@ conversion!(struct Attention = pb::AttentionRow {
     replies: _,
     seen: _,
     followed: _,
+    subscribed: _,
     unfollowed: _,
 });
 conversion!(struct RoomInvitation = pb::RoomInvitation { by, seq: _, from: _ });
-conversion!(newtype ThreadKey = u64);
+conversion!(newtype MessageKey = u64);
 conversion!(struct MissedMention = pb::MissedMentionRow {
     user: _,
     sender: _,
@@ -264,6 +267,7 @@ conversion!(struct Details = pb::Details {
     muted_until_ms,
     urgent: _,
     seen_mentions: _,
+    has_unlisted_mentions,
 } plus switches = Switches::default(), flags {
     open_mentions: Switch::MentionAll,
 });

@@ -1,4 +1,4 @@
-//! What an invited user can read, and how they are told.
+//! Tests the access of invited users, and their notifications.
 
 use super::World;
 use super::push::topic;
@@ -32,10 +32,14 @@ fn an_invitee_reads_from_the_invitation_on_before_and_after_joining() {
     assert_eq!(world.role(ALICE, OPS, BOB, Invited), Ok(()));
     world.post(ALICE, Body::text("the briefing"));
     let request = world.post(ALICE, Body::text("@bob rotate the key")).seq;
+    let for_all = world.post(ALICE, Body::text("@all leave the building")).seq;
     assert_eq!(world.say(BOB, OPS, "hello"), Err(Refusal::NotMember));
     for _ in ["invited", "joined"] {
         assert_eq!(world.first_visible(BOB), Ok(invitation));
-        assert_eq!((world.unread(OPS, BOB), world.mentioned(BOB)), ((2, 1), vec![request]));
+        assert_eq!(
+            (world.unread(OPS, BOB), world.mentioned(BOB)),
+            ((3, 2), vec![request, for_all])
+        );
         assert_eq!(world.role(BOB, OPS, BOB, Member), Ok(()));
     }
 }

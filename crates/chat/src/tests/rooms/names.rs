@@ -4,8 +4,11 @@ use super::World;
 use super::rules::{BOB, CAROL, DAVE, OPS, three};
 use crate::command::{Attribute, Command, UserAction};
 use crate::event::Event;
+use crate::ids::MessageId;
 use crate::limits;
-use crate::messages::MentionOutcome::{self, Absent, Ambiguous, Disabled, Ignored, Unknown};
+use crate::messages::MentionOutcome::{
+    self, Absent, AddedInEdit, Ambiguous, Disabled, Ignored, Notified, Shadowed, Unknown,
+};
 use crate::messages::{Body, NameResolver};
 use crate::rows::RoomRole::Member;
 use crate::scripts::{seeds, user};
@@ -59,7 +62,13 @@ fn displayed_and_full_width_names_reach_their_people() {
         ("＠田中さん、＠Jürgen", &[BOB, DAVE]),
         ("@田中太郎", &[DAVE]),
         ("@Bob Li your review", &[CAROL]),
-        ("@bob Li is here", &[BOB]),
+        ("_@bob_ and __@Jürgen Weiß__", &[BOB]),
+        ("_@Bob Li_", &[CAROL]),
+        ("Bob Li: your review", &[CAROL]),
+        ("[!urgent] Jürgen: look", &[BOB]),
+        ("田中：確認", &[DAVE]),
+        ("weiß: a label, ann_@bob", &[]),
+        ("Jürgen said: no", &[]),
         ("@Bob Lisa is here", &[BOB]),
         ("＠all", &[BOB, CAROL, DAVE]),
         ("[!urgent] @Jürgen", &[BOB]),
@@ -80,6 +89,8 @@ fn the_writer_is_told_of_each_name_that_notifies_nobody() {
         ("@Max look", Ambiguous, "Max"),
         ("@Victoria look", Unknown, "Victoria"),
         ("＠佐藤", Unknown, "佐藤"),
+        ("Max: look", Ambiguous, "Max"),
+        ("@Je an", Unknown, "Je"),
         ("@Jean-Luc", Unknown, "Jean-Luc"),
         ("@Érin look", Absent, "erin"),
         ("erin: look", Absent, "erin"),
@@ -88,6 +99,39 @@ fn the_writer_is_told_of_each_name_that_notifies_nobody() {
         assert_eq!(world.address(text), (vec![], vec![(outcome, name.to_owned())]), "{text}");
     }
     assert_eq!(world.address("@dave").1, [(Disabled, "dave".to_owned())]);
+}
+
+#[test]
+fn a_login_wins_over_a_full_name_in_lower_case_and_the_writer_is_told() {
+    let mut world = named(["Bob Weber", "Bob Li", "", ""]);
+    for text in ["@bob li your review", "@bob Li your review", "＠bob li", "[!urgent] @bob li"] {
+        assert_eq!(world.address(text), (vec![BOB], vec![(Shadowed, "carol".into())]), "{text}");
+    }
+    assert_eq!(world.address("@bob weber look"), (vec![BOB], vec![]));
+}
+
+#[test]
+fn an_edit_is_marked_only_where_it_adds_a_mention() {
+    let world = named(["Jürgen Weiß", "", "", ""]);
+    let resolved = |mut body: Body| {
+        let text = str::from_utf8(body.data()).unwrap();
+        let spans = NameResolver::new(&world.state).spans(Some(OPS), text);
+        body.edit_metadata(|metadata| metadata.mentions = spans);
+        body
+    };
+    for (original, edit, expected) in [
+        (resolved(Body::text("@Jürgen, @crol")), "@bob, @carol", &[Notified, AddedInEdit][..]),
+        (
+            Body::text("[!urgent] Bob: see @dave."),
+            "@Jürgen @dave @all",
+            &[Notified, Notified, AddedInEdit],
+        ),
+    ] {
+        let mut edit = resolved(Body::edit(edit, MessageId::default()));
+        edit.mark_added_mentions(&original);
+        let outcomes: Vec<_> = edit.metadata().mentions.iter().map(|span| span.outcome).collect();
+        assert_eq!(outcomes, expected);
+    }
 }
 
 #[test]
@@ -104,8 +148,10 @@ fn the_writer_is_told_of_the_names_beyond_the_limit() {
 
 #[test]
 fn every_login_that_the_released_rule_finds_is_still_notified() {
-    let parts =
-        ["@", "＠", "bob", "carol", "Jürgen", "田中", " ", " ", ".", "-", "`", "/", "é", ":", "\n"];
+    let parts = [
+        "@", "＠", "bob", "carol", "Jürgen", "田中", " ", " ", ".", "-", "`", "/", "é", ":", "\n",
+        "_",
+    ];
     let mut world = named(["Jürgen Weiß", "田中", "", ""]);
     seeds(500, |rng| {
         let text: String =

@@ -1,11 +1,13 @@
-//! Who is notified of the replies in a thread.
+//! Tests the notifications for replies in threads.
 
 use super::World;
 use super::rules::{ALICE, BOB, CAROL, OPS, three};
+use super::urgent::warnings;
 use crate::command::{Attribute, Command};
 use crate::ids::{MessageId, Seq};
 use crate::limits;
 use crate::messages::Body;
+use crate::push::PagingWarning;
 use crate::rows::Write;
 use crate::scripts::user;
 
@@ -34,6 +36,12 @@ impl World {
 
     fn follow(&mut self, by: u64, root: MessageId, on: bool) {
         assert_eq!(self.ask(by, Attribute::FollowThread { conversation: OPS, root, on }), Ok(()));
+    }
+
+    fn is_warned_of_following(&mut self, root: MessageId) -> bool {
+        let follow = Attribute::FollowThread { conversation: OPS, root, on: true };
+        let request = self.request(BOB, follow);
+        warnings(&self.unchecked(request)) == [PagingWarning::OldestThreadUnfollowed]
     }
 
     fn told_of(&self, seq: Seq) -> Vec<u64> {
@@ -81,6 +89,46 @@ fn a_writer_whose_row_has_forgotten_the_thread_is_notified() {
     assert!(!world.member(OPS, BOB).follows(root, false));
     let seq = world.reply(CAROL, Body::text("news").in_thread(root), root, &[BOB]);
     assert_eq!(world.told_of(seq), [ALICE, BOB]);
+}
+
+#[test]
+fn other_threads_displace_a_chosen_one_only_with_a_warning() {
+    let (mut world, root) = with_root();
+    world.follow(BOB, root, true);
+    let mut others = Vec::new();
+    for _ in 0..limits::FOLLOWED_THREADS {
+        others.push(world.post(CAROL, Body::text("another topic")).message);
+        world.in_thread(BOB, others[others.len() - 1]);
+    }
+    let seq = world.in_thread(CAROL, root);
+    assert_eq!(world.told_of(seq), [ALICE, BOB]);
+
+    let warned: Vec<bool> =
+        others.into_iter().map(|root| world.is_warned_of_following(root)).collect();
+    assert_eq!(warned.iter().position(|it| *it), Some(limits::FOLLOWED_THREADS - 1));
+    assert!(!world.member(OPS, BOB).follows(root, false));
+}
+
+#[test]
+fn unread_replies_stay_listed_and_an_overflow_is_reported() {
+    let (mut world, root) = with_root();
+    let has_unlisted = |world: &World| {
+        world.state.room(OPS).unwrap().has_unlisted_mentions(&world.member(OPS, ALICE))
+    };
+    let first = world.in_thread(BOB, root);
+    for _ in 1..limits::UNREAD_MENTIONS {
+        world.in_thread(BOB, root);
+    }
+    world.reads(ALICE, OPS, first.previous());
+    assert_eq!((world.mentioned(ALICE)[0], has_unlisted(&world)), (first, false));
+    world.in_thread(BOB, root);
+    assert_eq!((world.mentioned(ALICE)[0], has_unlisted(&world)), (first.next(), true));
+    world.reads(ALICE, OPS, first);
+    assert!(!has_unlisted(&world));
+
+    world.reads(ALICE, OPS, Seq::MAX);
+    assert_eq!(world.send(BOB, OPS, vec![Body::text("@all"); limits::KEPT_MENTIONS + 1]), Ok(()));
+    assert!(has_unlisted(&world));
 }
 
 #[test]

@@ -73,7 +73,7 @@ fn reading_never_raises_the_count_and_counted_notes_make_it_exact() {
             read = quiet.len().min(read + rng.random_range(1..30));
             let before = world.unread(OPS, BOB).0;
             let notes = quiet[..read].iter().filter(|is_quiet| **is_quiet).count() as u64;
-            let notes = Some(notes).filter(|_| is_counted);
+            let notes = bool::then_some(is_counted, notes);
             let seq = Seq(read as u64);
             let advance =
                 Advance { user: user(BOB), conversation: OPS, delivered: seq, read: seq, notes };

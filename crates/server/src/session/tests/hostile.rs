@@ -46,7 +46,7 @@ fn answer(rng: &mut StdRng, server: &Server, query: Query) -> QueryResult {
             QueryResult::Outcomes(block_on(found).map_err(|_| failure))
         }
         Query::Futile(_, changes) => QueryResult::Futile(
-            result(fine).map(|()| Checked { futile: changes, placed: Vec::new() }),
+            result(fine).map(|()| Checked { futile: changes, ..Checked::default() }),
         ),
         Query::Where
         | Query::Status(_)

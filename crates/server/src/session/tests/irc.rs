@@ -227,7 +227,7 @@ impl<'a> World<'a> {
             }
             Query::Futile(user, changes) => {
                 let futile = block_on(futile(history, state, user, &changes)).unwrap();
-                QueryResult::Futile(Ok(Checked { futile, placed: Vec::new() }))
+                QueryResult::Futile(Ok(Checked { futile, ..Checked::default() }))
             }
             Query::Rooms(list) => {
                 QueryResult::Request(encode_reply(&state.read(|r| list.answer(&r.state))))

@@ -211,7 +211,7 @@ impl Online {
             }
             Output::Ask(Query::Futile(user, changes)) => {
                 let futile = block_on(futile(history, state, user, &changes)).unwrap();
-                let found = Checked { futile, placed: Vec::new() };
+                let found = Checked { futile, ..Checked::default() };
                 self.session.on_answer(QueryResult::Futile(Ok(found)), self.now);
             }
             Output::Submit(command) => chat.commit(vec![command]),
