@@ -1,8 +1,11 @@
 //! Rooms for scripts and operators: `--send '#room'`, `--tail '#room'` and `rustchat rooms`.
 
-use crate::harness::{Cluster, ends, texts, wait_until};
+use crate::catching_up::{Device, start};
+use crate::harness::{Cluster, Stores, ends, texts, wait_until};
 use crate::rooms::{create, wait_for_members};
+use rustchat_chat::command::RoomAction;
 use rustchat_chat::limits;
+use rustchat_chat::rows::RoomRole;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -105,6 +108,25 @@ fn a_reader_joins_the_room_and_ends_when_it_is_removed() {
     }
     let printed = ends(&bot.run(&["--tail", "#nowhere"], &[]), 64);
     assert!(printed.contains("there is no room #nowhere"), "{printed}");
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_reader_of_everything_is_warned_of_an_invitation() {
+    let (cluster, runtime) = start(Stores::Embedded, 1);
+    runtime.block_on(async {
+        let [alice, bob] = [Device::of(&cluster, "alice").await, Device::of(&cluster, "bob").await];
+        let invite = RoomAction::SetRole { user: bob.user, role: RoomRole::Invited };
+        alice.client.change_room(alice.create("ops").await, invite).await.unwrap();
+    });
+    let [alice, bob] = ["alice", "bob"].map(|name| cluster.person(name));
+    alice.send("#ops", &["@bob the briefing"]);
+    alice.send("bob", &["see #ops"]);
+    let (printed, warned) = texts(&bob.run(&["--tail", "--count", "1"], &[]));
+    assert!(printed.contains("see #ops") && !printed.contains("briefing"), "{printed}");
+    assert!(warned.contains("you are invited to #ops"), "{warned}");
+    let printed = ends(&bob.run(&["--tail", "#ops", "--count", "1"], &[]), 0);
+    assert!(printed.contains("the briefing"), "{printed}");
 }
 
 /// The room in `rustchat rooms list --json`.

@@ -162,7 +162,7 @@ pub struct RoomInfo {
     pub unread: u64,
     /// How many of them mention the user, at most `limits::ROOM_MENTIONS`.
     pub mentions: u32,
-    /// Seq at which the user joined.
+    /// Seq at which the user joined, or from which their invitation let them read.
     pub since: u64,
 }
 

@@ -16,7 +16,7 @@ use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::paging::is_outcome;
 use rustchat_client_core::{Client, ClientError, ClientEvent};
 use rustchat_wire::message::ConversationInfo;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::io::{self, Write};
 use std::pin::pin;
@@ -175,6 +175,8 @@ struct Selection {
     id: Option<ConversationId>,
     /// The user has left this room, or was removed from it.
     left: Option<String>,
+    /// The rooms whose invitations were reported.
+    invited: BTreeSet<ConversationId>,
 }
 
 impl Selection {
@@ -184,13 +186,28 @@ impl Selection {
 
     /// Updates the selection from a conversation that the server reports.
     fn learn(&mut self, session: &ScriptClient, info: &ConversationInfo) {
-        let Some(name) = &self.name else { return };
+        let Some(name) = &self.name else { return self.report_invitation(session, info) };
         let is_gone = info.room.as_ref().is_some_and(|room| room.role < RoomRole::Invited);
         if session.is_named(info, name) && (self.id.is_none() || !is_gone) {
             self.id = Some(info.id);
         }
         if self.id == Some(info.id) && is_gone {
             self.left = session.room(info.id);
+        }
+    }
+
+    /// Scripts get a room's messages only after joining, since anybody can send an invitation.
+    fn report_invitation(&mut self, session: &ScriptClient, info: &ConversationInfo) {
+        let is_invited = info.room.as_ref().is_some_and(|room| room.role == RoomRole::Invited);
+        if !is_invited {
+            self.invited.remove(&info.id);
+        } else if self.invited.insert(info.id)
+            && let Some(room) = session.room(info.id)
+        {
+            warn(&format!(
+                "warning: you are invited to {room}, whose messages are printed only after you \
+                 join it, for example with --tail '{room}'"
+            ));
         }
     }
 }

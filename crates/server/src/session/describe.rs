@@ -80,10 +80,7 @@ pub(super) fn describe(
             read: present.map_or(Seq::ZERO, |own| own.read),
             unread: present.map_or(0, |own| room.unread(own)),
             mentions: own.map_or(0, |own| u32::try_from(room.mentions(own)).unwrap_or(0)),
-            since: present.map_or(Seq::ZERO, |own| match own.open_invitation() {
-                Some(invitation) => invitation.from,
-                None => own.since,
-            }),
+            since: present.map_or(Seq::ZERO, RoomMember::start),
             invitation,
             is_group: room.is_group(),
             may_write: Some(room.may_write(user).is_ok()),
