@@ -28,8 +28,7 @@ use rustchat_net::dial::{Conn, Patience};
 use rustchat_net::security::Security;
 use rustchat_net::tls::{Fingerprint, KeyChanged};
 use rustchat_wire::client::{decode_reply, encode_request};
-use rustchat_wire::message::OutcomeRun;
-use rustchat_wire::message::Request;
+use rustchat_wire::message::{OutcomeRun, Request};
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::io::ErrorKind::{ConnectionRefused, ConnectionReset, UnexpectedEof};
@@ -483,7 +482,7 @@ impl<E> Driver<E> {
                 }
                 Output::SaveStartPositions(at) => self.shared.device().begin_at(at),
                 Output::Settle(last) => {
-                    self.shared.settle(last, &self.session)?;
+                    self.shared.settle(last, &mut self.session)?;
                     self.shared.moved.notify_waiters();
                     if lacks_certificate(&self.shared.device()) {
                         self.session.certify(self.now());

@@ -86,8 +86,9 @@ impl StartOptions {
         self
     }
 
-    /// A message that has been held for longer than `age` becomes overdue: it is sent only after
-    /// [`Client::retry`](super::Client::retry), and later messages overtake it.
+    /// A message that is older than `age`, or whose age is unknown, becomes overdue unless the
+    /// cluster has it. It is sent only after [`Client::retry`](super::Client::retry), and later
+    /// messages overtake it. A message in flight is checked at each login.
     /// [`ClientEvent::Waiting`](super::ClientEvent::Waiting) lists the overdue messages.
     pub const fn confirm_after(mut self, age: Duration) -> Self {
         self.confirm_after = Some(age);

@@ -109,17 +109,37 @@ impl SendQueue {
         self
     }
 
-    /// Finds the overdue messages. Call it before messages get their numbers. One that has a number
-    /// is never overdue: a server may have it, so only resending it under that number is safe.
+    /// Whether a message needs the user's confirmation. `written_ms` is 0 if the time is unknown,
+    /// which counts as old. The outbox's file times cannot help: every start rewrites the file.
+    fn is_overdue(&self, id: LocalId, written_ms: u64, now_ms: u64) -> bool {
+        let since_ms = self.confirmed_ms.get(&id).copied().unwrap_or(written_ms);
+        let waited = Duration::from_millis(now_ms.saturating_sub(since_ms));
+        self.confirm_after.is_some_and(|age| since_ms == 0 || waited > age)
+    }
+
+    /// Holds the overdue messages that were sent but have not reached the cluster. Returns the first
+    /// send number that is free again.
+    ///
+    /// `last` is the last number that the cluster has, and must come from the current login. That
+    /// login has raised the device's epoch, so no copy from an earlier connection can be committed.
+    pub(super) fn hold_overdue_in_flight(&mut self, last: u64, now_ms: u64) -> Option<u64> {
+        self.confirm_after?;
+        let (first, ..) = self
+            .outbox
+            .sent_after(last)
+            .find(|&(_, id, written_ms)| self.is_overdue(id, written_ms, now_ms))?;
+        // Send numbers have no gaps, so the later messages need new numbers too.
+        self.change().hold_from(first);
+        Some(first)
+    }
+
+    /// Finds the overdue ones among the held messages. Call it before messages get their numbers.
     pub(super) fn mark_overdue(&mut self, now_ms: u64) {
         let Some(age) = self.confirm_after else { return };
-        let is_old = |since_ms: u64| Duration::from_millis(now_ms.saturating_sub(since_ms)) > age;
-        // The time of writing is 0 if it is unknown.
-        let is_overdue = |m: &&WaitingMessage| {
-            m.written_ms > 0 && is_old(*self.confirmed_ms.get(&m.id).unwrap_or(&m.written_ms))
-        };
-        let overdue = self.outbox.held().filter(is_overdue).map(|m| m.id).collect();
-        self.confirmed_ms.retain(|_, at_ms| !is_old(*at_ms));
+        let overdue = self.outbox.held().filter(|m| self.is_overdue(m.id, m.written_ms, now_ms));
+        let overdue = overdue.map(|m| m.id).collect();
+        self.confirmed_ms
+            .retain(|_, at_ms| Duration::from_millis(now_ms.saturating_sub(*at_ms)) <= age);
         if overdue != self.overdue {
             self.overdue = overdue;
             self.changed();

@@ -140,6 +140,13 @@ impl PendingSends {
         }
     }
 
+    /// Removes the messages from number `first` on, and counts the others as not sent.
+    pub(super) fn unqueue_from(&mut self, first: u64) {
+        self.pending.retain(|message| message.number < first);
+        self.early.retain(|number, _| *number < first);
+        self.rewind(self.progress_at);
+    }
+
     /// Starts sending on a new connection. `last` is the highest number that the server knows.
     pub(super) fn ready(&mut self, now: u64, last: u64, window: u32, bytes: u32) {
         if last > self.last() {

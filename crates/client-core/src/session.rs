@@ -316,6 +316,14 @@ impl Session {
         self.pump(now);
     }
 
+    /// Removes the messages from send number `first` on. Only valid while [`Output::Settle`] is
+    /// handled, when this connection has not carried any message yet.
+    pub(super) fn unqueue_from(&mut self, first: u64) {
+        // The frames that follow `Settle` may contain them. The next tick sends the others again.
+        self.out.retain(|output| !matches!(output, Output::Send(Request::Send { .. })));
+        self.sends.unqueue_from(first);
+    }
+
     /// Asks the server a question. The answer comes as [`Output::Answer`].
     pub fn ask(&mut self, now: u64, handle: u64, question: Question) {
         self.requests.ask(handle, question);

@@ -193,9 +193,14 @@ impl ClientShared {
 
     /// Adjusts the outbox to the server, which knows `last` send numbers of this device. Waiting
     /// messages get the next numbers before the program learns of the connection.
-    pub(super) fn settle(&self, last: u64, session: &Session) -> Result<(), ClientError> {
+    pub(super) fn settle(&self, last: u64, session: &mut Session) -> Result<(), ClientError> {
         let mut queue = self.queue();
         queue.change().settle(last)?;
+        if let Some(first) = queue.hold_overdue_in_flight(last, now_ms()) {
+            session.unqueue_from(first);
+            // The driver must take the messages that get new numbers below.
+            self.wake.notify_one();
+        }
         queue.set_edits(session.has_edits());
         queue.mark_overdue(now_ms());
         queue.set_accepting(session.takes_messages());

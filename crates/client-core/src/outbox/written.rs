@@ -4,7 +4,8 @@
 //! is gone. It can fail in each state, and a retry holds it again.
 //!
 //! A message gets its send number only when a server can accept it, and the number is synced before
-//! the message is sent. So a held message is never in the cluster.
+//! the message is sent. So a held message is never in the cluster. A sent message can be held again
+//! after a login has shown that the cluster does not have it.
 //!
 //! A sent message is *stranded* if the records of smaller numbers are lost: the file is damaged, or
 //! 0.2.0 ended between its two files. It is held again once it is certain that no server has it.
@@ -170,6 +171,25 @@ impl Outbox {
             self.commit(vec![Record::Became(id, WaitingState::Held)], true)?;
         }
         Ok(to)
+    }
+
+    /// The send number, ID and time of writing of each message whose number is above `last`.
+    pub(crate) fn sent_after(&self, last: u64) -> impl Iterator<Item = (u64, LocalId, u64)> {
+        self.numbered.iter().skip_while(move |m| m.number <= last).map(|m| {
+            let written_ms = self.with_number(m.number).map_or(0, |written| written.written_ms);
+            (m.number, self.by_number(m.number), written_ms)
+        })
+    }
+
+    /// Holds the messages from send number `first` on again, and frees their numbers. The caller
+    /// must know that the cluster has none of them, and can no longer commit any.
+    pub(crate) fn hold_from(&mut self, first: u64) {
+        let kept = self.numbered.partition_point(|m| m.number < first);
+        self.strand(kept);
+        self.taken = self.taken.min(kept);
+        self.hold_stranded();
+        // After a failure, the file is rewritten before any number is assigned again.
+        log_failure(self.rewrite(false));
     }
 
     /// Records in the messages of a frame how long ago they were written.

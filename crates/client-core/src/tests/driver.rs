@@ -2,6 +2,7 @@
 
 use super::frames::{ALICE, BOB, DIRECT, ack, committed, conversation, of_bob, push, welcome};
 use super::login::TOKEN;
+use crate::outbox::Outbox;
 use crate::security::Pins;
 use crate::{
     Account, Client, ClientConfig, ClientError, ClientEvent, Connection, DetailsUpdate, Finding,
@@ -28,6 +29,7 @@ use tokio::sync::mpsc::Receiver;
 use tokio::time::{Instant, timeout};
 
 const SOON: Duration = Duration::from_secs(20);
+const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 /// The size of each of Bob's messages.
 const TEXT_BYTES: usize = 8 * 1024;
 
@@ -56,6 +58,8 @@ struct Server {
     logins: AtomicU64,
     /// Bytes that were written to clients.
     written: AtomicU64,
+    /// The bodies that the server has stored. The first has send number 1.
+    stored: Mutex<Vec<Body>>,
 }
 
 impl Server {
@@ -74,6 +78,7 @@ impl Server {
             connections: AtomicU64::new(0),
             logins: AtomicU64::new(0),
             written: AtomicU64::new(0),
+            stored: Mutex::default(),
         });
         let this = Arc::clone(&server);
         tokio::spawn(async move {
@@ -127,11 +132,15 @@ impl Server {
             }
             Request::Resume { .. } => {
                 let unread = self.unread.load(Ordering::SeqCst);
-                let ready = Ready { window: 16, window_bytes: 4096, ..Ready::default() };
+                let sends = vec![(0, self.stored.lock().unwrap().len() as u64)];
+                let ready = Ready { sends, window: 16, window_bytes: 4096, ..Ready::default() };
                 let pushes = (1..=unread).map(|seq| push(of_bob(seq..=seq, TEXT_BYTES)));
                 [conversation(0, unread), Reply::Ready(ready)].into_iter().chain(pushes).collect()
             }
             Request::Send { runs, .. } => {
+                let mut stored = self.stored.lock().unwrap();
+                let repeated = stored.len() + 1 - usize::try_from(runs[0].first_number).unwrap();
+                stored.extend(runs[0].bodies.iter().skip(repeated).cloned());
                 let count = runs[0].bodies.len().try_into().unwrap();
                 let warning =
                     Reply::Warning { cause: Refusal::Disabled, text: "bob is disabled".into() };
@@ -376,6 +385,101 @@ async fn without_a_server_a_client_says_why_it_waits_and_keeps_its_messages() {
     let (client, mut events) = Client::start(config).unwrap();
     assert_eq!((client.device(), client.unfinished()), (device, 1), "the next process has them");
     until(&mut events, "the queued one", |e| matches!(e, ClientEvent::Queued(_))).await;
+}
+
+/// Leaves a device whose messages were sent and never acknowledged. Each has its time of writing;
+/// one without is stored as by `chat --send` or version 0.1.0. The server has the first `stored`.
+async fn with_messages_in_flight(
+    server: &Server,
+    state: &std::path::Path,
+    messages: &[(&str, Option<u64>)],
+    stored: usize,
+) -> ClientConfig {
+    let config = ClientConfig { state_dir: Some(state.into()), device: None, ..server.config() };
+    let (client, mut events) = Client::start(config.clone()).unwrap();
+    until(&mut events, "the login", is_ready).await;
+    timeout(SOON, client.close()).await.unwrap();
+    let device = std::fs::read_dir(state.join("alice/devices")).unwrap();
+    let mut files = device.map(|entry| entry.unwrap().path().join("outbox"));
+    let mut outbox = Outbox::open(&files.find(|file| file.exists()).unwrap()).unwrap();
+    let to = Target::User(BOB);
+    for &(text, written_ms) in messages {
+        let bodies = vec![Body::text(text)];
+        match written_ms {
+            Some(ms) => drop(outbox.write(&to.into(), bodies, ms, Some(to)).unwrap()),
+            None => drop(outbox.append(to, bodies).unwrap()),
+        }
+    }
+    outbox.close().unwrap();
+    let bodies = messages[..stored].iter().map(|(text, _)| Body::text(*text));
+    *server.stored.lock().unwrap() = bodies.collect();
+    config
+}
+
+/// Waits until only overdue messages are left, and returns them.
+async fn overdue_at_rest(events: &mut Receiver<ClientEvent>) -> Vec<crate::WaitingMessage> {
+    let is_at_rest = |event: &ClientEvent| {
+        matches!(event, ClientEvent::Waiting { messages, overdue, .. }
+            if messages.len() == overdue.len())
+    };
+    match until(events, "the outcomes", is_at_rest).await {
+        ClientEvent::Waiting { messages, .. } => messages,
+        _ => unreachable!(),
+    }
+}
+
+#[tokio::test]
+async fn an_old_message_in_flight_needs_confirmation_unless_the_server_has_it() {
+    let options = StartOptions::new().report_waiting(true).confirm_after(DAY);
+    for old_ms in [Some(1), None] {
+        let now_ms = Some(rustchat_os::clock::now_ms());
+        let messages = [("arrived", old_ms), ("old", old_ms), ("new", now_ms)];
+        let server = Server::start().await;
+        let state = tempfile::tempdir().unwrap();
+        let config = with_messages_in_flight(&server, state.path(), &messages, 1).await;
+        // The second process finds the question still open.
+        for confirms in [false, true] {
+            let (client, mut events) = Client::start_with(config.clone(), &options).unwrap();
+            let overdue = overdue_at_rest(&mut events).await;
+            assert_eq!(*server.stored.lock().unwrap(), ["arrived", "new"].map(Body::text));
+            assert_eq!(Vec::from_iter(overdue.iter().map(|m| &m.body)), [&Body::text("old")]);
+            if confirms {
+                assert_eq!(client.retry(overdue[0].id).await, Ok(true));
+                until(&mut events, "its outcome", |e| matches!(e, ClientEvent::Committed { .. }))
+                    .await;
+            }
+            timeout(SOON, client.close()).await.unwrap();
+        }
+        assert_eq!(*server.stored.lock().unwrap(), ["arrived", "new", "old"].map(Body::text));
+    }
+}
+
+#[tokio::test]
+async fn only_the_old_one_among_unstored_messages_in_flight_waits() {
+    let options = StartOptions::new().report_waiting(true).confirm_after(DAY);
+    let new = |text| (text, Some(rustchat_os::clock::now_ms()));
+    let old = ("old", Some(1));
+    for messages in [[old, new("a"), new("b")], [new("a"), old, new("b")]] {
+        let server = Server::start().await;
+        let state = tempfile::tempdir().unwrap();
+        let config = with_messages_in_flight(&server, state.path(), &messages, 0).await;
+        let (client, mut events) = Client::start_with(config, &options).unwrap();
+        let overdue = overdue_at_rest(&mut events).await;
+        assert_eq!(*server.stored.lock().unwrap(), ["a", "b"].map(Body::text));
+        let withdrawal = client.withdraw(overdue[0].id).await;
+        assert_eq!(withdrawal, Ok(crate::Withdrawal::Withdrawn(overdue[0].clone())));
+    }
+}
+
+#[tokio::test]
+async fn a_script_resends_old_messages_in_flight() {
+    let server = Server::start().await;
+    let state = tempfile::tempdir().unwrap();
+    let messages = [("arrived", Some(1)), ("old", Some(1)), ("undated", None)];
+    let config = with_messages_in_flight(&server, state.path(), &messages, 1).await;
+    let (client, _events) = Client::start(config).unwrap();
+    timeout(SOON, client.flushed()).await.unwrap();
+    assert_eq!(*server.stored.lock().unwrap(), messages.map(|(text, _)| Body::text(text)));
 }
 
 #[tokio::test]

@@ -40,6 +40,18 @@ fn an_overdue_message_returns_to_the_input_for_editing() {
 }
 
 #[test]
+fn a_message_without_a_time_is_not_claimed_to_be_old() {
+    let mut b = Bench::new(100, 24, 0);
+    b.queue(1, 1, "restart db2 now");
+    b.waiting[0].written_ms = 0;
+    b.overdue = vec![LocalId(1)];
+    b.report_waiting();
+    assert!(b.flash().starts_with("A message to bob may have been queued over a day ago."));
+    b.keys("alt+1");
+    b.shows("not sent: age unknown");
+}
+
+#[test]
 fn plain_mode_asks_once() {
     let mut b = with_overdue(true);
     let mut printer = Printer::default();

@@ -106,6 +106,9 @@ pub(crate) fn overdue_question(model: &Model) -> Option<String> {
         1 => ("A message".to_owned(), "was", "it"),
         count => (format!("{count} messages"), "were", "them"),
     };
+    let mut pending = model.chats.iter().flat_map(|chat| chat.own.pending.values());
+    let were =
+        if pending.any(|it| it.is_overdue && it.is_undated) { "may have been" } else { were };
     Some(format!(
         "{messages} to {titles} {were} queued over a day ago. Still send {them}? \
          /queue lets you send, edit or discard {them}"

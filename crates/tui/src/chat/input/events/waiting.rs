@@ -13,8 +13,11 @@ use rustchat_chat::refusal::Refusal;
 use rustchat_client_core::{ClientError, LocalId, Recipient, WaitingMessage, WaitingState};
 use std::collections::BTreeSet;
 
-/// Why an overdue message is not sent.
-const OVERDUE: &str = "over a day old; /retry sends it, /edit, /discard";
+/// Explains why an overdue message is not sent.
+fn overdue_text(is_undated: bool) -> String {
+    let age = if is_undated { "age unknown" } else { "over a day old" };
+    format!("{age}; /retry sends it, /edit, /discard")
+}
 
 /// Applies the client's list of unsent messages. `overdue` is sorted.
 pub(super) fn on_waiting(
@@ -43,7 +46,8 @@ pub(super) fn on_waiting(
         let failure = model.transfers.upload(message.id).and_then(|file| file.failure.as_ref());
         let why = refusal.map(|it| failure.map_or_else(|| it.to_string(), ToString::to_string));
         let Some(chat) = model.chats.by_key_mut(key) else { continue };
-        let at_ms = if message.written_ms == 0 { model.now_ms } else { message.written_ms };
+        let is_undated = message.written_ms == 0;
+        let at_ms = if is_undated { model.now_ms } else { message.written_ms };
         let pending = Pending {
             at_ms,
             text: MessageText::new(waiting_text(chat, &message.body)),
@@ -55,8 +59,9 @@ pub(super) fn on_waiting(
                 WaitingState::Sent { .. } | WaitingState::Accepted { .. }
             ),
             accepted: matches!(message.state, WaitingState::Accepted { .. }),
-            refused: why.clone().or_else(|| is_overdue.then(|| OVERDUE.to_owned())),
+            refused: why.clone().or_else(|| is_overdue.then(|| overdue_text(is_undated))),
             is_overdue,
+            is_undated,
         };
         if !pending.is_change {
             chat.listing.latest_ms = chat.listing.latest_ms.max(at_ms);

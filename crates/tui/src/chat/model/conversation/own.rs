@@ -28,6 +28,8 @@ pub(crate) struct Pending {
     pub refused: Option<String>,
     /// It was queued for so long that the user must confirm it.
     pub is_overdue: bool,
+    /// The outbox does not know when it was written, so `at_ms` is the current time.
+    pub is_undated: bool,
 }
 
 /// Counts of own messages that are not committed.
