@@ -134,12 +134,18 @@ fn on_thread(
 }
 
 fn request_counts(model: &mut Model) -> Option<Effect> {
-    // Plain mode prints a line once, and does not wait for its count.
-    let layout = Layout::of(model).filter(|_| model.has_threads && !model.terminal.is_plain)?;
+    if !model.has_threads {
+        return None;
+    }
+    let layout = Layout::of(model)?;
     let chat = model.chats.current()?;
     let window = Frame::new(model, layout.timeline).window(chat);
-    let shown = chat.in_view(window.top.seq..).map(|(seq, _)| *seq);
-    let shown: Vec<Seq> = shown.take_while(|seq| *seq <= window.last).collect();
+    let shown = chat.in_view(window.top.seq..).take_while(|(seq, _)| **seq <= window.last);
+    // Plain mode delays its lines for the answer, so it asks only if the loaded replies may not be all.
+    let is_needed =
+        |seq, message| !model.terminal.is_plain || !chat.reply_count(seq, message).is_exact;
+    let shown: Vec<Seq> =
+        shown.filter(|(seq, message)| is_needed(**seq, message)).map(|(seq, _)| *seq).collect();
     let all = SeqRange { from: chat.first(), to: chat.last_seq };
     let conversation = chat.id?;
     let key = chat.key;

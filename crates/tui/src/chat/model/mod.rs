@@ -50,6 +50,7 @@ use banner::Banner;
 use chats::Chats;
 use conversation::UnresolvedName;
 use conversation::edits::headline;
+use conversation::reply_counts::ReplyCount;
 use input_state::InputState;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
@@ -344,6 +345,18 @@ impl Model {
         };
         let author = self.author(chat, message);
         format!("{author}: {}", headline(text))
+    }
+
+    /// The count to show with a message; `None` unless it is known to have replies.
+    pub(crate) fn reply_count(
+        &self,
+        chat: &Chat,
+        seq: Seq,
+        message: &Message,
+    ) -> Option<ReplyCount> {
+        let ReplyCount { replies, is_exact } = chat.reply_count(seq, message);
+        // Without a server, there may be replies that this client has not heard of.
+        (replies > 0).then(|| ReplyCount { replies, is_exact: is_exact && self.ready() })
     }
 
     /// Marks a reply that quotes nothing. It names the thread unless the message above is in it,

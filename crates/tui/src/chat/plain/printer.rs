@@ -422,7 +422,8 @@ impl Printer {
                     begin.extend(
                         model.thread_marker(chat, seq, message).map(|it| format!(", {it}")),
                     );
-                    begin.extend(chat.replies_text(seq, message).map(|text| format!(", {text}")));
+                    let count = model.reply_count(chat, seq, message);
+                    begin.extend(count.map(|it| format!(", {}", it.words())));
                 }
                 if let Some(ms) = chat.waited_since(seq) {
                     begin.push_str(&format!(", {}", written_text(model, ms)));
@@ -474,7 +475,7 @@ impl Printer {
 
 /// Whether an answer is on its way that may change the lines of these messages.
 fn awaits(model: &Model, chat: &Chat, seqs: Range<Seq>) -> bool {
-    model.ready() && chat.awaits(seqs)
+    model.ready() && (chat.awaits(seqs.clone()) || chat.awaits_reply_counts(seqs))
 }
 
 /// Adds lines to the draft without sending it.

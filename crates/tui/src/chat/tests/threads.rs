@@ -39,6 +39,10 @@ fn written(b: &Bench) -> Vec<Body> {
 
 fn count(b: &mut Bench, replies: u64, is_incomplete: bool) {
     b.after(1_000);
+    answer_count(b, replies, is_incomplete);
+}
+
+fn answer_count(b: &mut Bench, replies: u64, is_incomplete: bool) {
     assert_eq!(b.take_requested::<requests::CountReplies>().len(), 1);
     let threads = vec![ReplyCount { seq: Seq(1), root: id(1), replies, ..ReplyCount::default() }];
     let counts = ReplyCounts { threads, is_incomplete, ..ReplyCounts::default() };
@@ -109,6 +113,52 @@ fn the_servers_count_the_replies_again_after_new_ones() {
     b.after(10_000);
     count(&mut b, 9, false);
     b.shows("9 replies");
+}
+
+/// Plain mode in #ops, where the messages between the thread and the newest one are not loaded.
+fn plain_with_gap() -> (Bench, Printer) {
+    let mut b = with_thread();
+    count(&mut b, 2, false);
+    b.model.terminal.is_plain = true;
+    b.tell(ClientEvent::Conversation(room(OPS, "ops", &[BOB, ALICE], 500, 500)));
+    b.post(OPS, BOB, 501, vec![reply("one more")]);
+    b.after(1_000);
+    let mut printer = Printer::default();
+    printer.lines(&mut b.model);
+    b.msg(Msg::Line("/go #ops/1".to_owned()));
+    b.answer::<requests::History>(Err(rustchat_client_core::ClientError::Timeout));
+    (b, printer)
+}
+
+#[test]
+fn plain_mode_waits_for_the_count_of_the_servers() {
+    for (is_incomplete, text) in [(false, "bob, 9 replies: "), (true, "bob, at least 9 replies: ")]
+    {
+        let (mut b, mut printer) = plain_with_gap();
+        let early = printer.lines(&mut b.model).join("\n");
+        assert!(!early.contains("drop the table?"), "{early}");
+        answer_count(&mut b, 9, is_incomplete);
+        let lines = printer.lines(&mut b.model).join("\n");
+        assert!(lines.contains(text), "{lines}");
+    }
+}
+
+#[test]
+fn plain_mode_prints_the_message_if_its_count_fails() {
+    let (mut b, mut printer) = plain_with_gap();
+    b.answer::<requests::CountReplies>(Err(rustchat_client_core::ClientError::Timeout));
+    let lines = printer.lines(&mut b.model).join("\n");
+    assert!(lines.contains("bob, at least 3 replies: drop"), "{lines}");
+}
+
+#[test]
+fn without_a_server_a_count_is_a_lower_bound() {
+    let mut b = with_thread();
+    count(&mut b, 2, false);
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.shows("drop the table?  2+ replies");
+    let lines = Printer::default().lines(&mut b.model).join("\n");
+    assert!(lines.contains("bob, at least 2 replies: drop"), "{lines}");
 }
 
 #[test]

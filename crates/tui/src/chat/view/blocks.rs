@@ -268,9 +268,8 @@ impl Frame<'_> {
             labels.push(dim(format!("▸ {} more", reactions.len() - most)));
         }
         if chat.viewport.thread.is_none() {
-            labels.extend(
-                chat.replies_text(seq, message).map(|it| vec![Label::new(it, Role::Count)]),
-            );
+            let count = self.model.reply_count(chat, seq, message);
+            labels.extend(count.map(|it| vec![Label::new(it.label(), Role::Count)]));
         }
         let written = chat.waited_since(seq).map(|ms| written_text(self.model, ms));
         labels.extend(written.map(|text| vec![Label::new(text, Role::Warning)]));

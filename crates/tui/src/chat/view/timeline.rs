@@ -252,7 +252,7 @@ impl Frame<'_> {
         let column = column.checked_sub(self.columns(chat).of(&row.line))?;
         let seq = self.forward(chat, window.top, index).seq;
         let message = chat.messages.get(&seq)?;
-        let has_thread = message.is_unquoted() || chat.replies_text(seq, message).is_some();
+        let has_thread = message.is_unquoted() || chat.reply_count(seq, message).replies > 0;
         (has_thread && (row.line.width()..row.used()?).contains(&column)).then_some(seq)
     }
 

@@ -16,7 +16,7 @@ pub(crate) mod paging;
 mod pins;
 pub(crate) mod read_state;
 mod replies;
-mod reply_counts;
+pub(super) mod reply_counts;
 pub(crate) mod room;
 mod roster;
 pub(crate) mod seen;

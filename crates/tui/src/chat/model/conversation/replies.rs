@@ -3,31 +3,35 @@
 
 use super::Chat;
 use super::message::Message;
-use super::reply_counts::Counted;
+use super::reply_counts::ReplyCount;
 use rustchat_chat::ids::Seq;
+use std::ops::Range;
 
 /// At most this many loaded replies are counted, because that happens for every frame.
 const MOST_LOADED: usize = 200;
 
 impl Chat {
-    /// Such as `3 replies`, or `3+ replies` if there may be more; `None` unless the message begins
-    /// a thread.
-    pub(crate) fn replies_text(&self, seq: Seq, message: &Message) -> Option<String> {
-        let Counted { replies: counted, is_exact, is_current } = self.thread_sizes.of(seq);
-        let (count, may_be_more) = if is_exact && is_current || message.thread_parent().is_some() {
-            (counted, false)
-        } else {
-            let loaded: Vec<_> = self.messages.replies_to(message.id).take(MOST_LOADED).collect();
-            let has_all = loaded.len() < MOST_LOADED
-                && self.messages.gaps(seq..self.last_seq.next()).is_empty();
-            let present = loaded.iter().filter(|(_, reply)| !self.is_gone(reply)).count() as u64;
-            if has_all { (present, false) } else { (present.max(counted), !is_exact) }
-        };
-        match (count, may_be_more) {
-            (0, _) => None,
-            (1, false) => Some("1 reply".to_owned()),
-            (_, false) => Some(format!("{count} replies")),
-            (_, true) => Some(format!("{count}+ replies")),
+    /// Counts the replies to a message among the messages up to `last_seq`.
+    pub(crate) fn reply_count(&self, seq: Seq, message: &Message) -> ReplyCount {
+        let counted = self.thread_sizes.of(seq);
+        if counted.is_exact {
+            return counted;
         }
+        if message.is_quiet() || message.thread_parent().is_some() {
+            // It begins no thread, unless the servers have said so.
+            return ReplyCount { is_exact: counted.replies == 0, ..counted };
+        }
+        let loaded: Vec<_> = self.messages.replies_to(message.id).take(MOST_LOADED).collect();
+        let is_exact =
+            loaded.len() < MOST_LOADED && self.messages.gaps(seq..self.last_seq.next()).is_empty();
+        let present = loaded.iter().filter(|(_, reply)| !self.is_gone(reply)).count() as u64;
+        let replies = if is_exact { present } else { present.max(counted.replies) };
+        ReplyCount { replies, is_exact }
+    }
+
+    /// Whether a request is in flight while one of these messages lacks an exact count.
+    pub(crate) fn awaits_reply_counts(&self, seqs: Range<Seq>) -> bool {
+        self.thread_sizes.is_asking()
+            && self.messages.range(seqs).any(|(seq, it)| !self.reply_count(*seq, it).is_exact)
     }
 }

@@ -22,14 +22,29 @@ struct Block {
     retry_ms: Option<u64>,
 }
 
-/// What the servers have said about one message.
+/// The number of replies to a message.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Counted {
+pub(crate) struct ReplyCount {
     pub replies: u64,
-    /// They have answered, and no server was missing.
+    /// If false, there may be more.
     pub is_exact: bool,
-    /// No reply or deletion has arrived since.
-    pub is_current: bool,
+}
+
+impl ReplyCount {
+    /// For the screen: `3 replies`, or `3+ replies` if there may be more.
+    pub(crate) fn label(self) -> String {
+        if self.is_exact { self.exact_words() } else { format!("{}+ replies", self.replies) }
+    }
+
+    /// For screen readers, which may skip a `+`: `3 replies`, or `at least 3 replies`.
+    pub(crate) fn words(self) -> String {
+        let prefix = if self.is_exact { "" } else { "at least " };
+        format!("{prefix}{}", self.exact_words())
+    }
+
+    fn exact_words(self) -> String {
+        format!("{} {}", self.replies, if self.replies == 1 { "reply" } else { "replies" })
+    }
 }
 
 /// A request for the counts of one block.
@@ -53,12 +68,17 @@ impl ThreadSizes {
         self.version += 1;
     }
 
-    pub(super) fn of(&self, seq: Seq) -> Counted {
-        self.blocks.get(&(seq.0 / BLOCK)).map_or_else(Counted::default, |block| Counted {
+    /// The servers' count. It is exact if no server was missing, and no reply or deletion has arrived
+    /// since.
+    pub(super) fn of(&self, seq: Seq) -> ReplyCount {
+        self.blocks.get(&(seq.0 / BLOCK)).map_or_else(ReplyCount::default, |block| ReplyCount {
             replies: block.replies.get(&seq).copied().unwrap_or(0),
-            is_exact: block.retry_ms.is_none(),
-            is_current: block.version == self.version,
+            is_exact: block.retry_ms.is_none() && block.version == self.version,
         })
+    }
+
+    pub(super) const fn is_asking(&self) -> bool {
+        self.is_asking
     }
 
     /// The times at which a request may become due.
