@@ -28,7 +28,7 @@ pub(super) const ACTIONS: &[Shortcut<At>] = &[
     Shortcut::new('c', "copy its link; again: the next link", copy_link).only_if(has_link),
     Shortcut::new('s', "save its file in Downloads", save).only_if(Model::has_file),
     Shortcut::without_key("open its file on the desktop", open_file).only_if(has_sent_file),
-    Shortcut::new('p', "pin it, or unpin it", toggle_pin).only_if(is_committed),
+    Shortcut::new('p', "pin it, or unpin it", toggle_pin).only_if(may_pin),
     Shortcut::new('i', "its ID, log index and servers", inspect),
     Shortcut::new('n', "send it now, if it was not sent", retry).only_if(is_unsent),
     Shortcut::new('d', "delete it for everybody; Enter confirms", delete).only_if(is_committed),
@@ -41,6 +41,10 @@ const fn is_committed(_: &Model, at: At) -> bool {
 
 const fn is_unsent(_: &Model, at: At) -> bool {
     matches!(at, At::Unsent(_))
+}
+
+fn may_pin(model: &Model, at: At) -> bool {
+    is_committed(model, at) && model.chats.current().is_some_and(Chat::may_pin)
 }
 
 fn has_sent_file(model: &Model, at: At) -> bool {

@@ -76,3 +76,25 @@ fn the_menu_of_a_deleted_file_runs_nothing() {
     b.keys("enter");
     assert!(b.file_effects().is_empty() && !b.model.overlays.has(Layer::Menu));
 }
+
+#[test]
+fn pinning_is_offered_only_to_users_who_may_pin() {
+    // Old servers do not report the right, so there the user may try.
+    for (may_pin, is_offered) in [(Some(true), true), (Some(false), false), (None, true)] {
+        let mut b = Bench::with_threads(0);
+        let mut info = room(2, "ops", &[BOB, ALICE], 0, 0);
+        info.room.as_mut().unwrap().may_pin = may_pin;
+        b.tell(ClientEvent::Conversation(info));
+        b.post(2, BOB, 1, vec![Body::text("hello")]);
+        b.keys("ctrl+o ctrl+o");
+        assert_eq!(b.screen().contains("pin it"), is_offered, "{}", b.screen());
+        b.keys("esc esc /pin");
+        assert_eq!(b.screen().contains("Pins bob"), is_offered, "{}", b.screen());
+        b.keys("s enter");
+        b.answer::<requests::Collect>(Ok(Vec::new()));
+        assert_eq!(b.screen().contains("/pin pins"), is_offered, "{}", b.screen());
+    }
+    let mut direct = with(&["hello"]);
+    direct.keys("ctrl+o ctrl+o");
+    assert!(!direct.screen().contains("pin it"), "{}", direct.screen());
+}

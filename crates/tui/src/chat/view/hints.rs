@@ -208,7 +208,9 @@ pub(crate) fn command_summary(model: &Model, typed: &str) -> Option<String> {
         Call::Copy { number } => ("Copies", find(number, Usual::Last)),
         Call::Link { number } => ("Copies a link to", find(number, Usual::Last)),
         Call::Inspect { number } => ("Inspects", find(number, Usual::Last)),
-        Call::Pin { number } => ("Pins", find(number, Usual::Last)),
+        Call::Pin { number } if model.chats.current()?.may_pin() => {
+            ("Pins", find(number, Usual::Last))
+        }
         Call::Thread { number, text: "" } => ("Shows the thread of", find(number, Usual::Last)),
         Call::Thread { number, .. } => ("Replies in the thread of", find(number, Usual::Last)),
         Call::Follow { number } => ("Follows the thread of", find(number, Usual::Last)),

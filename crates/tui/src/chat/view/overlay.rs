@@ -70,8 +70,10 @@ impl Painter<'_> {
                 "Enter goes there, Delete dismisses, Esc closes",
                 "Nobody has mentioned or answered you in a room",
             ),
-            ListKind::Messages { of: Collection::Pins(_), .. } => {
-                ("Enter goes there, Esc closes", "No pins. /pin pins the last message")
+            ListKind::Messages { of: Collection::Pins(room), .. } => {
+                let may_pin = self.model.chats.by_id(room).is_some_and(|chat| chat.may_pin());
+                let empty = if may_pin { "No pins. /pin pins the last message" } else { "No pins" };
+                ("Enter goes there, Esc closes", empty)
             }
             ListKind::Waiting(_) if self.model.chats.unsent().failed > 0 => {
                 ("Tab sends, Enter edits, Delete withdraws, Esc closes", "No queued messages")

@@ -203,6 +203,13 @@ impl Chat {
         self.room.as_ref().is_none_or(|room| room.info.is_readable())
     }
 
+    /// Whether the user may pin messages. Old servers do not report that, so there a member may try.
+    pub(crate) fn may_pin(&self) -> bool {
+        self.room
+            .as_ref()
+            .is_some_and(|room| room.info.role.is_present() && room.info.may_pin != Some(false))
+    }
+
     /// Such as `ann invited you`; `None` unless the user is invited.
     pub(crate) fn invitation_text(&self) -> Option<String> {
         let info = &self.room.as_ref().filter(|room| room.info.role == RoomRole::Invited)?.info;
