@@ -191,3 +191,17 @@ fn a_thread_says_what_is_missing_and_can_be_unfollowed() {
     b.keys("x");
     b.shows("· /follow");
 }
+
+#[test]
+fn a_reply_by_command_does_not_rejoin_a_room() {
+    for command in ["/thread_hello", "/reply_hello"] {
+        let mut b = with_thread();
+        let mut info = room(OPS, "ops", &[BOB], 3, 3);
+        info.room.as_mut().unwrap().role = RoomRole::None;
+        b.keys(command);
+        b.tell(ClientEvent::Conversation(info));
+        b.keys("enter");
+        assert_eq!(written(&b), []);
+        b.shows("You are not in #ops");
+    }
+}

@@ -5,7 +5,7 @@ use crate::chat::input::sending::{self, write};
 use crate::chat::input::{Outcome, intent, rooms, threads};
 use crate::chat::model::overlay::Layer;
 use crate::chat::model::targets::{self, Usual};
-use crate::chat::model::{Answered, Model};
+use crate::chat::model::{Answered, ChatKey, Model};
 use crate::chat::view::hints;
 use rustchat_chat::ids::MessageId;
 use rustchat_chat::text::markup::ACTION;
@@ -21,12 +21,8 @@ pub(super) fn reply(
     if text.is_empty() {
         return intent::reply(model, at);
     }
-    let (chat, message) = intent::committed_text(model, at)?;
-    let key = chat.key;
-    let id = message.id;
-    let bodies = intent::answers(sending::parts(model, text)?, Some(Answered::Quote(id)));
-    model.overlays.close(Layer::Confirmation);
-    write(model, key, bodies, effects);
+    let id = intent::committed_text(model, at)?.1.id;
+    send_reply(model, Answered::Quote(id), text, effects)?;
     name_target(model, "Answered", id);
     Ok(())
 }
@@ -42,22 +38,30 @@ pub(super) fn thread(
     if text.is_empty() {
         return threads::open(model, at, effects);
     }
-    let (chat, root) = threads::root_at(model, at)?;
-    let key = chat.key;
-    let bodies = intent::answers(sending::parts(model, text)?, Some(Answered::Thread(root)));
-    model.overlays.close(Layer::Confirmation);
-    write(model, key, bodies, effects);
+    let (_, root) = threads::root_at(model, at)?;
+    send_reply(model, Answered::Thread(root), text, effects)?;
     name_target(model, "Replied in the thread of", root);
     Ok(())
 }
 
+fn send_reply(model: &mut Model, to: Answered, text: &str, effects: &mut Vec<Effect>) -> Outcome {
+    let key = writable_chat(model)?;
+    let bodies = intent::answers(sending::parts(model, text)?, Some(to));
+    model.overlays.close(Layer::Confirmation);
+    write(model, key, bodies, effects);
+    Ok(())
+}
+
+/// The open conversation, if the user can write in it. A message to a room that they have left would
+/// join it again.
+fn writable_chat(model: &Model) -> Result<ChatKey, String> {
+    let chat = model.chats.current().ok_or("No conversation is open")?;
+    rooms::why_closed(chat).map_or(Ok(chat.key), Err)
+}
+
 /// Runs `/me TEXT`. The message is this command itself, as from IRC.
 pub(super) fn me(model: &mut Model, rest: &str, effects: &mut Vec<Effect>) -> Outcome {
-    let chat = model.chats.current().ok_or("No conversation is open")?;
-    let key = chat.key;
-    if let Some(why) = rooms::why_closed(chat) {
-        return Err(why);
-    }
+    let key = writable_chat(model)?;
     let text = format!("{ACTION}{rest}");
     if !intent::enter(model, &text, effects) {
         let texts = sending::parts(model, &text)?;
