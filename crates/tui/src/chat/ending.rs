@@ -3,10 +3,10 @@
 
 use super::effects::runner::EffectRunner;
 use super::input::update::update;
-use super::model::Model;
 use super::model::conversation::tray::label;
 use super::model::memory::SavedChat;
 use super::model::runs::body_text;
+use super::model::{Model, NewGroup};
 use super::msg::{FileMsg, Msg};
 use rustchat_chat::text::printable;
 use std::io::{self, Write};
@@ -32,6 +32,10 @@ pub(super) async fn finish(model: &mut Model, runner: EffectRunner, answers: mps
         return memory.conversations.values().filter(|it| it.has_draft()).for_each(say_unsaved);
     }
     for chat in model.chats.iter() {
+        if chat.listing.new_group.as_ref().is_some_and(|it| *it != NewGroup::Failed) {
+            let title = &chat.title;
+            say(&format!("Not sent: {title} was still being created. Your text is kept"));
+        }
         for upload in chat.draft.tray.uploads.iter().filter(|upload| upload.failure.is_none()) {
             let names = upload.names();
             let title = &chat.title;

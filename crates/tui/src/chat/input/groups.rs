@@ -49,14 +49,14 @@ pub(super) fn open(
     }
     let command = format!("/msg {title} {text}");
     let key = placeholder.map(|chat| chat.key).unwrap_or_else(|| model.chats.add(title).key);
-    set_progress(model, key, NewGroup::Requested);
+    set_progress(model, key, NewGroup::Requested { command: command.clone() });
     navigation::open(model, key);
     effects.push(Effect::request(CreateGroup(names), move |model, result, _| match result {
         Ok(users) => {
             let until_ms = model.now_ms + ARRIVAL_MS;
             set_progress(model, key, NewGroup::Created { users, texts, command, until_ms });
         }
-        Err(why) => fail(model, key, &command, &why),
+        Err(why) => fail(model, key, &why),
     }));
     Ok(())
 }
@@ -66,7 +66,7 @@ pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
     let placeholders =
         model.chats.iter().filter_map(|it| Some((it.key, it.listing.new_group.clone()?)));
     for (placeholder, progress) in placeholders.collect::<Vec<_>>() {
-        let NewGroup::Created { users, texts, command, until_ms } = progress else { continue };
+        let NewGroup::Created { users, texts, until_ms, .. } = progress else { continue };
         let has_users = |chat: &&Chat| {
             let others = chat.roster.readers().map(|it| it.user).filter(|it| Some(*it) != model.me);
             let wanted = users.iter().copied().filter(|it| Some(*it) != model.me);
@@ -76,9 +76,10 @@ pub(super) fn settle(model: &mut Model, effects: &mut Vec<Effect>) {
         };
         if let Some(key) = model.chats.iter().find(has_users).map(|chat| chat.key) {
             model.chats.merge(placeholder, key);
+            model.mark_unsaved();
             send(model, key, texts, effects);
         } else if until_ms <= model.now_ms {
-            fail(model, placeholder, &command, "the server has not sent it");
+            fail(model, placeholder, "the server has not sent it");
         }
     }
 }
@@ -94,13 +95,12 @@ fn set_progress(model: &mut Model, key: ChatKey, progress: NewGroup) {
 }
 
 /// Returns the command to the input, where its names can be corrected.
-fn fail(model: &mut Model, key: ChatKey, command: &str, why: &str) {
-    set_progress(model, key, NewGroup::Failed);
-    if let Some(chat) = model.chats.by_key_mut(key) {
-        let typed = chat.draft.editor.text();
-        let text =
-            if typed.is_empty() { command.to_owned() } else { format!("{command}\n{typed}") };
+fn fail(model: &mut Model, key: ChatKey, why: &str) {
+    if let Some(chat) = model.chats.by_key_mut(key)
+        && let Some(text) = chat.new_group_draft()
+    {
         chat.draft.editor.set(&text);
     }
+    set_progress(model, key, NewGroup::Failed);
     model.show_error(format!("No group was opened: {why}"));
 }

@@ -162,8 +162,12 @@ impl Model {
         if let Some(open) = self.chats.current().and_then(|chat| key_of(chat, self.me)) {
             memory.open = open;
         }
-        let draft = self.input.home.draft();
-        let sent = self.input.home.history().to_vec();
+        // A group that has not arrived has no key, so its text is kept in the first screen's input.
+        // Texts for different recipients must not be joined: all but one go into the history.
+        let new_groups = self.chats.iter().filter_map(Chat::new_group_draft);
+        let mut drafts = new_groups.chain([self.input.home.draft()]).filter(|it| !it.is_empty());
+        let draft = drafts.next().unwrap_or_default();
+        let sent: Vec<_> = self.input.home.history().iter().cloned().chain(drafts).collect();
         if !draft.is_empty() || !sent.is_empty() {
             memory
                 .conversations

@@ -58,3 +58,26 @@ fn closing_a_group_hides_it_without_leaving_it() {
     b.keys("/group_carol_bob enter /close enter");
     assert!(b.screen().contains("bob,carol is off the list until there is a new message"));
 }
+
+#[test]
+fn text_for_a_group_that_has_not_arrived_survives_a_restart() {
+    let created = Ok([user(BOB), user(CAROL)].into());
+    for answer in [None, Some(created), Some(Err("no answer".to_owned()))] {
+        let mut before = Bench::with_threads(0);
+        before.keys("/msg_bob,carol_hello enter more");
+        answer.into_iter().for_each(|it| before.answer::<requests::CreateGroup>(it));
+        let mut b = Bench::cold(80, 24);
+        b.model.restore(before.model.memory());
+        assert_eq!(b.text(), "/msg bob,carol hello\nmore");
+    }
+}
+
+#[test]
+fn texts_for_two_new_groups_stay_apart_after_a_restart() {
+    let mut before = Bench::with_threads(0);
+    before.keys("/msg_bob,carol_hello enter /msg_bob,dave_secret enter");
+    let mut b = Bench::cold(80, 24);
+    b.model.restore(before.model.memory());
+    assert_eq!(b.text(), "/msg bob,carol hello");
+    assert_eq!(b.model.input.home.history(), ["/switch #ops", "/msg bob,dave secret"]);
+}

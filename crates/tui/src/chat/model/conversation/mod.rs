@@ -74,7 +74,10 @@ impl UnresolvedName {
 /// The progress of a group that the user has asked for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum NewGroup {
-    Requested,
+    Requested {
+        /// The command to return to the input if the group is not opened.
+        command: String,
+    },
     /// The servers have it, and its description is on its way.
     Created {
         /// The other people.
@@ -147,6 +150,19 @@ impl Chat {
 
     pub(crate) const fn is_group(&self) -> bool {
         self.listing.group_room.is_some()
+    }
+
+    /// The unsent text of a group's placeholder: the command that creates the group, with its first
+    /// message, and then what the user has typed since. `None` for any other conversation.
+    pub(crate) fn new_group_draft(&self) -> Option<String> {
+        let typed = self.draft.editor.draft();
+        match self.listing.new_group.as_ref()? {
+            NewGroup::Requested { command } | NewGroup::Created { command, .. } => {
+                Some(if typed.is_empty() { command.clone() } else { format!("{command}\n{typed}") })
+            }
+            // The command is back in the input.
+            NewGroup::Failed => Some(typed),
+        }
     }
 
     /// Whether it was started with a name that no user or room has.
