@@ -134,11 +134,12 @@ fn on_thread(
 }
 
 fn request_counts(model: &mut Model) -> Option<Effect> {
-    if !model.has_threads {
+    let chat = model.chats.current()?;
+    // Checked first, because finding the messages in view lays out the window.
+    if !model.has_threads || !chat.thread_sizes.may_ask(model.now_ms) {
         return None;
     }
     let layout = Layout::of(model)?;
-    let chat = model.chats.current()?;
     let window = Frame::new(model, layout.timeline).window(chat);
     let shown = chat.in_view(window.top.seq..).take_while(|(seq, _)| **seq <= window.last);
     // Plain mode delays its lines for the answer, so it asks only if the loaded replies may not be all.

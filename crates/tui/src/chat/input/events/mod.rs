@@ -235,7 +235,8 @@ fn on_messages(model: &mut Model, run: &Run) {
         if run.bodies.iter().any(|body| body.is_reply() || body.kind == BodyKind::Deletion) {
             chat.thread_sizes.invalidate();
         }
-        model.teams.is_needed |= chat.mentions_after(run.first_seq.previous()) > 0;
+        let has_mentions = chat.mentions_after(run.first_seq.previous()) > 0;
+        model.teams.is_needed |= has_mentions;
         // Conversations normally arrive before their messages. If not, the other member is the
         // title.
         if chat.listing.is_untitled
@@ -251,7 +252,7 @@ fn on_messages(model: &mut Model, run: &Run) {
             }
         }
         chat.trim(model.me);
-        if chat.mentions_after(run.first_seq.previous()) > 0 {
+        if has_mentions {
             model.mark_unsaved();
         }
     }

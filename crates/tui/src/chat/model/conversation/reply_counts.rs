@@ -86,6 +86,10 @@ impl ThreadSizes {
         self.blocks.values().filter_map(|block| block.retry_ms).chain([self.pause_until_ms])
     }
 
+    pub(crate) const fn may_ask(&self, now_ms: u64) -> bool {
+        !self.is_asking && now_ms >= self.pause_until_ms
+    }
+
     /// Begins a request for the first of these messages whose count is missing or outdated.
     pub(crate) fn ask(
         &mut self,
@@ -93,7 +97,7 @@ impl ThreadSizes {
         all: SeqRange,
         now_ms: u64,
     ) -> Option<CountRequest> {
-        if self.is_asking || now_ms < self.pause_until_ms {
+        if !self.may_ask(now_ms) {
             return None;
         }
         let is_due =
