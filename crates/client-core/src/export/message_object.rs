@@ -105,7 +105,9 @@ impl MessageObject<'_> {
             _ => self.reply_to = message,
         }
         let metadata = body.metadata();
-        self.thread = metadata.thread.filter(|_| !body.is_change()).map(|id| id.to_string());
+        if !body.is_change() {
+            self.thread = metadata.thread.map(|id| id.to_string());
+        }
         self.unquoted = metadata.is_unquoted;
         self.written_at = metadata.written_at_ms.map(|ms| time(ms).unwrap_or_default());
         self

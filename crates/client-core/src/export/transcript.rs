@@ -346,9 +346,11 @@ impl Transcript {
             ExportFormat::Markdown => format!("**{}**", escaped(author)),
             _ => printable(author).into_owned(),
         };
-        let author = match body.metadata().written_at_ms.filter(|_| body.kind == BodyKind::Text) {
-            Some(written_ms) => format!("{author} (written {})", at(written_ms)),
-            None => author,
+        let author = match body.metadata().written_at_ms {
+            Some(written_ms) if body.kind == BodyKind::Text => {
+                format!("{author} (written {})", at(written_ms))
+            }
+            _ => author,
         };
         if of.is_empty()
             && let Some(action) = text_of(body).and_then(markup::action)

@@ -152,7 +152,9 @@ impl Chat {
         client.close().await;
         let is_disabled = matches!(failed, Ok(Some(ClientError::Refused(Refusal::Disabled))));
         let is_revoked = matches!(failed, Ok(Some(ClientError::Refused(Refusal::UnknownDevice))));
-        if let Some(dir) = dir.filter(|_| is_logged_out || is_disabled || is_revoked) {
+        if (is_logged_out || is_disabled || is_revoked)
+            && let Some(dir) = dir
+        {
             // The client has erased its offline cache. The input history has sent messages too.
             // A failure must not hide why the chat has ended.
             drop(erase_texts(&dir, false));

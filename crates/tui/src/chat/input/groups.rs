@@ -32,8 +32,10 @@ pub(super) fn open(
     names.retain(|name| *name != model.name);
     names.sort_unstable();
     names.dedup();
-    let title = title(names.iter().map(String::as_str)).filter(|_| names.len() > 1);
-    let title = title.ok_or("A group needs two or more other people, as in /msg ann,ben hello")?;
+    if names.len() < 2 {
+        return Err("A group needs two or more other people, as in /msg ann,ben hello".to_owned());
+    }
+    let title = title(names.iter().map(String::as_str)).unwrap_or_default();
     let texts = sending::parts(model, text)?;
     let titled = || model.chats.iter().filter(|chat| chat.title == title);
     if let Some(key) = titled().find(|chat| chat.is_group() && chat.is_readable()).map(|it| it.key)

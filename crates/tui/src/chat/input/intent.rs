@@ -220,9 +220,11 @@ pub(super) fn messages(model: &mut Model, key: ChatKey, texts: Vec<String>) -> V
 
 /// What the next message replies to. Ends a reply in progress.
 pub(super) fn take_answered(chat: &mut Chat) -> Option<Answered> {
-    let intended = chat.draft.answered();
-    chat.draft.intent.take_if(|_| intended.is_some());
-    intended.or(chat.viewport.thread.as_ref().map(|thread| Answered::Thread(thread.root)))
+    if let Some(intended) = chat.draft.answered() {
+        chat.draft.intent = None;
+        return Some(intended);
+    }
+    chat.viewport.thread.as_ref().map(|thread| Answered::Thread(thread.root))
 }
 
 /// Converts texts to bodies. All of them go into a thread, but only the first one has a quote.

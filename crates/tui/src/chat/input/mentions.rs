@@ -27,11 +27,12 @@ pub(super) fn on_unnotified(
 /// Checks the messages of this device about which the servers report nothing: edits, and all
 /// messages before version 0.5.0.
 pub(super) fn on_sent(model: &mut Model, run: &Run) {
+    // Those that arrive before the login is complete are from an earlier start.
+    if !model.ready() {
+        return;
+    }
     for body in &run.bodies {
-        // Those that arrive before the login is complete are from an earlier start.
-        let Some(chat) = model.chats.by_id(run.conversation).filter(|_| model.ready()) else {
-            return;
-        };
+        let Some(chat) = model.chats.by_id(run.conversation) else { return };
         let text = String::from_utf8_lossy(body.data());
         let names = || addressed(model, &text, &body.metadata().mentions);
         let remark = match body.kind {

@@ -141,7 +141,7 @@ fn ring(model: &mut Model, round: RungRound) -> Option<Notification> {
 impl Chat {
     /// The newest message that matches the notification settings, in one line.
     fn newest(&self, me: Option<UserId>) -> Option<String> {
-        let message = self.newest_message(me).filter(|_| self.is_readable());
+        let message = if self.is_readable() { self.newest_message(me) } else { None };
         match (self.invitation_text(), message) {
             (Some(invitation), Some(message)) => Some(format!("{invitation}. {message}")),
             (invitation, message) => invitation.or(message),

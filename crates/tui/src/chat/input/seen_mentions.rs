@@ -29,7 +29,10 @@ pub(super) fn watch(model: &mut Model, is_attended: bool) {
         // The printer adds the mentions that it prints, and lines stay on the terminal.
         before.retain(|(chat, seq), _| *chat == key && unread.contains(seq));
         model.activity.mentions_in_view = before;
-    } else if let Some(layout) = Layout::of(model).filter(|_| is_watched && !unread.is_empty()) {
+    } else if is_watched
+        && !unread.is_empty()
+        && let Some(layout) = Layout::of(model)
+    {
         let mut shown = Frame::new(model, layout.timeline).window(chat).mentions;
         shown.retain(|seq| unread.contains(seq));
         let since = |seq| ((key, seq), before.get(&(key, seq)).copied().unwrap_or(model.now_ms));

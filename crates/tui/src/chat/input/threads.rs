@@ -46,8 +46,9 @@ pub(super) fn follow(
     effects: &mut Vec<Effect>,
 ) -> Outcome {
     let (chat, root) = root_at(model, targets::find(model, number, Usual::Last)?)?;
-    let conversation = chat.id.filter(|_| chat.room.is_some());
-    let conversation = conversation.ok_or("Only threads in rooms can be followed")?;
+    let (Some(conversation), Some(_)) = (chat.id, &chat.room) else {
+        return Err("Only threads in rooms can be followed".to_owned());
+    };
     model.check_ready()?;
     let key = chat.key;
     let verb = if on { "Following" } else { "No longer following" };
@@ -86,9 +87,12 @@ fn request_thread(model: &mut Model) -> Option<Effect> {
     // With old servers, the request reads the rest of the conversation.
     let is_needed = model.has_threads || !chat.is_fully_loaded();
     let thread = chat.viewport.thread.as_mut().filter(|it| it.state == ThreadState::Unasked)?;
-    let Some(conversation) = chat.id.filter(|_| is_needed) else {
-        thread.state = ThreadState::Complete;
-        return None;
+    let conversation = match chat.id {
+        Some(id) if is_needed => id,
+        _ => {
+            thread.state = ThreadState::Complete;
+            return None;
+        }
     };
     thread.state = ThreadState::Loading;
     let key = chat.key;

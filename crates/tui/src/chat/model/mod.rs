@@ -363,8 +363,10 @@ impl Model {
     /// since the reply would read as an answer to that message.
     pub(crate) fn thread_marker(&self, chat: &Chat, seq: Seq, message: &Message) -> Option<String> {
         const ROOT_CELLS: usize = 40;
-        let root =
-            chat.messages.root_of(message.thread_parent().filter(|_| message.is_unquoted())?);
+        if !message.is_unquoted() {
+            return None;
+        }
+        let root = chat.messages.root_of(message.thread_parent()?);
         let above = chat.messages.shown(..seq).next_back();
         if above.is_some_and(|(_, above)| chat.messages.root_of(above.id) == root) {
             return Some(IN_THREAD.to_owned());

@@ -220,7 +220,7 @@ impl Chat {
     fn saved(&self) -> SavedChat {
         let (draft, answered) = self.draft.saved();
         // The next start opens no thread, so the draft must remember it.
-        let thread = self.viewport.thread.as_ref().filter(|_| !draft.is_empty());
+        let thread = if draft.is_empty() { None } else { self.viewport.thread.as_ref() };
         let (answers, is_unquoted) =
             Answered::fields(answered.or(thread.map(|it| Answered::Thread(it.root))));
         let favourite = &self.listing.favourite;

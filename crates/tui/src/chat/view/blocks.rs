@@ -189,7 +189,7 @@ impl Frame<'_> {
             byline: Byline { author: Some(author), at_ms: pending.at_ms },
             above,
             // A change needs no quote, because its text describes it.
-            about: pending.about.filter(|_| !pending.is_change && !pending.is_unquoted),
+            about: if pending.is_change || pending.is_unquoted { None } else { pending.about },
             text: &pending.text,
             sign: Some(Sign::State(state)),
             is_faint: pending.refused.is_some(),
@@ -543,7 +543,10 @@ fn mention_mark(span: &MentionSpan, text: &str, reader: &[&str]) -> Mark {
 
 /// A reply needs its marker only outside its thread.
 fn thread_label(chat: &Chat, marker: Option<String>) -> Option<Vec<Label>> {
-    marker.filter(|_| chat.viewport.thread.is_none()).map(|it| vec![Label::new(it, Role::Dim)])
+    if chat.viewport.thread.is_some() {
+        return None;
+    }
+    marker.map(|it| vec![Label::new(it, Role::Dim)])
 }
 
 /// Appends labels to the last row, or to new ones if they do not fit.

@@ -74,7 +74,10 @@ pub(super) fn on_room(model: &mut Model, mut info: ConversationInfo) {
         let others = chat.roster.readers().filter(|member| Some(member.user) != model.me);
         chat.title = groups::title(others.map(|member| member.name.as_str())).unwrap_or(name);
     }
-    if let Some(offer) = invitation_offer(chat).filter(|_| is_ready && before != role) {
+    if is_ready
+        && before != role
+        && let Some(offer) = invitation_offer(chat)
+    {
         model.show_info(offer);
     }
     if let Some(unresolved) = unresolved {

@@ -129,8 +129,11 @@ impl Chat {
 
     fn present_metadata<'a>(&'a self, message: &'a Message) -> Option<&'a Metadata> {
         let Changes { is_deleted, last_edit, .. } = self.outcome(message);
+        if is_deleted {
+            return None;
+        }
         let version = last_edit.and_then(|seq| self.messages.find(seq)).unwrap_or(message);
-        version.metadata.as_deref().filter(|_| !is_deleted)
+        version.metadata.as_deref()
     }
 
     /// Quotes the urgent message that a system message is about, if it is loaded.

@@ -87,8 +87,10 @@ impl Message {
 
     /// The root of this reply's thread. If the servers have stored none, the message that it answers.
     pub(crate) fn thread_parent(&self) -> Option<MessageId> {
-        let stored = self.metadata.as_ref().and_then(|metadata| metadata.thread);
-        stored.or(self.about).filter(|_| !self.is_quiet())
+        if self.is_quiet() {
+            return None;
+        }
+        self.metadata.as_ref().and_then(|metadata| metadata.thread).or(self.about)
     }
 
     /// Whether it is a reply in a thread that quotes nothing.
@@ -98,7 +100,7 @@ impl Message {
 
     /// The message that is quoted with this one.
     pub(crate) fn quoted(&self) -> Option<MessageId> {
-        self.about.filter(|_| !self.is_unquoted())
+        if self.is_unquoted() { None } else { self.about }
     }
 
     /// The topic that this note has set, unless it is empty.
