@@ -117,8 +117,8 @@ impl SendQueue {
         self.confirm_after.is_some_and(|age| since_ms == 0 || waited > age)
     }
 
-    /// Holds the overdue messages that were sent but have not reached the cluster. Returns the first
-    /// send number that is free again.
+    /// Holds the overdue messages that were sent but have not reached the cluster. Returns the
+    /// first send number that is free again.
     ///
     /// `last` is the last number that the cluster has, and must come from the current login. That
     /// login has raised the device's epoch, so no copy from an earlier connection can be committed.

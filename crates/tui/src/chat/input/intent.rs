@@ -218,7 +218,7 @@ pub(super) fn messages(model: &mut Model, key: ChatKey, texts: Vec<String>) -> V
     answers(texts, model.chats.by_key_mut(key).and_then(take_answered))
 }
 
-/// What the next message replies to. Ends a reply in progress.
+/// Returns the reply target of the next message, and ends a reply in progress.
 pub(super) fn take_answered(chat: &mut Chat) -> Option<Answered> {
     if let Some(intended) = chat.draft.answered() {
         chat.draft.intent = None;

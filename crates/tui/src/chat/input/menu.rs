@@ -43,7 +43,7 @@ pub(super) fn ignore_text(model: &mut Model) -> bool {
     model.overlays.menu_mut().map(|menu| menu.selected = None).is_some()
 }
 
-/// What the actions apply to now.
+/// Returns the viewed file or the selected message, if actions can run on it now.
 fn subject(model: &Model) -> Option<Subject> {
     let subject = match model.overlays.full_screen() {
         Some(Overlay::Viewer(_)) => Subject::File,

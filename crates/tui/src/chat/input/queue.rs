@@ -74,7 +74,7 @@ pub(super) fn press(model: &mut Model, action: Action, effects: &mut Vec<Effect>
     true
 }
 
-/// Sends a message that is overdue or was refused.
+/// Sends a message that is overdue or was rejected.
 fn send(model: &mut Model, QueuedMessage { chat, id }: QueuedMessage, effects: &mut Vec<Effect>) {
     let pending = model.chats.by_key(chat).and_then(|chat| chat.own.pending.get(&id));
     if pending.is_some_and(|pending| pending.refused.is_some()) {

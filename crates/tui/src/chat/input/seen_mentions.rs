@@ -38,7 +38,8 @@ pub(super) fn watch(model: &mut Model, is_attended: bool) {
         let since = |seq| ((key, seq), before.get(&(key, seq)).copied().unwrap_or(model.now_ms));
         model.activity.mentions_in_view = shown.into_iter().map(since).collect();
     }
-    // A mention stays unread until it has rung, and until later input shows that somebody is here.
+    // A mention stays unread until its notification was shown, and later input proves that the user
+    // is present.
     if !is_watched || notify::is_due(model, chat) {
         return;
     }

@@ -6,7 +6,7 @@ use crate::chat::model::Model;
 
 type Handler<T> = fn(&mut Model, T, &mut Vec<Effect>) -> Outcome;
 
-/// `T` is what it acts on.
+/// An entry in a table of actions. `T` identifies the message or file that it acts on.
 pub(super) struct Shortcut<T> {
     /// Pressed with Alt. If several actions share it, the first one that applies runs.
     pub key: Option<char>,

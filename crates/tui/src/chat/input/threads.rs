@@ -146,7 +146,7 @@ fn request_counts(model: &mut Model) -> Option<Effect> {
     let layout = Layout::of(model)?;
     let window = Frame::new(model, layout.timeline).window(chat);
     let shown = chat.in_view(window.top.seq..).take_while(|(seq, _)| **seq <= window.last);
-    // Plain mode delays its lines for the answer, so it asks only if the loaded replies may not be all.
+    // Plain mode delays its lines for the answer, so it asks only if replies may be missing.
     let is_needed =
         |seq, message| !model.terminal.is_plain || !chat.reply_count(seq, message).is_exact;
     let shown: Vec<Seq> =

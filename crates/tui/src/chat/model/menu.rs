@@ -2,7 +2,7 @@
 
 use super::conversation::message::At;
 
-/// What the actions apply to.
+/// The message or file to which the actions apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Subject {
     Message(At),

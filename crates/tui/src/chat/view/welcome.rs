@@ -42,7 +42,7 @@ impl Painter<'_> {
         }
         if let Some(room) = &chat.room {
             return match room.info.role {
-                // Only the note about its creation is hidden.
+                // Only the system message about its creation is hidden.
                 role if role.is_present()
                     && chat.is_group()
                     && chat.first() <= Seq::FIRST.next() =>

@@ -52,8 +52,8 @@ fn send_reply(model: &mut Model, to: Answered, text: &str, effects: &mut Vec<Eff
     Ok(())
 }
 
-/// The open conversation, if the user can write in it. A message to a room that they have left would
-/// join it again.
+/// The open conversation, if the user can write in it. A message to a room that they have left
+/// would join it again.
 fn writable_chat(model: &Model) -> Result<ChatKey, String> {
     let chat = model.chats.current().ok_or("No conversation is open")?;
     rooms::why_closed(chat).map_or(Ok(chat.key), Err)

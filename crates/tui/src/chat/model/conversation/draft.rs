@@ -22,7 +22,7 @@ impl IntentKind {
     }
 }
 
-/// What a new message replies to.
+/// The target of a reply: a quoted message or a thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Answered {
     Quote(MessageId),

@@ -219,7 +219,7 @@ impl Chat {
         self.room.as_ref().is_none_or(|room| room.info.is_readable())
     }
 
-    /// Whether the user may pin messages. Old servers do not report that, so there a member may try.
+    /// Whether the user may pin messages. Old servers do not report that, so any member may try.
     pub(crate) fn may_pin(&self) -> bool {
         self.room
             .as_ref()

@@ -24,7 +24,7 @@ pub(crate) struct Pending {
     pub sent: bool,
     /// The local cluster has committed it, and the cluster that owns the room has yet to order it.
     pub accepted: bool,
-    /// Why it is not sent unless the user retries it: it was refused, or it is overdue.
+    /// The reason that it waits for a retry: it was rejected, or it is overdue.
     pub refused: Option<String>,
     /// It was queued for so long that the user must confirm it.
     pub is_overdue: bool,

@@ -68,8 +68,8 @@ impl ThreadSizes {
         self.version += 1;
     }
 
-    /// The servers' count. It is exact if no server was missing, and no reply or deletion has arrived
-    /// since.
+    /// The servers' count. It is exact if no server was missing, and no reply or deletion has
+    /// arrived since.
     pub(super) fn of(&self, seq: Seq) -> ReplyCount {
         self.blocks.get(&(seq.0 / BLOCK)).map_or_else(ReplyCount::default, |block| ReplyCount {
             replies: block.replies.get(&seq).copied().unwrap_or(0),

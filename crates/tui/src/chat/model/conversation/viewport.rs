@@ -31,7 +31,7 @@ pub(crate) struct Selection {
     pub has_focus: bool,
 }
 
-/// What is known about the replies of the open thread.
+/// The progress of loading the open thread's replies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ThreadState {
     /// It has only the loaded replies. A server is asked as soon as there is one.
