@@ -2,10 +2,8 @@
 
 use crate::files::Attachment;
 use crate::ids::MessageId;
-use crate::messages::mention_spans::{MentionOutcome, with_logins};
+use crate::messages::mention_spans::with_logins;
 use crate::messages::metadata::Metadata;
-use crate::push::Urgency;
-use crate::text::mentions;
 use bytes::Bytes;
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -243,22 +241,6 @@ impl Body {
     /// The text in which mentions are found: displayed names are replaced with logins.
     pub(crate) fn text_with_logins(&self) -> Option<Cow<'_, str>> {
         Some(with_logins(str::from_utf8(&self.data).ok()?, &self.metadata().mentions))
-    }
-
-    /// Marks the mentions in this edit that the original message does not have.
-    pub fn mark_added_mentions(&mut self, original: &Self) {
-        let before = original.text_with_logins().unwrap_or_default();
-        let found = mentions::find(Urgency::split(&before).1);
-        let was_mentioned = |login: &str| found.iter().any(|mention| mention.names(login));
-        let data = self.data.clone();
-        let text = str::from_utf8(&data).unwrap_or_default();
-        self.edit_metadata(|metadata| {
-            for span in &mut metadata.mentions {
-                if span.outcome == MentionOutcome::Notified && !was_mentioned(span.login(text)) {
-                    span.outcome = MentionOutcome::AddedInEdit;
-                }
-            }
-        });
     }
 
     /// The new text of a message.

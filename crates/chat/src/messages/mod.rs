@@ -3,6 +3,7 @@
 mod addressees;
 mod body;
 mod displayed_names;
+mod edited_mentions;
 pub(crate) mod edits;
 pub(crate) mod hook_posts;
 mod marks;
