@@ -15,6 +15,8 @@ use rustchat_chat::rows::RoomRole;
 use rustchat_client_core::ClientError;
 use std::cmp::Reverse;
 
+const UNLISTED: &str = "too many unread mentions to list: the oldest may be missing";
+
 /// A mention or a pinned message.
 struct Found {
     conversation: ConversationId,
@@ -124,15 +126,13 @@ fn fill(
     let is_invited =
         |chat: &&Chat| of == Collection::Mentions && chat.role() == Some(RoomRole::Invited);
     let invitations = model.chats.iter().filter(is_invited);
-    let invitations = invitations.map(|chat| {
-        let detail = "new · you are invited".to_owned();
-        (
-            ListedMessage { chat: chat.key, seq: None },
-            Entry { name: chat.title.clone(), detail, user: None },
-        )
-    });
+    let invitations = invitations.map(|chat| room_entry(chat, "new · you are invited"));
+    let overflows =
+        |chat: &&Chat| of == Collection::Mentions && chat.attention.has_unlisted_mentions;
+    let overflows = model.chats.iter().filter(overflows);
+    let overflows = overflows.map(|chat| room_entry(chat, UNLISTED));
     let messages = result.iter().flatten().filter_map(|found| entry(model, of, found));
-    let (targets, entries): (Vec<_>, _) = invitations.chain(messages).unzip();
+    let (targets, entries): (Vec<_>, _) = invitations.chain(overflows).chain(messages).unzip();
     if of == Collection::Mentions {
         model.input.mentions_listed.clone_from(&targets);
     }
@@ -140,6 +140,11 @@ fn fill(
     let list = list::fill(model, &waiting, result.map(|_| entries))?;
     list.kind = ListKind::Messages { of, targets };
     Some(list)
+}
+
+fn room_entry(chat: &Chat, detail: &str) -> (ListedMessage, Entry) {
+    let entry = Entry { name: chat.title.clone(), detail: detail.to_owned(), user: None };
+    (ListedMessage { chat: chat.key, seq: None }, entry)
 }
 
 fn entry(model: &Model, of: Collection, found: &Found) -> Option<(ListedMessage, Entry)> {

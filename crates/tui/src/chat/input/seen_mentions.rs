@@ -83,7 +83,11 @@ pub(super) fn press(model: &mut Model, action: Action) -> bool {
 pub(super) fn dismiss(model: &mut Model, number: usize) -> Outcome {
     let listed = number.checked_sub(1).and_then(|at| model.input.mentions_listed.get(at)).copied();
     let listed = listed.ok_or("There is no such mention. /mentions lists them")?;
-    see(model, listed.chat, listed.seq.ok_or("That is an invitation. /leave #ROOM declines it")?);
+    see(
+        model,
+        listed.chat,
+        listed.seq.ok_or("That is a room, not a mention. /leave #ROOM declines an invitation")?,
+    );
     model.show_info("Dismissed");
     Ok(())
 }

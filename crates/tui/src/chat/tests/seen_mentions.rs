@@ -117,6 +117,20 @@ fn a_mention_that_appears_briefly_while_the_user_types_stays_unread() {
 }
 
 #[test]
+fn the_user_is_told_that_unread_mentions_are_missing_from_the_list() {
+    let mut b = with_buried_mention();
+    let (conversation, mentions) = (conversation(OPS), vec![MENTION]);
+    let details =
+        Details { conversation, mentions, has_unlisted_mentions: true, ..Details::default() };
+    b.tell(ClientEvent::Details(DetailsUpdate::One(details)));
+    b.keys("/switch_#ops enter hello enter");
+    b.shows("↑ @1+ unread");
+    b.tell(ClientEvent::Connection(Connection::Discovering));
+    b.keys("f9");
+    b.shows("too many unread mentions to list");
+}
+
+#[test]
 fn plain_mode_reads_only_the_mentions_that_it_prints() {
     let mut b = with_buried_mention();
     b.model.terminal.is_plain = true;

@@ -11,6 +11,7 @@ use rustchat_wire::message::Details;
 impl Chat {
     pub(crate) fn set_details(&mut self, details: &Details, now_ms: u64) {
         self.attention.set_mentions(&details.mentions);
+        self.attention.has_unlisted_mentions = details.has_unlisted_mentions;
         self.attention.seen.on_reported(&details.seen_mentions);
         self.attention.synced_mute_ms =
             details.muted_until_ms.filter(|until_ms| *until_ms > now_ms);

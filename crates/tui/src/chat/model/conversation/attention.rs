@@ -18,6 +18,8 @@ pub(crate) struct Attention {
     pub has_details: bool,
     /// The last messages that mention the user or answer them.
     mentioned: BTreeSet<Seq>,
+    /// So many mentions are unread that the server may have left out the oldest.
+    pub has_unlisted_mentions: bool,
     pub seen: SeenMentions,
     /// The end of a mute on this machine alone. Unix time in milliseconds; 0 if there is none.
     pub muted_until_ms: u64,
@@ -60,6 +62,7 @@ impl Attention {
 
     pub(super) fn forget(&mut self) {
         self.mentioned.clear();
+        self.has_unlisted_mentions = false;
         self.seen = SeenMentions::default();
         self.input_upto = Seq::ZERO;
         self.notified = Notified::default();

@@ -122,7 +122,11 @@ impl Chat {
     pub(crate) fn failed_mentions(&self, message: &Message) -> Option<String> {
         let text = self.present_text(message)?;
         let failed = self.mentions_in(message).iter().filter(|span| has_failed(span));
-        let names: Vec<_> = failed.filter_map(|span| text.get(span.range.clone())).collect();
+        let names = Vec::from_iter(failed.filter_map(|span| match span.outcome {
+            // Such a span covers only the end of a name.
+            MentionOutcome::Shadowed => Some(span.login(text)),
+            _ => text.get(span.range.clone()),
+        }));
         (!names.is_empty())
             .then(|| format!("not notified: {}", cells::clip(&names.join(" "), QUOTED)))
     }
