@@ -21,7 +21,7 @@
 /** @typedef {{users: UserId[]}} CreateGroup */
 /** @typedef {{name: string, topic: string, private: boolean}} CreateRoom */
 /** @typedef {{cluster: Uint8Array<ArrayBuffer>, generation: bigint, positions: Position[]}} Cursor */
-/** @typedef {{conversation: bigint, mentions: bigint[], pins: Pin[], unreadMark?: UnreadMark, openMentions: boolean, favourite: boolean, urgent: UrgentInfo[], mutedUntilMs?: bigint, seenMentions: bigint[]}} Details */
+/** @typedef {{conversation: bigint, mentions: bigint[], pins: Pin[], unreadMark?: UnreadMark, openMentions: boolean, favourite: boolean, urgent: UrgentInfo[], mutedUntilMs?: bigint, seenMentions: bigint[], hasUnlistedMentions: boolean}} Details */
 /** @typedef {{id: Uint8Array<ArrayBuffer>, addedAtMs: bigint, seenAtMs: bigint, revoked: boolean, own: boolean}} DeviceInfo */
 /** @typedef {{request: number, link: string, device: Uint8Array<ArrayBuffer>, validMs: number, qrWidth: number, qr: Uint8Array<ArrayBuffer>}} DeviceLink */
 /** @typedef {{request: number, devices: DeviceInfo[]}} DeviceList */
@@ -157,7 +157,7 @@ export const MESSAGES = {
   CreateGroup: [undefined,["users","UserId","repeated"]],
   CreateRoom: [undefined,["name","TYPE_STRING"],["topic","TYPE_STRING"],["private","TYPE_BOOL"]],
   Cursor: [undefined,["cluster","TYPE_BYTES"],["generation","TYPE_UINT64"],["positions","Position","repeated"]],
-  Details: [undefined,["conversation","TYPE_UINT64"],["mentions","TYPE_UINT64","repeated"],["pins","Pin","repeated"],["unreadMark","UnreadMark","optional"],["openMentions","TYPE_BOOL"],["favourite","TYPE_BOOL"],["urgent","UrgentInfo","repeated"],["mutedUntilMs","TYPE_UINT64","optional"],["seenMentions","TYPE_UINT64","repeated"]],
+  Details: [undefined,["conversation","TYPE_UINT64"],["mentions","TYPE_UINT64","repeated"],["pins","Pin","repeated"],["unreadMark","UnreadMark","optional"],["openMentions","TYPE_BOOL"],["favourite","TYPE_BOOL"],["urgent","UrgentInfo","repeated"],["mutedUntilMs","TYPE_UINT64","optional"],["seenMentions","TYPE_UINT64","repeated"],["hasUnlistedMentions","TYPE_BOOL"]],
   DeviceInfo: [undefined,["id","TYPE_BYTES"],["addedAtMs","TYPE_UINT64"],["seenAtMs","TYPE_UINT64"],["revoked","TYPE_BOOL"],["own","TYPE_BOOL"]],
   DeviceLink: [undefined,["request","TYPE_UINT32"],["link","TYPE_STRING"],["device","TYPE_BYTES"],["validMs","TYPE_UINT32"],["qrWidth","TYPE_UINT32"],["qr","TYPE_BYTES"]],
   DeviceList: [undefined,["request","TYPE_UINT32"],["devices","DeviceInfo","repeated"]],

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { PHONE, Tab, profile } from "./support/browser.js";
 import { Cluster } from "./support/cluster.js";
 import { inspect } from "./support/inspect.js";
-import { becomes } from "./support/wait.js";
+import { becomes, numbered } from "./support/wait.js";
 
 const badge = (tab, name = "#ops") => tab.texts(`nav [name="${name}"] .badge`);
 
@@ -61,4 +61,17 @@ test("mentions beyond the read marker", async (t) => {
     await phone.click(".thread textarea");
     await becomes(() => badge(phone, "bob"), ["2"]);
   });
+});
+
+test("a room with more unread mentions than it lists says so", async (t) => {
+  const cluster = await Cluster.start(t, { size: 1 });
+  const alice = await Tab.join(t, cluster, "alice");
+  await alice.goTo("alice");
+  await cluster.send("bob", "#ops", numbered("@all check host", 51));
+  await becomes(() => badge(alice), ["@50+"]);
+  await alice.keys("F9");
+  await becomes(
+    () => alice.text("dialog [role=status]"),
+    /Too many unread mentions to list in #ops/,
+  );
 });

@@ -54,6 +54,7 @@ function propsOf({ model, openKey, outbox, drafts, troubleSince }, conversation)
     isUrgent: conversation.alerts > 0,
     unread: conversation.listedUnread,
     mentions: conversation.mustJoin ? 0 : mentions,
+    hasUnlisted: conversation.details?.hasUnlistedMentions,
     hasDraft: !isOpen && drafts.isWaitingIn(key),
     hasFailed: unsent.some(({ failure, isOverdue }) => failure && !isOverdue),
     hasOverdue: unsent.some(({ isOverdue }) => isOverdue),
@@ -65,7 +66,8 @@ function propsOf({ model, openKey, outbox, drafts, troubleSince }, conversation)
 /** @param {ReturnType<typeof propsOf>} row */
 function rowView(row) {
   const { title, unread, mentions } = row;
-  const news = mentions > 0 ? `@${capped(mentions)}` : unread > 0 && capped(unread);
+  const mentionCount = row.hasUnlisted ? `${Math.min(mentions, LARGEST_COUNT)}+` : capped(mentions);
+  const news = mentions > 0 ? `@${mentionCount}` : unread > 0 && capped(unread);
   const badge = news || (row.isInvitation && "invited");
   const held = row.hasFailed ? "failed" : row.hasOverdue && "confirm";
   const outgoing = held || (row.hasUnsent && "unsent");

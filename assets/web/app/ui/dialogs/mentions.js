@@ -65,6 +65,11 @@ function summaryOf(chat, { entries, isLoading, hasMore, problem }) {
   if (isLoading) return "Loading…";
   if (!chat.status.server) return "No server answers, so some may be missing.";
   if (problem) return `Some are missing. ${problem}`;
+  const overflowing = [...(chat.model?.conversations.values() ?? [])]
+    .filter(({ details }) => details?.hasUnlistedMentions)
+    .map(({ title }) => title);
+  if (overflowing.length > 0)
+    return `Too many unread mentions to list in ${overflowing.join(", ")}. The oldest may be missing.`;
   if (entries.length === 0)
     return "Mentions, replies to you and replies in threads that you follow appear here.";
   return hasMore && entries.length >= MOST
