@@ -46,7 +46,8 @@ fn written_to(b: &Bench) -> Option<(String, String)> {
 
 #[test]
 fn msg_takes_a_full_name_unless_it_is_ambiguous() {
-    let people = [("max", "Max Brandt"), ("mli", "Max Li"), ("jw", "Jürgen Weiß")];
+    let people =
+        [("max", "Max Brandt"), ("mli", "Max Li"), ("jw", "Jürgen Weiß"), ("eve", "ann@east")];
     let person = |(number, (name, full_name)): (u64, (&str, &str))| Person {
         user: user(number),
         name: name.into(),
@@ -59,6 +60,7 @@ fn msg_takes_a_full_name_unless_it_is_ambiguous() {
         ("Max_Brandt_hi", Some(("max", "hi"))),
         ("@max_Li_asks", Some(("max", "Li asks"))),
         ("max_hi", Some(("max", "hi"))),
+        ("ann@east_hi", Some(("ann@east", "hi"))),
         ("Max_Li_hi", None),
     ] {
         let mut b = Bench::new(80, 24, 0);

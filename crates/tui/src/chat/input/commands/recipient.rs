@@ -11,7 +11,8 @@ pub(super) fn split<'a>(
     first: &str,
     rest: &'a str,
 ) -> Result<(String, &'a str), String> {
-    if first.starts_with(['@', '#']) {
+    // Nobody may capture the messages to `ann@east` by taking that as their full name.
+    if first.starts_with('#') || first.contains('@') {
         return Ok((first.to_owned(), rest));
     }
     let login = first.to_lowercase();
