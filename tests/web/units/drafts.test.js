@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import * as storage from "../../../assets/web/app/client/storage.js";
 import { DraftStore } from "../../../assets/web/app/model/draft-store.js";
+import { Draft } from "../../../assets/web/app/model/draft.js";
 import { userKey } from "../../../assets/web/app/protocol/bytes.js";
 import { forSeeds } from "../support/seeds.js";
 
@@ -68,3 +69,14 @@ test("no typed word is lost, and no draft is sent twice", () =>
     for (const text of kept) assert(!sent.includes(text), `${text} could be sent again`);
     for (const word of words) assert([...sent, ...kept].join().includes(word), `${word} is lost`);
   }));
+
+test("all files of a quoting reply are in its thread", () => {
+  const id = { number: 7n };
+  const attached = ["a", "b"].map((name) => ({ name, size: 1, source: "chosen", file: { name } }));
+  const draft = new Draft({ subject: { mode: "reply", id, label: "ann", before: "" }, attached });
+  const targets = draft.bodies("logs").map(({ refersTo, isUnquoted }) => [refersTo, isUnquoted]);
+  assert.deepEqual(targets, [
+    [id, undefined],
+    [id, true],
+  ]);
+});

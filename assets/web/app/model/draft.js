@@ -122,7 +122,9 @@ export class Draft {
     const problem = this.attached.map(problemOf).find(Boolean);
     if (problem) throw new Error(problem);
     const [file, ...more] = this.attached.map((one) => one.file);
-    const inThread = root && { refersTo: root, isUnquoted: true };
+    // The servers find the root of a quoted message's thread.
+    const thread = root ?? (this.isEdit ? undefined : this.subject?.id);
+    const inThread = thread && { refersTo: thread, isUnquoted: true };
     const first = {
       kind: this.isEdit ? Kind.EDIT : Kind.TEXT,
       text: editedText(this.subject?.fileLine ?? "", text),

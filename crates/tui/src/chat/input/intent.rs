@@ -231,8 +231,9 @@ pub(super) fn take_answered(chat: &mut Chat) -> Option<Answered> {
 pub(super) fn answers(texts: Vec<String>, answered: Option<Answered>) -> Vec<Body> {
     let body = |(at, text): (usize, String)| match answered {
         Some(Answered::Quote(message)) if at == 0 => Body::reply(text, message),
-        Some(Answered::Thread(root)) => Body::text(text).in_thread(root),
-        _ => Body::text(text),
+        // The servers find the root of a quoted message's thread.
+        Some(Answered::Quote(to) | Answered::Thread(to)) => Body::text(text).in_thread(to),
+        None => Body::text(text),
     };
     texts.into_iter().enumerate().map(body).collect()
 }

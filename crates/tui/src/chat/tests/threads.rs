@@ -5,6 +5,7 @@ use crate::chat::plain::printer::Printer;
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use rustchat_chat::command::Attribute;
 use rustchat_chat::ids::MessageId;
+use rustchat_chat::limits;
 use rustchat_wire::message::{ReplyCount, ReplyCounts, Thread};
 
 const OPS: u64 = 2;
@@ -204,4 +205,15 @@ fn a_reply_by_command_does_not_rejoin_a_room() {
         assert_eq!(written(&b), []);
         b.shows("You are not in #ops");
     }
+}
+
+#[test]
+fn all_parts_of_a_long_quoting_reply_are_in_its_thread() {
+    let mut b = with_thread();
+    b.keys("/reply_2 enter");
+    b.msg(Msg::Paste("word ".repeat(limits::BODY_BYTES / 4)));
+    b.keys("enter enter");
+    let parts = written(&b);
+    let quoted = parts[0].quoted().unwrap();
+    assert_eq!((parts[1].quoted(), parts[1].thread_parent()), (None, Some(quoted)));
 }
