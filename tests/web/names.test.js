@@ -27,10 +27,10 @@ test("names", async (t) => {
     await becomes(() => alice.text(".remark bdi"), /^Nobody is called @Zoë/);
     await inspect(jurgen, "mentions");
     await alice.act("grüßt", "e");
-    await alice.fill("message", "@Max Li and @Zoë, @Renée");
+    await alice.fill("message", "@Max Li and @Zoë, @Renée, @alice");
     await alice.keys("Enter");
-    await becomes(styled, [[], ["@Max Li"], ["@Zoë", "@Renée"]]);
-    await becomes(() => alice.text(".remark:last-child bdi"), /^An edit notifies nobody/);
+    await becomes(styled, [[], ["@Max Li"], ["@Zoë", "@Renée", "@alice"]]);
+    await becomes(() => alice.text(".remark:last-child bdi"), /@Renée.*An edit notifies nobody/);
   });
 
   await t.test("Ctrl+Enter sends a message that ends with a full name", async () => {

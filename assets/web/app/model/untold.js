@@ -1,4 +1,4 @@
-// Checks the mentions for which no server warns the writer: those in edits, and all on old servers.
+// Checks mentions if the servers are too old to warn the writer themselves.
 
 import { Code, Feature, explain, hasCode } from "../protocol/codes.js";
 import { allMentions, nonAsciiMentions, isForAll } from "../text/mentions.js";

@@ -62,15 +62,23 @@ impl State {
             let data = body.data().clone();
             let text = str::from_utf8(&data).unwrap_or_default();
             let is_edit = body.kind == BodyKind::Edit;
-            let is_urgent = body.metadata().urgency.is_some();
-            // An urgent message pages everyone whom it names.
+            let is_urgent =
+                body.metadata().urgency.is_some() || self.is_edit_of_page(post.conversation, body);
+            // An urgent message pages everyone whom it names, also through an edit.
             let limit = if is_urgent { usize::MAX } else { limits::ROOM_MENTIONS };
-            body.edit_metadata(|it| self.settle_spans(post, text, &mut it.mentions, limit));
+            body.edit_metadata(|metadata| {
+                for span in &mut metadata.mentions {
+                    if is_urgent && span.outcome == MentionOutcome::AddedInEdit {
+                        span.outcome = MentionOutcome::Notified;
+                    }
+                }
+                self.settle_spans(post, text, &mut metadata.mentions, limit);
+            });
             let spans = body.metadata().mentions.iter();
             let failures = spans.filter_map(|span| self.failure(post, text, span));
             unnotified.extend(failures.filter(|failure| match (is_edit, is_urgent) {
-                // The sender was told of the other failures with the original message.
-                (true, _) => failure.outcome == MentionOutcome::AddedInEdit,
+                // The offer to invite came with the original message, and applies only to that.
+                (true, _) if failure.outcome == MentionOutcome::Absent => false,
                 // An urgent message has its own warnings for the other failures.
                 (_, true) => failure.can_invite || failure.outcome == MentionOutcome::Shadowed,
                 _ => true,

@@ -5,9 +5,10 @@ use crate::push::Urgency;
 use crate::text::mentions;
 
 impl Body {
-    /// Marks the mentions in this edit that the original message does not have.
-    pub fn mark_added_mentions(&mut self, original: &Self) {
-        let before = original.text_with_logins().unwrap_or_default();
+    /// Marks the mentions in this edit that the original message does not have. Without the original,
+    /// it marks them all.
+    pub fn mark_added_mentions(&mut self, original: Option<&Self>) {
+        let before = original.and_then(Self::text_with_logins).unwrap_or_default();
         let found = mentions::find(Urgency::split(&before).1);
         let was_mentioned = |login: &str| found.iter().any(|mention| mention.names(login));
         let data = self.data().clone();

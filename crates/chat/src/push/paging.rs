@@ -111,6 +111,17 @@ impl State {
         Ok(self.new_urgent(id, people))
     }
 
+    /// The urgent message at this seq, if its recipients follow its edits.
+    fn editable_page(&self, id: ConversationId, seq: Seq) -> Option<&Urgent> {
+        self.urgent(id, seq).filter(|it| !it.is_drill && !self.is_alert(it))
+    }
+
+    /// Whether this body edits an urgent message, and so pages the people whom it adds.
+    pub(crate) fn is_edit_of_page(&self, id: ConversationId, body: &Body) -> bool {
+        let seq = body.refers_to.and_then(|message| self.urgent_seq(id, message));
+        body.kind == BodyKind::Edit && seq.is_some_and(|seq| self.editable_page(id, seq).is_some())
+    }
+
     /// Makes an edited urgent message page those whom it addresses now. An edit that addresses
     /// nobody leaves the recipients as they are.
     pub(crate) fn follow_edit(
@@ -121,7 +132,7 @@ impl State {
         seq: Seq,
         edit: &Body,
     ) {
-        let urgent = self.urgent(id, seq).filter(|it| !it.is_drill && !self.is_alert(it));
+        let urgent = self.editable_page(id, seq);
         let (Some(urgent), Some(sender)) = (urgent, self.owner(device)) else { return };
         if urgent.is_acknowledged() {
             changes.warn(device, PagingWarning::EditedAfterAcknowledgement);

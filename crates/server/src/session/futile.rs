@@ -54,8 +54,8 @@ pub(crate) struct Placed {
 pub(crate) struct Checked {
     pub futile: Vec<Change>,
     pub placed: Vec<Placed>,
-    /// The send number of each edit in a room, and the message that it changes.
-    pub edited: Vec<(u64, Body)>,
+    /// The send number of each edit, and the message that it changes, if that could be read.
+    pub edited: Vec<(u64, Option<Body>)>,
     /// The thread of a reply could not be read, so its followers may not be notified.
     pub has_unplaced_reply: bool,
 }

@@ -304,7 +304,7 @@ impl PendingSends {
                         metadata.thread_writers.clone_from(&placed[at].writers);
                     });
                 } else if let Ok(at) = edited.binary_search_by_key(&number, |(number, _)| *number) {
-                    body.mark_added_mentions(&edited[at].1);
+                    body.mark_added_mentions(edited[at].1.as_ref());
                 }
             }
         }

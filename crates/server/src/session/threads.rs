@@ -31,16 +31,14 @@ pub(super) async fn place(
     let deadline = Instant::now() + PLACING_TIME;
     for change in changes {
         let Some(id) = state.read(|r| change.conversation(&r.state, user)) else { continue };
-        let is_room = state.read(|r| r.state.room(id).is_some());
         let number = change.number;
-        if change.kind == BodyKind::Edit && is_room {
-            if let Ok(Ok(Some(original))) = timeout_at(deadline, finder.body(change.message)).await
-            {
-                checked.edited.push((number, original));
-            }
+        if change.kind == BodyKind::Edit {
+            let found = timeout_at(deadline, finder.body(change.message)).await;
+            checked.edited.push((number, found.ok().and_then(Result::ok).flatten()));
         } else if change.is_reply() {
             let found = timeout_at(deadline, finder.thread(id, change.message)).await;
             let thread = found.ok().and_then(Result::ok);
+            let is_room = state.read(|r| r.state.room(id).is_some());
             checked.has_unplaced_reply |=
                 is_room && thread.as_ref().is_none_or(|it| it.is_incomplete);
             let placed = thread.map(|it| Placed { number, root: it.root.id, writers: it.writers });

@@ -139,6 +139,8 @@ export class Remarks {
    * @param {string} after
    */
   async checkEdit(before, after) {
+    lastUsed.set(this.#conversation, this);
+    if (this.#chat.model?.supports(Feature.THREADS)) return;
     const { addsMention } = await rarePart.load();
     if (addsMention(this.#chat, before, after))
       this.add("untold", "An edit notifies nobody. Mention them in a new message.");

@@ -31,14 +31,26 @@ fn named(names: [&str; 4]) -> World {
 impl World {
     /// Alice writes a text. Returns whom it notifies, and what she is told.
     fn address(&mut self, text: &str) -> (Vec<u64>, Vec<(MentionOutcome, String)>) {
-        let Command::Send(mut send) = super::send(&self.state, 1, OPS, vec![Body::text(text)])
-        else {
+        self.address_in(Body::text(text), None)
+    }
+
+    /// The same for any body. An edit comes with its original.
+    fn address_in(
+        &mut self,
+        body: Body,
+        original: Option<&Body>,
+    ) -> (Vec<u64>, Vec<(MentionOutcome, String)>) {
+        let text = &String::from_utf8(body.data().to_vec()).unwrap();
+        let Command::Send(mut send) = super::send(&self.state, 1, OPS, vec![body]) else {
             unreachable!()
         };
         let spans = NameResolver::new(&self.state).spans(Some(OPS), text);
         assert!(spans.iter().all(|span| text.get(span.range.clone()).is_some()), "{spans:?}");
         assert!(spans.is_sorted_by(|a, b| a.range.end <= b.range.start), "{spans:?}");
         send.bodies[0].edit_metadata(|metadata| metadata.mentions = spans);
+        if original.is_some() {
+            send.bodies[0].mark_added_mentions(original);
+        }
         let told = self.unchecked(Command::Send(send)).into_iter().flat_map(|event| match event {
             Event::Unnotified { names, .. } => names,
             _ => Vec::new(),
@@ -128,9 +140,24 @@ fn an_edit_is_marked_only_where_it_adds_a_mention() {
         ),
     ] {
         let mut edit = resolved(Body::edit(edit, MessageId::default()));
-        edit.mark_added_mentions(&original);
+        edit.mark_added_mentions(Some(&original));
         let outcomes: Vec<_> = edit.metadata().mentions.iter().map(|span| span.outcome).collect();
         assert_eq!(outcomes, expected);
+    }
+}
+
+#[test]
+fn the_writer_is_told_of_a_mention_that_an_edit_adds_unless_it_pages() {
+    for (text, told) in [("@bob", vec![(AddedInEdit, "carol".into())]), ("[!urgent] @bob", vec![])]
+    {
+        let mut world = named(["", "", "", ""]);
+        let original = Body::text(text);
+        let posted = world.post(1, original.clone());
+        let edit = Body::edit(format!("{text} @carol"), posted.message);
+        let is_urgent = told.is_empty();
+        assert_eq!(world.address_in(edit, Some(&original)), (vec![], told));
+        let page = world.state.urgent(OPS, posted.seq);
+        assert_eq!(page.is_some_and(|page| page.recipient(user(CAROL)).is_some()), is_urgent);
     }
 }
 

@@ -113,7 +113,7 @@ fn other_threads_displace_a_chosen_one_only_with_a_warning() {
 fn unread_replies_stay_listed_and_an_overflow_is_reported() {
     let (mut world, root) = with_root();
     let has_unlisted = |world: &World| {
-        world.state.room(OPS).unwrap().has_unlisted_mentions(&world.member(OPS, ALICE))
+        world.state.room(OPS).unwrap().has_unlisted_mentions(world.member(OPS, ALICE))
     };
     let first = world.in_thread(BOB, root);
     for _ in 1..limits::UNREAD_MENTIONS {

@@ -3,7 +3,7 @@
 use crate::chat::model::notices::notice;
 use crate::chat::model::{Chat, ChatKey, Content, Model, Scroll};
 use rustchat_chat::ids::ConversationId;
-use rustchat_chat::messages::{Body, BodyKind, MentionSpan, Run};
+use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::push::Urgency;
 use rustchat_chat::text::mentions;
 
@@ -24,21 +24,21 @@ pub(super) fn on_unnotified(
     tell(model, chat.key, &remark);
 }
 
-/// Checks the messages of this device about which the servers report nothing: edits, and all
-/// messages before version 0.5.0.
+/// Checks the messages of this device if the servers are older than version 0.5.0. Newer servers
+/// warn the writer themselves.
 pub(super) fn on_sent(model: &mut Model, run: &Run) {
     // Those that arrive before the login is complete are from an earlier start.
-    if !model.ready() {
+    if !model.ready() || model.has_threads {
         return;
     }
     for body in &run.bodies {
         let Some(chat) = model.chats.by_id(run.conversation) else { return };
         let text = String::from_utf8_lossy(body.data());
-        let names = || addressed(model, &text, &body.metadata().mentions);
+        let names = || addressed(model, &text);
         let remark = match body.kind {
             _ if is_checked_by_servers(model, chat, body) => None,
             BodyKind::Edit => added_by_edit(model, chat, body, names()),
-            BodyKind::Text if !model.has_threads => outsiders(model, chat, names()),
+            BodyKind::Text => outsiders(model, chat, names()),
             _ => None,
         };
         if let Some(remark) = remark {
@@ -57,13 +57,11 @@ fn is_checked_by_servers(model: &Model, chat: &Chat, body: &Body) -> bool {
 }
 
 /// The other people whom a text addresses, each once.
-fn addressed(model: &Model, text: &str, spans: &[MentionSpan]) -> Vec<String> {
+fn addressed(model: &Model, text: &str) -> Vec<String> {
     let own_cluster = format!("@{}", model.network.cluster_name);
     let exists = |name: &str| model.user_named(name).is_some();
-    let resolved = spans.iter().filter(|span| span.name.is_some());
-    let mut names: Vec<String> = resolved.clone().map(|span| span.login(text).to_owned()).collect();
+    let mut names = Vec::new();
     for mention in mentions::find(text).into_iter().filter(|it| !it.is_for_all()) {
-        let is_resolved = resolved.clone().any(|span| span.range.contains(&mention.range.start));
         let written = text[mention.range].trim_start_matches('@').to_lowercase();
         // A dot or a dash at the end belongs either to the name or to the sentence.
         let with_end = mention.word.to_lowercase();
@@ -73,7 +71,7 @@ fn addressed(model: &Model, text: &str, spans: &[MentionSpan]) -> Vec<String> {
         };
         // "note: …" addresses nobody, and "@14:30" is a time.
         let is_name = exists(&name) || mention.has_sign && name.starts_with(char::is_alphabetic);
-        names.extend((is_name && !is_resolved).then_some(name));
+        names.extend(is_name.then_some(name));
     }
     names.retain(|name| *name != model.name);
     names.sort_unstable();
@@ -89,8 +87,7 @@ fn added_by_edit(
 ) -> Option<String> {
     let original = chat.messages.by_id(edit.refers_to?)?;
     let Content::Text(text) = &original.content else { return None };
-    let spans = original.metadata.as_ref().map_or(&[][..], |metadata| &metadata.mentions);
-    let before = addressed(model, text, spans);
+    let before = addressed(model, text);
     names.retain(|name| !before.contains(name));
     let names = names.join(", ");
     (!names.is_empty()).then(|| format!("An edit tells nobody: mention {names} in a new message"))
