@@ -15,6 +15,8 @@ const wordsOf = (text) => text.split(/\s+/).filter(Boolean);
  * @param {string} rest
  */
 export function splitRecipient(people, first, rest) {
+  // As in a mention, `@Max Li` is a displayed name, and `@max` is a login.
+  first = first.replace(/^@(?=\p{Lu})/u, "");
   // Any user can choose a full name such as `ann@east`.
   if (/^#|@/.test(first)) return { name: first, text: rest };
   const words = [first, ...wordsOf(rest)];

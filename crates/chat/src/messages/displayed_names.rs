@@ -150,7 +150,8 @@ impl<'a> NameResolver<'a> {
         let after = &text[bytes + colon.len_utf8()..];
         let is_spaced = colon != ':' || after.chars().next().is_none_or(char::is_whitespace);
         // `mark: done` is a label.
-        if !is_spaced || text.starts_with(char::is_lowercase) {
+        let is_label = text[..bytes].bytes().all(|byte| byte.is_ascii_lowercase());
+        if !is_spaced || is_label {
             return None;
         }
         let found = self.displayed(&text[..bytes]).filter(|found| found.bytes == bytes)?;

@@ -61,7 +61,9 @@ fn msg_takes_a_full_name_unless_it_is_ambiguous() {
         ("@max_Li_asks", Some(("max", "Li asks"))),
         ("max_hi", Some(("max", "hi"))),
         ("ann@east_hi", Some(("ann@east", "hi"))),
+        ("@Jürgen_Weiß_hi", Some(("jw", "hi"))),
         ("Max_Li_hi", None),
+        ("@Max_Li_hi", None),
     ] {
         let mut b = Bench::new(80, 24, 0);
         b.tell(ClientEvent::People(PeopleUpdate::Changed((5..).zip(people).map(person).collect())));

@@ -11,6 +11,9 @@ pub(super) fn split<'a>(
     first: &str,
     rest: &'a str,
 ) -> Result<(String, &'a str), String> {
+    // As in a mention, `@Max Li` is a displayed name, and `@max` is a login.
+    let first =
+        first.strip_prefix('@').filter(|it| it.starts_with(char::is_uppercase)).unwrap_or(first);
     // Nobody may capture the messages to `ann@east` by taking that as their full name.
     if first.starts_with('#') || first.contains('@') {
         return Ok((first.to_owned(), rest));
