@@ -84,11 +84,12 @@ impl RoomState {
     }
 
     /// Whether unread mentions or replies may be missing from [`Self::mentioned`], because one of
-    /// the lists is full of unread ones.
+    /// the lists is full of unread ones. That lasts until the member has read the oldest listed one,
+    /// although their read marker may pass the missing ones earlier.
     pub fn has_unlisted_mentions(&self, member: &RoomMember) -> bool {
-        let first_unread = self.read_position(member).0.next().max(member.start());
+        let read = self.read_position(member).0.max(member.start().previous());
         let overflows = |seqs: &[Seq], limit: usize| {
-            seqs.len() >= limit && seqs.first().is_some_and(|first| *first > first_unread)
+            seqs.len() >= limit && seqs.first().is_some_and(|first| *first > read)
         };
         overflows(&member.mentions, limits::UNREAD_MENTIONS)
             || overflows(&member.attention().replies, limits::UNREAD_MENTIONS)

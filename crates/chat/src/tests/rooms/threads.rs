@@ -116,14 +116,15 @@ fn unread_replies_stay_listed_and_an_overflow_is_reported() {
         world.state.room(OPS).unwrap().has_unlisted_mentions(world.member(OPS, ALICE))
     };
     let first = world.in_thread(BOB, root);
-    for _ in 1..limits::UNREAD_MENTIONS {
+    for _ in 2..limits::UNREAD_MENTIONS {
         world.in_thread(BOB, root);
     }
-    world.reads(ALICE, OPS, first.previous());
     assert_eq!((world.mentioned(ALICE)[0], has_unlisted(&world)), (first, false));
     world.in_thread(BOB, root);
-    assert_eq!((world.mentioned(ALICE)[0], has_unlisted(&world)), (first.next(), true));
+    world.in_thread(BOB, root);
     world.reads(ALICE, OPS, first);
+    assert_eq!((world.mentioned(ALICE)[0], has_unlisted(&world)), (first.next(), true));
+    world.reads(ALICE, OPS, first.next());
     assert!(!has_unlisted(&world));
 
     world.reads(ALICE, OPS, Seq::MAX);

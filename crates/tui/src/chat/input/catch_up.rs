@@ -71,7 +71,7 @@ pub(super) fn open_list(model: &mut Model, of: Collection, effects: &mut Vec<Eff
 
 /// Handles the answer to [`Collect`].
 fn on_list(model: &mut Model, of: Collection, result: Result<Vec<Run>, ClientError>) {
-    if result.is_ok() || model.ready() || !fill_with_loaded(model, of) {
+    if result.is_ok() || !fill_with_loaded(model, of) {
         fill(model, of, result.map(|runs| runs.iter().filter_map(Found::in_run).collect()));
     }
 }
@@ -95,8 +95,12 @@ fn fill_with_loaded(model: &mut Model, of: Collection) -> bool {
     if of == Collection::Mentions {
         found.sort_by_key(|found| Reverse(found.at_ms));
     }
+    let caveat = match model.ready() {
+        true => " (some could not be loaded: try again later)",
+        false => " (offline: some may be missing)",
+    };
     if let Some(list) = fill(model, of, Ok(found)) {
-        list.title.push_str(" (offline: some may be missing)");
+        list.title.push_str(caveat);
     }
     true
 }

@@ -85,10 +85,11 @@ fn found(model: &Model, search: &str) -> (Vec<Option<ChatKey>>, Vec<Entry>) {
 
 fn entry(model: &Model, chat: &Chat) -> Entry {
     let is_invited = chat.role() == Some(RoomRole::Invited);
+    let mentions = chat.mention_label(chat.mentions());
     let parts = [
         (chat.unread() > 0, format!("{} unread", chat.unread())),
         (is_invited, "invited".to_owned()),
-        (chat.mentions() > 0 && !is_invited, format!("{} mention you", chat.mentions())),
+        (chat.mentions() > 0 && !is_invited, format!("{mentions} mention you")),
         (chat.is_muted(), "muted".to_owned()),
         (!chat.draft.is_empty(), "draft".to_owned()),
         (chat.unsent().waiting > 0, format!("{} queued", chat.unsent().waiting)),

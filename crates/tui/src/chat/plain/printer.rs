@@ -308,7 +308,8 @@ impl Printer {
     fn point_to_mentions(&mut self, chat: &Chat, out: &mut Vec<String>) {
         let count = chat.unread_mentions().filter(|seq| *seq < self.written.start).count();
         if count > self.earlier_mentions {
-            out.push(format!("Earlier unread mentions: {count}. /mentions lists them"));
+            let more = if chat.attention.has_unlisted_mentions { " or more" } else { "" };
+            out.push(format!("Earlier unread mentions: {count}{more}. /mentions lists them"));
         }
         self.earlier_mentions = count;
     }
@@ -404,8 +405,13 @@ impl Printer {
             Content::Text(_) | Content::Deleted => {
                 let mentions = chat.attention.mentioned().contains(&seq);
                 self.mentions.extend(mentions.then_some(seq));
-                let mut begin =
-                    format!("{stamp}{name}{}", if mentions { " mentions you" } else { "" });
+                let why = match (mentions, message.is_unquoted()) {
+                    (false, _) => "",
+                    // It may only be in a thread that the user follows.
+                    (true, true) => ", for you",
+                    (true, false) => " mentions you",
+                };
+                let mut begin = format!("{stamp}{name}{why}");
                 let urgency = match &message.content {
                     // Older servers send no metadata, and their record arrives after the message,
                     // when its line is already printed.

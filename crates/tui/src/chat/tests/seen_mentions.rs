@@ -131,6 +131,26 @@ fn the_user_is_told_that_unread_mentions_are_missing_from_the_list() {
 }
 
 #[test]
+fn an_own_mention_of_everybody_is_never_unread() {
+    let mut b = Bench::with_threads(0);
+    b.keys("/switch_bob enter");
+    let details =
+        Details { conversation: conversation(OPS), mentions: vec![Seq(1)], ..Details::default() };
+    b.tell(ClientEvent::Details(DetailsUpdate::One(details)));
+    b.post(OPS, ALICE, 1, vec![Body::text("@all lunch")]);
+    assert_eq!(ops(&b).mentions(), 0);
+}
+
+#[test]
+fn the_loaded_mentions_are_listed_if_others_cannot_be_read() {
+    let mut b = with_buried_mention();
+    b.keys("f9");
+    b.answer::<requests::Collect>(Err(ClientError::Timeout));
+    b.shows("do not deploy");
+    b.shows("some could not be loaded");
+}
+
+#[test]
 fn plain_mode_reads_only_the_mentions_that_it_prints() {
     let mut b = with_buried_mention();
     b.model.terminal.is_plain = true;

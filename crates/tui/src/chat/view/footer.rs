@@ -86,8 +86,8 @@ impl Painter<'_> {
         let key = self.model.settings.keymap.first_key(Action::FirstUnread);
         let key = key.map(|key| format!(": {key}")).unwrap_or_default();
         let is_shown = count > 0 && chat.viewport.thread.is_none();
-        let more = if chat.attention.has_unlisted_mentions { "+" } else { "" };
-        is_shown.then(|| (format!("↑ @{count}{more} unread{key}"), Role::Unread))
+        let count = chat.mention_label(count as u64);
+        is_shown.then(|| (format!("↑ @{count} unread{key}"), Role::Unread))
     }
 
     /// Says what is further down, while the user has scrolled up.

@@ -203,7 +203,7 @@ impl Painter<'_> {
             (failed > 0, "!".to_owned(), Role::Error),
             (chat.role() == Some(RoomRole::Invited), "invited".to_owned(), Role::Unread),
             (chat.unread() > 0, chat.unread().to_string(), counted),
-            (has_mentions, format!("@{}", chat.mentions()), counted),
+            (has_mentions, format!("@{}", chat.mention_label(chat.mentions())), counted),
         ];
         let shown = marks.into_iter().filter(|(is_shown, ..)| *is_shown);
         shown.map(|(_, text, role)| (text, role)).collect()

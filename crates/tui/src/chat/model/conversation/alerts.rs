@@ -35,6 +35,11 @@ impl Chat {
         count.max(u64::from(room.info.role == RoomRole::Invited))
     }
 
+    /// A number of unread mentions for display, with a `+` if some may not be listed.
+    pub(crate) fn mention_label(&self, count: u64) -> String {
+        format!("{count}{}", if self.attention.has_unlisted_mentions { "+" } else { "" })
+    }
+
     /// Unread mentions after this message.
     pub(crate) fn mentions_after(&self, seq: Seq) -> u64 {
         self.unread_mentions().filter(|mention| *mention > seq).count() as u64

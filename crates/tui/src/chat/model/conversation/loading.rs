@@ -34,6 +34,10 @@ impl Chat {
         deleted.into_iter().for_each(|id| self.messages.on_deletion(id));
         if Some(message.sender) == me && !message.is_quiet() {
             self.own.last = self.own.last.max(seq);
+            // The servers also list the user's own `@all`.
+            if seq > self.read.upto && self.attention.mentioned().contains(&seq) {
+                self.attention.seen.add([seq]);
+            }
         }
         let is_new = seq > self.last_seq;
         if let Some(thread) = &mut self.viewport.thread
