@@ -32,6 +32,16 @@ fn the_screen_asks_and_keeps_a_reminder_until_the_user_decides() {
 }
 
 #[test]
+fn retry_asks_which_of_several_overdue_messages_to_send() {
+    let mut b = with_overdue(false);
+    b.overdue.push(LocalId(2));
+    b.queue(1, 2, "wipe db2");
+    b.keys("alt+1 /retry enter");
+    b.shows("Tab sends, Enter edits, Delete withdraws");
+    assert!(b.requested::<requests::Retry>().is_empty());
+}
+
+#[test]
 fn an_overdue_message_returns_to_the_input_for_editing() {
     let mut b = with_overdue(false);
     b.keys("/queue enter enter");

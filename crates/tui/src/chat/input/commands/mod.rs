@@ -114,7 +114,7 @@ fn execute(model: &mut Model, call: Call<'_>, effects: &mut Vec<Effect>) -> Outc
         Call::Edit { number } => edit(model, number, effects)?,
         Call::Delete { topic, number } => intent::delete(model, topic, number, effects)?,
         Call::React { number, emoji } => intent::react(model, number, emoji, effects)?,
-        Call::Retry => retry(model, effects),
+        Call::Retry => retry(model, effects)?,
         Call::Discard { all } => discard(model, all, effects),
         Call::Presence { switch, whose } => presence::command(model, switch, whose, effects)?,
         Call::Copy { number } => text::copy(model, number, effects)?,
@@ -217,14 +217,20 @@ fn clear(model: &mut Model, effects: &mut Vec<Effect>) {
     effects.push(Effect::Redraw);
 }
 
-fn retry(model: &mut Model, effects: &mut Vec<Effect>) {
+fn retry(model: &mut Model, effects: &mut Vec<Effect>) -> Outcome {
     let failed = pending(model, true);
+    // Each overdue message needs a decision of its own.
+    let mut own = model.chats.current().into_iter().flat_map(|chat| chat.own.pending.values());
+    if failed.len() > 1 && own.any(|pending| pending.is_overdue) {
+        return queue::queue(model, "", "", effects);
+    }
     let has_files = tray::retry(model, effects);
     if !failed.is_empty() {
         effects.push(unsent::retry(failed));
     } else if !has_files {
         model.show_info("No failed messages here");
     }
+    Ok(())
 }
 
 fn discard(model: &mut Model, all: &str, effects: &mut Vec<Effect>) {
