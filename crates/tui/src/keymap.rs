@@ -299,6 +299,13 @@ impl Keymap {
         self.names(binding).first().copied()
     }
 
+    /// A key that opens the action menu, for a hint. Some keys of its action move the selection.
+    pub(crate) fn menu_key(&self) -> Option<&str> {
+        let binding = BINDINGS.iter().find(|binding| binding.action == Action::Select)?;
+        let moves = |(code, modifiers)| selection_step(KeyEvent::new(code, modifiers)).is_some();
+        self.names(binding).into_iter().find(|name| !chord(name).is_some_and(moves))
+    }
+
     fn names(&self, binding: &Binding) -> Vec<&str> {
         let is_own = |name: &str| {
             let chord = chord(name).map(|(code, modifiers)| fold(code, modifiers));
@@ -452,6 +459,15 @@ mod tests {
             assert_eq!(pressed(&keymap, name), does, "{key}");
             assert_eq!(pressed(&keymap, "ctrl+n"), Some(Action::Next), "the others stay");
         }
+    }
+
+    #[test]
+    fn the_hint_for_the_menu_names_no_key_that_moves_the_selection() {
+        let mut keymap = Keymap::default();
+        keymap.set("ctrl+o", "").unwrap();
+        assert_eq!(keymap.menu_key(), None);
+        keymap.set("f12", "select").unwrap();
+        assert_eq!(keymap.menu_key(), Some("f12"));
     }
 
     #[test]

@@ -95,10 +95,14 @@ impl Painter<'_> {
         if chat.viewport.scroll == Scroll::Bottom {
             return None;
         }
-        let below = chat.in_view(window.last.max(chat.read.upto).next()..);
+        let first = window.last.max(chat.read.upto).next();
+        let below = chat.in_view(first..);
+        let is_whole = chat.viewport.thread.is_some()
+            || chat.messages.gaps(first..chat.last_seq.next().max(first)).is_empty();
         Some(match below.filter(|(_, message)| chat.is_news(self.model.me, message)).count() {
             0 => ("↓ End".to_owned(), Role::Text),
-            new => (format!("↓ {new} new"), Role::Unread),
+            new if is_whole => (format!("↓ {new} new"), Role::Unread),
+            loaded => (format!("↓ {loaded}+ new"), Role::Unread),
         })
     }
 

@@ -51,7 +51,7 @@ pub(super) fn lines(model: &Model, help: &Help) -> Vec<HelpLine> {
     let own = |all: &[(&str, &'static str)]| -> Vec<_> {
         all.iter().map(|(sign, help)| ((*sign).to_owned(), *help)).collect()
     };
-    let menu = model.settings.keymap.first_key(Action::Select).unwrap_or("(no key)");
+    let menu = model.settings.keymap.menu_key().unwrap_or("(no key)");
     let with_actions = |keys, actions: &[(String, &'static str)]| {
         let menu = (menu.to_owned(), "menu of the following actions, for terminals without Alt");
         [own(keys), vec![menu], actions.to_vec()].concat()

@@ -9,7 +9,6 @@ use crate::chat::model::targets::{self, Openable, Usual};
 use crate::chat::model::transfers::NamedFile;
 use crate::chat::model::urgent::UrgentMessage;
 use crate::chat::model::{At, Chat, IntentKind, MessageState, Model, ThreadState};
-use crate::keymap::Action;
 use rustchat_chat::ids::UserId;
 
 /// Maximum width of the quoted message in the line above the input, in cells.
@@ -75,7 +74,7 @@ pub(super) fn selection_summary(model: &Model) -> Option<String> {
 /// rebound.
 pub(super) fn action_keys(model: &Model, shortcuts: &[(char, &str)]) -> Vec<String> {
     let keymap = &model.settings.keymap;
-    let menu = keymap.first_key(Action::Select).map(|key| format!("{key} menu"));
+    let menu = keymap.menu_key().map(|key| format!("{key} menu"));
     let name = |(c, verb): &(char, &str)| Some(format!("{} {verb}", keymap.shortcut_name(*c)?));
     menu.into_iter().chain(shortcuts.iter().filter_map(name)).collect()
 }
