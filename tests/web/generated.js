@@ -55,7 +55,7 @@
 /** @typedef {{conversation: bigint, delivered: bigint, read: bigint, user?: UserId}} MarkEntry */
 /** @typedef {{marks: MarkEntry[]}} Marked */
 /** @typedef {{request: number, runs: Run[], backToMs: bigint, searched: bigint}} Matches */
-/** @typedef {{user?: UserId, name: string, delivered: bigint, read: bigint, role: number}} Member */
+/** @typedef {{user?: UserId, name: string, delivered: bigint, read: bigint, role: number, since: bigint}} Member */
 /** @typedef {{request: number, room: bigint, members: Member[], more: boolean, openTopic?: boolean, voiced: UserId[]}} MemberList */
 /** @typedef {{request: number, room: bigint, after?: UserId}} Members */
 /** @typedef {{start: number, end: number, name: string, outcome: number}} MentionSpan */
@@ -191,7 +191,7 @@ export const MESSAGES = {
   MarkEntry: [undefined,["conversation","TYPE_UINT64"],["delivered","TYPE_UINT64"],["read","TYPE_UINT64"],["user","UserId","optional"]],
   Marked: [undefined,["marks","MarkEntry","repeated"]],
   Matches: [undefined,["request","TYPE_UINT32"],["runs","Run","repeated"],["backToMs","TYPE_UINT64"],["searched","TYPE_UINT64"]],
-  Member: [undefined,["user","UserId","optional"],["name","TYPE_STRING"],["delivered","TYPE_UINT64"],["read","TYPE_UINT64"],["role","TYPE_UINT32"]],
+  Member: [undefined,["user","UserId","optional"],["name","TYPE_STRING"],["delivered","TYPE_UINT64"],["read","TYPE_UINT64"],["role","TYPE_UINT32"],["since","TYPE_UINT64"]],
   MemberList: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"],["members","Member","repeated"],["more","TYPE_BOOL"],["openTopic","TYPE_BOOL","optional"],["voiced","UserId","repeated"]],
   Members: [undefined,["request","TYPE_UINT32"],["room","TYPE_UINT64"],["after","UserId","optional"]],
   MentionSpan: [undefined,["start","TYPE_UINT32"],["end","TYPE_UINT32"],["name","TYPE_STRING"],["outcome","TYPE_UINT32"]],

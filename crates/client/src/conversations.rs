@@ -59,7 +59,9 @@ pub struct Member {
     pub role: RoomRole,
 }
 
-convert!(struct Member = wire::message::Member { user, name, delivered, read, role });
+convert!(struct Member = wire::message::Member { user, name, delivered, read, role } and {
+    since: rustchat_chat::ids::Seq::ZERO
+});
 
 impl Member {
     #[must_use]

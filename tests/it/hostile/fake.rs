@@ -211,6 +211,7 @@ fn flow() -> Vec<Reply> {
         delivered: Seq::ZERO,
         read: Seq::ZERO,
         role: RoomRole::None,
+        since: Seq::ZERO,
     };
     let room =
         || RoomInfo { topic: POISON.to_owned(), role: RoomRole::Member, ..RoomInfo::default() };

@@ -36,6 +36,7 @@ pub(super) fn conversation(read: u64, last_seq: u64) -> Reply {
         delivered: Seq(read),
         read: Seq(read),
         role: RoomRole::None,
+        since: Seq::ZERO,
     };
     Reply::Conversations(vec![ConversationInfo {
         id: DIRECT,

@@ -22,6 +22,7 @@ fn info(id: u64) -> ClientEvent {
         delivered: Seq(0),
         read: Seq(0),
         role: RoomRole::None,
+        since: Seq::ZERO,
     };
     ClientEvent::Conversation(ConversationInfo {
         id: ConversationId(id),

@@ -31,6 +31,7 @@ pub(crate) fn info(state: &State, direct: &ConversationState) -> ConversationInf
             delivered: marks.delivered,
             read: marks.read,
             role: RoomRole::None,
+            since: Seq::ZERO,
         }
     };
     ConversationInfo {
@@ -46,7 +47,14 @@ pub(crate) fn info(state: &State, direct: &ConversationState) -> ConversationInf
 
 pub(super) fn member(state: &State, m: &RoomMember) -> Member {
     let name = state.name_of(m.user);
-    Member { user: m.user, name, delivered: m.delivered, read: m.read, role: m.role }
+    Member {
+        user: m.user,
+        name,
+        delivered: m.delivered,
+        read: m.read,
+        role: m.role,
+        since: m.start(),
+    }
 }
 
 /// A room as a user sees it; `with_members` adds the members of small rooms.

@@ -359,6 +359,7 @@ fn member(number: u64, role: RoomRole) -> Member {
         delivered: Seq::ZERO,
         read: Seq::ZERO,
         role,
+        since: Seq::ZERO,
     }
 }
 

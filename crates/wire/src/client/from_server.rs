@@ -159,7 +159,7 @@ conversion!(struct ConversationInfo = pb::Conversation {
     last_at_ms,
     room: _,
 });
-conversion!(struct Member = pb::Member { user: _, name, delivered: _, read: _, role: _ });
+conversion!(struct Member = pb::Member { user: _, name, delivered: _, read: _, role: _, since: _ });
 conversion!(struct Person = pb::Person {
     user: _,
     name,

@@ -34,6 +34,19 @@ pub struct Member {
     pub read: Seq,
     /// Has a meaning only in rooms.
     pub role: RoomRole,
+    /// See [`RoomInfo::since`]. Zero in direct conversations, and from servers before version 0.5.0.
+    pub since: Seq,
+}
+
+impl Member {
+    /// A join moves the markers past the earlier messages, which the member may never have seen.
+    pub fn has_read(&self, seq: Seq) -> bool {
+        (self.since..=self.read).contains(&seq)
+    }
+
+    pub fn has_received(&self, seq: Seq) -> bool {
+        (self.since..=self.delivered.max(self.read)).contains(&seq)
+    }
 }
 
 /// A member's markers in a conversation.

@@ -212,7 +212,7 @@ fn member(rng: &mut StdRng) -> Member {
     let user = user(rng);
     let name = text(rng);
     let role = role(rng);
-    Member { user, name, delivered: seq(rng), read: seq(rng), role }
+    Member { user, name, delivered: seq(rng), read: seq(rng), role, since: seq(rng) }
 }
 
 fn info(rng: &mut StdRng) -> ConversationInfo {

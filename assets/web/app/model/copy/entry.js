@@ -51,7 +51,9 @@ function describe(model, conversation, { runs }, before) {
     lastSeq,
     lastAtMs: BigInt(conversation.lastAtMs),
     room: room && { ...room, read, unread, pushedFrom: 0n },
-    members: room ? groupMembers : pair.map((one) => ({ ...one, delivered: one.read, role: 0 })),
+    members: room
+      ? groupMembers
+      : pair.map((one) => ({ ...one, delivered: one.read, role: 0, since: 0n })),
   };
   // The directory has only the users of this cluster.
   const numbers = new Set([me, other, ...runs.map(({ sender }) => sender)].map((id) => id?.number));

@@ -103,8 +103,8 @@ impl Entry {
     /// `about` is from the directory, and `last` is the user's last message in the room.
     pub(crate) fn of_member(member: &Member, about: &[String], last: Option<Seq>) -> Self {
         let state = match last {
-            Some(seq) if member.read >= seq => " · has read your last message",
-            Some(seq) if member.delivered >= seq => " · has received your last message",
+            Some(seq) if member.has_read(seq) => " · has read your last message",
+            Some(seq) if member.has_received(seq) => " · has received your last message",
             _ => "",
         };
         let role = role_word(member.role);

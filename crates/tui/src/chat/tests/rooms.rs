@@ -627,6 +627,20 @@ fn members_are_listed_with_what_they_have_read() {
 }
 
 #[test]
+fn a_member_who_joined_later_has_not_read_an_earlier_message() {
+    for (since, state) in [(1, "read by all"), (2, "read by 1 of 2")] {
+        let mut b = in_ops(&[BOB, ALICE, 3], 0);
+        b.queue(OPS, 1, "the briefing");
+        b.commit(OPS, 1, 1);
+        let mut info = room(OPS, "ops", &[BOB, ALICE, 3], 2, 2);
+        info.members.iter_mut().for_each(|member| member.read = Seq(2));
+        info.members[2].since = Seq(since);
+        b.tell(ClientEvent::Conversation(info));
+        b.shows(state);
+    }
+}
+
+#[test]
 fn tab_completes_rooms_members_and_words() {
     let mut b = in_ops(&[BOB, ALICE, 3], 1);
     for (keys, text) in [

@@ -65,7 +65,15 @@ fn follow_note(chat: &mut Chat, run: &Run, note: &Note) {
                 let user = run.sender;
                 let name = run.sender_name.clone();
                 let role = RoomRole::Member;
-                members.push(Member { user, name, delivered: Seq::ZERO, read: Seq::ZERO, role });
+                let since = run.first_seq;
+                members.push(Member {
+                    user,
+                    name,
+                    delivered: Seq::ZERO,
+                    read: Seq::ZERO,
+                    role,
+                    since,
+                });
             }
         }
         Note::Left => {

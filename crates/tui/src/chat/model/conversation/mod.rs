@@ -293,8 +293,8 @@ impl Chat {
         let tells = |m: &&Member| self.room.is_none() || !m.name.contains('@');
         let marks = || self.roster.readers().filter(tells).filter(|m| alone || Some(m.user) != me);
         let reach = Reach {
-            delivered: marks().filter(|m| m.delivered.max(m.read) >= seq).count(),
-            read: marks().filter(|m| m.read >= seq).count(),
+            delivered: marks().filter(|m| m.has_received(seq)).count(),
+            read: marks().filter(|m| m.has_read(seq)).count(),
             others: marks().count(),
         };
         (reach.others > 0).then_some(reach)
