@@ -57,7 +57,8 @@ fn released_replies_survive_a_round_trip() {
             // No release had these fields.
             match &mut reply {
                 Reply::Where(found) => found.far_apart = false,
-                Reply::MemberList { open_topic, voiced, .. } => {
+                Reply::MemberList { open_topic, voiced, members, .. } => {
+                    members.iter_mut().for_each(|member| member.since = Default::default());
                     *open_topic = None;
                     voiced.clear();
                 }
