@@ -4,14 +4,13 @@ use super::alerts::Alerts;
 use super::facts::{Place, Record};
 use super::page::{Page, Source};
 use super::responses;
-use super::step::Step;
+use super::step::{DRILL, Step};
 use crate::model::message::{Kind, Message};
 use crate::model::names::Person;
 use crate::model::verdict::Verdict;
 use std::collections::{BTreeMap, BTreeSet};
 
 const URGENT: &str = "[!urgent] ";
-const DRILL: &str = "[!drill] ";
 /// New recipients extend a message to at most twice as many rounds.
 const ROUNDS: u32 = 15;
 /// The limits of one sender. No run lasts a day.

@@ -10,6 +10,8 @@ use crate::model::names::Person;
 use crate::model::verdict::Sight;
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(super) const DRILL: &str = "[!drill] ";
+
 /// The people of a cluster and their settings, between two entries.
 #[derive(Clone, Default)]
 pub(crate) struct Roster {
@@ -112,9 +114,9 @@ impl Step<'_> {
             if meant.contains(&true) {
                 addressed.possible.insert(person);
             }
-            // A webhook that pages all members pages no invitee.
-            let is_certain =
-                conversation.had_member(message.seq, person) || !self.is_from_hook(message);
+            // A webhook or a drill that pages all members pages no invitee.
+            let is_for_members = self.is_from_hook(message) || message.text.starts_with(DRILL);
+            let is_certain = conversation.had_member(message.seq, person) || !is_for_members;
             if meant == [true; 2] && is_certain && self.stays_active(person) {
                 addressed.certain.insert(person);
             }
