@@ -167,12 +167,19 @@ impl Visit {
         let Reader { world, site, .. } = self.reader;
         let path = self.path("a thread");
         for (&id, &from) in &self.readable {
+            // A thread may fall apart where a message without a stored root is gone.
+            let is_whole = || {
+                self.with(id, |it| {
+                    it.cut_upto(u64::MAX) == 0
+                        && !world.model.borrow().at(site).losses.affect_any_of(it)
+                })
+            };
+            if !is_whole() {
+                continue;
+            }
             let mut threads: BTreeMap<_, Vec<u64>> = BTreeMap::new();
             self.with(id, |it| {
-                // A thread may fall apart where a message without a stored root is gone.
-                let is_whole = it.cut_upto(u64::MAX) == 0
-                    && !world.model.borrow().at(site).losses.affect_any_of(it);
-                for reply in it.messages.iter().filter(|reply| is_whole && reply.seq >= from) {
+                for reply in it.messages.iter().filter(|reply| reply.seq >= from) {
                     if let Some(root) = it.root_of(reply).filter(|root| root.kind == Kind::Text)
                         && it.deletion_of(reply.seq).is_none()
                     {
@@ -183,6 +190,10 @@ impl Visit {
             for (root, replies) in threads.into_iter().take(THREADS) {
                 let thread =
                     self.client.thread(ConversationId(id), observer::message_id(root)).await;
+                // Retention can remove messages during the read.
+                if !is_whole() {
+                    break;
+                }
                 let thread = thread.unwrap_or_else(|why| fail!("{path}: c{id}#{replies:?}: {why}"));
                 thread.runs.iter().for_each(|run| self.reader.check_run(&path, run));
                 let has = |seq: &u64| thread.runs.iter().any(|run| run.first_seq.0 == *seq);
