@@ -2,6 +2,7 @@
 
 use crate::catching_up::{Device, SOON, restart, start, texts, until};
 use crate::harness::{Cluster, Stores, ends, over_every_store, wait_until};
+use crate::shards::Sharded;
 use rustchat_chat::command::{Attribute, RoomAction, Target};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
@@ -176,11 +177,11 @@ pub(crate) async fn in_shared_room(
 }
 
 /// `writer` writes in a thread, and then in so many others that their row forgets the first.
-/// `replier` answers another of its replies. Waits until that has notified `writer`.
-pub(crate) async fn a_forgotten_thread_notifies(
+/// Returns a reply of `replier` in that thread, and the seq of the writer's last message.
+async fn forgotten_thread(
     (writer, writers_room): &(Device, ConversationId),
     (replier, repliers_room): &(Device, ConversationId),
-) {
+) -> (MessageId, Seq) {
     let root = replier.say(*repliers_room, Body::text("Shall I drop the table?")).await.id(0);
     let text = format!("{root} looks unused");
     let own = replier.say(*repliers_room, Body::reply(&text, root)).await.id(0);
@@ -191,7 +192,17 @@ pub(crate) async fn a_forgotten_thread_notifies(
         let reply = Body::text("elsewhere").in_thread(other);
         writer.client.send(Target::Conversation(*writers_room), reply).await.unwrap();
     }
-    writer.say(*writers_room, Body::text("done elsewhere")).await;
+    (own, writer.say(*writers_room, Body::text("done elsewhere")).await.first_seq)
+}
+
+/// Waits until a reply in a [`forgotten_thread`] has notified its earlier writer.
+pub(crate) async fn a_forgotten_thread_notifies(
+    writer: &(Device, ConversationId),
+    replier: &(Device, ConversationId),
+) {
+    let (own, _) = forgotten_thread(writer, replier).await;
+    let (writer, writers_room) = writer;
+    let (replier, repliers_room) = replier;
     let text = format!("Dropping {own}");
     replier.say(*repliers_room, Body::reply(&text, own)).await;
     let seq = writer.received(&text).await.first_seq;
@@ -208,6 +219,23 @@ fn a_reply_from_another_cluster_notifies_the_writers_of_an_old_thread() {
         let [owner, guest] = in_shared_room(&west, &east).await;
         a_forgotten_thread_notifies(&owner, &guest).await;
         a_forgotten_thread_notifies(&guest, &owner).await;
+    });
+}
+
+#[test]
+#[ignore = "slow: tests/all"]
+fn a_reply_from_another_cluster_notifies_although_its_thread_cannot_be_read() {
+    let mut west = Sharded::start_with(Cluster::setup().named("west"), &[0, 1, 0], 1, &[]);
+    let east = Cluster::setup().named("east").start(1);
+    east.newest_format();
+    Runtime::new().unwrap().block_on(async {
+        let [owner, guest] = in_shared_room(&west, &east).await;
+        let (reply, last) = forgotten_thread(&owner, &guest).await;
+        west.kill(2);
+        let (ben, copy) = guest;
+        ben.client.send(Target::Conversation(copy), Body::reply("Dropping", reply)).await.unwrap();
+        let (ann, ops) = owner;
+        ann.has("the reply", ops, |it| it.mentions.contains(&last.next())).await;
     });
 }
 

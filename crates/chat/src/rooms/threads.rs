@@ -11,9 +11,10 @@ use crate::limits;
 use crate::messages::{Body, Run};
 use crate::push::{PagingWarning, Responder};
 use crate::refusal::Refusal;
-use crate::rooms::{Attention, MessageKey};
+use crate::rooms::{Attention, MessageKey, RoomState};
 use crate::rows::RoomMember;
 use crate::state::State;
+use std::cmp::Reverse;
 
 impl RoomMember {
     /// Whether replies in this thread notify the member.
@@ -105,6 +106,16 @@ impl State {
                 changes.details.insert((id, Some(member.user)));
             }
         }
+    }
+
+    /// The local readers of a room, for a reply whose thread cannot be read. Those whose rows list the
+    /// most threads come first, since only a full list forgets one.
+    pub fn possible_thread_writers(&self, id: ConversationId) -> Vec<UserId> {
+        let members = self.room(id).into_iter().flat_map(RoomState::members);
+        let mut readers =
+            Vec::from_iter(members.filter(|it| it.is_reader() && self.is_local(it.user)));
+        readers.sort_by_key(|member| Reverse(member.attention().followed.len()));
+        readers.iter().take(limits::THREAD_WRITERS).map(|member| member.user).collect()
     }
 
     /// Each cluster notifies its own users.

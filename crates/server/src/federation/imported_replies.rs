@@ -1,11 +1,11 @@
 //! Adds the roots and the earlier writers of their threads to the replies from another cluster, as a
 //! session does for local replies.
 
-use crate::history::{History, PLACING_TIME, ThreadFinder};
+use crate::history::{FoundThread, History, PLACING_TIME, ThreadFinder};
 use crate::state_reader::StateReader;
 use rustchat_chat::command::Import;
 use rustchat_chat::feature::Feature;
-use rustchat_chat::ids::MessageId;
+use rustchat_chat::ids::{ConversationId, MessageId, UserId};
 use rustchat_chat::links::{Export, LinkNumber, RoomExport};
 use tokio::time::{Instant, timeout_at};
 
@@ -48,35 +48,44 @@ impl Annotator<'_> {
         for body in run.bodies.iter_mut().filter(|body| body.has_metadata()) {
             body.edit_metadata(|metadata| metadata.thread_writers.clear());
         }
-        // The same function translates an ID from the owner of a copy, and back.
-        let (state, link) = (self.state, self.link);
-        let translated = |id: MessageId| {
-            state.read(|r| if r.state.is_copy(room) { r.state.translated(link, id) } else { id })
-        };
+        let mut is_in_time = true;
         for body in &mut run.bodies {
             let Some(parent) = body.thread_of_text() else { continue };
-            let found = timeout_at(deadline, self.finder.thread(room, translated(parent))).await;
-            let mut thread = match found {
-                Ok(Ok(thread)) => thread,
-                Ok(Err(error)) => {
-                    tracing::warn!(%error, "the thread of an imported reply could not be read");
-                    continue;
-                }
-                Err(_) => return false,
-            };
-            thread.writers.retain(|user| state.read(|r| r.state.is_local(*user)));
-            self.listed += thread.writers.len();
+            let parent = self.translated(room, parent);
+            let found = timeout_at(deadline, self.finder.thread(room, parent)).await;
+            is_in_time &= found.is_ok();
+            let thread = found.ok().and_then(Result::ok);
+            // A reply from before format 8 names only the message that it answers.
+            let root = thread.as_ref().map(|it| it.root).filter(|root| root.seq.is_some());
+            let root = root.map(|root| self.translated(room, root.id));
+            let writers = self.local_writers(room, thread);
+            self.listed += writers.len();
             if self.listed > LISTED_WRITERS {
                 return false;
             }
             body.edit_metadata(|metadata| {
-                // A reply from before format 8 names only the message that it answers.
-                if thread.root.seq.is_some() {
-                    metadata.thread = Some(translated(thread.root.id));
-                }
-                metadata.thread_writers = thread.writers;
+                metadata.thread = root.or(metadata.thread);
+                metadata.thread_writers = writers;
             });
         }
-        true
+        is_in_time
+    }
+
+    /// Translates an ID from the owner of a copied room, or back.
+    fn translated(&self, room: ConversationId, id: MessageId) -> MessageId {
+        self.state
+            .read(|r| if r.state.is_copy(room) { r.state.translated(self.link, id) } else { id })
+    }
+
+    /// The local users who wrote in a thread. If it could not be read, the reply's writer cannot be
+    /// warned across the link, so everyone who may have written in it is notified instead.
+    fn local_writers(&self, room: ConversationId, thread: Option<FoundThread>) -> Vec<UserId> {
+        self.state.read(|r| match thread {
+            Some(FoundThread { mut writers, is_incomplete: false, .. }) => {
+                writers.retain(|user| r.state.is_local(*user));
+                writers
+            }
+            _ => r.state.possible_thread_writers(room),
+        })
     }
 }

@@ -22,7 +22,7 @@ pub(crate) use locator::Locator;
 pub use lost::is_lost;
 pub(crate) use pushes::{PageRequest, Pushes};
 pub(crate) use serving::serve;
-pub(crate) use thread_finder::{PLACING_TIME, ThreadFinder, last_writers};
+pub(crate) use thread_finder::{FoundThread, PLACING_TIME, ThreadFinder, last_writers};
 pub(crate) use threads::Root;
 pub use values::extent_of;
 pub(crate) use visible::push_subjects;

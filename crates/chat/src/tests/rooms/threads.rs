@@ -87,6 +87,7 @@ fn a_writer_whose_row_has_forgotten_the_thread_is_notified() {
         world.in_thread(BOB, other);
     }
     assert!(!world.member(OPS, BOB).follows(root, false));
+    assert_eq!(world.state.possible_thread_writers(OPS), [BOB, ALICE, CAROL].map(user));
     let seq = world.reply(CAROL, Body::text("news").in_thread(root), root, &[BOB]);
     assert_eq!(world.told_of(seq), [ALICE, BOB]);
 }
