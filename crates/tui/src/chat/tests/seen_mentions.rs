@@ -119,7 +119,8 @@ fn a_mention_that_appears_briefly_while_the_user_types_stays_unread() {
 #[test]
 fn the_user_is_told_that_unread_mentions_are_missing_from_the_list() {
     let mut b = with_buried_mention();
-    let (conversation, mentions) = (conversation(OPS), vec![MENTION]);
+    let conversation = conversation(OPS);
+    let mentions = vec![MENTION];
     let details =
         Details { conversation, mentions, has_unlisted_mentions: true, ..Details::default() };
     b.tell(ClientEvent::Details(DetailsUpdate::One(details)));
