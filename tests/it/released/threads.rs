@@ -4,7 +4,9 @@ use super::{V0_4_0, replace};
 use crate::catching_up::{Device, until};
 use crate::harness::{Cluster, PROGRAM, ends};
 use crate::threads::{a_forgotten_thread_notifies, in_shared_room};
+use rustchat_chat::command::RoomAction;
 use rustchat_chat::messages::Body;
+use rustchat_chat::rows::RoomRole;
 use std::path::Path;
 use tokio::runtime::Runtime;
 
@@ -25,6 +27,9 @@ fn the_replies_that_v0_4_0_has_stored_form_threads() {
         let secret = dan.say(ops, Body::reply("hunter2", root)).await.id(0);
         let wait = ben.say(ops, Body::reply("WAIT", secret)).await.id(0);
         assert_eq!(ben.thread_texts(ops, wait).await, ["reboot?", "hunter2", "WAIT"]);
+        let eve = Device::of(&cluster, "eve").await;
+        let invite = RoomAction::SetRole { user: eve.user, role: RoomRole::Invited };
+        ben.client.change_room(ops, invite).await.unwrap();
         (ops, [root, secret, wait])
     });
 
@@ -39,6 +44,9 @@ fn the_replies_that_v0_4_0_has_stored_form_threads() {
             assert_eq!(ben.thread_texts(ops, message).await, ["reboot?", "WAIT", "done"]);
         }
         assert_eq!(ben.reply_counts(ops).await, [(root, 2)]);
+        ben.say(ops, Body::text("@all evacuate")).await;
+        let is_about_eve = |text: &String| text.contains("eve was invited before the upgrade");
+        until("the warning", ben.seen.clone(), |seen| seen.warnings.iter().any(is_about_eve)).await;
     });
     let dan = cluster.person("dan").with_program(&old);
     let exported = ends(&dan.command("export", &["#ops", "--format", "json"]), 0);

@@ -74,6 +74,13 @@ impl State {
                 }
                 self.settle_spans(post, text, &mut metadata.mentions, limit);
             });
+            let is_for_all = |span: &MentionSpan| {
+                span.outcome == MentionOutcome::Notified
+                    && ALL.iter().any(|all| span.login(text).eq_ignore_ascii_case(all))
+            };
+            if !is_edit && body.metadata().mentions.iter().any(is_for_all) {
+                unnotified.extend(self.old_invitees(post.conversation));
+            }
             let spans = body.metadata().mentions.iter();
             let failures = spans.filter_map(|span| self.failure(post, text, span));
             unnotified.extend(failures.filter(|failure| match (is_edit, is_urgent) {
@@ -85,6 +92,20 @@ impl State {
             }));
         }
         post.report(changes, unnotified);
+    }
+
+    /// Those whom `@all` misses, because their invitation is from before format 8.
+    fn old_invitees(&self, id: ConversationId) -> Vec<Unnotified> {
+        let Some(room) = self.room(id) else { return Vec::new() };
+        let invited = room.members().iter().filter(|it| it.role == RoomRole::Invited);
+        let old = invited.filter(|it| self.has_old_invitation(room, it.user));
+        // A new invitation would not reveal this message, so none is offered.
+        let absent = |user| Unnotified {
+            outcome: MentionOutcome::Absent,
+            name: self.name_of(user),
+            can_invite: false,
+        };
+        old.take(limits::MENTION_SPANS).map(|it| absent(it.user)).collect()
     }
 
     /// Decides the outcomes that the sender's server has left to apply. Up to `limit` names count.

@@ -5,7 +5,7 @@ use crate::status::paging::PagingCheck;
 use rustchat_chat::event::Outcome;
 use rustchat_chat::ids::{ConversationId, UserId};
 use rustchat_chat::limits;
-use rustchat_chat::messages::Unnotified;
+use rustchat_chat::messages::{MentionOutcome, Unnotified};
 use rustchat_chat::name::UserName;
 use rustchat_chat::push::{PagingWarning, Unpaged};
 use rustchat_chat::refusal::Refusal;
@@ -65,7 +65,9 @@ impl Session {
         let mut sentences: Vec<String> = names.iter().map(|name| name.sentence(&place)).collect();
         let invitees = names.iter().filter(|name| name.can_invite);
         let invitees: Vec<String> = invitees.map(|name| name.name.clone()).collect();
-        for name in invitees.iter().filter(|name| self.has_old_invitation(conversation, name)) {
+        let absent =
+            names.iter().filter(|it| it.outcome == MentionOutcome::Absent).map(|it| &it.name);
+        for name in absent.filter(|name| self.has_old_invitation(conversation, name)) {
             sentences.push(format!(
                 "{name} was invited before the upgrade, and can read the room only after joining \
                  it or after a new invitation."
