@@ -38,13 +38,13 @@ pub(super) async fn run(
                 purge.target = index;
             }
         }
+        let Some(applied) = consensus.applied.last() else { continue };
         if log_size.discard_upto() > purged && Instant::now() >= discard_at {
             discard_at = Instant::now() + DISCARD_PAUSE;
-        } else if !log_size.due() {
+        } else if !log_size.due(applied.index) {
             continue;
         }
-        let Some(applied) = consensus.applied.last() else { continue };
-        log_size.snapshot_begun();
+        log_size.snapshot_begun(applied.index);
         // An error means that openraft has ended, and everything else ends too.
         if raft.trigger().snapshot().await.is_err() {
             return;

@@ -21,7 +21,7 @@ struct LogSizeInner {
     /// Bytes in the log at start plus all bytes appended since. Truncated entries are not
     /// subtracted.
     total: u64,
-    /// `total` when the last snapshot was begun.
+    /// `total` after the last entry that the last snapshot covers.
     snapshot: u64,
     /// The entries up to this index are to be purged, however short the log is.
     discard_upto: LogIndex,
@@ -29,6 +29,14 @@ struct LogSizeInner {
     keep_after: Option<LogIndex>,
     /// Oldest first: up to `SAMPLES` per threshold of bytes.
     samples: VecDeque<Sample>,
+}
+
+impl LogSizeInner {
+    /// `total` after this entry, or after the next one that is remembered.
+    fn total_at(&self, index: LogIndex) -> u64 {
+        let next = self.samples.iter().find(|sample| sample.index >= index);
+        next.map_or(self.total, |sample| sample.total)
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -86,10 +94,11 @@ impl LogSize {
         }
     }
 
-    /// Whether the next snapshot is due.
-    pub(super) fn due(&self) -> bool {
+    /// Whether the next snapshot is due. Entries after `applied` do not count, because it would not
+    /// cover them.
+    pub(super) fn due(&self, applied: LogIndex) -> bool {
         let inner = self.lock();
-        inner.total.saturating_sub(inner.snapshot) >= self.threshold
+        inner.total_at(applied).saturating_sub(inner.snapshot) >= self.threshold
     }
 
     /// Asks for the entries up to `index` to be purged.
@@ -112,10 +121,10 @@ impl LogSize {
         self.lock().keep_after.unwrap_or(LogIndex::MAX)
     }
 
-    /// Restarts the count, because a snapshot was begun.
-    pub(super) fn snapshot_begun(&self) {
+    /// Restarts the count after `applied`, because a snapshot up to that entry was begun.
+    pub(super) fn snapshot_begun(&self, applied: LogIndex) {
         let mut inner = self.lock();
-        inner.snapshot = inner.total;
+        inner.snapshot = inner.total_at(applied);
     }
 
     /// The last remembered index that is followed by at least `bytes` of log.
@@ -128,8 +137,7 @@ impl LogSize {
     /// The entries after `index` have at least this many bytes.
     pub(super) fn bytes_after(&self, index: LogIndex) -> u64 {
         let inner = self.lock();
-        let next = inner.samples.iter().find(|sample| sample.index >= index);
-        next.map_or(0, |sample| inner.total - sample.total)
+        inner.total - inner.total_at(index)
     }
 
     /// A count that rises by the size of every appended entry.
@@ -158,15 +166,27 @@ mod tests {
         let log_size = LogSize::new(6400, 0, LogBounds::default());
         for index in 1..=63 {
             log_size.appended(LogIndex(index), 100);
-            assert!(!log_size.due(), "after {index}");
+            assert!(!log_size.due(LogIndex(index)), "after {index}");
         }
         log_size.appended(LogIndex(64), 100);
-        assert!(log_size.due());
-        log_size.snapshot_begun();
-        assert!(!log_size.due());
+        assert!(log_size.due(LogIndex(64)));
+        log_size.snapshot_begun(LogIndex(64));
+        assert!(!log_size.due(LogIndex(64)));
         assert_eq!(log_size.index_with_tail(log_size.tail()), Some(LogIndex(32)));
         assert_eq!(log_size.index_with_tail(u64::MAX), None);
         assert_eq!(log_size.bytes_after(LogIndex(60)), 400);
+    }
+
+    #[test]
+    fn entries_that_a_snapshot_leaves_out_count_towards_the_next_one() {
+        for last in [200, 1_000] {
+            let log_size = LogSize::new(6400, 0, LogBounds::default());
+            (1..=last).for_each(|index| log_size.appended(LogIndex(index), 100));
+            assert!(log_size.due(LogIndex(100)));
+            log_size.snapshot_begun(LogIndex(100));
+            assert!(!log_size.due(LogIndex(100)), "nothing more is applied");
+            assert!(log_size.due(LogIndex(last)), "all {last} entries are applied");
+        }
     }
 
     #[test]
@@ -185,7 +205,7 @@ mod tests {
         let at = |index| Some(LogId { term: 1, index: LogIndex(index) });
         let bounds = LogBounds { purged: at(100), last: at(740) };
         let log_size = LogSize::new(1000, 1000, bounds);
-        assert!(log_size.due());
+        assert!(log_size.due(LogIndex(740)));
         assert_eq!(log_size.index_with_tail(log_size.tail()), Some(LogIndex(420)));
         assert_eq!(log_size.index_with_tail(0), Some(LogIndex(740)));
     }
