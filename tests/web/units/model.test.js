@@ -83,6 +83,17 @@ class Room {
   }
 }
 
+test("messages that retention removes are no longer unread", () => {
+  const room = new Room();
+  for (const text of ["one", "two", "three"]) room.push(text);
+  assert.equal(room.conversation.unread, 3);
+  const changed = { ...room.conversation.room, visibleFrom: 3n, unread: 1n };
+  const info = { id: 1n, title: "ops", members: [], lastSeq: 3n, room: changed };
+  room.model.onFrame({ conversations: { conversations: [info] } });
+  assert.equal(room.conversation.unread, 1);
+  assert.equal(room.conversation.unreadFrom, 3n);
+});
+
 test("only others' messages are unread, until they are read or deleted", () => {
   const room = new Room();
   const [first, second] = numbered("line", 3).map((text) => room.push(text));

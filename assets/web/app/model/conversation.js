@@ -148,8 +148,12 @@ export class Conversation {
   /** @param {bigint} seq Retention has removed all messages up to this one. */
   onRemoved(seq) {
     if (seq > this.#removedTo) this.#removedTo = seq;
-    for (const unreadSeq of this.#unreadKeys.keys())
-      if (unreadSeq <= seq) this.#unreadKeys.delete(unreadSeq);
+    this.#forgetUnread(seq);
+  }
+
+  /** @param {bigint} last The messages up to this seq no longer count as unread. */
+  #forgetUnread(last) {
+    for (const seq of this.#unreadKeys.keys()) if (seq <= last) this.#unreadKeys.delete(seq);
   }
 
   get target() {
@@ -244,6 +248,7 @@ export class Conversation {
     const stored = room?.read ?? members.find(({ user }) => userKey(user) === me)?.read ?? 0n;
     if (room) {
       this.#countedTo = lastSeq;
+      this.#forgetUnread(this.firstSeq - 1n);
       this.markRead(stored);
       this.#others = {
         count: Math.max(Number(room.unread) - this.#unreadKeys.size, 0),
@@ -257,8 +262,7 @@ export class Conversation {
   /** @param {bigint} seq */
   markRead(seq) {
     if (seq > this.read) this.read = seq;
-    for (const unreadSeq of this.#unreadKeys.keys())
-      if (unreadSeq <= this.read) this.#unreadKeys.delete(unreadSeq);
+    this.#forgetUnread(this.read);
     this.#others.count = Math.max(
       Math.min(this.#others.count, Number(this.#others.to - this.read)),
       0,
