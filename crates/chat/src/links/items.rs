@@ -40,7 +40,11 @@ impl Export {
     pub(crate) fn with_imported_metadata(self, format: Format) -> Self {
         self.with_metadata(format, |metadata| {
             let writers = metadata.thread_writers.iter().take(limits::THREAD_WRITERS);
-            Metadata { thread_writers: writers.copied().collect(), ..metadata.portable() }
+            Metadata {
+                thread_writers: writers.copied().collect(),
+                has_unknown_writers: metadata.has_unknown_writers,
+                ..metadata.portable()
+            }
         })
     }
 

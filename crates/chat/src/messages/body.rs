@@ -66,6 +66,7 @@ static NO_METADATA: Metadata = Metadata {
     thread: None,
     is_unquoted: false,
     thread_writers: Vec::new(),
+    has_unknown_writers: false,
     waited_ms: None,
     written_at_ms: None,
     mentions: Vec::new(),

@@ -31,6 +31,8 @@ pub struct Metadata {
     pub is_unquoted: bool,
     /// Only in the log: those who wrote in the thread before.
     pub thread_writers: Vec<UserId>,
+    /// Only in the log: the earlier writers could not be listed, so any reader may be one.
+    pub has_unknown_writers: bool,
     /// Only from a client: how long ago the message was written.
     pub waited_ms: Option<u64>,
     /// When a delayed message was written, in milliseconds of UNIX time.
@@ -84,6 +86,12 @@ impl Metadata {
             mentions: self.mentions.iter().take(limits::MENTION_SPANS).cloned().collect(),
             ..Self::default()
         }
+    }
+
+    /// Removes what a server has added only to tell apply who wrote in the thread.
+    pub fn forget_writers(&mut self) {
+        self.thread_writers.clear();
+        self.has_unknown_writers = false;
     }
 
     /// An upper bound of the encoded size of the root and the mentions.

@@ -194,7 +194,7 @@ impl State {
         for body in bodies.iter_mut().filter(|body| body.has_metadata()) {
             body.edit_metadata(|metadata| {
                 if !is_room {
-                    metadata.thread_writers.clear();
+                    metadata.forget_writers();
                 }
                 metadata.waited_ms = None;
                 metadata.written_at_ms = metadata.written_at_ms.filter(is_delayed);

@@ -8,7 +8,7 @@ use crate::feature::Feature;
 use crate::ids::{ChangeId, ConversationId, DeviceId, Format, Seq, UserId};
 use crate::limits;
 use crate::links::Link;
-use crate::messages::{Body, BodyKind, Run};
+use crate::messages::{Body, BodyKind, Metadata, Run};
 use crate::refusal::Refusal;
 use crate::rooms::changes::{Author, role_for_topic};
 use crate::rooms::{RoomState, Switch};
@@ -101,8 +101,8 @@ impl State {
             self.notify_followers(changes, &run, seq, body);
             self.follow_reference(changes, id, seq, body);
         }
-        for body in run.bodies.iter_mut().filter(|it| !it.metadata().thread_writers.is_empty()) {
-            body.edit_metadata(|metadata| metadata.thread_writers.clear());
+        for body in run.bodies.iter_mut().filter(|it| it.has_metadata()) {
+            body.edit_metadata(Metadata::forget_writers);
         }
         self.export_posted(changes, &run, has_right);
         let deletes_topic = self.deletes_topic(&run);

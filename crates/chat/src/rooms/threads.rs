@@ -14,7 +14,6 @@ use crate::refusal::Refusal;
 use crate::rooms::{Attention, MessageKey, RoomState};
 use crate::rows::RoomMember;
 use crate::state::State;
-use std::cmp::Reverse;
 
 impl RoomMember {
     /// Whether replies in this thread notify the member.
@@ -88,7 +87,7 @@ impl State {
         }
         let id = run.conversation;
         let key = MessageKey::of(root);
-        let earlier = body.metadata().thread_writers.iter().copied().chain(self.owner(root.device));
+        let earlier = self.earlier_writers(id, body).into_iter().chain(self.owner(root.device));
         for user in earlier.chain([run.sender]) {
             if let Some(member) = self.local_reader_mut(id, user)
                 && (user == run.sender || !member.attention().unfollowed.contains(&key))
@@ -108,14 +107,12 @@ impl State {
         }
     }
 
-    /// The local readers of a room, for a reply whose thread cannot be read. Those whose rows list the
-    /// most threads come first, since only a full list forgets one.
-    pub fn possible_thread_writers(&self, id: ConversationId) -> Vec<UserId> {
-        let members = self.room(id).into_iter().flat_map(RoomState::members);
-        let mut readers =
-            Vec::from_iter(members.filter(|it| it.is_reader() && self.is_local(it.user)));
-        readers.sort_by_key(|member| Reverse(member.attention().followed.len()));
-        readers.iter().take(limits::THREAD_WRITERS).map(|member| member.user).collect()
+    /// The users who wrote in a reply's thread before, or may have.
+    fn earlier_writers(&self, id: ConversationId, reply: &Body) -> Vec<UserId> {
+        if !reply.metadata().has_unknown_writers {
+            return reply.metadata().thread_writers.clone();
+        }
+        self.room(id).into_iter().flat_map(RoomState::members).map(|member| member.user).collect()
     }
 
     /// Each cluster notifies its own users.

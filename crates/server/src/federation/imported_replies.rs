@@ -7,6 +7,7 @@ use rustchat_chat::command::Import;
 use rustchat_chat::feature::Feature;
 use rustchat_chat::ids::{ConversationId, MessageId, UserId};
 use rustchat_chat::links::{Export, LinkNumber, RoomExport};
+use rustchat_chat::messages::Metadata;
 use tokio::time::{Instant, timeout_at};
 
 /// Writers that one import lists. It must still fit into a log entry.
@@ -46,7 +47,7 @@ impl Annotator<'_> {
         let Some((room, run)) = room.zip(export.run_mut()) else { return true };
         // Only this cluster may say who follows a thread here.
         for body in run.bodies.iter_mut().filter(|body| body.has_metadata()) {
-            body.edit_metadata(|metadata| metadata.thread_writers.clear());
+            body.edit_metadata(Metadata::forget_writers);
         }
         let mut is_in_time = true;
         for body in &mut run.bodies {
@@ -58,17 +59,18 @@ impl Annotator<'_> {
             // A reply from before format 8 names only the message that it answers.
             let root = thread.as_ref().map(|it| it.root).filter(|root| root.seq.is_some());
             let root = root.map(|root| self.translated(room, root.id));
-            let writers = self.local_writers(room, thread);
-            self.listed += writers.len();
-            if self.listed > LISTED_WRITERS {
-                return false;
-            }
+            let writers = thread.and_then(|thread| self.local_writers(thread));
+            self.listed += writers.as_ref().map_or(0, Vec::len);
+            let writers = writers.filter(|it| it.is_empty() || self.listed <= LISTED_WRITERS);
             body.edit_metadata(|metadata| {
                 metadata.thread = root.or(metadata.thread);
-                metadata.thread_writers = writers;
+                // The reply's writer cannot be warned across the link, so apply notifies everyone
+                // who may have written in the thread.
+                metadata.has_unknown_writers = writers.is_none();
+                metadata.thread_writers = writers.unwrap_or_default();
             });
         }
-        is_in_time
+        is_in_time && self.listed <= LISTED_WRITERS
     }
 
     /// Translates an ID from the owner of a copied room, or back.
@@ -77,15 +79,10 @@ impl Annotator<'_> {
             .read(|r| if r.state.is_copy(room) { r.state.translated(self.link, id) } else { id })
     }
 
-    /// The local users who wrote in a thread. If it could not be read, the reply's writer cannot be
-    /// warned across the link, so everyone who may have written in it is notified instead.
-    fn local_writers(&self, room: ConversationId, thread: Option<FoundThread>) -> Vec<UserId> {
-        self.state.read(|r| match thread {
-            Some(FoundThread { mut writers, is_incomplete: false, .. }) => {
-                writers.retain(|user| r.state.is_local(*user));
-                writers
-            }
-            _ => r.state.possible_thread_writers(room),
-        })
+    /// The local users who wrote in a thread. `None` if it could not be read completely.
+    fn local_writers(&self, thread: FoundThread) -> Option<Vec<UserId>> {
+        let FoundThread { mut writers, is_incomplete: false, .. } = thread else { return None };
+        self.state.read(|r| writers.retain(|user| r.state.is_local(*user)));
+        Some(writers)
     }
 }

@@ -26,6 +26,7 @@ impl Layout for Metadata {
             // Apply removes these before a message is stored.
             response: _,
             thread_writers: _,
+            has_unknown_writers: _,
             waited_ms: _,
         } = self;
         doc! {

@@ -302,6 +302,7 @@ pub(super) fn metadata(rng: &mut StdRng) -> Metadata {
         thread: some(rng, threads::root),
         is_unquoted: rng.random(),
         thread_writers: list(rng, 0, user),
+        has_unknown_writers: rng.random(),
         waited_ms: some(rng, Rng::random),
         written_at_ms: some(rng, Rng::random),
         mentions: list(rng, 0, threads::mention),

@@ -17,6 +17,7 @@ conversion!(struct Metadata = pb::Metadata {
     thread: _,
     is_unquoted,
     thread_writers: _,
+    has_unknown_writers,
     waited_ms,
     written_at_ms,
     mentions: _,

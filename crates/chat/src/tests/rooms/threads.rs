@@ -14,17 +14,20 @@ use crate::scripts::user;
 impl World {
     /// Posts a reply as a server does that has found its root, and these earlier writers.
     fn reply(&mut self, by: u64, body: Body, root: MessageId, writers: &[u64]) -> Seq {
+        let has_unknown_writers = body.metadata().has_unknown_writers;
         let Command::Send(mut send) = super::send(&self.state, by as u8, OPS, vec![body]) else {
             unreachable!()
         };
         send.bodies[0].edit_metadata(|metadata| {
             metadata.thread = Some(root);
             metadata.thread_writers = writers.iter().copied().map(user).collect();
+            metadata.has_unknown_writers = has_unknown_writers;
         });
         for write in self.state.apply(0, &[Command::Send(send)]).writes {
             if let Write::History { runs, .. } = write {
                 let stored = runs[0].bodies[0].metadata();
                 assert_eq!((stored.thread, stored.thread_writers.len()), (Some(root), 0));
+                assert!(!stored.has_unknown_writers);
             }
         }
         self.state.last_seq(OPS).unwrap()
@@ -79,6 +82,15 @@ fn everyone_who_wrote_in_a_thread_is_notified_until_they_unfollow_it() {
 }
 
 #[test]
+fn a_reply_with_unknown_writers_notifies_every_reader() {
+    let (mut world, root) = with_root();
+    let mut reply = Body::text("news").in_thread(root);
+    reply.edit_metadata(|metadata| metadata.has_unknown_writers = true);
+    let seq = world.reply(CAROL, reply, root, &[]);
+    assert_eq!(world.told_of(seq), [ALICE, BOB]);
+}
+
+#[test]
 fn a_writer_whose_row_has_forgotten_the_thread_is_notified() {
     let (mut world, root) = with_root();
     world.in_thread(BOB, root);
@@ -87,7 +99,6 @@ fn a_writer_whose_row_has_forgotten_the_thread_is_notified() {
         world.in_thread(BOB, other);
     }
     assert!(!world.member(OPS, BOB).follows(root, false));
-    assert_eq!(world.state.possible_thread_writers(OPS), [BOB, ALICE, CAROL].map(user));
     let seq = world.reply(CAROL, Body::text("news").in_thread(root), root, &[BOB]);
     assert_eq!(world.told_of(seq), [ALICE, BOB]);
 }
