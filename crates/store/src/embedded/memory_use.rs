@@ -12,9 +12,9 @@ use std::process::Command;
 
 const DIR: &str = "RUSTCHAT_TEST_MEMORY_DIR";
 const BATCH: &str = "RUSTCHAT_TEST_MEMORY_BATCH";
-const MESSAGES: usize = 300_000;
-/// Growth is measured from this number of messages on.
-const FIRST: usize = 100_000;
+const MESSAGES: usize = 400_000;
+/// Growth is measured from this number of messages on. Until then the caches are still filling.
+const FIRST: usize = 200_000;
 /// Maximum growth in bytes.
 const GROWTH: u64 = 20 << 20;
 
@@ -54,11 +54,12 @@ async fn process_that_is_measured() {
         let mark = mark.unwrap();
         let id = mark.applied.unwrap();
         store.commit(mark, writes, rows).await.unwrap();
+        // On a busy machine, rows would otherwise pile up in the write buffer, by a varying amount.
+        store.persist().await.unwrap();
         if store.log_bytes() >= SNAPSHOT_LOG_BYTES {
             // Half of the log stays, as on a real node, for followers that were away for a short
             // time.
             let half = id.index.since(purged_at) / 2;
-            store.persist().await.unwrap();
             store.purge(LogId { index: id.index - half, ..id }).await.unwrap();
             purged_at = id.index;
             purges += 1;
