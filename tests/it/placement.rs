@@ -165,6 +165,7 @@ fn even_sessions(cluster: &Cluster, leader: u32, count: usize, clients: u64) {
 /// Waits until the leader knows how far its `count` followers are, and uses them all. The leader
 /// may still change while the servers start.
 fn all_take_part(cluster: &Cluster, count: usize) -> u32 {
+    all_have_reported(cluster, count);
     wait_until(Duration::from_secs(5), "the leader uses every follower", || {
         let leader = cluster.agreed()?.node_id;
         let name = |n: u8| match answer_to_hello(cluster, leader, n) {
@@ -176,6 +177,29 @@ fn all_take_part(cluster: &Cluster, count: usize) -> u32 {
         let named = (0..5).map(name).collect::<Option<BTreeSet<NodeId>>>()?;
         (named.len() == count).then_some(leader)
     })
+}
+
+/// Waits until the leader knows that its `count` followers have caught up. Until then it skips a
+/// follower whenever an entry is in flight.
+fn all_have_reported(cluster: &Cluster, count: usize) {
+    wait_until(Duration::from_secs(5), "every server has caught up", || {
+        let ready = cluster.status().into_iter().filter(|node| node.json["ready"] == true);
+        (ready.count() == count + 1).then_some(())
+    });
+    // The answer to each ping brings a report and a new round-trip time. The first answer may have
+    // been under way already, so it takes three different times.
+    let mut times: BTreeMap<(u32, String), BTreeSet<String>> = BTreeMap::new();
+    wait_until(Duration::from_secs(5), "the leader has new reports", || {
+        let leader = cluster.agreed()?;
+        for peer in leader.json["reachability"].as_array()? {
+            let key = (leader.node_id, peer["id"].to_string());
+            times.entry(key).or_default().insert(peer["rtt_seconds"].to_string());
+        }
+        let is_new = |((of, _), times): &(&(u32, String), &BTreeSet<String>)| {
+            *of == leader.node_id && times.len() >= 3
+        };
+        (times.iter().filter(is_new).count() >= count).then_some(())
+    });
 }
 
 fn even<T: Copy + Ord + Into<u64>>(spread: &BTreeMap<u32, T>) {
