@@ -24,6 +24,7 @@ use rustchat_store::prelude::*;
 use rustchat_store::record::{Checkpoint, LogEntry, LogId, Row, Table};
 use rustchat_store::samples::{Sample, noise, take_all};
 use rustchat_store::{Store, StoreError};
+use rustchat_testing::subnet::Subnet;
 use rustchat_wire::log::encode_command;
 use rustchat_wire::message::ServerAddress;
 use rustchat_wire::raft::{Batch, Membership, Payload};
@@ -33,10 +34,10 @@ use tokio_util::sync::CancellationToken;
 
 const DEADLINE: Duration = Duration::from_secs(20);
 
-fn node_config(own: u8, node_id: u32) -> ServerAddress {
+fn node_config(subnet: &Subnet, node_id: u32) -> ServerAddress {
     ServerAddress {
         node_id: NodeId(node_id),
-        host: format!("127.95.{own}.{node_id}"),
+        host: subnet.host(node_id).to_string(),
         peer: 24_201,
         client: 24_101,
     }
@@ -81,7 +82,7 @@ impl Machine for Founder {
 }
 
 /// A node of a cluster of `n`, with its data in `store`.
-async fn node(own: u8, n: u32, store: &Arc<Memory>) -> (Node, Holder) {
+async fn node(subnet: &Subnet, n: u32, store: &Arc<Memory>) -> (Node, Holder) {
     let store: Arc<dyn Store> = Arc::clone(store) as _;
     let replica = Replica::load(Arc::clone(&store), Hub::default(), "west".into());
     let (replica, state) = replica.await.unwrap();
@@ -90,8 +91,8 @@ async fn node(own: u8, n: u32, store: &Arc<Memory>) -> (Node, Holder) {
         cluster_name: "west".into(),
         cluster: None,
         node_id: NodeId(1),
-        nodes: (1..=n).map(|number| node_config(own, number)).collect(),
-        listen: ([127, 95, own, 1], 24_201).into(),
+        nodes: (1..=n).map(|number| node_config(subnet, number)).collect(),
+        listen: (subnet.host(1), 24_201).into(),
         peers: None,
         incarnation: identity.incarnation,
         raft_id: identity.raft_id,
@@ -204,7 +205,8 @@ async fn drain(node: &Node, store: &Memory) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_is_backed_up_at_one_index_while_it_goes_on() {
     let store = Arc::new(Memory::new(NodeId(1)));
-    let (node, holder) = node(1, 1, &store).await;
+    let subnet = Subnet::take();
+    let (node, holder) = node(&subnet, 1, &store).await;
     leads(&node).await;
     let busy = tokio::spawn({
         let node = node.clone();
@@ -280,7 +282,8 @@ async fn the_whole_log_of_a_killed_node_is_backed_up_only_if_it_is_the_only_vote
 #[ignore = "slow: tests/all"]
 async fn without_a_majority_only_a_stale_backup_is_made() {
     let store = Arc::new(Memory::new(NodeId(1)));
-    let (node, holder) = node(2, 3, &store).await;
+    let subnet = Subnet::take();
+    let (node, holder) = node(&subnet, 3, &store).await;
     let refused = stream(&holder, BackupRequest::default()).await;
     assert!(matches!(refused, Err(BackupError::NoQuorum)));
     let nothing = stream(&holder, BackupRequest { stale_ok: true, without_files: false }).await;
@@ -291,7 +294,8 @@ async fn without_a_majority_only_a_stale_backup_is_made() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
     let store = Arc::new(Memory::new(NodeId(1)));
-    let (old, holder) = node(3, 1, &store).await;
+    let subnet = Subnet::take();
+    let (old, holder) = node(&subnet, 1, &store).await;
     leads(&old).await;
     submit(&old, commands(60)).await;
     let index = old.read_barrier().await.unwrap();
@@ -301,13 +305,13 @@ async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
 
     let fresh = Arc::new(Memory::new(NodeId(1)));
     let id = ClusterId([0xd5; 16]);
-    let new = NewCluster { id, name: "west".into(), own: node_config(3, 1), skip: 1_000_000 };
+    let new = NewCluster { id, name: "west".into(), own: node_config(&subnet, 1), skip: 1_000_000 };
     let into = Arc::clone(&fresh);
     let bytes = backup.clone();
     rustchat_os::threads::spawn_blocking(move || restore(&bytes[..], into.as_ref(), &new).unwrap())
         .await
         .unwrap();
-    let (node, holder) = node(3, 1, &fresh).await;
+    let (node, holder) = node(&subnet, 1, &fresh).await;
     leads(&node).await;
     let index = node.read_barrier().await.unwrap();
     assert!(node.wait_applied(index, DEADLINE).await);
@@ -330,7 +334,8 @@ async fn a_restored_node_leads_a_cluster_of_its_own_with_everything() {
 
 async fn small() -> Vec<u8> {
     let store = Arc::new(Memory::new(NodeId(1)));
-    let (node, holder) = node(4, 1, &store).await;
+    let subnet = Subnet::take();
+    let (node, holder) = node(&subnet, 1, &store).await;
     leads(&node).await;
     submit(&node, commands(40)).await;
     let index = node.read_barrier().await.unwrap();
@@ -389,7 +394,8 @@ async fn a_backup_has_only_the_files_that_its_state_has_and_that_were_asked_for(
 
         let copy = Arc::new(Memory::new(NodeId(1)));
         let id = succession::copy();
-        let new = NewCluster { id, name: "west".into(), own: node_config(5, 1), skip: 0 };
+        let subnet = Subnet::take();
+        let new = NewCluster { id, name: "west".into(), own: node_config(&subnet, 1), skip: 0 };
         let into = Arc::clone(&copy);
         let restore = move || restore(&backup[..], into.as_ref(), &new).unwrap();
         rustchat_os::threads::spawn_blocking(restore).await.unwrap();
