@@ -9,9 +9,13 @@ use super::snapshot_transfer::SnapshotReceiver;
 use rustchat_store::{Removals, Store, StoreError, Sweeper, shards};
 use rustchat_wire::raft::SnapshotRows;
 use rustchat_wire::record::{Row, Table};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// An imported byte is in the journal and in a table.
 const COPIES_ON_DISK: u64 = 2;
+/// When to try again if the disk was too full or too slow to free the space of deleted files.
+const RECLAIM_RETRY: Duration = Duration::from_secs(60);
 
 /// Lasts for all attempts to send a snapshot.
 #[derive(Default)]
@@ -21,6 +25,8 @@ pub(super) struct SnapshotSpace {
     deleted: Removals,
     /// The store may have chunks of these files.
     is_sweep_due: bool,
+    /// Swept chunks still take space. It can be freed from this time on.
+    reclaim_at: Option<Instant>,
     /// The imported history will replace the earlier one.
     replaces: bool,
 }
@@ -63,16 +69,28 @@ impl SnapshotSpace {
         store: &dyn Store,
         receiver: &mut SnapshotReceiver,
     ) -> Result<(), StoreError> {
-        if !self.is_sweep_due {
-            return Ok(());
+        if self.is_sweep_due {
+            self.sweep(store, receiver).await?;
         }
+        if self.reclaim_at.is_some_and(|at| at <= Instant::now()) {
+            let is_done = store.reclaim().await?;
+            self.reclaim_at = (!is_done).then(|| Instant::now() + RECLAIM_RETRY);
+        }
+        Ok(())
+    }
+
+    async fn sweep(
+        &mut self,
+        store: &dyn Store,
+        receiver: &mut SnapshotReceiver,
+    ) -> Result<(), StoreError> {
         // No sweep reaches such a history before it is installed.
         if self.replaces {
             receiver.start_over();
             store.begin_import(false).await?;
         }
         if Sweeper::default().sweep(store, &self.deleted).await? {
-            store.reclaim().await?;
+            self.reclaim_at = Some(Instant::now());
             self.is_sweep_due = false;
         }
         Ok(())

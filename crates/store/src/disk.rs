@@ -129,6 +129,8 @@ struct SeenDisk {
     total: AtomicU64,
     space: AtomicU64,
     was_spent: AtomicBool,
+    /// Keeps an older measurement from replacing a newer one.
+    measuring: parking_lot::Mutex<()>,
 }
 
 impl Gauge {
@@ -139,6 +141,19 @@ impl Gauge {
         let theirs = Arc::clone(&seen);
         let path = path.to_owned();
         Ok(Self { seen, poller: Poller::start("disk", move || theirs.refresh(&path))? })
+    }
+
+    /// Measures now, after a bulk write. Its next part may arrive before the periodic measurement,
+    /// and must not be admitted into space that is already taken.
+    pub(super) fn refresh(&self, path: &Path) {
+        self.seen.refresh(path);
+    }
+
+    /// Ends the periodic measurements, and forgets the last one.
+    #[cfg(test)]
+    pub(super) fn forget(&self) {
+        self.close();
+        self.seen.total.store(0, Ordering::Relaxed);
     }
 
     /// The last measurement; does not block.
@@ -165,6 +180,7 @@ impl Gauge {
 impl SeenDisk {
     /// Measures once and returns the time until the next measurement.
     fn refresh(&self, path: &Path) -> Duration {
+        let _measuring = self.measuring.lock();
         let Some(disk) = Disk::of(path).filter(|disk| disk.total > 0) else {
             return SLOW_POLL;
         };

@@ -38,7 +38,7 @@ impl SnapshotStore for Embedded {
             inner.received.add(&changes);
             let written = change_index::written_in_rows(&rows)?;
             rows.extend(change_index::index_rows(&changes).chain(written));
-            inner.state.import(&rows)
+            inner.state.import(&rows).inspect(|()| inner.gauge.refresh(&inner.dir))
         })
         .await
     }
@@ -143,4 +143,25 @@ impl StateTables {
 fn newest(rows: &[Row]) -> impl Iterator<Item = &Row> {
     let mut seen = HashSet::new();
     rows.iter().rev().filter(move |row| seen.insert((row.table as u32, row.key.as_ref())))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::prelude::*;
+    use rustchat_chat::ids::NodeId;
+
+    #[tokio::test]
+    async fn the_disk_is_measured_after_each_page_of_copied_history() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = crate::embedded::open(dir.path(), NodeId(1), None).unwrap();
+        store.inner.gauge.forget();
+        assert!(store.disk().is_none());
+        store.begin_import(false).await.unwrap();
+        store.import(Vec::new()).await.unwrap();
+        assert!(store.disk().is_some(), "after a page of a snapshot");
+        store.inner.gauge.forget();
+        store.adopt(Vec::new()).await.unwrap();
+        assert!(store.disk().is_some(), "after a page of a shard");
+        store.close().await.unwrap();
+    }
 }

@@ -21,7 +21,10 @@ impl UpkeepStore for Embedded {
     }
 
     async fn adopt(&self, rows: Vec<Row>) -> Result<(), StoreError> {
-        self.blocking(move |inner| inner.state.adopt(&rows)).await
+        self.blocking(move |inner| {
+            inner.state.adopt(&rows).inspect(|()| inner.gauge.refresh(&inner.dir))
+        })
+        .await
     }
 
     async fn remove(&self, removal: Removal) -> Result<(), StoreError> {
