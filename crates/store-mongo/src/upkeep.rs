@@ -19,6 +19,8 @@ impl UpkeepStore for Mongo {
     }
 
     async fn adopt(&self, rows: Vec<Row>) -> Result<(), StoreError> {
+        let bytes = rows.iter().map(|row| row.value.len() as u64).sum();
+        self.space.send_modify(|space| space.take(bytes));
         self.flush.adopt(&rows).await
     }
 
