@@ -88,6 +88,11 @@ impl Metadata {
         }
     }
 
+    /// Whether [`Self::forget_writers`] would change anything.
+    pub(crate) const fn has_writers(&self) -> bool {
+        self.has_unknown_writers || !self.thread_writers.is_empty()
+    }
+
     /// Removes what a server has added only to tell apply who wrote in the thread.
     pub fn forget_writers(&mut self) {
         self.thread_writers.clear();

@@ -101,7 +101,7 @@ impl State {
             self.notify_followers(changes, &run, seq, body);
             self.follow_reference(changes, id, seq, body);
         }
-        for body in run.bodies.iter_mut().filter(|it| it.has_metadata()) {
+        for body in run.bodies.iter_mut().filter(|it| it.metadata().has_writers()) {
             body.edit_metadata(Metadata::forget_writers);
         }
         self.export_posted(changes, &run, has_right);
