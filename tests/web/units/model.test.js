@@ -83,7 +83,7 @@ class Room {
   }
 }
 
-test("messages that retention removes are no longer unread", () => {
+test("the unread count leaves out messages that retention removes", () => {
   const room = new Room();
   for (const text of ["one", "two", "three"]) room.push(text);
   assert.equal(room.conversation.unread, 3);
