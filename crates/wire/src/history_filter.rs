@@ -6,6 +6,7 @@ use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_f
 use rustchat_chat::ids::UserId;
 use rustchat_chat::messages::{BodyKind, Run};
 use rustchat_chat::search::Pattern;
+use std::collections::BTreeSet;
 
 /// Field numbers from `proto/types.proto`.
 mod field {
@@ -31,13 +32,37 @@ pub struct HistoryFilter {
     pattern: Pattern,
     /// If set, only this sender's messages match. Also holds the ID as it is encoded in a run.
     sender: Option<(UserId, Bytes)>,
+    /// No message of these senders matches.
+    excluded_senders: BTreeSet<UserId>,
+    /// Only edits match.
+    is_for_edits: bool,
 }
 
 impl HistoryFilter {
     /// Looks for texts that contain all words, of this sender or of everybody.
     pub fn new(pattern: Pattern, sender: Option<UserId>) -> Self {
         let sender = sender.map(|user| (user, convert::encode::<pb::UserId>(&user)));
-        Self { pattern, sender }
+        Self { pattern, sender, ..Self::default() }
+    }
+
+    /// Leaves out the messages of these senders.
+    #[must_use]
+    pub fn excluding(self, excluded_senders: BTreeSet<UserId>) -> Self {
+        Self { excluded_senders, ..self }
+    }
+
+    /// With `true`, leaves out all messages other than edits.
+    #[must_use]
+    pub fn for_edits(self, is_for_edits: bool) -> Self {
+        Self { is_for_edits, ..self }
+    }
+
+    pub const fn excluded_senders(&self) -> &BTreeSet<UserId> {
+        &self.excluded_senders
+    }
+
+    pub const fn is_for_edits(&self) -> bool {
+        self.is_for_edits
     }
 
     pub const fn pattern(&self) -> &Pattern {
@@ -61,13 +86,15 @@ impl HistoryFilter {
 
     /// The messages of a run that match, each as a run of its own.
     pub fn matches(&self, mut run: Run, scratch: &mut String) -> Vec<Run> {
-        if self.sender().is_some_and(|sender| sender != run.sender) {
+        if self.sender().is_some_and(|sender| sender != run.sender)
+            || self.excluded_senders.contains(&run.sender)
+        {
             return Vec::new();
         }
         let bodies = std::mem::take(&mut run.bodies);
         let found = (0..)
             .zip(&bodies)
-            .filter(|(_, body)| is_text(body.kind, body.refers_to.is_some()))
+            .filter(|(_, body)| self.takes(body.kind, body.refers_to.is_some()))
             .filter(|(_, body)| self.pattern.matches(body.data(), scratch));
         let alone = found.map(|(offset, body)| Run {
             first_seq: run.first_seq + offset,
@@ -79,7 +106,8 @@ impl HistoryFilter {
         alone.collect()
     }
 
-    /// Whether a message in an encoded `Runs` matches; `None` if that is unreadable.
+    /// Whether a message in an encoded `Runs` matches, apart from the excluded senders; `None` if
+    /// that is unreadable.
     fn may_match(&self, mut runs: &[u8], scratch: &mut String) -> Option<bool> {
         while runs.has_remaining() {
             if let (field::RUNS, Value::Bytes(run)) = next(&mut runs)?
@@ -121,7 +149,11 @@ impl HistoryFilter {
                 _ => {}
             }
         }
-        Some(is_text(kind_of(kind), refers) && self.pattern.matches(data, scratch))
+        Some(self.takes(kind_of(kind), refers) && self.pattern.matches(data, scratch))
+    }
+
+    fn takes(&self, kind: BodyKind, refers: bool) -> bool {
+        is_searchable(kind, refers) && (!self.is_for_edits || kind == BodyKind::Edit)
     }
 }
 
@@ -166,7 +198,7 @@ fn has_field(
 }
 
 /// Whether the body is a text, or the new text of the message that it refers to.
-fn is_text(kind: BodyKind, refers: bool) -> bool {
+pub fn is_searchable(kind: BodyKind, refers: bool) -> bool {
     kind == BodyKind::Text || (kind == BodyKind::Edit && refers)
 }
 

@@ -1,14 +1,21 @@
-//! Finds words in texts: any part of a word, in any script, without regard to case, accents and
+//! Finds words in texts: whole words or any part of one, in any script, without regard to case, accents and
 //! typographic variants. A phrase is also found across colour codes, and the marks of emphasis and
 //! code.
 
 pub(crate) mod fold;
+mod tokens;
 mod unicode;
+
+pub use tokens::Term;
 
 use crate::text::colours;
 use fold::{fold, fold_char};
 use memchr::memmem::Finder;
 use std::ops::Range;
+
+/// The versions of the Unicode data on which tokens depend, beside this crate's own tables.
+pub const UNICODE_VERSIONS: [(u8, u8, u8); 2] =
+    [char::UNICODE_VERSION, unicode_normalization::UNICODE_VERSION];
 
 /// The words that a text must contain.
 #[derive(Clone, Debug, Default)]
@@ -21,6 +28,8 @@ pub struct Pattern {
 struct Word {
     given: String,
     folded: String,
+    /// It must not be a part of a longer word.
+    is_whole: bool,
     finder: Finder<'static>,
     /// Its longest run of ASCII letters and digits, which no delimiter divides in a text.
     anchor: Finder<'static>,
@@ -30,16 +39,15 @@ impl Pattern {
     /// A pattern of these words, each of which may contain spaces. Without a word, every text
     /// matches. `None` if a word folds to nothing, as a lone accent does.
     pub fn new(words: &[String]) -> Option<Self> {
-        let word = |word: &String| {
-            let mut folded = String::new();
-            fold(word, &mut folded);
-            let finder = Finder::new(folded.as_bytes()).into_owned();
-            let runs = folded.split(|c: char| !c.is_ascii_alphanumeric());
-            let anchor = runs.max_by_key(|run| run.len()).unwrap_or_default();
-            let anchor = Finder::new(anchor).into_owned();
-            (!folded.is_empty()).then_some(Word { given: word.clone(), folded, finder, anchor })
-        };
-        let mut words = words.iter().map(word).collect::<Option<Vec<_>>>()?;
+        Self::with_whole_words(words, &[])
+    }
+
+    /// Like [`Pattern::new`], with further words that must not be parts of longer ones: `db1` then
+    /// matches `db1.example`, but not `db17`.
+    pub fn with_whole_words(words: &[String], whole_words: &[String]) -> Option<Self> {
+        let parts = words.iter().map(|word| Word::new(word, false));
+        let whole = whole_words.iter().map(|word| Word::new(word, true));
+        let mut words = parts.chain(whole).collect::<Option<Vec<_>>>()?;
         words.sort_by_key(|word| std::cmp::Reverse(word.folded.len()));
         Some(Self { words })
     }
@@ -52,6 +60,22 @@ impl Pattern {
     /// The words as they were given.
     pub fn words(&self) -> impl Iterator<Item = &str> {
         self.words.iter().map(|word| word.given.as_str())
+    }
+
+    /// Those of [`Pattern::words`] that must not be parts of longer words.
+    pub fn whole_words(&self) -> impl Iterator<Item = &str> {
+        self.words.iter().filter(|word| word.is_whole).map(|word| word.given.as_str())
+    }
+
+    /// The conditions that the tokens of every matching text fulfil; see [`for_each_token`].
+    pub fn terms(&self) -> Vec<Term> {
+        let mut terms = Vec::new();
+        for word in &self.words {
+            tokens::add_terms(&word.folded, word.is_whole, &mut terms);
+        }
+        terms.sort();
+        terms.dedup();
+        terms
     }
 
     /// A part that each matching text in ASCII without colour codes has, apart from its case: the
@@ -68,12 +92,8 @@ impl Pattern {
         if self.words.is_empty() {
             return true;
         }
-        scratch.clear();
-        match std::str::from_utf8(text) {
-            Ok(text) => fold(&colours::strip(text), scratch),
-            Err(_) => fold(&colours::strip(&String::from_utf8_lossy(text)), scratch),
-        }
-        self.words.iter().all(|word| word.find(scratch.as_bytes()).is_some())
+        fold_text(text, scratch);
+        self.words.iter().all(|word| word.find(scratch).is_some())
     }
 
     /// The byte range of the first match in a text.
@@ -89,7 +109,7 @@ impl Pattern {
             }
             ends.push((folded.len(), at + c.len_utf8()));
         }
-        let found = self.words.iter().filter_map(|word| word.find(folded.as_bytes()));
+        let found = self.words.iter().filter_map(|word| word.find(&folded));
         let found = found.min_by_key(|found| (found.start, found.end))?;
         let before = ends.iter().take_while(|(end, _)| *end <= found.start).last();
         // With the accents that follow its last letter.
@@ -100,27 +120,86 @@ impl Pattern {
 }
 
 impl Word {
+    /// `None` if the word folds to nothing.
+    fn new(given: &str, is_whole: bool) -> Option<Self> {
+        let mut folded = String::new();
+        fold(given, &mut folded);
+        let finder = Finder::new(folded.as_bytes()).into_owned();
+        let runs = folded.split(|c: char| !c.is_ascii_alphanumeric());
+        let anchor = runs.max_by_key(|run| run.len()).unwrap_or_default();
+        let anchor = Finder::new(anchor).into_owned();
+        (!folded.is_empty()).then(|| Self {
+            given: given.to_owned(),
+            folded,
+            is_whole,
+            finder,
+            anchor,
+        })
+    }
+
     /// Finds the word in a folded text: unchanged, or else with delimiters in between.
-    fn find(&self, text: &[u8]) -> Option<Range<usize>> {
-        if let Some(at) = self.finder.find(text) {
+    fn find(&self, text: &str) -> Option<Range<usize>> {
+        if let Some(at) = self.find_unchanged(text) {
             return Some(at..at + self.folded.len());
         }
         if self.anchor.needle().len() == self.folded.len() {
             return None;
         }
-        self.anchor.find(text)?;
-        delimiters(text).next()?;
-        let mut bare = Vec::with_capacity(text.len());
-        let mut next = 0;
-        for at in delimiters(text).chain([text.len()]) {
-            bare.extend_from_slice(text.get(next..at)?);
-            next = at + 1;
-        }
-        let first = self.finder.find(&bare)?;
+        self.anchor.find(text.as_bytes())?;
+        let first = self.find_unchanged(&without_delimiters(text)?)?;
         let last = first + self.folded.len() - 1;
-        let in_text = |at| delimiters(text).fold(at, |at, skipped| at + usize::from(skipped <= at));
+        let in_text = |at| {
+            delimiters(text.as_bytes()).fold(at, |at, skipped| at + usize::from(skipped <= at))
+        };
         Some(in_text(first)..in_text(last) + 1)
     }
+
+    fn find_unchanged(&self, text: &str) -> Option<usize> {
+        let mut from = 0;
+        loop {
+            let at = from + self.finder.find(text.as_bytes().get(from..)?)?;
+            let ends = [at, at + self.folded.len()];
+            if !self.is_whole || ends.iter().all(|end| tokens::is_word_boundary(text, *end)) {
+                return Some(at);
+            }
+            // Occurrences may overlap, as those of `1.1` do in `11.1.1`.
+            from = at + 1;
+        }
+    }
+}
+
+/// Replaces the content of `folded` with the form of a message's text that searches compare.
+fn fold_text(text: &[u8], folded: &mut String) {
+    folded.clear();
+    match std::str::from_utf8(text) {
+        Ok(text) => fold(&colours::strip(text), folded),
+        Err(_) => fold(&colours::strip(&String::from_utf8_lossy(text)), folded),
+    }
+}
+
+/// Calls `visit` with the index tokens of a message's text, which may repeat. If a [`Pattern`]
+/// matches the text, each of its [terms](Pattern::terms) matches a token.
+pub fn for_each_token(text: &[u8], scratch: &mut String, mut visit: impl FnMut(&str)) {
+    fold_text(text, scratch);
+    tokens::for_each_token(scratch, &mut visit);
+    // Only beyond ASCII can the removal of a delimiter join two tokens.
+    if !scratch.is_ascii()
+        && let Some(bare) = without_delimiters(scratch)
+    {
+        tokens::for_each_token(&bare, &mut visit);
+    }
+}
+
+/// `None` if the text has no [`delimiters`].
+fn without_delimiters(text: &str) -> Option<String> {
+    delimiters(text.as_bytes()).next()?;
+    let mut bare = String::with_capacity(text.len());
+    let mut next = 0;
+    for at in delimiters(text.as_bytes()).chain([text.len()]) {
+        bare.push_str(text.get(next..at)?);
+        next = at + 1;
+    }
+    Some(bare)
 }
 
 /// The offsets of the characters that may mark emphasis or code. Those within a word, as in
@@ -227,6 +306,70 @@ mod tests {
         ] {
             assert!(!finds(word, text), "{word} in {text}");
         }
+    }
+
+    #[test]
+    fn a_whole_word_is_not_found_inside_a_longer_one() {
+        let find = |word: &str, text: &str| {
+            let pattern = Pattern::with_whole_words(&[], &[word.to_owned()]).unwrap();
+            let found = pattern.find(text);
+            assert_eq!(pattern.matches(text.as_bytes(), &mut String::new()), found.is_some());
+            found.map(|found| found.start)
+        };
+        for (word, text, expected) in [
+            ("db1", "db17 and db1.example", Some(9)),
+            ("db1", "db17, mdb1", None),
+            ("INC-42", "INC-421 (inc-42)", Some(9)),
+            ("INC-42", "ZINC-42", None),
+            ("ram", "the program's parameter", None),
+            ("ram", "free_ram", Some(5)),
+            ("1.1", "11.1.1", Some(3)),
+            ("-v", "curl -vv -v", Some(9)),
+            ("disk full", "**disk** _full_", Some(2)),
+            ("disk full", "**disk** _fuller_", None),
+            ("cafe", "cafés, café", Some(8)),
+            ("диск", "дискета", None),
+            ("障害", "大障害です", Some(3)),
+            ("db1", "db1が停止", Some(0)),
+            ("db1", "\x1b[1mdb1\x1b[0m7", None),
+        ] {
+            assert_eq!(find(word, text), expected, "{word} in {text}");
+        }
+    }
+
+    #[test]
+    fn every_term_of_a_matching_pattern_is_among_the_tokens() {
+        const PIECES: [&str; 14] =
+            ["a", "B", "1", "é", "ж", "日", "本", "👍", " ", "-", "*", "_", "`", "\x1b[1m"];
+        let mut scratch = String::new();
+        let mut matched = 0;
+        seeds(5_000, |rng| {
+            let length = rng.random_range(1..12);
+            let text: Vec<&str> =
+                (0..length).map(|_| PIECES[rng.random_range(0..PIECES.len())]).collect();
+            let start = rng.random_range(0..length);
+            let part = text[start..rng.random_range(start..length) + 1].iter().copied();
+            let drops_markup = rng.random();
+            let is_markup = |piece: &str| piece.starts_with(['*', '_', '`', '\x1b']);
+            let word = [part.filter(|piece| !(drops_markup && is_markup(piece))).collect()];
+            let (words, whole) =
+                if rng.random() { (&word[..], &[][..]) } else { (&[][..], &word[..]) };
+            let text = text.concat();
+            let Some(pattern) = Pattern::with_whole_words(words, whole) else { return };
+            if !pattern.matches(text.as_bytes(), &mut scratch) {
+                return;
+            }
+            matched += 1;
+            let mut tokens = Vec::new();
+            for_each_token(text.as_bytes(), &mut scratch, |it| tokens.push(format!("<{it}>")));
+            for term in pattern.terms() {
+                let start = if term.is_prefix { "<" } else { "" };
+                let end = if term.is_suffix { ">" } else { "" };
+                let needle = format!("{start}{}{end}", term.text);
+                assert!(tokens.iter().any(|token| token.contains(&needle)), "{word:?} in {text:?}");
+            }
+        });
+        assert!(matched > 1_000 || std::env::var_os("RUSTCHAT_SEED").is_some(), "{matched}");
     }
 
     #[test]

@@ -6,7 +6,7 @@ use crate::history_filter::HistoryFilter;
 use crate::{WireError, pb};
 use bytes::Bytes;
 use pb::history_request::Read as PbRead;
-use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq};
+use rustchat_chat::ids::{ConversationId, DeviceId, Group, LogIndex, MessageId, Seq, UserId};
 use rustchat_chat::messages::Run;
 use rustchat_chat::rows::SentIndex;
 use rustchat_chat::search::Pattern;
@@ -116,11 +116,19 @@ conversion!(enum Read = PbRead {
         span: Some(span.to_pb()),
         words: filter.pattern().words().map(str::to_owned).collect(),
         sender: filter.sender().to_pb(),
+        whole_words: filter.pattern().whole_words().map(str::to_owned).collect(),
+        excluded_senders: filter.excluded_senders().iter().map(|user| user.to_pb()).collect(),
+        edits_only: filter.is_for_edits(),
     }),
 } from_pb {
     PbRead::Find(find) => {
-        let pattern = need(Pattern::new(&find.words), "word")?;
-        let filter = HistoryFilter::new(pattern, Option::from_pb(find.sender)?);
+        let mut parts = find.words;
+        parts.retain(|word| !find.whole_words.contains(word));
+        let pattern = need(Pattern::with_whole_words(&parts, &find.whole_words), "word")?;
+        let excluded: Vec<UserId> = Vec::from_pb(find.excluded_senders)?;
+        let filter = HistoryFilter::new(pattern, Option::from_pb(find.sender)?)
+            .excluding(excluded.into_iter().collect())
+            .for_edits(find.edits_only);
         Self::Find(required::from_pb(find.span, "span")?, filter)
     }
 });
@@ -194,8 +202,11 @@ mod tests {
             let conversation = random::conversation(rng);
             let runs = random::runs(rng, conversation, Seq(7));
             let span = Span { conversation, from: Seq(7), to: Seq(9), max_bytes: 100 };
-            let pattern = Pattern::new(&["Résumé".to_owned(), "a b".to_owned()]).unwrap();
-            let find = Read::Find(span, HistoryFilter::new(pattern, Some(runs[0].sender)));
+            let pattern = Pattern::with_whole_words(&["Résumé".to_owned()], &["a b".to_owned()]);
+            let filter = HistoryFilter::new(pattern.unwrap(), Some(runs[0].sender))
+                .excluding([runs[0].sender].into())
+                .for_edits(rng.random());
+            let find = Read::Find(span, filter);
             let answer = HistoryAnswer {
                 held_slots: Slots(rng.random()),
                 applied: LogIndex(1),
