@@ -2,8 +2,8 @@
 //!
 //! Start at [`Store`], the sum of one trait for each job. [`embedded`] implements them in a
 //! directory, and `rustchat-store-mongo` in a database. The other modules work on any store: they
-//! carry out deletions, retention and sharding, and [`check`] a stopped server's data. With the
-//! feature `testing`, `memory` is a store for tests, and `conformance` the suite for all stores.
+//! carry out deletions, retention and sharding, keep a [`search_index`], and [`check`] a stopped
+//! server's data. With the feature `testing`, `memory` is a store for tests, and `conformance` the suite for all stores.
 
 mod change_index;
 pub mod changes;
@@ -36,6 +36,7 @@ mod replies;
 mod retention;
 #[cfg(any(test, feature = "testing"))]
 pub mod samples;
+pub mod search_index;
 pub mod shards;
 mod snapshots;
 mod state;
