@@ -27,7 +27,7 @@ fn free(data: &Path) -> u64 {
 }
 
 /// Lets another program take all but this many bytes.
-fn leave(data: &Path, bytes: u64) {
+pub fn leave(data: &Path, bytes: u64) {
     let taken = free(data) - bytes;
     // The server may have written meanwhile.
     inside::sh(&format!("head -c {taken} /dev/zero >> {}/other || true", data.display()));

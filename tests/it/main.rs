@@ -97,6 +97,7 @@ mod rooms;
 mod rooms_scripts;
 mod screen;
 mod search;
+mod search_index;
 mod send;
 mod service;
 mod settings;

@@ -14,19 +14,26 @@ over_every_store! {
 
 const SOON: Duration = Duration::from_secs(15);
 
+/// Whether `rustchat search` finds these texts, in this order.
+fn is_found(person: &Person, words: &[&str], expected: &[&str]) -> bool {
+    let output = person.command("search", &[&["--json"], words].concat());
+    let out = texts(&output).0;
+    let found: Vec<_> = out.lines().map(|line| PrintedMessage::read(line).text).collect();
+    found == expected && output.status.code() == Some(i32::from(expected.is_empty()))
+}
+
+/// For a cluster of one server.
+#[track_caller]
+pub fn finds_at_once(person: &Person, words: &[&str], expected: &[&str]) {
+    assert!(is_found(person, words, expected), "{words:?} does not find {expected:?}");
+}
+
 /// Runs `rustchat search` until it finds these texts, in this order: a server may lag behind the
 /// one that has acknowledged a message.
 #[track_caller]
 fn finds(person: &Person, words: &[&str], expected: &[&str]) {
-    let found = || {
-        let output = person.command("search", &[&["--json"], words].concat());
-        let out = texts(&output).0;
-        let found: Vec<_> = out.lines().map(|line| PrintedMessage::read(line).text).collect();
-        let code = i32::from(expected.is_empty());
-        (found == expected && output.status.code() == Some(code)).then_some(())
-    };
     let what = format!("{} finds {expected:?} with {words:?}", person.name);
-    wait_until(SOON, &what, found);
+    wait_until(SOON, &what, || is_found(person, words, expected).then_some(()));
 }
 
 fn words_are_found_by_those_who_may_read_them(stores: Stores) {

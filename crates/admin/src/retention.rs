@@ -195,7 +195,12 @@ async fn check_harmless(
 pub(crate) async fn scrub(State(state): State<AdminState>, _: Operator) -> Reply {
     let admin = current_node(&state).await?;
     let node_id = admin.server.node_id;
-    let done = match admin.server.stop.run_until_cancelled(retention::scrub(&admin.server)).await {
+    let done = match admin
+        .server
+        .stop
+        .run_until_cancelled(retention::scrub(&admin.server, &admin.history))
+        .await
+    {
         None => Err(AdminError::unavailable("this server is stopping")),
         Some(Err(error)) => Err(AdminError::unavailable(error.to_string())),
         Some(Ok(())) if admin.server.store.disk().is_none() => Ok(format!(

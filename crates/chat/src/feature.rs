@@ -79,6 +79,8 @@ pub enum Feature {
     /// an unread count.
     SeenMentions,
     Groups,
+    /// A server keeps files of a search index, which an older version's scrub would leave behind.
+    SearchIndex,
 }
 
 impl Feature {
@@ -96,7 +98,7 @@ impl Feature {
             FullDeletions | FirstPosts | Leavers | PasswordLinks | Favourites | Push
             | Headlines => 7,
             HookLayouts | Paging | UpgradeOrigin | Threads | ReadingInvitees | SeenMentions
-            | Groups => 8,
+            | Groups | SearchIndex => 8,
         })
     }
 }

@@ -312,6 +312,21 @@ impl State {
         direct.or_else(room).or_else(|| Some(self.shelf(id)?.last_seq))
     }
 
+    /// The IDs of all direct conversations and rooms after this one, at most `most`, in order.
+    pub fn conversation_ids(
+        &self,
+        after: Bound<ConversationId>,
+        most: usize,
+    ) -> Vec<ConversationId> {
+        let range = (after, Bound::Unbounded);
+        let direct = self.conversations.range(range).map(|(id, _)| *id).take(most);
+        let rooms = self.rooms.range(range).map(|(id, _)| *id).take(most);
+        let mut ids: Vec<ConversationId> = direct.chain(rooms).collect();
+        ids.sort_unstable();
+        ids.truncate(most);
+        ids
+    }
+
     pub fn room(&self, id: ConversationId) -> Option<&RoomState> {
         self.rooms.get(&id)
     }

@@ -24,7 +24,7 @@ use super::push::{self, Pusher};
 use super::read_limit::{self, ReadLimit};
 use super::read_markers::MarkerQueue;
 use super::replica::{self, Replica};
-use super::search::Searches;
+use super::search::{Searches, indexer};
 use super::session::SessionContext;
 use super::session::queries::Queries;
 use super::session::services::SessionServices;
@@ -50,6 +50,7 @@ use rustchat_net::tls::{self, TlsIdentity};
 use rustchat_os::task_thread::TaskThread;
 use rustchat_raft::{Node, NodeStatus, RaftConfig, StopReason};
 use rustchat_report::reason::Reason;
+use rustchat_store::search_index::SearchIndex;
 use rustchat_store::{Store, StoreError};
 use rustchat_wire::code::EventKind;
 use rustchat_wire::message::ServerFeatures;
@@ -457,7 +458,8 @@ impl Supervisor {
         let (cluster_state_sender, cluster_state) = watch::channel(server.cluster_state());
         let (dismissal_sender, dismissal) = watch::channel(None);
         let history =
-            History::new(Arc::clone(&server.store), server.state.clone(), server.node.clone());
+            History::new(Arc::clone(&server.store), server.state.clone(), server.node.clone())
+                .with_search_index(SearchIndex::new(config.local_dir()));
         let shards = Arc::new(Shards::new(server.clone(), config.shards.clone()));
         let audit = Arc::new(Audit::new(config.data.join(audit::DIRECTORY), config.audit_days));
         let passwords = Arc::new(hash_queue);
@@ -604,6 +606,7 @@ impl Supervisor {
         tasks.spawn(links::pull_all(Arc::clone(&federation), tasks.clone()));
         tasks.spawn(server.until_stop(watchers::marks(server.clone(), history.clone(), markers)));
         tasks.spawn(retention::run(server.clone(), history.clone()));
+        tasks.spawn(indexer::run(server.clone(), history.clone()));
         tasks.spawn(shards::run(Arc::clone(&shards), history.clone()));
         tasks.spawn(repair::run(server.clone(), history.clone()));
         push::start(&server, history.clone(), pusher, &tasks);

@@ -7,7 +7,8 @@
 use crate::ids::{ConversationId, MessageId, Seq, UserId};
 use crate::messages::{Body, Run};
 use crate::refusal::Refusal;
-use crate::rooms::Switch;
+use crate::rooms::{RoomState, Switch};
+use crate::rows::RoomRole;
 use crate::state::{Listed, State};
 use std::collections::BTreeMap;
 
@@ -120,5 +121,29 @@ impl State {
             Listed::Room(own) => own.member.is_reader(),
         };
         if is_member { Ok(listed.visibility()) } else { Err(Refusal::NotMember) }
+    }
+
+    /// The part of a conversation that a user may read and search on request. Unlike
+    /// [`State::visibility`], it includes what joining a public room would show, even if the room
+    /// is archived.
+    pub fn readable(&self, user: UserId, id: ConversationId) -> Result<Visibility, Refusal> {
+        let refusal = match self.visibility(user, id) {
+            Ok(visibility) => return Ok(visibility),
+            Err(refusal) => refusal,
+        };
+        // Only its own cluster decides who joins a room of another cluster.
+        let is_open = |room: &&RoomState| {
+            let row = &room.row;
+            !row.is(Switch::Private) && row.name.is_some() && row.original.is_none()
+        };
+        let room = self.room(id).filter(is_open).ok_or(refusal)?;
+        if room.role(user) == RoomRole::Banned {
+            return Err(Refusal::Banned);
+        }
+        match room.row.shared_from {
+            Some(from) if from > Seq::FIRST => Ok(Visibility::From(from)),
+            Some(_) => Ok(Visibility::All),
+            None => Err(refusal),
+        }
     }
 }

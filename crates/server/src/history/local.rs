@@ -4,6 +4,7 @@ use rustchat_chat::ids::SeqRange;
 use rustchat_chat::limits;
 use rustchat_store::deletions::without_deleted;
 use rustchat_store::reliable_page;
+use rustchat_store::search_index::SearchIndex;
 use rustchat_store::{Store, StoreError, reactions, replies};
 use rustchat_wire::peer::history::{HistoryAnswer, Read};
 
@@ -13,6 +14,7 @@ const ANSWER_BYTES: usize = limits::MESSAGE_PEER / 4;
 /// The store's part of an answer.
 pub(super) async fn read_store(
     store: &dyn Store,
+    search_index: &SearchIndex,
     read: &Read,
 ) -> Result<HistoryAnswer, StoreError> {
     let mut answer = HistoryAnswer::default();
@@ -26,7 +28,8 @@ pub(super) async fn read_store(
             let seqs = SeqRange::new(span.from, span.to);
             let max_bytes = span.max_bytes.min(ANSWER_BYTES);
             let is_unreliable = store.damage().is_unreliable();
-            let found = store.find(span.conversation, seqs, probe, max_bytes).await?;
+            let candidates = search_index.look_up(probe);
+            let found = candidates.find(store, span.conversation, seqs, probe, max_bytes).await?;
             answer.searched_from = found.from;
             answer.searched_at_ms = found.at_ms;
             answer.matches =

@@ -4,6 +4,7 @@
 mod copying;
 mod exports;
 mod holders;
+mod indexed;
 mod later_changes;
 mod local;
 mod locator;
@@ -39,6 +40,7 @@ use rustchat_chat::rows::SentIndex;
 use rustchat_chat::shards::{Slot, Slots, range_of, ranges, slot_of};
 use rustchat_raft::Node;
 use rustchat_store::damage::{Damage, unless_damaged};
+use rustchat_store::search_index::SearchIndex;
 use rustchat_store::{Matches, Store, StoreError};
 use rustchat_wire::WireError;
 use rustchat_wire::history_filter::HistoryFilter;
@@ -85,6 +87,7 @@ pub struct History {
     state: StateReader,
     /// `None` without a cluster.
     holders: Option<Arc<HolderChooser>>,
+    search_index: Arc<SearchIndex>,
 }
 
 /// This server's part of the history. If it is the same before and after a read, no row of `held`
@@ -105,13 +108,14 @@ impl Holding {
 
 impl History {
     pub(crate) fn new(store: Arc<dyn Store>, state: StateReader, node: Node) -> Self {
-        Self { store, state, holders: Some(Arc::new(HolderChooser::new(node))) }
+        let holders = Some(Arc::new(HolderChooser::new(node)));
+        Self { store, state, holders, search_index: Arc::new(SearchIndex::new(None)) }
     }
 
     /// A reader of a store that has the whole history.
     #[cfg(test)]
     pub(crate) fn local(store: Arc<dyn Store>, state: StateReader) -> Self {
-        Self { store, state, holders: None }
+        Self { store, state, holders: None, search_index: Arc::new(SearchIndex::new(None)) }
     }
 
     pub(crate) fn own_store(&self) -> &dyn Store {
@@ -188,8 +192,10 @@ impl History {
         let holding = self.holding();
         if holding.has_all(conversation, seqs)
             && !self.store.damage().is_unreliable()
-            && let Some(found) =
-                unless_damaged(self.store.find(conversation, seqs, filter, max_bytes).await)?
+            && let candidates = self.search_index.look_up(filter)
+            && let found =
+                candidates.find(&*self.store, conversation, seqs, filter, max_bytes).await
+            && let Some(found) = unless_damaged(found)?
             && self.holding() == holding
         {
             return Ok(found);
@@ -203,7 +209,10 @@ impl History {
         // The time of a lost message is unknown.
         let has_time = !holding.incomplete.contains(slot);
         let at_ms = if has_time { answer.searched_at_ms } else { u64::MAX };
-        Ok(Matches { runs: answer.matches, from: answer.searched_from, at_ms })
+        // A server of an older version ignores some of the conditions.
+        let mut scratch = String::new();
+        let runs = answer.matches.into_iter().flat_map(|run| filter.matches(run, &mut scratch));
+        Ok(Matches { runs: runs.collect(), from: answer.searched_from, at_ms })
     }
 
     /// Like `HistoryStore::sent_index`. The slot cannot be derived from the number, so all servers
@@ -316,7 +325,7 @@ impl History {
         self.catch_up(request.applied).await?;
         loop {
             let holding = self.holding();
-            let mut answer = read_store(&*self.store, &request.read).await?;
+            let mut answer = read_store(&*self.store, &self.search_index, &request.read).await?;
             if self.holding() != holding {
                 continue;
             }

@@ -2,8 +2,12 @@
 
 use super::{POLL_INTERVAL, files};
 use crate::handle::ServerHandle;
+use crate::history::History;
 use rustchat_chat::ids::LogIndex;
+use rustchat_os::threads::spawn_blocking;
 use rustchat_store::{Removals, StoreError, Sweeper};
+use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -23,12 +27,14 @@ pub enum ScrubError {
     Damaged,
     #[error("the log is not purged yet, since a server is behind or down: see `rustchat status`")]
     LogNeeded,
+    #[error("the search index still has the words of deleted messages: {0}")]
+    SearchIndex(io::Error),
     #[error("{0}")]
     Store(String),
 }
 
 /// Scrubs daily if anything was deleted, and soon after a start, when that is not known.
-pub(super) async fn daily(server: &ServerHandle) {
+pub(super) async fn daily(server: &ServerHandle, history: &History) {
     // The servers of a cluster should not all rewrite their files at once.
     let mut pause = HOUR.mul_f64(1.0 + rand::random::<f64>());
     let mut scrubbed = (0, 0, 0);
@@ -42,7 +48,7 @@ pub(super) async fn daily(server: &ServerHandle) {
         if scrubbed == removed {
             continue;
         }
-        match scrub(server).await {
+        match scrub(server, history).await {
             Ok(()) => scrubbed = removed,
             Err(error) => {
                 tracing::warn!(%error, "removed text may still be in this server's files");
@@ -54,7 +60,7 @@ pub(super) async fn daily(server: &ServerHandle) {
 }
 
 /// Returns once no file has text that was deleted or cut off before the call.
-pub async fn scrub(server: &ServerHandle) -> Result<(), ScrubError> {
+pub async fn scrub(server: &ServerHandle, history: &History) -> Result<(), ScrubError> {
     let failed = |error: StoreError| {
         let text = error.to_string();
         if !error.is_temporary() {
@@ -79,6 +85,10 @@ pub async fn scrub(server: &ServerHandle) -> Result<(), ScrubError> {
     if server.store.damage().is_unreliable() {
         return Err(ScrubError::Damaged);
     }
+    // The store has no deleted text for readers any more, so the next index will have none.
+    let index = Arc::clone(history.search_index());
+    let cleared = spawn_blocking(move || index.clear()).await;
+    cleared.map_err(io::Error::other).flatten().map_err(ScrubError::SearchIndex)?;
     if !server.store.scrub().await.map_err(failed)? {
         return Err(ScrubError::DiskFull);
     }

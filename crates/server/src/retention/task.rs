@@ -12,7 +12,7 @@ pub(crate) async fn run(server: ServerHandle, history: History) {
             () = leader::run(&own, &history) => None,
             () = deletions::run(&own, &history) => None,
             () = files::run(&own) => None,
-            () = scrub::daily(&own) => None,
+            () = scrub::daily(&own, &history) => None,
             error = removal::run(&own) => Some(error),
         }
     };

@@ -7,12 +7,11 @@ use super::{Reader, SearchOrder};
 use crate::history::HistoryError;
 use crate::state_reader::StateReader;
 use futures::future::try_join_all;
-use rustchat_chat::ids::{ConversationId, Seq, SeqRange, UserId};
+use rustchat_chat::ids::{ConversationId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
-use rustchat_chat::search::Pattern;
-use rustchat_chat::state::{Listed, State};
+use rustchat_chat::state::State;
 use rustchat_os::background;
 use rustchat_store::{Matches, StoreError};
 use rustchat_wire::history_filter::HistoryFilter;
@@ -35,8 +34,9 @@ struct SearchCursor {
     /// Each message is at least as new as the one before it. Messages from other clusters may not
     /// be.
     is_ordered: bool,
-    /// A part of it was searched.
-    is_begun: bool,
+    /// Seq of the last message that may be old enough for the search; `None` before the first step.
+    /// Of the later ones only the edits are searched, because they may change an older message.
+    last_in_time: Option<Seq>,
 }
 
 /// The result of one step in one conversation.
@@ -69,8 +69,7 @@ pub(crate) struct Finder {
 
 impl Finder {
     pub(crate) fn new(state: StateReader, order: SearchOrder) -> Self {
-        let filter =
-            HistoryFilter::new(Pattern::new(&order.words).unwrap_or_default(), order.author);
+        let filter = order.filter();
         let left = order.limit.min(limits::SEARCH_RESULTS);
         let cursors = cursors(&state, &order);
         Self {
@@ -153,7 +152,11 @@ impl Finder {
             self.add(found.runs, first);
             if found.from > first {
                 cursor.to = found.from - 1;
-                cursor.step = (cursor.step * 4).min(limits::SEARCH_STEP);
+                cursor.step = if Some(cursor.to) == cursor.last_in_time {
+                    cursor.step.min(limits::SEARCH_FIRST_STEP)
+                } else {
+                    (cursor.step * 4).min(limits::SEARCH_STEP)
+                };
                 self.cursors.insert((found.at_ms, id), cursor);
             }
         }
@@ -168,23 +171,28 @@ impl Finder {
         at_ms: u64,
         mut cursor: SearchCursor,
     ) -> Result<Option<SearchedPart>, StoreError> {
-        let user = self.order.user;
         // The user may have left the conversation since the last step.
-        let Ok(first) = self.state.read(|r| readable_from(&r.state, user, id)) else {
+        let Ok(first) = self.state.read(|r| readable_from(&r.state, &self.order, id)) else {
             return Ok(None);
         };
-        if cursor.is_ordered && at_ms < self.order.after_ms {
+        if cursor.to < first || (cursor.is_ordered && at_ms < self.order.after_ms) {
             return Ok(None);
         }
-        if !std::mem::replace(&mut cursor.is_begun, true) {
-            cursor.to = self.last_old_enough(reader, id, at_ms, cursor, first).await?;
+        if reader.rules_out(id, SeqRange::new(first, cursor.to), &self.filter) {
+            let found = Matches { runs: Vec::new(), from: first, at_ms };
+            return Ok(Some(SearchedPart { id, cursor, first, found }));
         }
-        if cursor.to < first {
-            return Ok(None);
-        }
+        let last_in_time = match cursor.last_in_time {
+            Some(seq) => seq,
+            None => self.last_old_enough(reader, id, at_ms, cursor, first).await?,
+        };
+        cursor.last_in_time = Some(last_in_time);
+        let is_late = cursor.to > last_in_time;
+        let lowest = if is_late { first.max(last_in_time.next()) } else { first };
         let most = if background::is_scarce() { limits::SEARCH_SHORT_STEP } else { u64::MAX };
-        let from = first.max((cursor.to + 1).saturating_sub(cursor.step.min(most)));
-        let mut found = reader.find(id, SeqRange::new(from, cursor.to), &self.filter).await?;
+        let from = lowest.max((cursor.to + 1).saturating_sub(cursor.step.min(most)));
+        let filter = self.filter.clone().for_edits(is_late);
+        let mut found = reader.find(id, SeqRange::new(from, cursor.to), &filter).await?;
         // Only this clamp guarantees that the search makes progress.
         found.from = found.from.clamp(from, cursor.to);
         found.at_ms = found.at_ms.min(at_ms);
@@ -247,11 +255,10 @@ impl Finder {
         let ready = self.found.partition_point(is_ready);
         let mut ready: Vec<Run> = self.found.drain(..ready).collect();
         if !ready.is_empty() {
-            let user = self.order.user;
             // The user may have left a conversation since these were found.
             self.state.read(|r| {
                 ready.retain(|run| {
-                    let first = readable_from(&r.state, user, run.conversation);
+                    let first = readable_from(&r.state, &self.order, run.conversation);
                     first.is_ok_and(|first| run.first_seq >= first)
                 });
             });
@@ -267,37 +274,56 @@ fn cursors(
     state: &StateReader,
     order: &SearchOrder,
 ) -> BTreeMap<(u64, ConversationId), SearchCursor> {
+    if let Some(only) = order.conversation {
+        return state.read(|r| cursor(&r.state, order, only)).into_iter().collect();
+    }
     let mut cursors = BTreeMap::new();
     let mut after = Bound::Unbounded;
     loop {
-        let part: Vec<_> = state.read(|r| {
-            let listed = r.state.listed_after(order.user, after);
-            let shown = listed.filter(|one| order.rooms || matches!(one, Listed::Direct(_)));
-            shown.take(LISTED).map(|one| cursor(&r.state, one)).collect()
+        let last = state.read(|r| {
+            let ids: Vec<ConversationId> = if order.public_rooms {
+                r.state.conversation_ids(after, LISTED)
+            } else {
+                r.state.listed_after(order.user, after).take(LISTED).map(|it| it.id()).collect()
+            };
+            cursors.extend(ids.iter().filter_map(|id| cursor(&r.state, order, *id)));
+            ids.last().copied()
         });
-        let Some(((_, last), _)) = part.last() else { return cursors };
-        after = Bound::Excluded(*last);
-        let is_searched = |id: ConversationId| order.conversation.is_none_or(|only| only == id);
-        cursors.extend(part.into_iter().filter(|((_, id), _)| is_searched(*id)));
+        let Some(last) = last else { return cursors };
+        after = Bound::Excluded(last);
     }
 }
 
-fn cursor(state: &State, listed: Listed<'_>) -> ((u64, ConversationId), SearchCursor) {
-    let (to, at_ms, is_ordered) = match listed {
-        Listed::Direct(direct) => {
-            let row = &direct.row;
-            let is_local = row.members.iter().all(|member| state.is_local(*member));
-            (row.last_seq, row.last_at_ms, is_local)
-        }
-        Listed::Room(own) => (own.room.row.last_seq, own.room.row.last_at_ms, true),
+/// `None` if the conversation is not searched.
+fn cursor(
+    state: &State,
+    order: &SearchOrder,
+    id: ConversationId,
+) -> Option<((u64, ConversationId), SearchCursor)> {
+    readable_from(state, order, id).ok()?;
+    if order.excluded_conversations.contains(&id) {
+        return None;
+    }
+    let (to, at_ms, is_ordered) = if let Some(direct) = state.conversation(id) {
+        let row = &direct.row;
+        let is_local = row.members.iter().all(|member| state.is_local(*member));
+        (row.last_seq, row.last_at_ms, is_local)
+    } else {
+        let room = state.room(id).filter(|_| order.rooms)?;
+        (room.row.last_seq, room.row.last_at_ms, true)
     };
     // 0: unknown.
     let at_ms = if at_ms == 0 { u64::MAX } else { at_ms };
     let step = limits::SEARCH_FIRST_STEP;
-    ((at_ms, listed.id()), SearchCursor { to, step, is_ordered, is_begun: false })
+    Some(((at_ms, id), SearchCursor { to, step, is_ordered, last_in_time: None }))
 }
 
-/// Seq of the first message that a user may read, and that retention has not removed.
-fn readable_from(state: &State, user: UserId, id: ConversationId) -> Result<Seq, Refusal> {
-    Ok(state.visibility(user, id)?.first_seq().max(state.removed_upto(id) + 1))
+/// Seq of the first message that the user may read, and that retention has not removed.
+fn readable_from(state: &State, order: &SearchOrder, id: ConversationId) -> Result<Seq, Refusal> {
+    let visibility = if order.public_rooms {
+        state.readable(order.user, id)?
+    } else {
+        state.visibility(order.user, id)?
+    };
+    Ok(visibility.first_seq().max(state.removed_upto(id) + 1))
 }

@@ -1,8 +1,10 @@
-//! Runs the sessions' searches. Each runs on threads of its own with the lowest priority, because
-//! it reads as fast as the processor allows.
+//! Runs the sessions' searches, and keeps their index up to date. Each search runs on a thread of
+//! its own with the lowest priority, because it reads as fast as the CPU allows.
 
 mod finder;
+pub(crate) mod indexer;
 mod order;
+mod queue;
 mod reader;
 
 pub(crate) use finder::Finder;
@@ -10,9 +12,9 @@ pub(crate) use order::SearchOrder;
 pub(crate) use reader::Reader;
 
 use super::history::History;
-use super::shares::Shares;
 use super::state_reader::StateReader;
 use bytes::Bytes;
+use queue::{SearchQueue, Turn};
 use rustchat_chat::limits;
 use rustchat_chat::messages::Run;
 use rustchat_chat::refusal::Refusal;
@@ -20,66 +22,86 @@ use rustchat_os::priority::lower_priority;
 use rustchat_os::threads;
 use rustchat_wire::client;
 use rustchat_wire::message::{Matches, Reply};
-use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{Semaphore, mpsc};
-use tokio::time::{Instant, timeout};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep, timeout};
 
 /// Capacity of the channel to the client. One slot is reserved for the final message.
 const FRAMES: usize = 4;
 /// A search ends if its client reads no frame for this long, so that others can search.
 const CLIENT_TIME: Duration = Duration::from_secs(10);
+/// How often a search that waits for its turn tells its client so.
+const WAITING_PROGRESS: Duration = Duration::from_secs(1);
 
-/// The searches that run on a server.
-#[derive(Debug)]
+/// The searches of a server.
+#[derive(Debug, Default)]
 pub(crate) struct Searches {
-    all: Arc<Semaphore>,
-    by_user: Shares,
-}
-
-impl Default for Searches {
-    fn default() -> Self {
-        Self { all: Arc::new(Semaphore::new(limits::SEARCHES)), by_user: Shares::default() }
-    }
+    queue: SearchQueue,
 }
 
 impl Searches {
-    /// Starts a search, unless too many run. Returns the encoded messages for the client: `Matches`
-    /// and, at the end, `Searched` or `RequestRefused`. Dropping the receiver ends the search.
+    /// Starts a search as soon as it has its turn. Returns the encoded messages for the client:
+    /// `Matches` and, at the end, `Searched` or `RequestRefused`. Dropping the receiver ends the
+    /// search.
     pub(crate) fn start(
         &self,
         history: History,
         state: StateReader,
         order: SearchOrder,
-    ) -> Option<mpsc::Receiver<Bytes>> {
-        let share = self.by_user.take_one(order.user, limits::USER_SEARCHES)?;
-        let permit = Arc::clone(&self.all).try_acquire_owned().ok()?;
+    ) -> mpsc::Receiver<Bytes> {
         let (out, frames) = mpsc::channel(FRAMES);
-        let end = out.clone().try_reserve_owned().ok()?;
-        let run = async move {
+        let turn = self.queue.turn(order.user);
+        tokio::spawn(async move {
             let request = order.request;
             let features = order.features;
-            let reader = Reader::new(history);
-            let search = Search { finder: Finder::new(state, order), reader, out, request };
-            if let Some(last) = search.run().await {
+            let Ok(end) = out.clone().reserve_owned().await else { return };
+            let Some(turn) = wait_for(turn, &out, request).await else { return };
+            let run = async move {
+                let reader = Reader::new(history);
+                let search = Search { finder: Finder::new(state, order), reader, out, request };
+                let last = search.run().await;
+                drop(turn);
+                last
+            };
+            let last = match threads::spawn("search", lower_priority, run) {
+                Ok(last) => last.await.ok().flatten(),
+                Err(error) => {
+                    tracing::warn!(%error, "cannot start the thread of a search");
+                    let refusal = Refusal::SearchBusy;
+                    Some(Reply::RequestRefused { request, refusal, text: String::new() })
+                }
+            };
+            if let Some(last) = last {
                 let last = client::with_older_refusals(last, features);
                 drop(end.send(client::encode_reply(&last)));
             }
-            drop((share, permit));
-        };
-        match threads::spawn("search", lower_priority, run) {
-            Ok(_) => Some(frames),
-            Err(error) => {
-                tracing::warn!(%error, "cannot start the thread of a search");
-                None
-            }
-        }
+        });
+        frames
     }
 
     /// Resolves when no search runs. Searches end soon after their sessions.
     pub(crate) async fn ended(&self) {
-        let all = u32::try_from(limits::SEARCHES).unwrap_or(u32::MAX);
-        drop(self.all.acquire_many(all).await);
+        self.queue.idle().await;
+    }
+}
+
+/// Waits for a search's turn, and shows the client meanwhile that its request is alive. `None` if
+/// the client has ended the search.
+async fn wait_for(
+    turn: impl Future<Output = Option<Turn>>,
+    out: &mpsc::Sender<Bytes>,
+    request: u32,
+) -> Option<Turn> {
+    let mut turn = std::pin::pin!(turn);
+    loop {
+        tokio::select! {
+            () = out.closed() => return None,
+            turn = &mut turn => return turn,
+            () = sleep(WAITING_PROGRESS) => {
+                let progress = Matches { request, runs: Vec::new(), back_to_ms: 0, searched: 0 };
+                drop(out.try_send(client::encode_reply(&Reply::Matches(progress))));
+            }
+        }
     }
 }
 

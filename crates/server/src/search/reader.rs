@@ -5,14 +5,10 @@ use futures::{StreamExt, stream};
 use rustchat_chat::ids::{ConversationId, MessageId, Seq, SeqRange};
 use rustchat_chat::limits;
 use rustchat_chat::messages::{BodyKind, Run};
-use rustchat_os::priority::lower_priority;
-use rustchat_os::{background, threads};
+use rustchat_os::background;
 use rustchat_store::{Matches, StoreError, with_last_texts};
 use rustchat_wire::history_filter::HistoryFilter;
 use std::sync::atomic::{AtomicBool, Ordering};
-
-/// Parts with at least this many messages are searched by two threads.
-const SHARED_PART: u64 = 8_192;
 
 pub(crate) struct Reader {
     history: History,
@@ -32,6 +28,16 @@ impl Reader {
     /// See [`History::is_far`].
     pub(super) fn is_far(&self, conversation: ConversationId, seq: Seq) -> bool {
         self.history.is_far(conversation, seq)
+    }
+
+    /// See [`History::rules_out`].
+    pub(super) fn rules_out(
+        &self,
+        conversation: ConversationId,
+        seqs: SeqRange,
+        filter: &HistoryFilter,
+    ) -> bool {
+        self.history.rules_out(conversation, seqs, filter)
     }
 
     fn unless_skipped<T>(&self, read: Result<T, HistoryError>) -> Result<Option<T>, StoreError> {
@@ -55,15 +61,15 @@ impl Reader {
     ) -> Result<Matches, StoreError> {
         let seqs = self.history.searchable(conversation, seqs);
         // The holder charges the work to its own budget, and the way there is no work.
-        let found = if self.is_far(conversation, seqs.to) {
-            self.history.find(conversation, seqs, filter, limits::SEARCH_STEP_BYTES).await
-        } else {
-            background::step(self.find_texts(conversation, seqs, filter)).await
-        };
+        let find = self.history.find(conversation, seqs, filter, limits::SEARCH_STEP_BYTES);
+        let is_far = self.is_far(conversation, seqs.to);
+        let found = if is_far { find.await } else { background::step(find).await };
         let Some(found) = self.unless_skipped(found)? else {
             return Ok(Matches { runs: Vec::new(), from: seqs.from, at_ms: u64::MAX });
         };
-        let runs = self.with_last_texts(found.runs, filter).await.map_err(HistoryError::from);
+        // An edit's message is a result, although it is no edit itself.
+        let filter = filter.clone().for_edits(false);
+        let runs = self.with_last_texts(found.runs, &filter).await.map_err(HistoryError::from);
         let runs = self.unless_skipped(runs)?.unwrap_or_default();
         Ok(Matches { runs, ..found })
     }
@@ -107,39 +113,6 @@ impl Reader {
         let is_text =
             |run: &Run| run.id(0) == id && run.bodies.iter().all(|b| b.kind == BodyKind::Text);
         Ok(self.history.message(conversation, seq).await?.filter(is_text))
-    }
-
-    async fn find_texts(
-        &self,
-        conversation: ConversationId,
-        SeqRange { from, to }: SeqRange,
-        filter: &HistoryFilter,
-    ) -> Result<Matches, HistoryError> {
-        let find = |seqs: SeqRange| {
-            let history = self.history.clone();
-            let filter = filter.clone();
-            async move { history.find(conversation, seqs, &filter, limits::SEARCH_STEP_BYTES).await }
-        };
-        if to.since(from) < SHARED_PART {
-            return find(SeqRange::new(from, to)).await;
-        }
-        let middle = from + to.since(from) / 2;
-        let second = threads::spawn("search", lower_priority, find(SeqRange::new(from, middle)));
-        let newer = find(SeqRange::new(middle + 1, to)).await;
-        let older = match second {
-            Ok(second) => second.await.ok(),
-            Err(_) => None,
-        };
-        let newer = newer?;
-        match older {
-            Some(older) if newer.from == middle + 1 => {
-                let older = older?;
-                let runs = older.runs.into_iter().chain(newer.runs).collect();
-                Ok(Matches { runs, ..older })
-            }
-            // There is a gap between the two parts, or no older one.
-            _ => Ok(newer),
-        }
     }
 
     /// The commit time of a message, in milliseconds of UNIX time; `None` if it is not stored.

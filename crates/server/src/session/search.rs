@@ -59,6 +59,10 @@ fn order(
         before_ms: or(search.before_ms, u64::MAX),
         limit: usize::try_from(or(search.limit.into(), u64::MAX)).unwrap_or(usize::MAX),
         words: search.words,
+        public_rooms: false,
+        whole_words: Vec::new(),
+        excluded_authors: Default::default(),
+        excluded_conversations: Default::default(),
     })
 }
 

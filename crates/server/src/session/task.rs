@@ -20,7 +20,6 @@ use bytes::Bytes;
 use futures::FutureExt;
 use futures::stream::StreamExt;
 use rustchat_chat::limits;
-use rustchat_chat::refusal::Refusal;
 use rustchat_net::connection::{Arrival, ConnError, FrameReader, FrameWriter};
 use rustchat_store::disk::DiskSpace;
 use rustchat_wire::client;
@@ -403,21 +402,10 @@ impl<R: AsyncRead + Unpin, W: AsyncWrite + Unpin> SessionTask<R, W> {
     }
 
     fn start_search(&mut self, order: SearchOrder) {
-        // End the previous search first.
-        self.search = None;
         let request = order.request;
         let history = self.chat.history.clone();
         let state = self.chat.sessions.server.state.clone();
-        match self.chat.searches.start(history, state, order) {
-            Some(found) => self.search = Some((request, found)),
-            None => {
-                self.push(&Reply::RequestRefused {
-                    request,
-                    refusal: Refusal::SearchBusy,
-                    text: String::new(),
-                });
-            }
-        }
+        self.search = Some((request, self.chat.searches.start(history, state, order)));
     }
 }
 

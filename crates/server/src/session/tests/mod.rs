@@ -13,5 +13,6 @@ mod read_only;
 mod reads;
 mod rooms_cost;
 mod search;
+mod team_log;
 mod timers;
 mod visibility;

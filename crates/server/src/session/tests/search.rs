@@ -3,33 +3,39 @@
 use super::fixture::{Server, block_on};
 use super::login::server;
 use super::reads::{Caller, session, with_a_room};
+use super::team_log::{self, team_log};
+use crate::search::indexer::Indexer;
 use crate::search::{Finder, Reader, SearchOrder, Searches};
 use crate::session::Output;
 use bytes::Bytes;
 use rand::Rng;
 use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
 use rustchat_chat::command::{
-    ChangeRoom, Command, Requester, RoomAction, Send, SessionRef, Target,
+    ChangeRoom, Command, Requester, RoomAction, RoomSetting, Send, SessionRef, Target,
 };
 use rustchat_chat::ids::{
     ChangeId, ClusterId, ConversationId, DeviceId, Format, MessageId, Seq, SeqRange, UserId,
 };
 use rustchat_chat::limits;
+use rustchat_chat::messages::visibility::Visibility;
 use rustchat_chat::messages::{Body, BodyKind, Run};
 use rustchat_chat::refusal::Refusal;
+use rustchat_chat::rooms::Switch;
 use rustchat_chat::rows::RoomRole;
 use rustchat_chat::scripts::{self, seeds};
-use rustchat_chat::search::Pattern;
-use rustchat_chat::state::Listed;
+use rustchat_chat::state::State;
+use rustchat_store::search_index::SearchIndex;
 use rustchat_wire::client::decode_reply;
-use rustchat_wire::history_filter::HistoryFilter;
 use rustchat_wire::message::{ClientFeatures, Reply, Request, Search};
 use rustchat_wire::stored::decode_runs;
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::LazyLock;
 use std::time::Duration;
 use tokio::runtime::{Builder, Runtime};
+use tokio::sync::mpsc::Receiver;
 use tokio::time::{Instant, timeout};
 
 const ROOM: ConversationId = ConversationId(1);
@@ -48,9 +54,13 @@ fn everything(user: UserId) -> SearchOrder {
         user,
         rooms: true,
         features: ClientFeatures::ACCOUNTS,
+        public_rooms: false,
         words: Vec::new(),
+        whole_words: Vec::new(),
         author: None,
+        excluded_authors: BTreeSet::new(),
         conversation: None,
+        excluded_conversations: BTreeSet::new(),
         after_ms: 0,
         before_ms: u64::MAX,
         limit: usize::MAX,
@@ -61,12 +71,20 @@ fn reader(server: &Server) -> Reader {
     Reader::new(server.history.clone())
 }
 
-/// Whether a user may read a message now.
-fn may_read(server: &Server, user: UserId, run: &Run) -> bool {
+/// Whether the user of a search may read a message now.
+fn may_read(server: &Server, order: &SearchOrder, run: &Run) -> bool {
     let id = run.conversation;
+    let user = order.user;
     server.state.read(|r| match r.state.room(id) {
         Some(room) => {
-            room.present_member(user).is_some_and(|own| run.first_seq >= own.visible_from)
+            let is_open = order.public_rooms
+                && !room.row.is(Switch::Private)
+                && room.row.name.is_some()
+                && room.row.original.is_none()
+                && room.role(user) != RoomRole::Banned;
+            let shared_from = room.row.shared_from.filter(|_| is_open);
+            let from = room.reader(user).map(|own| own.visible_from).or(shared_from);
+            from.is_some_and(|from| run.first_seq >= from)
         }
         None => r.state.conversation(id).is_some_and(|direct| direct.row.members.contains(&user)),
     })
@@ -100,59 +118,67 @@ struct Expected {
     results: Vec<Run>,
     /// The times of the messages never fall. They may where messages come from other clusters.
     is_ordered: bool,
-    /// A search does not read the edits that are too late for it.
-    has_late_edits: bool,
 }
 
 fn read_everything(server: &Server, order: &SearchOrder) -> Expected {
-    let filter = HistoryFilter::new(Pattern::new(&order.words).unwrap(), order.author);
-    let (conversations, is_ordered) = server.state.read(|r| {
-        let listed = r.state.listed_after(order.user, Bound::Unbounded);
-        let is_searched = |one: &Listed<'_>| order.conversation.is_none_or(|only| only == one.id());
-        let listed: Vec<Listed<'_>> = listed.filter(is_searched).collect();
-        let is_local = |one: &Listed<'_>| match one {
-            Listed::Direct(direct) => direct.row.members.iter().all(|m| r.state.is_local(*m)),
-            Listed::Room(_) => true,
-        };
-        (listed.iter().map(Listed::id).collect::<Vec<_>>(), listed.iter().all(is_local))
-    });
+    let filter = order.filter();
+    let is_searched = |id: &ConversationId| {
+        order.conversation.is_none_or(|only| only == *id)
+            && !order.excluded_conversations.contains(id)
+    };
     let mut results = Vec::new();
-    let mut space = String::new();
-    let mut has_late_edits = false;
-    for id in conversations {
+    let mut is_ordered = true;
+    let mut scratch = String::new();
+    for id in conversations(server).into_iter().filter(is_searched) {
+        is_ordered &= server.state.read(|r| {
+            let members = r.state.conversation(id).map(|direct| &direct.row.members);
+            members.is_none_or(|all| {
+                !all.contains(&order.user) || all.iter().all(|it| r.state.is_local(*it))
+            })
+        });
         let values =
             block_on(server.store.history(id, SeqRange::new(Seq::FIRST, Seq::MAX), usize::MAX))
                 .unwrap();
         let runs = values.into_iter().flat_map(|(_, value)| decode_runs(value).unwrap().0);
-        let runs: Vec<Run> = runs.collect();
-        let mut late = runs.iter().filter(|run| run.at_ms >= order.before_ms);
-        has_late_edits |= late.any(|run| run.bodies.iter().any(|body| body.kind == BodyKind::Edit));
-        for run in with_last_texts(runs) {
-            results.extend(filter.matches(run, &mut space));
+        for run in with_last_texts(runs.collect()) {
+            results.extend(filter.matches(run, &mut scratch));
         }
     }
     let times = order.after_ms..order.before_ms;
-    results.retain(|run| times.contains(&run.at_ms) && may_read(server, order.user, run));
+    results.retain(|run| times.contains(&run.at_ms) && may_read(server, order, run));
     results.sort_by_key(|run| Reverse((run.at_ms, run.conversation, run.first_seq)));
-    Expected { results, is_ordered, has_late_edits }
+    Expected { results, is_ordered }
+}
+
+fn conversations(server: &Server) -> Vec<ConversationId> {
+    server.state.read(|r| r.state.conversation_ids(Bound::Unbounded, usize::MAX))
 }
 
 fn random_order(rng: &mut StdRng, server: &Server) -> SearchOrder {
-    let user = scripts::user(rng.random_range(1..6));
-    let (conversations, last_ms) = server.state.read(|r| {
-        let listed = r.state.listed_after(user, Bound::Unbounded);
-        (listed.map(|one| one.id()).collect::<Vec<_>>(), r.state.meta().last_at_ms)
-    });
-    let in_one = !conversations.is_empty() && rng.random_bool(0.5);
+    let (cluster, last_ms) =
+        server.state.read(|r| (r.state.meta().cluster, r.state.meta().last_at_ms));
+    let conversations = conversations(server);
+    let conversation = |rng: &mut StdRng, chance| {
+        conversations.choose(rng).copied().filter(|_| rng.random_bool(chance))
+    };
+    let user = |rng: &mut StdRng| UserId { cluster, number: rng.random_range(1..6) };
+    let strings = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
     let words = [&[][..], &["x"], &["LOOK"], &["al", "lice"]][rng.random_range(0..4)];
+    let is_whole = rng.random_bool(0.2);
+    let conversation_only = conversation(rng, 0.2);
+    let excluded = conversation(rng, 0.2).filter(|_| conversation_only.is_none());
     SearchOrder {
-        words: words.iter().map(|word| (*word).to_owned()).collect(),
-        author: rng.random_bool(0.2).then(|| scripts::user(rng.random_range(1..6))),
-        conversation: in_one.then(|| conversations[rng.random_range(0..conversations.len())]),
+        public_rooms: rng.random(),
+        words: strings(if is_whole { &[] } else { words }),
+        whole_words: strings(if is_whole { words } else { &[] }),
+        author: rng.random_bool(0.2).then(|| user(rng)),
+        excluded_authors: rng.random_bool(0.2).then(|| user(rng)).into_iter().collect(),
+        conversation: conversation_only,
+        excluded_conversations: excluded.into_iter().collect(),
         after_ms: if rng.random_bool(0.3) { rng.random_range(0..=last_ms) } else { 0 },
         before_ms: if rng.random_bool(0.3) { rng.random_range(0..=last_ms) } else { u64::MAX },
         limit: [1, 7, 1000][rng.random_range(0..3)],
-        ..everything(user)
+        ..everything(user(rng))
     }
 }
 
@@ -160,16 +186,34 @@ fn random_order(rng: &mut StdRng, server: &Server) -> SearchOrder {
 #[ignore = "slow: tests/all"]
 fn a_search_finds_what_reading_everything_finds() {
     let mut exact = 0;
+    let mut with_files = 0;
     let mut found = 0;
-    seeds(900, |rng| {
-        let log: Vec<_> = scripts::log(rng, 80).into_iter().map(|(_, entry)| entry).collect();
+    seeds(600, |rng| {
+        // The scripts have all kinds of commands and other clusters, but few texts.
+        let log: Vec<_> = if rng.random() {
+            scripts::log(rng, 80).into_iter().map(|(_, entry)| entry).collect()
+        } else {
+            team_log(rng, 120)
+        };
         let mut server = Server::new(1);
-        // In half of the cases, the log goes on during the search: users leave rooms.
-        let begin = if rng.random() { log.len() } else { rng.random_range(0..log.len()) };
-        while server.apply(&log[..begin]) {}
+        // In some cases, the log goes on during the search: users leave rooms.
+        let begin = if rng.random_bool(0.7) { log.len() } else { rng.random_range(0..log.len()) };
+        // The index has several segments, and may lack the newest messages.
+        let data = tempfile::tempdir().unwrap();
+        let index = SearchIndex::with_buffer(Some(data.path()), rng.random_range(1_000..4_000));
+        server.history = server.history.clone().with_search_index(index);
+        let mut indexer = Indexer::new(server.history.clone(), server.state.clone());
+        while server.apply(&log[..begin]) {
+            if rng.random_bool(0.2) {
+                RUNTIME.block_on(indexer.update()).unwrap();
+            }
+        }
+        if rng.random() {
+            RUNTIME.block_on(indexer.update()).unwrap();
+        }
+        with_files += u32::from(server.history.search_index().bytes() > 0);
         let order = random_order(rng, &server);
-        let Expected { results: all, is_ordered, has_late_edits } =
-            read_everything(&server, &order);
+        let Expected { results: all, is_ordered } = read_everything(&server, &order);
         let mut finder = Finder::new(server.state.clone(), order.clone());
         finder.begin_with(rng.random_range(1..6));
         let reader = reader(&server);
@@ -178,7 +222,7 @@ fn a_search_finds_what_reading_everything_finds() {
         let is_far = |id: ConversationId, _| id.0 >= far_from;
         while RUNTIME.block_on(finder.step_with(&reader, is_far)).unwrap() {
             let new = finder.take();
-            assert!(new.iter().all(|run| may_read(&server, order.user, run)), "{order:?}");
+            assert!(new.iter().all(|run| may_read(&server, &order, run)), "{order:?}");
             results.extend(new);
             if rng.random_bool(0.3) {
                 server.apply(&log);
@@ -188,9 +232,6 @@ fn a_search_finds_what_reading_everything_finds() {
             return;
         }
         assert!(results.iter().all(|run| all.contains(run)), "{order:?}");
-        if has_late_edits {
-            return;
-        }
         let is_searched = all.len().min(order.limit);
         assert_eq!(results.len(), is_searched, "{order:?}");
         assert!(finder.has_more() || is_searched == all.len(), "{order:?}");
@@ -200,8 +241,37 @@ fn a_search_finds_what_reading_everything_finds() {
         }
         found += results.len();
     });
-    let few = exact < 20 || found < 100;
-    assert!(!few || std::env::var_os("RUSTCHAT_SEED").is_some(), "{exact} and {found}");
+    let few = exact < 200 || found < 500 || with_files < 150;
+    assert!(!few || std::env::var_os("RUSTCHAT_SEED").is_some(), "{exact}, {found}, {with_files}");
+}
+
+#[test]
+fn a_user_outside_a_room_reads_what_joining_would_show() {
+    let mut readable = 0;
+    seeds(100, |rng| {
+        let mut state = State::default();
+        for entry in team_log(rng, 100) {
+            state.apply(0, &entry);
+        }
+        for (number, id) in (2..=5).flat_map(|number| team_log::ROOMS.map(|id| (number, id))) {
+            let user = team_log::user(number);
+            let room = &state.room(id).unwrap().row;
+            let setting = RoomSetting::Switch(Switch::Archived, false);
+            let reopen = RoomAction::Set { setting, version: room.version };
+            let mut joined = state.clone();
+            joined.apply(0, &[team_log::change_room(rng, 1, id, reopen)]);
+            let join = RoomAction::SetRole { user, role: RoomRole::Member };
+            joined.apply(0, &[team_log::change_room(rng, number, id, join)]);
+            let end = room.last_seq.next();
+            let first = |visible: Result<Visibility, _>| {
+                visible.map_or(end, |visible| visible.first_seq().min(end))
+            };
+            let before = first(state.readable(user, id));
+            assert_eq!(before, first(joined.visibility(user, id)), "user {number} in {id:?}");
+            readable += u32::from(before < end && state.visibility(user, id).is_err());
+        }
+    });
+    assert!(readable > 50 || std::env::var_os("RUSTCHAT_SEED").is_some(), "{readable}");
 }
 
 #[test]
@@ -303,7 +373,7 @@ fn a_search_is_checked_before_it_starts() {
 }
 
 #[test]
-fn few_searches_run_at_a_time_and_each_ends_with_its_client() {
+fn searches_beyond_the_limits_wait_until_others_end_with_their_clients() {
     const MESSAGES: usize = 60;
     let body = Body::text("x".repeat(limits::BODY_BYTES));
     let send = Send {
@@ -323,24 +393,42 @@ fn few_searches_run_at_a_time_and_each_ends_with_its_client() {
             let state = server.state.clone();
             searches.start(history, state, everything(user(number)))
         };
+        let next = async |frames: &mut Receiver<Bytes>| {
+            let frame = timeout(Duration::from_secs(20), frames.recv()).await.unwrap();
+            frame.map(|frame| decode_reply(frame).unwrap())
+        };
+        // A waiting search only reports that it is alive.
+        let is_running = async |frames: &mut Receiver<Bytes>| match next(frames).await {
+            Some(Reply::Matches(matches)) => matches.searched > 0,
+            other => panic!("{other:?}"),
+        };
         // The results exceed what is buffered for a client that does not read.
-        let mut running: Vec<_> = (0..limits::USER_SEARCHES).map(|_| start(2).unwrap()).collect();
-        assert!(start(2).is_none(), "the others are for other users");
-        running.extend((limits::USER_SEARCHES..limits::SEARCHES).map(|_| start(1).unwrap()));
-        assert!(start(1).is_none());
-        let mut frames = running.pop().unwrap();
-        let mut found = 0;
-        let mut end = None;
-        while let Some(frame) = frames.recv().await {
-            match decode_reply(frame).unwrap() {
-                Reply::Matches(matches) => found += matches.runs.len(),
-                other => end = Some(other),
+        let mut running = Vec::new();
+        let mut waiting = Vec::new();
+        for (number, count) in [(2, limits::USER_SEARCHES), (1, 1)] {
+            for _ in 0..count {
+                let mut frames = start(number);
+                while !is_running(&mut frames).await {}
+                running.push(frames);
             }
+            let mut frames = start(number);
+            assert!(!is_running(&mut frames).await, "user {number} has no turn");
+            waiting.push(frames);
         }
-        assert_eq!(found, MESSAGES);
-        let searched = MESSAGES as u64;
-        assert_eq!(end, Some(Reply::Searched { request: 5, searched, more: false }));
         drop(running);
+        for mut frames in waiting {
+            let mut found = 0;
+            let mut end = None;
+            while let Some(reply) = next(&mut frames).await {
+                match reply {
+                    Reply::Matches(matches) => found += matches.runs.len(),
+                    other => end = Some(other),
+                }
+            }
+            assert_eq!(found, MESSAGES);
+            let searched = MESSAGES as u64;
+            assert_eq!(end, Some(Reply::Searched { request: 5, searched, more: false }));
+        }
         timeout(Duration::from_secs(20), searches.ended()).await.unwrap();
     });
 }
